@@ -40,6 +40,14 @@ describe.each([
   });
 });
 
+it.each([
+  ['--count abc', '--count needs a whole number'],
+  ['--help', 'The flags are: --seed, --count'],
+])('a simulation refuses %s, and does not report success', (flags, message) => {
+  const { status, stderr } = node(['packages/testkit/dist/bin/simulate-steps.js', ...flags.split(' ')]);
+  expect({ status, stderr }).toEqual({ status: 2, stderr: expect.stringContaining(message) });
+});
+
 it('CI runs each file with real processes in some turn', () => {
   const reached = new Set(Array.from({ length: 1_000 }, (_, seed) => ciSuite(seed).paths ?? []).flat());
   const files = sourceFiles('test', ['.test.ts', '.proof.ts']).map(({ path }) => path);

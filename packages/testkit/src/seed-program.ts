@@ -1,15 +1,36 @@
 /** What the programs in bin/ share: their flags, and the loop over seeds. */
-import { parseArgs } from 'node:util';
+import { type ParseArgsConfig, parseArgs } from 'node:util';
 import type { ClusterResult } from './nodes/faulty-cluster.ts';
 import type { simulateOperations } from './operations/operation-simulation.ts';
 
-/** Options for `parseArgs`. `--first` ends the program at the first seed that fails. */
+/** Options for {@link readFlags}. `--first` ends the program at the first seed that fails. */
 export const SEED_FLAGS = {
   seed: { type: 'string', default: '1' },
   count: { type: 'string', default: '100' },
   first: { type: 'boolean', default: false },
   verbose: { type: 'boolean', default: false },
 } as const;
+
+/** The flags with a value that is no number. */
+const TEXT_FLAGS = ['actions'];
+
+/** Reads the program's flags. Exits with code 2 if one is unknown, or lacks its whole number. */
+export function readFlags<Options extends NonNullable<ParseArgsConfig['options']>>(
+  options: Options,
+): ReturnType<typeof parseArgs<{ options: Options }>>['values'] {
+  try {
+    const { values } = parseArgs({ options });
+    for (const [name, value] of Object.entries(values)) {
+      if (typeof value === 'string' && !TEXT_FLAGS.includes(name) && !/^\d+$/.test(value))
+        throw new RangeError(`--${name} needs a whole number, but got "${value}"`);
+    }
+    return values;
+  } catch (error) {
+    const flags = Object.keys(options).map((name) => `--${name}`);
+    console.error(`${error instanceof Error ? error.message : error}\nThe flags are: ${flags.join(', ')}.`);
+    process.exit(2);
+  }
+}
 
 /** What one seed came to. */
 interface SeedOutcome {
@@ -47,7 +68,7 @@ export async function runSeeds(
 
 /** The whole program of a simulation that takes `--actions`. */
 export async function runActionSeeds(name: string, simulate: typeof simulateOperations): Promise<void> {
-  const { values } = parseArgs({ options: { ...SEED_FLAGS, actions: { type: 'string' } } });
+  const values = readFlags({ ...SEED_FLAGS, actions: { type: 'string' } });
   const actions = values.actions === undefined ? '' : ` --actions ${values.actions}`;
   const { seeds, failed, counts } = await runSeeds(values, async (seed) => {
     const { counts, events, violations } = await simulate(seed, values.actions?.split(','));

@@ -2,11 +2,10 @@
  * `npm run simulate -- consumers [--seed N] [--count N] [--messages N] [--first] [--verbose]`:
  * consumers work while streams break, leaders change and processes die.
  */
-import { parseArgs } from 'node:util';
 import { simulateConsumers } from '../consumers/consumer-simulation.ts';
-import { outcomeOf, runSeeds, SEED_FLAGS } from '../seed-program.ts';
+import { outcomeOf, readFlags, runSeeds, SEED_FLAGS } from '../seed-program.ts';
 
-const { values } = parseArgs({ options: { ...SEED_FLAGS, messages: { type: 'string', default: '1000' } } });
+const values = readFlags({ ...SEED_FLAGS, messages: { type: 'string', default: '1000' } });
 
 const { failed, counts, cpu } = await runSeeds(values, async (seed) => {
   const replay = `npm run simulate -- consumers --seed ${seed} --count 1 --messages ${values.messages}`;

@@ -2,11 +2,10 @@
  * `npm run simulate -- nodes [--seed N] [--count N] [--first] [--verbose]`: nodes join, fail and
  * leave.
  */
-import { parseArgs } from 'node:util';
 import { NodeSimulation } from '../nodes/node-simulation.ts';
-import { runSeeds, SEED_FLAGS } from '../seed-program.ts';
+import { readFlags, runSeeds, SEED_FLAGS } from '../seed-program.ts';
 
-const { values } = parseArgs({ options: SEED_FLAGS });
+const values = readFlags(SEED_FLAGS);
 
 const { seeds, failed, counts } = await runSeeds(values, async (seed) => {
   const simulation = new NodeSimulation(seed);

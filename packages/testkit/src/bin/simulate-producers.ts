@@ -2,11 +2,10 @@
  * `npm run simulate -- producers [--seed N] [--count N] [--rounds N] [--first] [--verbose]`:
  * producers retry while answers get lost, leaders change and nodes restart.
  */
-import { parseArgs } from 'node:util';
 import { simulateProducers } from '../producers/producer-simulation.ts';
-import { outcomeOf, runSeeds, SEED_FLAGS } from '../seed-program.ts';
+import { outcomeOf, readFlags, runSeeds, SEED_FLAGS } from '../seed-program.ts';
 
-const { values } = parseArgs({ options: { ...SEED_FLAGS, rounds: { type: 'string', default: '100' } } });
+const values = readFlags({ ...SEED_FLAGS, rounds: { type: 'string', default: '100' } });
 const rounds = Number(values.rounds);
 
 const { failed, counts, cpu } = await runSeeds(values, async (seed) => {

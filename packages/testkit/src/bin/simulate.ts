@@ -2,20 +2,17 @@
  * `npm run simulate -- raft [--seed N] [--count N] [--seconds N] [--nodes N] [--lose-states]
  * [--slow-catch-up] [--plain]`: Raft and the storage, while processes, disks and the network fail.
  */
-import { parseArgs } from 'node:util';
-import { runSeeds, SEED_FLAGS } from '../seed-program.ts';
+import { readFlags, runSeeds, SEED_FLAGS } from '../seed-program.ts';
 import { simulate } from '../simulation/simulation.ts';
 
-const { values } = parseArgs({
-  options: {
-    ...SEED_FLAGS,
-    count: { type: 'string', default: '1' },
-    seconds: { type: 'string', default: '60' },
-    nodes: { type: 'string' },
-    'lose-states': { type: 'boolean', default: false },
-    'slow-catch-up': { type: 'boolean', default: false },
-    plain: { type: 'boolean', default: false },
-  },
+const values = readFlags({
+  ...SEED_FLAGS,
+  count: { type: 'string', default: '1' },
+  seconds: { type: 'string', default: '60' },
+  nodes: { type: 'string' },
+  'lose-states': { type: 'boolean', default: false },
+  'slow-catch-up': { type: 'boolean', default: false },
+  plain: { type: 'boolean', default: false },
 });
 const modes = (['lose-states', 'slow-catch-up', 'plain'] as const).filter((mode) => values[mode]);
 const replayFlags = [
