@@ -19,9 +19,13 @@ import {
   type RecordSource,
   shardPrefix,
 } from '../partition/index.ts';
+import type { Logger } from '../runtime/log.ts';
+import { RepeatLog } from '../runtime/repeat-log.ts';
 
 /** Above all positions of an outbox. */
 const POSITION_MAX = 2 ** 52;
+const LATE_HAND_OVER =
+  'a hand-over could not commit all settlements in time, so messages may repeat; look for slow disks or busy nodes';
 
 /** What partitions need of the node's disk. */
 export interface PartitionStorage {
@@ -47,6 +51,7 @@ export interface IndexOptions {
 
 interface Context extends IndexOptions, Pick<ControlContext, 'clock' | 'state' | 'catchUp'> {
   readonly host: ShardHost;
+  readonly log: Pick<Logger, 'warn'>;
   readonly disk: PartitionStorage;
   readonly clockTrusted: () => boolean;
   readonly retentionMs: number;
@@ -73,6 +78,7 @@ export class NodePartitions implements LocalPartitions {
   readonly #context: Context;
   readonly #config: PartitionConfig;
   readonly #indexStore: IndexStore;
+  readonly #warnings: RepeatLog;
   /** How long the last look for unused groups took, of any partition; 0: there was none. */
   cleanupMilliseconds = 0;
   /** Each is used once. */
@@ -83,6 +89,10 @@ export class NodePartitions implements LocalPartitions {
 
   constructor(context: Context) {
     this.#context = context;
+    this.#warnings = new RepeatLog(
+      (event, fields) => context.log.warn(fields, event),
+      () => context.clock.now(),
+    );
     this.#config = {
       ...defaultPartitionConfig,
       retentionIntervalMilliseconds: context.retentionMs,
@@ -158,6 +168,8 @@ export class NodePartitions implements LocalPartitions {
       onCleanup: (milliseconds) => {
         this.cleanupMilliseconds = milliseconds;
       },
+      onLateHandOver: () =>
+        this.#warnings.note('hand-over', LATE_HAND_OVER, { topic: wanted.topic.name, partition }),
       settings: () => state.topicById(wanted.topic.id) ?? wanted.topic,
       openShard: (stateMachine) =>
         host.open({

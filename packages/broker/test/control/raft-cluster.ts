@@ -165,6 +165,7 @@ export class RaftCluster {
     const metaReplica =
       replacement?.replica ?? recovered.get(META_SHARD)?.replica ?? (id as number as ReplicaId);
     const partitions = new NodePartitions({
+      log: { warn: () => {} },
       clock,
       host,
       state,

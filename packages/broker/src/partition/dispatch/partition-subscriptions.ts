@@ -22,7 +22,7 @@ import { SubscriptionDispatcher } from './subscription-dispatcher.ts';
 
 export interface PartitionSubscriptionsOptions
   extends SubscriptionsContext,
-    Pick<PartitionContext, 'definitions'> {
+    Pick<PartitionContext, 'definitions' | 'onLateHandOver'> {
   readonly outboxes: Outboxes;
   readonly figuresOf: (dispatcher: SubscriptionDispatcher) => Promise<SubscriptionFigures>;
   /** The messages that retention keeps because the subscription waits for an operator. */
@@ -275,6 +275,8 @@ export class PartitionSubscriptions implements PartitionDispatch {
     const dispatchers = [...this.#dispatchers.values()];
     this.#dispatchers.clear();
     const isSealed = this.#handOver.phase === 'sealed';
+    const isLate = dispatchers.some(({ owesAnswers }) => owesAnswers);
+    if (isSealed && isLate) this.#options.onLateHandOver?.();
     for (const dispatcher of dispatchers) this.#dismiss(dispatcher.end(), isSealed);
   }
 

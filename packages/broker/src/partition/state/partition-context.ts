@@ -50,6 +50,8 @@ export interface NodeServices {
   readonly hasSafeguards: () => boolean;
   /** Called after each search for unused groups with its duration in milliseconds. */
   readonly onCleanup: (milliseconds: number) => void;
+  /** Called when a hand-over has ended the leadership before all settlements had their answers. */
+  readonly onLateHandOver?: () => void;
   /** False while no majority of the nodes agrees on the time. Nothing ends by age then. */
   readonly clockTrusted: () => boolean;
   /** True while no timer may fire: an operator holds them, or the feature level is too low. */
