@@ -16,6 +16,7 @@ export { NodeRemoved } from './node/known-members.ts';
 export { type Links, statusFor } from './node/peers.ts';
 export { RECORDS, serveRecords } from './node/replica-links.ts';
 export { restoreBackup } from './node/restore-backup.ts';
+export { stopServing } from './node/stop-serving.ts';
 export { type NodeOptions, type OpenNode, openNode } from './node/wiring.ts';
 export { explain as explainGroup } from './partition/admin/group-explanation.ts';
 export { subscriptionLag } from './partition/admin/subscription-lag.ts';

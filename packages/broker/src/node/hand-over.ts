@@ -1,14 +1,14 @@
 /** Hands over the leaderships of a node that stops, so that nobody waits for an election. */
 import type { Clock, Shard, ShardHost } from '@seriatim/multiraft';
-import type { ReplicaId } from '@seriatim/raft';
+import type { RaftStatus, ReplicaId } from '@seriatim/raft';
 
 const LOOK_MILLISECONDS = 20;
 /** A transfer without effect is asked for again after this long. */
 const AGAIN_MILLISECONDS = 500;
 
 /**
- * Resolves with the number of shards still led here when all are handed over, or `milliseconds`
- * passed.
+ * Resolves with the number of shards still led here when all are handed over, when the other nodes
+ * decline the rest, or when `milliseconds` have passed.
  */
 export async function handOverLeaderships(
   host: ShardHost,
@@ -19,7 +19,7 @@ export async function handOverLeaderships(
   const asked = new Map<Shard, number>();
   for (;;) {
     const led = [...host.shards()].filter((shard) => isLed(shard));
-    if (led.length === 0 || clock.now() >= end) return led.length;
+    if (led.every(isDeclined) || clock.now() >= end) return led.length;
     for (const shard of led) {
       if (clock.now() - (asked.get(shard) ?? Number.NEGATIVE_INFINITY) < AGAIN_MILLISECONDS) continue;
       if (handOver(shard)) asked.set(shard, clock.now());
@@ -39,11 +39,22 @@ export function isLed(shard: Shard): boolean {
   return role === 'leader' && configuration.voters.length > 1;
 }
 
+/** True if all other voters that answer decline to lead, as when the whole cluster stops. */
+function isDeclined(shard: Shard): boolean {
+  const voters = answeringVoters(shard);
+  return voters.length > 0 && voters.every(({ declines }) => declines);
+}
+
 /** Voters that answer, the one with most of the log first. */
 function mostAdvancedVoters(shard: Shard): ReplicaId[] {
-  const { progress, replica, configuration } = shard.status();
-  return progress
-    .filter((one) => one.active && one.replica !== replica && configuration.voters.includes(one.replica))
+  return answeringVoters(shard)
     .sort((left, right) => right.match - left.match)
     .map((one) => one.replica);
+}
+
+function answeringVoters(shard: Shard): RaftStatus['progress'][number][] {
+  const { progress, replica, configuration } = shard.status();
+  return progress.filter(
+    (one) => one.active && one.replica !== replica && configuration.voters.includes(one.replica),
+  );
 }

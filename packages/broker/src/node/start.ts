@@ -12,12 +12,12 @@ import { HttpApi } from '../server/http-api.ts';
 import { grpcSettings } from './config/grpc-settings.ts';
 import { keepReserveWhenRoom, releaseReserve } from './disk/disk-reserve.ts';
 import { openStorage } from './disk/open-storage.ts';
-import { handOverLeaderships } from './hand-over.ts';
 import { NodeMetrics } from './metrics/metrics.ts';
 import { openPage, type Page } from './metrics/node-page.ts';
 import { openPeerLinks } from './peers.ts';
 import { watchReadiness } from './readiness.ts';
 import { openSecurity, type Security } from './security.ts';
+import { stopServing } from './stop-serving.ts';
 import { type Machine, type NodeOptions, type OpenNode, openNode } from './wiring.ts';
 
 /** A node that runs. */
@@ -30,12 +30,6 @@ export interface RunningNode {
 export const PID_FILE = 'node.pid';
 const INDEX_DIRECTORY = 'group-index';
 
-/** Parts of the time for stopping: handing leaderships over, and answering what is under way. */
-const HAND_OVER_PART = 0.4;
-const FINISH_PART = 0.3;
-/** Workers finish their tasks first. If that takes long, the hand-over gets less time. */
-const WORKERS_PART = 0.5;
-const WORKERS_AND_HAND_OVER_PART = 0.7;
 const READY_LOOK_MILLISECONDS = 20;
 
 /**
@@ -115,7 +109,7 @@ async function serve(
   node: OpenNode,
 ): Promise<void> {
   const { config, clock, log } = options;
-  const { api, clusterId, context, host, isNew, meta, state, storage } = node;
+  const { api, clusterId, context, isNew, meta, state, storage } = node;
   security.guard.cluster = { state, storedId: clusterId, isNew };
   const grpc = new GrpcServer({
     ...security,
@@ -131,15 +125,7 @@ async function serve(
   stops.add('clients', async () => {
     grpc.serve(false);
     page.notReady = 'the node is shutting down';
-    const total = config.shutdownMilliseconds;
-    const end = clock.now() + total * WORKERS_AND_HAND_OVER_PART;
-    // If the node waited after the hand-over, the balancer would give it leaderships back.
-    await node.workers.stop(total * WORKERS_PART);
-    const left = await handOverLeaderships(host, clock, Math.min(total * HAND_OVER_PART, end - clock.now()));
-    if (left > 0) log.warn({ shards: left }, 'no other node took over these leaderships');
-    api.close();
-    const milliseconds = total * FINISH_PART;
-    await Promise.all([grpc.finishCalls(milliseconds), api.relay.finish(milliseconds)]);
+    await stopServing(node, clock, (milliseconds) => grpc.finishCalls(milliseconds));
   });
 
   await untilReady(options, node);

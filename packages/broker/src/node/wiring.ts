@@ -87,6 +87,8 @@ export interface OpenNode extends Base, ClusterPart, Services {
   readonly state: MetaState;
   /** Why shards were closed. */
   readonly faults: ReadonlyMap<ShardId, Error>;
+  /** From now on, no leader hands over to this node. */
+  readonly declineLeaderships: () => void;
 }
 
 /** Resolves when the node has formed or joined its cluster, and its meta replica is open. */
@@ -137,7 +139,15 @@ export async function openNode(options: NodeOptions, stops: StopList, machine: M
   meta.start();
   stops.add('meta', () => meta.stop());
   stops.add('set aside', await watchSetAside({ ...base, ...part, isWhole: () => meta.needsNoOldData }));
-  return { ...base, ...part, ...services, host, state, faults };
+  return {
+    ...base,
+    ...part,
+    ...services,
+    host,
+    state,
+    faults,
+    declineLeaderships: () => disks.declineAlways(),
+  };
 }
 
 function openBase(options: NodeOptions, stops: StopList, machine: Machine): Base {

@@ -9,12 +9,17 @@ import { NAMES } from '../work/simulated-worker.ts';
 import { dropOrders } from './drop-orders.ts';
 import { HandlingRecord } from './handling-record.ts';
 import { MEMBERS, type Surroundings } from './members.ts';
+import { prepareStop } from './orderly-stop.ts';
 
 const PARTITIONS = 3;
 const GROUPS = 24;
 const MEMBER_COUNT = 3;
 /** A leader has given up a hand-over after this time. */
 const GIVE_UP_MILLISECONDS = 1_500;
+/** A stop that takes longer has waited for one of its time limits. */
+const STOP_MILLISECONDS_MAX = 3_500;
+/** Takes the replicas of a drained node. */
+const SPARE_NODE = 4 as NodeId;
 
 /** What happens in a run, besides the load and the hand-overs. */
 export interface HandOverPlan {
@@ -29,6 +34,8 @@ export interface HandOverPlan {
   readonly replacesMembers?: boolean;
   /** The successor misses the order to campaign, so that the leader must give up. */
   readonly aborts?: boolean;
+  /** Soon after each hand-over, a node restarts in order, or is drained for a while. */
+  readonly operation?: 'restart' | 'drain';
 }
 
 /** Three whole nodes hand the partitions of a topic over, while members handle its messages. */
@@ -41,6 +48,8 @@ export class HandOverRun {
   readonly #random: Random;
   readonly #simulation: NodeSimulation;
   readonly #surroundings: Surroundings;
+  readonly #stops = new Map<ServingNode, () => Promise<void>>();
+  #stopping: ServingNode | null = null;
   #isSending = true;
 
   constructor(seed: number, plan: HandOverPlan) {
@@ -55,7 +64,8 @@ export class HandOverRun {
       record: this.record,
       connect: () =>
         new Cluster({ ...clientPorts(world, world.processes.keys(), random, process), quiet: true }),
-      anyNode: () => random.pick([...world.nodes.values()]),
+      anyNode: () => random.pick([...world.nodes.values()].filter((node) => node !== this.#stopping)),
+      sleep: (milliseconds) => this.#sleep(milliseconds),
       // Some handlers take longer than a leader waits for them.
       work: () => this.#sleep(random.exponential(random.chance(0.1) ? 150 : 10)),
     };
@@ -69,6 +79,13 @@ export class HandOverRun {
 
   async #play(): Promise<void> {
     const { member, handOvers, pauseMilliseconds, replacesMembers } = this.#plan;
+    const { operation } = this.#plan;
+    if (operation === 'drain') {
+      this.#simulation.start(SPARE_NODE);
+      await this.#simulation.add(SPARE_NODE);
+      await this.#simulation.until('the node has joined', () => this.#simulation.world.nodes.has(SPARE_NODE));
+    }
+    for (const node of this.#simulation.world.nodes.values()) this.#stops.set(node, prepareStop(node));
     const cluster = this.#surroundings.connect();
     const { topics, subscriptions } = cluster.admin;
     await topics.create({ name: NAMES.topic, partitions: PARTITIONS });
@@ -87,7 +104,10 @@ export class HandOverRun {
       await this.#sleep(this.#random.exponential(pauseMilliseconds));
       const handOver = this.#handOver();
       pending.push(handOver);
-      if (this.#plan.aborts) await handOver;
+      if (this.#plan.aborts || operation !== undefined) await handOver;
+      if (operation !== undefined) await this.#sleep(this.#random.between(0, 1_500));
+      if (operation === 'restart') await this.#restart(this.#surroundings.anyNode());
+      if (operation === 'drain') await this.#drain(cluster, this.#surroundings.anyNode().node);
       if (!replacesMembers) continue;
       members.push(start());
       pending.push(this.#sleep(this.#random.between(0, 130)).then(members.shift()));
@@ -116,7 +136,7 @@ export class HandOverRun {
         sends.push(producer.send(NAMES.topic, { group, value: String(number) }));
         this.sent++;
       }
-      await this.#sleep(this.#random.exponential(20));
+      await this.#sleep(this.#random.exponential(this.#plan.operation === undefined ? 20 : 100));
     }
     await Promise.all(sends);
   }
@@ -136,6 +156,32 @@ export class HandOverRun {
       this.handOvers[shard.status().term === term ? 'aborted' : 'done']++;
     }
     orders?.mockRestore();
+  }
+
+  async #restart(node: ServingNode): Promise<void> {
+    const { world } = this.#simulation;
+    const begin = world.scheduler.now;
+    this.#stopping = node;
+    world.note(`node ${node.node} stops`);
+    await this.#stops.get(node)?.();
+    const milliseconds = Math.round(world.scheduler.now - begin);
+    if (milliseconds > STOP_MILLISECONDS_MAX) this.record.note(`a stop took ${milliseconds} ms`);
+    if (this.#leaders().some((leader) => leader.node === node)) this.record.note('a stopped node leads');
+    world.kill(node.node);
+    await this.#sleep(this.#random.between(500, 8_000));
+    this.#simulation.start(node.node);
+    while (!world.nodes.has(node.node)) await this.#sleep(1);
+    const started = world.nodes.get(node.node) as ServingNode;
+    this.#stops.set(started, prepareStop(started));
+    await this.#simulation.until('the node is ready', () => started.meta.ready);
+    await this.#sleep(this.#random.between(1_000, 4_000));
+  }
+
+  async #drain({ admin }: Cluster, node: NodeId): Promise<void> {
+    await admin.nodes.drain(node);
+    await this.#sleep(this.#random.between(0, 5_000));
+    await admin.nodes.cancelDrain(node);
+    await this.#sleep(this.#random.between(0, 5_000));
   }
 
   #leaders(): { readonly node: ServingNode; readonly shard: Shard }[] {

@@ -17,6 +17,8 @@ const PLANS: Record<string, Omit<HandOverPlan, 'member'>> = {
   },
   'hand-overs follow each other at once': { handOvers: 80, pauseMilliseconds: 25, ...TROUBLE },
   'the leader must give up': { handOvers: 3, pauseMilliseconds: 200, aborts: true, ...TROUBLE },
+  'nodes restart in order': { handOvers: 3, pauseMilliseconds: 200, operation: 'restart', ...TROUBLE },
+  'nodes are drained for a while': { handOvers: 3, pauseMilliseconds: 200, operation: 'drain', ...TROUBLE },
 };
 
 describe.each(Object.keys(MEMBERS) as HandOverPlan['member'][])('with %s', (member) => {

@@ -14,7 +14,9 @@ import {
 export interface Surroundings {
   readonly record: HandlingRecord;
   connect(): Cluster;
+  /** A node that is not stopping. */
   anyNode(): ServingNode;
+  sleep(milliseconds: number): Promise<void>;
   /** Takes as long as one call of a handler. */
   work(): Promise<void>;
 }
@@ -76,18 +78,27 @@ export const MEMBERS = {
 
   Work: (surroundings) => {
     const { record } = surroundings;
-    const node = surroundings.anyNode();
-    const worker = new SimulatedWorker(node, { concurrency: 16 });
-    worker.onTask = async (task) => {
-      const outcome = await handle(surroundings, { ...task, value: task.values[0] });
-      const postponeMs = outcome === 'postpone' ? POSTPONE_MILLISECONDS : 0;
-      worker.answer(task, { outcome: TASK_OUTCOMES[outcome], postponeMs });
-    };
-    return async () => {
-      worker.send({ stop: true });
-      while (worker.status === null) await node.process.sleep(10);
+    let isStopping = false;
+    let worker: SimulatedWorker;
+    const work = async (): Promise<void> => {
+      do {
+        const current = new SimulatedWorker(surroundings.anyNode(), { concurrency: 16 });
+        worker = current;
+        current.onTask = async (task) => {
+          const outcome = await handle(surroundings, { ...task, value: task.values[0] });
+          const postponeMs = outcome === 'postpone' ? POSTPONE_MILLISECONDS : 0;
+          current.answer(task, { outcome: TASK_OUTCOMES[outcome], postponeMs });
+        };
+        while (current.status === null) await surroundings.sleep(10);
+        if (current.lost.length > 0) record.note(`a worker lost ${current.lost.length} tasks`);
+      } while (worker.status === 'SHUTTING_DOWN' && !isStopping);
       if (worker.status !== 'OK') record.note(`a worker ended with ${worker.status}: ${worker.message}`);
-      if (worker.lost.length > 0) record.note(`a worker lost ${worker.lost.length} tasks`);
+    };
+    const working = work();
+    return () => {
+      isStopping = true;
+      worker.send({ stop: true });
+      return working;
     };
   },
 } satisfies Record<string, Member>;

@@ -43,6 +43,7 @@ export class FullDiskWatch {
   #short = new Set<ShardId>();
   #status: keyof typeof NEWS = 'ok';
   #isRemoving = false;
+  #declinesAlways = false;
   #cancel: () => void = () => {};
 
   constructor(options: FullDiskOptions) {
@@ -58,12 +59,19 @@ export class FullDiskWatch {
     const isFull = status !== 'ok';
     for (const shard of host.shards()) {
       // A learner that declines can't catch up, but a node can't work without the meta state.
-      shard.decline?.(isFull && !(shard.id === META_SHARD && shard.status().role === 'learner'));
+      const lacksRoom = isFull && !(shard.id === META_SHARD && shard.status().role === 'learner');
+      shard.decline?.(lacksRoom || this.#declinesAlways);
       if (isFull && isLed(shard)) handOver(shard);
     }
     this.#reviewFollowers();
     if (status === 'stop') void this.#removeAhead();
     this.#cancel = clock.after(LOOK_MILLISECONDS, () => this.start());
+  }
+
+  /** From now on, all replicas decline leaderships, even if the disk has room. */
+  declineAlways(): void {
+    this.#declinesAlways = true;
+    for (const shard of this.#options.host.shards()) shard.decline?.(true);
   }
 
   stop(): void {
