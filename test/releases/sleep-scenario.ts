@@ -41,6 +41,9 @@ export async function sleepContents(cluster: Cluster, prefix: string): Promise<C
 export async function goOnWithSleepers(cluster: Cluster, prefix: string): Promise<Contents> {
   const topic = topicOf(prefix);
   const woken = GROUPS.slice(1);
+  // A clean-up may take the new route of a group that is just waking. The group then shows as
+  // asleep until its next message.
+  await cluster.admin.topics.alter(topic, { cleanupInterval: '1d' });
   const producer = cluster.producer({ producerName: topic });
   const positions = await producer.positions(topic, woken);
   const receipts: string[] = [];
@@ -50,6 +53,10 @@ export async function goOnWithSleepers(cluster: Cluster, prefix: string): Promis
   }
   await producer.close();
   const handled = await consume(cluster, topic, SUBSCRIPTION, () => {});
+  // The node that answers may get the new routes late.
+  await until('the routes of the woken groups', 60_000, async () =>
+    (await sleepersOf(cluster, topic)).every((group) => !woken.includes(group)),
+  );
   const deliveries = handled
     .filter(({ group }) => group !== '')
     .map(({ group, sequence }) => `${group} ${sequence}`);
