@@ -95,6 +95,11 @@ export class ActiveGroup {
     return this.settled >= 0 && this.lastFound >= (this.lease?.resumedTo ?? 0);
   }
 
+  /** How many messages of a resumed lease must still be found. Its settlements wait for them. */
+  get missingMessages(): number {
+    return this.lease === null ? 0 : Math.max(0, this.lease.resumedTo - this.lastFound);
+  }
+
   /** Last sequence in flight or settled. */
   get lastFound(): number {
     return this.inFlightMessages === 0 ? this.settled : this.lastInFlight;

@@ -40,7 +40,7 @@ export interface GroupQueuesOptions
 export class GroupQueues {
   readonly active: Map<number, ActiveGroup> = new Map();
   readonly ready: ReadyGroups = new ReadyGroups();
-  /** Groups that wait for a read through their index. Groups that were given back come first. */
+  /** Groups that wait for a read through their index. Resumed and returned groups come first. */
   readonly toRead: KeyQueue = new KeyQueue();
   /** Groups whose head is a suspect and that have no holder, in the order of their arrival. */
   readonly suspects: KeyQueue = new KeyQueue();
@@ -118,7 +118,7 @@ export class GroupQueues {
       }
     }
     group.beginRead();
-    this.toRead.push(group.key, group.returned);
+    this.toRead.push(group.key, group.returned || group.missingMessages > 0);
   }
 
   /** Gives the group to a consumer, with a lease of the subscription's usual length. */

@@ -24,7 +24,10 @@ const DELIVERIES_PER_SCAN_READ = 4;
  * is kept for quiet groups.
  */
 const TURNS_PART = 2;
-/** A group reads entry by entry if at most this many of its messages precede a kept run. */
+/**
+ * A group reads entry by entry if at most this many of its messages precede a kept run, or are
+ * missing from a resumed lease.
+ */
 const NEAR_MESSAGES = 8;
 /** The scan wakes about this many groups together. */
 const WOKEN_AT_ONCE = 2_048;
@@ -299,8 +302,10 @@ export class RecordScan {
     // A longer read would fetch the entries of the kept runs again.
     const ahead = kept.after(group.key, from);
     const isNear = ahead !== undefined && intake.unreadBefore(group, ahead) <= NEAR_MESSAGES;
+    // Settlements wait for the messages of a resumed lease. The backlog must not delay them.
+    const isAwaited = group.missingMessages > 0 && group.missingMessages <= NEAR_MESSAGES;
     const found = await kept
-      .read(group.key, from, isNear ? ONE_ENTRY : limits.deliveryBytesMax)
+      .read(group.key, from, isNear || isAwaited ? ONE_ENTRY : limits.deliveryBytesMax)
       .catch(() => null);
     this.#groupsReading--;
     if (found === null) await this.#pause();
