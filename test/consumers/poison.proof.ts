@@ -254,7 +254,7 @@ describe('a message that kills its process', () => {
           await until('it dies', () => fleet.names.length === 0, 60_000);
           await until('the wait for it to resume ends', async () => {
             const { state } = await subscriptions.explainGroup(topic, subscription, `${subscription}-killer`);
-            return state !== 'held';
+            return state !== 'held' && state !== 'waiting-for-holder';
           });
         }
         expect((await parked(subscription, topic)).map(({ group }) => group)).toEqual([
