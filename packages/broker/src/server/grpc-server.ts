@@ -104,6 +104,7 @@ export class GrpcServer {
   readonly #unsent: UnsentBytes;
   #bytesInFlight = 0;
   #callsInFlight = 0;
+  #isFinishing = false;
 
   constructor(options: GrpcServerOptions) {
     this.#options = options;
@@ -165,12 +166,12 @@ export class GrpcServer {
   }
 
   /**
-   * Ends open streams with SHUTTING_DOWN and waits until the calls under way are answered, at most
-   * `milliseconds`.
+   * Ends open and later streams with SHUTTING_DOWN, and waits until the calls under way are
+   * answered, at most `milliseconds`.
    */
   async finishCalls(milliseconds: number): Promise<void> {
-    for (const stream of this.#streams)
-      stream.abort(new RefusalError('SHUTTING_DOWN', 'this node is shutting down'));
+    this.#isFinishing = true;
+    for (const stream of this.#streams) stream.abort(shuttingDown());
     const { clock } = this.#options;
     const end = clock.now() + milliseconds;
     while (this.#callsInFlight > 0 && clock.now() < end) {
@@ -320,6 +321,8 @@ export class GrpcServer {
         onStalled(refusal);
       }, patience);
     this.#streams.add(controller);
+    // A producer opens its stream again at once, and the node would wait for that one in vain.
+    if (this.#isFinishing) controller.abort(shuttingDown());
     try {
       await serve({ controller, openOutlet });
     } finally {
@@ -327,3 +330,5 @@ export class GrpcServer {
     }
   }
 }
+
+const shuttingDown = (): RefusalError => new RefusalError('SHUTTING_DOWN', 'this node is shutting down');

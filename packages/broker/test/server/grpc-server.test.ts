@@ -242,4 +242,12 @@ describe('the gRPC server', () => {
     expect(fromServiceError(await ended).code).toBe('SHUTTING_DOWN');
     expect(server.callsInFlight).toBe(0);
   });
+
+  test('ends a stream that opens while it shuts down, so that the stop does not wait for it', async () => {
+    await server.finishCalls(0);
+    const stream = client.makeBidiStreamRequest('/seriatim.v1.Broker/OrderedProduceStream', same, same);
+    const ended = new Promise<ServiceError>((resolve) => stream.on('error', resolve).resume());
+    expect(fromServiceError(await ended).code).toBe('SHUTTING_DOWN');
+    expect(server.callsInFlight).toBe(0);
+  });
 });
