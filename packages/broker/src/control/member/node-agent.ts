@@ -234,6 +234,11 @@ export class NodeAgent {
     if (!voters.includes(shard.replica) && ready.some((replica) => shard.transfer(replica) === null)) {
       return pending('the leadership moves first');
     }
+    // Only a voter can take over. A leader that removed itself could not prepare its hand-over.
+    if (!voters.some((replica) => configuration.voters.includes(replica))) {
+      const otherLearners = learners.filter((replica) => replica !== shard.replica);
+      return this.#change(shard, [...voters, shard.replica], otherLearners);
+    }
     return this.#change(shard, voters, learners);
   }
 
