@@ -34,9 +34,11 @@ export class NumberQueue {
 
 /** A first-in, first-out queue of group keys, without duplicates. Urgent keys come first. */
 export class KeyQueue {
+  /** Also keeps the old place of each key that has become urgent. */
   readonly #queue = new NumberQueue();
   readonly #urgent = new NumberQueue();
-  readonly #keys = new Set<number>();
+  /** The keys that wait, and whether each is urgent. */
+  readonly #keys = new Map<number, boolean>();
 
   get length(): number {
     return this.#keys.size;
@@ -50,16 +52,19 @@ export class KeyQueue {
     return this.#keys.has(key);
   }
 
+  /** A key that waits already keeps its place, unless it becomes urgent. */
   push(key: number, urgent = false): void {
-    if (this.#keys.has(key)) return;
-    this.#keys.add(key);
+    const wasUrgent = this.#keys.get(key);
+    if (wasUrgent === true || wasUrgent === urgent) return;
+    this.#keys.set(key, urgent);
     (urgent ? this.#urgent : this.#queue).push(key);
   }
 
   /** Returns -1 if the queue is empty. */
   shift(): number {
-    const key = (this.hasUrgent ? this.#urgent : this.#queue).shift();
-    if (key >= 0) this.#keys.delete(key);
-    return key;
+    for (;;) {
+      const key = (this.hasUrgent ? this.#urgent : this.#queue).shift();
+      if (key < 0 || this.#keys.delete(key)) return key;
+    }
   }
 }
