@@ -47,6 +47,10 @@ const REPLACE_MILLISECONDS_MAX = 1_500;
 /** The same limit in a fail-over. Its groups have stood still for an election already. */
 const FAILOVER_REPLACE_MILLISECONDS_MAX = 100;
 
+/** For how long after a change of leader a closing consumer tries to reach the new leader. */
+const NEW_LEADER_MILLISECONDS = 500;
+const NEW_LEADER_LOOK_MILLISECONDS = 5;
+
 /** Who the consumer is, and what it asks for. */
 interface ConsumerIdentity {
   readonly topic: string;
@@ -104,6 +108,8 @@ export class ConsumerStreams implements StreamOwner {
    * Partitions that lost their leader or their stream unexpectedly, until a leader resumes them.
    */
   readonly #failingOver = new Set<number>();
+  /** Partitions that no stream has reached since their leader changed, and when it changed. */
+  readonly #unreached = new Map<number, number>();
   readonly #search: Backoff;
   readonly #watch: StatusWatch;
   #cancelPass: (() => void) | null = null;
@@ -114,6 +120,9 @@ export class ConsumerStreams implements StreamOwner {
   #relays = false;
   #started = false;
   #closed = false;
+  #cancelled = false;
+  /** True after {@link leaveNewLeaders} has begun. */
+  #seeksOnlyNewLeaders = false;
   #onLeft: (() => void) | null = null;
 
   constructor(
@@ -168,8 +177,28 @@ export class ConsumerStreams implements StreamOwner {
     });
   }
 
+  /**
+   * Call it after {@link leave}. A leader that has just taken over still has this session in its
+   * list, and would hold groups back until its time for resuming ends. So the consumer attaches to
+   * that leader, and leaves again.
+   */
+  async leaveNewLeaders(): Promise<void> {
+    const { clock } = this.#cluster;
+    const end = Math.max(...this.#unreached.values()) + NEW_LEADER_MILLISECONDS;
+    if (this.#cancelled || clock.now() >= end) return;
+    this.#seeksOnlyNewLeaders = true;
+    this.#closed = false;
+    for (const node of this.#nodes) node.retryAt = 0;
+    this.#search.succeeded();
+    void this.#pass();
+    while (!this.#closed && this.#unreached.size > 0 && clock.now() < end)
+      await new Promise<void>((resolve) => clock.schedule(NEW_LEADER_LOOK_MILLISECONDS, resolve, 'pause'));
+    await this.leave();
+  }
+
   /** Ends every stream at once. */
   cancel(): void {
+    this.#cancelled = true;
     this.#stop();
     this.#nodes.cancel();
     this.#checkLeft();
@@ -188,6 +217,7 @@ export class ConsumerStreams implements StreamOwner {
         if (event.awaitsResume) this.#awaiting.add(partition);
         else this.#awaiting.delete(partition);
         stream.attached.add(partition);
+        this.#unreached.delete(partition);
         this.#cluster.view.learnLeader(this.#identity.topic, partition, node.name);
         this.#report();
         this.#listener.attached(partition, stream.address);
@@ -365,7 +395,7 @@ export class ConsumerStreams implements StreamOwner {
     const again = new Set<NodeName>();
     for (let partition = 0; partition < view.partitions(topic); partition++) {
       const leader = this.#leader(partition);
-      if (leader === undefined) continue;
+      if (leader === undefined || (this.#seeksOnlyNewLeaders && !this.#unreached.has(partition))) continue;
       wanted.set(leader, (wanted.get(leader) ?? 0) + 1);
       if (this.#unresumed.has(partition) || this.#leases.hasUnnamed(partition)) again.add(leader);
     }
@@ -486,6 +516,7 @@ export class ConsumerStreams implements StreamOwner {
     // Otherwise the partition is new, and this consumer has no leases there.
     if (stream.attached.delete(partition)) {
       if (!isHandedOver) this.#failingOver.add(partition);
+      if (!this.#served.has(partition)) this.#unreached.set(partition, this.#cluster.clock.now());
       this.#unresumed.add(partition);
       this.#listener.detached(partition, stream.address);
     }

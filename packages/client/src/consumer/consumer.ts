@@ -299,18 +299,16 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
   async #close(timeoutMilliseconds: number): Promise<void> {
     this.stop();
     let cancel = (): void => {};
-    const late = new Promise<void>((resolve) => {
+    const late = new Promise<'late'>((resolve) => {
       if (timeoutMilliseconds === TIMER_MILLISECONDS_MAX) return;
-      const giveUp = (): void => {
-        this.#unclean = uncleanEnd(timeoutMilliseconds, this.#pool?.working ?? 0);
-        resolve();
-      };
-      cancel = this.#cluster.clock.schedule(timeoutMilliseconds, giveUp, 'pause');
+      cancel = this.#cluster.clock.schedule(timeoutMilliseconds, () => resolve('late'), 'pause');
     });
     const handled = this.#pool?.finished ?? Promise.resolve();
     // After leaving, nothing is sent again. So all settlements must have an answer before.
     const left = handled.then(() => this.flush()).then(() => this.#streams.leave());
-    await Promise.race([left, late]);
+    if ((await Promise.race([left, late])) === 'late')
+      this.#unclean = uncleanEnd(timeoutMilliseconds, this.#pool?.working ?? 0);
+    else await Promise.race([this.#streams.leaveNewLeaders(), late]);
     cancel();
     this.#shut('CLOSED');
     this.#pool?.abandon();

@@ -18,7 +18,8 @@ async function expectSmooth(options: DeploySimulationOptions): Promise<void> {
 describe('a rolling deploy repeats no message and lets no group wait for a second', () => {
   it.each(seeds(2, 6))('with seed %i', (seed) => expectSmooth({ seed }));
 
-  it.each(seeds(3, 6))('while leaders change, with seed %i', (seed) =>
+  // In the seed that is listed, a worker closes during a hand-over.
+  it.each([273106518, ...seeds(3, 6)])('while leaders change, with seed %i', (seed) =>
     expectSmooth({ seed, leadersChange: true }),
   );
 });

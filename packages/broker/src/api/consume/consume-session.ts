@@ -312,12 +312,16 @@ export class ConsumeSession implements ConsumerStream {
       if (leader === undefined) return;
       // An own partition says ATTACHED.
       if (leader.node === this.#context.node) continue;
-      this.#responses.event({
-        kind: CONSUME_EVENT_KIND_LEADER_CHANGED,
-        partition,
-        ...this.#leaderOf(partition),
-      });
+      this.#tellLeader(partition);
     }
+  }
+
+  #tellLeader(partition: number): void {
+    this.#responses.event({
+      kind: CONSUME_EVENT_KIND_LEADER_CHANGED,
+      partition,
+      ...this.#leaderOf(partition),
+    });
   }
 
   #settle(request: ConsumeRequest): void {
@@ -382,7 +386,10 @@ export class ConsumeSession implements ConsumerStream {
       const answers = await consumer.close('clean');
       const decided = answers.durable ? Number.MAX_SAFE_INTEGER : 0;
       this.#responses.answers.decided(partition, decided, answers.refused, answers.codes);
-      if (!answers.durable) this.#responses.answers.abandon(partition, 'NOT_LEADER');
+      if (answers.durable) return;
+      this.#responses.answers.abandon(partition, 'NOT_LEADER');
+      // The next leader might not know that the session has left.
+      this.#tellLeader(partition);
     });
     await Promise.all(leaving);
     if (this.#over) return;
