@@ -8,6 +8,11 @@ export class NumberQueue {
     return this.#length;
   }
 
+  /** -1 if the queue is empty. */
+  get first(): number {
+    return this.#length === 0 ? -1 : this.#at(0);
+  }
+
   push(value: number): void {
     if (this.#length === this.#ring.length) {
       const larger = new Float64Array(this.#length * 2);
@@ -34,11 +39,12 @@ export class NumberQueue {
 
 /** A first-in, first-out queue of group keys, without duplicates. Urgent keys come first. */
 export class KeyQueue {
-  /** Also keeps the old place of each key that has become urgent. */
   readonly #queue = new NumberQueue();
   readonly #urgent = new NumberQueue();
   /** The keys that wait, and whether each is urgent. */
   readonly #keys = new Map<number, boolean>();
+  /** How many places in `#queue` each key has given up by becoming urgent. */
+  readonly #givenUp = new Map<number, number>();
 
   get length(): number {
     return this.#keys.size;
@@ -56,15 +62,25 @@ export class KeyQueue {
   push(key: number, urgent = false): void {
     const wasUrgent = this.#keys.get(key);
     if (wasUrgent === true || wasUrgent === urgent) return;
+    if (wasUrgent === false) this.#givenUp.set(key, (this.#givenUp.get(key) ?? 0) + 1);
     this.#keys.set(key, urgent);
     (urgent ? this.#urgent : this.#queue).push(key);
   }
 
   /** Returns -1 if the queue is empty. */
   shift(): number {
-    for (;;) {
-      const key = (this.hasUrgent ? this.#urgent : this.#queue).shift();
-      if (key < 0 || this.#keys.delete(key)) return key;
+    this.#skipGivenUp();
+    const key = (this.hasUrgent ? this.#urgent : this.#queue).shift();
+    this.#keys.delete(key);
+    return key;
+  }
+
+  #skipGivenUp(): void {
+    while (this.#givenUp.has(this.#queue.first)) {
+      const key = this.#queue.shift();
+      const left = (this.#givenUp.get(key) as number) - 1;
+      if (left === 0) this.#givenUp.delete(key);
+      else this.#givenUp.set(key, left);
     }
   }
 }

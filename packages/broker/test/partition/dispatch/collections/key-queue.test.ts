@@ -10,3 +10,12 @@ it('a waiting key moves ahead when it becomes urgent, and comes only once', () =
   expect(queue.length).toBe(4);
   expect(Array.from({ length: 5 }, () => queue.shift())).toEqual([3, 1, 2, 4, -1]);
 });
+
+it('a key that was urgent does not get its old place back', () => {
+  const queue = new KeyQueue();
+  for (const key of [2, 3]) queue.push(key);
+  queue.push(3, true);
+  expect(queue.shift()).toBe(3);
+  for (const key of [4, 3]) queue.push(key);
+  expect(Array.from({ length: 4 }, () => queue.shift())).toEqual([2, 4, 3, -1]);
+});
