@@ -231,7 +231,7 @@ export class NodeAgent {
     }
     const ready = voters.filter((replica) => replica === shard.replica || behind(shard, replica) === null);
     if (ready.length * 2 <= voters.length) return pending('the new members would have no majority');
-    if (!voters.includes(shard.replica) && ready.some((replica) => shard.transfer(replica) === null)) {
+    if (!voters.includes(shard.replica) && ready.some((replica) => handsOver(shard, replica))) {
       return pending('the leadership moves first');
     }
     // Only a voter can take over. A leader that removed itself could not prepare its hand-over.
@@ -246,6 +246,12 @@ export class NodeAgent {
     const result = shard.change({ voters, learners }, () => {});
     return pending(result.type === 'accepted' ? 'a change of members has begun' : result.reason);
   }
+}
+
+/** Asks for a transfer. True also if a transfer to another replica is under way. */
+function handsOver(shard: Shard, to: ReplicaId): boolean {
+  const refusal = shard.transfer(to);
+  return refusal === null || refusal === 'transferring';
 }
 
 /** Learners that stay, because they are wanted as voters or learners. */
