@@ -491,7 +491,8 @@ type ConsumeRequest struct {
 	// bytes are cut.
 	SettleReasons []string `protobuf:"bytes,10,rep,name=settle_reasons,json=settleReasons,proto3" json:"settle_reasons,omitempty"`
 	// The consumer leaves. The broker makes its settlements durable, frees its leases on this node at
-	// once, and ends the stream.
+	// once, and ends the stream. After LEADER_CHANGED, also attach to the new leader and leave it.
+	// Otherwise it waits for this session, and holds groups back meanwhile.
 	Leave bool `protobuf:"varint,11,opt,name=leave,proto3" json:"leave,omitempty"`
 	// How many fewer messages the broker may send. The credit may become negative, because messages
 	// may be on their way.

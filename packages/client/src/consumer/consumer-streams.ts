@@ -22,6 +22,7 @@ import type { ConsumerConfig } from './consumer-config.ts';
 import type { Demand } from './demand.ts';
 import type { Lease } from './lease.ts';
 import type { LeaseRegistry } from './lease-registry.ts';
+import { NewLeaders } from './new-leaders.ts';
 import { type DeliveryListener, NodeStream, type StreamOwner } from './node-stream.ts';
 import { type ConsumerStatus, StatusWatch } from './status-watch.ts';
 import { type StreamNode, StreamNodes } from './stream-nodes.ts';
@@ -46,10 +47,6 @@ const ANSWER_MILLISECONDS = 5_000;
 const REPLACE_MILLISECONDS_MAX = 1_500;
 /** The same limit in a fail-over. Its groups have stood still for an election already. */
 const FAILOVER_REPLACE_MILLISECONDS_MAX = 100;
-
-/** For how long after a change of leader a closing consumer tries to reach the new leader. */
-const NEW_LEADER_MILLISECONDS = 500;
-const NEW_LEADER_LOOK_MILLISECONDS = 5;
 
 /** Who the consumer is, and what it asks for. */
 interface ConsumerIdentity {
@@ -108,8 +105,7 @@ export class ConsumerStreams implements StreamOwner {
    * Partitions that lost their leader or their stream unexpectedly, until a leader resumes them.
    */
   readonly #failingOver = new Set<number>();
-  /** Partitions that no stream has reached since their leader changed, and when it changed. */
-  readonly #unreached = new Map<number, number>();
+  readonly #newLeaders: NewLeaders;
   readonly #search: Backoff;
   readonly #watch: StatusWatch;
   #cancelPass: (() => void) | null = null;
@@ -120,9 +116,6 @@ export class ConsumerStreams implements StreamOwner {
   #relays = false;
   #started = false;
   #closed = false;
-  #cancelled = false;
-  /** True after {@link leaveNewLeaders} has begun. */
-  #seeksOnlyNewLeaders = false;
   #onLeft: (() => void) | null = null;
 
   constructor(
@@ -139,6 +132,11 @@ export class ConsumerStreams implements StreamOwner {
     this.#leases = leases;
     this.#listener = listener;
     this.#nodes = new StreamNodes(cluster, demand, config.creditBytes);
+    this.#newLeaders = new NewLeaders(cluster, {
+      leaderOf: (partition) => this.#leader(partition),
+      connectionTo: (node) => this.#nodes.linkToName(node).connection,
+      openFor: (node) => openOf(identity, node, [], []),
+    });
     this.#search = new Backoff(SEARCH, cluster.clock);
     this.#watch = new StatusWatch(cluster.clock);
   }
@@ -177,28 +175,14 @@ export class ConsumerStreams implements StreamOwner {
     });
   }
 
-  /**
-   * Call it after {@link leave}. A leader that has just taken over still has this session in its
-   * list, and would hold groups back until its time for resuming ends. So the consumer attaches to
-   * that leader, and leaves again.
-   */
-  async leaveNewLeaders(): Promise<void> {
-    const { clock } = this.#cluster;
-    const end = Math.max(...this.#unreached.values()) + NEW_LEADER_MILLISECONDS;
-    if (this.#cancelled || clock.now() >= end) return;
-    this.#seeksOnlyNewLeaders = true;
-    this.#closed = false;
-    for (const node of this.#nodes) node.retryAt = 0;
-    this.#search.succeeded();
-    void this.#pass();
-    while (!this.#closed && this.#unreached.size > 0 && clock.now() < end)
-      await new Promise<void>((resolve) => clock.schedule(NEW_LEADER_LOOK_MILLISECONDS, resolve, 'pause'));
-    await this.leave();
+  /** Call it after {@link leave}. See {@link NewLeaders}. */
+  leaveNewLeaders(): Promise<void> {
+    return this.#newLeaders.leave();
   }
 
   /** Ends every stream at once. */
   cancel(): void {
-    this.#cancelled = true;
+    this.#newLeaders.cancel();
     this.#stop();
     this.#nodes.cancel();
     this.#checkLeft();
@@ -217,7 +201,7 @@ export class ConsumerStreams implements StreamOwner {
         if (event.awaitsResume) this.#awaiting.add(partition);
         else this.#awaiting.delete(partition);
         stream.attached.add(partition);
-        this.#unreached.delete(partition);
+        this.#newLeaders.reached(partition);
         this.#cluster.view.learnLeader(this.#identity.topic, partition, node.name);
         this.#report();
         this.#listener.attached(partition, stream.address);
@@ -395,7 +379,7 @@ export class ConsumerStreams implements StreamOwner {
     const again = new Set<NodeName>();
     for (let partition = 0; partition < view.partitions(topic); partition++) {
       const leader = this.#leader(partition);
-      if (leader === undefined || (this.#seeksOnlyNewLeaders && !this.#unreached.has(partition))) continue;
+      if (leader === undefined) continue;
       wanted.set(leader, (wanted.get(leader) ?? 0) + 1);
       if (this.#unresumed.has(partition) || this.#leases.hasUnnamed(partition)) again.add(leader);
     }
@@ -516,7 +500,7 @@ export class ConsumerStreams implements StreamOwner {
     // Otherwise the partition is new, and this consumer has no leases there.
     if (stream.attached.delete(partition)) {
       if (!isHandedOver) this.#failingOver.add(partition);
-      if (!this.#served.has(partition)) this.#unreached.set(partition, this.#cluster.clock.now());
+      if (!this.#served.has(partition)) this.#newLeaders.changed(partition);
       this.#unresumed.add(partition);
       this.#listener.detached(partition, stream.address);
     }

@@ -121,6 +121,11 @@ export class StreamNodes implements Iterable<StreamNode> {
     return this.#cluster.pick(direct, heard || answered ? undefined : dialled);
   }
 
+  /** As {@link linkTo}, also for a node that had no stream yet. */
+  linkToName(name: NodeName): NodeLink {
+    return this.linkTo(this.#nodes.get(name) ?? this.#add(name));
+  }
+
   /** Ends every stream at once. */
   cancel(): void {
     for (const node of this.#nodes.values()) {
@@ -143,11 +148,13 @@ export class StreamNodes implements Iterable<StreamNode> {
     for (const node of this) node.shares.streams = all / weightOf(node);
   }
 
-  #add(name: NodeName): void {
+  #add(name: NodeName): StreamNode {
     const shares = { demand: this.#demand, bytes: this.#creditBytes, streams: 1 };
     const account = new CreditAccount(shares);
     const backoff = new Backoff(this.#cluster.backoff, this.#cluster.clock);
     const unopened = { stream: null, retryAt: 0, heard: false, dialled: '', openedAt: 0, error: null };
-    this.#nodes.set(name, { name, shares, account, backoff, ...unopened });
+    const node = { name, shares, account, backoff, ...unopened };
+    this.#nodes.set(name, node);
+    return node;
   }
 }

@@ -1717,7 +1717,8 @@ export interface ConsumeRequest {
   readonly settleReasons: readonly string[];
   /**
    * The consumer leaves. The broker makes its settlements durable, frees its leases on this node at
-   * once, and ends the stream.
+   * once, and ends the stream. After LEADER_CHANGED, also attach to the new leader and leave it.
+   * Otherwise it waits for this session, and holds groups back meanwhile.
    */
   readonly leave: boolean;
   /**

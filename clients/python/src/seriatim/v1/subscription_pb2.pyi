@@ -325,7 +325,8 @@ class ConsumeRequest(google.protobuf.message.Message):
     """
     leave: builtins.bool
     """The consumer leaves. The broker makes its settlements durable, frees its leases on this node at
-    once, and ends the stream.
+    once, and ends the stream. After LEADER_CHANGED, also attach to the new leader and leave it.
+    Otherwise it waits for this session, and holds groups back meanwhile.
     """
     withdraw_messages: builtins.int
     """How many fewer messages the broker may send. The credit may become negative, because messages
