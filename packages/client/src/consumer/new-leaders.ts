@@ -10,8 +10,9 @@ import {
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import type { NodeName } from '../connection/cluster-view.ts';
 import type { BrokerConnection } from '../contracts/ports.ts';
+import { RESUME_MILLISECONDS } from './lease.ts';
 
-/** For how long after a change of leader a closing consumer tries to leave the new leader. */
+/** For how long a closing consumer tries to leave new leaders. */
 const TRY_MILLISECONDS = 500;
 /** How long a stream waits for its node to become the leader. */
 const ATTACH_MILLISECONDS = 100;
@@ -52,14 +53,19 @@ export class NewLeaders {
     this.#partitions.delete(partition);
   }
 
-  /** Call it when the consumer has left its streams. It reports no error. */
+  /** Call it when the consumer has left its streams. It never rejects. */
   async leave(): Promise<void> {
     const { clock } = this.#cluster;
-    const left = this.#changedAt + TRY_MILLISECONDS - clock.now();
-    if (this.#partitions.size === 0 || left <= 0) return;
+    const remaining = Math.min(TRY_MILLISECONDS, this.#changedAt + RESUME_MILLISECONDS - clock.now());
+    if (this.#partitions.size === 0 || remaining <= 0) return;
     await new Promise<void>((resolve) => {
-      const cancelTimer = clock.schedule(left, resolve, 'pause');
-      void this.#leaveAll().then(cancelTimer).then(resolve);
+      const end = (): void => {
+        cancelTimer();
+        resolve();
+      };
+      const cancelTimer = clock.schedule(remaining, end, 'pause');
+      // A failure loses nothing: the leader only waits a little longer.
+      this.#leaveAll().then(end, end);
     });
     this.cancel();
   }
@@ -78,8 +84,9 @@ export class NewLeaders {
     }
   }
 
-  /** Opens a stream without credit, and leaves it as soon as it is attached. */
+  /** Opens a stream without credit, and leaves it when the node's partitions are attached. */
   #visit(node: NodeName): Promise<void> {
+    const isLedThere = (partition: number): boolean => this.#access.leaderOf(partition) === node;
     return new Promise((resolve) => {
       const ended = (): void => {
         cancelTimer();
@@ -87,14 +94,15 @@ export class NewLeaders {
       };
       let hasLeft = false;
       const leave = (): void => {
-        if (!hasLeft) call.send(request(null), true);
+        if (!hasLeft) call.send(encodeConsumeRequest({ leave: true }), true);
         hasLeft = true;
       };
       const response = (bytes: Buffer): void => {
         for (const { kind, partition } of eventsOf(bytes)) {
           if (kind === CONSUME_EVENT_KIND_LEADER_CHANGED) this.#partitions.add(partition);
-          if (kind === CONSUME_EVENT_KIND_ATTACHED && this.#partitions.delete(partition)) leave();
+          if (kind === CONSUME_EVENT_KIND_ATTACHED) this.#partitions.delete(partition);
         }
+        if (![...this.#partitions].some(isLedThere)) leave();
       };
       const cancelTimer = this.#cluster.clock.schedule(ATTACH_MILLISECONDS, leave, 'pause');
       const call = this.#access.connectionTo(node).consume({ response, ended });
@@ -102,14 +110,9 @@ export class NewLeaders {
         call.cancel();
         ended();
       };
-      call.send(request(this.#access.openFor(node)));
+      call.send(encodeConsumeRequest({ open: this.#access.openFor(node) }));
     });
   }
-}
-
-/** The first request of a stream, or with null the last one. */
-function request(open: ConsumeOpen | null): Buffer {
-  return encodeConsumeRequest({ open, leave: open === null });
 }
 
 function eventsOf(response: Buffer): readonly ConsumeEvent[] {
