@@ -147,12 +147,23 @@ export class WireReader extends ByteReader<Buffer> {
     this.position = end;
   }
 
-  /** Skips a field that this version does not know. */
+  /** Skips a field after its tag. A number may have all 64 bits. */
   skip(wireType: number): void {
-    if (wireType === 0) this.varint();
+    if (wireType === 0) this.roundedInt64();
     else if (wireType === 1) this.advance(8);
     else if (wireType === 2) this.advance(this.varint());
     else if (wireType === 5) this.advance(4);
+    else if (wireType === 3) this.skipNested();
     else throw new DecodeError(`wire type ${wireType} at byte ${this.position}`);
+  }
+
+  /** Wire types 3 and 4 enclose fields. A loop, because deep nesting would overflow the stack. */
+  private skipNested(): void {
+    for (let depth = 1; depth > 0; ) {
+      const wireType = this.varint() & 7;
+      if (wireType === 3) depth++;
+      else if (wireType === 4) depth--;
+      else this.skip(wireType);
+    }
   }
 }

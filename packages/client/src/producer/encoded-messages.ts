@@ -51,6 +51,11 @@ export class EncodedMessages {
   /** Start and end of each message's fields in the writer. */
   readonly #bounds: number[];
   readonly #writer = new MessageWriter(0);
+  /**
+   * The messages with a negative time stamp. Consumers of earlier releases can't skip that field,
+   * so they must find the group before it. Null if there are none.
+   */
+  #groupFirst: Set<number> | null = null;
   #count = 0;
 
   /** Add at least `count` messages. It has space for them and their `bytes`, and grows for more. */
@@ -75,6 +80,10 @@ export class EncodedMessages {
     this.#bounds[2 * index] = writer.length - size;
     this.#bounds[2 * index + 1] = writer.length;
     this.groups[index] = message.group as string;
+    if ((message.producerTimestamp ?? 0) < 0) {
+      this.#groupFirst ??= new Set();
+      this.#groupFirst.add(index);
+    }
     if (message.timers === undefined) return;
     this.timers ??= new Map();
     this.timers.set(index, encodeTimers(message));
@@ -99,6 +108,8 @@ export class EncodedMessages {
     const total = this.size(index, group);
     request.reserve(total + 2 * FRAMING_BYTES);
     request.u8(TAG_MESSAGES).varint(total);
+    const isGroupFirst = this.#groupFirst?.has(index) === true;
+    if (isGroupFirst) writeGroup(group, request);
     if (size > LOOP_BYTES_MAX) request.raw(this.#writer.bytes, start, start + size);
     else {
       const source = this.#writer.words;
@@ -108,14 +119,19 @@ export class EncodedMessages {
         target.setInt32(length + at, source.getInt32(start + at, true), true);
       request.length += size;
     }
-    const { bytes, length: groupStart } = request.u8(TAG_GROUP).varint(group.length);
-    for (let at = 0; at < group.length; at++) bytes[groupStart + at] = group.charCodeAt(at);
-    request.length += group.length;
+    if (!isGroupFirst) writeGroup(group, request);
   }
 
   #sizeWithoutGroup(index: number): number {
     return (this.#bounds[2 * index + 1] as number) - (this.#bounds[2 * index] as number);
   }
+}
+
+/** The request must have space for the field. */
+function writeGroup(group: EncodedGroup, request: MessageWriter): void {
+  const { bytes, length: start } = request.u8(TAG_GROUP).varint(group.length);
+  for (let at = 0; at < group.length; at++) bytes[start + at] = group.charCodeAt(at);
+  request.length += group.length;
 }
 
 /** At least the bytes that the timers of a message take in a request. */
