@@ -19,6 +19,7 @@ export * from './grpc-errors.ts';
 export * from './json-codec.ts';
 export * from './message-codec.ts';
 export { bytesField, messageField, type StoredMessages } from './message-fields.ts';
+export * from './message-layout.ts';
 export type { Decoded } from './method-definition.ts';
 export * from './produce-stream-codec.ts';
 export * from './server-handlers.ts';

@@ -1,4 +1,4 @@
-import type { ErrorCode, RefusalError } from '@seriatim/protocol';
+import { type ErrorCode, type RefusalError, withReachableGroups } from '@seriatim/protocol';
 import type {
   Attachment,
   ConsumerEvent,
@@ -196,8 +196,9 @@ export class PartitionConsumer implements ConsumerSink, CreditTaker {
   }
 
   deliver(delivery: Delivery): void {
-    this.#stream.credit.spend(this, delivery.messages, delivery.bodyBytes);
-    this.#stream.deliver(this.#partition.partition, delivery);
+    const sent = forAllReleases(delivery);
+    this.#stream.credit.spend(this, sent.messages, sent.bodyBytes);
+    this.#stream.deliver(this.#partition.partition, sent);
   }
 
   settled(row: number, refused: readonly number[], codes: readonly ErrorCode[]): void {
@@ -223,4 +224,11 @@ export class PartitionConsumer implements ConsumerSink, CreditTaker {
     this.#stream.credit.join(this);
     this.#stream.attached(this.#partition.partition, attachment.awaitsResume);
   }
+}
+
+/** Gives the delivery in a form that the consumers of earlier releases can read too. */
+function forAllReleases(delivery: Delivery): Delivery {
+  const body = delivery.body.map(withReachableGroups);
+  if (body.every((part, index) => part === delivery.body[index])) return delivery;
+  return { ...delivery, body, bodyBytes: body.reduce((sum, { length }) => sum + length, 0) };
 }
