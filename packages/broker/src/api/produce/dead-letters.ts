@@ -4,7 +4,9 @@ import {
   ERRORS,
   type ErrorCode,
   isErrorCode,
+  MESSAGE_GROUP_TAG,
   RefusalError,
+  splitMessage,
   WireWriter,
   writeOrderedProduceRequest,
 } from '@seriatim/protocol';
@@ -60,8 +62,12 @@ export class DeadLetterProducer implements DeadLetterWriter {
 function encodeLetter(letter: DeadLetter, target: string, topic: string, subscription: string): Buffer {
   const { origin } = letter;
   const message = new WireWriter(letter.message.length + 512);
-  message.raw(letter.message);
-  if (letter.group === '') message.stringField(3, `${UNGROUPED_DEAD_LETTERS}${origin.partition}`);
+  if (letter.group !== '') message.raw(letter.message);
+  else {
+    // The message may have an empty group field, and a second one would be refused.
+    message.raw(splitMessage(letter.message, MESSAGE_GROUP_TAG).rest);
+    message.stringField(3, `${UNGROUPED_DEAD_LETTERS}${origin.partition}`);
+  }
   const headers: readonly (readonly [string, string])[] = [
     ['topic', topic],
     ['subscription', subscription],
