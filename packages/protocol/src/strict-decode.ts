@@ -19,6 +19,8 @@ interface StrictField {
   readonly wireType: 0 | 2;
   readonly repeated: boolean;
   readonly signed: boolean;
+  /** True for the time stamp of a Message, which may be any 64-bit value. */
+  readonly opaque: boolean;
   /** Largest value of a uint32, a bool or an enum; null for other types. */
   readonly valueMax: number | null;
   readonly text: boolean;
@@ -67,7 +69,9 @@ function strictMessage(type: protobuf.Type, path: string): StrictMessage {
     const wireType = text || typeName === 'bytes' || inner !== null ? 2 : 0;
     const narrowMax = resolvedType instanceof protobuf.Enum ? INT32_MAX : UINT32_MAX;
     const valueMax = wireType === 0 && !typeName.endsWith('64') ? narrowMax : null;
-    fields[id] = { name, wireType, repeated, signed: typeName.startsWith('int'), valueMax, text, message };
+    const signed = typeName.startsWith('int');
+    const opaque = type.name === 'Message' && typeName === 'int64';
+    fields[id] = { name, wireType, repeated, signed, opaque, valueMax, text, message };
   }
   return { path, fields };
 }
@@ -94,6 +98,7 @@ function check({ path, fields }: StrictMessage, reader: WireReader): void {
       seen |= 1 << number;
     }
     if (wireType === 2) checkContent(field, reader);
+    else if (field.opaque) reader.skip(wireType);
     else if (field.signed) reader.int64();
     else if (field.valueMax !== null) varint32(reader, name, field.valueMax);
     else reader.varint();

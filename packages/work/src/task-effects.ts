@@ -1,5 +1,13 @@
+import type { Buffer } from 'node:buffer';
 import type { OpenStep } from '@seriatim/client/internal';
-import { decodeMessage, type Effects, STEP_HEADER } from '@seriatim/protocol';
+import {
+  type DecodedMessage,
+  decodeMessage,
+  type Effects,
+  MESSAGE_TIMESTAMP_TAG,
+  STEP_HEADER,
+  splitMessage,
+} from '@seriatim/protocol';
 
 /**
  * Passes a worker's effects to the step of its task. Returns why they are invalid, or null. With a
@@ -15,23 +23,31 @@ export function applyEffects(effects: Effects, step: OpenStep | null): string | 
     if (state.length > 0) step.set(state);
     for (const { topic, message } of emits) {
       if (message === null) return 'an emit has no message';
-      // `emit` removes that header.
-      if (message.includes(STEP_HEADER)) step.emit(topic, decodeMessage(message, 0, message.length));
-      else step.emitEncoded(topic, message);
+      if (message.includes(STEP_HEADER)) {
+        // `emit` removes that header.
+        const [content, timestamp] = decodeExactly(message);
+        step.emit(topic, content, {}, timestamp);
+      } else step.emitEncoded(topic, message);
     }
     for (const { name, cancel, afterMs, atMs, message } of timers) {
       if (cancel && (message !== null || afterMs + atMs > 0)) return 'a cancel has a time or a message';
       if (cancel) step.cancelTimer(name);
       else if (message === null) return 'a timer has no message';
       else {
-        const { group, ...content } = decodeMessage(message, 0, message.length);
+        const [{ group, ...content }, timestamp] = decodeExactly(message);
         if (group !== '') return "a timer's message has a message_group";
         const time = atMs === 0 ? { after: afterMs } : { at: atMs, after: afterMs || undefined };
-        step.setTimer(name, { ...content, ...time });
+        step.setTimer(name, { ...content, ...time }, {}, timestamp);
       }
     }
     return null;
   } catch (error) {
     return (error as Error).message;
   }
+}
+
+/** The time stamp stays an encoded field, because a number can't hold every 64-bit value. */
+function decodeExactly(message: Buffer): [DecodedMessage, Buffer] {
+  const { field, rest } = splitMessage(message, MESSAGE_TIMESTAMP_TAG);
+  return [decodeMessage(rest, 0, rest.length), field];
 }

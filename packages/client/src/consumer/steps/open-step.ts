@@ -35,7 +35,7 @@ import { encoded, settingStep, traced, unmarked } from './step-message.ts';
 
 /** More than an emit or a timer change needs in a request besides its message. */
 const FRAMING_BYTES = 160;
-const NO_GROUP = new Uint8Array(0);
+const NO_FIELD = new Uint8Array(0);
 
 /** Collects the effects of a handler that runs. */
 export class OpenStep implements Step {
@@ -98,7 +98,13 @@ export class OpenStep implements Step {
     if (this.#state.length > 0) this.#replace(NO_STATE);
   }
 
-  emit(topic: string, message: unknown, overrides: MessageOverrides = {}): void {
+  /** `timestamp` is an encoded field. It carries a worker's time stamp, which may exceed 2^53. */
+  emit(
+    topic: string,
+    message: unknown,
+    overrides: MessageOverrides = {},
+    timestamp: Uint8Array = NO_FIELD,
+  ): void {
     this.checkOpen();
     const { groupBytesMax, messageBytesMax, headersMax } = DEFAULT_LIMITS;
     const input = readMessage(message, overrides);
@@ -106,8 +112,9 @@ export class OpenStep implements Step {
     const problem = groupProblem(input.group, groupBytesMax);
     if (problem !== null) throw new SeriatimError('INVALID_GROUP', `the group of an emit ${problem}`);
     const group = encodeGroupField(input.group as string);
-    const room = Math.min(messageBytesMax, STEP_BYTES_MAX - this.#bytes) - group.length;
-    this.emitEncoded(topic, encoded(traced(unmarked(input), room, headersMax), group));
+    const fields = timestamp.length === 0 ? group : Buffer.concat([group, timestamp]);
+    const room = Math.min(messageBytesMax, STEP_BYTES_MAX - this.#bytes) - fields.length;
+    this.emitEncoded(topic, encoded(traced(unmarked(input), room, headersMax), fields));
   }
 
   /** Keeps `message` without a copy. The leader checks its content. */
@@ -117,14 +124,21 @@ export class OpenStep implements Step {
     this.#emits.push({ topic, message });
   }
 
-  setTimer(name: string, timer: unknown, { convert }: MessageOverrides = {}): void {
+  /** `timestampField` is like the `timestamp` of {@link emit}. */
+  setTimer(
+    name: string,
+    timer: unknown,
+    { convert }: MessageOverrides = {},
+    timestampField: Uint8Array = NO_FIELD,
+  ): void {
     this.#checkGroup();
     const input = readNamedTimer(name, timer, contentReader(convert));
     const content = unmarked(input.content ?? { value: '' });
     const mark = { name: STEP_HEADER, value: `${this.#first.subscription}:${this.#lastSequence}` };
     const marked = { ...content, headers: [...(content.headers ?? []), mark] };
     checkLimit('INVALID_MESSAGE', marked.headers.length - 1, 'headers in a timer', TIMER_HEADERS_MAX - 1);
-    const message = encoded(traced(marked, STEP_TIMER_BYTES_MAX, TIMER_HEADERS_MAX), NO_GROUP);
+    const room = STEP_TIMER_BYTES_MAX - timestampField.length;
+    const message = encoded(traced(marked, room, TIMER_HEADERS_MAX), timestampField);
     checkLimit('MESSAGE_TOO_LARGE', message.length, "bytes in a step's timer", STEP_TIMER_BYTES_MAX);
     const { sequence, timestamp } = this.#first;
     const now = Math.max(Math.ceil(this.#clock.wallTime?.() ?? 0), timestamp);
