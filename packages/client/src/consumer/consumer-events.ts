@@ -16,7 +16,10 @@ export interface ConsumerEvents extends LegacyEvents {
   connected: [{ readonly topic: string; readonly subscription: string; readonly address: string }];
   /** The consumer has had no connection for a second, and keeps trying. `error` is the last one. */
   disconnected: [{ readonly topic: string; readonly subscription: string; readonly error: SeriatimError }];
-  /** A handler of {@link Consumer.run} threw, or the broker refused the effects of its step. */
+  /**
+   * A handler of {@link Consumer.run} threw, the broker refused the effects of its step, or a
+   * message can't be decoded.
+   */
   failed: [FailedEvent];
   /** A message was rejected, or failed too often. Its group waits until an operator resolves it. */
   parked: [ParkedEvent];

@@ -390,6 +390,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
       expired: (lease) => this.#expired(lease),
       refused: (sent, code) => this.#refused(sent, code),
       stepRefused: (event) => this.#stepRefused(event),
+      unreadable: (event) => this.#reporter.tell('failed', event),
       streamError: (address, error) => {
         this.#reporter.tell('streamError', { topic, address, error });
         streamErrorChannel.publish({ topic, address, error });

@@ -9,6 +9,7 @@ import {
   type DecodedMessage,
   decodeMessage,
   type Header,
+  MESSAGE_GROUP_TAG,
   NACK_BACKOFF,
   SETTLEMENT_KIND_NACK,
   SETTLEMENT_KIND_POSTPONE,
@@ -94,7 +95,10 @@ export class DeliveredRun {
 
   /** Number of messages that are not taken yet. */
   get left(): number {
-    return this.lease.ended || this.lease.shed ? 0 : this.length - this.#next;
+    const { ended, shed, unreadable } = this.lease;
+    if (ended || shed) return 0;
+    if (unreadable === null) return this.length - this.#next;
+    return Math.max(0, Math.min(this.length, unreadable.after + 1 - this.sequence) - this.#next);
   }
 
   /** True if its node keeps to {@link Lease.groupMessages}. */
@@ -139,7 +143,7 @@ export class DeliveredRun {
       this.lease.steps.stored = this.stored;
       this.stored = null;
     }
-    if (this.#next === this.length) this.#release();
+    if (this.left === 0) this.#release();
     else this.begin();
     return message;
   }
@@ -389,17 +393,19 @@ export function bytesOf(response: DecodedConsumeResponse, row: number, count: nu
   return bytes;
 }
 
-/** Field `message_group`, a string, of a Message. */
-const GROUP_TAG = 0x1a;
-
-/** The group of the message at a row of a response. */
+/** The group of the message at a row of a response. Empty if it has none that can be read. */
 export function groupAt(response: DecodedConsumeResponse, row: number): string {
   const { bytes, messageStarts, messageEnds } = response;
   const reader = new WireReader(bytes, messageStarts[row] as number, messageEnds[row] as number);
-  while (!reader.done) {
-    const tag = reader.varint();
-    if (tag === GROUP_TAG) return reader.string();
-    reader.skip(tag & 7);
+  try {
+    while (!reader.done) {
+      const tag = reader.varint();
+      if (tag === MESSAGE_GROUP_TAG) return reader.string();
+      reader.skip(tag & 7);
+    }
+  } catch (error) {
+    // The stream finds the message unreadable too, and fails its lease.
+    if (!(error instanceof RangeError)) throw error;
   }
   return '';
 }

@@ -45,6 +45,13 @@ interface Head {
   readonly attempt: number;
 }
 
+/** A message that can't be decoded. The application gets neither it nor a later one. */
+interface Unreadable {
+  /** The sequence of the message that arrived before it. */
+  readonly after: number;
+  readonly failure: Failure;
+}
+
 interface Watcher {
   readonly sequence: number;
   readonly done: () => void;
@@ -120,6 +127,8 @@ export class Lease {
   keptUntil: number | null = null;
   /** The subscription's name. */
   subscription = '';
+  /** Set by {@link failAfter}. */
+  unreadable: Unreadable | null = null;
   /** Of the subscription. A reset ends the lease. */
   generation = 0;
   /** The subscription's lease time. */
@@ -234,13 +243,21 @@ export class Lease {
   ack(sequence: number): boolean {
     if (this.#ended) return false;
     if (sequence <= this.ackTo) return true;
-    this.ackTo = sequence;
+    const { unreadable } = this;
+    this.ackTo = unreadable === null ? sequence : Math.min(sequence, unreadable.after);
     if (!this.dirty && this.stream !== null) {
       this.dirty = true;
       this.stream.changed(this);
     }
     if (this.trial !== null) this.#endTrial();
+    if (this.ackTo === unreadable?.after) this.#endWith(unreadable.failure);
     return true;
+  }
+
+  /** Fails an unreadable message as soon as the messages up to `after` are acknowledged. */
+  failAfter(after: number, failure: Failure): void {
+    this.unreadable = { after, failure };
+    if (this.ackTo >= after) this.#endWith(failure);
   }
 
   /** True if the broker must still learn more than that the lease was given back. */

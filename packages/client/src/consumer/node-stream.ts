@@ -9,6 +9,7 @@ import {
   type DecodedConsumeResponse,
   decodeConsumeResponse,
   encodeConsumeRequest,
+  NACK_BACKOFF,
   RefusalError,
   SETTLEMENT_KIND_ACK,
   SETTLEMENT_KIND_BEGIN,
@@ -19,12 +20,14 @@ import {
 import type { BrokerConnection, ClientClock, ConsumeCall, ConsumeListener } from '../contracts/ports.ts';
 import { AnswerWait } from './answer-wait.ts';
 import type { ConsumerConfig } from './consumer-config.ts';
+import type { FailedEvent } from './consumer-events.ts';
 import type { CreditAccount } from './credit.ts';
 import { bytesOf, DeliveredRun, type Delivery, groupAt } from './delivery.ts';
 import { type Failure, Lease, type LeaseStream } from './lease.ts';
 import type { LeaseRegistry } from './lease-registry.ts';
 import { endsLease, type SentRow, SettlementLedger, settles } from './settlement-ledger.ts';
 import { LeaseSteps } from './steps/lease-steps.ts';
+import { firstUnreadable } from './unreadable-message.ts';
 
 /** With this many collected settlements, the stream sends them without lingering. */
 const LINGER_ROWS_MAX = 1_024;
@@ -46,6 +49,8 @@ export interface DeliveryListener {
   refused(sent: SentRow, code: string): void;
   /** The broker refused the effects of a step. */
   stepRefused(event: ConsumeEvent): void;
+  /** A message can't be decoded, so it fails. */
+  unreadable(event: FailedEvent): void;
 }
 
 /** What a stream tells the part that opened it. */
@@ -336,13 +341,32 @@ export class NodeStream implements LeaseStream, ConsumeListener {
       if (row + length > messages) throw new RangeError(`run ${run} has fewer messages than ${length}`);
       lease.leaseMilliseconds = leaseMilliseconds;
       const delivered = new DeliveredRun(lease, response, run, row, account);
+      const lastBefore = lease.last;
       lease.came(delivered);
+      this.#failUnreadable(delivered, lastBefore);
       runs.push(delivered);
       row += length;
     }
     if (row !== messages) throw new RangeError(`${messages} messages, but the runs have ${row}`);
     if (this.#hasSteps) giveStates(response, runs);
     return runs;
+  }
+
+  /** `lastBefore` is the last sequence that the run's lease had before the run came. */
+  #failUnreadable(run: DeliveredRun, lastBefore: number): void {
+    const { lease } = run;
+    const found = firstUnreadable(run.response, run.row, run.length);
+    if (found === null || lease.ended || lease.unreadable !== null) return;
+    const { index, cause } = found;
+    const sequence = run.sequence + index;
+    const reason = `the message can't be decoded: ${cause.message}`;
+    const failure = { kind: SETTLEMENT_KIND_NACK, sequence, milliseconds: NACK_BACKOFF, reason };
+    lease.failAfter(index === 0 ? lastBefore : sequence - 1, failure);
+    const { topic, partition, group } = lease;
+    const attempt = index === 0 ? run.attempt : 1;
+    const event = { topic, partition, group, sequence, attempt, error: new Error(reason, { cause }) };
+    // The application's listener must not run in the middle of a response.
+    this.#options.clock.soon(() => this.#options.listener.unreadable(event));
   }
 
   #schedule(): void {
