@@ -10,7 +10,7 @@ let endpoint: SqsEndpoint;
 let sqs: SQS;
 
 beforeAll(async () => {
-  endpoint = await startSqsEndpoint({ cluster: nodes.cluster, port: 0, redrive: 'move' });
+  endpoint = await startSqsEndpoint({ cluster: nodes.cluster, port: 0, redrive: 'move', strict: true });
   sqs = sqsClient(endpoint.url);
 });
 

@@ -22,7 +22,7 @@ let sqs: SQS;
 
 beforeAll(async () => {
   nodes = await ProcessCluster.start({ nodes: 1 });
-  endpoint = await startSqsEndpoint({ cluster: nodes.cluster, port: 0 });
+  endpoint = await startSqsEndpoint({ cluster: nodes.cluster, port: 0, strict: true });
   sqs = sqsClient(endpoint.url);
 });
 
@@ -105,6 +105,7 @@ describe('a queue', () => {
     [{ Attributes: { ...FIFO, RedriveAllowPolicy: '{}' } }, 'InvalidAttributeValue'],
     [{ Attributes: { ...FIFO, RedrivePolicy: '{"maxReceiveCount":3}' } }, 'InvalidParameterValue'],
     [{ Attributes: { ...FIFO, FifoThroughputLimit: 'perMessageGroupId' } }, 'InvalidAttributeValue'],
+    [{ Attributes: { ...FIFO, RedrivePolicy: '{"maxReceiveCount":true}' } }, 'InvalidAttributeValue'],
     [{ tags: { '': 'a' } }, 'InvalidParameterValue'],
   ])('is refused with %j', async (fields, name) => {
     await expect(
@@ -137,6 +138,16 @@ describe('a queue', () => {
     expect((await sqs.listQueues({ QueueNamePrefix: 'native' })).QueueUrls).toBeUndefined();
     expect((await nodes.admin.describeTopic(QueueName)).topic).toMatchObject({ retentionMs: 0 });
   });
+});
+
+it('refuses a queue without FifoQueue only at `seriatim sqs --strict`', async () => {
+  const create = async (...flags: string[]): Promise<unknown> => {
+    const served = await EndpointProcess.start(nodes.endpoints, ['--port', '0', ...flags]);
+    onTestFinished(async () => void (await served.end('SIGKILL')));
+    return sqsClient(served.url).createQueue({ QueueName: 'bare.fifo' });
+  };
+  await expect(create('--strict')).rejects.toThrow('FifoQueue');
+  expect(await create()).toHaveProperty('QueueUrl');
 });
 
 describe('sqs-consumer', () => {

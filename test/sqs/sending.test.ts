@@ -9,7 +9,8 @@ const nodes = sharedCluster();
 let endpoints: SqsEndpoint[] = [];
 
 beforeAll(async () => {
-  endpoints = await Promise.all([1, 2].map(() => startSqsEndpoint({ cluster: nodes.cluster, port: 0 })));
+  const options = { cluster: nodes.cluster, port: 0, strict: true };
+  endpoints = await Promise.all([1, 2].map(() => startSqsEndpoint(options)));
 });
 afterAll(async () => {
   await Promise.all(endpoints.map((endpoint) => endpoint.close({ drainMilliseconds: 0 })));

@@ -12,6 +12,8 @@ export interface ActionContext {
   readonly askedAt: number;
   readonly catalog: QueueCatalog;
   readonly queues: OpenQueues;
+  /** True if the endpoint also refuses what only AWS has a reason to refuse. */
+  readonly strict: boolean;
   /** Scheme, host and port under which the client has reached the endpoint. */
   readonly origin: string;
   /** The region for which the client has signed the request. */

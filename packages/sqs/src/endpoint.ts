@@ -42,6 +42,8 @@ export interface SqsEndpointOptions {
   readonly insecure?: boolean | undefined;
   /** What a `RedrivePolicy` does: park the group, or move the message. Default: park. */
   readonly redrive?: 'park' | 'move' | undefined;
+  /** Also refuses what only AWS has a reason to refuse, such as a second purge. Default: false. */
+  readonly strict?: boolean | undefined;
   /** Gets each line that an operator should read. Default: no log. */
   readonly log?: ((line: string) => void) | undefined;
   /** Limits that differ from `DEFAULT_SQS_LIMITS`. */
@@ -84,7 +86,8 @@ export async function startSqsEndpoint(options: SqsEndpointOptions): Promise<Sqs
   const catalog = new QueueCatalog(cluster, options);
   const queues = new OpenQueues(cluster, catalog, limits, options.log);
   const monitor = new Monitor(cluster);
-  const handler = new RequestHandler({ catalog, queues, clock, limits, scheme, monitor, insecure }, keys);
+  const settings = { limits, scheme, insecure, strict: options.strict ?? false };
+  const handler = new RequestHandler({ catalog, queues, clock, monitor, ...settings }, keys);
   server.on('request', (request, response) => void handler.handle(request, response));
 
   const close = async (drainMilliseconds: number): Promise<void> => {

@@ -86,8 +86,8 @@ async function send(queue: Queue, entries: readonly Fields[], context: ActionCon
   const { name, attributes, topicId } = queue.definition;
   const contentBased = attributes.ContentBasedDeduplication === 'true';
   const bytesMax = Number(attributes.MaximumMessageSize);
-  // As in SQS, an entry without its ids fails the whole batch.
-  for (const entry of entries) idsOf(entry, contentBased);
+  // In SQS, an entry without its ids fails the whole batch.
+  if (context.strict) for (const entry of entries) idsOf(entry, contentBased);
   const checked = await Promise.allSettled(
     entries.map(async (entry) => outgoingMessage(entry, contentBased, bytesMax, context.traceHeader)),
   );

@@ -10,9 +10,10 @@ const LISTED_QUEUES_MAX = 1_000;
 
 /** The actions on whole queues. */
 export const QUEUE_ACTIONS: Readonly<Record<string, Action>> = {
-  async CreateQueue({ request, grants, catalog, origin }) {
+  async CreateQueue(context) {
+    const { request, catalog, origin } = context;
     const name = request.text('QueueName');
-    const attributes = allowedChanges(request, grants);
+    const attributes = allowedChanges(context);
     if (!QUEUE_NAME.test(name)) {
       throw invalid('QueueName', '1 to 75 of A-Z a-z 0-9 _ - and then ".fifo": there are only FIFO queues');
     }
@@ -67,9 +68,10 @@ export const QUEUE_ACTIONS: Readonly<Record<string, Action>> = {
 
   GetQueueAttributes: getQueueAttributes,
 
-  async SetQueueAttributes({ request, grants, catalog, queues }) {
+  async SetQueueAttributes(context) {
+    const { request, catalog, queues } = context;
     const name = queueName(request);
-    const changes = allowedChanges(request, grants);
+    const changes = allowedChanges(context);
     await catalog.change(await catalog.get(name), changes);
     await queues.reloadIfOpen(name);
     return {};
@@ -117,8 +119,8 @@ async function setPermission({ request, catalog }: ActionContext, statement?: ob
 }
 
 /** Whoever names a dead-letter queue can send to it, and so needs that right. */
-function allowedChanges(request: Fields, grants: readonly string[]): Partial<QueueAttributes> {
-  const changes = attributeChanges(request.object('Attributes'));
+function allowedChanges({ request, grants, strict }: ActionContext): Partial<QueueAttributes> {
+  const changes = attributeChanges(request.object('Attributes'), strict);
   const target = redriveOf(changes.RedrivePolicy)?.target;
   if (target) authorize(grants, 'SendMessage', target);
   return changes;

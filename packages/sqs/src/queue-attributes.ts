@@ -1,7 +1,7 @@
 import type { SubscriptionChanges } from '@seriatim/client';
 import { SUBSCRIPTION_SETTINGS } from '@seriatim/protocol';
 import type { Fields } from './fields.ts';
-import { allowedSources, jsonObject, redriveOf } from './queue-policies.ts';
+import { allowedSources, hasPlainCount, jsonObject, redriveOf } from './queue-policies.ts';
 import { SqsError } from './sqs-error.ts';
 
 /** The longest visibility timeout of SQS: 12 hours. */
@@ -84,7 +84,7 @@ export const DEFAULT_ATTRIBUTES = Object.fromEntries(
 ) as QueueAttributes;
 
 /** Checks the attributes that a request sets. Throws an {@link SqsError}. */
-export function attributeChanges(fields: Fields): Partial<QueueAttributes> {
+export function attributeChanges(fields: Fields, strict = false): Partial<QueueAttributes> {
   const changes: Partial<Record<AttributeName, string>> = {};
   for (const name of fields.names as AttributeName[]) {
     if (!Object.hasOwn(RULES, name)) {
@@ -94,7 +94,8 @@ export function attributeChanges(fields: Fields): Partial<QueueAttributes> {
     const given = fields.optionalText(name) ?? '';
     // Python programs often send `str(True)`.
     const text = /^(?:true|false)$/i.test(given) ? given.toLowerCase() : given;
-    if (!RULES[name].allows(text)) {
+    const hasOddCount = name === 'RedrivePolicy' && text !== '' && !hasPlainCount(text);
+    if (!RULES[name].allows(text) || (strict && hasOddCount)) {
       throw new SqsError(
         'InvalidAttributeValue',
         `at this endpoint, ${name} must be ${RULES[name].expected}`,

@@ -9,7 +9,7 @@ import {
   subscriptionChanges,
 } from './queue-attributes.ts';
 import { allowedSources, redriveOf } from './queue-policies.ts';
-import { hasCode, SqsError } from './sqs-error.ts';
+import { hasCode, SqsError, type SqsErrorType } from './sqs-error.ts';
 
 /** A topic is a queue if it has such a name, and this subscription. */
 export const QUEUE_NAME: RegExp = /^[\w-]{1,75}\.fifo$/;
@@ -23,10 +23,12 @@ const ATTRIBUTES_TOPIC = 'sqs-attributes';
 const ACTOR = { who: 'SQS endpoint' };
 /** Earlier releases take each field of a value as an attribute, so other facts are in a header. */
 const FACTS_HEADER = 'facts';
-/** For this long, SQS refuses another purge, and the name of a deleted queue. */
+/** For this long, a strict endpoint refuses another purge, and the name of a deleted queue. */
 const BLOCKED_MILLISECONDS = 60_000;
 const STORE_MILLISECONDS = 20_000;
 const TAGS_MAX = 50;
+/** The errors for a name that is not a queue. */
+const NO_QUEUE: readonly SqsErrorType[] = ['QueueDoesNotExist', 'UnsupportedOperation'];
 
 /** Keys and values. Null removes a tag. */
 export type TagChanges = readonly (readonly [string, string | null])[];
@@ -39,6 +41,7 @@ interface Change {
 
 interface CatalogOptions {
   readonly redrive?: 'park' | 'move' | undefined;
+  readonly strict?: boolean | undefined;
   readonly log?: ((line: string) => void) | undefined;
 }
 
@@ -149,12 +152,9 @@ export class QueueCatalog {
   async create(name: string, given: Partial<QueueAttributes>, tags: TagChanges): Promise<void> {
     const subscriptions = await this.#subscriptionsOf(name);
     if (subscriptions.includes(SUBSCRIPTION)) return requireSame(await this.get(name), given);
-    if (given.FifoQueue === undefined) throw invalid('the attribute FifoQueue', '"true" for a new queue');
+    if (this.#options.strict) await this.#checkNew(name, given);
     requireTagRoom(new Map(), tags);
     await this.#check(name, DEFAULT_ATTRIBUTES, given);
-    for await (const { timestamp } of this.#history(name)) {
-      if (isRecent(timestamp)) throw new SqsError('QueueDeletedRecently', `wait 60 s after deleting ${name}`);
-    }
     const topic = await this.#topics.create({ name }, { onHint: () => {} });
     const { partitions } = await this.#topics.get(name);
     if (subscriptions.length > 0 || partitions.some(({ highWatermark }) => highWatermark > 0)) {
@@ -173,6 +173,14 @@ export class QueueCatalog {
     requireSame(queue, given);
   }
 
+  /** What SQS demands of a new queue. */
+  async #checkNew(name: string, given: Partial<QueueAttributes>): Promise<void> {
+    if (given.FifoQueue === undefined) throw invalid('the attribute FifoQueue', '"true" for a new queue');
+    for await (const { timestamp } of this.#history(name)) {
+      if (isRecent(timestamp)) throw new SqsError('QueueDeletedRecently', `wait 60 s after deleting ${name}`);
+    }
+  }
+
   /**
    * Changes some attributes, and the settings that follow from them. With `version`, it throws
    * `ServiceUnavailable` if the queue has changed since then.
@@ -184,7 +192,7 @@ export class QueueCatalog {
     if (Object.values(settings).some((value) => value !== undefined)) {
       // After its dead-letter topic was deleted, a subscription accepts no change unless it parks.
       const movesTo = await this.#movesTo(name);
-      const ends = changes.RedrivePolicy === '' && movesTo === redriveOf(attributes.RedrivePolicy)?.target;
+      const ends = await this.#endsMoving(queue, movesTo, changes.RedrivePolicy);
       const poisonPolicy = movesTo === '' || ends ? 'park' : undefined;
       await this.#subscriptions.alter(name, SUBSCRIPTION, { ...settings, poisonPolicy }, ACTOR);
     }
@@ -211,12 +219,19 @@ export class QueueCatalog {
     else log('a message that fails too often parks its group, and does not move. See --redrive move.');
   }
 
-  /** With `redrive: 'move'`, makes the subscription skip to the target of the `RedrivePolicy`. */
-  async link(name: string, attributes: Partial<QueueAttributes>): Promise<void> {
-    const target = this.#options.redrive === 'move' ? redriveOf(attributes.RedrivePolicy)?.target : undefined;
-    if (target === undefined || target === (await this.#movesTo(name))) return;
-    const { name: deadLetterTopic } = await this.get(target);
-    await this.#subscriptions.alter(name, SUBSCRIPTION, { poisonPolicy: 'skip', deadLetterTopic }, ACTOR);
+  /**
+   * With `redrive: 'move'`, makes the subscription skip to the target of the `RedrivePolicy`.
+   * Throws, and changes nothing, if that target can't take the messages.
+   */
+  async link(name: string, { RedrivePolicy: policy }: Partial<QueueAttributes>): Promise<void> {
+    if (this.#options.redrive !== 'move' || !policy) return;
+    if (redriveOf(policy)?.target === (await this.#movesTo(name))) return;
+    const target = await this.#targetOf(name, policy);
+    if (target === undefined) throw missingTarget();
+    // The target may be newer than the policy.
+    requireAllowed(name, target);
+    const settings = { poisonPolicy: 'skip', deadLetterTopic: target.name } as const;
+    await this.#subscriptions.alter(name, SUBSCRIPTION, settings, ACTOR);
   }
 
   /** The dead-letter topic of a queue's subscription; empty if it has none. */
@@ -227,24 +242,39 @@ export class QueueCatalog {
 
   /** Checks the changes that depend on other attributes, or on other queues. */
   async #check(name: string, before: QueueAttributes, changes: Partial<QueueAttributes>): Promise<void> {
+    const { strict } = this.#options;
     const { FifoThroughputLimit: limit, DeduplicationScope: scope } = { ...before, ...changes };
     const isChanged = limit !== before.FifoThroughputLimit || scope !== before.DeduplicationScope;
-    if (isChanged && limit === 'perMessageGroupId' && scope === 'queue') {
+    if (strict && isChanged && limit === 'perMessageGroupId' && scope === 'queue') {
       throw new SqsError('InvalidAttributeValue', `${limit} needs the DeduplicationScope messageGroup`);
     }
     if (!changes.RedrivePolicy || changes.RedrivePolicy === before.RedrivePolicy) return;
-    const target = redriveOf(changes.RedrivePolicy)?.target ?? '';
-    if (target === name || !(await this.#isQueue(target))) {
-      throw invalid('the deadLetterTargetArn of RedrivePolicy', 'the ARN of another queue that exists');
-    }
-    const allowed = allowedSources((await this.get(target)).attributes.RedriveAllowPolicy);
-    if (allowed === 'all' || allowed?.includes(name)) return;
-    throw invalid(`queue ${name}`, `allowed by the RedriveAllowPolicy of ${target}`);
+    const target = await this.#targetOf(name, changes.RedrivePolicy);
+    if (target !== undefined) requireAllowed(name, target);
+    else if (strict) throw missingTarget();
+  }
+
+  /** The dead-letter queue that a `RedrivePolicy` names, if that is another queue that exists. */
+  async #targetOf(source: string, policy: string): Promise<QueueDefinition | undefined> {
+    const target = redriveOf(policy)?.target;
+    if (target === undefined || target === source) return undefined;
+    return this.get(target).catch((error: unknown) => {
+      if (error instanceof SqsError && NO_QUEUE.includes(error.type)) return undefined;
+      throw error;
+    });
+  }
+
+  /** True if a new `RedrivePolicy` has no target that can take the place of the earlier one. */
+  async #endsMoving({ name, attributes }: QueueDefinition, movesTo: string, policy?: string): Promise<boolean> {
+    if (policy === undefined || movesTo !== redriveOf(attributes.RedrivePolicy)?.target) return false;
+    return redriveOf(policy)?.target !== movesTo && (await this.#targetOf(name, policy)) === undefined;
   }
 
   /** Skips all stored messages. Other subscriptions of the topic keep them. */
   async purge({ name, topicId, purgedAt }: QueueDefinition): Promise<void> {
-    if (isRecent(purgedAt)) throw new SqsError('PurgeQueueInProgress', `wait 60 s after purging ${name}`);
+    if (this.#options.strict && isRecent(purgedAt)) {
+      throw new SqsError('PurgeQueueInProgress', `wait 60 s after purging ${name}`);
+    }
     await this.#subscriptions.reset(name, SUBSCRIPTION, 'latest', { ...ACTOR, why: 'PurgeQueue' });
     // After an error, the client would try again, and so purge newer messages.
     await this.#store(topicId, { purged: true }).catch((error: unknown) => {
@@ -294,6 +324,15 @@ export class QueueCatalog {
 
 const hasSteps = (topic: string): SqsError =>
   new SqsError('UnsupportedOperation', `${topic} is not a queue: subscription "${SUBSCRIPTION}" has steps`);
+
+const missingTarget = (): SqsError =>
+  invalid('the deadLetterTargetArn of RedrivePolicy', 'the ARN of another queue that exists');
+
+function requireAllowed(source: string, target: QueueDefinition): void {
+  const allowed = allowedSources(target.attributes.RedriveAllowPolicy);
+  if (allowed === 'all' || allowed?.includes(source)) return;
+  throw invalid(`queue ${source}`, `allowed by the RedriveAllowPolicy of ${target.name}`);
+}
 
 function requireSame(queue: QueueDefinition, given: Partial<QueueAttributes>): void {
   for (const [name, value] of Object.entries(given)) {

@@ -7,7 +7,7 @@ const QUEUE_ARN = /^arn:[\w-]+:sqs:[\w-]*:\d*:([\w.-]{1,80})$/;
 
 /** A `RedrivePolicy`. */
 export interface Redrive {
-  /** The dead-letter queue. A stored policy of an earlier release may have none. */
+  /** The dead-letter queue. Undefined if the policy has no ARN of a queue. */
   readonly target: string | undefined;
   readonly maxReceiveCount: number;
   /** The policy as SQS returns it. */
@@ -17,11 +17,16 @@ export interface Redrive {
 /** Undefined if the policy is empty, or has no valid count. */
 export function redriveOf(policy = ''): Redrive | undefined {
   const { deadLetterTargetArn, maxReceiveCount: count } = jsonObject(policy) ?? {};
-  const maxReceiveCount = typeof count === 'string' || typeof count === 'number' ? Number(count) : 0;
+  const maxReceiveCount = numberOf(count);
   const { min, max } = SUBSCRIPTION_SETTINGS.maxDeliveries;
   if (!Number.isInteger(maxReceiveCount) || maxReceiveCount < min || maxReceiveCount > max) return undefined;
   const text = JSON.stringify({ deadLetterTargetArn, maxReceiveCount });
   return { target: nameIn(deadLetterTargetArn), maxReceiveCount, text };
+}
+
+/** False if the count of a `RedrivePolicy` only converts to a number, as `true` does. */
+export function hasPlainCount(policy: string): boolean {
+  return ['string', 'number'].includes(typeof jsonObject(policy)?.['maxReceiveCount']);
 }
 
 /** The queues that a `RedriveAllowPolicy` allows as sources; undefined if it is not valid. */
@@ -48,6 +53,15 @@ export function jsonObject(text: string): Readonly<Record<string, unknown>> | un
     return text.trimStart().startsWith('{') ? JSON.parse(text) : undefined;
   } catch {
     return undefined;
+  }
+}
+
+/** NaN for an object that can't be converted. */
+function numberOf(value: unknown): number {
+  try {
+    return Number(value);
+  } catch {
+    return Number.NaN;
   }
 }
 

@@ -19,6 +19,7 @@ export interface SqsOptions extends CommonOptions {
   readonly httpsKey?: string;
   readonly insecure?: boolean;
   readonly redrive?: 'park' | 'move';
+  readonly strict?: boolean;
   /** Milliseconds. */
   readonly drain?: number;
   readonly limit?: Partial<SqsLimits>;
@@ -26,12 +27,12 @@ export interface SqsOptions extends CommonOptions {
 
 /** Serves until the user interrupts, and then closes the endpoint in order. */
 export async function runSqsEndpoint(terminal: Terminal, options: SqsOptions): Promise<void> {
-  const { port, host, insecure, redrive, limit: limits } = options;
+  const { port, host, insecure, redrive, strict, limit: limits } = options;
   const log = (line: string): void => note(terminal, line);
-  const security = { insecure, accessKeys: accessKeysOf(options), tls: tlsOf(options) };
+  const security = { insecure, accessKeys: accessKeysOf(options), tls: tlsOf(options), grantsOf: grantsOf.bind(null, options) };
   const cluster = new Cluster(clusterOf(options));
   try {
-    const settings = { cluster, port, host, limits, redrive, log, grantsOf: grantsOf.bind(null, options) };
+    const settings = { cluster, port, host, limits, redrive, strict, log };
     const endpoint = await startSqsEndpoint({ ...settings, ...security }).catch(asUsageError);
     const { accessKeys, httpsCertificate, httpsKey } = options;
     const watches = [

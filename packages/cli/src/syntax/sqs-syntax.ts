@@ -15,6 +15,7 @@ export function addSqsCommand({ root, leaf, run }: CommandLine): void {
     .addOption(
       new Option('--redrive <mode>', 'what a RedrivePolicy does (default: park)').choices(['park', 'move']),
     )
+    .option('--strict', 'refuse more of what AWS refuses, such as a second purge within 60 s')
     .option('--drain <time>', 'at the end, wait this long for messages in flight (default: 5s)', duration)
     .option('--limit <name=n>', 'change a limit, such as openQueuesMax=500; repeat it', withLimit)
     .action(run(() => import('../commands/sqs-command.ts'), 'runSqsEndpoint'));

@@ -32,7 +32,7 @@ const QUERY_REFUSAL =
 /** The names of this machine. */
 export const LOOPBACK: RegExp = /^(?:localhost|127(?:\.\d{1,3}){3}|::1|\[::1\])$/i;
 
-export interface RequestHandlerOptions extends Pick<ActionContext, 'catalog' | 'queues'> {
+export interface RequestHandlerOptions extends Pick<ActionContext, 'catalog' | 'queues' | 'strict'> {
   readonly clock: ClientClock;
   readonly limits: SqsLimits;
   readonly scheme: string;
@@ -133,7 +133,7 @@ export class RequestHandler {
     connection: Connection,
     signal: AbortSignal,
   ): Promise<object> {
-    const { catalog, queues, limits, scheme } = this.#options;
+    const { catalog, queues, limits, scheme, strict } = this.#options;
     if (this.keys === undefined) this.#requireLocal(request.headers.host);
     const admitBody = this.keys && checkSignature(request, this.keys, Date.now());
     const action = ACTIONS.get(name);
@@ -170,7 +170,7 @@ export class RequestHandler {
       const fields = parse(body);
       if (name === 'CreateQueue' || name === 'GetQueueUrl') authorize(grants, name, fields.text('QueueName'));
       else if (name !== 'ListQueues') authorize(grants, name, queueName(fields));
-      return await action({ ...context, request: fields, grants });
+      return await action({ ...context, request: fields, grants, strict });
     } finally {
       unknown.clear();
       admitted.clear();
