@@ -45,12 +45,27 @@ it('moves a message with its id and attributes, also twice, and its group goes o
     [queue, dead].map(({ name }) => ({
       MessageId,
       Body: 'poison',
-      Attributes: { MessageGroupId: 'g', DeadLetterQueueSourceArn: expect.stringContaining(name) },
+      Attributes: { MessageGroupId: 'g', MessageDeduplicationId: MessageId, DeadLetterQueueSourceArn: expect.stringContaining(name) },
     })),
   );
   // The moved message's deduplication id does not count in the target.
   await last.send('other', 'id');
   expect(bodies(await last.receive())).toEqual(['id']);
+});
+
+it('stores a moved message that is sent back with the ids that it came with', async () => {
+  const dead = await TestQueue.create(sqs);
+  const queue = await sourceOf(dead);
+  await queue.send('g', 'poison');
+  for (const _ of [1, 2]) {
+    expect(await fail(queue)).toMatchObject({ Body: 'poison' });
+    const [moved] = await dead.receive();
+    const { MessageGroupId, MessageDeduplicationId } = moved?.Attributes ?? {};
+    const ids = { MessageGroupId, MessageDeduplicationId };
+    const sent = await sqs.sendMessage({ QueueUrl: queue.QueueUrl, MessageBody: moved?.Body, ...ids });
+    expect(sent.MessageId).not.toBe(moved?.MessageId);
+    await dead.delete(moved);
+  }
 });
 
 it('moves the messages of a queue that an endpoint with parking has created', async () => {

@@ -138,6 +138,7 @@ function receivedMessage(
 ): object {
   const body = message.value.toString();
   const source = movedFrom(message);
+  const id = firstMessageId(message) ?? messageId(topicId, message);
   const system = Object.entries({
     SenderId: ACCOUNT,
     SentTimestamp: String(message.timestamp),
@@ -145,13 +146,14 @@ function receivedMessage(
     ApproximateFirstReceiveTimestamp: String(receipt.firstAt),
     SequenceNumber: sequenceNumber(message),
     MessageGroupId: message.group || undefined,
-    MessageDeduplicationId: headerText(message, DEDUPLICATION_HEADER),
+    // With its first id, a moved message that a client sends back would count as a repeat.
+    MessageDeduplicationId: source === undefined ? headerText(message, DEDUPLICATION_HEADER) : id,
     AWSTraceHeader: headerText(message, TRACE_HEADER),
     DeadLetterQueueSourceArn: source && queueArn(region, source),
   }).filter(([name]) => systemNames.includes('All') || systemNames.includes(name));
   const attributes = attributesOf(message).filter(({ name }) => patterns.some((one) => matches(one, name)));
   return {
-    MessageId: firstMessageId(message) ?? messageId(topicId, message),
+    MessageId: id,
     ReceiptHandle: handle,
     Body: body,
     MD5OfBody: md5(body),
