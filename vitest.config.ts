@@ -40,7 +40,7 @@ const SMOKE = ['test/smoke/*.test.ts'];
 const SHARED_CLUSTER = [
   'test/compatibility/released-programs.test.ts',
   'test/programs/examples.test.ts',
-  'test/sqs/{dead-letters,infrastructure,messages,sending}.test.ts',
+  'test/sqs/{dead-letters,infrastructure,messages,sending,without-strict}.test.ts',
 ];
 
 /** These need programs besides Node. `.ci/install-tools` installs them. */

@@ -49,6 +49,7 @@ const ALWAYS = {
     'sqs/infrastructure',
     'sqs/messages',
     'sqs/sending',
+    'sqs/without-strict',
   ],
   languages: ['languages/go-client', 'languages/java-client', 'languages/python-client', 'languages/ruby'],
 };

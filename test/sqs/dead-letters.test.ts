@@ -45,7 +45,11 @@ it('moves a message with its id and attributes, also twice, and its group goes o
     [queue, dead].map(({ name }) => ({
       MessageId,
       Body: 'poison',
-      Attributes: { MessageGroupId: 'g', MessageDeduplicationId: MessageId, DeadLetterQueueSourceArn: expect.stringContaining(name) },
+      Attributes: {
+        MessageGroupId: 'g',
+        MessageDeduplicationId: MessageId,
+        DeadLetterQueueSourceArn: expect.stringContaining(name),
+      },
     })),
   );
   // The moved message's deduplication id does not count in the target.

@@ -20,7 +20,13 @@ beforeAll(async () => {
   for (const address of nodes.endpoints.slice(1)) {
     const cluster = new Cluster({ endpoints: [address] });
     const log = (line: string): void => void lines.push(line);
-    const endpoint = await startSqsEndpoint({ cluster, port: 0, strict: true, limits: { openQueuesMax: 1 }, log });
+    const endpoint = await startSqsEndpoint({
+      cluster,
+      port: 0,
+      strict: true,
+      limits: { openQueuesMax: 1 },
+      log,
+    });
     served.push({ cluster, endpoint });
     clients.push(sqsClient(endpoint.url));
   }

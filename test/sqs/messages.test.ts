@@ -227,6 +227,52 @@ describe('receiving', () => {
   });
 });
 
+describe('a message with a visibility timeout of 0', () => {
+  const SHORT = { WaitTimeSeconds: 0 };
+
+  it('comes with each next poll, beside the messages of other groups', async () => {
+    const queue = await TestQueue.create(sqs);
+    await queue.send('g', 'a');
+    let [message] = await queue.receive();
+    for (let count = 2; count < 7; count++) {
+      await queue.send(`other-${count}`, `${count}`);
+      await queue.changeVisibility(message, 0);
+      message = (await queue.receive(SHORT)).find(({ Body }) => Body === 'a');
+      expect(message?.Attributes?.ApproximateReceiveCount).toBe(`${count}`);
+    }
+  });
+
+  it('comes with the next poll if the receive has set that timeout', async () => {
+    const queue = await TestQueue.create(sqs);
+    await queue.send('g', 'a');
+    await queue.receive({ VisibilityTimeout: 0 });
+    await queue.send('other', 'b');
+    expect(bodies(await queue.receive(SHORT))).toContain('a');
+  });
+
+  it('comes before a backlog of other groups', async () => {
+    const queue = await TestQueue.create(sqs);
+    const producer = nodes.cluster.producer();
+    onTestFinished(() => producer.close());
+    const groups = Array.from({ length: 200 }, (_, at) => `g${at}`);
+    await Promise.all(groups.map((group) => producer.send(queue.name, { group, value: group })));
+    const [first] = await queue.receive({ MaxNumberOfMessages: 1 });
+    await queue.changeVisibility(first, 0);
+    expect(bodies(await queue.receive({ ...SHORT, MaxNumberOfMessages: 1 }))).toEqual([first?.Body]);
+  });
+
+  it('comes with the next poll if no endpoint held its group meanwhile', async () => {
+    const direct = await TestQueue.create(sqs);
+    const [queue, closing] = await elsewhere(direct);
+    await queue.send('g', 'a');
+    const [a] = await queue.receive();
+    await closing.close({ drainMilliseconds: 0 });
+    await direct.send('g', 'b');
+    await direct.changeVisibility(a, 0);
+    expect(bodies(await direct.receive(SHORT))).toContain('a');
+  });
+});
+
 describe('a receipt', () => {
   it('outlives its endpoint, with its timeout, its count and a delete out of order', async () => {
     const direct = await TestQueue.create(sqs, { VisibilityTimeout: '900' });

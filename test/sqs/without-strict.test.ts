@@ -66,7 +66,8 @@ it('refuses only those entries of a batch that lack an id', async () => {
 });
 
 describe('a RedrivePolicy without a usable target', () => {
-  const missingQueue = (): TestQueue => new TestQueue(sqs, `${endpoint.url}/000000000000/${randomUUID()}.fifo`);
+  const missingQueue = (): TestQueue =>
+    new TestQueue(sqs, `${endpoint.url}/000000000000/${randomUUID()}.fifo`);
   const fail = async (queue: TestQueue): Promise<unknown> =>
     queue.changeVisibility((await queue.receive())[0], 0);
 
@@ -75,7 +76,9 @@ describe('a RedrivePolicy without a usable target', () => {
     const { groups } = nodes.cluster.admin;
     await queue.send('g', 'poison');
     await fail(queue);
-    await expect.poll(() => groups.explain(queue.name, 'sqs', 'g'), PATIENCE).toMatchObject({ state: 'parked' });
+    await expect
+      .poll(() => groups.get(queue.name, 'sqs', 'g'), PATIENCE)
+      .toMatchObject({ state: 'parked' });
     await groups.resolve(queue.name, 'sqs', 'g', { type: 'retry' });
   }
 
@@ -98,7 +101,10 @@ describe('a RedrivePolicy without a usable target', () => {
   ])('that names %s ends the moves to the earlier target', async (_what, policyOf) => {
     const earlier = await TestQueue.create(sqs);
     const queue = await TestQueue.create(sqs, { RedrivePolicy: earlier.redrivePolicy(1) });
-    await sqs.setQueueAttributes({ QueueUrl: queue.QueueUrl, Attributes: { RedrivePolicy: policyOf(queue) } });
+    await sqs.setQueueAttributes({
+      QueueUrl: queue.QueueUrl,
+      Attributes: { RedrivePolicy: policyOf(queue) },
+    });
     await expectParking(queue);
     expect(bodies(await queue.receive())).toEqual(['poison']);
   });

@@ -10,6 +10,7 @@ import {
   type Receipt,
   setVisibility,
 } from './receipts.ts';
+import { ReturningGroups } from './returning-groups.ts';
 import { SqsError } from './sqs-error.ts';
 
 /** How far each renewal extends a lease. An endpoint that hangs keeps its groups for this time. */
@@ -50,6 +51,8 @@ export interface HeldGroupsPorts {
   readonly delaySeconds: () => number;
   /** False if one more failure would park a group that must not be parked. */
   readonly mayFail: (head: ConsumedMessage) => boolean;
+  /** True if one more failure parks the group, or moves the message. */
+  readonly isLastAttempt: (head: ConsumedMessage) => boolean;
   /** A group may have become ready, or memory free. */
   readonly onAdvanced: () => void;
 }
@@ -62,6 +65,7 @@ export class HeldGroups {
   /** Approximate memory of all held messages. */
   bytes = 0;
   inFlightMessages = 0;
+  readonly returning: ReturningGroups;
   readonly #ports: HeldGroupsPorts;
   readonly #groups = new Map<string, Group>();
   /** With the time since which each group waits for its turn. */
@@ -73,6 +77,7 @@ export class HeldGroups {
 
   constructor(ports: HeldGroupsPorts) {
     this.#ports = ports;
+    this.returning = new ReturningGroups(ports.clock);
   }
 
   /** Groups that repeat for ever do not count, because they must not keep other groups out. */
@@ -164,6 +169,11 @@ export class HeldGroups {
     await this.#ports.log.change(key, (row) => setVisibility(row, id, seconds, askedAt));
   }
 
+  /** Resolves when a poll can get those of the messages that were given back and come again. */
+  whenReturned(handles: readonly string[]): Promise<void> {
+    return this.returning.wait(handles.map((handle) => this.#parse(handle).key));
+  }
+
   /** Extends all leases, and confirms that this endpoint has lived to answer its polls. */
   renew(): void {
     const { log } = this.#ports;
@@ -184,15 +194,19 @@ export class HeldGroups {
     this.#groups.clear();
     this.#ready.clear();
     this.#repeating.clear();
+    this.returning.endAll();
     this.inFlightMessages = 0;
   }
 
   /** Sends the group's pending acknowledgements or its failure, and notes whether it is ready. */
   advance(key: string): void {
-    const { log, clock, canPostpone, mayFail, onAdvanced } = this.#ports;
+    const { log, clock, canPostpone, isLastAttempt, onAdvanced } = this.#ports;
     const group = this.#groups.get(key);
-    if (group === undefined || group.isChanging || log.phase === 'closed') return;
     const row = log.table.get(key);
+    // Another endpoint may have got the group, and given the message to a poll.
+    const awaited = this.returning.receiptIdOf(key);
+    if (awaited !== undefined && !row.receipts.some(({ id }) => id === awaited)) this.returning.end(key);
+    if (group === undefined || group.isChanging || log.phase === 'closed') return;
     onAdvanced();
     this.#suspend(group);
     this.#acknowledge(group, row);
@@ -214,12 +228,21 @@ export class HeldGroups {
     if (waits.length > 0)
       group.cancelTimer = clock.schedule(Math.max(1, Math.min(...waits)), () => this.advance(key));
     if (this.#available(group, row).length === 0) return;
-    if (receiptOf(row, head)?.state === 'open') this.#expire(group, head);
-    else {
-      // The fence has the time of the group's last turn. So an old backlog starves no other group.
-      this.#ready.set(group, Math.max(head.timestamp, row.fence?.at ?? 0));
-      if (!mayFail(head)) this.#repeating.add(group);
-    }
+    const receipt = receiptOf(row, head);
+    if (receipt?.state === 'open') {
+      if (receipt.givenBack && !isLastAttempt(head)) this.returning.begin(key, receipt.id);
+      this.#expire(group, head);
+    } else this.#makeReady(group, head, row);
+  }
+
+  #makeReady(group: Group, head: ConsumedMessage, row: GroupReceipts): void {
+    const receipt = receiptOf(row, head);
+    // Only once, or a message that always fails would starve all other groups.
+    const goesFirst = receipt?.givenBack === true && receipt.count === 1;
+    // The fence has the time of the group's last turn. So an old backlog starves no other group.
+    this.#ready.set(group, goesFirst ? 0 : Math.max(head.timestamp, row.fence?.at ?? 0));
+    if (!this.#ports.mayFail(head)) this.#repeating.add(group);
+    this.returning.end(group.key);
   }
 
   /** The messages that a poll can get now. */
@@ -258,6 +281,7 @@ export class HeldGroups {
         ...times,
         state: 'open',
         pendingIssuer: log.id,
+        givenBack: seconds === 0 || undefined,
       };
       const others = receiptsFor(row, message).filter((one) => one.sequence !== sequence);
       row.receipts = [...others.slice(1 - GROUP_RECEIPTS_MAX), receipt];

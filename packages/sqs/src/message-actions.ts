@@ -27,10 +27,10 @@ type Operation = (queue: Queue, entries: readonly Fields[], context: ActionConte
 
 const remove = forEach((receiver, entry, askedAt) => receiver.delete(entry.text('ReceiptHandle'), askedAt));
 
-const changeVisibility = forEach(({ groups }, entry, askedAt) => {
+const changeVisibility = forEach((receiver, entry, askedAt) => {
   const name = 'VisibilityTimeout';
   const seconds = required(name, entry.integer(name, 0, VISIBILITY_SECONDS_MAX));
-  return groups.changeVisibility(entry.text('ReceiptHandle'), seconds, askedAt);
+  return receiver.changeVisibility(entry.text('ReceiptHandle'), seconds, askedAt);
 });
 
 /** The actions on messages. */

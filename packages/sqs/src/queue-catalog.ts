@@ -265,7 +265,11 @@ export class QueueCatalog {
   }
 
   /** True if a new `RedrivePolicy` has no target that can take the place of the earlier one. */
-  async #endsMoving({ name, attributes }: QueueDefinition, movesTo: string, policy?: string): Promise<boolean> {
+  async #endsMoving(
+    { name, attributes }: QueueDefinition,
+    movesTo: string,
+    policy?: string,
+  ): Promise<boolean> {
     if (policy === undefined || movesTo !== redriveOf(attributes.RedrivePolicy)?.target) return false;
     return redriveOf(policy)?.target !== movesTo && (await this.#targetOf(name, policy)) === undefined;
   }

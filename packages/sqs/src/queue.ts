@@ -2,6 +2,7 @@ import type { Cluster } from '@seriatim/client';
 import type { SqsLimits } from './limits.ts';
 import { DELIVERIES_MAX } from './queue-attributes.ts';
 import { type QueueDefinition, SUBSCRIPTION } from './queue-catalog.ts';
+import { redriveOf } from './queue-policies.ts';
 import { QueueWriter } from './queue-writer.ts';
 import { ReceiptLog } from './receipt-log.ts';
 import { Receiver } from './receiver.ts';
@@ -82,6 +83,9 @@ export class Queue {
       canPostpone,
       delaySeconds: () => Number(this.definition.attributes.DelaySeconds),
       mayFail: ({ attempt }) => attempt < DELIVERIES_MAX || this.definition.attributes.RedrivePolicy !== '',
+      isLastAttempt: ({ attempt }) =>
+        attempt >=
+        (redriveOf(this.definition.attributes.RedrivePolicy)?.maxReceiveCount ?? Number.POSITIVE_INFINITY),
     });
     this.#receiver.phase = this.#phase;
     this.#receivedAt = clock.now();

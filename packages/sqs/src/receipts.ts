@@ -20,6 +20,8 @@ export interface Receipt {
   pendingIssuer?: string | undefined;
   /** A late change has opened it again. Its failure must not count twice. */
   reopened?: true;
+  /** The client has set the timeout to 0, and so expects the message with its next poll. */
+  givenBack?: true | undefined;
 }
 
 /** What all endpoints know about one group. */
@@ -71,6 +73,7 @@ export function setVisibility(row: GroupReceipts, id: string, seconds: number, a
   receipt.state = 'open';
   receipt.until = Date.now() + seconds * 1000;
   receipt.pendingIssuer = undefined;
+  receipt.givenBack = seconds === 0 || undefined;
 }
 
 const expiredHandle = (): SqsError => new SqsError('InvalidParameterValue', 'the receipt handle has expired');

@@ -8,6 +8,8 @@ import { SqsError } from './sqs-error.ts';
 
 /** The receiver takes messages from its consumer until so many groups are ready. */
 const READY_GROUPS_TARGET = 64;
+/** The same while it expects a message that was given back, which comes behind the backlog. */
+const READY_GROUPS_MAX = 1_024;
 /** Even a short poll waits this long, because a message that was just sent is still on its way. */
 const WAIT_MILLISECONDS_MIN = 100;
 /** The same for a new receiver, whose consumer must connect first. */
@@ -96,6 +98,7 @@ export class Receiver {
       if (flights === null) break;
       if (flights.length === 0) continue;
       if (poll.attemptId !== undefined) this.#attempts.set(poll.attemptId, flights);
+      if (poll.visibilitySeconds === 0) await this.#whenReturned(flights.map(({ handle }) => handle));
       return flights;
     }
     return [];
@@ -105,7 +108,10 @@ export class Receiver {
   #wait(poll: Poll, milliseconds: number): Promise<InFlight[] | null> {
     return new Promise((resolve, reject) => {
       const giveUp = (): void => waiting.answer(null);
-      const cancel = this.#options.clock.schedule(milliseconds, giveUp);
+      const cancel = this.#options.clock.schedule(milliseconds, () => {
+        if (this.groups.returning.size === 0) giveUp();
+        else void this.#serveAfterReturns().then(giveUp);
+      });
       const waiting: WaitingPoll = {
         ...poll,
         answer: (result) => {
@@ -135,6 +141,18 @@ export class Receiver {
     });
   }
 
+  /** Changes a visibility timeout. For 0, it resolves when the next poll can get the message. */
+  async changeVisibility(handle: string, seconds: number, askedAt: number): Promise<void> {
+    await this.groups.changeVisibility(handle, seconds, askedAt);
+    if (seconds === 0) await this.#whenReturned([handle]);
+  }
+
+  #whenReturned(handles: readonly string[]): Promise<void> {
+    // A pump that is full then ends the wait at once.
+    this.#wakePump();
+    return this.groups.whenReturned(handles);
+  }
+
   /** Gives all groups back, which counts as no failure. Waiting polls get `error`, or nothing. */
   async close(error?: Error): Promise<void> {
     this.phase = 'closed';
@@ -159,13 +177,15 @@ export class Receiver {
   async #pump(consumer: Consumer): Promise<void> {
     const groups = this.groups;
     const { limits } = this.#options;
+    const readyMax = (): number => (groups.returning.size > 0 ? READY_GROUPS_MAX : READY_GROUPS_TARGET);
     const mustWait = (): boolean =>
-      this.phase !== 'closed' &&
-      (groups.readyGroups >= READY_GROUPS_TARGET || groups.bytes >= limits.heldBytesMax);
+      this.phase !== 'closed' && (groups.readyGroups >= readyMax() || groups.bytes >= limits.heldBytesMax);
     for await (const batch of consumer.batches()) {
       if (this.phase === 'closed') return;
       for (const message of batch) groups.add(message);
       while (mustWait()) {
+        // No group can come back while the pump waits.
+        groups.returning.endAll();
         await new Promise<void>((resolve) => {
           this.#wakePump = resolve;
         });
@@ -174,11 +194,18 @@ export class Receiver {
   }
 
   #serveSoon(): void {
-    this.#cancelLinger ??= this.#options.clock.schedule(this.#linger, () => {
+    this.#cancelLinger ??= this.#options.clock.schedule(this.#linger, async () => {
+      // A client may have given a message back while no endpoint held its group.
+      if (this.#linger === FIRST_LINGER_MILLISECONDS) await this.groups.returning.wait();
       this.#linger = LINGER_MILLISECONDS;
       this.#cancelLinger = null;
       this.#serve();
     });
+  }
+
+  async #serveAfterReturns(): Promise<void> {
+    await this.groups.returning.wait();
+    this.#serve();
   }
 
   #serve(): void {

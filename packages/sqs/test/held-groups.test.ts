@@ -22,6 +22,7 @@ class Stage {
   counter = 1;
   /** The group of the next lease. */
   group = 'g';
+  isLastAttempt = false;
   readonly #sentAt = Date.now();
   #lease = new AbortController();
 
@@ -38,6 +39,7 @@ class Stage {
       canPostpone: false,
       delaySeconds: () => delaySeconds,
       mayFail: () => mayFail,
+      isLastAttempt: () => this.isLastAttempt,
       onAdvanced: () => {},
     });
   }
@@ -202,6 +204,72 @@ describe('a visibility timeout', () => {
     await expect(stage.groups.changeVisibility(stage.handle(1), 43_200, Date.now())).rejects.toThrow(
       'at most 43190',
     );
+  });
+});
+
+describe('a message that is given back', () => {
+  /** Gives the message back. The result tells whether its client still waits for the answer. */
+  async function giveBack(stage: Stage, sequence: number): Promise<() => Promise<boolean>> {
+    await stage.groups.changeVisibility(stage.handle(sequence), 0, Date.now());
+    const returned = stage.groups.whenReturned([stage.handle(sequence)]).then(() => false);
+    await stage.pass(0);
+    return () => Promise.race([returned, new Promise<boolean>((resolve) => setImmediate(resolve, true))]);
+  }
+
+  async function received(): Promise<Stage> {
+    const stage = new Stage();
+    stage.deliver(1, 2);
+    await stage.take();
+    return stage;
+  }
+
+  it('is awaited until the broker has counted its failure and delivered it again', async () => {
+    const stage = await received();
+    const waits = await giveBack(stage, 1);
+    await stage.pass(1);
+    expect([stage.told, await waits()]).toEqual([['nack 1'], true]);
+    stage.deliver(1, 2);
+    expect([await waits(), await stage.take()]).toEqual([false, [1]]);
+  });
+
+  it.each([
+    ['2 s have passed', (stage: Stage) => stage.pass(2)],
+    ['the receiver closes', (stage: Stage) => stage.groups.clear()],
+    [
+      'another endpoint has given it to a poll',
+      (stage: Stage) =>
+        stage.log.change(stage.handle(1).split('.')[1], (row) => {
+          row.receipts = row.receipts.map((one) => ({ ...one, id: 'newer' }));
+        }),
+    ],
+  ])('is not awaited once %s', async (_what, event) => {
+    const stage = await received();
+    const waits = await giveBack(stage, 1);
+    await event(stage);
+    expect(await waits()).toBe(false);
+  });
+
+  it('is not awaited behind a message in flight, or after its last attempt', async () => {
+    const stage = await received();
+    expect(await (await giveBack(stage, 2))()).toBe(false);
+    stage.isLastAttempt = true;
+    expect([await (await giveBack(stage, 1))(), stage.told]).toEqual([false, ['nack 1']]);
+  });
+
+  it('goes ahead of other groups once, so that it starves none', async () => {
+    const stage = new Stage();
+    stage.deliver(1);
+    stage.group = 'other';
+    stage.deliver(2);
+    stage.group = 'g';
+    await stage.pass(1);
+    const turns = await stage.take(1);
+    for (const _ of [1, 2]) {
+      await giveBack(stage, 1);
+      stage.deliver(1);
+      turns.push(...(await stage.take(1)));
+    }
+    expect(turns).toEqual([1, 1, 2]);
   });
 });
 

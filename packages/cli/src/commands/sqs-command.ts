@@ -29,7 +29,12 @@ export interface SqsOptions extends CommonOptions {
 export async function runSqsEndpoint(terminal: Terminal, options: SqsOptions): Promise<void> {
   const { port, host, insecure, redrive, strict, limit: limits } = options;
   const log = (line: string): void => note(terminal, line);
-  const security = { insecure, accessKeys: accessKeysOf(options), tls: tlsOf(options), grantsOf: grantsOf.bind(null, options) };
+  const security = {
+    insecure,
+    accessKeys: accessKeysOf(options),
+    tls: tlsOf(options),
+    grantsOf: grantsOf.bind(null, options),
+  };
   const cluster = new Cluster(clusterOf(options));
   try {
     const settings = { cluster, port, host, limits, redrive, strict, log };
