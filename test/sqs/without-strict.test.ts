@@ -76,9 +76,7 @@ describe('a RedrivePolicy without a usable target', () => {
     const { groups } = nodes.cluster.admin;
     await queue.send('g', 'poison');
     await fail(queue);
-    await expect
-      .poll(() => groups.get(queue.name, 'sqs', 'g'), PATIENCE)
-      .toMatchObject({ state: 'parked' });
+    await expect.poll(() => groups.get(queue.name, 'sqs', 'g'), PATIENCE).toMatchObject({ state: 'parked' });
     await groups.resolve(queue.name, 'sqs', 'g', { type: 'retry' });
   }
 
