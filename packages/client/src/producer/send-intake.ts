@@ -53,6 +53,8 @@ export interface GroupSendOptions extends SendOptions {
    * The group's last sequence, as the caller knows it; 0: nothing is stored in it. If it is right,
    * all messages are stored. Otherwise none is stored, and the call fails with SEQUENCE_CONFLICT.
    * The error's `details.currentSequence` is then the group's last sequence. Default: any sequence.
+   *
+   * Only 0 also works for messages of several groups. Each group then succeeds or fails alone.
    */
   readonly expectedSequence?: number | undefined;
 }
@@ -132,7 +134,8 @@ export class SendIntake {
       if (options.signal?.aborted === true)
         throw new SeriatimError('CANCELLED', 'cancelled before it was sent');
       const sizes = this.#measure(messages, given);
-      if (options.expectedSequence !== undefined) this.#checkOneRun(topic, messages, sizes);
+      if (options.expectedSequence !== undefined)
+        this.#checkExpectation(topic, messages, sizes, options.expectedSequence);
       const objection = given.validate?.(messages) ?? null;
       if (objection instanceof SeriatimError) throw objection;
       if (given.gathers === true && objection === null) {
@@ -205,16 +208,17 @@ export class SendIntake {
     throw new SeriatimError('BATCH_TOO_LARGE', text, { details: { value: total, limit: CALL_BYTES_MAX } });
   }
 
-  /** The messages of a call with an expected sequence form one run, so they need one request. */
-  #checkOneRun(topic: string, messages: readonly MessageInput[], sizes: Sizes): void {
+  /** With an expected sequence, the messages of a group form one run. So a request must hold them. */
+  #checkExpectation(topic: string, messages: readonly MessageInput[], sizes: Sizes, expected: number): void {
     const { idempotent, requestBytesTarget, requestMessagesMax } = this.#config;
     const refuse = (what: string): SeriatimError =>
       invalidArgument('expectedSequence', `${what}; nothing was sent`);
     if (!idempotent)
       throw refuse('it needs an idempotent producer, which can recognise its own messages in a retry');
-    const group = messages[0]?.group ?? '';
-    if (messages.some((message) => message.group !== group)) throw refuse('it needs messages of one group');
-    const groupBytes = encodeGroupField(group).length;
+    const groups = new Set(messages.map(({ group = '' }) => group));
+    if (groups.size > 1 && expected > 0) throw refuse('above 0, it needs messages of one group');
+    let groupBytes = 0;
+    for (const group of groups) groupBytes = Math.max(groupBytes, encodeGroupField(group).length);
     let bytes = ENVELOPE_BYTES + topic.length;
     for (const size of sizes.each) bytes += 1 + varintSize(size + groupBytes) + size + groupBytes;
     for (const message of messages) bytes += timerBytes(message);

@@ -72,9 +72,23 @@ describe('OrderedProducer: expectedSequence', () => {
     expect(broker.topic('t').groups.get('a')?.lastSequence).toBe(0);
   });
 
-  it('refuses several groups, and stores nothing', async () => {
+  it('takes 0 for several groups, and checks each group alone', async () => {
     const { broker, clock, producer } = setUp();
-    const sent = failure(producer.send('t', messagesOf(2, 2), { expectedSequence: 0 } as never));
+    const isNew = { expectedSequence: 0 } as never;
+    const receipts = await clock.until(producer.send('t', messagesOf(4, 2), isNew));
+    expect(receipts.map(({ sequence }) => sequence)).toEqual([1, 1, 2, 2]);
+    const again = await clock.until(producer.sendSettled('t', messagesOf(3, 3), isNew));
+    expect(again.failures).toMatchObject([
+      { index: 0, error: { code: 'SEQUENCE_CONFLICT', details: { currentSequence: 2 } } },
+      { index: 1, error: { code: 'SEQUENCE_CONFLICT', details: { currentSequence: 2 } } },
+    ]);
+    const { groups } = broker.topic('t');
+    expect(['g0', 'g1', 'g2'].map((group) => groups.get(group)?.lastSequence)).toEqual([2, 2, 1]);
+  });
+
+  it('refuses another sequence for several groups, and stores nothing', async () => {
+    const { broker, clock, producer } = setUp();
+    const sent = failure(producer.send('t', messagesOf(2, 2), { expectedSequence: 1 } as never));
     expect(await clock.until(sent)).toMatchObject({ details: { field: 'expectedSequence' } });
     expect(broker.requests).toEqual([]);
   });
