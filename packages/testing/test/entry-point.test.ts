@@ -185,6 +185,43 @@ describe('a duration as a text', () => {
   });
 });
 
+describe("a program's own field", () => {
+  const warningAbout = (field: string) => [
+    [expect.stringContaining(`"${field}" is ignored, because it is no valid duration`), 'SeriatimWarning'],
+  ];
+
+  it('retention gives a new topic no limit, with one warning', async () => {
+    await using broker = await start();
+    const { topics } = broker.cluster.admin;
+    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+    for (const [index, retention] of [7, 7n, -7, '7', '7 days', true, { days: 7 }].entries()) {
+      const topic = await topics.create({ name: `t${index}`, partitions: 1, retention: retention as never });
+      expect(topic.retentionMs).toBe(0);
+    }
+    await expect(
+      topics.create({ name: 't', retention: '7d', retentionMs: 'x' as never }),
+    ).resolves.toMatchObject({
+      retentionMs: 7 * DAY,
+    });
+    await expect(topics.create({ name: 'u', retentionMs: -7 })).rejects.toMatchObject({
+      details: { field: 'retentionMs' },
+    });
+    expect(warn.mock.calls).toEqual(warningAbout('retention'));
+  });
+
+  it('backoff gives a new subscription the default, unless it is a valid duration', async () => {
+    await using broker = await start();
+    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+    const found: number[] = [];
+    for (const backoff of [250, '2s', { type: 'exponential' }, 'linear', false, [1, 2], -1, '2d']) {
+      const wanted = { topic: 'orders', name: `s${found.length}`, backoff: backoff as never };
+      found.push((await broker.cluster.admin.subscriptions.create(wanted)).backoffMilliseconds);
+    }
+    expect(found).toEqual([250, 2_000, ...new Array(6).fill(1_000)]);
+    expect(warn.mock.calls).toEqual(warningAbout('backoff'));
+  });
+});
+
 describe('a short name without a unit', () => {
   it.for(['retention', 'groupTtl', 'cleanupInterval'])('is refused as the %s of a topic', async (field) => {
     await using broker = await start();
@@ -197,7 +234,8 @@ describe('a short name without a unit', () => {
         details: { field },
       };
       await expect(topics.alter('orders', { [field]: value })).rejects.toMatchObject(refusal);
-      await expect(topics.create({ name: 't', [field]: value })).rejects.toMatchObject(refusal);
+      if (field !== 'retention')
+        await expect(topics.create({ name: 't', [field]: value })).rejects.toMatchObject(refusal);
     }
     expect(await topics.list()).toEqual(before);
     for (const value of [0, null]) {
@@ -206,10 +244,9 @@ describe('a short name without a unit', () => {
     }
   });
 
-  it('is refused as the retention of a topic, in each call', async () => {
+  it('is refused as a change of retention, also in a preview', async () => {
     await using broker = await start();
     const { topics } = broker.cluster.admin;
-    await expect(topics.create({ name: 't', retention: 7 as never })).rejects.toThrow('has no unit');
     await expect(topics.alter('orders', { retention: 7 as never })).rejects.toThrow('has no unit');
     const limits = { topic: 'orders', retentionBytes: 0 };
     await expect(topics.previewRetention({ ...limits, retention: 7 as never })).rejects.toThrow(
@@ -270,7 +307,7 @@ describe('a program of an earlier release', () => {
 describe('a wrong duration from plain JavaScript', () => {
   const message = client.fakeMessage({ group: 'g', value: 'v' });
   const calls: readonly (readonly [string, (cluster: client.Cluster, value: string) => unknown])[] = [
-    ['retention', ({ admin }, retention) => admin.topics.create({ name: 't', retention })],
+    ['retention', ({ admin }, retention) => admin.topics.alter('orders', { retention })],
     ['groupTtl', ({ admin }, groupTtl) => admin.topics.alter('orders', { groupTtl })],
     ['lease', ({ admin }, lease) => admin.subscriptions.alter('orders', 'billing', { lease })],
     ['timeout', ({ admin }, timeout) => admin.nodes.list({ timeout })],

@@ -98,12 +98,13 @@ it('gives a scheduled message the trace context if it has space', async () => {
 
 it('refuses timers in a send to a partition', async () => {
   const { broker } = await setUp();
-  const message = { group, value: 'v', timers: { a: null } };
+  const message = { group, value: 'v', timers: { a: later('v') } };
   await expect(broker.cluster.partitionProducer().send('t', 0, [message])).rejects.toThrow(
     'belongs to a group',
   );
   const empty = { ...message, group: undefined, timers: {} };
-  await broker.cluster.partitionProducer().send('t', 0, [empty]);
+  const own = { ...message, timers: { a: null } };
+  expect(await broker.cluster.partitionProducer().send('t', 0, [empty, own])).toMatchObject({ baseOffset: 0 });
 });
 
 it('checks timers by the schema, and shows them on typed messages', async () => {

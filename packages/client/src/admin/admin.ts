@@ -100,6 +100,7 @@ const NEW_TOPIC = fields<Omit<NewTopic, keyof LegacyRetentionOption>>(
   },
   ['id'],
   { retentionMs: 'retentionMilliseconds' },
+  { retention: Number.MAX_SAFE_INTEGER },
 );
 const ROUTE_FILTER = fields<RouteFilter>({
   topic: nameText,

@@ -10,6 +10,7 @@ import {
   POISON_POLICIES,
   type PoisonPolicy,
   protoName,
+  SUBSCRIPTION_SETTINGS,
   type SubscriptionInfo,
 } from '@seriatim/protocol';
 import {
@@ -180,6 +181,7 @@ export const NEW_SUBSCRIPTION: Check<NewSubscription> = fields<
   { topic: nameText, name: nameText, start: optional(START), steps: optional(flag), ...SETTINGS },
   ['id', 'generation', 'paused', 'ready'],
   { leaseMilliseconds: 'holdMilliseconds' },
+  { backoff: SUBSCRIPTION_SETTINGS.backoffMs.max },
 );
 
 /** The fields of a request that say where a subscription begins. */

@@ -25,6 +25,8 @@ export type Duration = number | string;
 export type Durations<Names> = { readonly [Name in ShortName<Names>]?: Duration | undefined };
 
 type OldNames = Readonly<Record<string, string>>;
+/** The largest number of milliseconds for each short name that programs also use themselves. */
+type SharedNames = Readonly<Record<string, number>>;
 type ShortName<Name> = Name extends `${infer Short}${'Milliseconds' | 'Ms'}` ? Short : never;
 
 /** The longest time that a timer can wait: almost 25 days. */
@@ -78,7 +80,15 @@ export function fromDuration(value: unknown, field: string): unknown {
 
 export const shortName = (name: string): string => name.replace(/(Milliseconds|Ms)$/, '');
 
-const ignoredShortNames = new Set<string>();
+const shownWarnings = new Set<string>();
+
+/** Warns once for each field and reason. */
+function warnIgnored(field: string, reason: string, detail: string): void {
+  const warning = `the option "${field}" is ignored, because ${reason}`;
+  if (shownWarnings.has(warning)) return;
+  shownWarnings.add(warning);
+  process.emitWarning(warning + detail, 'SeriatimWarning');
+}
 
 /**
  * Reads a duration that has two names. If the long name is given, the short name counts only with a
@@ -94,14 +104,29 @@ export function durationIn<T>(given: object, short: string, long: string, check:
       throw invalidArgument(field, `${shown(value)} has no unit; give a text such as "7d", or use ${long}`);
     return check(fromDuration(value, field), field);
   }
-  if (value !== undefined && value !== null && !ignoredShortNames.has(field)) {
-    ignoredShortNames.add(field);
-    const warning = `the option "${field}" is ignored, because it has no unit and "${long}" is given`;
-    process.emitWarning(warning, 'SeriatimWarning');
-  }
+  if (value !== undefined && value !== null) warnIgnored(field, 'it has no unit', ` and "${long}" is given`);
   if (withUnit(longValue) === undefined) return check(longValue, prefix + long);
   const advice = `the option "${field}" takes a text with a unit`;
   throw invalidArgument(prefix + long, `${shown(longValue)} is not a number; ${advice}`);
+}
+
+/**
+ * Like {@link durationIn}, for a short name that might be the program's own field. It ignores a
+ * value that is no duration of at most `most` milliseconds.
+ */
+function sharedDurationIn<T>(given: object, short: string, long: string, check: Check<T>, most: number): T {
+  const value: unknown = Reflect.get(given, short);
+  const longOnly = { [long]: Reflect.get(given, long) };
+  const isRead = withUnit(value) !== undefined || (longOnly[long] === undefined && value !== undefined);
+  if (!isRead) return durationIn({ ...longOnly, [short]: value }, short, long, check);
+  try {
+    const duration = durationIn({ [short]: value }, short, long, check);
+    if (Number(duration ?? 0) <= most) return duration;
+  } catch (error) {
+    if (!(error instanceof SeriatimError)) throw error;
+  }
+  warnIgnored(short, 'it is no valid duration', `; give a text such as "1h", or use "${long}"`);
+  return durationIn(longOnly, short, long, check);
 }
 
 /** Copies changes. It checks each duration, and gives it in milliseconds under its long name. */
@@ -181,13 +206,15 @@ export function nested<T>(checks: Checks<T>, ignored: readonly string[] = []): C
 /**
  * Like {@link nested}, for an object that is an argument itself: errors name its fields alone.
  * `oldNames` gives the deprecated name of a duration, which wins against the long name.
+ * `sharedNames` lists the short names whose wrong values are ignored with a warning.
  */
 export function fields<T>(
   checks: Checks<T>,
   ignored: readonly string[] = [],
   oldNames: OldNames = {},
+  sharedNames: SharedNames = {},
 ): Check<T> {
-  const copy = copier(checks, ignored, oldNames);
+  const copy = copier(checks, ignored, oldNames, sharedNames);
   return (value, field) => copy(object(value, field), '');
 }
 
@@ -211,6 +238,7 @@ function copier<T>(
   checks: Checks<T>,
   ignored: readonly string[],
   oldNames: OldNames = {},
+  sharedNames: SharedNames = {},
 ): (given: Readonly<Record<string, unknown>>, prefix: string) => T {
   const entries = Object.entries(checks).map(
     ([name, check]) => [name, shortName(name), oldNames[name] ?? name, check as Check<unknown>] as const,
@@ -230,8 +258,11 @@ function copier<T>(
     const copy: Record<string, unknown> = {};
     for (const [name, short, old, check] of entries) {
       const long = old === name || (given[old] ?? null) === null ? name : old;
-      const value =
-        short === name ? check(given[name], prefix + name) : durationIn(given, short, long, check, prefix);
+      const most = sharedNames[short];
+      let value: unknown;
+      if (short === name) value = check(given[name], prefix + name);
+      else if (most === undefined) value = durationIn(given, short, long, check, prefix);
+      else value = sharedDurationIn(given, short, long, check, most);
       if (value !== undefined) copy[name] = value;
     }
     return copy as T;

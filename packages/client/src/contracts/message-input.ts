@@ -11,7 +11,7 @@ import { accepting, type Check, fromDigits, invalidArgument, list, object, text 
 import { SeriatimError } from './error.ts';
 import { groupOf, oldTimestampOf } from './legacy.ts';
 import { reasonOf } from './reason.ts';
-import { isMeantAsTimers, readSoleTimer, readTimers, type TimerInput } from './timer-input.ts';
+import { readSoleTimer, readTimersField, type TimerInput } from './timer-input.ts';
 
 /** A message whose content has the right types. Its group is not checked yet. */
 export interface MessageInput extends MessageContent {
@@ -36,7 +36,10 @@ type Header = NonNullable<MessageContent['headers']>[number];
 
 const CONTENT = 'bytes or a string';
 const TIMER_ADVICE = 'to send a message later, use schedule() or the field "timers"';
-const warnedFields = new Set<string>();
+const NO_GROUP = 'a timer belongs to a group, and this call names none';
+/** A warning can name a caller's timer, so their number needs a limit. */
+const WARNINGS_MAX = 32;
+const warnings = new Set<string>();
 const array = accepting<readonly unknown[]>('an array', Array.isArray);
 const content = accepting<string | Uint8Array>(CONTENT, isContent);
 export const valueContent: Check<string | Uint8Array> = accepting(
@@ -134,13 +137,16 @@ export function readMessage(given: unknown, { shared, convert }: MessageOverride
     headers: headers === undefined ? headers : readHeaders(headers),
   };
   if (timers === undefined || timers === null) return input;
-  if (!isMeantAsTimers(timers)) {
-    warnOnce('timers', 'to change timers, give { after, value }, { at, value } or null for each name');
+  const changes = readTimersField(timers, contentReader(convert));
+  if (typeof changes === 'string') {
+    warnOnce('timers', changes);
     return input;
   }
-  const changes = readTimers(timers, contentReader(convert));
-  if (changes !== undefined && shared !== undefined && shared.group === undefined)
-    throw invalidArgument('timers', 'a timer belongs to a group, and this call names none');
+  if (changes !== undefined && shared !== undefined && shared.group === undefined) {
+    if (changes.some((change) => change.content !== undefined)) throw invalidArgument('timers', NO_GROUP);
+    warnOnce('timers', NO_GROUP);
+    return input;
+  }
   return { ...input, timers: changes };
 }
 
@@ -156,9 +162,10 @@ export function contentReader(convert: MessageOverrides['convert']): (timer: unk
 }
 
 function warnOnce(field: string, advice: string): void {
-  if (warnedFields.has(field)) return;
-  warnedFields.add(field);
-  process.emitWarning(`the field "${field}" of a message is ignored; ${advice}`, 'SeriatimWarning');
+  const warning = `the field "${field}" of a message is ignored; ${advice}`;
+  if (warnings.has(warning) || warnings.size >= WARNINGS_MAX) return;
+  warnings.add(warning);
+  process.emitWarning(warning, 'SeriatimWarning');
 }
 
 function readHeaders(given: unknown): Header[] {

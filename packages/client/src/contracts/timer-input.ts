@@ -28,6 +28,7 @@ type Given = Readonly<Record<string, unknown>>;
 type ContentReader = (timer: Given) => MessageContent;
 
 const FIELDS = ['after', 'at', 'value', 'key', 'headers', 'producerTimestamp'];
+const NO_TIMERS = 'to change timers, give { after, value }, { at, value } or null for each name';
 const DAYS = `${TIMER_MILLISECONDS_MAX / 86_400_000} days`;
 const isWithin = (value: unknown, least: number, most: number): boolean =>
   typeof value === 'number' && value >= least && value <= most;
@@ -47,18 +48,44 @@ const dueTime = accepting<number>(
   (value) => isWithin(value, TIMER_AT_MIN, Date.now() + TIMER_MILLISECONDS_MAX),
 );
 
-/** Tells timers, also wrong ones, from an application's own field with the same name. */
-export function isMeantAsTimers(given: unknown): boolean {
-  const hasTime = (one: Given): boolean => 'after' in one || 'at' in one;
-  const isTimer = (one: unknown): boolean => isPlain(one) && (hasTime(one) || 'value' in one);
-  if (!isPlain(given)) return (Array.isArray(given) || isMap(given)) && [...given.values()].some(isTimer);
-  const entries = Object.values(given);
-  const lacksName = hasTime(given) && 'value' in given;
-  return lacksName || entries.some(isTimer) || entries.every((one) => one === null);
+/**
+ * Reads the field `timers` of a message. A program can have a field of its own with that name, so
+ * a value of another form gives a text that says why it is ignored. This throws only for a timer
+ * with a `value` and a bad time, and for timers that break a limit.
+ */
+export function readTimersField(given: unknown, contentOf: ContentReader): TimerInput[] | undefined | string {
+  const candidates = candidatesIn(given);
+  const onlyCancels = isPlain(given) && Object.values(given).every((one) => one === null);
+  if (candidates.length === 0 && !onlyCancels) return NO_TIMERS;
+  try {
+    return readTimers(given, contentOf);
+  } catch (error) {
+    if (!(error instanceof SeriatimError) || candidates.some(hasBadTime)) throw error;
+    const isBadName = isPlain(given) && error.details['field'] === 'timers';
+    if (error.code !== 'INVALID_ARGUMENT' || isBadName) throw error;
+    return error.message;
+  }
 }
 
-/** Reads the field `timers` of a message. Undefined: it changes none. */
-export function readTimers(given: unknown, contentOf: ContentReader): TimerInput[] | undefined {
+/** The objects with a `value` and a time, wherever a caller might have put a timer. */
+function candidatesIn(given: unknown): Given[] {
+  const isCandidate = (one: unknown): one is Given =>
+    isPlain(one) && 'value' in one && ('after' in one || 'at' in one);
+  if (isPlain(given)) return [given, ...Object.values(given)].filter(isCandidate);
+  return Array.isArray(given) || isMap(given) ? [...given.values()].filter(isCandidate) : [];
+}
+
+function hasBadTime(timer: Given): boolean {
+  try {
+    timeOf(timer);
+    return false;
+  } catch {
+    return true;
+  }
+}
+
+/** Undefined: it changes no timer. */
+function readTimers(given: unknown, contentOf: ContentReader): TimerInput[] | undefined {
   const timers = Object.entries(byName(given, 'timers')).map(([name, timer]) => {
     const field = `timers.${timerName(name, 'timers')}`;
     if (timer === undefined) throw invalidArgument(field, 'it is undefined; give a timer, or null to cancel');
@@ -95,14 +122,19 @@ export function readNamedTimer(name: unknown, timer: unknown, contentOf: Content
 }
 
 function readTimer(name: string, timer: Given, contentOf: ContentReader): TimerInput {
-  const { after, at, key, value, headers, producerTimestamp } = timer;
-  if ((after === undefined) === (at === undefined))
-    throw invalidArgument('after', 'a timer needs exactly one of "after" and "at"');
+  const { key, value, headers, producerTimestamp } = timer;
+  const time = timeOf(timer);
   const content = contentOf({ key, value, headers, producerTimestamp });
   checkLimit('INVALID_MESSAGE', content.headers?.length ?? 0, 'headers in a timer', TIMER_HEADERS_MAX);
   checkLimit('MESSAGE_TOO_LARGE', messageSize(content, 0), 'bytes in a timer', TIMER_MESSAGE_BYTES_MAX);
-  if (at !== undefined) return { name, content, atMs: Math.ceil(dueTime(isDate(at) ? +at : at, 'at')) };
-  return { name, content, afterMs: Math.ceil(delay(fromDuration(after, 'after'), 'after')) };
+  return { name, content, ...time };
+}
+
+function timeOf({ after, at }: Given): Pick<TimerInput, 'afterMs' | 'atMs'> {
+  if ((after === undefined) === (at === undefined))
+    throw invalidArgument('after', 'a timer needs exactly one of "after" and "at"');
+  if (at !== undefined) return { atMs: Math.ceil(dueTime(isDate(at) ? +at : at, 'at')) };
+  return { afterMs: Math.ceil(delay(fromDuration(after, 'after'), 'after')) };
 }
 
 function only(timer: Given, known: readonly string[]): Given {

@@ -12,19 +12,14 @@ const WRONG = 'INVALID_ARGUMENT';
 
 it.each<[string, unknown, string, string]>([
   ['both times', { a: { ...timer, at: new Date() } }, WRONG, 'exactly one'],
-  ['no time', { a: { value: 'v' } }, WRONG, 'exactly one'],
-  ['no value', { a: { after: 1 } }, WRONG, 'timers.a: value'],
-  ['a misspelt field', { a: { ...timer, header: [] } }, WRONG, 'timers.a: header'],
+  ['an undefined time', { a: { value: 'v', after: undefined } }, WRONG, 'exactly one'],
   ['an invalid date', { a: { value: 'v', at: new Date('soon') } }, WRONG, 'valid Date'],
   ['seconds', { a: { value: 'v', at: 1.8e9 } }, WRONG, 'not seconds'],
   ['microseconds', { a: { value: 'v', at: 1.8e15 } }, WRONG, 'days ahead'],
   ['no unit', { a: { ...timer, after: '15' } }, WRONG, 'unit'],
   ['a negative time', { a: { ...timer, after: -1 } }, WRONG, '0 ms to'],
   ['too long a time', { a: { ...timer, after: '3661d' } }, WRONG, '3660 days'],
-  ['undefined', { a: undefined, b: timer }, WRONG, 'null to cancel'],
-  ['a Map', new Map([['a', timer]]), WRONG, 'plain object'],
-  ['an array', [timer], WRONG, 'plain object'],
-  ['no name', timer, WRONG, 'timers.after'],
+  ['a bad time in an array', [{ value: 'v', at: '08:00' }], WRONG, 'plain object'],
   ['an empty name', { '': null }, WRONG, '1 to 128'],
   ['a long name', { ['é'.repeat(65)]: null }, WRONG, '1 to 128'],
   ['half a surrogate pair', { '\ud83d': null }, WRONG, 'well-formed'],
@@ -79,9 +74,29 @@ it("ignores an application's own field timers, with one warning", async () => {
   for (const own of [3, false, 'text', [], [null], new Date(), Buffer.of(1), { ms: 1 }, undefined])
     for (const timers of [own, [own], new Map([['own', own]]), { own }, { own, unset: null }])
       await send(timers);
-  await send({ value: 3 });
+  for (const own of [{ value: 3 }, { at: '08:00' }, { after: 1 }])
+    for (const timers of [own, [own], { own }]) await send(timers);
   expect(requests.join()).not.toMatch(/own|unset/);
   expect(warn.mock.calls).toEqual([[expect.stringContaining('"timers"'), 'SeriatimWarning']]);
+});
+
+it.each<[string, unknown, string]>([
+  ['a number as a value', { own: { after: 600, value: 180 } }, 'timers.own: value'],
+  ['another field', { own: { ...timer, unit: 'C' } }, 'timers.own: unit'],
+  ['an undefined entry', { own: timer, b: undefined }, 'null to cancel'],
+  ['a Map', new Map([['own', timer]]), 'plain object'],
+  ['an array', [timer], 'plain object'],
+  ['no name', timer, 'timers.after'],
+])('ignores a field timers with %s, and says once why', async (_name, timers, text) => {
+  const { clock, producer, transport } = setUp();
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  const requests: string[] = [];
+  transport.beforeProduce = (_address, bytes) => void requests.push(`${bytes}`);
+  const message = { ...plain, timers: timers as never };
+  expect(await clock.until(producer.send('t', [message, message]))).toHaveLength(2);
+  expect(requests.join()).not.toContain('own');
+  expect(warn.mock.calls).toEqual([[expect.stringContaining(text), 'SeriatimWarning']]);
 });
 
 it('warns about a time on the message itself, but not about a forwarded message', async () => {
