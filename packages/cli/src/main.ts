@@ -1,4 +1,5 @@
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
+import { askWithCountdown, isBackgroundJob } from './output/countdown.ts';
 import { run } from './program.ts';
 
 /**
@@ -16,12 +17,13 @@ export async function main(): Promise<void> {
   // next write throws BrokenPipe.
   process.stdout.on('error', () => {});
   if (process.argv[2] === 'produce') keepHeapSmall();
+  // A script that runs in a terminal often redirects only one of the three.
+  const canAsk = process.stdout.isTTY && process.stderr.isTTY && process.stdin.isTTY && !isBackgroundJob();
   process.exitCode = await run(process.argv.slice(2), {
     stdout: process.stdout,
     stderr: process.stderr,
     env: process.env,
-    // A script that runs in a terminal often redirects only one of the three.
-    ask: process.stdout.isTTY && process.stderr.isTTY && process.stdin.isTTY ? ask : undefined,
+    ask: canAsk ? (question) => askWithCountdown(question, process.stdin, process.stderr) : undefined,
     onInterrupt,
   });
 }
@@ -57,14 +59,4 @@ function onInterrupt(task: () => void): () => void {
   process.on('SIGTERM', listener);
   // After a signal, the timer removes the listener.
   return () => (timer === undefined ? callOff() : undefined);
-}
-
-/** Reads one line. Ctrl-C and Ctrl-D give an empty answer. */
-async function ask(question: string): Promise<string> {
-  const { createInterface } = await import('node:readline');
-  const lines = createInterface({ input: process.stdin, output: process.stderr });
-  return new Promise<string>((resolve) => {
-    lines.once('close', () => resolve(''));
-    lines.question(question, resolve);
-  }).finally(() => lines.close());
 }

@@ -18,15 +18,16 @@ export interface Terminal {
 /** The option of commands that {@link confirm}. */
 export const YES = ['-y, --yes', "don't ask first; or set SERIATIM_YES=1"] as const;
 
-/** What {@link YES} adds to a command's options. */
+/** The options that decide whether a command asks. {@link YES} adds `yes`. */
 export interface ConfirmOptions {
   readonly yes?: boolean;
+  readonly json?: boolean | undefined;
 }
 
-/** False if nobody can answer, or if the user has agreed in advance. */
-export function mayAsk({ ask, env }: Terminal, { yes }: ConfirmOptions): boolean {
+/** False if nobody can answer, if a program reads the result, or if the user agreed in advance. */
+export function mayAsk({ ask, env }: Terminal, { yes, json }: ConfirmOptions): boolean {
   const agreed = yes === true || /^(1|true|yes)$/i.test(env['SERIATIM_YES'] ?? '');
-  return ask !== undefined && !agreed;
+  return ask !== undefined && json !== true && !agreed;
 }
 
 /**

@@ -125,14 +125,18 @@ describe('on a terminal', () => {
     ],
     ['subscription alter t s --no-retain-unread', REMOVAL],
     ['subscription delete t s', REMOVAL],
-    ['topic alter t --retention 1h --json', REMOVAL],
-  ])('%s asks first, unless --yes is given', async (line, effect) => {
+  ])('%s asks first, unless --yes or --json is given', async (line, effect) => {
     expect(await seriatim(line, REMOVES, '')).toMatchObject({
       code: 1,
       err: `${effect}Continue? [y/N] error: nothing was changed\n`,
       changes: [],
     });
-    for (const done of [await seriatim(line, REMOVES, 'y'), await seriatim(`${line} --yes`, REMOVES, 'n')])
+    for (const done of [
+      await seriatim(line, REMOVES, 'y'),
+      await seriatim(line, REMOVES, 'Yes'),
+      await seriatim(`${line} --yes`, REMOVES, 'n'),
+      await seriatim(`${line} --json`, REMOVES, 'n'),
+    ])
       expect([done.code, done.changes.length]).toEqual([0, 1]);
   });
 
