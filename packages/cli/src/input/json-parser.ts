@@ -1,4 +1,4 @@
-import { Buffer } from 'node:buffer';
+import { Buffer, isUtf8 } from 'node:buffer';
 import { fieldOf, groupOf, isContainer, JSON_TEXT } from './json-group.ts';
 import {
   CARRIAGE_RETURN,
@@ -6,6 +6,8 @@ import {
   type InputRecord,
   LINE_FEED,
   lineEnds,
+  type Notify,
+  notUtf8,
   type Parser,
   RECORD_BYTES_MAX,
   shown,
@@ -25,6 +27,8 @@ const OPEN_ARRAY = 0x5b;
 const CLOSE_ARRAY = 0x5d;
 const OPEN_OBJECT = 0x7b;
 const CLOSE_OBJECT = 0x7d;
+/** Decoding gives this character for bytes that are not UTF-8. */
+const REPLACEMENT = '\ufffd';
 const TEXT_OR_SPACE = new RegExp(String.raw`(${JSON_TEXT})|\s+`, 'g');
 
 /** A record, and the index of the first byte after it. */
@@ -36,19 +40,24 @@ interface Found {
 /**
  * Reads a sequence of JSON objects, or of arrays that hold them, with any line breaks. It only
  * finds where a record ends; `JSON.parse` checks the record.
+ *
+ * A record that fills a line is stored byte for byte, so only its group must be UTF-8.
  */
 export class JsonParser implements Parser {
   line = 1;
   readonly #field: string;
+  readonly #notify: Notify;
   /** A field such as `0` can name an element, so an array can be a record itself. */
   readonly #isIndex: boolean;
   /** The line where the open array of records begins; 0 outside of such an array. */
   #listLine = 0;
   /** No record or bracket came before on this line. */
   #isLineStart = true;
+  #hasOtherBytes = false;
 
-  constructor(field: string) {
+  constructor(field: string, notify: Notify) {
     this.#field = field;
+    this.#notify = notify;
     this.#isIndex = /^\d+(?:\.|$)/.test(field);
   }
 
@@ -110,7 +119,7 @@ export class JsonParser implements Parser {
     // Each level needs two brackets, so a short line can't be nested too deeply.
     if (bytes[end - 1] !== CLOSE_OBJECT || end - start > 2 * NESTING_DEPTH_MAX) return null;
     const json = bytes.toString('utf8', start, end);
-    if (json.includes('\r')) return null;
+    if (json.includes('\r') || json.includes(REPLACEMENT)) return null;
     let object: unknown;
     try {
       object = JSON.parse(json);
@@ -147,16 +156,40 @@ export class JsonParser implements Parser {
     }
     if (end - padding > RECORD_BYTES_MAX) throw tooLong(line);
     const json = bytes.toString('utf8', start, end);
-    const group = groupOf(parsed(json, line, extent.lineEnds > 0), json, this.#field, line);
+    const group = isUtf8(bytes.subarray(start, extent.end < 0 ? end : extent.end))
+      ? groupOf(parsed(json, line, extent.lineEnds > 0), json, this.#field, line)
+      : this.#groupAmongOtherBytes(json, isWholeLine);
     const value = isWholeLine ? bytes.subarray(padding, end) : Buffer.from(json.replace(TEXT_OR_SPACE, '$1'));
     this.line += extent.lineEnds;
     return { record: { line, group, value }, end };
+  }
+
+  /** Gives the group of a record that is not UTF-8. Replaced bytes in a group could merge groups. */
+  #groupAmongOtherBytes(json: string, isWholeLine: boolean): string {
+    const { line } = this;
+    if (!isWholeLine) throw notUtf8(line + lineEnds(Buffer.from(json.slice(0, json.indexOf(REPLACEMENT)))));
+    let group: string;
+    try {
+      group = groupOf(JSON.parse(json), json, this.#field, line);
+    } catch {
+      // The encoding is the likely cause: it can hide the field's name, or look like an escape.
+      throw notUtf8(line);
+    }
+    if (group.includes(REPLACEMENT)) throw notUtf8(line);
+    if (!this.#hasOtherBytes) {
+      this.#notify(
+        `Line ${line} is not UTF-8. Such lines keep their bytes. To convert them, give --encoding, such as --encoding windows-1252.`,
+      );
+    }
+    this.#hasOtherBytes = true;
+    return group;
   }
 
   /** Measures an unusual space, or the byte order mark of a joined file. Refuses other text. */
   #blankBytes(bytes: Buffer, at: number): number {
     const [character = ''] = bytes.toString('utf8', at, at + 4);
     if (character.trim() === '') return Buffer.byteLength(character);
+    if (character === REPLACEMENT) throw notUtf8(this.line);
     const [text = ''] = bytes.toString('utf8', at, at + 256).split(/[\r\n]/);
     const advice = this.#listLine === this.line ? ' For a table, give --format csv.' : '';
     throw new InputError(

@@ -7,7 +7,7 @@ export interface InputRecord {
   /** The record's first line in the file, counted from 1. */
   readonly line: number;
   readonly group: string;
-  /** JSON in UTF-8, on one line. */
+  /** JSON on one line. It is UTF-8, unless it is a line of the file that has other bytes. */
   readonly value: Buffer;
 }
 
@@ -22,7 +22,7 @@ export interface Parser {
   read(bytes: Buffer, isLast: boolean): Generator<InputRecord, number, void>;
 }
 
-/** Takes a sentence for the user about a part of the input that is left out. */
+/** Takes a sentence for the user about a part of the input that is left out, or not decoded. */
 export type Notify = (text: string) => void;
 
 /** The input can't be read from `line` on. The message is safe to print on a terminal. */
@@ -53,6 +53,15 @@ export function tooLong(line: number): InputError {
     line,
     `line ${line} begins a record of more than ${RECORD_BYTES_MAX} bytes, which is the limit. ` +
       'Look for a quote or a bracket that is not closed, or split the record.',
+  );
+}
+
+/** The error for bytes that must be decoded, and are not UTF-8. */
+export function notUtf8(line: number): InputError {
+  return new InputError(
+    line,
+    `line ${line} is not UTF-8. Name the file's encoding with --encoding, such as --encoding windows-1252, ` +
+      'or save the file as UTF-8.',
   );
 }
 

@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { createReadStream, statSync } from 'node:fs';
 import { Readable } from 'node:stream';
-import { Transcoder } from '@seriatim/protocol/text';
+import { type Transcoded, Transcoder } from '@seriatim/protocol/text';
 import { UsageError } from '../options/usage.ts';
 import type { TableOptions } from './csv-header.ts';
 import { CsvParser } from './csv-parser.ts';
@@ -12,6 +12,7 @@ import {
   type InputRecord,
   lineEnds,
   type Notify,
+  notUtf8,
   type Parser,
   RECORD_BYTES_MAX,
   restOfLineEnd,
@@ -189,7 +190,7 @@ class ChunkReader {
   }
 
   *read(chunk: Buffer, isLastChunk: boolean): Generator<InputRecord, void, void> {
-    const { utf8, fault } = this.#transcoder.read(chunk, isLastChunk);
+    const { utf8, fault } = this.#textOf(chunk, isLastChunk);
     const isLast = isLastChunk && fault === null;
     const all = this.#rest.length === 0 ? utf8 : Buffer.concat([this.#rest, utf8]);
     const start = this.#isAfterReturn ? restOfLineEnd(all, 0) : 0;
@@ -203,16 +204,23 @@ class ChunkReader {
     if (end > 0) this.#isAfterReturn = all[end - 1] === CARRIAGE_RETURN;
     if (fault !== null) {
       const line = this.lastLine();
+      if (fault === 'is not UTF-8') throw notUtf8(line);
       throw new InputError(line, `line ${line} ${fault}. ${adviceFor(fault)}`);
     }
     if (this.#rest.length > RECORD_BYTES_MAX) throw tooLong(this.#parser?.line ?? 1);
   }
+
+  /** Without an encoding, the parser of JSON also gets the bytes that are not UTF-8. */
+  #textOf(chunk: Buffer, isLast: boolean): Transcoded {
+    const text = this.#transcoder.read(chunk, isLast);
+    if (text.undecoded === undefined || this.#options.encoding !== undefined) return text;
+    const parser =
+      this.#parser ?? parserFor(Buffer.concat([this.#rest, text.utf8]), false, this.#options, this.#notify);
+    return parser instanceof JsonParser ? { utf8: text.undecoded, fault: null } : text;
+  }
 }
 
 function adviceFor(fault: string): string {
-  if (fault === 'is not UTF-8') {
-    return "Name the file's encoding with --encoding, such as --encoding windows-1252, or save the file as UTF-8.";
-  }
   if (fault.endsWith('plain big5'))
     return 'Convert the file first, such as with iconv -f BIG5-HKSCS -t UTF-8.';
   if (fault.startsWith('is UTF-8')) {
@@ -229,11 +237,11 @@ function parserFor(
   notify: Notify,
 ): Parser | null {
   const { groupField, format } = options;
-  if (format === 'json') return new JsonParser(groupField);
+  if (format === 'json') return new JsonParser(groupField, notify);
   if (format === 'csv' || TABLE_OPTIONS.some((name) => options[name] !== undefined))
     return new CsvParser(options, notify);
   const text = bytes.toString().trimStart();
   if (!isLast && /^(?:\[\s*[a-z]{0,4})?$/.test(text)) return null;
   const isJson = /^(?:\{|\[\s*(?:[[\]{"\d-]|true|false|null|$))/.test(text);
-  return isJson ? new JsonParser(groupField) : new CsvParser(options, notify);
+  return isJson ? new JsonParser(groupField, notify) : new CsvParser(options, notify);
 }

@@ -2,7 +2,7 @@ import { Buffer } from 'node:buffer';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { PassThrough } from 'node:stream';
+import { PassThrough, Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { RECORD_BYTES_MAX } from '../../src/input/parser.ts';
@@ -95,6 +95,31 @@ describe('JSON', () => {
     await expectRecords(`[${line}]`, [[1, 'a', '{"id":"a","t":"} \\" \\\\","x":1.10}']]);
   });
 
+  it.each<[string, string[], string[], Options?]>([
+    ['Latin-1', ['{"id":"a","t":"M\xfcller"}', ' {"\xe9":"\xa0\xe9", "id":"b"}\t'], ['a', 'b']],
+    ['a group in UTF-8', ['{"id":"a"}', '{"id":"\xc3\xa4","t":"\xc3"}'], ['a', 'ä']],
+    ['arrays as records', ['["a","\xfc"]', '["b","\xff"]'], ['a', 'b'], { groupField: '0' }],
+  ])('keeps lines with other bytes than UTF-8, and says so once: %s', async (_, lines, groups, options) => {
+    const inputs = [raw(`${lines.join('\n')}\n`), raw(lines.join('\r\n')), gzipSync(raw(lines.join('\n')))];
+    for (const chunks of inputs.flatMap(cuts)) {
+      const notes: string[] = [];
+      const records = [];
+      const batches = recordsOf(Readable.from(chunks), { groupField: 'id', ...options }, (text) => {
+        notes.push(text);
+      });
+      for await (const batch of batches) records.push(...batch);
+      expect(records).toEqual(
+        lines.map((line, at) => ({ line: at + 1, group: groups[at], value: raw(line) })),
+      );
+      expect(notes).toEqual([expect.stringContaining('Such lines keep their bytes')]);
+    }
+  });
+
+  it('refuses other bytes in a value if the encoding is given as UTF-8', async () => {
+    const { error } = await read([raw('{"id":"a","t":"\xfc"}\n')], { encoding: 'utf-8' });
+    expect(error?.message).toContain('line 1 is not UTF-8');
+  });
+
   it.each(['17', '-4', '9007199254740993', '1.0', '1e3', '-0', '1.00000000000000000001', '1e999'])(
     'takes the number %s as it is written',
     (number) => {
@@ -132,6 +157,9 @@ describe('JSON', () => {
       "line 2 is not UTF-8. Name the file's encoding with --encoding",
     ],
     [raw(`[${B},\n{\n"id":"\xfc"}]`), 1, 3, 'line 3 is not UTF-8'],
+    [raw(`[${B},\n{"id":"a","t":"\xfc"}]`), 1, 2, 'line 2 is not UTF-8'],
+    [raw(`${B}\n{"\xecd":"a"}\n`), 1, 2, 'line 2 is not UTF-8'],
+    [raw(`${B}\n\xa0\n`), 1, 2, 'line 2 is not UTF-8'],
     [`${A}\n{"id":\n${TWO}`, 1, 2, 'line 2 is not JSON'],
     [`${A}\n{"id":"a\n${TWO}`, 1, 2, 'line 2 is not JSON'],
     [`${A}\n{"id":"a"`, 1, 2, 'line 2 is not JSON'],
@@ -260,6 +288,7 @@ describe('CSV', () => {
     ['id,n\na,"1\nb,"2"\n', 0, 2, 'text after the closing quote'],
     ['id,n\na,1\n "a",2\n', 1, 3, 'a space before the quote'],
     ['id;n\na;1\n1,23457E+15;2\n', 1, 3, 'rounded'],
+    [raw('id,n\na,1\nb,\xfc\n'), 1, 3, 'line 3 is not UTF-8'],
     [raw('id,n\na,1\nM\xfcller,2\n'), 1, 3, 'line 3 is not UTF-8'],
   ])('refuses with the line and the cause (%#)', expectRefusal);
 

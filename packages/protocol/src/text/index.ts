@@ -47,6 +47,8 @@ export interface Transcoded {
   readonly utf8: Buffer;
   /** Completes a sentence that begins with `line N`, such as `is not UTF-8`. It ends the text. */
   readonly fault: string | null;
+  /** With the fault `is not UTF-8`: all bytes, for a caller that can go on without decoding them. */
+  readonly undecoded?: Buffer;
 }
 
 const EMPTY = Buffer.alloc(0);
@@ -184,6 +186,7 @@ function fromUtf8(bytes: Buffer): Transcoded {
   return {
     utf8: bytes.subarray(0, completeBytes(bytes.subarray(0, end), 'utf-8')),
     fault: 'is not UTF-8',
+    undecoded: bytes,
   };
 }
 
