@@ -104,7 +104,9 @@ it('refuses timers in a send to a partition', async () => {
   );
   const empty = { ...message, group: undefined, timers: {} };
   const own = { ...message, timers: { a: null } };
-  expect(await broker.cluster.partitionProducer().send('t', 0, [empty, own])).toMatchObject({ baseOffset: 0 });
+  expect(await broker.cluster.partitionProducer().send('t', 0, [empty, own])).toMatchObject({
+    baseOffset: 0,
+  });
 });
 
 it('checks timers by the schema, and shows them on typed messages', async () => {

@@ -164,7 +164,7 @@ export class JsonParser implements Parser {
     return { record: { line, group, value }, end };
   }
 
-  /** Gives the group of a record that is not UTF-8. Replaced bytes in a group could merge groups. */
+  /** Gives the group of a record that is not UTF-8. Replaced bytes could merge groups. */
   #groupAmongOtherBytes(json: string, isWholeLine: boolean): string {
     const { line } = this;
     if (!isWholeLine) throw notUtf8(line + lineEnds(Buffer.from(json.slice(0, json.indexOf(REPLACEMENT)))));

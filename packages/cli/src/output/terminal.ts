@@ -18,14 +18,15 @@ export interface Terminal {
 /** The option of commands that {@link confirm}. */
 export const YES = ['-y, --yes', "don't ask first; or set SERIATIM_YES=1"] as const;
 
-/** The options that decide whether a command asks. {@link YES} adds `yes`. */
+/** What {@link YES} adds to a command's options. */
 export interface ConfirmOptions {
   readonly yes?: boolean;
-  readonly json?: boolean | undefined;
 }
 
+type AskOptions = ConfirmOptions & { readonly json?: boolean | undefined };
+
 /** False if nobody can answer, if a program reads the result, or if the user agreed in advance. */
-export function mayAsk({ ask, env }: Terminal, { yes, json }: ConfirmOptions): boolean {
+export function mayAsk({ ask, env }: Terminal, { yes, json }: AskOptions): boolean {
   const agreed = yes === true || /^(1|true|yes)$/i.test(env['SERIATIM_YES'] ?? '');
   return ask !== undefined && json !== true && !agreed;
 }
@@ -36,7 +37,7 @@ export function mayAsk({ ask, env }: Terminal, { yes, json }: ConfirmOptions): b
  */
 export async function confirm(
   terminal: Terminal,
-  options: ConfirmOptions,
+  options: AskOptions,
   effect: () => string | Promise<string>,
 ): Promise<void> {
   if (terminal.ask === undefined || !mayAsk(terminal, options)) return;

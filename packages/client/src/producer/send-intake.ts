@@ -208,7 +208,7 @@ export class SendIntake {
     throw new SeriatimError('BATCH_TOO_LARGE', text, { details: { value: total, limit: CALL_BYTES_MAX } });
   }
 
-  /** With an expected sequence, the messages of a group form one run. So a request must hold them. */
+  /** With an expected sequence, each group forms one run. The call must fit into one request. */
   #checkExpectation(topic: string, messages: readonly MessageInput[], sizes: Sizes, expected: number): void {
     const { idempotent, requestBytesTarget, requestMessagesMax } = this.#config;
     const refuse = (what: string): SeriatimError =>

@@ -47,7 +47,7 @@ export interface Transcoded {
   readonly utf8: Buffer;
   /** Completes a sentence that begins with `line N`, such as `is not UTF-8`. It ends the text. */
   readonly fault: string | null;
-  /** With the fault `is not UTF-8`: all bytes, for a caller that can go on without decoding them. */
+  /** With the fault `is not UTF-8`: all bytes, for a caller that need not decode them. */
   readonly undecoded?: Buffer;
 }
 
