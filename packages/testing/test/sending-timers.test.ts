@@ -131,3 +131,12 @@ it('checks timers by the schema, and shows them on typed messages', async () => 
   await broker.advance('11s');
   expect(seen).toEqual([{ value: 1 }, { value: 2 }, { value: 3, timer: { name: 'a', due } }]);
 });
+
+it('explains a misfit by its own value, also behind timers that are ignored', async () => {
+  const { broker } = await setUp();
+  const producer = broker.cluster.topic('t', { schema }).producer();
+  const ignored = { group, value: 1, timers: { a: later(2), b: undefined as never } };
+  await expect(producer.send([ignored, { group, value: 'x' as never }])).rejects.toThrow(
+    /message 1: .*no number; nothing was sent/,
+  );
+});

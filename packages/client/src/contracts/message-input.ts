@@ -11,10 +11,16 @@ import { accepting, type Check, fromDigits, invalidArgument, list, object, text 
 import { SeriatimError } from './error.ts';
 import { groupOf, oldTimestampOf } from './legacy.ts';
 import { reasonOf } from './reason.ts';
-import { readSoleTimer, readTimersField, type TimerInput } from './timer-input.ts';
+import {
+  type ContentInput,
+  type IgnoreReason,
+  readSoleTimer,
+  readTimersField,
+  type TimerInput,
+} from './timer-input.ts';
 
 /** A message whose content has the right types. Its group is not checked yet. */
-export interface MessageInput extends MessageContent {
+export interface MessageInput extends ContentInput {
   readonly group: string | undefined;
   /** Never empty. */
   readonly timers?: readonly TimerInput[] | undefined;
@@ -33,13 +39,14 @@ export interface MessageOverrides {
 }
 
 type Header = NonNullable<MessageContent['headers']>[number];
+type IgnoredField = 'expectedSequence' | 'delay' | 'after' | 'at' | 'timer' | 'timers';
+type WarningReason = IgnoreReason | 'no group';
 
 const CONTENT = 'bytes or a string';
 const TIMER_ADVICE = 'to send a message later, use schedule() or the field "timers"';
 const NO_GROUP = 'a timer belongs to a group, and this call names none';
-/** A warning can name a caller's timer, so their number needs a limit. */
-const WARNINGS_MAX = 32;
-const warnings = new Set<string>();
+/** The keys come from a fixed set, so no input can make it grow or hide another warning. */
+const warnings = new Set<`${IgnoredField}: ${WarningReason}`>();
 const array = accepting<readonly unknown[]>('an array', Array.isArray);
 const content = accepting<string | Uint8Array>(CONTENT, isContent);
 export const valueContent: Check<string | Uint8Array> = accepting(
@@ -130,6 +137,7 @@ export function readMessage(given: unknown, { shared, convert }: MessageOverride
     group: (shared === undefined ? groupOf(message) : shared.group) as string | undefined,
     key: key === undefined || isContent(key) ? key : content(key, 'key'),
     value: convert?.(value) ?? (isContent(value) ? value : valueContent(value, 'value')),
+    original: convert === undefined ? undefined : value,
     producerTimestamp:
       producerTimestamp === undefined || producerTimestamp === null
         ? undefined
@@ -137,14 +145,13 @@ export function readMessage(given: unknown, { shared, convert }: MessageOverride
     headers: headers === undefined ? headers : readHeaders(headers),
   };
   if (timers === undefined || timers === null) return input;
-  const changes = readTimersField(timers, contentReader(convert));
-  if (typeof changes === 'string') {
-    warnOnce('timers', changes);
-    return input;
-  }
-  if (changes !== undefined && shared !== undefined && shared.group === undefined) {
+  const field = readTimersField(timers, contentReader(convert));
+  if (field.type === 'ignored') warnOnce('timers', field.advice, field.reason);
+  if (field.type !== 'changes') return input;
+  const { changes } = field;
+  if (shared !== undefined && shared.group === undefined) {
     if (changes.some((change) => change.content !== undefined)) throw invalidArgument('timers', NO_GROUP);
-    warnOnce('timers', NO_GROUP);
+    warnOnce('timers', NO_GROUP, 'no group');
     return input;
   }
   return { ...input, timers: changes };
@@ -161,11 +168,11 @@ export function contentReader(convert: MessageOverrides['convert']): (timer: unk
   return (timer) => readMessage(timer, { convert });
 }
 
-function warnOnce(field: string, advice: string): void {
-  const warning = `the field "${field}" of a message is ignored; ${advice}`;
-  if (warnings.has(warning) || warnings.size >= WARNINGS_MAX) return;
-  warnings.add(warning);
-  process.emitWarning(warning, 'SeriatimWarning');
+function warnOnce(field: IgnoredField, advice: string, reason: WarningReason = 'own field'): void {
+  const key = `${field}: ${reason}` as const;
+  if (warnings.has(key)) return;
+  warnings.add(key);
+  process.emitWarning(`the field "${field}" of a message is ignored; ${advice}`, 'SeriatimWarning');
 }
 
 function readHeaders(given: unknown): Header[] {

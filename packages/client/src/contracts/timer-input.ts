@@ -1,7 +1,7 @@
 /** Checks a caller's timers. The broker would refuse a whole request for one wrong timer. */
 import { Buffer } from 'node:buffer';
 import { randomUUID } from 'node:crypto';
-import { isDate, isMap } from 'node:util/types';
+import { isDate, isMap, isUint8Array } from 'node:util/types';
 import {
   GROUP_TIMER_BYTES_MAX,
   GROUP_TIMERS_MAX,
@@ -16,18 +16,33 @@ import {
 import { accepting, type Check, fromDuration, invalidArgument, object } from './arguments.ts';
 import { SeriatimError, type SeriatimErrorCode } from './error.ts';
 
+/** The checked content of a message or a timer. */
+export interface ContentInput extends MessageContent {
+  /** The caller's value, if `value` was converted from it. */
+  readonly original?: unknown;
+}
+
 /** A checked change of a timer. Without `content`, it cancels the timer. */
 export interface TimerInput {
   readonly name: string;
   readonly afterMs?: number;
   readonly atMs?: number;
-  readonly content?: MessageContent;
+  readonly content?: ContentInput;
 }
 
-type Given = Readonly<Record<string, unknown>>;
-type ContentReader = (timer: Given) => MessageContent;
+/** Why the field `timers` is ignored. A field's name means that this field of a timer is wrong. */
+export type IgnoreReason = 'own field' | 'no names' | 'no timer' | 'unknown field' | (typeof FIELDS)[number];
 
-const FIELDS = ['after', 'at', 'value', 'key', 'headers', 'producerTimestamp'];
+/** What the field `timers` of a message asks for. `changes` is never empty. */
+export type TimersField =
+  | { readonly type: 'none' }
+  | { readonly type: 'changes'; readonly changes: readonly TimerInput[] }
+  | { readonly type: 'ignored'; readonly reason: IgnoreReason; readonly advice: string };
+
+type Given = Readonly<Record<string, unknown>>;
+type ContentReader = (timer: Given) => ContentInput;
+
+const FIELDS = ['after', 'at', 'value', 'key', 'headers', 'producerTimestamp'] as const;
 const NO_TIMERS = 'to change timers, give { after, value }, { at, value } or null for each name';
 const DAYS = `${TIMER_MILLISECONDS_MAX / 86_400_000} days`;
 const isWithin = (value: unknown, least: number, most: number): boolean =>
@@ -50,28 +65,44 @@ const dueTime = accepting<number>(
 
 /**
  * Reads the field `timers` of a message. A program can have a field of its own with that name, so
- * a value of another form gives a text that says why it is ignored. This throws only for a timer
- * with a `value` and a bad time, and for timers that break a limit.
+ * a value of another form is ignored. This throws only for a timer with a `value` and a bad or
+ * missing time, and for timers that break a limit.
  */
-export function readTimersField(given: unknown, contentOf: ContentReader): TimerInput[] | undefined | string {
+export function readTimersField(given: unknown, contentOf: ContentReader): TimersField {
   const candidates = candidatesIn(given);
   const onlyCancels = isPlain(given) && Object.values(given).every((one) => one === null);
-  if (candidates.length === 0 && !onlyCancels) return NO_TIMERS;
+  if (candidates.length === 0 && !onlyCancels)
+    return { type: 'ignored', reason: 'own field', advice: NO_TIMERS };
   try {
-    return readTimers(given, contentOf);
+    const changes = readTimers(given, contentOf);
+    return changes.length === 0 ? { type: 'none' } : { type: 'changes', changes };
   } catch (error) {
     if (!(error instanceof SeriatimError) || candidates.some(hasBadTime)) throw error;
     const isBadName = isPlain(given) && error.details['field'] === 'timers';
     if (error.code !== 'INVALID_ARGUMENT' || isBadName) throw error;
-    return error.message;
+    return { type: 'ignored', reason: ignoreReasonOf(error), advice: error.message };
   }
 }
 
-/** The objects with a `value` and a time, wherever a caller might have put a timer. */
+function ignoreReasonOf({ details: { field, timer } }: SeriatimError): IgnoreReason {
+  if (timer === undefined) return field === 'timers' ? 'no names' : 'no timer';
+  const [root] = String(field).split(/[.[]/);
+  return FIELDS.find((known) => known === root) ?? 'unknown field';
+}
+
+/**
+ * The objects with a `value` and a time, wherever a caller might have put a timer. A named entry
+ * with text or bytes as its `value` needs no time to count, because its time may be misspelt.
+ */
 function candidatesIn(given: unknown): Given[] {
   const isCandidate = (one: unknown): one is Given =>
     isPlain(one) && 'value' in one && ('after' in one || 'at' in one);
-  if (isPlain(given)) return [given, ...Object.values(given)].filter(isCandidate);
+  const hasContent = (one: unknown): one is Given =>
+    isPlain(one) && (typeof one['value'] === 'string' || isUint8Array(one['value']));
+  if (isPlain(given)) {
+    const entries = Object.values(given);
+    return [...[given, ...entries].filter(isCandidate), ...entries.filter(hasContent)];
+  }
   return Array.isArray(given) || isMap(given) ? [...given.values()].filter(isCandidate) : [];
 }
 
@@ -84,8 +115,7 @@ function hasBadTime(timer: Given): boolean {
   }
 }
 
-/** Undefined: it changes no timer. */
-function readTimers(given: unknown, contentOf: ContentReader): TimerInput[] | undefined {
+function readTimers(given: unknown, contentOf: ContentReader): TimerInput[] {
   const timers = Object.entries(byName(given, 'timers')).map(([name, timer]) => {
     const field = `timers.${timerName(name, 'timers')}`;
     if (timer === undefined) throw invalidArgument(field, 'it is undefined; give a timer, or null to cancel');
@@ -106,7 +136,7 @@ function readTimers(given: unknown, contentOf: ContentReader): TimerInput[] | un
   checkLimit('TOO_MANY_TIMERS', sizes.length, 'timers', GROUP_TIMERS_MAX);
   checkLimit('TOO_MANY_TIMERS', timers.length - sizes.length, 'timers to cancel', GROUP_TIMERS_MAX);
   checkLimit('TOO_MANY_TIMERS', bytes, 'bytes of timers', GROUP_TIMER_BYTES_MAX);
-  return timers.length === 0 ? undefined : timers;
+  return timers;
 }
 
 /** Reads the argument of `schedule`, or without `contentOf` that of `cancelTimer`. */

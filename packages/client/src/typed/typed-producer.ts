@@ -21,8 +21,8 @@ import type { SchemaIssue, SchemaResult, StandardSchema } from './standard-schem
 
 const JSON_HINT = ' (values travel as JSON, so the schema must accept a Date as a string, for example)';
 
-/** A value as JSON, the index of its message, and the text that names its timer in an error. */
-type Part = Pick<MessageInput, 'value'> & { readonly index: number; readonly place: string };
+/** A value and its JSON, its message's index, and the text that names its timer in an error. */
+type Part = Pick<MessageInput, 'value' | 'original'> & { readonly index: number; readonly place: string };
 
 /** A message to send to a typed topic. */
 export interface TypedOrderedMessage<Value> extends Omit<OrderedMessage, 'value'> {
@@ -106,12 +106,8 @@ export class TypedProducer<Value> {
   }
 
   #arguments(messages: unknown, options: unknown, gathers = false): SendArguments {
-    const values: unknown[] = [];
-    const convert = (value: unknown): string => {
-      values.push(value);
-      return fitting(writeValue(value), 'the value');
-    };
-    const validate: SendArguments['validate'] = (read) => this.#validate(read, values);
+    const convert = (value: unknown): string => fitting(writeValue(value), 'the value');
+    const validate: SendArguments['validate'] = (read) => this.#validate(read);
     return { topic: this.#topic, messages, options, gathers, convert, validate };
   }
 
@@ -119,18 +115,17 @@ export class TypedProducer<Value> {
    * Validates what consumers will see: the values as they are read back from JSON. For example, a
    * Date arrives as a string. The result is a promise only if the schema is asynchronous.
    */
-  #validate(messages: readonly MessageInput[], values: readonly unknown[]): Objection | Promise<Objection> {
-    // In the order of `values`: each message, and then its timers.
+  #validate(messages: readonly MessageInput[]): Objection | Promise<Objection> {
     const parts: Part[] = [];
-    messages.forEach(({ value, timers = [], timersOnly }, index) => {
-      if (!timersOnly) parts.push({ value, index, place: '' });
+    messages.forEach(({ value, original, timers = [], timersOnly }, index) => {
+      if (!timersOnly) parts.push({ value, original, index, place: '' });
       for (const { name, content } of timers)
-        if (content) parts.push({ value: content.value, index, place: timersOnly ? '' : `timers.${name}: ` });
+        if (content) parts.push({ ...content, index, place: timersOnly ? '' : `timers.${name}: ` });
     });
-    const objections = parts.map((part, at) =>
+    const objections = parts.map((part) =>
       withResult(
         () => readValue(this.#schema, part.value),
-        ({ issues }) => (issues === undefined ? null : this.#misfit(values[at], part, issues)),
+        ({ issues }) => (issues === undefined ? null : this.#misfit(part, issues)),
         (cause) => {
           const { index, place } = part;
           const message = `message ${index}: ${place}the schema threw: ${reasonOf(cause)}; nothing was sent`;
@@ -145,14 +140,14 @@ export class TypedProducer<Value> {
   }
 
   /** Makes the error for a value whose JSON does not fit. It says so if the value itself fits. */
-  #misfit(value: unknown, part: Part, issues: readonly SchemaIssue[]): Objection | Promise<Objection> {
-    const { index, place } = part;
+  #misfit(part: Part, issues: readonly SchemaIssue[]): Objection | Promise<Objection> {
+    const { original, index, place } = part;
     const refusal = (hint: string): SeriatimError => {
       const message = `message ${index}: ${place}${describeIssues(issues)}${hint}; nothing was sent`;
       return new SeriatimError('INVALID_MESSAGE', message, { details: { index, issues } });
     };
     return withResult(
-      () => this.#schema['~standard'].validate(value),
+      () => this.#schema['~standard'].validate(original),
       (result) => refusal(result.issues === undefined ? JSON_HINT : ''),
       () => refusal(''),
     );

@@ -10,8 +10,17 @@ const many = <T>(count: number, one: T) =>
   Object.fromEntries(Array.from({ length: count }, (_, at) => [`n${at}`, one]));
 const WRONG = 'INVALID_ARGUMENT';
 
+/** Loads the client again, so that it has shown no warning yet. */
+async function setUpUnwarned(): Promise<ReturnType<typeof setUp>> {
+  vi.resetModules();
+  return (await import('./producer-setup.ts')).setUp();
+}
+
 it.each<[string, unknown, string, string]>([
   ['both times', { a: { ...timer, at: new Date() } }, WRONG, 'exactly one'],
+  ['no time', { a: { value: 'v' } }, WRONG, 'exactly one'],
+  ['bytes and no time', { a: { value: Buffer.of(1) } }, WRONG, 'exactly one'],
+  ['a misspelt time', { a: { value: 'v', afer: '1h' } }, WRONG, 'timers.a: afer'],
   ['an undefined time', { a: { value: 'v', after: undefined } }, WRONG, 'exactly one'],
   ['an invalid date', { a: { value: 'v', at: new Date('soon') } }, WRONG, 'valid Date'],
   ['seconds', { a: { value: 'v', at: 1.8e9 } }, WRONG, 'not seconds'],
@@ -88,7 +97,7 @@ it.each<[string, unknown, string]>([
   ['an array', [timer], 'plain object'],
   ['no name', timer, 'timers.after'],
 ])('ignores a field timers with %s, and says once why', async (_name, timers, text) => {
-  const { clock, producer, transport } = setUp();
+  const { clock, producer, transport } = await setUpUnwarned();
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
   onTestFinished(() => warn.mockRestore());
   const requests: string[] = [];
@@ -97,6 +106,19 @@ it.each<[string, unknown, string]>([
   expect(await clock.until(producer.send('t', [message, message]))).toHaveLength(2);
   expect(requests.join()).not.toContain('own');
   expect(warn.mock.calls).toEqual([[expect.stringContaining(text), 'SeriatimWarning']]);
+});
+
+it('warns once for each reason, however many names the ignored timers have', async () => {
+  const { clock, producer } = await setUpUnwarned();
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  const send = (fields: object) => clock.until(producer.send('t', { ...plain, ...fields }));
+  for (let at = 0; at < 40; at++) await send({ timers: { [`n${at}`]: { ...timer, [`f${at}`]: 1 } } });
+  await send({ timers: { late: { after: 1, value: 1 } } });
+  await send({ delay: 1 });
+  expect(warn.mock.calls.map(([text]) => text)).toEqual(
+    ['timers.n0: f0', 'timers.late: value', '"delay"'].map((text) => expect.stringContaining(text)),
+  );
 });
 
 it('warns about a time on the message itself, but not about a forwarded message', async () => {
