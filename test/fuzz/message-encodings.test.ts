@@ -257,6 +257,25 @@ describe("a message that can't be decoded", () => {
     });
   });
 
+  // The wrong length hides the group of its message, so that event has an empty group.
+  it.each([
+    ['acknowledged', [' 1', ' 1', 'text 3', 'text 3']],
+    ['rejected', [' 1', ' 1']],
+  ])('is reported only when it fails, after an earlier message is %s', (earlier, expected) => {
+    spoil();
+    return withWorkScene({ maxDeliveries: 2 }, async (scene) => {
+      await store(scene, MESSAGES);
+      const consumer = scene.cluster.consumer(NAMES);
+      const failed: string[] = [];
+      consumer.events.on('failed', ({ group, sequence }) => void failed.push(`${group} ${sequence}`));
+      void consumer.run((message) => {
+        if (earlier === 'rejected' && message.group === 'text') message.reject();
+      });
+      await scene.sleep(5_000);
+      expect(failed.sort()).toEqual(expected);
+    });
+  });
+
   it('fails only its own group: SQS', async () => {
     spoil();
     const received = await receivedBySqs(MESSAGES, READABLE.length);

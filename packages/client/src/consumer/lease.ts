@@ -50,6 +50,8 @@ interface Unreadable {
   /** The sequence of the message that arrived before it. */
   readonly after: number;
   readonly failure: Failure;
+  /** Called if the lease ends with `failure`. It can end in another way before that. */
+  readonly onFailed: () => void;
 }
 
 interface Watcher {
@@ -250,14 +252,14 @@ export class Lease {
       this.stream.changed(this);
     }
     if (this.trial !== null) this.#endTrial();
-    if (this.ackTo === unreadable?.after) this.#endWith(unreadable.failure);
+    if (this.ackTo === unreadable?.after) this.#endWithUnreadable(unreadable);
     return true;
   }
 
   /** Fails an unreadable message as soon as the messages up to `after` are acknowledged. */
-  failAfter(after: number, failure: Failure): void {
-    this.unreadable = { after, failure };
-    if (this.ackTo >= after) this.#endWith(failure);
+  failAfter(unreadable: Unreadable): void {
+    this.unreadable = unreadable;
+    if (this.ackTo >= unreadable.after) this.#endWithUnreadable(unreadable);
   }
 
   /** True if the broker must still learn more than that the lease was given back. */
@@ -426,6 +428,11 @@ export class Lease {
     this.failure = failure;
     this.stream?.failed(this, failure);
     this.end('LEASE_LOST');
+  }
+
+  #endWithUnreadable({ failure, onFailed }: Unreadable): void {
+    this.#endWith(failure);
+    onFailed();
   }
 
   #endTrial(): void {

@@ -361,12 +361,12 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     const sequence = run.sequence + index;
     const reason = `the message can't be decoded: ${cause.message}`;
     const failure = { kind: SETTLEMENT_KIND_NACK, sequence, milliseconds: NACK_BACKOFF, reason };
-    lease.failAfter(index === 0 ? lastBefore : sequence - 1, failure);
     const { topic, partition, group } = lease;
     const attempt = index === 0 ? run.attempt : 1;
     const event = { topic, partition, group, sequence, attempt, error: new Error(reason, { cause }) };
-    // The application's listener must not run in the middle of a response.
-    this.#options.clock.soon(() => this.#options.listener.unreadable(event));
+    // The application's listener must not run in the middle of a response or an acknowledgement.
+    const onFailed = (): void => this.#options.clock.soon(() => this.#options.listener.unreadable(event));
+    lease.failAfter({ after: index === 0 ? lastBefore : sequence - 1, failure, onFailed });
   }
 
   #schedule(): void {
