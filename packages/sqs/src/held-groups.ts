@@ -44,6 +44,14 @@ interface Group {
   cancelTimer: () => void;
 }
 
+/** The place of a ready group in the queue for polls. */
+interface Place {
+  /** The time since which the group waits for its turn. */
+  readonly since: number;
+  /** How often the group's first message was received, if a client gave it back; otherwise 0. */
+  readonly givenBackAfter: number;
+}
+
 export interface HeldGroupsPorts {
   readonly clock: Pick<ClientClock, 'schedule'>;
   readonly log: Pick<ReceiptLog, 'id' | 'scope' | 'phase' | 'table' | 'change'>;
@@ -68,8 +76,9 @@ export class HeldGroups {
   readonly returning: ReturningGroups;
   readonly #ports: HeldGroupsPorts;
   readonly #groups = new Map<string, Group>();
-  /** With the time since which each group waits for its turn. */
-  readonly #ready = new Map<Group, number>();
+  readonly #ready = new Map<Group, Place>();
+  /** True if the last turn went to a group that had jumped the queue. */
+  #lastTurnJumped = false;
   /** Ready groups that are delivered again without counting a failure, possibly for ever. */
   readonly #repeating = new Set<Group>();
   /** The last acknowledgement of each group, until the broker answers whether it is durable. */
@@ -114,8 +123,9 @@ export class HeldGroups {
     const { log } = this.#ports;
     const taken = new Map<Group, Promise<InFlight[]>>();
     let left = count;
-    for (const [group] of [...this.#ready].sort((one, other) => one[1] - other[1])) {
+    for (const { group, jumps } of this.#turns()) {
       if (left <= 0) break;
+      this.#lastTurnJumped = jumps;
       const share = Math.min(left, this.#available(group, log.table.get(group.key)).length);
       left -= share;
       this.#count(group, group.inFlight + share);
@@ -129,6 +139,19 @@ export class HeldGroups {
       await Promise.all(flights.map((flight) => this.#undo(flight)));
       return [];
     });
+  }
+
+  /**
+   * The ready groups in the order of their turns. A message that was given back jumps the queue.
+   * From its second receive on, it does not jump right after another jump. Otherwise a message that
+   * always fails would starve all other groups.
+   */
+  #turns(): { readonly group: Group; readonly jumps: boolean }[] {
+    const turns = [...this.#ready].map(([group, { since, givenBackAfter }]) => {
+      const jumps = givenBackAfter === 1 || (givenBackAfter > 1 && !this.#lastTurnJumped);
+      return { group, since, jumps };
+    });
+    return turns.sort((one, other) => Number(other.jumps) - Number(one.jumps) || one.since - other.since);
   }
 
   /** Takes back a receive that reached no client. */
@@ -237,10 +260,9 @@ export class HeldGroups {
 
   #makeReady(group: Group, head: ConsumedMessage, row: GroupReceipts): void {
     const receipt = receiptOf(row, head);
-    // Only once, or a message that always fails would starve all other groups.
-    const goesFirst = receipt?.givenBack === true && receipt.count === 1;
+    const givenBackAfter = receipt?.givenBack === true ? receipt.count : 0;
     // The fence has the time of the group's last turn. So an old backlog starves no other group.
-    this.#ready.set(group, goesFirst ? 0 : Math.max(head.timestamp, row.fence?.at ?? 0));
+    this.#ready.set(group, { since: Math.max(head.timestamp, row.fence?.at ?? 0), givenBackAfter });
     if (!this.#ports.mayFail(head)) this.#repeating.add(group);
     this.returning.end(group.key);
   }

@@ -55,7 +55,8 @@ export class Receiver {
   #connectedAt = 0;
   /** True until the delete that made it connect is acknowledged, or a lease time has passed. */
   #isNeeded = (): boolean => false;
-  #linger = FIRST_LINGER_MILLISECONDS;
+  /** True until the linger after the first arrival is over. A new poll waits for that too. */
+  #awaitsFirstArrivals = true;
   #cancelLinger: (() => void) | null = null;
   #cancelRenewal = (): void => {};
   #wakePump = (): void => {};
@@ -124,7 +125,7 @@ export class Receiver {
       };
       poll.signal.addEventListener('abort', giveUp);
       this.#polls.add(waiting);
-      if (this.#linger === LINGER_MILLISECONDS) this.#serve();
+      if (!this.#awaitsFirstArrivals) this.#serve();
     });
   }
 
@@ -194,17 +195,18 @@ export class Receiver {
   }
 
   #serveSoon(): void {
-    this.#cancelLinger ??= this.#options.clock.schedule(this.#linger, async () => {
+    const linger = this.#awaitsFirstArrivals ? FIRST_LINGER_MILLISECONDS : LINGER_MILLISECONDS;
+    this.#cancelLinger ??= this.#options.clock.schedule(linger, async () => {
       // A client may have given a message back while no endpoint held its group.
-      if (this.#linger === FIRST_LINGER_MILLISECONDS) await this.groups.returning.wait();
-      this.#linger = LINGER_MILLISECONDS;
+      if (this.#awaitsFirstArrivals) await this.groups.returning.waitBriefly();
+      this.#awaitsFirstArrivals = false;
       this.#cancelLinger = null;
       this.#serve();
     });
   }
 
   async #serveAfterReturns(): Promise<void> {
-    await this.groups.returning.wait();
+    await this.groups.returning.waitBriefly();
     this.#serve();
   }
 

@@ -2,6 +2,8 @@ import type { ClientClock } from '@seriatim/client/internal';
 
 /** The broker may give a group to another consumer, so the endpoint waits only this long. */
 const RETURN_MILLISECONDS_MAX = 2_000;
+/** A poll waits less, because it may have nothing to do with the groups that are away. */
+const POLL_MILLISECONDS_MAX = 200;
 
 interface Return {
   /** The receipt of the message that was given back. */
@@ -49,8 +51,18 @@ export class ReturningGroups {
     for (const key of this.#returns.keys()) this.end(key);
   }
 
-  /** Resolves when these groups are back, or not expected any more. Default: all that are away. */
-  async wait(keys: readonly string[] = [...this.#returns.keys()]): Promise<void> {
+  /** Resolves when these groups are back, or not expected any more. */
+  async wait(keys: readonly string[]): Promise<void> {
     await Promise.all(keys.map((key) => this.#returns.get(key)?.ended));
+  }
+
+  /** Waits for all groups that are away, but only as long as a poll may be delayed. */
+  waitBriefly(): Promise<void> {
+    return new Promise((resolve) => {
+      const cancel = this.#clock.schedule(POLL_MILLISECONDS_MAX, resolve);
+      void this.wait([...this.#returns.keys()])
+        .then(cancel)
+        .then(resolve);
+    });
   }
 }

@@ -256,20 +256,35 @@ describe('a message that is given back', () => {
     expect([await (await giveBack(stage, 1))(), stage.told]).toEqual([false, ['nack 1']]);
   });
 
-  it('goes ahead of other groups once, so that it starves none', async () => {
+  it('delays a poll by at most 200 ms', async () => {
+    const stage = await received();
+    const waits = await giveBack(stage, 1);
+    const polled = vi.fn();
+    void stage.groups.returning.waitBriefly().then(polled);
+    await stage.pass(0.1);
+    expect(polled).not.toHaveBeenCalled();
+    await stage.pass(0.1);
+    expect([polled.mock.calls.length, await waits()]).toEqual([1, true]);
+  });
+
+  it('goes ahead of other groups at every second turn, so that it starves none', async () => {
     const stage = new Stage();
     stage.deliver(1);
-    stage.group = 'other';
-    stage.deliver(2);
+    for (const sequence of [2, 3, 4]) {
+      stage.group = `other ${sequence}`;
+      stage.deliver(sequence);
+    }
     stage.group = 'g';
     await stage.pass(1);
     const turns = await stage.take(1);
-    for (const _ of [1, 2]) {
-      await giveBack(stage, 1);
-      stage.deliver(1);
+    while (turns.length < 7) {
+      if (turns.at(-1) === 1) {
+        await giveBack(stage, 1);
+        stage.deliver(1);
+      }
       turns.push(...(await stage.take(1)));
     }
-    expect(turns).toEqual([1, 1, 2]);
+    expect(turns).toEqual([1, 1, 2, 1, 3, 1, 4]);
   });
 });
 
