@@ -31,9 +31,9 @@ export class WireWriter extends ByteWriter {
     this.varint(value);
   }
 
-  /** An int64 field: negative numbers take ten bytes, as two's complement. */
+  /** An int64 field, also beyond 2^53. Negative numbers take ten bytes, as two's complement. */
   int64Field(field: number, value: number): void {
-    if (value >= 0) {
+    if (value >= 0 && value <= Number.MAX_SAFE_INTEGER) {
       this.varintField(field, value);
       return;
     }

@@ -13,6 +13,7 @@ import {
   GROUP_RESOLUTION_RETRY,
   GROUP_RESOLUTION_SKIP,
   type Message,
+  type MessageContent,
   MessageWalker,
   messageSize,
   POISON_POLICY_PARK,
@@ -192,6 +193,9 @@ export function subscriptionInfo(state: MetaView, subscription: SubscriptionView
   };
 }
 
+/** The largest int64 that JavaScript has. The decoder rounds larger ones up to 2^63. */
+const TIMESTAMP_MAX = 2 ** 63 - 1_024;
+
 /** Reads how a request wants to resolve a group. Throws as {@link replacementBytes} does. */
 export function resolutionOf(
   limits: ProduceLimits,
@@ -232,10 +236,10 @@ function replacementBytes(limits: ProduceLimits, group: string, replacement: Mes
     const message = `the replacement has group ${JSON.stringify(given.slice(0, 300))}; it must have the group that is resolved, or none`;
     throw new RefusalError('INVALID_GROUP', message);
   }
-  const content = {
+  const content: MessageContent = {
     key: replacement.key.length === 0 ? undefined : replacement.key,
     value: replacement.value,
-    timestamp: replacement.producerTimestampMs,
+    producerTimestamp: Math.min(replacement.producerTimestampMs, TIMESTAMP_MAX),
     headers: replacement.headers,
   };
   const groupField = group === '' ? Buffer.alloc(0) : encodeGroupField(group);

@@ -371,6 +371,18 @@ describe('administration of groups', () => {
     expect(decodeMessage(bytes, 0, bytes.length)).toMatchObject({ group: 'a', value: Buffer.from('new') });
   });
 
+  it.each([1.7e12, -1, 2 ** 60, 2 ** 63 - 1_024, -(2 ** 63)])(
+    'keeps the time stamp %d of a replacement',
+    async (time) => {
+      const { call, partition } = setUp();
+      const replacement = { ...MESSAGE, producerTimestampMs: time };
+      await call('ResolveGroup', { ...RESOLVE, resolution: 3, replacement });
+      const action = partition(1).acts[0]?.action;
+      const bytes = Buffer.from(action?.type === 'replace' ? action.replacement : []);
+      expect(decodeMessage(bytes, 0, bytes.length)).toMatchObject({ group: 'a', producerTimestamp: time });
+    },
+  );
+
   it.each([
     [{ resolution: 0 }, 'INVALID_REQUEST'],
     [{ resolution: 3 }, 'INVALID_REQUEST'],
