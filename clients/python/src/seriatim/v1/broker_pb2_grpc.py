@@ -17,13 +17,13 @@ class BrokerStub(object):
     - `seriatim-leader`: host:port of the node to ask instead, where known.
 
     Every call may end with INVALID_ARGUMENT (INVALID_REQUEST: unknown field, field given twice,
-    wrong wire type, bytes that stop in the middle, text that is not UTF-8, a number above 2^53),
+    wrong wire type, bytes that stop in the middle, text that is not UTF-8, a number out of range),
     UNAVAILABLE (NOT_READY, SHUTTING_DOWN, PEER_UNREACHABLE), DEADLINE_EXCEEDED (DEADLINE) and
     INTERNAL; the comments below name what else it may end with. A secured cluster also checks
     credentials, rights and limits: see the service Access.
 
-    64-bit numbers are at most 2^53 - 1 on this API. Times are milliseconds since 1970-01-01 UTC,
-    sizes are bytes.
+    64-bit numbers are at most 2^53 - 1 on this API. Only `producer_timestamp_ms` of a Message may be
+    any 64-bit value. Times are milliseconds since 1970-01-01 UTC, sizes are bytes.
     """
 
     def __init__(self, channel):
@@ -151,13 +151,13 @@ class BrokerServicer(object):
     - `seriatim-leader`: host:port of the node to ask instead, where known.
 
     Every call may end with INVALID_ARGUMENT (INVALID_REQUEST: unknown field, field given twice,
-    wrong wire type, bytes that stop in the middle, text that is not UTF-8, a number above 2^53),
+    wrong wire type, bytes that stop in the middle, text that is not UTF-8, a number out of range),
     UNAVAILABLE (NOT_READY, SHUTTING_DOWN, PEER_UNREACHABLE), DEADLINE_EXCEEDED (DEADLINE) and
     INTERNAL; the comments below name what else it may end with. A secured cluster also checks
     credentials, rights and limits: see the service Access.
 
-    64-bit numbers are at most 2^53 - 1 on this API. Times are milliseconds since 1970-01-01 UTC,
-    sizes are bytes.
+    64-bit numbers are at most 2^53 - 1 on this API. Only `producer_timestamp_ms` of a Message may be
+    any 64-bit value. Times are milliseconds since 1970-01-01 UTC, sizes are bytes.
     """
 
     def GetCapabilities(self, request, context):
@@ -490,13 +490,13 @@ class Broker(object):
     - `seriatim-leader`: host:port of the node to ask instead, where known.
 
     Every call may end with INVALID_ARGUMENT (INVALID_REQUEST: unknown field, field given twice,
-    wrong wire type, bytes that stop in the middle, text that is not UTF-8, a number above 2^53),
+    wrong wire type, bytes that stop in the middle, text that is not UTF-8, a number out of range),
     UNAVAILABLE (NOT_READY, SHUTTING_DOWN, PEER_UNREACHABLE), DEADLINE_EXCEEDED (DEADLINE) and
     INTERNAL; the comments below name what else it may end with. A secured cluster also checks
     credentials, rights and limits: see the service Access.
 
-    64-bit numbers are at most 2^53 - 1 on this API. Times are milliseconds since 1970-01-01 UTC,
-    sizes are bytes.
+    64-bit numbers are at most 2^53 - 1 on this API. Only `producer_timestamp_ms` of a Message may be
+    any 64-bit value. Times are milliseconds since 1970-01-01 UTC, sizes are bytes.
     """
 
     @staticmethod
