@@ -1,4 +1,4 @@
-import type { NodeId } from '@seriatim/multiraft';
+import { META_SHARD, type NodeId } from '@seriatim/multiraft';
 import {
   type CreateTopicRequest,
   RefusalError,
@@ -66,7 +66,7 @@ export class MetaAdmin {
       partitions,
       replicas,
       ...this.#storable(name, settings),
-      ...this.#placing(),
+      ...this.#placing(replicas),
     } as const;
     const { topic } = await this.#context.submitChecked(command, deadline).catch((error: unknown) => {
       // The request takes any number of replicas, and this node has heard of the topic only now.
@@ -101,7 +101,8 @@ export class MetaAdmin {
     if (partitions !== 0) {
       checkPartitions(name, partitions);
       await waits.untilEveryNodeKnows('topics that get more partitions', MOVES_LEVEL, deadline);
-      await submitChecked({ type: 'growTopic', name, partitions, ...this.#placing() }, deadline);
+      const placing = this.#placing(state.topic(name)?.replicas ?? REPLICAS_DEFAULT);
+      await submitChecked({ type: 'growTopic', name, partitions, ...placing }, deadline);
     }
     await submitChecked({ type: 'alterTopic', name, settings }, deadline);
     const look = (): TopicView | undefined => {
@@ -154,11 +155,19 @@ export class MetaAdmin {
     throw new RefusalError(featureLevel === 0 ? 'NOT_READY' : 'UNSUPPORTED', message);
   }
 
-  /** What a command that places replicas has besides them. */
-  #placing(): Stamp & { readonly avoid: readonly NodeId[] } {
+  /**
+   * What a command that places replicas has besides them. It avoids a node that is not a member of
+   * the meta shard yet, if enough others are left. A restart of that node would replace its
+   * replicas as after a lost disk, and one really lost disk would then leave a new partition
+   * without a majority.
+   */
+  #placing(replicas: number): Stamp & { readonly avoid: readonly NodeId[] } {
     const { clock, alive, token, state } = this.#context;
-    const avoid = state.nodes().flatMap(({ id }) => (alive(id) ? [] : [id]));
-    return { avoid, token: token(), time: clock.wallTime() };
+    const joining = state.unfilledReplicas().flatMap(({ node, shard }) => (shard === META_SHARD ? node : []));
+    const nodes = state.nodes().map(({ id }) => id);
+    const joined = nodes.filter((id) => alive(id) && !joining.includes(id));
+    const usable = joined.length >= replicas ? joined : nodes.filter((id) => alive(id));
+    return { avoid: nodes.filter((id) => !usable.includes(id)), token: token(), time: clock.wallTime() };
   }
 
   /**
