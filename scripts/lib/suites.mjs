@@ -54,18 +54,24 @@ const ALWAYS = {
   languages: ['languages/go-client', 'languages/java-client', 'languages/python-client', 'languages/ruby'],
 };
 
-/** CI runs one of these in turn. A file belongs to the first one that has its path. */
+/**
+ * CI runs one of these in turn, so each should take at most three minutes. A file belongs to the
+ * first one that has its path.
+ */
 const LONG_PROOFS = {
   backup: ['backup/'],
   chaos: ['chaos/', 'crowd/', 'demo/'],
   conformance: ['languages/conformance'],
   console: ['console/', 'monitoring/', 'tracing/'],
+  subscriptions: ['consumers/subscriptions'],
   consumers: ['consumers/'],
   damage: ['damage/', 'disks/'],
   failover: ['failover/', 'costs/'],
-  installers: ['programs/install', 'programs/packaging', 'kubernetes/'],
+  installers: ['programs/install'],
   integration: ['integration/', 'sdk/'],
+  kubernetes: ['kubernetes/'],
   ledger: ['steps/', 'timers/'],
+  packaging: ['programs/packaging'],
   programs: ['programs/', 'languages/', 'recipes/'],
   security: ['security/', 'proxies/'],
   sqs: ['sqs/'],
