@@ -135,9 +135,11 @@ test('a producer beyond its rate learns the limit and when to retry', async () =
     await as({ name: 'hasty', allow: ['produce:*'], limits: { messagesPerSecond: 1 } }),
   );
   const batch = Array.from({ length: 100 }, () => ({ group: 'h', value: '' }));
+  // The first send also connects, and makes the group's route. So it needs the usual time limit.
+  await producer.send('orders', batch);
   const sending = async (): Promise<void> => {
     // Each node allows one request.
-    for (let sent = 0; sent < 4; sent++) await producer.send('orders', batch, { timeoutMilliseconds: 2_000 });
+    for (let sent = 1; sent < 4; sent++) await producer.send('orders', batch, { timeoutMilliseconds: 5_000 });
   };
   await expect(sending()).rejects.toMatchObject({
     code: 'LIMIT_EXCEEDED',
