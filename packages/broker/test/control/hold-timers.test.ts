@@ -15,7 +15,12 @@ function metaAt(featureLevel: number) {
   executeCommand(tables, { type: 'form', clusterId: 'c', nodes: ids(1) }, INDEX);
   for (const id of ids(1)) executeCommand(tables, { type: 'registerNode', id, ...start }, INDEX);
   const commands: MetaCommand[] = [];
-  const state = { featureLevel, topic: () => tables.topicsByName.get('t'), nodes: () => [{ id: 1 }] };
+  const state = {
+    featureLevel,
+    topic: () => tables.topicsByName.get('t'),
+    nodes: () => [{ id: 1 }],
+    unfilledReplicas: () => [],
+  };
   const admin = new MetaAdmin({
     state,
     cluster: { nodes: ids(1) },
