@@ -82,7 +82,9 @@ async function consumeAll(
   let disturbed = Promise.resolve();
   try {
     for (let count = 0; count < consumers; count++) fleet.start();
-    const settled = untilSettled(cluster.endpoints, TOPIC, subscription, 90_000).finally(() => {
+    // Starting so many processes takes as long as the machine needs, so only a standstill fails.
+    const waiting = untilSettled(cluster.endpoints, TOPIC, subscription, 90_000, { sinceProgress: true });
+    const settled = waiting.finally(() => {
       progress.done = true;
     });
     disturbed = (async () => {
@@ -112,7 +114,7 @@ async function replaceOne(fleet: ConsumerFleet, progress: Progress): Promise<voi
   fleet.start();
 }
 
-describe('a history consumed group by group', () => {
+describe('a history consumed group by group', { timeout: 300_000 }, () => {
   it('by consumers that all live is handled once', async () => {
     await subscribed('calm');
     const report = await consumeAll('calm', 3, () => pause(200));

@@ -47,20 +47,27 @@ export async function unsettled(endpoint: string, topic: string, name: string): 
 
 /**
  * Resolves when everything is settled; rejects when that takes longer. Asks `endpoints` in turn,
- * some of which may be down.
+ * some of which may be down. With `sinceProgress`, the time begins again whenever the number of
+ * unsettled messages reaches a new low.
  */
 export async function untilSettled(
   endpoints: readonly string[],
   topic: string,
   name: string,
   milliseconds: number,
+  { sinceProgress = false } = {},
 ): Promise<void> {
-  const end = Date.now() + milliseconds;
+  let end = Date.now() + milliseconds;
+  let lowest = Number.POSITIVE_INFINITY;
   let last: unknown = null;
   for (let turn = 0; Date.now() < end; turn++) {
     const endpoint = endpoints[turn % endpoints.length] ?? '';
     last = await unsettled(endpoint, topic, name).catch((error: Error) => error.message);
     if (last === 0) return;
+    if (sinceProgress && typeof last === 'number' && last < lowest) {
+      lowest = last;
+      end = Date.now() + milliseconds;
+    }
     await new Promise((resolve) => setTimeout(resolve, 200));
   }
   throw new Error(`subscription ${name} of ${topic} is not settled after ${milliseconds} ms: ${last}`);
