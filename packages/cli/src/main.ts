@@ -16,6 +16,8 @@ export async function main(): Promise<void> {
   // If the reader goes away (`… | head`), stdout emits an error. It is ignored here, because the
   // next write throws BrokenPipe.
   process.stdout.on('error', () => {});
+  // A note that can't be written must not end a command, least of all a server such as `sqs`.
+  process.stderr.on('error', () => {});
   if (process.argv[2] === 'produce') keepHeapSmall();
   // A script that runs in a terminal often redirects only one of the three.
   const canAsk = process.stdout.isTTY && process.stderr.isTTY && process.stdin.isTTY && !isBackgroundJob();

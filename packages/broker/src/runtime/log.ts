@@ -1,9 +1,10 @@
 /** The log of a node: one JSON line on stderr for each event worth knowing. */
-import { type DestinationStream, destination, pino } from 'pino';
+import { type DestinationStream, pino } from 'pino';
+import { standardError } from './line-output.ts';
 
 /** The facts of an event. They can't have the keys that the log itself puts into every line. */
 export type LogFields = Readonly<Record<string, unknown>> & {
-  readonly [Key in 'level' | 'time' | 'node' | 'msg']?: never;
+  readonly [Key in 'level' | 'time' | 'node' | 'msg' | 'linesLost']?: never;
 };
 
 type LogLevel = 'trace' | 'debug' | 'info' | 'warn' | 'error' | 'fatal';
@@ -19,11 +20,16 @@ export interface Logger extends Readonly<Record<LogLevel, WriteLine>> {
   child(bindings: Record<string, never>, options: { readonly level: LogLevel }): Logger;
 }
 
-/** Opens the log. Lines are written at once, so that the last ones before a crash are there. */
+/**
+ * Opens the log. Lines are written at once, so that the last ones before a crash are there. If the
+ * stream has dropped lines, the next line gives their number as `linesLost`.
+ */
 export function openLog(
   level: string,
   node: number,
-  stream: DestinationStream = destination({ dest: 2, sync: true }),
+  stream: DestinationStream & { readonly dropped?: number } = standardError,
 ): Logger {
-  return pino({ level, base: { node }, timestamp: () => `,"time":"${new Date().toISOString()}"` }, stream);
+  const timestamp = (): string => `,"time":"${new Date().toISOString()}"`;
+  const mixin = (): object => (stream.dropped ? { linesLost: stream.dropped } : {});
+  return pino({ level, base: { node }, timestamp, mixin }, stream);
 }

@@ -4,6 +4,7 @@
  */
 
 import { FEATURE_LEVEL } from '../../meta/model.ts';
+import { guardStandardStreams } from '../../runtime/line-output.ts';
 import type { Logger } from '../../runtime/log.ts';
 import { RealClock } from '../../runtime/real-clock.ts';
 import { VERSION } from '../../runtime/version.ts';
@@ -49,6 +50,7 @@ export async function main(args: readonly string[]): Promise<void> {
     process.exitCode = await restore(args.slice(1));
     return;
   }
+  guardStandardStreams();
   try {
     const supervised = attachToSupervisor();
     if (supervised === null) await serveNode(args, programOutput);
@@ -65,6 +67,7 @@ export async function main(args: readonly string[]): Promise<void> {
  * node serves. Rejects with a {@link ConfigError}. Any other failure ends the process.
  */
 export async function serveNode(flags: readonly string[], output: NodeOutput): Promise<void> {
+  guardStandardStreams();
   const config = loadConfig({ arguments: flags, environment: process.env, onWarning: output.warn });
   const nodes = machineNodes(config);
   if (config.processes === undefined) await run(config, output);

@@ -1,4 +1,5 @@
 /** How a node's process tells what happens: as JSON for collectors of logs, or as plain lines. */
+import { standardError } from '../../runtime/line-output.ts';
 import { type Logger, openLog } from '../../runtime/log.ts';
 import type { NodeConfig } from '../config/config.ts';
 import type { Port } from './failure-reason.ts';
@@ -54,5 +55,5 @@ const textOf = (value: unknown): string => (typeof value === 'string' ? value : 
 const oneLine = (text: string): string => text.replace(/\p{Cc}+/gu, ' ');
 
 function writeLine(line: string): void {
-  process.stderr.write(`${oneLine(line)}\n`);
+  standardError.write(`${oneLine(line)}\n`);
 }
