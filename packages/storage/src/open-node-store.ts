@@ -18,6 +18,7 @@ import {
 import type { LockDirectory } from './files/directory-lock.ts';
 import { namesIn } from './files/file-operations.ts';
 import { FreeSpaceWatch } from './files/free-space.ts';
+import { type PooledFiles, poolFiles } from './files/pooled-files.ts';
 import type { FileSystem } from './files/ports.ts';
 import { ImageStore } from './images/image-store.ts';
 import { Journal, type JournalOptions, removeLeftover } from './journal/journal.ts';
@@ -46,6 +47,11 @@ export interface NodeStoreOptions {
   readonly directory: string;
   readonly node: NodeId;
   readonly files: FileSystem;
+  /**
+   * File descriptors that all shards share for their segments and images. The journal has its own,
+   * so that it never waits for one. Default: no limit.
+   */
+  readonly descriptorsMax?: number;
   /** Keeps other processes off the directory. */
   readonly lock: LockDirectory;
   readonly clock: Clock;
@@ -244,6 +250,7 @@ class StoreOpening {
   readonly #keeper: IdentityKeeper;
   readonly #unlock: () => Promise<void>;
   readonly #journals: string;
+  readonly #shardFiles: PooledFiles;
   /** The segment directory of each shard in the journal. */
   readonly #directories = new Map<ShardId, string>();
   readonly #interrupted = new Map<ShardId, InterruptedTransfer>();
@@ -256,14 +263,16 @@ class StoreOpening {
     this.#keeper = keeper;
     this.#unlock = unlock;
     this.#journals = join(options.directory, JOURNAL_DIRECTORY);
-    const { files, directory, clock } = options;
+    const { files, directory, clock, descriptorsMax } = options;
+    this.#shardFiles =
+      descriptorsMax === undefined ? { segments: files, images: files } : poolFiles(files, descriptorsMax);
     this.#space = new FreeSpaceWatch(files, directory, clock, this.#config, (error) => this.#fault(error));
   }
 
   /** Opens the store. Returns a text if data is lost. */
   async open(): Promise<Omit<OpenedNodeStore, 'startOver'> | string> {
     const { files, directory } = this.#options;
-    const { images, damage } = await ImageStore.open(files, join(directory, IMAGES_DIRECTORY));
+    const { images, damage } = await ImageStore.open(this.#shardFiles.images, join(directory, IMAGES_DIRECTORY));
     const imageIndex = (shard: ShardId): Index => images.newest(shard)?.meta.index ?? (0 as Index);
     const identity = this.#keeper.current;
     const replayed = await replayJournal(
@@ -397,9 +406,9 @@ class StoreOpening {
   }
 
   #segmentOptions(shard: ShardId, name: string): ShardSegmentsOptions {
-    const { files, clock, directory } = this.#options;
+    const { clock, directory } = this.#options;
     return {
-      files,
+      files: this.#shardFiles.segments,
       clock,
       config: this.#config,
       directory: join(directory, SEGMENTS_DIRECTORY, name),

@@ -18,6 +18,8 @@ export const addressSchema: z.ZodString = z
 /** Rejects when the address is taken. Resolves with the port, which matters if 0 was asked for. */
 export async function listenAt(server: Server, { host, port }: HostPort): Promise<number> {
   await once(server.listen(port, host), 'listening');
+  // If the system lacks descriptors or memory, `accept` fails. That costs only one connection.
+  server.on('error', () => {});
   const bound = server.address();
   return typeof bound === 'object' && bound !== null ? bound.port : port;
 }

@@ -18,6 +18,7 @@ import { EPOCHS_SKIPPED, restoredMeta } from '../backup/restored-meta.ts';
 import { firstMetaConfiguration } from '../control/member/formation.ts';
 import { writeImage } from '../meta/image.ts';
 import type { TopicRecord } from '../meta/model.ts';
+import { descriptorLimits, openFilesMax } from '../runtime/descriptors.ts';
 import { RealClock } from '../runtime/real-clock.ts';
 import { type NodeConfig, splitAddress } from './config/config.ts';
 
@@ -167,6 +168,7 @@ async function fillStore(
     directory,
     node: config.nodeId as NodeId,
     files: nodeFileSystem(),
+    descriptorsMax: descriptorLimits(openFilesMax()).shardFiles,
     lock: lockDirectory,
     clock: new BackgroundClock(),
     random: Math.random,

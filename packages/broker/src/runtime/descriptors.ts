@@ -3,9 +3,13 @@
  */
 import { readFileSync } from 'node:fs';
 
+/** One of this many descriptors is for the segments and images of all shards. */
+const SHARD_FILES_PART = 8;
+/** Descriptors for these files if the system does not tell its limit. */
+const SHARD_FILES_DEFAULT = 1_024;
 /**
- * Descriptors that the node keeps for its journal, segments, images and peers. If the limit is
- * small, it keeps half of it.
+ * Further descriptors that the node keeps for its journal and its peers. If the limit is small, it
+ * keeps half of what is left.
  */
 const RESERVE_MAX = 1_024;
 
@@ -17,15 +21,20 @@ export interface DescriptorLimits {
   readonly client: number;
   readonly http: number;
   readonly peer: number;
+  /** How many descriptors the shards share for their files. Connections leave that many free. */
+  readonly shardFiles: number;
 }
 
 /** Divides `limit`, the most descriptors that the process may have. */
 export function descriptorLimits(limit: number): DescriptorLimits {
-  const reserve = Math.min(RESERVE_MAX, Math.floor(limit / 2));
+  const shardFiles = Number.isFinite(limit) ? Math.floor(limit / SHARD_FILES_PART) : SHARD_FILES_DEFAULT;
+  const left = limit - shardFiles;
+  const reserve = Math.min(RESERVE_MAX, Math.floor(left / 2));
   return {
-    client: limit - reserve,
-    http: limit - Math.floor(reserve / 2),
-    peer: limit - Math.floor(reserve / 4),
+    client: left - reserve,
+    http: left - Math.floor(reserve / 2),
+    peer: left - Math.floor(reserve / 4),
+    shardFiles,
   };
 }
 

@@ -49,6 +49,8 @@ export function storeOptions(directory: string, change: Partial<NodeStoreOptions
     directory,
     node: 1 as NodeId,
     files: nodeFileSystem(),
+    // So few that files are evicted all the time.
+    descriptorsMax: 5,
     lock: lockDirectory,
     clock: new ManualClock(REAL_TURNS),
     random: () => {
