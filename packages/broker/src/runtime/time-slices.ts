@@ -8,6 +8,8 @@ import type { Clock } from '@seriatim/multiraft';
 const SLICE_MILLISECONDS = 5;
 /** Rows that {@link TimeSlices.each} handles between two looks at the clock. */
 const ROWS_AT_ONCE = 1_024;
+/** Waiting walks that can share the slice of one turn. */
+const WALKS_PER_TURN_MAX = 64;
 
 /**
  * Shares time between walks. A walk calls `if (slices.over) await slices.next();` for each row.
@@ -50,11 +52,17 @@ export class TimeSlices {
 
   #begin(now: number): number {
     this.#clock.soon(() => {
-      // Wake one walk per turn. What it leaves of the slice is not worth sharing.
       const wake = this.#waiting.shift();
       this.#end = wake === undefined ? null : this.#begin(this.#clock.now());
       wake?.();
     });
+    // Thousands of readers need little time each, so further walks get what the first one leaves.
+    // Each has its own task, because a walk runs only after the task that wakes it.
+    for (let left = Math.min(this.#waiting.length, WALKS_PER_TURN_MAX) - 1; left > 0; left--) {
+      this.#clock.soon(() => {
+        if (this.#waiting.length > 0 && !this.over) this.#waiting.shift()?.();
+      });
+    }
     return now + SLICE_MILLISECONDS;
   }
 }

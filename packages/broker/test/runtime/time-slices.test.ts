@@ -25,8 +25,10 @@ class Loop implements Clock {
   async run(turns: number): Promise<void> {
     for (let turn = 0; turn < turns; turn++) {
       this.turns.push([]);
-      for (const run of this.#soon.splice(0)) run();
-      await new Promise((resolve) => setImmediate(resolve));
+      for (const run of this.#soon.splice(0)) {
+        run();
+        await new Promise((resolve) => setImmediate(resolve));
+      }
     }
   }
 
@@ -56,6 +58,14 @@ test('all walks of a node together take one slice of a turn, and each has its tu
     '',
     '',
   ]);
+});
+
+test('short walks that wait share the slice of a turn', async () => {
+  const loop = new Loop();
+  const walks = Array.from({ length: 21 }, () => loop.walk('a', 1));
+  await loop.run(5);
+  expect(loop.turns.map(({ length }) => length)).toEqual([5, 1, 5, 5, 5, 0]);
+  await Promise.all(walks);
 });
 
 test('readers do not wait for lists', () => {
