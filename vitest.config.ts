@@ -20,6 +20,7 @@ const FAKE_TIMERS = [
   'packages/broker/test/api/produce/produce.test.ts',
   'packages/cli/test/commands/idle-watch.test.ts',
   'packages/cli/test/output/table.test.ts',
+  'packages/client/test/connection/connection-pool.test.ts',
   'packages/client/test/connection/consume-call.test.ts',
   'packages/client/test/connection/produce-stream.test.ts',
   'packages/client/test/consumer/postpone.test.ts',

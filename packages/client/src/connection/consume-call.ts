@@ -13,11 +13,14 @@ export interface GrpcConsumeCallOptions {
   readonly open: () => ClientDuplexStream<Buffer, Buffer>;
   /** Turns an error of grpc-js into a RefusalError. */
   readonly translate: (error: unknown) => RefusalError;
+  /** Called at least once when the stream is over. */
+  readonly onEnd: () => void;
 }
 
 /** A consumer's gRPC stream. It is never paused, because credit limits the incoming data. */
 export class GrpcConsumeCall implements ConsumeCall {
   readonly #listener: ConsumeListener;
+  readonly #onEnd: () => void;
   /** Requests that wait for the connection. */
   #waiting: [request: Buffer, isLast: boolean][] = [];
   #stream: ClientDuplexStream<Buffer, Buffer> | null = null;
@@ -27,10 +30,12 @@ export class GrpcConsumeCall implements ConsumeCall {
 
   constructor(options: GrpcConsumeCallOptions) {
     this.#listener = options.listener;
+    this.#onEnd = options.onEnd;
     const fail = (error: unknown): void => this.#end(error as RefusalError);
     const begin = (opened: () => void): void => {
       this.#opened = opened;
-      if (this.#over) opened();
+      // A direct call would nest as deep as there are cancelled streams in the line.
+      if (this.#over) queueMicrotask(opened);
       // The connection might have ended while this call waited in `openings`.
       else
         options
@@ -53,6 +58,7 @@ export class GrpcConsumeCall implements ConsumeCall {
     this.#opened();
     this.#waiting = [];
     this.#stream?.cancel();
+    this.#onEnd();
   }
 
   #start(options: GrpcConsumeCallOptions): void {
@@ -75,6 +81,7 @@ export class GrpcConsumeCall implements ConsumeCall {
     if (this.#over) return;
     this.#over = true;
     this.#opened();
+    this.#onEnd();
     this.#listener.ended(error);
   }
 }

@@ -34,11 +34,13 @@ import type {
   ExpectedCluster,
   IncomingStream,
 } from '../contracts/ports.ts';
+import { ConnectionPool } from './connection-pool.ts';
 import { GrpcConsumeCall } from './consume-call.ts';
 import { type Credentials, credentialsOf, type SecurityOptions } from './credentials.ts';
 import { NodeChannel } from './node-channel.ts';
 import { describeNodes } from './node-discovery.ts';
 import { ProduceStream } from './produce-stream.ts';
+import { ResponseStream } from './response-stream.ts';
 import { StreamOpenings } from './stream-openings.ts';
 
 const SMALL: {
@@ -50,6 +52,8 @@ export const CONNECT_MILLISECONDS = 1000;
 const CONNECT_STEP_MILLISECONDS = 250;
 /** How long a new stream waits for the node to say which cluster it belongs to. */
 const PREPARE_MILLISECONDS = 10_000;
+/** A read that waits for its partition's leader delays the opening of other reads this long. */
+const READ_OPENING_MILLISECONDS = 250;
 
 /**
  * Produce requests up to this size share one stream. A larger request gets its own gRPC call, so
@@ -63,12 +67,26 @@ export function grpcTransport(options: SecurityOptions): BrokerTransport {
   return { connect: (address, cluster) => new GrpcConnection(address, credentials, cluster) };
 }
 
+/** Where one long-lived stream runs. */
+interface StreamPlace {
+  readonly connected: () => Promise<void>;
+  /** Valid after `connected` has resolved. */
+  readonly connection: () => GrpcConnection;
+  readonly onEnd: () => void;
+}
+
 class GrpcConnection implements BrokerConnection {
   readonly #address: string;
   readonly #channel: NodeChannel;
   readonly #cluster: ExpectedCluster | undefined;
   readonly #metadata: Metadata;
-  readonly #openings = new StreamOpenings();
+  readonly #pool: ConnectionPool<GrpcConnection>;
+  readonly #consumeOpenings = new StreamOpenings();
+  /** Reads have their own line, because a consumer that waits too long loses its leases. */
+  readonly #readOpenings = new StreamOpenings(READ_OPENING_MILLISECONDS);
+  #preparing: Promise<void> | null = null;
+  /** The last error of `#prepareStreams`. */
+  #streamFailure: unknown = null;
   readonly #produceStream: ProduceStream;
   /** False after a node has refused OrderedProduceStream as unsupported. */
   #streams = true;
@@ -82,6 +100,12 @@ class GrpcConnection implements BrokerConnection {
     this.#cluster = cluster;
     this.#metadata = credentials.metadata.clone();
     this.#channel = new NodeChannel(address, credentials);
+    this.#pool = new ConnectionPool<GrpcConnection>({
+      address,
+      first: this,
+      connect: () => new GrpcConnection(address, credentials, cluster),
+      callsMax: () => this.#channel.callsMax,
+    });
     this.#produceStream = new ProduceStream({
       open: () => this.#duplex(brokerService.OrderedProduceStream),
       translate: (error) => this.#translate(error),
@@ -115,7 +139,7 @@ class GrpcConnection implements BrokerConnection {
   }
 
   fetch(request: FetchRequest): IncomingStream<Buffer> {
-    return this.#stream(brokerService.Fetch, request);
+    return this.#stream(brokerService.Fetch, request, this.#readOpenings);
   }
 
   listRoutes(request: ListRoutesRequest): IncomingStream<ListRoutesResponse> {
@@ -127,22 +151,26 @@ class GrpcConnection implements BrokerConnection {
   }
 
   consume(listener: ConsumeListener): ConsumeCall {
+    const { connected, connection, onEnd } = this.#reserve();
     return new GrpcConsumeCall({
       listener,
-      connected: () => this.#prepare(PREPARE_MILLISECONDS),
-      openings: this.#openings,
-      open: () => this.#duplex(subscriptionsService.Consume),
-      translate: (error) => this.#translate(error),
+      connected,
+      openings: this.#consumeOpenings,
+      open: () => connection().#duplex(subscriptionsService.Consume),
+      translate: (error) => connection().#translate(error),
+      onEnd,
     });
   }
 
   reconnect(): void {
     if (this.#channel.leave()) this.#produceStream.close();
+    for (const connection of this.#pool.added) connection.reconnect();
   }
 
   close(): void {
     this.#produceStream.close();
     this.#channel.close();
+    this.#pool.close();
   }
 
   ready(): boolean {
@@ -250,11 +278,12 @@ class GrpcConnection implements BrokerConnection {
   #stream<Request, Response>(
     method: MethodDefinition<Request, Response>,
     request: Request,
+    openings: StreamOpenings | null = null,
   ): IncomingStream<Response> {
-    const open = async (): Promise<ClientReadableStream<Response>> => {
+    const { connected, connection, onEnd } = this.#reserve();
+    const open = (): ClientReadableStream<Response> => {
       const bytes = serialize(method, request);
-      await this.#prepare(PREPARE_MILLISECONDS);
-      return this.#channel.start((client) =>
+      return connection().#channel.start((client) =>
         client.makeServerStreamRequest(
           method.path,
           () => bytes,
@@ -264,7 +293,40 @@ class GrpcConnection implements BrokerConnection {
         ),
       );
     };
-    return new GrpcStream(open, (error) => this.#translate(error));
+    const translate = (error: unknown): RefusalError => connection().#translate(error);
+    return new ResponseStream({ connected, openings, open, translate, onEnd });
+  }
+
+  /** Finds the connection for one long-lived stream: this one, or one that the pool adds. */
+  #reserve(): StreamPlace {
+    const reservation = this.#pool.reserve();
+    const failureBefore = this.#streamFailure;
+    const connected = async (): Promise<void> => {
+      // Streams that wait in line for a node that is gone must not try it one after another.
+      if (this.#streamFailure !== failureBefore && !this.#usable) throw this.#streamFailure;
+      await this.#prepareStreams();
+      const connection = reservation.connection();
+      if (connection === this) return;
+      await connection.#prepareStreams().catch((error: unknown) => {
+        if (!(error instanceof UnreachableError && this.ready())) throw error;
+        const message = `the connections to ${this.#address} are full of streams, and a further one failed: ${error.message}`;
+        throw new RefusalError('OVERLOADED', message, { cause: error });
+      });
+    };
+    return { connected, connection: reservation.connection, onEnd: reservation.release };
+  }
+
+  /** Like `#prepare`, but all streams that wait share one attempt. */
+  #prepareStreams(): Promise<void> {
+    this.#preparing ??= this.#prepare(PREPARE_MILLISECONDS)
+      .catch((error: unknown) => {
+        this.#streamFailure = error;
+        throw error;
+      })
+      .finally(() => {
+        this.#preparing = null;
+      });
+    return this.#preparing;
   }
 
   /**
@@ -338,43 +400,4 @@ function serialize<Request, Response>(method: MethodDefinition<Request, Response
   if (bytes.length <= GRPC_MESSAGE_BYTES_MAX) return bytes;
   const message = `the request has ${bytes.length} bytes, the limit is ${GRPC_MESSAGE_BYTES_MAX}; nothing was sent`;
   throw new RefusalError('BATCH_TOO_LARGE', message);
-}
-
-/** The responses of a gRPC call. The first `next` starts the call. */
-class GrpcStream<T> implements IncomingStream<T> {
-  readonly #open: () => Promise<ClientReadableStream<T>>;
-  readonly #translate: (error: unknown) => RefusalError;
-  #call: ClientReadableStream<T> | null = null;
-  #responses: AsyncIterator<T> | null = null;
-  #cancelled = false;
-
-  constructor(open: () => Promise<ClientReadableStream<T>>, translate: (error: unknown) => RefusalError) {
-    this.#open = open;
-    this.#translate = translate;
-  }
-
-  async next(): Promise<T | null> {
-    this.#responses ??= await this.#start();
-    if (this.#cancelled) return null;
-    try {
-      const step = await this.#responses.next();
-      return step.done === true ? null : step.value;
-    } catch (error) {
-      throw this.#translate(error);
-    }
-  }
-
-  cancel(): void {
-    this.#cancelled = true;
-    this.#call?.cancel();
-  }
-
-  async #start(): Promise<AsyncIterator<T>> {
-    const call = await this.#open();
-    this.#call = call;
-    // Without a listener, an error would be uncaught. The following `next` call still throws it.
-    call.on('error', () => {});
-    if (this.#cancelled) call.cancel();
-    return call[Symbol.asyncIterator]();
-  }
 }

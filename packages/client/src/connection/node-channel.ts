@@ -1,4 +1,5 @@
 import { type EventEmitter, setMaxListeners } from 'node:events';
+import type { ClientHttp2Session } from 'node:http2';
 import type { Socket } from 'node:net';
 import { setTimeout } from 'node:timers';
 import { type ChannelCredentials, type ChannelOptions, Client, connectivityState } from '@grpc/grpc-js';
@@ -29,6 +30,9 @@ const FALSE_ALARM_MILLISECONDS = 2_000;
 const PATIENCE_MAX = 8;
 /** The patience returns to 1 when no socket was silent for this long. */
 const PATIENT_MILLISECONDS = 120_000;
+
+/** A node allows this many calls on one connection at a time. A proxy may allow fewer. */
+const CALLS_MAX = 1_024;
 
 const CHANNEL_OPTIONS: ChannelOptions = {
   // Pings make a healthy node send bytes. An answer can wait behind data, so it has no time limit.
@@ -62,6 +66,8 @@ export class NodeChannel {
   readonly #credentials: Credentials;
   /** All open sockets. A host name can have several, and gRPC does not say which one it uses. */
   #sockets: SocketWatch[] = [];
+  /** One for each address of the host name. */
+  readonly #subchannels = new Set<Subchannel>();
   #calls = 0;
   /** {@link socketCount} when a silent socket was closed; null after the next connection. */
   #givenUp: number | null = null;
@@ -83,6 +89,14 @@ export class NodeChannel {
 
   get closed(): boolean {
     return this.#closed;
+  }
+
+  /** How many calls the other side allows at a time. Further calls wait inside HTTP/2. */
+  get callsMax(): number {
+    const limits = [...this.#subchannels].map(
+      ({ transport }) => transport?.session.remoteSettings?.maxConcurrentStreams ?? CALLS_MAX,
+    );
+    return Math.min(CALLS_MAX, ...limits);
   }
 
   /** Returns the state. It also starts to connect, unless the channel is connected or closed. */
@@ -140,6 +154,8 @@ export class NodeChannel {
     const client = new Client(this.#address, observed, { ...CHANNEL_OPTIONS, ...options, ...proxy });
     this.#attempts = new AbortController();
     abortAttemptsWith(client, this.#attempts.signal);
+    this.#subchannels.clear();
+    observeSubchannels(client, (subchannel) => this.#subchannels.add(subchannel));
     return client;
   }
 
@@ -225,7 +241,7 @@ function lookNow(): void {
  * signal in the address reaches the socket.
  */
 function abortAttemptsWith(client: Client, signal: AbortSignal): void {
-  const pool: SubchannelPool = Reflect.get(client.getChannel(), 'internalChannel').subchannelPool;
+  const pool = subchannelPoolOf(client);
   const create = pool.getOrCreateSubchannel.bind(pool);
   // A host name can have many addresses.
   setMaxListeners(0, signal);
@@ -242,8 +258,26 @@ function abortAttemptsWith(client: Client, signal: AbortSignal): void {
   };
 }
 
+/** Reports each subchannel. grpc-js has no public way to the settings of its HTTP/2 sessions. */
+function observeSubchannels(client: Client, onSubchannel: (subchannel: Subchannel) => void): void {
+  const pool = subchannelPoolOf(client);
+  const create = pool.getOrCreateSubchannel.bind(pool);
+  pool.getOrCreateSubchannel = (...given) => {
+    const subchannel = create(...given);
+    onSubchannel(subchannel);
+    return subchannel;
+  };
+}
+
+const subchannelPoolOf = (client: Client): SubchannelPool =>
+  Reflect.get(client.getChannel(), 'internalChannel').subchannelPool;
+
 interface SubchannelPool {
-  getOrCreateSubchannel(target: unknown, address: object, ...rest: unknown[]): unknown;
+  getOrCreateSubchannel(target: unknown, address: object, ...rest: unknown[]): Subchannel;
+}
+
+interface Subchannel {
+  readonly transport?: { readonly session: ClientHttp2Session } | null;
 }
 
 /**

@@ -1,6 +1,5 @@
 /** Maximum number of streams that one connection opens at the same time. */
 export const OPENINGS_MAX = 64;
-/** A stream that gets no answer counts as opened after this time, so that the next can begin. */
 const ANSWER_MILLISECONDS = 1_000;
 
 /**
@@ -11,6 +10,12 @@ const ANSWER_MILLISECONDS = 1_000;
 export class StreamOpenings {
   #opening = 0;
   readonly #waiting: (() => void)[] = [];
+  readonly #answerMilliseconds: number;
+
+  /** A stream that gets no answer counts as opened after this time, so that the next can begin. */
+  constructor(answerMilliseconds: number = ANSWER_MILLISECONDS) {
+    this.#answerMilliseconds = answerMilliseconds;
+  }
 
   /**
    * Calls `open` as soon as the limit allows it. The caller must call `opened` when the stream gets
@@ -27,7 +32,7 @@ export class StreamOpenings {
         this.#opening--;
         this.#waiting.shift()?.();
       };
-      const timer = setTimeout(opened, ANSWER_MILLISECONDS);
+      const timer = setTimeout(opened, this.#answerMilliseconds);
       timer.unref?.();
       open(opened);
     };

@@ -6,6 +6,7 @@ import {
   FETCH_FROM_LATEST,
   FETCH_FROM_OFFSET,
   type FetchRequest,
+  REQUEST_TYPES,
   RefusalError,
 } from '@seriatim/protocol';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
@@ -16,7 +17,7 @@ import {
   toSeriatimError,
   UnreachableError,
 } from '../contracts/error.ts';
-import type { IncomingStream } from '../contracts/ports.ts';
+import type { BrokerConnection, IncomingStream } from '../contracts/ports.ts';
 import { messagesOf, type StoredMessage } from '../contracts/record.ts';
 import { Backoff } from '../runtime/backoff.ts';
 
@@ -42,6 +43,12 @@ export interface PartitionRead {
  * first commit, so it may refuse an offset that is valid a moment later.
  */
 const BEHIND_MILLISECONDS = 5000;
+/**
+ * A read that follows new messages waits at least this long for a stream's first response. A node
+ * keeps the stream open for 5 s while it waits for a leader.
+ */
+const FIRST_RESPONSE_MILLISECONDS_MIN = 6000;
+const CAPABILITIES_MILLISECONDS = 1000;
 
 /**
  * Reads one partition from its leader, or follows one group over the partitions. After each break
@@ -85,7 +92,8 @@ export class PartitionReader {
       const link = this.#cluster.pick(partition === undefined ? undefined : view.leader(topic, partition));
       const before = this.#next;
       try {
-        await this.#drain(link.connection.fetch(this.#request()), sink, () => {
+        const left = progressAt + timeoutMilliseconds - clock.now();
+        await this.#drain(link.connection, left, sink, () => {
           this.#generation = generation;
           link.succeeded();
           backoff.succeeded();
@@ -119,15 +127,20 @@ export class PartitionReader {
     this.#stream?.cancel();
   }
 
+  /** Opens a stream and reads it. `leftMilliseconds` is what remains of the read's timeout. */
   async #drain(
-    stream: IncomingStream<Buffer>,
+    connection: BrokerConnection,
+    leftMilliseconds: number,
     sink: (batch: readonly StoredMessage[]) => Promise<void>,
     onResponse: () => void,
   ): Promise<void> {
+    const stream = connection.fetch(this.#request());
     this.#stream = stream;
     try {
-      for (;;) {
-        const bytes = await this.#inTime(stream);
+      for (let isFirst = true; ; isFirst = false) {
+        const bytes = await (isFirst && !this.#read.untilEnd
+          ? this.#firstResponse(connection, stream, leftMilliseconds)
+          : this.#inTime(stream));
         if (bytes === null || this.#closed) return;
         onResponse();
         // All values are views of these bytes. A transfer to a thread would empty them.
@@ -146,6 +159,28 @@ export class PartitionReader {
     } finally {
       stream.cancel();
       this.#stream = null;
+    }
+  }
+
+  /** Waits for the response that a node sends at once, even if it has no messages. */
+  async #firstResponse(
+    connection: BrokerConnection,
+    stream: IncomingStream<Buffer>,
+    leftMilliseconds: number,
+  ): Promise<Buffer | null> {
+    const milliseconds = Math.ceil(Math.max(leftMilliseconds, FIRST_RESPONSE_MILLISECONDS_MIN));
+    let cancelTimer = (): void => {};
+    const silence = new Promise<never>((_, reject) => {
+      cancelTimer = this.#cluster.clock.schedule(milliseconds, async () => {
+        if (await waitsForFirstMessage(connection)) return;
+        // This is no RefusalError, so the read ends: its time is over.
+        reject(this.#failed(new RefusalError('DEADLINE', `nothing came within ${milliseconds} ms`)));
+      });
+    });
+    try {
+      return await Promise.race([stream.next(), silence]);
+    } finally {
+      cancelTimer();
     }
   }
 
@@ -191,4 +226,15 @@ export class PartitionReader {
       cause: error,
     });
   }
+}
+
+/**
+ * True for a node of feature level 2, which sends no response before it has a message. Such a node
+ * does not know AlterTopic.
+ */
+function waitsForFirstMessage(connection: BrokerConnection): Promise<boolean> {
+  return connection.call('GetCapabilities', {}, CAPABILITIES_MILLISECONDS).then(
+    ({ requestTypes }) => !requestTypes.includes(REQUEST_TYPES.ALTER_TOPIC),
+    () => false,
+  );
 }

@@ -12,6 +12,7 @@ import { SeriatimError } from '../contracts/error.ts';
 import type { StoredMessage } from '../contracts/record.ts';
 import { nameText, partitionNumber } from '../contracts/request-checks.ts';
 import { MergeQueue } from './merge-queue.ts';
+import { PartitionLookups } from './partition-lookups.ts';
 import { PartitionReader, type ReadFrom } from './partition-reader.ts';
 
 /** What to read. */
@@ -97,9 +98,11 @@ export class Reader extends ClusterClient {
 
   async *#batches(options: ReadOptions): AsyncGenerator<readonly StoredMessage[], void, void> {
     const { signal, partition, group = '' } = options;
+    const lookups = PartitionLookups.of(this.cluster);
+    const { begun } = lookups;
     await this.cluster.refresh();
     const isWholeTopic = partition === undefined && group === '';
-    const places = isWholeTopic ? await this.#partitions(options) : [partition];
+    const places = isWholeTopic ? await lookups.find(options, begun) : [partition];
     const queue = new MergeQueue<Item>();
     const readers = places.map((place) => this.#open(options, place, queue));
     const stopWatching = isWholeTopic && options.untilEnd !== true ? this.#watch(options, queue) : undefined;
@@ -148,23 +151,19 @@ export class Reader extends ClusterClient {
     return reader;
   }
 
-  async #partitions({ topic, timeoutMilliseconds, signal }: ReadOptions): Promise<readonly number[]> {
-    const { partitions } = await this.call('DescribeTopic', { name: topic }, { timeoutMilliseconds, signal });
-    return partitions.map(({ partition }) => partition);
-  }
-
   /**
    * Reports the topic's number of partitions again and again, until the returned function is
    * called. It leaves failures to the streams, which know whether the read can go on.
    */
   #watch({ topic }: ReadOptions, queue: MergeQueue<Item>): () => void {
     const { clock } = this.cluster;
+    const lookups = PartitionLookups.of(this.cluster);
     const stopped = new AbortController();
     const { signal } = stopped;
     const later = (): (() => void) =>
       clock.background?.(POLL_MILLISECONDS, look) ?? clock.schedule(POLL_MILLISECONDS, look);
     const look = async (): Promise<void> => {
-      const found = await this.#partitions({ topic, signal }).catch(() => []);
+      const found = await lookups.find({ topic, signal }).catch(() => []);
       await queue.put({ type: 'described', partitions: found.length });
       if (!(signal.aborted || this.cluster.closed)) cancel = later();
     };

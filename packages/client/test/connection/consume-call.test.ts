@@ -32,6 +32,7 @@ function setUp(count: number) {
           return stream as unknown as ClientDuplexStream<Buffer, Buffer>;
         },
         translate: () => new RefusalError('INTERNAL', 'broken'),
+        onEnd: () => {},
       }),
   );
   return { streams, calls, connection, ends };

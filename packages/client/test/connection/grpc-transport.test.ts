@@ -1,5 +1,5 @@
 import { createServer, type Server as NetServer } from 'node:net';
-import type { Server } from '@grpc/grpc-js';
+import type { Server, ServerOptions } from '@grpc/grpc-js';
 import { afterEach, describe, expect, it } from 'vitest';
 import { Admin } from '../../src/admin/admin.ts';
 import { Cluster } from '../../src/cluster.ts';
@@ -17,10 +17,10 @@ afterEach(() => {
   for (const server of silent.splice(0)) server.close();
 });
 
-async function start(nodes: number): Promise<FakeBroker> {
+async function start(nodes: number, options: ServerOptions = {}): Promise<FakeBroker> {
   const broker = new FakeBroker(Array.from({ length: nodes }, (_, index) => `unbound:${index}`));
   for (let node = 0; node < nodes; node++) {
-    const { port, server } = await serveFake(broker, node);
+    const { port, server } = await serveFake(broker, node, undefined, options);
     broker.addresses[node] = `127.0.0.1:${port}`;
     servers.push(server);
   }
@@ -53,6 +53,22 @@ describe('the client over gRPC', () => {
     for await (const route of admin.listRoutes({ topic: 't', prefix: 'größe-' }))
       routes += route.group === '' ? 0 : 1;
     expect(routes).toBe(10);
+    await producer.close();
+    cluster.close();
+  });
+
+  it('has more readers than a connection allows calls, and still sends', async () => {
+    const broker = await start(1, { 'grpc.max_concurrent_streams': 8 });
+    broker.createTopic('t', 1);
+    const cluster = new Cluster({ endpoints: broker.addresses });
+    const producer = cluster.producer();
+    await producer.send('t', { group: 'g', value: 'before' });
+    const reads = Array.from({ length: 30 }, () => cluster.reader().read({ topic: 't', partition: 0 }));
+    const nextValues = () => Promise.all(reads.map(async (read) => `${(await read.next()).value?.value}`));
+    expect(await nextValues()).toEqual(reads.map(() => 'before'));
+    await producer.send('t', { group: 'g', value: 'after' });
+    expect(await nextValues()).toEqual(reads.map(() => 'after'));
+    await Promise.all(reads.map((read) => read.return()));
     await producer.close();
     cluster.close();
   });

@@ -1,3 +1,4 @@
+import { REQUEST_TYPES } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
 import { Cluster } from '../../src/cluster.ts';
 import { SeriatimError } from '../../src/contracts/error.ts';
@@ -246,6 +247,43 @@ describe('Reader', () => {
       code: 'DEADLINE',
     });
     expect(clock.now() - started).toBeLessThan(2500);
+  });
+
+  it('fails at its timeout if a stream that follows new messages never opens', async () => {
+    const { clock, all, transport } = await setUp(3, 3);
+    transport.silent = true;
+    const started = clock.now();
+    const read = all({ partition: 0, untilEnd: false, timeoutMilliseconds: 10_000 });
+    expect(await failure(read)).toMatchObject({ code: 'DEADLINE' });
+    expect(Math.round((clock.now() - started) / 1000)).toBe(10);
+  });
+
+  it('waits for a node that is too old to answer before it has a message', async () => {
+    const { clock, broker, reader, transport } = await setUp(3, 3);
+    broker.requestTypes = broker.requestTypes.filter((type) => type < REQUEST_TYPES.ALTER_TOPIC);
+    transport.silent = true;
+    const read = reader.read({ topic: 't', partition: 0, timeoutMilliseconds: 10_000 });
+    expect((await clock.until(read.next())).value).toMatchObject({ offset: 0 });
+    await clock.until(read.return());
+  });
+
+  it('asks once for the partitions of reads that begin together, though one is cancelled', async () => {
+    const { clock, reader, transport } = await setUp(3, 3);
+    const controller = new AbortController();
+    let questions = 0;
+    transport.onCall = (_address, name) => {
+      if (name !== 'DescribeTopic') return;
+      questions++;
+      clock.soon(() => controller.abort());
+    };
+    const reads = [controller.signal, undefined, undefined].map((signal) =>
+      collect(reader.read({ topic: 't', untilEnd: true, signal })).then(
+        ({ length }) => length,
+        ({ code }) => code,
+      ),
+    );
+    expect(await clock.until(Promise.all(reads))).toEqual(['CANCELLED', 3, 3]);
+    expect(questions).toBe(1);
   });
 
   it('refuses at once what no retry changes, and in time what does not get better', async () => {

@@ -1,5 +1,5 @@
 import type { Buffer } from 'node:buffer';
-import { Server, ServerCredentials } from '@grpc/grpc-js';
+import { Server, ServerCredentials, type ServerOptions } from '@grpc/grpc-js';
 import {
   brokerService,
   type CreateTopicRequest,
@@ -32,8 +32,9 @@ export async function serveFake(
   broker: FakeBroker,
   node: number,
   balance: FakeBalance = new FakeBalance(),
+  options: ServerOptions = {},
 ): Promise<{ readonly port: number; readonly server: Server }> {
-  const server = new Server({ 'grpc.max_receive_message_length': GRPC_MESSAGE_BYTES_MAX });
+  const server = new Server({ 'grpc.max_receive_message_length': GRPC_MESSAGE_BYTES_MAX, ...options });
   const topicPartitions = (name: string) => broker.describe().partitions.filter((one) => one.topic === name);
   server.addService(brokerService, {
     GetCapabilities: unaryHandler(async () => ({
