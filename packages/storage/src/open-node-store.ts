@@ -272,7 +272,10 @@ class StoreOpening {
   /** Opens the store. Returns a text if data is lost. */
   async open(): Promise<Omit<OpenedNodeStore, 'startOver'> | string> {
     const { files, directory } = this.#options;
-    const { images, damage } = await ImageStore.open(this.#shardFiles.images, join(directory, IMAGES_DIRECTORY));
+    const { images, damage } = await ImageStore.open(
+      this.#shardFiles.images,
+      join(directory, IMAGES_DIRECTORY),
+    );
     const imageIndex = (shard: ShardId): Index => images.newest(shard)?.meta.index ?? (0 as Index);
     const identity = this.#keeper.current;
     const replayed = await replayJournal(

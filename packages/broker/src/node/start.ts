@@ -6,8 +6,10 @@ import { join } from 'node:path';
 import { META_SHARD } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import { LevelIndexStore, nodeFileSystem } from '@seriatim/storage';
+import { HeapWatch } from '../runtime/heap-watch.ts';
 import { StopList } from '../runtime/stop-list.ts';
 import { GrpcServer } from '../server/grpc-server.ts';
+import { HeapGuard } from '../server/heap-guard.ts';
 import { HttpApi } from '../server/http-api.ts';
 import { grpcSettings } from './config/grpc-settings.ts';
 import { keepReserveWhenRoom, releaseReserve } from './disk/disk-reserve.ts';
@@ -111,14 +113,18 @@ async function serve(
   const { config, clock, log } = options;
   const { api, clusterId, context, isNew, meta, state, storage } = node;
   security.guard.cluster = { state, storedId: clusterId, isNew };
+  const heap = new HeapWatch();
+  stops.add('heap watch', () => heap.stop());
+  const heapGuard = new HeapGuard(heap);
   const grpc = new GrpcServer({
     ...security,
     ...grpcSettings(config),
     api,
     clock,
+    heapGuard,
     onFailure: page.onFailure,
   });
-  page.api = new HttpApi(api, clock);
+  page.api = new HttpApi(api, clock, heapGuard);
   page.metrics = new NodeMetrics({ ...node, security, grpc }, clock);
   await grpc.listen();
   stops.add('grpc', () => grpc.close());

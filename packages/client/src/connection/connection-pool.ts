@@ -2,7 +2,7 @@ import { RefusalError } from '@seriatim/protocol';
 
 /** Connections to one node. */
 export const CONNECTIONS_MAX = 64;
-/** Streams may take this part of what a connection allows. The rest is for sends and other calls. */
+/** Streams may take this part of the calls that a connection allows. The rest is for sends. */
 const STREAMS_PART = 7 / 8;
 /** An added connection is closed when it has had no stream for this long. */
 export const IDLE_MILLISECONDS = 10_000;

@@ -94,5 +94,8 @@ function withLimitedReads(files: FileSystem, readsMax: number): FileSystem {
       close: () => (closed ??= file.close().finally(() => reads.release())),
     };
   };
-  return { ...files, open: (path, mode) => (mode === 'read' ? openForReading(path) : files.open(path, mode)) };
+  return {
+    ...files,
+    open: (path, mode) => (mode === 'read' ? openForReading(path) : files.open(path, mode)),
+  };
 }
