@@ -77,6 +77,15 @@ groups:
           summary: Node {{ $labels.instance }} does not serve.
           runbook_url: docs/operating/runbooks/nodes.md#1-a-node-is-dead
 
+      # Clients notice nothing of a detour, but the cluster now depends on the third node.
+      - alert: SeriatimLinkCut
+        expr: seriatim_peer_detour > 0
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} reaches node {{ $labels.node }} only through node {{ $value }}."
+          runbook_url: docs/operating/runbooks/nodes.md#21-a-link-is-cut
+
       # When all nodes are dead, none is left to say that a partition has no leader. A node that
       # waits for its peers after a start answers Prometheus, but it does not serve.
       - alert: SeriatimNoQuorum

@@ -34,6 +34,22 @@ tests:
               summary: Node 3 does not serve.
               runbook_url: docs/operating/runbooks/nodes.md#1-a-node-is-dead
 
+  - name: a link that stays cut, and one that is cut for a moment
+    interval: 1m
+    input_series:
+      - series: 'seriatim_peer_detour{job="seriatim", instance="a:7301", node="2"}'
+        values: "0x5 3x10"
+      - series: 'seriatim_peer_detour{job="seriatim", instance="a:7301", node="4"}'
+        values: "0x8 3x1 0x5"
+    alert_rule_test:
+      - alertname: SeriatimLinkCut
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: seriatim, instance: "a:7301", node: "2" }
+            exp_annotations:
+              summary: a:7301 reaches node 2 only through node 3.
+              runbook_url: docs/operating/runbooks/nodes.md#21-a-link-is-cut
+
   - name: a cluster that loses all of its nodes
     interval: 1m
     input_series:

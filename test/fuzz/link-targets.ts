@@ -11,6 +11,7 @@ import {
 import type { Membership } from '../../packages/broker/src/meta/membership.ts';
 import * as handshake from '../../packages/broker/src/peer/handshake.ts';
 import { FRAME_LEADERS, SharedLeaderDirectory } from '../../packages/broker/src/peer/leader-directory.ts';
+import * as pathFrames from '../../packages/broker/src/peer/path-frames.ts';
 import {
   defaultPeerCallLimits,
   FRAME_CALL,
@@ -194,5 +195,21 @@ export const LINK_TARGETS: readonly Target[] = [
       ok(Number.isSafeInteger(time) && time >= 0, 'this is no time');
       strictEqual(time, bytes.readDoubleLE(1));
     },
+  }),
+  target<pathFrames.Beacon>({
+    name: 'beacon',
+    samples: [
+      pathFrames.encodeBeacon({ bootNumber: 3, epoch: 300, isDirect: true, hearsYou: true, reaches: [1, 4] }),
+    ],
+    decode: (bytes) => pathFrames.decodeBeacon(bytes) ?? REFUSED,
+    check: (beacon) => deepStrictEqual(pathFrames.decodeBeacon(pathFrames.encodeBeacon(beacon)), beacon),
+  }),
+  target<pathFrames.Envelope>({
+    name: 'envelope',
+    samples: [
+      pathFrames.encodeEnvelope({ type: 'data', from: 1, to: 2, bootNumber: 3, epoch: 4, sequence: 500 }),
+    ],
+    decode: (bytes) => pathFrames.decodeEnvelope(bytes)?.head ?? REFUSED,
+    check: (head) => deepStrictEqual(pathFrames.decodeEnvelope(pathFrames.encodeEnvelope(head))?.head, head),
   }),
 ];

@@ -31,6 +31,7 @@ export {
 export { PartitionState } from './partition/state/partition-state.ts';
 export { FLAG_POSTPONED } from './partition/state/subscription-rows.ts';
 export { callPeer } from './peer/call.ts';
+export { FRAME_BEACON, FRAME_DETOUR } from './peer/path-frames.ts';
 export { defaultPeerCallLimits, FramedPeerCalls } from './peer/peer-calls.ts';
 export { openLog } from './runtime/log.ts';
 export { StopList } from './runtime/stop-list.ts';

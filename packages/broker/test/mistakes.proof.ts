@@ -1,5 +1,6 @@
 import { testMistakes } from '../../testkit/test/mutants/mistakes.ts';
 import * as library from './mistakes/library.ts';
+import { pathMistakes } from './mistakes/paths.ts';
 import { stepMistakes } from './mistakes/steps.ts';
 
-testMistakes('broker', library, stepMistakes);
+testMistakes('broker', library, [...stepMistakes, ...pathMistakes]);

@@ -165,6 +165,11 @@ export interface NodeView {
   readonly bootNumber: number;
 }
 
+/** How a node reaches the peer `node`: over their own link, through `via`, or not at all. */
+export type PathReport =
+  | { readonly node: NodeId; readonly type: 'direct' | 'none' }
+  | { readonly node: NodeId; readonly type: 'detour'; readonly via: NodeId };
+
 /** A route that no partition takes any more, because its group ended. */
 export interface OldRoute {
   /** The group's name, UTF-8. */

@@ -57,7 +57,8 @@ export function statusFor(storage: NodeStorage, peer: NodeId): Uint8Array {
   );
 }
 
-async function admit(storage: NodeStorage, peer: NodeId, bootNumber: number): Promise<string | null> {
+/** Says why a peer is refused. Null: it is accepted, and its boot number is stored durably. */
+export async function admit(storage: NodeStorage, peer: NodeId, bootNumber: number): Promise<string | null> {
   const { identity } = storage.store;
   const noted = await identity.notePeer(peer, bootNumber);
   if (noted !== 'older') return null;

@@ -17,7 +17,9 @@ import { MetaState } from '../meta/state.ts';
 import { SharedLeaderDirectory } from '../peer/leader-directory.ts';
 import { observedHost } from '../peer/observed-host.ts';
 import { defaultPeerCallLimits, FramedPeerCalls } from '../peer/peer-calls.ts';
+import { PeerPaths } from '../peer/peer-paths.ts';
 import type { Logger } from '../runtime/log.ts';
+import { RepeatLog } from '../runtime/repeat-log.ts';
 import type { StopList } from '../runtime/stop-list.ts';
 import { NodeClock } from './clock/node-clock.ts';
 import { timeStore } from './clock/time-store.ts';
@@ -33,7 +35,7 @@ import { KnownMembers } from './known-members.ts';
 import { trimMetaLog } from './meta-retention.ts';
 import { nodeHealth } from './metrics/node-health.ts';
 import type { IndexOptions } from './node-partitions.ts';
-import type { Links } from './peers.ts';
+import { admit, type Links } from './peers.ts';
 import { replicaLinks, serveRecords } from './replica-links.ts';
 import type { Security } from './security.ts';
 import { openServices, type Services } from './services.ts';
@@ -53,6 +55,7 @@ export interface NodeOptions {
 /** What a node gets from its machine, or from a simulation. */
 export interface Machine extends IndexOptions {
   readonly storage: NodeStorage;
+  /** The direct links. Frames go through {@link Base.paths}. */
   readonly links: Links;
   /** Uniform in [0, 1). */
   readonly random: () => number;
@@ -76,6 +79,7 @@ interface Base extends Omit<NodeOptions, 'clock'>, Machine {
   readonly node: NodeId;
   readonly clock: NodeClock;
   readonly members: KnownMembers;
+  readonly paths: PeerPaths;
   readonly calls: FramedPeerCalls;
   readonly leaders: SharedLeaderDirectory;
   readonly knownNodes: () => readonly NodeId[];
@@ -94,7 +98,7 @@ export interface OpenNode extends Base, ClusterPart, Services {
 /** Resolves when the node has formed or joined its cluster, and its meta replica is open. */
 export async function openNode(options: NodeOptions, stops: StopList, machine: Machine): Promise<OpenNode> {
   const base = openBase(options, stops, machine);
-  const { clock, config, links, node, onFault, storage, tell = () => {}, tls = null } = base;
+  const { clock, config, node, onFault, paths, storage, tell = () => {}, tls = null } = base;
   machine.onClock?.(clock);
   tell('the node waits for the other nodes; its log says which ones it has not reached, and why');
   const part = await takePart({ ...base, tell }, options.signal);
@@ -110,9 +114,9 @@ export async function openNode(options: NodeOptions, stops: StopList, machine: M
     host,
     state,
     bootNumber: storage.bootNumber,
-    alive: (peer) => peer === node || links.peerState(peer) === 'up',
+    alive: (peer) => peer === node || paths.peerState(peer) === 'up',
     clockTrusted: () => clock.isAgreed,
-    health: () => ({ ...nodeHealth(config, storage, { tls }), clock: clock.health() }),
+    health: () => ({ ...nodeHealth(config, storage, { tls }), clock: clock.health(), paths: paths.reports() }),
     diskHasRoom: () => store.status() === 'ok',
     onReplaced: () => void storage.endReplaced().then(onFault, onFault),
     disk: {
@@ -152,25 +156,46 @@ export async function openNode(options: NodeOptions, stops: StopList, machine: M
 
 function openBase(options: NodeOptions, stops: StopList, machine: Machine): Base {
   const { config, log } = options;
-  const { links } = machine;
   const node = config.nodeId as NodeId;
   const members = new KnownMembers({ ...options, ...machine });
+  const paths = openPaths(options, machine, members);
+  stops.add('paths', () => paths.stop());
   const isTrusted = config.trustClock === true;
-  const clock = new NodeClock({ node, links, clock: options.clock, log, members, isTrusted });
-  const calls = new FramedPeerCalls(links, clock, defaultPeerCallLimits);
+  const clock = new NodeClock({ node, links: paths, clock: options.clock, log, members, isTrusted });
+  const calls = new FramedPeerCalls(paths, clock, defaultPeerCallLimits);
   stops.add('peer calls', () => calls.close());
-  const leaders = new SharedLeaderDirectory(node, links, clock, () => members.peers());
+  const leaders = new SharedLeaderDirectory(node, paths, clock, () => members.peers());
   leaders.start();
   stops.add('leader directory', () => leaders.stop());
   const watching = new AbortController();
   void members.watch(() => leaders.isConnected(META_SHARD), watching.signal);
   stops.add('members', () => watching.abort());
   const knownNodes = (): readonly NodeId[] => [node, ...members.peers()];
-  return { ...options, ...machine, node, members, calls, leaders, clock, knownNodes };
+  return { ...options, ...machine, node, members, paths, calls, leaders, clock, knownNodes };
+}
+
+function openPaths(
+  { clock, config, log }: NodeOptions,
+  { links, storage }: Machine,
+  members: KnownMembers,
+): PeerPaths {
+  const repeats = new RepeatLog(
+    (event, fields) => log.info(fields, event),
+    () => clock.now(),
+  );
+  return new PeerPaths({
+    node: config.nodeId as NodeId,
+    clock,
+    links,
+    peers: () => members.peers(),
+    bootNumber: () => storage.bootNumber,
+    admit: (peer, bootNumber) => admit(storage, peer, bootNumber),
+    log: (event, fields) => repeats.note(`${event} ${JSON.stringify(fields)}`, event, fields),
+  });
 }
 
 async function openConsensus(
-  { clock, config, leaders, links, log, node, random, storage }: Base,
+  { clock, config, leaders, log, node, paths, random, storage }: Base,
   stops: StopList,
 ): Promise<Pick<OpenNode, 'host' | 'faults'>> {
   stops.add('clock', () => clock.stop());
@@ -179,7 +204,7 @@ async function openConsensus(
   const raft = new MultiRaft({
     node,
     clock,
-    transport: links,
+    transport: paths,
     store: storage.store,
     intake: new RecordGate(clock, () => storage.store.status() === 'stop'),
     random,

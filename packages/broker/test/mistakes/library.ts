@@ -8,3 +8,4 @@ export {
   subscribed,
   turn,
 } from '../partition/dispatch/subscribed.ts';
+export { PathNodes } from '../peer/path-nodes.ts';

@@ -84,6 +84,7 @@ function metrics(): NodeMetrics {
     },
     members: { peers: () => [2] },
     links: { peerState: () => 'up' },
+    paths: { via: () => 3 },
     grpc: { callsInFlight: 4, requestBytesInFlight: 5, unsentBytes: 6 },
     storage: { store: { statistics: () => statistics } },
   };
@@ -165,6 +166,7 @@ describe('the HTTP port', () => {
       'seriatim_produce_duration_seconds_bucket{le="0.005"} 1',
       'seriatim_appended_messages_total 2',
       'seriatim_peer_up{node="2"} 1',
+      'seriatim_peer_detour{node="2"} 3',
       'seriatim_pauses_total 2',
       'seriatim_timer_overdue_seconds{shard="5",topic="orders",partition="3"} 1.5',
     ];

@@ -30,6 +30,8 @@ export class SimulatedCluster {
   /** Errors that no node should have had. */
   readonly faults: string[] = [];
   readonly events: string[] = [];
+  /** Like nodes of earlier releases, these send no beacons and pass no frames on. */
+  readonly withoutDetours: Set<NodeId> = new Set();
   readonly #random: Random;
   readonly #disks = new Map<NodeId, SimulatedDisk>();
   readonly #indexes = new Map<NodeId, SimulatedIndex>();
@@ -41,7 +43,7 @@ export class SimulatedCluster {
   constructor(random: Random, tuning: Tuning = {}) {
     this.#tuning = tuning;
     this.#random = random;
-    this.network = new SimulatedNetwork(this.scheduler, random.fork('network'));
+    this.network = new SimulatedNetwork(this.scheduler, random.fork('network'), broker.FRAME_BEACON);
   }
 
   /** Starts a node unless it runs. `peers` and `flags` are its settings. */
@@ -154,7 +156,12 @@ export class SimulatedCluster {
     });
     const states = new Map<NodeId, ReturnType<broker.Links['peerState']>>();
     transport.onPeerState((peer, state) => states.set(peer, state));
+    const send = transport.send.bind(transport);
     return Object.assign(transport, {
+      send: (to, channel, parts) => {
+        const isForDetours = parts[0]?.[0] === broker.FRAME_BEACON || parts[0]?.[0] === broker.FRAME_DETOUR;
+        return (isForDetours && this.withoutDetours.has(node)) || send(to, channel, parts);
+      },
       formed: () => {},
       addPeer: (peer) => {
         known.add(peer);

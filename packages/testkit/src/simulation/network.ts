@@ -98,6 +98,7 @@ class SimulatedTransport implements PeerTransport {
 export class SimulatedNetwork {
   readonly #scheduler: Scheduler;
   readonly #random: Random;
+  readonly #promptKind: number | null;
   readonly #ends = new Map<NodeId, SimulatedTransport>();
   readonly #cut = new Set<string>();
   /** Paths whose target refuses connections though its process runs. */
@@ -110,7 +111,12 @@ export class SimulatedNetwork {
   /** Connections refused by a process that runs. */
   refusals = 0;
 
-  constructor(scheduler: Scheduler, random: Random) {
+  /**
+   * Frames of the kind `promptKind` take the least delay, and so draw no random number. That is for
+   * periodic frames: their rate must not change what a seed does to all other frames.
+   */
+  constructor(scheduler: Scheduler, random: Random, promptKind: number | null = null) {
+    this.#promptKind = promptKind;
     this.#scheduler = scheduler;
     this.#random = random;
   }
@@ -206,7 +212,8 @@ export class SimulatedNetwork {
     const raft = mayBeLost(frame);
     const { weather } = this;
     if (raft && weather.lose > 0 && this.#random.chance(weather.lose)) return true;
-    const delay = this.#random.between(weather.delayMin, weather.delayMax);
+    const isPrompt = frame[0] === this.#promptKind;
+    const delay = isPrompt ? weather.delayMin : this.#random.between(weather.delayMin, weather.delayMax);
     const arrival = Math.max(this.#scheduler.now + delay, connection.lastArrival);
     connection.lastArrival = arrival;
     this.#deliver(connection, end.node, to, channel, frame, arrival);

@@ -179,11 +179,15 @@ test('a target that stops tells its relayed consumers, waits for them, and takes
   ]);
 });
 
+function cutAll(senders: readonly ServingNode[], receivers: readonly ServingNode[]): void {
+  for (const from of senders) for (const to of receivers) world.network.cut(from.node, to.node);
+}
+
 test.each([
   ['the target is killed', 1_000, () => world.kill(target.node)],
   ['the target is frozen', 5_000, () => target.process.pause(6_000)],
-  ['the way there is cut', 5_000, () => world.network.cut(relay.node, target.node)],
-  ['the way back is cut', 5_000, () => world.network.cut(target.node, relay.node)],
+  ['each way there is cut', 5_000, () => cutAll([relay, third], [target])],
+  ['each way back is cut', 5_000, () => cutAll([target], [relay, third])],
 ])('a stream ends when %s, within %i ms', async (_, milliseconds, fault) => {
   const consumer = await holder();
   fault();
@@ -192,6 +196,14 @@ test.each([
   await pass(3_000);
   expect([consumer.ends.length, relay.api.relay.streams]).toEqual([1, 0]);
   if (!target.process.dead) expect(target.api.consumed.streams).toBe(0);
+});
+
+test('a stream goes through the third node while the link to the target is cut', async () => {
+  cutAll([relay, target], [relay, target]);
+  await pass(1_000);
+  const consumer = await holder();
+  await pass(10_000);
+  expect([consumer.ends, relay.paths.via(target.node)]).toEqual([[], third.node]);
 });
 
 test('a stream ends when the target restarts between two pings', async () => {

@@ -129,6 +129,7 @@ describe('a node that is cut off', () => {
       await scene.until(() => one.tasks.length === 12);
       const far = [0, 1, 2].map(scene.leader).find((id) => id !== 1) as number;
       const ofFar = one.tasks.filter(({ partition }) => scene.leader(partition) === far);
+      scene.simulation.world.withoutDetours.add(far as NodeId);
       for (const node of [1, far] as NodeId[])
         scene.simulation.world.network.refuse(node, (1 + far - node) as NodeId);
       await scene.sleep(12_000);

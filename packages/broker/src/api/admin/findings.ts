@@ -21,7 +21,7 @@ const GROUPS_PART = 0.95;
 const SIZE_RATIO_WARNING = 0.5;
 const SIZE_RATIO_CRITICAL = 0.9;
 
-const finding = (runbook: number, problem: string, advice: string, critical = false): Finding => ({
+export const finding = (runbook: number, problem: string, advice: string, critical = false): Finding => ({
   critical,
   problem,
   advice,
@@ -52,7 +52,7 @@ export const silentNodeFinding = ({ id, address }: NodeSummary, lacksLeader: boo
   finding(
     1,
     `Node ${id} (${address}) does not answer.`,
-    'Partitions with a majority of replicas on other nodes go on, and lose nothing. Read the end of its log, and start it again with the same data. If it can never return: npx seriatim node replace',
+    'Partitions with a majority of replicas on other nodes go on, and lose nothing. If its process runs, check the network to it. Otherwise read the end of its log, and start it again with the same data. If it can never return: npx seriatim node replace',
     lacksLeader,
   );
 

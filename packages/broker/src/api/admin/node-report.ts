@@ -1,5 +1,6 @@
 import type { NodeId } from '@seriatim/multiraft';
 import { addCause, largestCauses } from '../../contracts/causes.ts';
+import type { PathReport } from '../../contracts/cluster.ts';
 import type { ClockHealth } from '../../contracts/node-time.ts';
 import type { KeptMessages, StuckGroups, SubscriptionFigures } from '../../contracts/repair.ts';
 import { partitionStatus } from '../../partition-calls/status.ts';
@@ -27,6 +28,8 @@ export interface NodeHealth {
   readonly certificateExpiresAt: number | null;
   /** Nodes of earlier releases do not report it. */
   readonly clock?: ClockHealth;
+  /** Leaves out peers whose state has just changed. Nodes of earlier releases do not report it. */
+  readonly paths?: readonly PathReport[];
 }
 
 /** A node's part of an overview: its health, and the partitions that it leads. */

@@ -17,6 +17,7 @@ import {
   subscriptionFindings,
   topicFindings,
 } from './findings.ts';
+import { isBehindCutLink, linkFindings } from './link-findings.ts';
 import { type NodeReport, sumFigures } from './node-report.ts';
 
 const NO_FIGURES: SubscriptionFigures = {
@@ -46,7 +47,7 @@ export function overviewOf(
   const lacksLeader =
     !reports.some(({ node }) => node === metaLeader) ||
     state.topics().some(({ partitions }) => partitions.some(({ shard }) => !led.has(shard)));
-  const findings: Finding[] = [];
+  const findings: Finding[] = linkFindings(reports);
   const nodes = state.nodes().map(({ id, clientAddress }): NodeSummary => {
     const report = reports.find(({ node }) => node === id);
     const { version = '', httpAddress = '', freeBytes = 0, partitions = [] } = report ?? {};
@@ -58,7 +59,7 @@ export function overviewOf(
       replicasBehind,
     };
     const summary = { id, address: clientAddress, answers, version, httpAddress, freeBytes, ...roles };
-    if (!answers) findings.push(silentNodeFinding(summary, lacksLeader));
+    if (!answers && !isBehindCutLink(reports, id)) findings.push(silentNodeFinding(summary, lacksLeader));
     return summary;
   });
   for (const summary of nodes) {

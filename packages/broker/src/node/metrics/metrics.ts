@@ -65,6 +65,7 @@ export class NodeMetrics {
       ...shardMetrics(sources),
       ...timerMetrics(sources),
       ...trafficMetrics(sources),
+      ...peerMetrics(sources),
       ...accessMetrics(sources.security, clock),
       ...timeMetrics(sources),
       ...subscriptionMetrics(sources),
@@ -213,7 +214,7 @@ function timerMetrics(sources: MetricSources): PulledMetric[] {
   ];
 }
 
-function trafficMetrics({ api: { produced }, grpc, links, members, storage }: MetricSources): PulledMetric[] {
+function trafficMetrics({ api: { produced }, grpc, storage }: MetricSources): PulledMetric[] {
   const disk = () => storage.store.statistics();
   return [
     counter(
@@ -261,13 +262,21 @@ function trafficMetrics({ api: { produced }, grpc, links, members, storage }: Me
       'Bytes sent to clients that have not taken them yet.',
       () => grpc.unsentBytes,
     ),
-    gauge(
-      'seriatim_peer_up',
-      'Whether the links to another node are up.',
-      by(['node'], () => members.peers().map((node) => [{ node }, Number(links.peerState(node) === 'up')])),
-    ),
   ];
 }
+
+const peerMetrics = ({ links, members, paths }: MetricSources): PulledMetric[] => [
+  gauge(
+    'seriatim_peer_up',
+    'Whether the direct link to another node is up.',
+    by(['node'], () => members.peers().map((node) => [{ node }, Number(links.peerState(node) === 'up')])),
+  ),
+  gauge(
+    'seriatim_peer_detour',
+    'Id of the node that passes on the traffic to another node; 0: there is no detour.',
+    by(['node'], () => members.peers().map((node) => [{ node }, paths.via(node) ?? 0])),
+  ),
+];
 
 function accessMetrics({ audit, tls }: Security, clock: Clock): PulledMetric[] {
   const refused = counter(
@@ -284,7 +293,7 @@ function accessMetrics({ audit, tls }: Security, clock: Clock): PulledMetric[] {
   return [refused, remaining];
 }
 
-const timeMetrics = ({ clock, links, members }: MetricSources): PulledMetric[] => [
+const timeMetrics = ({ clock, members, paths }: MetricSources): PulledMetric[] => [
   gauge(
     'seriatim_clock_offset_seconds',
     "How far the machine's clock is ahead of the time that the node uses.",
@@ -297,7 +306,7 @@ const timeMetrics = ({ clock, links, members }: MetricSources): PulledMetric[] =
       if (clock.health().isDisputed) return 1;
       // A node that reaches no majority can't compare enough clocks.
       const peers = members.votingPeers();
-      const reached = peers.filter((peer) => links.peerState(peer) === 'up');
+      const reached = peers.filter((peer) => paths.peerState(peer) === 'up');
       return 2 * (reached.length + 1) > peers.length + 1 ? 0 : null;
     },
   ),

@@ -1,0 +1,105 @@
+/** Whole nodes under a mixed load, while one link after the other is cut and healed. */
+import { Cluster } from '@seriatim/client';
+import type { NodeId } from '@seriatim/multiraft';
+import { defaultStorageConfig } from '@seriatim/storage';
+import { clientPorts } from '../../src/nodes/cut-transport.ts';
+import { SimulatedCluster } from '../../src/nodes/simulated-cluster.ts';
+import { Random } from '../../src/simulation/random.ts';
+import { MixedLoad } from './mixed-load.ts';
+
+/** No work may take longer than this. */
+const BOUND_MILLISECONDS = 3_000;
+const ROUND_MILLISECONDS = 370;
+/** The load runs this long after a cut. The cut lasts until the last work has had its time. */
+const CUT_ROUNDS = 5;
+/** The load runs until the nodes use the healed link again. */
+const HEALED_ROUNDS = 17;
+const DISK_BYTES = 2 ** 40;
+
+/** Frames from one node to another vanish, and with `isBothWays` also those that come back. */
+export interface CutLink {
+  readonly from: number;
+  readonly to: number;
+  readonly isBothWays: boolean;
+}
+
+export interface LinkScenario {
+  readonly nodes: number;
+  /** False: as by default, one node leads all partitions. */
+  readonly spreadsLeaders: boolean;
+  /** The nodes that the SDK can reach. Each of the nodes 1 and 2 also has a worker. */
+  readonly reachable: readonly number[];
+  readonly cuts: readonly CutLink[];
+  readonly seed?: number;
+}
+
+export interface LinkResult {
+  /** The longest milliseconds of each kind of work, by phase. */
+  readonly longest: Record<string, Record<string, number>>;
+  /** Work beyond the bound, failed calls, and broken guarantees. */
+  readonly violations: readonly string[];
+}
+
+/** Each link between these nodes: cut in both ways, and in each way alone. */
+export const allCuts = (ids: readonly number[]): CutLink[] =>
+  ids.flatMap((from) =>
+    ids.flatMap((to) => [
+      ...(from < to ? [{ from, to, isBothWays: true }] : []),
+      ...(from === to ? [] : [{ from, to, isBothWays: false }]),
+    ]),
+  );
+
+export async function cutLinks(scenario: LinkScenario): Promise<LinkResult> {
+  const random = new Random(`links ${scenario.seed ?? 1}`);
+  const world = new SimulatedCluster(random.fork('world'), { storage: defaultStorageConfig });
+  const { network, scheduler } = world;
+  const pass = (milliseconds: number): Promise<void> => scheduler.run(scheduler.now + milliseconds);
+  const load = await startLoad(world, random, scenario);
+  await pass(15_000);
+  const longest: LinkResult['longest'] = {};
+  const measure = async (phase: string, rounds: number): Promise<void> => {
+    for (let round = 0; round < rounds; round++) {
+      load.round();
+      await pass(ROUND_MILLISECONDS);
+    }
+    await pass(BOUND_MILLISECONDS);
+    longest[phase] = load.watches.take();
+  };
+  for (const cut of scenario.cuts) {
+    const [from, to] = [cut.from as NodeId, cut.to as NodeId];
+    const name = `${from} ${cut.isBothWays ? '<->' : '->'} ${to}`;
+    // Work is under way when the link breaks.
+    load.round();
+    await pass(random.between(0, 15));
+    network.cut(from, to);
+    if (cut.isBothWays) network.cut(to, from);
+    await measure(`${name} cut`, CUT_ROUNDS);
+    network.heal();
+    await measure(`${name} healed`, HEALED_ROUNDS);
+  }
+  return { longest, violations: [...slowWork(longest), ...load.violations, ...world.faults] };
+}
+
+async function startLoad(world: SimulatedCluster, random: Random, scenario: LinkScenario): Promise<MixedLoad> {
+  const { scheduler } = world;
+  const ids = Array.from({ length: scenario.nodes }, (_, at) => (at + 1) as NodeId);
+  for (const id of ids) {
+    world.disk(id).capacityBytes = DISK_BYTES;
+    world.start(id, ids, scenario.spreadsLeaders ? ['--spread-leaders'] : []);
+  }
+  await scheduler.run(5_000);
+  const nodes = new Map([...world.nodes].filter(([id]) => scenario.reachable.includes(id)));
+  const ports = clientPorts({ scheduler, nodes }, nodes.keys(), random.fork('client'));
+  const workers = [...world.nodes.values()].filter(({ node }) => node <= 2);
+  const load = new MixedLoad(scheduler, new Cluster({ ...ports, quiet: true }), ids.length, workers);
+  await scheduler.finish(load.start(), 60_000);
+  return load;
+}
+
+function slowWork(longest: LinkResult['longest']): string[] {
+  return Object.entries(longest).flatMap(([phase, kinds]) =>
+    Object.entries(kinds).flatMap(([kind, milliseconds]) =>
+      milliseconds > BOUND_MILLISECONDS ? `too slow: ${kind} took ${milliseconds} ms with ${phase}` : [],
+    ),
+  );
+}
