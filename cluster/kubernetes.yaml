@@ -117,6 +117,8 @@ spec:
               valueFrom: { fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" } }
             - name: SERIATIM_MACHINE
               valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
+            - name: SERIATIM_ZONE
+              valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
             - name: SERIATIM_PEERS
               value: 1=seriatim-1.seriatim-nodes.$(POD_NAMESPACE).svc:7201,2=seriatim-2.seriatim-nodes.$(POD_NAMESPACE).svc:7201,3=seriatim-3.seriatim-nodes.$(POD_NAMESPACE).svc:7201
             - name: SERIATIM_LISTEN_CLIENT

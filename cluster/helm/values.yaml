@@ -29,6 +29,9 @@ resources:
 
 # False lets pods share a machine, for a trial.
 onePerMachine: true
+# The label of a pod that tells the node its zone. Kubernetes sets this one from version 1.35 on.
+# A pod without the label has no zone. Empty: the chart sets no zone.
+zoneLabel: topology.kubernetes.io/zone
 nodeSelector: {}
 tolerations: []
 podAnnotations: {}

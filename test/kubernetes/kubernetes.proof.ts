@@ -95,6 +95,14 @@ describe('the Helm chart', () => {
     await expect(plane.run(`${RENDER} --set shutdownSeconds=61`)).rejects.toThrow('schema');
   });
 
+  it('gives a node one zone: from a label of its pod, or from env', async () => {
+    const zones = async (values: string): Promise<string[]> =>
+      (await plane.run(`${RENDER} --set ${values}`)).match(/SERIATIM_ZONE(\n.*|.*)/g) ?? [];
+    expect(await zones('zoneLabel=rack')).toEqual([expect.stringContaining("metadata.labels['rack']")]);
+    expect(await zones('zoneLabel=')).toEqual([]);
+    expect(await zones('env[0].name=SERIATIM_ZONE,env[0].value=a')).toEqual(['SERIATIM_ZONE","value":"a"}']);
+  });
+
   it('offers only the client port to callers outside', async () => {
     const file = join(plane.directory, 'external.yaml');
     const values = '--set external.type=LoadBalancer,external.annotations.a=b';

@@ -12,6 +12,10 @@
 {{- end }}
 {{- $data := "/var/lib/seriatim" }}
 {{- $credentials := "/etc/seriatim" }}
+{{- $zoneLabel := .Values.zoneLabel }}
+{{- range .Values.env }}
+{{- if eq .name "SERIATIM_ZONE" }}{{ $zoneLabel = "" }}{{ end }}
+{{- end }}
 {{- $user := 10001 }}
 {{- $preStopSeconds := 5 }}
 {{- $spareSeconds := 5 -}}
@@ -74,6 +78,10 @@ spec:
               valueFrom: { fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" } }
             - name: SERIATIM_MACHINE
               valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
+            {{- with $zoneLabel }}
+            - name: SERIATIM_ZONE
+              valueFrom: { fieldRef: { fieldPath: "metadata.labels['{{ . }}']" } }
+            {{- end }}
             - name: SERIATIM_PEERS
               value: {{ join "," $peers }}
             {{- range $name, $port := $ports }}

@@ -38,6 +38,12 @@ function wrong(...given: Parameters<typeof load>): string {
 }
 
 describe('the configuration of a node', () => {
+  test('takes an empty zone as none', () => {
+    const zoneOf = (text: string) => load(complete, [], { SERIATIM_ZONE: text }).zone;
+    expect([zoneOf(''), zoneOf('eu-1a')]).toEqual([undefined, 'eu-1a']);
+    expect(wrong(complete, [], { SERIATIM_ZONE: 'a b' })).toContain('1 to 253');
+  });
+
   test('fills in defaults and advertises where it listens', () => {
     const config = load({ ...complete, insecure: true, listen: { client: 'here:9000' } });
     expect(config.listen).toEqual({ client: 'here:9000', peer: '127.0.0.1:7201', http: '127.0.0.1:7301' });
