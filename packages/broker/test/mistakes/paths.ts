@@ -113,14 +113,15 @@ export const pathMistakes: readonly Mistake<Library>[] = [
     title: 'a node that starts behind a cut link gets a detour, unless its disk is an old copy',
     async check(library) {
       const nodes = await withDetour(library);
-      nodes.kill(2);
+      for (const id of [1, 2]) nodes.kill(id);
+      nodes.start(1, 6);
       nodes.start(2, 4);
       await nodes.pass(5_000);
-      expect([nodes.takeEvents(1), nodes.state(2, 1)]).toEqual([['2 down'], 'down']);
+      expect([nodes.takeEvents(1), nodes.state(2, 1)]).toEqual([['3 up'], 'down']);
       nodes.kill(2);
-      nodes.start(2, 6);
+      nodes.start(2, 7);
       await nodes.pass(2_500);
-      expect([nodes.state(1, 2), nodes.state(2, 1), nodes.asked.has(6)]).toEqual(['up', 'up', true]);
+      expect([nodes.state(1, 2), nodes.state(2, 1), nodes.asked.has(7)]).toEqual(['up', 'up', true]);
     },
     mutants: [
       { file: PATH, find: 'if (reason === null) this.#noteBoot', replace: 'if (true) this.#noteBoot' },
@@ -158,7 +159,7 @@ export const pathMistakes: readonly Mistake<Library>[] = [
       nodes.cut(1, 2);
       await nodes.pass(2_000);
       nodes.start(2, 6);
-      await nodes.pass(900);
+      await nodes.pass(1_150);
       nodes.network.heal();
       await nodes.pass(1_000);
       expect([nodes.via(1, 2), nodes.state(1, 2)]).toEqual([null, 'up']);
