@@ -116,7 +116,11 @@ export async function openNode(options: NodeOptions, stops: StopList, machine: M
     bootNumber: storage.bootNumber,
     alive: (peer) => peer === node || paths.peerState(peer) === 'up',
     clockTrusted: () => clock.isAgreed,
-    health: () => ({ ...nodeHealth(config, storage, { tls }), clock: clock.health(), paths: paths.reports() }),
+    health: () => ({
+      ...nodeHealth(config, storage, { tls }),
+      clock: clock.health(),
+      paths: paths.reports(),
+    }),
     diskHasRoom: () => store.status() === 'ok',
     onReplaced: () => void storage.endReplaced().then(onFault, onFault),
     disk: {

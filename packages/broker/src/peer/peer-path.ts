@@ -194,7 +194,8 @@ export class PeerPath {
   #change(epoch: number, via: NodeId | null): void {
     const { links, log } = this.#ports;
     const peer = this.#peer;
-    if (via !== this.via) log(via === null ? 'detour closed' : 'detour opened', { peer, via: via ?? this.via });
+    if (via !== this.via)
+      log(via === null ? 'detour closed' : 'detour opened', { peer, via: via ?? this.via });
     this.#epoch = epoch;
     this.#detour = via === null ? null : newDetour(via);
     this.#announce();

@@ -67,7 +67,11 @@ export const pathMistakes: readonly Mistake<Library>[] = [
     mutants: [
       { file: PATH, find: 'this.link.isHealed ||', replace: '' },
       { file: PATH, find: 'this.link.isHealed ||', replace: 'this.link.works ||' },
-      { file: PATH, find: 'if (this.#detour === null) this.#sendBeacon(channel);', replace: 'if (!this.#detour);' },
+      {
+        file: PATH,
+        find: 'if (this.#detour === null) this.#sendBeacon(channel);',
+        replace: 'if (!this.#detour);',
+      },
     ],
   },
   {

@@ -3,7 +3,17 @@ import { expect, test } from 'vitest';
 import { withWorkScene } from '../work/simulated-worker.ts';
 import { allCuts, cutLinks } from './cut-links.ts';
 
-const KINDS = ['Work', 'admin call', 'delivery', 'emit', 'known group', 'move', 'new group', 'state', 'timer'];
+const KINDS = [
+  'Work',
+  'admin call',
+  'delivery',
+  'emit',
+  'known group',
+  'move',
+  'new group',
+  'state',
+  'timer',
+];
 const [ONE, TWO] = [1, 2] as [NodeId, NodeId];
 
 // cut-links.proof.ts cuts every link, also among five nodes.
@@ -31,7 +41,9 @@ test.each([
     world.network.cut(TWO, ONE);
     await sleep(5_000);
     for (const id of [1, 2, 3]) {
-      expect(await findingsAt(id)).toEqual([`The link between node 1 and node 2 does not work. ${consequence}`]);
+      expect(await findingsAt(id)).toEqual([
+        `The link between node 1 and node 2 does not work. ${consequence}`,
+      ]);
     }
     world.network.heal();
     await sleep(7_000);

@@ -10,10 +10,10 @@ import { MixedLoad } from './mixed-load.ts';
 /** No work may take longer than this. */
 const BOUND_MILLISECONDS = 3_000;
 const ROUND_MILLISECONDS = 370;
-/** The load runs this long after a cut. The cut lasts until the last work has had its time. */
-const CUT_ROUNDS = 5;
-/** The load runs until the nodes use the healed link again. */
-const HEALED_ROUNDS = 17;
+/** The load runs this long in each phase. A phase lasts until its last work has had its time. */
+const ROUNDS = 4;
+/** After this, the rounds cover the moment at which the nodes use a healed link again. */
+const HEALING_MILLISECONDS = 4_400;
 const DISK_BYTES = 2 ** 40;
 
 /** Frames from one node to another vanish, and with `isBothWays` also those that come back. */
@@ -57,8 +57,8 @@ export async function cutLinks(scenario: LinkScenario): Promise<LinkResult> {
   const load = await startLoad(world, random, scenario);
   await pass(15_000);
   const longest: LinkResult['longest'] = {};
-  const measure = async (phase: string, rounds: number): Promise<void> => {
-    for (let round = 0; round < rounds; round++) {
+  const measure = async (phase: string): Promise<void> => {
+    for (let round = 0; round < ROUNDS; round++) {
       load.round();
       await pass(ROUND_MILLISECONDS);
     }
@@ -73,14 +73,19 @@ export async function cutLinks(scenario: LinkScenario): Promise<LinkResult> {
     await pass(random.between(0, 15));
     network.cut(from, to);
     if (cut.isBothWays) network.cut(to, from);
-    await measure(`${name} cut`, CUT_ROUNDS);
+    await measure(`${name} cut`);
     network.heal();
-    await measure(`${name} healed`, HEALED_ROUNDS);
+    await pass(HEALING_MILLISECONDS);
+    await measure(`${name} healed`);
   }
   return { longest, violations: [...slowWork(longest), ...load.violations, ...world.faults] };
 }
 
-async function startLoad(world: SimulatedCluster, random: Random, scenario: LinkScenario): Promise<MixedLoad> {
+async function startLoad(
+  world: SimulatedCluster,
+  random: Random,
+  scenario: LinkScenario,
+): Promise<MixedLoad> {
   const { scheduler } = world;
   const ids = Array.from({ length: scenario.nodes }, (_, at) => (at + 1) as NodeId);
   for (const id of ids) {

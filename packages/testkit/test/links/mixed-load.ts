@@ -91,6 +91,7 @@ export class MixedLoad {
   /** The state of a group is its last round. */
   #runSteps(): void {
     const consumer = this.#cluster.consumer({ topic: IN, subscription: 'steps', steps: true });
+    consumer.events.on('connected', () => {});
     const running = consumer.run(({ group, value }, step) => {
       const [type, round] = `${value}`.split(' ');
       const name = `${group} ${round}`;
@@ -111,6 +112,7 @@ export class MixedLoad {
     const sequences = new Map<string, number>();
     const rounds = new Map<string, number>();
     const consumer = this.#cluster.consumer({ topic: OUT, subscription: 'emits' });
+    consumer.events.on('connected', () => {});
     const running = consumer.run(({ group, sequence, value }) => {
       const [source, round] = `${value}`.split(' ');
       if (round === undefined || sequence <= (sequences.get(group) ?? 0)) return;
