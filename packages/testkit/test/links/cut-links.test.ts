@@ -1,7 +1,7 @@
 import type { NodeId } from '@seriatim/multiraft';
 import { expect, test } from 'vitest';
 import { withWorkScene } from '../work/simulated-worker.ts';
-import { allCuts, cutLinks } from './cut-links.ts';
+import { cutLinks, SHORT_SCENARIO } from './cut-links.ts';
 
 const KINDS = [
   'Work',
@@ -18,10 +18,9 @@ const [ONE, TWO] = [1, 2] as [NodeId, NodeId];
 
 // cut-links.proof.ts cuts every link, also among five nodes.
 test('all work takes at most 3 s with a cut or one-way link, for a client of only one node', async () => {
-  const scenario = { nodes: 3, spreadsLeaders: true, reachable: [1], cuts: allCuts([1, 2]) };
-  const { longest, violations } = await cutLinks(scenario);
+  const { longest, violations } = await cutLinks(SHORT_SCENARIO);
   expect(violations).toEqual([]);
-  expect(Object.values(longest).map((kinds) => Object.keys(kinds).sort())).toEqual(Array(6).fill(KINDS));
+  expect(Object.values(longest).map((kinds) => Object.keys(kinds).sort())).toEqual(Array(8).fill(KINDS));
 });
 
 test.each([

@@ -25,12 +25,9 @@ export interface CutLink {
 
 export interface LinkScenario {
   readonly nodes: number;
-  /** False: as by default, one node leads all partitions. */
-  readonly spreadsLeaders: boolean;
   /** The nodes that the SDK can reach. Each of the nodes 1 and 2 also has a worker. */
   readonly reachable: readonly number[];
   readonly cuts: readonly CutLink[];
-  readonly seed?: number;
 }
 
 export interface LinkResult {
@@ -49,8 +46,15 @@ export const allCuts = (ids: readonly number[]): CutLink[] =>
     ]),
   );
 
+/** A client of only node 1, which loses each of its links, and each direction of one. */
+export const SHORT_SCENARIO: LinkScenario = {
+  nodes: 3,
+  reachable: [1],
+  cuts: [{ from: 1, to: 3, isBothWays: true }, ...allCuts([1, 2])],
+};
+
 export async function cutLinks(scenario: LinkScenario): Promise<LinkResult> {
-  const random = new Random(`links ${scenario.seed ?? 1}`);
+  const random = new Random('links 1');
   const world = new SimulatedCluster(random.fork('world'), { storage: defaultStorageConfig });
   const { network, scheduler } = world;
   const pass = (milliseconds: number): Promise<void> => scheduler.run(scheduler.now + milliseconds);
@@ -90,7 +94,8 @@ async function startLoad(
   const ids = Array.from({ length: scenario.nodes }, (_, at) => (at + 1) as NodeId);
   for (const id of ids) {
     world.disk(id).capacityBytes = DISK_BYTES;
-    world.start(id, ids, scenario.spreadsLeaders ? ['--spread-leaders'] : []);
+    // Each node leads partitions, so work crosses every link.
+    world.start(id, ids, ['--spread-leaders']);
   }
   await scheduler.run(5_000);
   const nodes = new Map([...world.nodes].filter(([id]) => scenario.reachable.includes(id)));

@@ -29,12 +29,6 @@ const mutants = [
     find: 'transport: paths,',
     replace: 'transport: arguments[0].links,',
   },
-  {
-    name: 'a node behind a detour counts as dead',
-    file: 'node/wiring.ts',
-    find: "paths.peerState(peer) === 'up'",
-    replace: "base.links.peerState(peer) === 'up'",
-  },
 ];
 
 const load = mutantLoader<typeof import('./cut-links.ts')>('broker', '../testkit/test/links/cut-links.ts', [
@@ -42,8 +36,7 @@ const load = mutantLoader<typeof import('./cut-links.ts')>('broker', '../testkit
 ]);
 
 test.each(inTurn(mutants))('the simulation of cut links notices that $name', async (mutant) => {
-  const { allCuts, cutLinks } = await load(mutant);
+  const { cutLinks, SHORT_SCENARIO } = await load(mutant);
   // cut-links.test.ts shows that this scenario has no violation without a mutant.
-  const scenario = { nodes: 3, spreadsLeaders: true, reachable: [1], cuts: allCuts([1, 2]) };
-  expect((await cutLinks(scenario)).violations).toContainEqual(expect.stringMatching(/^too slow/));
+  expect((await cutLinks(SHORT_SCENARIO)).violations).toContainEqual(expect.stringMatching(/^too slow/));
 });

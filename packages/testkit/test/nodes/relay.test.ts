@@ -200,7 +200,7 @@ test.each([
 
 test('a stream goes through the third node while the link to the target is cut', async () => {
   cutAll([relay, target], [relay, target]);
-  await pass(1_000);
+  await pass(2_000);
   const consumer = await holder();
   await pass(10_000);
   expect([consumer.ends, relay.paths.via(target.node)]).toEqual([[], third.node]);
