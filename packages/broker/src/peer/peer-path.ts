@@ -14,7 +14,7 @@ export interface PathPorts {
   /** The direct links. */
   readonly links: PeerTransport & { peerState(node: NodeId): PeerState };
   readonly bootNumber: () => number;
-  /** The check of a link's handshake. Null: the node is accepted, and its boot number is durable. */
+  /** The check of a handshake. Null: the node is accepted, and its boot number is durable. */
   readonly admit: (node: NodeId, bootNumber: number) => Promise<string | null>;
   readonly log: (event: string, fields: LogFields) => void;
 }
@@ -83,7 +83,7 @@ export class PeerPath {
     return isSent;
   }
 
-  /** Call it after the tick of {@link link}. `reaches`: the nodes with a steady link to this one. */
+  /** Follows the tick of {@link link}. `reaches`: the nodes with a steady link to this one. */
   tick(reaches: readonly NodeId[]): void {
     this.#ticks += 1;
     this.#reaches = reaches;

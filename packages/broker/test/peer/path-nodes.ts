@@ -19,7 +19,7 @@ export class PathNodes {
   readonly scheduler = new Scheduler();
   readonly network = new SimulatedNetwork(this.scheduler, new Random('paths'));
   members: NodeId[];
-  /** The boot numbers that a node was asked to admit outside a handshake. It refuses those below 5. */
+  /** The boot numbers that a detour asked a node to admit. It refuses those below 5. */
   readonly asked = new Set<number>();
   /** True: the link accepts this frame, and loses it. */
   loses: (from: number, frame: Buffer) => boolean = () => false;
