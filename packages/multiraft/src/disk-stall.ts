@@ -7,22 +7,21 @@ import type { Clock, NodeId } from './ports.ts';
 /** A flush that takes longer is a stall. */
 const STALL_MILLISECONDS = 500;
 /**
- * Leadership moves only to a node whose last flush was this many times faster. Otherwise the nodes
+ * It is a stall only if another node's last flush was this many times faster. Otherwise the nodes
  * may share the same slow disk.
  */
 const FASTER_FACTOR = 4;
-/** Least time between two handovers because of stalls. */
-const HANDOVER_MILLISECONDS_MIN = 30_000;
 
 /** Flush times of this node, and those that the other nodes report with each frame. */
 export class DiskStall {
   readonly #clock: Clock;
-  readonly #peers = new Map<NodeId, number>();
+  readonly #reports = new Map<NodeId, { readonly flushMilliseconds: number; readonly at: number }>();
   /** Start times of writes that are not durable yet, oldest first. */
   #started: number[] = [];
   #head = 0;
   #lastMilliseconds = 0;
-  #handedOverAt = Number.NEGATIVE_INFINITY;
+  #resumedAt = Number.NEGATIVE_INFINITY;
+  #isStalled = false;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -56,25 +55,34 @@ export class DiskStall {
   }
 
   heard(node: NodeId, flushMilliseconds: number): void {
-    this.#peers.set(node, flushMilliseconds);
+    this.#reports.set(node, { flushMilliseconds, at: this.#clock.now() });
   }
 
-  /**
-   * Returns true if this node should hand over its leaderships now, at most once in 30 s.
-   * {@link isFaster} tells which nodes may take them.
-   */
-  takeHandover(): boolean {
-    if (this.#underWay() < STALL_MILLISECONDS) return false;
-    const now = this.#clock.now();
-    if (now - this.#handedOverAt < HANDOVER_MILLISECONDS_MIN) return false;
-    const anyFaster = [...this.#peers.keys()].some((node) => this.isFaster(node));
-    if (anyFaster) this.#handedOverAt = now;
-    return anyFaster;
+  /** The process was paused, so the age of a write says nothing about the disk. */
+  paused(): void {
+    this.#resumedAt = this.#clock.now();
   }
 
+  /** True from a {@link review} that finds a stall, until one finds that the disk works again. */
+  get isStalled(): boolean {
+    return this.#isStalled;
+  }
+
+  review(): void {
+    if (this.#clock.now() - this.#waitsSince() < STALL_MILLISECONDS) this.#isStalled = false;
+    else this.#isStalled ||= [...this.#reports.keys()].some((node) => this.isFaster(node));
+  }
+
+  /** True if the node's disk worked well when this node had already waited for a while. */
   isFaster(node: NodeId): boolean {
-    const theirs = this.#peers.get(node);
-    return theirs !== undefined && theirs * FASTER_FACTOR <= this.#underWay();
+    const report = this.#reports.get(node);
+    if (report === undefined) return false;
+    const waited = report.at - this.#waitsSince();
+    return waited >= STALL_MILLISECONDS / 2 && report.flushMilliseconds * FASTER_FACTOR <= waited;
+  }
+
+  #waitsSince(): number {
+    return Math.max(this.#started[this.#head] ?? this.#clock.now(), this.#resumedAt);
   }
 
   #underWay(): number {

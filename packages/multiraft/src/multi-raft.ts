@@ -27,6 +27,7 @@ import { Quiescence } from './quiescence.ts';
 import { replayLog } from './replay.ts';
 import type { RunnerHost } from './runner-host.ts';
 import { ShardRunner } from './shard-runner.ts';
+import { SilentNodes } from './silent-nodes.ts';
 import { Throttle } from './throttle.ts';
 import type { HostConfig, HostOptions, Shard, ShardHost, ShardSpec } from './types.ts';
 
@@ -34,6 +35,8 @@ import type { HostConfig, HostOptions, Shard, ShardHost, ShardSpec } from './typ
 const CHECKPOINT_REVIEW_TICKS = 40;
 /** Ticks between two checks of the image transfers and of the disk. */
 const HOUSEKEEPING_TICKS = 4;
+/** The part of an election timeout after which the silence of a node counts. */
+const SUSPICION_PART = 0.75;
 
 /**
  * Drives all replicas of one node: one timer, one flush of the store, one frame per node pair,
@@ -51,7 +54,14 @@ export class MultiRaft implements ShardHost, RunnerHost {
   readonly #runners = new Map<ShardId, ShardRunner>();
   /** Shards that are being opened. */
   readonly #opening = new Set<ShardId>();
-  readonly #refused = new Set<NodeId>();
+  /** Nodes that refuse connections. */
+  readonly #refusing = new Set<NodeId>();
+  /** Nodes whose replicas nobody waits for: see {@link isRefused}. */
+  #gone: ReadonlySet<NodeId> = new Set();
+  readonly #silent: SilentNodes;
+  /** The silent nodes that the listeners know of. */
+  #toldSilent: ReadonlySet<NodeId>;
+  readonly #healthListeners: (() => void)[] = [];
   readonly #outbox: Outbox;
   readonly #stall: DiskStall;
   readonly #checkpoints: Checkpoints;
@@ -96,7 +106,18 @@ export class MultiRaft implements ShardHost, RunnerHost {
       // One heartbeat before the first replica may campaign.
       silenceTicks: ticks(config.electionTimeoutMilliseconds - config.heartbeatMilliseconds, config),
       find,
+      onAnswer: (node, sentAt) => {
+        this.#silent.answered(node, sentAt);
+        this.#reviewSilence();
+      },
     });
+    this.#silent = new SilentNodes({
+      peers: options.peers,
+      heartbeatTicks: this.#heartbeatTicks,
+      electionTimeoutTicks: ticks(config.electionTimeoutMilliseconds, config),
+      ask: (node) => this.#quiescence.probe(node),
+    });
+    this.#toldSilent = this.#silent.nodes;
     transport.onFrame((from, _channel, frame) => this.#receive(from, frame));
     transport.onPeerState((node, state) => this.#peerState(node, state));
     this.#pulse = new Pulse({
@@ -117,6 +138,30 @@ export class MultiRaft implements ShardHost, RunnerHost {
   /** Replicas here that are quiescent now. */
   get quiescent(): number {
     return this.#runners.size - this.#quiescence.ticking.size;
+  }
+
+  /** The nodes that have answered nothing for an election timeout. A change gives a new set. */
+  get silentNodes(): ReadonlySet<NodeId> {
+    return this.#silent.nodes;
+  }
+
+  /** True while this node's disk is stuck, and the disk of another node works. */
+  get isDiskStalled(): boolean {
+    return this.#stall.isStalled;
+  }
+
+  /** Calls `listener` when {@link silentNodes} or {@link isDiskStalled} has changed. */
+  onHealthChange(listener: () => void): void {
+    this.#healthListeners.push(listener);
+  }
+
+  /**
+   * For how long a node has not answered; 0 while it probably does. It counts a little before the
+   * node is silent, because an election can be over by then.
+   */
+  silenceMilliseconds(node: NodeId): number {
+    const milliseconds = this.#silent.unansweredTicks(node) * this.config.tickMilliseconds;
+    return milliseconds < SUSPICION_PART * this.config.electionTimeoutMilliseconds ? 0 : milliseconds;
   }
 
   /**
@@ -226,7 +271,7 @@ export class MultiRaft implements ShardHost, RunnerHost {
 
   /** @internal */
   isRefused(node: NodeId): boolean {
-    return this.#refused.has(node);
+    return this.#gone.has(node);
   }
 
   /** @internal */
@@ -284,7 +329,13 @@ export class MultiRaft implements ShardHost, RunnerHost {
     if (this.#ticksPassed % HOUSEKEEPING_TICKS < count) this.#keepHouse();
     // In the timer's own turn, so that the heartbeats of all shards leave in one frame.
     this.#turn();
-    if (this.#ticksPassed % this.#heartbeatTicks < count) this.#quiescence.beat();
+    if (this.#ticksPassed % this.#heartbeatTicks < count) this.#beat();
+  }
+
+  #beat(): void {
+    this.#quiescence.beat();
+    this.#silent.beat(this.#ticksPassed);
+    this.#reviewSilence();
   }
 
   /** Includes quiescent shards: their old entries may keep journal files from being deleted. */
@@ -300,7 +351,10 @@ export class MultiRaft implements ShardHost, RunnerHost {
   #keepHouse(): void {
     this.#images.tick();
     this.#lostStates.tick();
-    if (!this.#stall.takeHandover()) return;
+    const wasStalled = this.#stall.isStalled;
+    this.#stall.review();
+    if (this.#stall.isStalled !== wasStalled) this.#tellHealth();
+    if (!this.#stall.isStalled) return;
     for (const runner of this.#runners.values()) {
       if (runner.soft.role === 'leader') this.#handOver(runner);
     }
@@ -323,6 +377,7 @@ export class MultiRaft implements ShardHost, RunnerHost {
   /** The process was paused. Handles what came in meanwhile, then tells every core. */
   #resume(): void {
     this.#turn();
+    this.#stall.paused();
     this.#quiescence.paused();
     for (const runner of [...this.#quiescence.ticking]) runner.paused();
     this.#turn();
@@ -366,10 +421,32 @@ export class MultiRaft implements ShardHost, RunnerHost {
   }
 
   #peerState(node: NodeId, state: PeerState): void {
-    const refused = state === 'refused';
-    if (refused === this.#refused.has(node)) return;
-    if (refused) this.#refused.add(node);
-    else this.#refused.delete(node);
+    if (state === 'refused') this.#refusing.add(node);
+    else this.#refusing.delete(node);
+    if (state === 'up') this.#silent.connected(node);
+    this.#reviewGone();
+    this.#reviewSilence();
+  }
+
+  #reviewSilence(): void {
+    if (this.#silent.nodes === this.#toldSilent) return;
+    this.#toldSilent = this.#silent.nodes;
+    this.#reviewGone();
+    this.#tellHealth();
+  }
+
+  /**
+   * The followers of a silent leader campaign without a further timeout. A deaf leader would
+   * otherwise delay them twice: it sends heartbeats until it steps down.
+   */
+  #reviewGone(): void {
+    const gone = new Set([...this.#refusing, ...(this.#silent.areAll ? [] : this.#silent.nodes)]);
+    if (gone.size === this.#gone.size && [...gone].every((node) => this.#gone.has(node))) return;
+    this.#gone = gone;
     for (const runner of this.#runners.values()) runner.noteRefusedNodes();
+  }
+
+  #tellHealth(): void {
+    for (const listener of this.#healthListeners) listener();
   }
 }

@@ -71,7 +71,7 @@ export class Proposals {
     }
   }
 
-  /** The replica closes. */
+  /** The replica closes, or gives up waiting. */
   abandon(): void {
     this.jumped(Number.POSITIVE_INFINITY as Index);
   }

@@ -73,6 +73,8 @@ export interface QuiescenceOptions {
   /** A node is no longer relied on after this many silent ticks. */
   readonly silenceTicks: number;
   readonly find: (shard: ShardId) => ShardRunner | undefined;
+  /** A node has answered the heartbeat that this node sent at the tick `sentAt`. */
+  readonly onAnswer: (node: NodeId, sentAt: number) => void;
 }
 
 /** Knows which replicas need ticks, and sends the common heartbeats of the quiescent ones. */
@@ -110,6 +112,11 @@ export class Quiescence {
     for (const peer of this.#peers.values()) {
       if (peer.relying.size + peer.without.size + peer.ended.size > 0) this.#send(peer, true);
     }
+  }
+
+  /** Sends a heartbeat only to get its answer. */
+  probe(node: NodeId): void {
+    this.#send(this.#peer(node), true);
   }
 
   /** Something reached or changed the replica: it gets ticks again, and its partners are told. */
@@ -198,6 +205,7 @@ export class Quiescence {
     for (const runner of [...peer.without]) this.touched(runner);
     for (const notice of notices) this.#handle(peer, notice);
     if (wantsAnswer) this.#send(peer, false);
+    if (heard.process === this.#process) this.#options.onAnswer(from, heard.tick);
   }
 
   #handle(peer: Peer, notice: QuiescenceNotice): void {

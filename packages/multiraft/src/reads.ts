@@ -54,7 +54,7 @@ export class Reads {
     for (const read of ready) for (const done of read.done) done(true);
   }
 
-  /** The replica closes: no open read can be confirmed any more. */
+  /** The replica closes, or gives up waiting: no open read is confirmed any more. */
   abandon(): void {
     const open = [this.#gathering, ...this.#asked.values(), ...this.#waiting.map((read) => read.done)];
     this.#gathering = [];

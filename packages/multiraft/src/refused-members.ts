@@ -2,7 +2,7 @@ import type { Raft, ReplicaId } from '@seriatim/raft';
 import type { RunnerHost } from './runner-host.ts';
 import type { ShardRunner } from './shard-runner.ts';
 
-/** The members of a shard whose nodes refuse connections, as far as its core was told. */
+/** A shard's members whose nodes refuse connections or are silent, as far as its core was told. */
 export class RefusedMembers {
   #told = new Set<ReplicaId>();
 

@@ -24,7 +24,9 @@ export interface RunnerHost {
   wantImage(runner: ShardRunner, to: ReplicaId): void;
   writeStarted(): void;
   writeEnded(): void;
+  /** True if the node refuses connections, or is silent while others answer. */
   isRefused(node: NodeId): boolean;
+  readonly isDiskStalled: boolean;
   /**
    * Ticks that a new leader skips, so that it sends heartbeats together with this node's other
    * leaders.

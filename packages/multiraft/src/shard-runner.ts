@@ -65,6 +65,8 @@ export class ShardRunner implements Shard {
   readonly #backlog = new ApplyBacklog();
   #restoring = false;
   #skipTicks = 0;
+  /** Ticks for which a former leader still waits for the fates of its proposals; null: no limit. */
+  #patienceTicks: number | null = null;
   #closed = false;
 
   constructor(host: RunnerHost, spec: ShardSpec) {
@@ -199,6 +201,7 @@ export class ShardRunner implements Shard {
       else this.#core.tick();
     }
     this.#transfer.review();
+    this.#reviewPatience(count);
     return this.#core.hasReady();
   }
 
@@ -256,7 +259,7 @@ export class ShardRunner implements Shard {
     this.spec.stateMachine.release?.(index);
   }
 
-  /** Tells the core which members live on a node that refuses connections. */
+  /** Tells the core which members live on a node that refuses connections or is silent. */
   noteRefusedNodes(): void {
     this.#refused.review(this.#host, this, this.#core);
   }
@@ -350,11 +353,29 @@ export class ShardRunner implements Shard {
     if (leads && (this.#soft.role !== 'leader' || this.#soft.term !== status.term)) {
       this.#skipTicks = this.#host.ticksToBeat();
     } else if (!leads) this.#skipTicks = 0;
+    if (leads) this.#patienceTicks = null;
+    else if (this.#soft.role === 'leader') this.#patienceTicks = this.#patienceAfter(status);
     if (!leads || status.term !== this.#soft.term) this.#confirmed = false;
     this.#soft = status;
     this.#tellLeadership();
     if (!leads) this.#transfer.end();
     this.noteRefusedNodes();
+  }
+
+  /** A leader that steps down within its term hears no quorum, so nobody will tell it more. */
+  #patienceAfter({ term }: SoftStatus): number {
+    const { config } = this.#host;
+    return term === this.#soft.term ? 0 : ticks(config.electionTimeoutMilliseconds, config);
+  }
+
+  /** Ends what a former leader has left open. With a stalled disk, it would apply nothing. */
+  #reviewPatience(count: number): void {
+    if (this.#patienceTicks === null) return;
+    this.#patienceTicks -= count;
+    if (this.#patienceTicks > 0 && !this.#host.isDiskStalled) return;
+    this.#patienceTicks = null;
+    this.#proposals.abandon();
+    this.#reads.abandon();
   }
 
   #tellLeadership(): void {

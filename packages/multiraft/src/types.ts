@@ -22,8 +22,8 @@ import type {
 
 /**
  * What became of an accepted proposal. `applied`: committed and applied here. `overwritten`:
- * certainly never applied. `unknown`: this replica was closed, or an image jumped over the index,
- * before it could know.
+ * certainly never applied. `unknown`: this replica can't know in time. It was closed, an image
+ * jumped over the index, or it lost its leadership and can't follow the next leader.
  */
 export type Fate =
   | { readonly type: 'applied'; readonly index: Index }
@@ -146,6 +146,13 @@ export interface Intake {
   takesRecords(shard: ShardId, bytes: number): boolean;
 }
 
+/** The other nodes of the cluster. */
+export interface WatchedPeers {
+  all(): Iterable<NodeId>;
+  /** True while the links to the node are up. */
+  isUp(node: NodeId): boolean;
+}
+
 export interface HostOptions {
   readonly node: NodeId;
   readonly clock: Clock;
@@ -153,6 +160,8 @@ export interface HostOptions {
   readonly store: LogStore;
   /** Default: the node takes everything. */
   readonly intake?: Intake | undefined;
+  /** The host notices which of these nodes are silent. Default: it watches none. */
+  readonly peers?: WatchedPeers | undefined;
   /** Uniform in [0, 1), seeded by the caller. */
   readonly random: () => number;
   readonly config: HostConfig;

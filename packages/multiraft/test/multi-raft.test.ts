@@ -36,7 +36,7 @@ describe('MultiRaft', () => {
     expect(answers.sort()).toEqual([false, true]);
   });
 
-  it('settles what a cut-off leader took as overwritten once the others went on, and not before', async () => {
+  it('settles what a cut-off leader took as unknown when it steps down', async () => {
     const cluster = await Cluster.started();
     const { id, shard } = cluster.leader();
     const others = NODES.filter((other) => other !== id);
@@ -46,13 +46,30 @@ describe('MultiRaft', () => {
     }
     let fate: Fate | null = null;
     expect(shard.propose(Buffer.from('lost'), (settled) => (fate = settled)).type).toBe('accepted');
-    await cluster.run(4_000);
+    await cluster.run(800);
     expect(fate).toBe(null);
+    await cluster.run(400);
+    expect(fate).toEqual({ type: 'unknown' });
+    await cluster.run(2_800);
     expect(await cluster.write('kept')).toMatchObject({ type: 'applied' });
     cluster.network.heal();
     await cluster.run(2_000);
-    expect(fate).toEqual({ type: 'overwritten' });
     expect(cluster.words(id)).toEqual(['kept']);
+  });
+
+  it('settles a proposal as overwritten if its leader hears the next one in time', async () => {
+    const cluster = await Cluster.started();
+    const { id, shard } = cluster.leader();
+    const others = NODES.filter((other) => other !== id);
+    for (const other of others) cluster.network.refuse(id, other);
+    for (const other of others) cluster.network.refuse(other, id);
+    await cluster.run(10);
+    let fate: Fate | null = null;
+    shard.propose(Buffer.from('lost'), (settled) => (fate = settled));
+    await cluster.run(700);
+    cluster.network.heal();
+    await cluster.run(500);
+    expect(fate).toEqual({ type: 'overwritten' });
   });
 
   it('replaces a leader whose process is gone in well under an election timeout', async () => {

@@ -22,12 +22,15 @@ export class LeaderWatch {
     });
   }
 
-  /** Call this regularly, with the topic's number of partitions. */
-  unreached(partitions: number): number[] {
+  /**
+   * Call this regularly, with the topic's number of partitions. It does not wait for an election in
+   * a partition for which `isCutOffFrom` holds.
+   */
+  unreached(partitions: number, isCutOffFrom: (partition: number) => boolean): number[] {
     const now = this.#clock.now();
     for (let at = 0; at < partitions; at++) if (!this.#since.has(at)) this.#since.set(at, now);
     return [...this.#since.keys()].filter(
-      (at) => now - (this.#since.get(at) ?? now) >= UNREACHED_MILLISECONDS,
+      (at) => isCutOffFrom(at) || now - (this.#since.get(at) ?? now) >= UNREACHED_MILLISECONDS,
     );
   }
 

@@ -23,10 +23,14 @@ export interface Admission {
   readonly steps: boolean;
   /** Gives the current lease time. */
   readonly leaseMilliseconds: () => number;
+  /** True if the node has no quorum, and can't reach the partition's leader. */
+  readonly isCutOffFrom: (partition: number) => boolean;
 }
 
 /** The node's API, as one worker may call it. */
 export interface WorkHost {
+  /** The node's id. */
+  readonly node: number;
   /** Rejects if the worker can't start. */
   admit(open: WorkOpen): Promise<Admission>;
   answer<Name extends keyof SmallCalls>(

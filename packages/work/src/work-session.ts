@@ -6,6 +6,7 @@ import { innerConnection } from './inner-connection.ts';
 import { LeaderWatch } from './leader-watch.ts';
 import { OpenTasks } from './open-tasks.ts';
 import type { Admission, WorkHost, WorkWire } from './ports.ts';
+import { sessionPrefix } from './session-name.ts';
 import type { TaskMemory } from './task-memory.ts';
 import { decodeWorkRequest } from './work-request.ts';
 
@@ -37,7 +38,7 @@ interface WorkSessionOptions {
 }
 
 /** What a stream has once the node has accepted it. */
-interface Accepted {
+interface Accepted extends Pick<Admission, 'isCutOffFrom'> {
   readonly open: WorkOpen;
   readonly cluster: Cluster;
   readonly consumer: Consumer;
@@ -137,7 +138,7 @@ export class WorkSession {
     this.#end(this.#status);
   }
 
-  #consume(open: WorkOpen, { steps, leaseMilliseconds }: Admission): Promise<void> {
+  #consume(open: WorkOpen, { steps, leaseMilliseconds, isCutOffFrom }: Admission): Promise<void> {
     const { host, clock, memory } = this.#options;
     const transport = { connect: () => innerConnection(host, clock) };
     const cluster = new Cluster({ endpoints: ['this-node:0'], transport, clock, quiet: true });
@@ -154,13 +155,13 @@ export class WorkSession {
           outcome: 'unknown',
         });
     });
-    const hold = embed(consumer, (change) => {
+    const hold = embed(consumer, sessionPrefix(host.node), (change) => {
       this.#tasks.countBytes(change);
       // An answer is still being applied, so no handler may start yet.
       if (change < 0) clock.soon(() => this.#regulate());
       else this.#regulate();
     });
-    this.#accepted = { open, cluster, consumer, leaders, hold, leaseMilliseconds };
+    this.#accepted = { open, cluster, consumer, leaders, hold, leaseMilliseconds, isCutOffFrom };
     this.#look(this.#accepted);
     const handle = (messages: readonly unknown[], step: OpenStep | null = null): Promise<void> => {
       const answered = this.#tasks.add(messages as readonly DeliveredMessage[], step);
@@ -190,10 +191,11 @@ export class WorkSession {
 
   #look(accepted: Accepted): void {
     const { clock } = this.#options;
-    const { open, cluster, leaders } = accepted;
+    const { open, cluster, leaders, isCutOffFrom } = accepted;
     this.#cancelLook = clock.schedule(LOOK_MILLISECONDS, () => this.#look(accepted));
     const partitions = cluster.view.partitions(open.topic) || 1;
-    const unreached = leaders.unreached(partitions);
+    // A worker that stops needs no other node. It waits to hear whether its results are stored.
+    const unreached = leaders.unreached(partitions, (at) => this.#state === 'open' && isCutOffFrom(at));
     if (unreached.length > 0) this.#tasks.giveBack((partition) => unreached.includes(partition));
     if (open.taskTimeoutMs > 0) this.#tasks.expire(open.taskTimeoutMs);
     this.#tasks.tellLost();

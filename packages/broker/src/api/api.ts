@@ -160,6 +160,7 @@ export class Api {
   /** Opens a worker's stream. Its consumer calls this API as `caller`. */
   work(caller: Caller, wire: ConsumeWire): ConsumeEnd {
     const host: WorkHost = {
+      node: this.#context.node,
       admit: (open) => {
         this.#check('Work', caller, open);
         return admitWorker(this.#context, open);

@@ -1,5 +1,6 @@
 import type { Clock, NodeId } from '@seriatim/multiraft';
 import type { LeaderDirectory, PeerCalls } from './cluster.ts';
+import type { Fitness } from './fitness.ts';
 import type { LocalPartitions } from './partition.ts';
 import type { AdministrationCaller } from './subscription.ts';
 
@@ -19,6 +20,7 @@ export interface NodeContext {
   readonly administration: AdministrationCaller;
   /** True while a node's process answers; always true for this node. */
   readonly alive: (node: NodeId) => boolean;
+  readonly fitness: Fitness;
   /** Draws a random word. */
   readonly token: () => string;
 }

@@ -45,11 +45,12 @@ export class MetaCatchUp {
   /**
    * Resolves when this node's meta state shows everything that the cluster had acknowledged before
    * this call. Rejects with NOT_READY when that can't be confirmed by `deadline` (monotonic
-   * milliseconds).
+   * milliseconds), and at once while this node has a trouble.
    */
   async catchUp(deadline: number): Promise<void> {
-    const { clock, leader } = this.#options;
-    while (clock.now() < deadline) {
+    const { clock, fitness, leader } = this.#options;
+    const notReady = (): RefusalError => unconfirmed(fitness.complaint ?? 'try again');
+    while (clock.now() < deadline && fitness.trouble === null) {
       const index = await before(clock, deadline, this.#share(), notReady);
       if (index !== null) return untilApplied(this.#options, index, deadline, notReady);
       const left = deadline - clock.now();
@@ -102,9 +103,9 @@ export class MetaCatchUp {
   }
 }
 
-function notReady(): RefusalError {
+function unconfirmed(advice: string): RefusalError {
   return new RefusalError(
     'NOT_READY',
-    'this node could not confirm in time that it knows all topics; try again',
+    `this node could not confirm in time that it knows all topics; ${advice}`,
   );
 }

@@ -18,7 +18,7 @@ import type { Refused } from '../meta/model.ts';
 import type { MetaState } from '../meta/state.ts';
 import { CALL_KINDS, callPeer, type PeerCall, servePeer } from '../peer/call.ts';
 import { opaque } from '../peer/codec.ts';
-import { before } from '../runtime/deadline.ts';
+import { before, Waiters } from '../runtime/deadline.ts';
 import type { MetaLeader } from './meta-leader.ts';
 
 /** Forwards a command to the meta leader, with the bytes that go into the log. */
@@ -32,7 +32,7 @@ export const META_COMMAND: PeerCall<Uint8Array, AppliedCommand> = {
 };
 
 /** How a node reaches the meta shard. */
-export interface MetaAccess extends Pick<NodeContext, 'node' | 'clock' | 'calls'> {
+export interface MetaAccess extends Pick<NodeContext, 'node' | 'clock' | 'calls' | 'fitness'> {
   readonly state: MetaState;
   readonly leader: MetaLeader;
   /** The local replica of the meta shard; undefined while it is not open. */
@@ -56,7 +56,7 @@ type Attempt =
 /**
  * Proposes a command here if this node leads meta. Otherwise forwards it to the leader, which never
  * forwards it again. A command may be applied twice without harm. So an attempt with an
- * unknown outcome is repeated until the deadline.
+ * unknown outcome is repeated until the deadline, or until this node has a trouble.
  */
 export class MetaClient {
   readonly #options: MetaClientOptions;
@@ -67,6 +67,7 @@ export class MetaClient {
   constructor(options: MetaClientOptions) {
     this.#options = options;
     this.#commandsMax = options.commandsMax ?? 4_096;
+    options.fitness.onChange(() => options.leader.changes.wake());
     servePeer(options.calls, META_COMMAND, (data, deadline) => this.#answer(data, deadline));
   }
 
@@ -109,7 +110,7 @@ export class MetaClient {
   }
 
   async #propose(data: Uint8Array, deadline: number, pace: Pace): Promise<AppliedCommand> {
-    const { clock } = this.#options;
+    const { clock, fitness } = this.#options;
     if (this.#underWay >= this.#commandsMax) {
       throw new RefusalError(
         'OVERLOADED',
@@ -120,17 +121,19 @@ export class MetaClient {
     let reason = 'the meta shard has no leader';
     this.#underWay += 1;
     try {
-      while (clock.now() < deadline && !this.#stopped) {
+      while (clock.now() < deadline && this.#mayWait) {
         const attempt = await this.#attempt(data, deadline, pace);
         if (attempt.type === 'applied') return attempt.applied;
         unknown ||= attempt.unknown;
         reason = attempt.reason;
         const left = deadline - clock.now();
-        if (left > 0) await this.#options.leader.changes.wait(clock, Math.min(left, RETRY_MILLISECONDS));
+        if (left > 0 && this.#mayWait)
+          await this.#options.leader.changes.wait(clock, Math.min(left, RETRY_MILLISECONDS));
       }
     } finally {
       this.#underWay -= 1;
     }
+    reason = fitness.complaint ?? reason;
     if (unknown) {
       throw new RefusalError('NOT_COMMITTED', `a meta command was not confirmed in time: ${reason}`, {
         outcome: 'unknown',
@@ -138,6 +141,11 @@ export class MetaClient {
     }
     if (this.#stopped) throw new RefusalError('SHUTTING_DOWN', 'this node is stopping');
     throw new RefusalError('NO_META_LEADER', `a meta command was not taken in time: ${reason}`);
+  }
+
+  /** A command must not outlive its call: it could undo what the client does next elsewhere. */
+  get #mayWait(): boolean {
+    return !this.#stopped && this.#options.fitness.trouble === null;
   }
 
   async #attempt(data: Uint8Array, deadline: number, pace: Pace): Promise<Attempt> {
@@ -161,7 +169,7 @@ export class MetaClient {
     let look = (): void => {};
     const replaced = new Promise<Attempt>((resolve) => {
       look = () => {
-        if (this.#options.leader.node === leader && !this.#stopped) this.#options.leader.changes.add(look);
+        if (this.#options.leader.node === leader && this.#mayWait) this.#options.leader.changes.add(look);
         else resolve({ type: 'failed', unknown: true, reason: `node ${leader} does not lead meta any more` });
       };
     });
@@ -216,22 +224,30 @@ export class MetaClient {
   }
 }
 
-/** Resolves when the local replica has applied `index`; throws `late()` at `deadline`. */
+/**
+ * Resolves when the local replica has applied `index`. Throws `late()` at `deadline`, or as soon as
+ * this node has a trouble.
+ */
 export async function untilApplied(
-  { clock, state }: MetaAccess,
+  { clock, fitness, state }: MetaAccess,
   index: Index,
   deadline: number,
   late: () => RefusalError,
 ): Promise<void> {
   if (state.appliedIndex >= index) return;
-  let cancel = (): void => {};
-  const reached = new Promise<void>((resolve) => {
-    cancel = state.whenApplied(index, resolve);
-  });
-  await before(clock, deadline, reached, () => {
-    cancel();
-    return late();
-  });
+  const changes = new Waiters();
+  const wake = (): void => changes.wake();
+  const watches = [state.whenApplied(index, wake), fitness.onChange(wake)];
+  const look = (): true | undefined => {
+    if (state.appliedIndex >= index) return true;
+    if (fitness.trouble !== null) throw late();
+    return undefined;
+  };
+  try {
+    await changes.until(clock, deadline, look, late);
+  } finally {
+    for (const end of watches) end();
+  }
 }
 
 function forwardFailed(leader: NodeId, error: unknown): Attempt {

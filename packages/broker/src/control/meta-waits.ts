@@ -1,11 +1,14 @@
-import { RefusalError } from '@seriatim/protocol';
+import { type Outcome, RefusalError } from '@seriatim/protocol';
 import type { NodeContext } from '../contracts/context.ts';
 import type { MetaState } from '../meta/state.ts';
 import { Waiters } from '../runtime/deadline.ts';
 
-type Context = Pick<NodeContext, 'clock' | 'leaders'> & { readonly state: MetaState };
+type Context = Pick<NodeContext, 'clock' | 'fitness' | 'leaders'> & { readonly state: MetaState };
 
-/** Waits until this node's meta state, or what it knows of the leaders, shows something. */
+/**
+ * Waits until this node's meta state, or what it knows of the leaders, shows something. A wait ends
+ * with NOT_READY as soon as this node has a trouble.
+ */
 export class MetaWaits {
   readonly #context: Context;
   readonly #changes = new Waiters();
@@ -14,6 +17,7 @@ export class MetaWaits {
     this.#context = context;
     context.state.onChange(() => this.#changes.wake());
     context.leaders.onChange(() => this.#changes.wake());
+    context.fitness.onChange(() => this.#changes.wake());
   }
 
   /**
@@ -22,7 +26,7 @@ export class MetaWaits {
    */
   until<T>(deadline: number, look: () => T | undefined, late: () => string): Promise<T> {
     const refusal = (): RefusalError => new RefusalError('DEADLINE', late(), { outcome: 'unknown' });
-    return this.#changes.until(this.#context.clock, deadline, look, refusal);
+    return this.#changes.until(this.#context.clock, deadline, this.#whileWell(look, 'unknown'), refusal);
   }
 
   /**
@@ -33,9 +37,18 @@ export class MetaWaits {
   async untilEveryNodeKnows(what: string, level: number, deadline: number): Promise<void> {
     const { clock, state } = this.#context;
     const isKnown = (): true | undefined => state.featureLevel >= level || undefined;
-    await this.#changes.until(clock, deadline, isKnown, () => {
+    await this.#changes.until(clock, deadline, this.#whileWell(isKnown, 'not-applied'), () => {
       const message = `the cluster is at feature level ${state.featureLevel}, ${what} need ${level}: start and upgrade every node, then finish the upgrade`;
       return new RefusalError('NOT_READY', message);
     });
+  }
+
+  #whileWell<T>(look: () => T | undefined, outcome: Outcome): () => T | undefined {
+    return () => {
+      const found = look();
+      const { complaint } = this.#context.fitness;
+      if (found !== undefined || complaint === null) return found;
+      throw new RefusalError('NOT_READY', complaint, { outcome });
+    };
   }
 }

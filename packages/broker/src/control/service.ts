@@ -140,7 +140,7 @@ export class MetaService {
         await open(replica);
         const id = replica.partition.shard;
         const isNew = !found.has(id) && replica.initial.voters.length > 0;
-        if (replica.preferred && isNew) campaignFirst(clock, leaders, id, () => shard(id));
+        if (isNew) campaignFirst(clock, leaders, id, replica.place, () => shard(id));
       },
       onFailure: (id, error) => onEvent(`replica of shard ${id}: ${String(error)}; it is tried again`),
     });

@@ -68,6 +68,8 @@ interface Context extends IndexOptions, Pick<ControlContext, 'clock' | 'state' |
   readonly movesAt: (shard: ShardId) => PartitionMoves & PartitionSteps;
   readonly emit: (batch: EmitBatch) => void;
   readonly deadLetters: DeadLetterWriter;
+  /** NodeServices describes it. */
+  readonly sessionSilence?: (session: string) => number;
 }
 
 /**
@@ -139,6 +141,7 @@ export class NodePartitions implements LocalPartitions {
       definitions: state,
       deadLetters,
       emit: this.#context.emit,
+      sessionSilence: this.#context.sessionSilence,
       forwardedTo: async (source, subscription, deadline) => {
         if (state.shardOwner(source) === undefined) await catchUp(deadline);
         if (state.shardOwner(source) === undefined) return POSITION_MAX;

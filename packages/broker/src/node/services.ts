@@ -1,6 +1,6 @@
 import type { NodeId, ShardHost } from '@seriatim/multiraft';
 import { DEFAULT_LIMITS } from '@seriatim/protocol';
-import { WorkStreams } from '@seriatim/work';
+import { nodeOfSession, WorkStreams } from '@seriatim/work';
 import { AuditLog } from '../access/audit-log.ts';
 import { Caller } from '../access/caller.ts';
 import { ANYBODY } from '../access/guard.ts';
@@ -23,7 +23,7 @@ import { type IndexOptions, NodePartitions, type PartitionStorage } from './node
 interface Foundation
   extends Pick<MetaServiceOptions, 'node' | 'clock' | 'calls' | 'leaders' | 'alive' | 'token' | 'state'>,
     Pick<MetaServiceOptions, 'knownNodes' | 'bootNumber' | 'metaReplica' | 'diskHasRoom' | 'onReplaced'>,
-    Pick<ApiContext, 'health' | 'onProduced'>,
+    Pick<ApiContext, 'fitness' | 'health' | 'onProduced'>,
     IndexOptions,
     Partial<Pick<ApiContext, 'admitRelayed'>> {
   readonly config: NodeConfig;
@@ -39,6 +39,8 @@ interface Foundation
   readonly busyMilliseconds?: () => number;
   /** True while most nodes agree on the time. */
   readonly clockTrusted: () => boolean;
+  /** For how many milliseconds a node has been silent; 0: it answers. */
+  readonly silenceOf: (node: NodeId) => number;
 }
 
 /** What a node offers above consensus and storage. */
@@ -70,6 +72,7 @@ export function openServices(foundation: Foundation): Services {
     askOtherReplicas: (shard, names, applied) => askOtherReplicas(ports, { shard, names, applied }),
     movesAt: (shard) => administration.at(shard),
     catchUp: (deadline) => meta.context.catchUp(deadline),
+    sessionSilence: (session) => foundation.silenceOf((nodeOfSession(session) ?? node) as NodeId),
   });
   const ports = { ...foundation, partitions };
   const administration: LeaderAdministration = new LeaderAdministration(ports);

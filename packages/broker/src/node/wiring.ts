@@ -13,6 +13,8 @@ import {
 } from '@seriatim/multiraft';
 import type { AdmitRelayed } from '../access/caller.ts';
 import { isRemovedAtLeader } from '../backup/service.ts';
+import type { PeerCalls } from '../contracts/cluster.ts';
+import { Fitness } from '../contracts/fitness.ts';
 import { MetaState } from '../meta/state.ts';
 import { SharedLeaderDirectory } from '../peer/leader-directory.ts';
 import { observedHost } from '../peer/observed-host.ts';
@@ -30,6 +32,8 @@ import type { NodeStorage } from './disk/open-storage.ts';
 import { RecordGate } from './disk/record-gate.ts';
 import { segmentSource } from './disk/segment-source.ts';
 import { watchSetAside } from './disk/set-aside-watch.ts';
+import { watchFitness } from './fitness/fitness-watch.ts';
+import { watchedCalls } from './fitness/watched-calls.ts';
 import { type ClusterPart, takePart } from './joining.ts';
 import { KnownMembers } from './known-members.ts';
 import { trimMetaLog } from './meta-retention.ts';
@@ -80,7 +84,8 @@ interface Base extends Omit<NodeOptions, 'clock'>, Machine {
   readonly clock: NodeClock;
   readonly members: KnownMembers;
   readonly paths: PeerPaths;
-  readonly calls: FramedPeerCalls;
+  readonly calls: PeerCalls;
+  readonly fitness: Fitness;
   readonly leaders: SharedLeaderDirectory;
   readonly knownNodes: () => readonly NodeId[];
 }
@@ -105,7 +110,7 @@ export async function openNode(options: NodeOptions, stops: StopList, machine: M
   // Only now: a node that must start over has got a new store.
   const { store } = storage;
   tell('the node is being registered and opens its replicas');
-  const { host, faults } = await openConsensus(base, stops);
+  const { host, faults, silenceOf } = await openConsensus(base, stops);
   const state = await openMeta(base, host, part);
   stops.add('meta retention', trimMetaLog(config, clock, store.segments));
   const services = openServices({
@@ -113,6 +118,7 @@ export async function openNode(options: NodeOptions, stops: StopList, machine: M
     ...part,
     host,
     state,
+    silenceOf,
     bootNumber: storage.bootNumber,
     alive: (peer) => peer === node || paths.peerState(peer) === 'up',
     clockTrusted: () => clock.isAgreed,
@@ -166,8 +172,10 @@ function openBase(options: NodeOptions, stops: StopList, machine: Machine): Base
   stops.add('paths', () => paths.stop());
   const isTrusted = config.trustClock === true;
   const clock = new NodeClock({ node, links: paths, clock: options.clock, log, members, isTrusted });
-  const calls = new FramedPeerCalls(paths, clock, defaultPeerCallLimits);
-  stops.add('peer calls', () => calls.close());
+  const framed = new FramedPeerCalls(paths, clock, defaultPeerCallLimits);
+  stops.add('peer calls', () => framed.close());
+  const fitness = new Fitness(clock);
+  const calls = watchedCalls(framed, fitness);
   const leaders = new SharedLeaderDirectory(node, paths, clock, () => members.peers());
   leaders.start();
   stops.add('leader directory', () => leaders.stop());
@@ -175,7 +183,7 @@ function openBase(options: NodeOptions, stops: StopList, machine: Machine): Base
   void members.watch(() => leaders.isConnected(META_SHARD), watching.signal);
   stops.add('members', () => watching.abort());
   const knownNodes = (): readonly NodeId[] => [node, ...members.peers()];
-  return { ...options, ...machine, node, members, paths, calls, leaders, clock, knownNodes };
+  return { ...options, ...machine, node, members, paths, calls, fitness, leaders, clock, knownNodes };
 }
 
 function openPaths(
@@ -199,9 +207,9 @@ function openPaths(
 }
 
 async function openConsensus(
-  { clock, config, leaders, log, node, paths, random, storage }: Base,
+  { clock, config, fitness, leaders, log, members, node, paths, random, storage }: Base,
   stops: StopList,
-): Promise<Pick<OpenNode, 'host' | 'faults'>> {
+): Promise<Pick<OpenNode, 'host' | 'faults'> & { readonly silenceOf: (node: NodeId) => number }> {
   stops.add('clock', () => clock.stop());
   await clock.start(timeStore(storage));
   const faults = new Map<ShardId, Error>();
@@ -211,6 +219,7 @@ async function openConsensus(
     transport: paths,
     store: storage.store,
     intake: new RecordGate(clock, () => storage.store.status() === 'stop'),
+    peers: { all: () => members.peers(), isUp: (peer) => paths.peerState(peer) === 'up' },
     random,
     config: {
       ...defaultHostConfig,
@@ -224,7 +233,8 @@ async function openConsensus(
     },
   });
   stops.add('consensus', () => raft.stop());
-  return { host: observedHost(raft, leaders), faults };
+  watchFitness({ fitness, leaders, log, members }, raft);
+  return { host: observedHost(raft, leaders), faults, silenceOf: (peer) => raft.silenceMilliseconds(peer) };
 }
 
 async function openMeta(base: Base, host: ShardHost, part: ClusterPart): Promise<MetaState> {

@@ -18,7 +18,7 @@ const RETRY_MILLISECONDS = 50;
 /** The time for a look-up whose caller has no deadline. */
 export const LOOK_UP_MILLISECONDS = 2_000;
 
-type Ports = CallPorts & Pick<NodeContext, 'alive'> & { readonly state: MetaView };
+type Ports = CallPorts & Pick<NodeContext, 'alive' | 'fitness'> & { readonly state: MetaView };
 
 interface ReplicaRequest extends ShardRequest {
   /** A follower refuses unless it has applied this index. */
@@ -122,7 +122,8 @@ export function sleepIndexOf(
 
 /**
  * Asks a shard's replicas in turn until one answers. It begins at the node `first`; with null it
- * leaves this node out. Rejects with NOT_READY by `deadline`, or with RECORDS_DAMAGED.
+ * leaves this node out. Rejects with RECORDS_DAMAGED, or with NOT_READY: by `deadline`, or after
+ * one round if this node has a trouble.
  */
 export async function askAnyReplica<Request extends ReplicaRequest, Answer>(
   ports: Ports,
@@ -159,7 +160,7 @@ export async function askAnyReplica<Request extends ReplicaRequest, Answer>(
       }
     }
     await pause(clock, Math.min(RETRY_MILLISECONDS, deadline - clock.now()));
-  } while (clock.now() + 1 < deadline);
+  } while (clock.now() + 1 < deadline && ports.fitness.trouble === null);
   const partition = state.shardOwner(request.shard)?.partition.partition;
   throw new RefusalError('NOT_READY', `partition ${partition} can't say which groups sleep in it: ${reason}`);
 }

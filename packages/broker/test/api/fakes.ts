@@ -2,6 +2,7 @@
  * A node around the API, in memory: partitions that store, a route table that is a Map,
  * peers that are other such nodes.
  */
+
 import { crc32 } from 'node:zlib';
 import { ByteReader } from '@seriatim/bytes';
 import type { Clock, NodeId, Shard, ShardId } from '@seriatim/multiraft';
@@ -22,6 +23,7 @@ import type {
   WriterRequest,
 } from '../../src/contracts/cluster.ts';
 import { RUN_STORED } from '../../src/contracts/cluster.ts';
+import { Fitness } from '../../src/contracts/fitness.ts';
 import type { Partition, RecordRange } from '../../src/contracts/partition.ts';
 import type { SubscriptionDefinitions } from '../../src/contracts/subscription.ts';
 import type { MetaState } from '../../src/meta/state.ts';
@@ -331,6 +333,7 @@ export class FakeCluster {
       },
       calls: this.#calls(id),
       alive: () => true,
+      fitness: new Fitness(this.clock),
     };
   }
 

@@ -11,6 +11,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { ManualClock, REAL_TURNS } from '../../../testkit/test/support/manual-clock.ts';
 import type { ApiContext } from '../../src/api/context.ts';
 import type { TopicView } from '../../src/contracts/cluster.ts';
+import { Fitness } from '../../src/contracts/fitness.ts';
 import { MetaClient } from '../../src/control/client.ts';
 import { MetaLeader } from '../../src/control/meta-leader.ts';
 import { RouteAssigner } from '../../src/control/route-assigner.ts';
@@ -33,6 +34,7 @@ function newClient(): { readonly client: ApiClient; readonly deadline: () => num
   const metaClient = new MetaClient({
     node: node(1),
     clock,
+    fitness: new Fitness(clock),
     leader: new MetaLeader(state, new FakeLeaders()),
     state,
     shard: () => meta.shard(1),

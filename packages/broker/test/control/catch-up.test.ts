@@ -1,6 +1,7 @@
 import { META_SHARD } from '@seriatim/multiraft';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { ManualClock, REAL_TURNS, settle } from '../../../testkit/test/support/manual-clock.ts';
+import { Fitness } from '../../src/contracts/fitness.ts';
 import { MetaCatchUp } from '../../src/control/catch-up.ts';
 import { MetaLeader } from '../../src/control/meta-leader.ts';
 import { FakeLeaders, FakeMetaShard, FakeNetwork, ids, registerNodes, topicCommand } from '../meta/fakes.ts';
@@ -26,6 +27,7 @@ beforeEach(() => {
         node,
         clock,
         state: meta.state(node),
+        fitness: new Fitness(clock),
         leader: new MetaLeader(meta.state(node), leaders),
         shard: () => {
           if (isBroken) throw new TypeError('broken');

@@ -2,6 +2,7 @@ import { META_SHARD } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { ManualClock, REAL_TURNS, settle } from '../../../testkit/test/support/manual-clock.ts';
+import { Fitness } from '../../src/contracts/fitness.ts';
 import { MetaClient } from '../../src/control/client.ts';
 import { MetaLeader } from '../../src/control/meta-leader.ts';
 import type { MetaCommand } from '../../src/meta/execute.ts';
@@ -25,6 +26,7 @@ beforeEach(() => {
       new MetaClient({
         node,
         clock,
+        fitness: new Fitness(clock),
         leader: new MetaLeader(meta.state(node), leaders),
         state: meta.state(node),
         shard: () => meta.shard(node),
@@ -201,6 +203,7 @@ describe('meta client', () => {
     const small = new MetaClient({
       node: 1 as never,
       clock,
+      fitness: new Fitness(clock),
       leader: new MetaLeader(meta.state(1), leaders),
       state: meta.state(1),
       shard: () => meta.shard(1),

@@ -2,9 +2,11 @@
  * A whole MetaService per node, over the fakes: shards get a leader soon after a majority of their
  * replicas is open.
  */
+
 import { META_SHARD, type NodeId, type Shard, type ShardId } from '@seriatim/multiraft';
 import type { RaftStatus, ReplicaId } from '@seriatim/raft';
 import { ManualClock, REAL_TURNS } from '../../../testkit/test/support/manual-clock.ts';
+import { Fitness } from '../../src/contracts/fitness.ts';
 import type { LocalReplica } from '../../src/control/member/placement-watcher.ts';
 import { MetaService } from '../../src/control/service.ts';
 import { FakeLeaders, FakeMetaShard, FakeNetwork, ids } from '../meta/fakes.ts';
@@ -57,7 +59,7 @@ export class FakeCluster {
       );
       const replica = nodes[0]?.[1].get(shard);
       if (replica === undefined || nodes.length * 2 <= replica.partition.replicas.length) continue;
-      const preferred = nodes.find(([, replicas]) => replicas.get(shard)?.preferred === true) ?? nodes[0];
+      const preferred = nodes.find(([, replicas]) => replicas.get(shard)?.place === 0) ?? nodes[0];
       this.leaders.set(shard, preferred?.[0] ?? null);
     }
   }
@@ -103,6 +105,7 @@ export class FakeCluster {
       remove: async () => {},
       onReplaced: () => {},
       alive: (peer) => peer === node || !this.network.cut.has(peer),
+      fitness: new Fitness(this.clock),
       token: () => `token ${this.#tokens++}`,
       onEvent: (event) => this.events.push(`node ${node}: ${event}`),
     });

@@ -2,6 +2,7 @@
  * MetaServices over real Raft, with the hosts, links and clocks of the simulation. Partitions hold
  * nothing, unless a test asks for real ones.
  */
+
 import {
   defaultHostConfig,
   META_SHARD,
@@ -19,6 +20,7 @@ import { PlainDisk, PlainLogStore } from '../../../testkit/src/simulation/plain-
 import { Random } from '../../../testkit/src/simulation/random.ts';
 import { Scheduler } from '../../../testkit/src/simulation/scheduler.ts';
 import { SimulatedProcess } from '../../../testkit/src/simulation/simulated-process.ts';
+import { Fitness } from '../../src/contracts/fitness.ts';
 import { firstMetaConfiguration } from '../../src/control/member/formation.ts';
 import type { LocalReplica } from '../../src/control/member/placement-watcher.ts';
 import { askReplacement, type Replacement } from '../../src/control/member/rejoin.ts';
@@ -210,6 +212,7 @@ export class RaftCluster {
       remove: (shard) => partitions.remove(shard),
       onReplaced: () => this.events.push(`node ${id}: was given new replicas while it ran`),
       alive: (peer) => peer === id || !down.has(peer),
+      fitness: new Fitness(clock),
       token: () => `${id} ${boot} ${random.next()}`,
       onEvent: (event) => this.events.push(`${Math.round(this.scheduler.now)} node ${id}: ${event}`),
     });

@@ -2,6 +2,7 @@ import { RefusalError } from '@seriatim/protocol';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { ManualClock, REAL_TURNS, settle } from '../../../testkit/test/support/manual-clock.ts';
 import { routeOf, type TopicId } from '../../src/contracts/cluster.ts';
+import { Fitness } from '../../src/contracts/fitness.ts';
 import type { FindSleeping, PlacedGroup } from '../../src/contracts/sleep.ts';
 import { MetaClient } from '../../src/control/client.ts';
 import { MetaLeader } from '../../src/control/meta-leader.ts';
@@ -19,6 +20,7 @@ function newAssigner(limits: Partial<RouteAssignerOptions> = {}): RouteAssigner 
   const client = new MetaClient({
     node: 1 as never,
     clock,
+    fitness: new Fitness(clock),
     leader: new MetaLeader(meta.state(1), new FakeLeaders()),
     state: meta.state(1),
     shard: () => meta.shard(1),

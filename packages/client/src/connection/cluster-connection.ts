@@ -120,6 +120,8 @@ const HINTS_IN_A_ROW_MAX = 2;
 const NOTICE_MILLISECONDS = 3_000;
 /** Minimum time between two DescribeCluster calls. */
 const REFRESH_PAUSE_MILLISECONDS = 100;
+/** For this long, the client prefers other nodes to one that could not reach the cluster. */
+const UNFIT_MILLISECONDS = 5_000;
 
 /** One attempt of a call. `earlierUnknown` is true if an earlier one might have taken effect. */
 export interface Attempt {
@@ -141,6 +143,8 @@ export class ClusterConnection {
   readonly #stopDiscovery: () => void;
   readonly #closeListeners = new Set<() => void>();
   #turn = 0;
+  /** The last node that could not reach the cluster. */
+  #unfit = { address: '', until: 0 };
   #refreshing: Promise<void> | null = null;
   #refreshedAt = Number.NEGATIVE_INFINITY;
   #closed = false;
@@ -178,21 +182,36 @@ export class ClusterConnection {
 
   /**
    * Chooses the node to ask: `preferred` if it is promising, otherwise the next connected node
-   * other than `avoided`. If there is none, it chooses the link that is most likely to work.
+   * that is neither `avoided` nor unfit. If there is none, it chooses the link that is most likely
+   * to work.
    */
   pick(preferred?: string, avoided?: string): NodeLink {
     if (preferred !== undefined && preferred !== avoided && this.link(preferred).promising)
       return this.link(preferred);
     const { candidates } = this.view;
+    const unfit = this.clock.now() < this.#unfit.until ? this.#unfit.address : undefined;
     let best: NodeLink | undefined;
     for (let step = 0; step < candidates.length; step++) {
       const link = this.link(candidates[this.#turn++ % candidates.length] as string);
-      if (link.ready && link.address !== avoided) return link;
-      if (best === undefined || link.isBetterThan(best)) best = link;
+      if (link.ready && link.address !== avoided && link.address !== unfit) return link;
+      if (best === undefined || link.isBetterThan(best) || (link.ready && best.address === avoided))
+        best = link;
     }
     // The loop went once around. The next call begins at another node.
     this.#turn++;
     return !best?.usable && this.view.restoreBootstrap() ? this.pick() : (best as NodeLink);
+  }
+
+  /** @internal Notes a node's refusal of a whole call. */
+  refused(link: NodeLink, { code, leaderAddress }: RefusalError): void {
+    if (code === 'NO_META_LEADER' && leaderAddress === undefined) this.#leave(link);
+  }
+
+  /** Later calls go to other nodes, if there are any. */
+  #leave({ address, connection }: NodeLink): void {
+    this.#unfit = { address, until: this.clock.now() + UNFIT_MILLISECONDS };
+    // The address might be a balancer's. A new connection can then lead to another node.
+    if (this.view.onlyNodeAt(address) === 0) connection.reconnect?.();
   }
 
   /** Applies a node's description of the cluster, and closes the links to removed nodes. */
@@ -226,10 +245,9 @@ export class ClusterConnection {
       const description = await link.connection.call('DescribeCluster', { nodesOnly: false }, 1000);
       this.learn(description);
       link.succeeded();
-      // The address might be a balancer's. A new connection can then lead to another node.
       const { nodes } = description;
       const isCutOff = nodes.filter(({ alive }) => alive).length * 2 < nodes.length;
-      if (isCutOff && this.view.onlyNodeAt(link.address) === 0) link.connection.reconnect?.();
+      if (isCutOff) this.#leave(link);
     } catch (error) {
       if (error instanceof UnreachableError) link.failed();
       else if (error instanceof RefusalError && error.code === 'UNAUTHENTICATED') this.lockedOut = error;
@@ -280,6 +298,7 @@ export class ClusterConnection {
         if (!(error instanceof RefusalError)) throw toSeriatimError(error);
         if (error instanceof UnreachableError) link.failed();
         else this.#owesNotice = false;
+        this.refused(link, error);
         if (!isRetryable(error.code)) throw gaveUp(what, error, earlierUnknown, 0);
         target = hintOf(error);
         const follows = target !== undefined && target !== link.address && hints < HINTS_IN_A_ROW_MAX;

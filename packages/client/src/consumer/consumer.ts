@@ -39,7 +39,10 @@ import { SuspectGate } from './suspect-gate.ts';
 const DEFAULT_CONCURRENCY = 16;
 const DEFAULT_CLOSE_MILLISECONDS = 10_000;
 
-const parts = new WeakMap<Consumer, { intake: Intake; reporter: EventReporter; suspects: SuspectGate }>();
+const parts = new WeakMap<
+  Consumer,
+  { intake: Intake; reporter: EventReporter; suspects: SuspectGate; identity: { session: string } }
+>();
 
 /** For a consumer that only passes messages on, so that none of them can cause its crash. */
 export function trustSuspects(consumer: Consumer, canPostpone: boolean): void {
@@ -49,10 +52,16 @@ export function trustSuspects(consumer: Consumer, canPostpone: boolean): void {
 
 /**
  * Prepares a consumer to run inside a node, for a remote worker. It then writes nothing to stderr.
- * The returned function holds its handlers back, or lets them start again.
+ * Its session begins with `sessionPrefix`. The returned function holds its handlers back, or lets
+ * them start again.
  */
-export function embed(consumer: Consumer, onStepBytes?: Intake['onStepBytes']): (isHeld: boolean) => void {
-  const { intake, reporter } = parts.get(consumer) as NonNullable<ReturnType<typeof parts.get>>;
+export function embed(
+  consumer: Consumer,
+  sessionPrefix: string,
+  onStepBytes?: Intake['onStepBytes'],
+): (isHeld: boolean) => void {
+  const { intake, reporter, identity } = parts.get(consumer) as NonNullable<ReturnType<typeof parts.get>>;
+  identity.session = sessionPrefix + identity.session;
   reporter.isQuiet = true;
   intake.isRemote = true;
   intake.onStepBytes = onStepBytes;
@@ -121,7 +130,6 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
     this.#pulse = new Pulse(clock);
     this.#intake = new Intake(clock, demand, this.#pulse);
     this.#suspects = new SuspectGate(this.#intake);
-    parts.set(this, { intake: this.#intake, reporter: this.#reporter, suspects: this.#suspects });
     const identity = {
       topic,
       subscription,
@@ -130,6 +138,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
       groupMessagesMax: config.groupMessagesMax,
       steps,
     };
+    parts.set(this, { intake: this.#intake, reporter: this.#reporter, suspects: this.#suspects, identity });
     this.#streams = new ConsumerStreams(cluster, config, identity, this.#leases, demand, this.#listener());
     this.#keeper = new LeaseKeeper(config, this.#leases, this.#intake);
   }

@@ -100,6 +100,7 @@ export class Settlement {
       }
     }
     countLosses(request, error);
+    this.#cluster.refused(link, error);
     if (reached === undefined) void this.#cluster.refresh();
     for (const run of runs) {
       run.inFlight = false;

@@ -59,7 +59,8 @@ function leading({ Quiescence, decodeHeartbeat }: Library) {
     }),
   } as unknown as ShardRunner;
   const times = { heartbeatTicks: 4, idleTicks: 20, silenceTicks: 20 };
-  const quiescence = new Quiescence({ ...times, transport, random: () => 0.5, find: () => runner });
+  const ports = { transport, random: () => 0.5, find: () => runner, onAnswer: () => {} };
+  const quiescence = new Quiescence({ ...times, ...ports });
   quiescence.ticking.add(runner);
   /** Waits until node 1 asks, and gives the number of its request. */
   const asked = (): number => {

@@ -7,3 +7,4 @@ export { simulate } from '../../src/simulation/simulation.ts';
 export { simulateSteps } from '../../src/steps/step-simulation.ts';
 export { simulateBalance } from '../timing/balance.ts';
 export { cutOff, frozen, leaderless, oneDiskFull, replaceNodes } from '../timing/pauses.ts';
+export { simulateOutage } from '../unfit-node/outage.ts';

@@ -28,6 +28,7 @@ export class SimulatedWorker {
   /** Called in a later turn, as on a network. */
   onTask: (task: SeenTask) => void = () => {};
   onHeartbeat: () => void = () => {};
+  onEnd: () => void = () => {};
   readonly #node: ServingNode;
 
   constructor(node: ServingNode, open: Partial<protocol.WorkOpen> | null) {
@@ -37,6 +38,7 @@ export class SimulatedWorker {
       end: (error) => {
         const { code = 'OK', message = '' } = error === null ? {} : protocol.toRefusal(error);
         [this.status, this.message] = [code, message];
+        this.onEnd();
       },
     });
     if (open !== null) this.send({ open: { ...NAMES, ...open } });

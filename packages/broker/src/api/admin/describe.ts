@@ -32,7 +32,7 @@ export const DESCRIBE_HANDLERS: Handlers<'DescribeCluster' | 'DescribeTopic' | '
       nodes: state.nodes().map((node) => ({
         id: node.id,
         address: node.clientAddress,
-        alive: context.alive(node.id),
+        alive: context.alive(node.id) && !context.fitness.isSilent(node.id),
         pid: node.pid,
       })),
       meta: { leader: meta?.node ?? 0, term: meta?.term ?? 0 },

@@ -1,3 +1,4 @@
+import type { ShardId } from '@seriatim/multiraft';
 import { RefusalError, type WorkOpen } from '@seriatim/protocol';
 import type { Admission } from '@seriatim/work';
 import { RELAY_LEVEL } from '../../meta/model.ts';
@@ -23,5 +24,14 @@ export async function admitWorker(context: ApiContext, open: WorkOpen): Promise<
   };
   const found = await confirmAbsence(find, () => catchUp(clock.now() + CATCH_UP_MILLISECONDS));
   const leaseMilliseconds = (): number => (state.subscriptionById(found.id) ?? found).leaseMilliseconds;
-  return { steps: found.steps === true, leaseMilliseconds };
+  const isCutOffFrom = (partition: number): boolean =>
+    isCutOff(context, state.topicById(found.topic)?.partitions[partition]?.shard);
+  return { steps: found.steps === true, leaseMilliseconds, isCutOffFrom };
+}
+
+/** True if this node has no quorum, and no leader of the shard is on its side. */
+function isCutOff({ fitness, leaders }: ApiContext, shard: ShardId | undefined): boolean {
+  if (fitness.trouble !== 'no-quorum' || shard === undefined) return false;
+  const leader = leaders.leader(shard)?.node;
+  return leader === undefined || fitness.isSilent(leader);
 }

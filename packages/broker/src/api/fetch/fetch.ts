@@ -101,8 +101,8 @@ export async function* fetchRecords(
 }
 
 /**
- * Asks until a leader answers, or no leader was found for {@link LEADERLESS_MILLISECONDS}; null:
- * `signal` aborted.
+ * Asks until a leader answers, or no leader was found for {@link LEADERLESS_MILLISECONDS}. A node
+ * without a quorum asks only once. Null: `signal` aborted.
  */
 export async function untilLed(
   context: ApiContext,
@@ -110,14 +110,14 @@ export async function untilLed(
   question: Parameters<typeof readFromLeader>[2],
   signal: AbortSignal,
 ): Promise<ReadAnswer | null> {
-  const { clock, state } = context;
+  const { clock, fitness, state } = context;
   const giveUp = clock.now() + LEADERLESS_MILLISECONDS;
   while (!signal.aborted) {
     try {
       return await readFromLeader(context, partition, question, signal);
     } catch (error) {
-      if (!(error instanceof RefusalError) || !ERRORS[error.code].retryable || clock.now() >= giveUp)
-        throw error;
+      if (!(error instanceof RefusalError) || !ERRORS[error.code].retryable) throw error;
+      if (clock.now() >= giveUp || fitness.trouble === 'no-quorum') throw error;
     }
     if (state.shardOwner(partition.shard) === undefined) {
       throw new RefusalError('UNKNOWN_TOPIC', 'the topic was deleted');

@@ -1,5 +1,6 @@
 /** Merges what the partitions answered into one response with a row for each message. */
 import {
+  ERRORS,
   type ErrorCode,
   encodeOrderedProduceResponse,
   MESSAGE_STATUS_DUPLICATE,
@@ -63,10 +64,12 @@ export class ProduceAnswer {
 
   /**
    * Encodes the response. Throws if no message was stored, and all errors have the same code and
-   * outcome. The thrown error has the text of the first one and counts the others.
+   * outcome. The thrown error has the text of the first one and counts the others. `complaint` is
+   * the trouble of this node, if it has one.
    */
-  encode(): Buffer {
+  encode(complaint: string | null): Buffer {
     const errors = [...this.#errors.values()];
+    if (this.#successful === 0 && complaint !== null) throwIfPassing(errors, complaint);
     if (this.#successful === 0) throwIfAlike(errors);
     return encodeOrderedProduceResponse({
       partitionResponses: this.#responses,
@@ -153,6 +156,19 @@ export class ProduceAnswer {
       error.messageIndexes.push(index);
     }
   }
+}
+
+/**
+ * Refuses the whole request if another node may store all of it, whatever the codes are. Some
+ * clients change their node only after such a refusal.
+ */
+function throwIfPassing(errors: readonly OpenError[], complaint: string): void {
+  const [first] = errors;
+  if (first === undefined) return;
+  if (errors.some(({ code, notApplied }) => !ERRORS[code].retryable || notApplied !== first.notApplied))
+    return;
+  const message = first.message.includes(complaint) ? first.message : `${first.message}: ${complaint}`;
+  throw new RefusalError(first.code, message, { outcome: first.notApplied ? 'not-applied' : 'unknown' });
 }
 
 function throwIfAlike(errors: readonly OpenError[]): void {

@@ -76,10 +76,11 @@ export class ProduceHandler {
       if (runs.partition[run] === UNROUTED) unrouted.push(run);
       else routed.push(run);
     }
+    if (unrouted.length > 0) this.#requireDisk(unrouted.length);
     const known = this.#appendRuns(walked, runs, routed, topic, answer, deadline);
     if (unrouted.length > 0) await this.#assignAndAppend(walked, runs, unrouted, topic, answer, deadline);
     await known;
-    return answer.encode();
+    return answer.encode(this.#context.fitness.complaint);
   }
 
   /**
@@ -108,6 +109,18 @@ export class ProduceHandler {
       messages: walked.count,
       timestampMs: answer.timestamp,
     });
+  }
+
+  /**
+   * A node with a stalled disk learns no routes. It refuses the whole request, because some clients
+   * stay with a node that stores a part of each request.
+   */
+  #requireDisk(newGroups: number): void {
+    const { complaint, trouble } = this.#context.fitness;
+    if (trouble !== 'stalled-disk') return;
+    const refusal = new RefusalError('NO_META_LEADER', `new message groups get no route: ${complaint}`);
+    this.#countUnrouted(newGroups, refusal);
+    throw refusal;
   }
 
   async #assignAndAppend(

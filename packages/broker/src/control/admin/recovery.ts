@@ -14,7 +14,7 @@ const ANSWER_MILLISECONDS = 2_000;
 
 type Context = Pick<
   ControlContext,
-  'clock' | 'state' | 'ask' | 'submitChecked' | 'knownNodes' | 'alive' | 'token'
+  'clock' | 'state' | 'ask' | 'submitChecked' | 'knownNodes' | 'alive' | 'fitness' | 'token'
 >;
 
 interface Survivor extends ReplicaReport {
@@ -38,7 +38,7 @@ export async function recoverCluster(
   request: RecoverClusterRequest,
   deadline: number,
 ): Promise<readonly RecoveredShardInfo[]> {
-  const { ask, clock, state, submitChecked, token } = context;
+  const { ask, clock, fitness, state, submitChecked, token } = context;
   const lost = request.lostNodes as readonly NodeId[];
   const ofPartitions = () =>
     findRescues(
@@ -61,6 +61,8 @@ export async function recoverCluster(
     if (!done) throw new RefusalError('NOT_READY', `${reason}; try again`, { outcome: 'unknown' });
   };
   await Promise.all(meta.map(force));
+  // This node has no quorum until the new voters have elected a leader.
+  await fitness.untilWell(deadline);
   await submitChecked(
     { type: 'dropLostNodes', nodes: lost, token: token(), time: clock.wallTime() },
     deadline,

@@ -1,3 +1,4 @@
+import type { NodeId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { PartitionView } from '../../contracts/cluster.ts';
 import type { MetaCommand } from '../../meta/execute.ts';
@@ -9,10 +10,11 @@ import { LeaderBalancer } from './leader-balancer.ts';
 import { type GatheringOptions, LeaderGathering } from './leader-gathering.ts';
 import type { NodeBalancer } from './node-balancer.ts';
 import type { TrafficBalancer } from './traffic-balancer.ts';
+import { UnsteadyNodes } from './unsteady-nodes.ts';
 
 type Context = Pick<
   ControlContext,
-  'node' | 'clock' | 'state' | 'leaders' | 'submit' | 'ask' | 'alive' | 'cluster' | 'onEvent'
+  'node' | 'clock' | 'state' | 'leaders' | 'submit' | 'ask' | 'alive' | 'fitness' | 'cluster' | 'onEvent'
 > & {
   readonly traffic: TrafficBalancer;
   readonly nodes: NodeBalancer;
@@ -41,6 +43,7 @@ const STEP_MILLISECONDS = 5_000;
 export class Controller {
   readonly #context: Context;
   readonly #balancer = new LeaderBalancer();
+  readonly #unsteady: UnsteadyNodes;
   readonly #changes = new Waiters();
   /** Exists only while this node leads meta. */
   #gathering: LeaderGathering | null = null;
@@ -48,6 +51,7 @@ export class Controller {
 
   constructor(context: Context) {
     this.#context = context;
+    this.#unsteady = new UnsteadyNodes(context);
     const changed = (): void => {
       this.#hasChanged = true;
       this.#changes.wake();
@@ -77,7 +81,7 @@ export class Controller {
   }
 
   async #round(): Promise<void> {
-    const { alive, ask, clock, cluster, leaders, onEvent, state, traffic } = this.#context;
+    const { alive, ask, clock, cluster, fitness, leaders, onEvent, state, traffic } = this.#context;
     if (state.clusterId === '') {
       const nodes = [...cluster.nodes].sort((left, right) => left - right);
       await this.#submit({ type: 'form', clusterId: cluster.id, nodes });
@@ -88,9 +92,13 @@ export class Controller {
       await this.#submit({ type: 'raiseFeatureLevel', level });
     }
     await this.#context.nodes.round();
-    const transfers = this.#balancer.round(clock.now(), this.#wantedLeaders(), leaders, alive);
+    await this.#unsteady.review();
+    const isWell = (node: NodeId): boolean =>
+      alive(node) && !fitness.isSilent(node) && !this.#unsteady.has(node);
+    const transfers = this.#balancer.round(clock.now(), this.#wantedLeaders(), leaders, isWell);
     await Promise.all(
       transfers.map(async ({ shard, replica, from, to }) => {
+        if (!(await this.#unsteady.mayLead(to))) return;
         const question = { type: 'transfer', shard, to: replica } as const;
         const { reason } = await ask(from, question, clock.now() + STEP_MILLISECONDS);
         onEvent(`leader of shard ${shard} from node ${from} to ${to}: ${reason}`);

@@ -21,6 +21,8 @@ export type AgentQuestion =
   | { readonly type: 'holds'; readonly shards: readonly ShardId[] }
   /** Has the disk room for more replicas? */
   | { readonly type: 'room' }
+  /** Has the node been well for long enough to get leaders? Earlier releases refuse this. */
+  | { readonly type: 'steady' }
   /** Bring the meta state up to date. Needs feature level 8. */
   | { readonly type: 'catchUp' }
   /** Report on the replicas of these shards here. */
@@ -70,7 +72,7 @@ export const AGENT: PeerCall<AgentQuestion, AgentAnswer> = {
 };
 
 /** What the agent needs of its node. */
-export interface NodeAgentOptions extends Pick<NodeContext, 'node' | 'clock' | 'calls'> {
+export interface NodeAgentOptions extends Pick<NodeContext, 'node' | 'clock' | 'calls' | 'fitness'> {
   /** The local replica of a shard, the meta shard's included. */
   readonly shard: (id: ShardId) => Shard | undefined;
   /** True while the shard has a replica or files on this node. */
@@ -144,6 +146,10 @@ export class NodeAgent {
       }
       case 'room':
         return this.#options.diskHasRoom() ? done('the disk has room') : pending('the disk is nearly full');
+      case 'steady':
+        return this.#options.fitness.isSteady
+          ? done('the node is well')
+          : pending('the node was unfit lately');
       case 'catchUp':
         return done('the meta state is current');
       case 'survey':

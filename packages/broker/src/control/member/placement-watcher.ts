@@ -11,8 +11,8 @@ export interface LocalReplica extends ShardOwner {
   readonly replica: ReplicaId;
   /** First configuration; empty voters: a learner that waits to be contacted. */
   readonly initial: Configuration;
-  /** This replica is the preferred leader: when its shard is new, it should campaign at once. */
-  readonly preferred: boolean;
+  /** Its position in the placement. 0 is the preferred leader; -1: the replica is leaving. */
+  readonly place: number;
 }
 
 /** What the watcher needs of its node. */
@@ -181,7 +181,7 @@ export class PlacementWatcher {
             learners: [],
             learnersNext: [],
           },
-          preferred: partition.replicas[0] === placed,
+          place: partition.replicas.indexOf(placed),
         });
       }
     }

@@ -12,12 +12,13 @@ const PAUSE_MILLISECONDS = 500;
  * replica shows it, or `signal` aborts.
  */
 export async function registerNode(
-  { clock, onEvent, submit }: ControlContext,
+  { clock, fitness, onEvent, submit }: ControlContext,
   node: NodeRecord & { readonly restoredAt: number | undefined },
   signal: AbortSignal,
 ): Promise<void> {
   const onWait = (reason: string): void => onEvent(`this node is not registered yet: ${reason}`);
   while (!signal.aborted) {
+    await fitness.untilWell(clock.now() + ATTEMPT_MILLISECONDS, signal);
     try {
       const deadline = clock.now() + ATTEMPT_MILLISECONDS;
       const answer = await submit({ type: 'registerNode', ...node }, deadline);

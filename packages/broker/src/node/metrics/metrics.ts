@@ -6,6 +6,7 @@ import { type Clock, META_SHARD, type Shard, type ShardId } from '@seriatim/mult
 import { RefusalError } from '@seriatim/protocol';
 import { Counter, collectDefaultMetrics, Registry } from 'prom-client';
 import type { TopicView } from '../../contracts/cluster.ts';
+import { TROUBLES } from '../../contracts/fitness.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import type { GrpcServer } from '../../server/grpc-server.ts';
 import type { Security } from '../security.ts';
@@ -63,6 +64,7 @@ export class NodeMetrics {
     const pulled = [
       ...routingMetrics(sources),
       ...shardMetrics(sources),
+      ...fitnessMetrics(sources),
       ...timerMetrics(sources),
       ...trafficMetrics(sources),
       ...peerMetrics(sources),
@@ -196,6 +198,16 @@ function shardMetrics(sources: MetricSources): PulledMetric[] {
     ),
   ];
 }
+
+const fitnessMetrics = ({ fitness }: MetricSources): PulledMetric[] => [
+  gauge(
+    'seriatim_node_unfit',
+    'Whether this node sends clients to other nodes, by the reason.',
+    by(['reason'], () =>
+      Object.keys(TROUBLES).map((reason) => [{ reason }, Number(reason === fitness.trouble)]),
+    ),
+  ),
+];
 
 function timerMetrics(sources: MetricSources): PulledMetric[] {
   const of = (figure: 'pending' | 'bytes' | 'fired' | 'overdueMilliseconds', unit = 1): Series =>

@@ -12,9 +12,10 @@ import type { SubscriptionLimits } from './limits.ts';
 /** What the dispatchers of a partition share. */
 export interface SubscriptionsContext
   extends Pick<
-    PartitionContext,
-    'clock' | 'deadLetters' | 'movesOf' | 'partition' | 'partitionCount' | 'shard' | 'state' | 'topic'
-  > {
+      PartitionContext,
+      'clock' | 'deadLetters' | 'movesOf' | 'partition' | 'partitionCount' | 'shard' | 'state' | 'topic'
+    >,
+    Pick<PartitionContext, 'sessionSilence'> {
   readonly shardId: number;
   readonly log: LogReader;
   readonly entries: StepEntries;

@@ -19,7 +19,10 @@ import { noteInHand } from './suspects.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
 
 export interface LeaseRecoveryOptions
-  extends Pick<DispatchContext, 'applied' | 'clock' | 'limits' | 'pool' | 'state' | 'tokenEpoch' | 'window'> {
+  extends Pick<
+    DispatchContext,
+    'applied' | 'clock' | 'limits' | 'pool' | 'state' | 'sessionSilence' | 'tokenEpoch' | 'window'
+  > {
   readonly groups: GroupQueues;
   readonly positions: GroupPositions;
   readonly progress: UncommittedProgress;
@@ -73,6 +76,7 @@ export class LeaseRecovery {
       this.#missing.clear();
       this.#finish();
     });
+    for (const session of this.#missing) this.#countSilence(session);
   }
 
   /** True while consumers can resume leases of an earlier term. Any group might have one. */
@@ -136,6 +140,22 @@ export class LeaseRecovery {
       onGone(session);
     });
     this.#timers.set(session, cancel);
+    this.#countSilence(session);
+  }
+
+  /**
+   * A worker's session can come back only from its node. If that node is silent, the time to resume
+   * has begun with the silence. No message is to blame for it.
+   */
+  #countSilence(session: string): void {
+    const { clock, limits, onGone, sessionSilence = () => 0 } = this.#options;
+    const silence = sessionSilence(session);
+    if (silence === 0) return;
+    clock.after(Math.max(0, limits.resumeMilliseconds - silence), () => {
+      if (!this.awaits(session) || sessionSilence(session) === 0) return;
+      this.settled(session);
+      onGone(session);
+    });
   }
 
   /**

@@ -52,6 +52,11 @@ export interface NodeServices {
   readonly onCleanup: (milliseconds: number) => void;
   /** Called when a hand-over has ended the leadership before all settlements had their answers. */
   readonly onLateHandOver?: () => void;
+  /**
+   * For how many milliseconds the node that runs a worker's session has been silent. It is 0 if
+   * that node answers, and for the session of a client.
+   */
+  readonly sessionSilence?: ((session: string) => number) | undefined;
   /** False while no majority of the nodes agrees on the time. Nothing ends by age then. */
   readonly clockTrusted: () => boolean;
   /** True while no timer may fire: an operator holds them, or the feature level is too low. */

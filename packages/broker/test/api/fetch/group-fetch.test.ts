@@ -1,4 +1,5 @@
 /** Reading one group while it moves between real partitions. */
+
 import type { NodeId } from '@seriatim/multiraft';
 import {
   DEFAULT_LIMITS,
@@ -12,6 +13,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ApiContext } from '../../../src/api/context.ts';
 import { serveFetch } from '../../../src/api/fetch/group-fetch.ts';
+import { Fitness } from '../../../src/contracts/fitness.ts';
 import { encodeRemoveBefore } from '../../../src/partition/state/command.ts';
 import { serveLeader } from '../../../src/partition-calls/leader-call.ts';
 import { readRange } from '../../../src/partition-calls/read-range.ts';
@@ -55,6 +57,7 @@ class Node {
       node: 1 as NodeId,
       clock: topic.at(0).clock,
       limits: DEFAULT_LIMITS,
+      fitness: new Fitness(topic.at(0).clock),
       state: {
         topic: () => ({ id: 1, name: 'orders', partitions }),
         findRoute: () => (this.#routes.has('a') ? 0 : -1),

@@ -211,6 +211,26 @@ describe('OrderedProduce', () => {
     expect(error.code).toBe('NO_LEADER');
   });
 
+  test.each(['no-quorum', 'stalled-disk'] as const)(
+    'with %s, a request is refused whole',
+    async (trouble) => {
+      const cluster = new FakeCluster(1, 1);
+      cluster.addRoute('known', 0);
+      cluster.metaLeader = 0;
+      // With a stalled disk, the node could still have the known group stored.
+      if (trouble === 'no-quorum') cluster.leaders[0] = 0;
+      cluster.client.context.fitness.update(trouble);
+      const lines: Line[] = [
+        ['known', '1'],
+        ['new', '1'],
+      ];
+      const error = await refused(cluster.client.orderedProduce(request(lines), cluster.deadline(50)));
+      expect(error).toMatchObject({ outcome: 'not-applied', leaderAddress: undefined });
+      expect(error.message).toContain('ask another node');
+      expect(cluster.partitions[0]?.records).toEqual([]);
+    },
+  );
+
   test('names the leader that refused, and says what is not known', async () => {
     const cluster = new FakeCluster(2, 2);
     cluster.addRoute('a', 0);

@@ -2,6 +2,7 @@ import type { NodeId, Shard, ShardId } from '@seriatim/multiraft';
 import type { ConfigurationChange, ProgressStatus, ReplicaId, Role } from '@seriatim/raft';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { ManualClock, REAL_TURNS } from '../../../../testkit/test/support/manual-clock.ts';
+import { Fitness } from '../../../src/contracts/fitness.ts';
 import { NodeAgent } from '../../../src/control/member/node-agent.ts';
 import { CALL_KINDS } from '../../../src/peer/call.ts';
 import { FakeNetwork } from '../../meta/fakes.ts';
@@ -75,6 +76,7 @@ beforeEach(() => {
     clock,
     highWatermark: () => 0,
     diskHasRoom: () => true,
+    fitness: new Fitness(clock),
     wanted: () => wanted,
     catchUp: async () => onCatchUp(),
     shard: (id: ShardId) => (id === SHARD ? shard.asShard() : undefined),

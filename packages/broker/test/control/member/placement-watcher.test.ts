@@ -88,11 +88,11 @@ describe('placement watcher', () => {
     const expected = shards('orders', 2);
     expect(expected.length).toBe(8);
     expect([...opened.keys()].sort()).toEqual([...expected].sort());
-    for (const { partition, replica, initial, preferred } of opened.values()) {
+    for (const { partition, replica, initial, place } of opened.values()) {
       const record = partition as PartitionRecord;
       expect(initial.voters).toEqual(record.replicas.map((placed) => placed.replica));
       expect(record.replicas.find((placed) => placed.replica === replica)?.node).toBe(2);
-      expect(preferred).toBe(record.replicas[0]?.node === 2);
+      expect(record.replicas[place]?.node).toBe(2);
     }
     expect(watcher.missing()).toBe(0);
   });
