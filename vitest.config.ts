@@ -11,7 +11,7 @@ const LONG_UNIT = [
   'packages/cli/test/**/{bench-consume,consume-command}.test.ts',
   'packages/client/test/**/node-channel.test.ts',
   'packages/storage/test/**/{damage,node-store-crash,shard-segments}.test.ts',
-  'packages/testkit/test/**/{deploy-simulation,fairness-cases,fairness-simulation,outage}.test.ts',
+  'packages/testkit/test/**/{deploy-simulation,fairness-cases,fairness-simulation}.test.ts',
 ];
 
 /** These fake the global timers, count warnings or need fresh modules. They share no process. */

@@ -8,6 +8,7 @@ export {
   type Repetition,
 } from './handled-history.ts';
 export { History, type Receipt, type Verdict } from './history.ts';
+export { MixedLoad, type RunWorker, WORK_KINDS } from './mixed-load/mixed-load.ts';
 export { SimulatedNetwork } from './simulation/network.ts';
 export { PlainDisk, PlainLogStore } from './simulation/plain-log-store.ts';
 export { Random } from './simulation/random.ts';

@@ -1,19 +1,10 @@
 import type { NodeId } from '@seriatim/multiraft';
 import { expect, test } from 'vitest';
+import { WORK_KINDS } from '../../src/mixed-load/mixed-load.ts';
 import { withWorkScene } from '../work/simulated-worker.ts';
 import { cutLinks, SHORT_SCENARIO } from './cut-links.ts';
 
-const KINDS = [
-  'Work',
-  'admin call',
-  'delivery',
-  'emit',
-  'known group',
-  'move',
-  'new group',
-  'state',
-  'timer',
-];
+const KINDS = WORK_KINDS.toSorted();
 const [ONE, TWO] = [1, 2] as [NodeId, NodeId];
 
 // cut-links.proof.ts cuts every link, also among five nodes.

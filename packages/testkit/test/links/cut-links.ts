@@ -2,10 +2,11 @@
 import { Cluster } from '@seriatim/client';
 import type { NodeId } from '@seriatim/multiraft';
 import { defaultStorageConfig } from '@seriatim/storage';
+import { MixedLoad } from '../../src/mixed-load/mixed-load.ts';
 import { clientPorts } from '../../src/nodes/cut-transport.ts';
 import { SimulatedCluster } from '../../src/nodes/simulated-cluster.ts';
 import { Random } from '../../src/simulation/random.ts';
-import { MixedLoad } from './mixed-load.ts';
+import { lastingWorkers } from '../work/lasting-worker.ts';
 
 /** No work may take longer than this. */
 const BOUND_MILLISECONDS = 3_000;
@@ -100,8 +101,14 @@ async function startLoad(
   await scheduler.run(5_000);
   const nodes = new Map([...world.nodes].filter(([id]) => scenario.reachable.includes(id)));
   const ports = clientPorts({ scheduler, nodes }, nodes.keys(), random.fork('client'));
-  const workers = [...world.nodes.values()].filter(({ node }) => node <= 2);
-  const load = new MixedLoad(scheduler, new Cluster({ ...ports, quiet: true }), ids.length, workers);
+  const load = new MixedLoad({
+    cluster: new Cluster({ ...ports, quiet: true }),
+    now: () => scheduler.now,
+    topic: 'orders',
+    partitions: ids.length,
+    workerNodes: [1, 2],
+    runWorker: lastingWorkers(world, (node) => node),
+  });
   await scheduler.finish(load.start(), 60_000);
   return load;
 }

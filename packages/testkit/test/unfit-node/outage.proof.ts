@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { WORK_KINDS } from '../../src/mixed-load/mixed-load.ts';
 import { bundled } from '../support/bundled.ts';
 import { seeds } from '../support/seeds.ts';
 import { FAULTS, VICTIMS } from './outage.ts';
@@ -15,6 +16,8 @@ const OUTAGES = seeds(1, 3).flatMap((seed) =>
 test.each(OUTAGES)(
   'seed $seed: no call takes more than 3 s while one of $nodes nodes is $fault: $victim',
   async ({ seed, ...outage }) => {
-    expect((await bundled.simulateOutage(seed, outage)).violations).toEqual([]);
+    const { longest, violations } = await bundled.simulateOutage(seed, outage);
+    expect(violations).toEqual([]);
+    expect(Object.keys(longest).sort()).toEqual(WORK_KINDS.toSorted());
   },
 );

@@ -2,10 +2,11 @@
 import { Cluster } from '@seriatim/client';
 import { META_SHARD, type NodeId } from '@seriatim/multiraft';
 import { ERRORS, toRefusal } from '@seriatim/protocol';
+import { MixedLoad } from '../../src/mixed-load/mixed-load.ts';
 import type { ServingNode } from '../../src/nodes/simulated-cluster.ts';
 import { TopicCluster } from '../../src/nodes/topic-cluster.ts';
 import { Random } from '../../src/simulation/random.ts';
-import { Application, TOPIC } from './application.ts';
+import { lastingWorkers } from '../work/lasting-worker.ts';
 
 /** A deaf node sends to other nodes, but receives nothing from them. A mute one is the reverse. */
 export const FAULTS = ['deaf', 'mute', 'isolated', 'stalled'] as const;
@@ -25,6 +26,7 @@ export interface OutageResult {
   readonly violations: readonly string[];
 }
 
+const TOPIC = 'orders';
 const WAIT_MILLISECONDS_MAX = 3_000;
 const FAULT_MILLISECONDS = 5_000;
 const STALLS = 3;
@@ -42,7 +44,7 @@ export function simulateOutage(seed: number, outage: Outage): Promise<OutageResu
 
 class OutageCluster extends TopicCluster {
   readonly #outage: Outage;
-  readonly #application: Application;
+  readonly #load: MixedLoad;
   readonly #violations: string[] = [];
 
   constructor(seed: number, outage: Outage) {
@@ -50,17 +52,25 @@ class OutageCluster extends TopicCluster {
     super(new Random(`outage ${seed}`), { nodes: outage.nodes, flags });
     this.#outage = outage;
     const cluster = new Cluster({ ...this.clientPorts(this.random.fork('client')), quiet: true });
-    this.#application = new Application(this.world, this.ids, cluster);
+    this.#load = new MixedLoad({
+      cluster,
+      now: () => this.scheduler.now,
+      topic: TOPIC,
+      partitions: outage.nodes,
+      workerNodes: this.ids,
+      // Like the workers of our clients, these go to the next node.
+      runWorker: lastingWorkers(this.world, (node) => (node % outage.nodes) + 1),
+    });
   }
 
   async run(): Promise<OutageResult> {
     for (const node of this.ids) this.start(node);
     await this.finish(this.#play(), RUN_MILLISECONDS_MAX);
-    const { longest, failures } = this.#application.waits;
+    const longest = this.#load.watches.take();
     const slow = Object.entries(longest).filter(([, milliseconds]) => milliseconds > WAIT_MILLISECONDS_MAX);
     const violations = [
       ...slow.map(([kind, milliseconds]) => `in time: ${kind} took ${milliseconds} ms`),
-      ...failures.map((failure) => `succeeds: ${failure}`),
+      ...this.#load.violations.map((failure) => `succeeds: ${failure}`),
       ...this.#violations,
     ];
     return { longest, violations };
@@ -70,9 +80,9 @@ class OutageCluster extends TopicCluster {
     const { fault, victim: role } = this.#outage;
     const levelOf = (node: NodeId): number => this.world.nodes.get(node)?.state.featureLevel ?? 0;
     await this.until('the cluster forms', () => this.ids.every((node) => levelOf(node) > 0));
-    await this.#application.start();
+    await this.#load.start();
     while (role === 'gathering' && this.#partitionsLedBy(this.#metaLeader) < this.ids.length) {
-      await this.#application.load();
+      await this.#load.fill();
       await this.scheduler.sleep(100);
     }
     const other = this.random.pick(this.ids.filter((node) => node !== this.#metaLeader));
@@ -91,7 +101,7 @@ class OutageCluster extends TopicCluster {
     await this.#use(1_000);
     await this.scheduler.sleep(this.random.between(0, ROUND_MILLISECONDS));
     // These calls are open when the fault begins.
-    this.#application.round();
+    this.#load.round();
     await this.scheduler.sleep(this.random.between(0, 5));
     this.#strike(victim);
     await this.#use(NOTICE_MILLISECONDS);
@@ -118,7 +128,7 @@ class OutageCluster extends TopicCluster {
 
   async #use(milliseconds: number): Promise<void> {
     for (let left = milliseconds; left > 0; left -= ROUND_MILLISECONDS) {
-      this.#application.round();
+      this.#load.round();
       await this.scheduler.sleep(ROUND_MILLISECONDS);
     }
   }

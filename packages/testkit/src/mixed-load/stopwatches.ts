@@ -1,24 +1,29 @@
-import type { Scheduler } from '../../src/simulation/scheduler.ts';
-
-/** Measures how long each kind of work takes at most, in virtual time. */
+/** Measures how long each kind of work takes at most. */
 export class Stopwatches {
-  readonly #scheduler: Scheduler;
+  readonly #now: () => number;
   readonly #running = new Map<string, { readonly kind: string; readonly since: number }>();
   #longest: Record<string, number> = {};
 
-  constructor(scheduler: Scheduler) {
-    this.#scheduler = scheduler;
+  /** `now` gives milliseconds. */
+  constructor(now: () => number) {
+    this.#now = now;
   }
 
-  start(kind: string, name: string): void {
-    this.#running.set(`${kind} ${name}`, { kind, since: this.#scheduler.now });
+  /** The work that has not ended, each as its kind and its name. */
+  get unfinished(): string[] {
+    return [...this.#running.keys()];
+  }
+
+  /** Counts from now, or from the moment at which the work is due. */
+  start(kind: string, name: string, dueMilliseconds = 0): void {
+    this.#running.set(`${kind} ${name}`, { kind, since: this.#now() + dueMilliseconds });
   }
 
   /** Only the first call for a name counts. */
   stop(kind: string, name: string): void {
     const watch = this.#running.get(`${kind} ${name}`);
     this.#running.delete(`${kind} ${name}`);
-    if (watch !== undefined) this.#note(kind, Math.round(this.#scheduler.now - watch.since));
+    if (watch !== undefined) this.#note(kind, Math.round(this.#now() - watch.since));
   }
 
   /** The longest milliseconds of each kind since the last call. Unfinished work is Infinity. */
