@@ -11,6 +11,7 @@ const BENCHMARKS = {
   growth: 'test/costs/growth.ts',
   limits: 'test/costs/limits.ts',
   'one-address': 'test/costs/one-address.ts',
+  'partial-failures': 'test/failover/partial-failures-main.ts',
   peers: 'test/peers/run.ts',
   sleep: 'test/costs/sleep.ts',
   steps: 'test/steps/costs.ts',

@@ -1,4 +1,4 @@
-/** Who keeps a port from others. */
+/** Which process has a port. */
 import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 
@@ -20,14 +20,39 @@ export function ownerOf(port) {
   }
 }
 
+/**
+ * Linux only.
+ * @param {{ readonly localPort?: number | undefined, readonly remotePort?: number | undefined }} accepted
+ *   a connection on loopback
+ * @param {readonly number[]} pids
+ * @returns {number | undefined} which of these processes has dialed it
+ */
+export function dialerOf({ localPort = 0, remotePort = 0 }, pids) {
+  const sockets = socketsAt(remotePort, (remote) => remote.endsWith(suffixOf(localPort)));
+  return pids.find((pid) => hasOpen(`${pid}`, sockets));
+}
+
+/** @param {number} port */
+const suffixOf = (port) => `:${port.toString(16).toUpperCase().padStart(4, '0')}`;
+
+/**
+ * @param {number} port
+ * @param {(remote: string, state: string) => boolean} isWanted
+ * @returns {string[]} the sockets with this local port, as /proc/PID/fd names them
+ */
+function socketsAt(port, isWanted) {
+  const rows = ['/proc/net/tcp', '/proc/net/tcp6'].flatMap((file) => readFileSync(file, 'utf8').split('\n'));
+  return rows
+    .map((row) => row.trim().split(/\s+/))
+    .filter(
+      ([, local = '', remote = '', state = '']) => local.endsWith(suffixOf(port)) && isWanted(remote, state),
+    )
+    .map((columns) => `socket:[${columns[9]}]`);
+}
+
 /** @param {number} port */
 function fromProc(port) {
-  const suffix = `:${port.toString(16).toUpperCase().padStart(4, '0')}`;
-  const rows = ['/proc/net/tcp', '/proc/net/tcp6'].flatMap((file) => readFileSync(file, 'utf8').split('\n'));
-  const sockets = rows
-    .map((row) => row.trim().split(/\s+/))
-    .filter(([, address, , state]) => address?.endsWith(suffix) && state === listening)
-    .map((columns) => `socket:[${columns[9]}]`);
+  const sockets = socketsAt(port, (_remote, state) => state === listening);
   const pid = readdirSync('/proc').find((name) => /^\d+$/.test(name) && hasOpen(name, sockets));
   if (pid === undefined) return undefined;
   const command = readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0').join(' ').trim();

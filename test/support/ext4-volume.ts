@@ -1,6 +1,7 @@
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFile, execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 
 /**
  * EXT4_IOC_SHUTDOWN with EXT4_GOING_FLAGS_NOLOGFLUSH: from now on nothing more reaches the disk,
@@ -15,7 +16,7 @@ const quietly = (program: string, args: readonly string[]): boolean =>
 /** Why power can't be cut here, or null when it can. */
 export function volumesUnavailable(): string | null {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) return 'mounting images needs root on Linux';
-  for (const program of ['mkfs.ext4', 'losetup', 'perl', 'mount', 'truncate']) {
+  for (const program of ['mkfs.ext4', 'losetup', 'perl', 'fsfreeze', 'mount', 'truncate']) {
     if (!quietly('which', [program])) return `${program} is missing`;
   }
   return null;
@@ -29,6 +30,8 @@ export class Ext4Volume {
   readonly mountPoint: string;
   readonly #image: string;
   #mounted = false;
+  /** Resolves when the last stall has begun; null: the volume is not stalled. */
+  #stall: Promise<unknown> | null = null;
 
   constructor(directory: string, name: string, megabytes: number) {
     this.#image = join(directory, `${name}.img`);
@@ -48,6 +51,18 @@ export class Ext4Volume {
   /** Cuts the power: writes and syncs fail from now on, what was not synced never happened. */
   cutPower(): void {
     execFileSync('perl', ['-e', shutdownScript, this.mountPoint]);
+  }
+
+  /** Makes all writes wait until {@link resume}. */
+  async stall(): Promise<void> {
+    this.#stall = promisify(execFile)('fsfreeze', ['--freeze', this.mountPoint]);
+    await this.#stall;
+  }
+
+  async resume(): Promise<void> {
+    const stall = this.#stall;
+    this.#stall = null;
+    await stall?.then(() => promisify(execFile)('fsfreeze', ['--unfreeze', this.mountPoint]));
   }
 
   /** Unmounts; the processes that used it must be gone. */

@@ -61,6 +61,18 @@ export class ProcessCluster {
 
   /** Starts a cluster and waits until every shard has a leader. */
   static async start(options: ProcessClusterOptions = {}): Promise<ProcessCluster> {
+    const cluster = await ProcessCluster.prepare(options);
+    try {
+      await cluster.startAll();
+    } catch (error) {
+      await cluster.destroy();
+      throw error;
+    }
+    return cluster;
+  }
+
+  /** Chooses the ports and the directory, and starts no node. */
+  static async prepare(options: ProcessClusterOptions): Promise<ProcessCluster> {
     const count = options.nodes ?? 3;
     const numbers = await freePorts(count * 3);
     const ports = Array.from({ length: count }, (_, node) => ({
@@ -75,14 +87,7 @@ export class ProcessCluster {
       ports.map(({ peer }) => peer),
     );
     const directory = mkdtempSync(join(tmpdir(), 'seriatim-cluster-'));
-    const cluster = new ProcessCluster(directory, ports, options);
-    try {
-      await cluster.startAll();
-    } catch (error) {
-      await cluster.destroy();
-      throw error;
-    }
-    return cluster;
+    return new ProcessCluster(directory, ports, options);
   }
 
   /** The node with this id. */

@@ -5,14 +5,19 @@ import type { TlsFiles } from '@seriatim/client';
 import { createAuthority, issue } from '../../packages/cli/src/commands/authority.ts';
 import { seriatim } from './command.ts';
 
-/** The certificates and secrets of three nodes, as `seriatim certificates create` makes them. */
+/** The certificates and secrets of nodes, as `seriatim certificates create` makes them. */
 export class TestSecurity {
   readonly directory: string = mkdtempSync(join(tmpdir(), 'seriatim-security-'));
   readonly tls: { readonly authorityFile: string } = { authorityFile: this.file('authority.pem') };
+  readonly #ids: readonly number[];
   #issued = 0;
 
-  static async create(): Promise<TestSecurity> {
-    const security = new TestSecurity();
+  private constructor(nodes: number) {
+    this.#ids = Array.from({ length: nodes }, (_, at) => at + 1);
+  }
+
+  static async create(nodes = 3): Promise<TestSecurity> {
+    const security = new TestSecurity(nodes);
     await security.renew();
     return security;
   }
@@ -37,7 +42,7 @@ export class TestSecurity {
 
   /** Gives all nodes new certificates and keys. */
   async renew(): Promise<void> {
-    const nodes = [1, 2, 3].flatMap((id) => ['--node', `${id}=127.0.0.1`]);
+    const nodes = this.#ids.flatMap((id) => ['--node', `${id}=127.0.0.1`]);
     const { code, stderr } = await seriatim([], 'certificates', 'create', '--out', this.directory, ...nodes);
     if (code !== 0) throw new Error(stderr);
   }

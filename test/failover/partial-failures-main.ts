@@ -1,0 +1,54 @@
+/**
+ * `npm run bench -- partial-failures [--nodes N] [--tls] [--only PATTERN]`: the longest wait of each
+ * kind of work, in milliseconds, with each partial fault. It needs root on Linux.
+ */
+import { parseArgs } from 'node:util';
+import { WORK_KINDS } from '@seriatim/testkit';
+import { volumesUnavailable } from '../support/ext4-volume.ts';
+import { HalfFailingCluster } from './half-failing-cluster.ts';
+import { PARTIAL_FAULTS } from './partial-faults.ts';
+
+const WAIT_MILLISECONDS_MAX = 3_000;
+const WARM_UP_MILLISECONDS = 5_000;
+
+const { values: flags } = parseArgs({
+  options: {
+    nodes: { type: 'string', default: '3' },
+    tls: { type: 'boolean', default: false },
+    only: { type: 'string', default: '' },
+  },
+});
+const unavailable = volumesUnavailable();
+if (unavailable !== null) throw new Error(unavailable);
+
+const printRow = (cells: readonly unknown[]): void => console.log(`| ${cells.join(' | ')} |`);
+
+const cluster = await HalfFailingCluster.start({
+  nodes: Number(flags.nodes),
+  tls: flags.tls,
+  ownDisks: true,
+});
+// A node can't even be killed while its disk is stalled.
+for (const signal of ['SIGINT', 'SIGTERM'])
+  process.once(signal, () => void cluster.close().then(() => process.exit(1)));
+let worst = 0;
+try {
+  await cluster.use(WARM_UP_MILLISECONDS);
+  await cluster.finish();
+  cluster.takeLongest();
+  printRow(['Fault', ...WORK_KINDS]);
+  console.log(`${'|---'.repeat(WORK_KINDS.length + 1)}|`);
+  for (const { name, play } of PARTIAL_FAULTS.filter(({ name }) => new RegExp(flags.only).test(name))) {
+    await play(cluster);
+    const longest = cluster.takeLongest();
+    const cells = WORK_KINDS.map((kind) => longest[kind] ?? Number.POSITIVE_INFINITY);
+    worst = Math.max(worst, ...cells);
+    printRow([name, ...cells]);
+  }
+  const { violations } = cluster;
+  console.log(`\nThe longest wait: ${worst} ms. Violations: ${violations.length}.`);
+  for (const violation of violations.slice(0, 20)) console.log(violation);
+  process.exitCode = worst <= WAIT_MILLISECONDS_MAX && violations.length === 0 ? 0 : 1;
+} finally {
+  await cluster.close();
+}
