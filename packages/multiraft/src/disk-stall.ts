@@ -4,13 +4,18 @@
  */
 import type { Clock, NodeId } from './ports.ts';
 
-/** A flush that takes longer is a stall. */
-const STALL_MILLISECONDS = 500;
+/** A disk is slow if a write has taken this long. */
+const SLOW_MILLISECONDS = 500;
+/** A slow disk is stalled if it has finished no write for this long. */
+const STALL_MILLISECONDS = 1_000;
 /**
- * It is a stall only if another node's last flush was this many times faster. Otherwise the nodes
+ * A disk is slow only if another node's last flush was this many times faster. Otherwise the nodes
  * may share the same slow disk.
  */
 const FASTER_FACTOR = 4;
+
+/** A node with a slow disk leads nothing. With a stalled one, it can't follow in time either. */
+export type DiskHealth = 'well' | 'slow' | 'stalled';
 
 /** Flush times of this node, and those that the other nodes report with each frame. */
 export class DiskStall {
@@ -21,7 +26,8 @@ export class DiskStall {
   #head = 0;
   #lastMilliseconds = 0;
   #resumedAt = Number.NEGATIVE_INFINITY;
-  #isStalled = false;
+  #endedAt = Number.NEGATIVE_INFINITY;
+  #health: DiskHealth = 'well';
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -36,7 +42,8 @@ export class DiskStall {
     const started = this.#started[this.#head];
     if (started === undefined) return;
     this.#head += 1;
-    this.#lastMilliseconds = this.#clock.now() - started;
+    this.#endedAt = this.#clock.now();
+    this.#lastMilliseconds = this.#endedAt - started;
     if (this.#head === this.#started.length) {
       this.#started = [];
       this.#head = 0;
@@ -63,14 +70,18 @@ export class DiskStall {
     this.#resumedAt = this.#clock.now();
   }
 
-  /** True from a {@link review} that finds a stall, until one finds that the disk works again. */
-  get isStalled(): boolean {
-    return this.#isStalled;
+  /** As the last {@link review} has found it. */
+  get health(): DiskHealth {
+    return this.#health;
   }
 
   review(): void {
-    if (this.#clock.now() - this.#waitsSince() < STALL_MILLISECONDS) this.#isStalled = false;
-    else this.#isStalled ||= [...this.#reports.keys()].some((node) => this.isFaster(node));
+    const now = this.#clock.now();
+    const since = this.#waitsSince();
+    const isSlow =
+      now - since >= SLOW_MILLISECONDS && [...this.#reports.keys()].some((node) => this.isFaster(node));
+    if (!isSlow) this.#health = 'well';
+    else this.#health = now - Math.max(since, this.#endedAt) >= STALL_MILLISECONDS ? 'stalled' : 'slow';
   }
 
   /** True if the node's disk worked well when this node had already waited for a while. */
@@ -78,7 +89,7 @@ export class DiskStall {
     const report = this.#reports.get(node);
     if (report === undefined) return false;
     const waited = report.at - this.#waitsSince();
-    return waited >= STALL_MILLISECONDS / 2 && report.flushMilliseconds * FASTER_FACTOR <= waited;
+    return waited >= SLOW_MILLISECONDS / 2 && report.flushMilliseconds * FASTER_FACTOR <= waited;
   }
 
   #waitsSince(): number {

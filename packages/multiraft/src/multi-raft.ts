@@ -2,7 +2,7 @@
 import { decodeOr } from '@seriatim/bytes';
 import type { Message, ReplicaId } from '@seriatim/raft';
 import { Checkpoints } from './checkpoints.ts';
-import { DiskStall } from './disk-stall.ts';
+import { type DiskHealth, DiskStall } from './disk-stall.ts';
 import { EntryCache } from './entry-cache.ts';
 import { decodeHeartbeat } from './heartbeat-codec.ts';
 import { ticks, validateHostConfig } from './host-config.ts';
@@ -140,17 +140,17 @@ export class MultiRaft implements ShardHost, RunnerHost {
     return this.#runners.size - this.#quiescence.ticking.size;
   }
 
-  /** The nodes that have answered nothing for an election timeout. A change gives a new set. */
+  /** The nodes that have stopped answering: see {@link SilentNodes}. A change gives a new set. */
   get silentNodes(): ReadonlySet<NodeId> {
     return this.#silent.nodes;
   }
 
-  /** True while this node's disk is stuck, and the disk of another node works. */
-  get isDiskStalled(): boolean {
-    return this.#stall.isStalled;
+  /** The state of this node's disk, compared with those of other nodes. */
+  get diskHealth(): DiskHealth {
+    return this.#stall.health;
   }
 
-  /** Calls `listener` when {@link silentNodes} or {@link isDiskStalled} has changed. */
+  /** Calls `listener` when {@link silentNodes} or {@link diskHealth} has changed. */
   onHealthChange(listener: () => void): void {
     this.#healthListeners.push(listener);
   }
@@ -351,10 +351,10 @@ export class MultiRaft implements ShardHost, RunnerHost {
   #keepHouse(): void {
     this.#images.tick();
     this.#lostStates.tick();
-    const wasStalled = this.#stall.isStalled;
+    const before = this.#stall.health;
     this.#stall.review();
-    if (this.#stall.isStalled !== wasStalled) this.#tellHealth();
-    if (!this.#stall.isStalled) return;
+    if (this.#stall.health !== before) this.#tellHealth();
+    if (this.#stall.health === 'well') return;
     for (const runner of this.#runners.values()) {
       if (runner.soft.role === 'leader') this.#handOver(runner);
     }

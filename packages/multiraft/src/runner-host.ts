@@ -1,4 +1,5 @@
 import type { Message, ReplicaId } from '@seriatim/raft';
+import type { DiskHealth } from './disk-stall.ts';
 import type { EntryCache } from './entry-cache.ts';
 import type { Clock, LogStore, NodeId } from './ports.ts';
 import type { ShardRunner } from './shard-runner.ts';
@@ -26,7 +27,7 @@ export interface RunnerHost {
   writeEnded(): void;
   /** True if the node refuses connections, or is silent while others answer. */
   isRefused(node: NodeId): boolean;
-  readonly isDiskStalled: boolean;
+  readonly diskHealth: DiskHealth;
   /**
    * Ticks that a new leader skips, so that it sends heartbeats together with this node's other
    * leaders.

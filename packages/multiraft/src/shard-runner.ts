@@ -66,7 +66,7 @@ export class ShardRunner implements Shard {
   #restoring = false;
   #skipTicks = 0;
   /** Ticks for which a former leader still waits for the fates of its proposals; null: no limit. */
-  #patienceTicks: number | null = null;
+  #abandonAfterTicks: number | null = null;
   #closed = false;
 
   constructor(host: RunnerHost, spec: ShardSpec) {
@@ -201,7 +201,7 @@ export class ShardRunner implements Shard {
       else this.#core.tick();
     }
     this.#transfer.review();
-    this.#reviewPatience(count);
+    this.#abandonIfDue(count);
     return this.#core.hasReady();
   }
 
@@ -353,8 +353,8 @@ export class ShardRunner implements Shard {
     if (leads && (this.#soft.role !== 'leader' || this.#soft.term !== status.term)) {
       this.#skipTicks = this.#host.ticksToBeat();
     } else if (!leads) this.#skipTicks = 0;
-    if (leads) this.#patienceTicks = null;
-    else if (this.#soft.role === 'leader') this.#patienceTicks = this.#patienceAfter(status);
+    if (leads) this.#abandonAfterTicks = null;
+    else if (this.#soft.role === 'leader') this.#abandonAfterTicks = this.#ticksToWaitAfter(status);
     if (!leads || status.term !== this.#soft.term) this.#confirmed = false;
     this.#soft = status;
     this.#tellLeadership();
@@ -363,17 +363,17 @@ export class ShardRunner implements Shard {
   }
 
   /** A leader that steps down within its term hears no quorum, so nobody will tell it more. */
-  #patienceAfter({ term }: SoftStatus): number {
+  #ticksToWaitAfter({ term }: SoftStatus): number {
     const { config } = this.#host;
     return term === this.#soft.term ? 0 : ticks(config.electionTimeoutMilliseconds, config);
   }
 
   /** Ends what a former leader has left open. With a stalled disk, it would apply nothing. */
-  #reviewPatience(count: number): void {
-    if (this.#patienceTicks === null) return;
-    this.#patienceTicks -= count;
-    if (this.#patienceTicks > 0 && !this.#host.isDiskStalled) return;
-    this.#patienceTicks = null;
+  #abandonIfDue(count: number): void {
+    if (this.#abandonAfterTicks === null) return;
+    this.#abandonAfterTicks -= count;
+    if (this.#abandonAfterTicks > 0 && this.#host.diskHealth !== 'stalled') return;
+    this.#abandonAfterTicks = null;
     this.#proposals.abandon();
     this.#reads.abandon();
   }

@@ -37,7 +37,10 @@ export class SilentNodes {
     this.#options = options;
   }
 
-  /** The nodes that have answered nothing for an election timeout. A change gives a new set. */
+  /**
+   * The nodes that have answered nothing for an election timeout and two heartbeats. A change gives
+   * a new set.
+   */
   get nodes(): ReadonlySet<NodeId> {
     return this.#nodes;
   }

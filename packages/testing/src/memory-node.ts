@@ -24,6 +24,7 @@ const NO_LINKS: broker.Links = {
   formed: () => {},
   addPeer: () => {},
   removePeer: () => {},
+  reset: () => {},
   peerState: () => 'down',
   status: async () => ({ type: 'none', reason: 'silent' }),
 };

@@ -9,7 +9,7 @@ export const TROUBLES = {
 
 export type Trouble = keyof typeof TROUBLES;
 
-/** After its last trouble, a node gets no leaders for this long. */
+/** After its last trouble or slow write, a node gets no leaders for this long. */
 const PROBATION_MILLISECONDS = 10_000;
 
 /**
@@ -21,6 +21,7 @@ export class Fitness {
   readonly #listeners = new Set<() => void>();
   #trouble: Trouble | null = null;
   #silent: ReadonlySet<NodeId> = new Set();
+  #isDiskSlow = false;
   #recoveredAt = Number.NEGATIVE_INFINITY;
 
   constructor(clock: Clock) {
@@ -32,24 +33,32 @@ export class Fitness {
   }
 
   /** The trouble as a sentence for a refusal; null: there is none. */
-  get complaint(): string | null {
+  get reason(): string | null {
     return this.#trouble === null ? null : `this node ${TROUBLES[this.#trouble]}; ask another node`;
   }
 
   /** True if the node has been well for long enough to get leaders. */
   get isSteady(): boolean {
-    return this.#trouble === null && this.#clock.now() - this.#recoveredAt >= PROBATION_MILLISECONDS;
+    return this.#isWell && this.#clock.now() - this.#recoveredAt >= PROBATION_MILLISECONDS;
   }
 
-  /** True if the node has answered nothing for an election timeout. */
+  get #isWell(): boolean {
+    return this.#trouble === null && !this.#isDiskSlow;
+  }
+
+  /** True if the node has stopped answering this node's heartbeats. */
   isSilent(node: NodeId): boolean {
     return this.#silent.has(node);
   }
 
-  /** `silent` must be a new set if it has other nodes than before. */
-  update(trouble: Trouble | null, silent: ReadonlySet<NodeId> = this.#silent): void {
+  /**
+   * `silent` must be a new set if it has other nodes than before. A slow disk is no trouble, but it
+   * keeps leaders away.
+   */
+  update(trouble: Trouble | null, silent: ReadonlySet<NodeId> = this.#silent, isDiskSlow = false): void {
+    if (!this.#isWell) this.#recoveredAt = this.#clock.now();
+    this.#isDiskSlow = isDiskSlow;
     if (trouble === this.#trouble && silent === this.#silent) return;
-    if (this.#trouble !== null) this.#recoveredAt = this.#clock.now();
     this.#trouble = trouble;
     this.#silent = silent;
     for (const listener of [...this.#listeners]) listener();

@@ -45,12 +45,12 @@ export class MetaCatchUp {
   /**
    * Resolves when this node's meta state shows everything that the cluster had acknowledged before
    * this call. Rejects with NOT_READY when that can't be confirmed by `deadline` (monotonic
-   * milliseconds), and at once while this node has a trouble.
+   * milliseconds), and at once if this node has no quorum, or is behind and has a stalled disk.
    */
   async catchUp(deadline: number): Promise<void> {
     const { clock, fitness, leader } = this.#options;
-    const notReady = (): RefusalError => unconfirmed(fitness.complaint ?? 'try again');
-    while (clock.now() < deadline && fitness.trouble === null) {
+    const notReady = (): RefusalError => unconfirmed(fitness.reason ?? 'try again');
+    while (clock.now() < deadline && fitness.trouble !== 'no-quorum') {
       const index = await before(clock, deadline, this.#share(), notReady);
       if (index !== null) return untilApplied(this.#options, index, deadline, notReady);
       const left = deadline - clock.now();

@@ -84,7 +84,8 @@ export class MetaClient {
   ): Promise<MetaResult<Command>> {
     const { index, result } = await this.#propose(encodeCommand(command), deadline, pace);
     await untilApplied(this.#options, index, deadline, () => {
-      const message = `applied by the cluster at ${index}, but not on this node yet`;
+      const { reason } = this.#options.fitness;
+      const message = `applied by the cluster at ${index}, but ${reason ?? 'not on this node yet'}`;
       return new RefusalError('DEADLINE', message, { outcome: 'unknown' });
     });
     return result as MetaResult<Command>;
@@ -133,7 +134,7 @@ export class MetaClient {
     } finally {
       this.#underWay -= 1;
     }
-    reason = fitness.complaint ?? reason;
+    reason = fitness.reason ?? reason;
     if (unknown) {
       throw new RefusalError('NOT_COMMITTED', `a meta command was not confirmed in time: ${reason}`, {
         outcome: 'unknown',
@@ -143,7 +144,7 @@ export class MetaClient {
     throw new RefusalError('NO_META_LEADER', `a meta command was not taken in time: ${reason}`);
   }
 
-  /** A command must not outlive its call: it could undo what the client does next elsewhere. */
+  /** No attempt may begin after the call has ended. It could undo the client's next call. */
   get #mayWait(): boolean {
     return !this.#stopped && this.#options.fitness.trouble === null;
   }

@@ -46,9 +46,9 @@ export class MetaWaits {
   #whileWell<T>(look: () => T | undefined, outcome: Outcome): () => T | undefined {
     return () => {
       const found = look();
-      const { complaint } = this.#context.fitness;
-      if (found !== undefined || complaint === null) return found;
-      throw new RefusalError('NOT_READY', complaint, { outcome });
+      const { reason } = this.#context.fitness;
+      if (found !== undefined || reason === null) return found;
+      throw new RefusalError('NOT_READY', reason, { outcome });
     };
   }
 }

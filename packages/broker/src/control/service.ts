@@ -132,7 +132,7 @@ export class MetaService {
   }
 
   #newWatcher(): PlacementWatcher {
-    const { clock, found, leaders, onEvent, open, shard } = this.#options;
+    const { found, onEvent, open, shard } = this.#options;
     return new PlacementWatcher({
       ...this.#options,
       isCurrent: () => this.#isRegistered,
@@ -140,7 +140,7 @@ export class MetaService {
         await open(replica);
         const id = replica.partition.shard;
         const isNew = !found.has(id) && replica.initial.voters.length > 0;
-        if (isNew) campaignFirst(clock, leaders, id, replica.place, () => shard(id));
+        if (isNew) campaignFirst(this.#options, id, replica.place, () => shard(id));
       },
       onFailure: (id, error) => onEvent(`replica of shard ${id}: ${String(error)}; it is tried again`),
     });

@@ -17,7 +17,7 @@ import type { Security } from './security.ts';
 
 /** What a node needs of its links. A simulation has its own. */
 export type Links = PeerTransport &
-  Pick<PeerLinks, 'formed' | 'addPeer' | 'removePeer' | 'peerState' | 'status'>;
+  Pick<PeerLinks, 'formed' | 'addPeer' | 'removePeer' | 'reset' | 'peerState' | 'status'>;
 
 /** Listens; connections are made once the cluster is known. */
 export async function openPeerLinks(

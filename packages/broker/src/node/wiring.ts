@@ -207,7 +207,7 @@ function openPaths(
 }
 
 async function openConsensus(
-  { clock, config, fitness, leaders, log, members, node, paths, random, storage }: Base,
+  { clock, config, fitness, leaders, links, log, members, node, paths, random, storage }: Base,
   stops: StopList,
 ): Promise<Pick<OpenNode, 'host' | 'faults'> & { readonly silenceOf: (node: NodeId) => number }> {
   stops.add('clock', () => clock.stop());
@@ -233,7 +233,7 @@ async function openConsensus(
     },
   });
   stops.add('consensus', () => raft.stop());
-  watchFitness({ fitness, leaders, log, members }, raft);
+  watchFitness({ clock, fitness, leaders, links, log, members }, raft);
   return { host: observedHost(raft, leaders), faults, silenceOf: (peer) => raft.silenceMilliseconds(peer) };
 }
 

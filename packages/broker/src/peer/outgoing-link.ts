@@ -41,6 +41,8 @@ export class OutgoingLink {
   #state: PeerState = 'down';
   #reason = '';
   #socket: Socket | null = null;
+  /** With TLS, this is the socket below {@link #socket}. */
+  #tcp: Socket | null = null;
   #accepted = false;
   #closed = false;
   #retry: NodeJS.Timeout | null = null;
@@ -79,6 +81,16 @@ export class OutgoingLink {
     // Queued frames get a moment to leave. A peer that no longer reads must not keep this process
     // alive.
     setTimeout(() => socket.destroy(), 200).unref();
+  }
+
+  /**
+   * Ends an open connection, and dials again. After an ordinary close, the system would go on
+   * sending what it has queued, and a call could arrive long after its caller has given up.
+   */
+  reset(reason: string): void {
+    if (!this.#accepted) return;
+    this.#tcp?.resetAndDestroy();
+    this.#lost(reason, false);
   }
 
   /** False: the frame was dropped. Large parts are never copied, so none may change afterwards. */
@@ -146,6 +158,7 @@ export class OutgoingLink {
       },
     );
     this.#socket = socket;
+    this.#tcp = socket;
   }
 
   #accept(): void {
@@ -178,7 +191,7 @@ export class OutgoingLink {
   #look(): void {
     const looks = this.#looksWithoutProgress++;
     if (looks >= this.#options.limits.looksWithoutProgressMax) {
-      this.#socket?.destroy(new Error(`no bytes arrived on the other side in ${looks} looks`));
+      this.reset(`no bytes arrived on the other side in ${looks} looks`);
       return;
     }
     // An idle link must bring bytes over too.
@@ -197,6 +210,7 @@ export class OutgoingLink {
 
   #release(): void {
     this.#socket = null;
+    this.#tcp = null;
     this.#accepted = false;
     this.#waiting = [];
     this.#waitingBytes = 0;

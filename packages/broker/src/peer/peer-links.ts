@@ -150,6 +150,11 @@ export class PeerLinks implements PeerTransport {
     for (const handler of this.#stateHandlers) handler(node, 'down');
   }
 
+  /** Drops the frames that have not reached the node yet, and dials it again. */
+  reset(node: NodeId): void {
+    for (const link of this.#peers.get(node)?.links.values() ?? []) link.reset('the node does not answer');
+  }
+
   /**
    * Sends nothing at all without a bulk connection. A leader that can't replicate must not keep its
    * leadership with heartbeats.

@@ -11,6 +11,7 @@ let meta: FakeMetaShard;
 let network: FakeNetwork;
 let leaders: FakeLeaders;
 let nodes: MetaCatchUp[];
+let fitness: Fitness;
 /** A bug: questions about the local replica fail. */
 let isBroken: boolean;
 
@@ -19,6 +20,7 @@ beforeEach(() => {
   meta = new FakeMetaShard(3);
   network = new FakeNetwork();
   leaders = new FakeLeaders();
+  fitness = new Fitness(clock);
   isBroken = false;
   registerNodes(meta, 3);
   nodes = ids(3).map(
@@ -27,7 +29,7 @@ beforeEach(() => {
         node,
         clock,
         state: meta.state(node),
-        fitness: new Fitness(clock),
+        fitness,
         leader: new MetaLeader(meta.state(node), leaders),
         shard: () => {
           if (isBroken) throw new TypeError('broken');
@@ -62,6 +64,17 @@ describe('catching up with the meta shard', () => {
     await done;
     expect(outcome).toBe('current');
     expect(meta.state(2).topic('orders')).toBeDefined();
+  });
+
+  test('works with a stalled disk while the node is not behind, and never without a quorum', async () => {
+    meta.lead(1);
+    fitness.update('stalled-disk');
+    expect(await catchUp(2)).toBe('current');
+    meta.slow.add(2);
+    meta.apply(topicCommand('orders', 1, 3));
+    expect(await catchUp(2)).toBe('NOT_READY');
+    fitness.update('no-quorum');
+    expect(await catchUp(3)).toBe('NOT_READY');
   });
 
   test('writes nothing to the log', async () => {

@@ -23,6 +23,17 @@ describe('peer links', () => {
     expect(b.frames.every((one) => one.from === 1)).toBe(true);
   });
 
+  test('drop the waiting frames at a reset, and come up again', async () => {
+    const [a, b] = await pair();
+    a.links.send(node(2), 'bulk', [Buffer.from([64, 1])]);
+    a.links.reset(node(2));
+    expect(a.links.peerState(node(2))).toBe('down');
+    await until(() => a.links.peerState(node(2)) === 'up');
+    await until(() => a.links.send(node(2), 'bulk', [Buffer.from([64, 2])]));
+    await until(() => b.frames.length > 0);
+    expect(b.frames.map(({ frame }) => frame[1])).toEqual([2]);
+  });
+
   test('drop a frame above the frame limit and frames above the queue limit', async () => {
     const [a] = await pair();
     expect(a.links.send(node(2), 'bulk', [Buffer.alloc((1 << 20) + 1, 1)])).toBe(false);

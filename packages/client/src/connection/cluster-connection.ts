@@ -276,6 +276,7 @@ export class ClusterConnection {
     let earlierUnknown = false;
     let { generation } = this.identity;
     let hints = 0;
+    let notReady: NodeLink | undefined;
     for (;;) {
       this.#requireOpen(signal, earlierUnknown);
       if (earlierUnknown && generation !== this.identity.generation) throw replacedCluster('unknown');
@@ -299,6 +300,9 @@ export class ClusterConnection {
         if (error instanceof UnreachableError) link.failed();
         else this.#owesNotice = false;
         this.refused(link, error);
+        // A node is often not ready for a moment. If it stays so, it might be unfit.
+        if (error.code === 'NOT_READY' && link === notReady) this.#leave(link);
+        notReady = error.code === 'NOT_READY' ? link : undefined;
         if (!isRetryable(error.code)) throw gaveUp(what, error, earlierUnknown, 0);
         target = hintOf(error);
         const follows = target !== undefined && target !== link.address && hints < HINTS_IN_A_ROW_MAX;

@@ -37,3 +37,16 @@ describe('after a node has refused a call for lack of the meta shard, the client
     expect([...transport.reconnected]).toEqual(['door:1']);
   });
 });
+
+it.each([
+  [1, []],
+  [2, ['door:1']],
+])('after %i refusals with NOT_READY, the client has connected again to %j', async (count, expected) => {
+  const { clock, cluster, transport } = setUp(['door:1']);
+  let left = count;
+  const call = cluster.retrying('GetState', {}, async () => {
+    if (left-- > 0) throw new RefusalError('NOT_READY', 'this node waits for its disk');
+  });
+  await clock.until(call);
+  expect([...transport.reconnected]).toEqual(expected);
+});

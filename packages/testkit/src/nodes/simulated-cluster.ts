@@ -171,6 +171,8 @@ export class SimulatedCluster {
         known.delete(peer);
         network.noticeSoon();
       },
+      // A simulated cut drops frames, so none waits in it.
+      reset: () => {},
       peerState: (peer) => states.get(peer) ?? 'down',
       status: async (peer) => {
         await process.sleep(2);

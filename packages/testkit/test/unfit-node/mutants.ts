@@ -7,7 +7,7 @@ export const mutants: readonly OperationMutant[] = [
     rule: 'in time',
     actions: 'isolated,other,3',
     seed: 1,
-    edits: edit('multiraft/src/shard-runner.ts', 'this.#reviewPatience(count);', ''),
+    edits: edit('multiraft/src/shard-runner.ts', 'this.#abandonIfDue(count);', ''),
   },
   {
     name: 'the followers of a deaf leader wait for a second timeout',
@@ -53,7 +53,7 @@ export const mutants: readonly OperationMutant[] = [
     rule: 'in time',
     actions: 'isolated,other,3',
     seed: 1,
-    edits: edit('broker/src/control/catch-up.ts', ' && fitness.trouble === null', ''),
+    edits: edit('broker/src/control/catch-up.ts', " && fitness.trouble !== 'no-quorum'", ''),
   },
   {
     name: 'a node without a quorum keeps its workers',

@@ -62,14 +62,19 @@ export class ProduceAnswer {
     for (const run of runs) this.#fail(run, NO_PARTITION, refusal.code, refusal.message, true, 0);
   }
 
+  /** True if a run was sent to a partition that does not take its group any more. */
+  get hasStaleRoute(): boolean {
+    return [...this.#errors.values()].some(({ code }) => code === 'STALE_ROUTE');
+  }
+
   /**
    * Encodes the response. Throws if no message was stored, and all errors have the same code and
-   * outcome. The thrown error has the text of the first one and counts the others. `complaint` is
-   * the trouble of this node, if it has one.
+   * outcome. The thrown error has the text of the first one and counts the others. `unfitReason`
+   * is null unless this node is unfit.
    */
-  encode(complaint: string | null): Buffer {
+  encode(unfitReason: string | null): Buffer {
     const errors = [...this.#errors.values()];
-    if (this.#successful === 0 && complaint !== null) throwIfPassing(errors, complaint);
+    if (this.#successful === 0 && unfitReason !== null) throwIfAllRetryable(errors, unfitReason);
     if (this.#successful === 0) throwIfAlike(errors);
     return encodeOrderedProduceResponse({
       partitionResponses: this.#responses,
@@ -159,15 +164,15 @@ export class ProduceAnswer {
 }
 
 /**
- * Refuses the whole request if another node may store all of it, whatever the codes are. Some
- * clients change their node only after such a refusal.
+ * Refuses the whole request if another node may store all of it, whatever the codes are. The
+ * TypeScript SDK changes its node only after such a refusal.
  */
-function throwIfPassing(errors: readonly OpenError[], complaint: string): void {
+function throwIfAllRetryable(errors: readonly OpenError[], unfitReason: string): void {
   const [first] = errors;
   if (first === undefined) return;
   if (errors.some(({ code, notApplied }) => !ERRORS[code].retryable || notApplied !== first.notApplied))
     return;
-  const message = first.message.includes(complaint) ? first.message : `${first.message}: ${complaint}`;
+  const message = first.message.includes(unfitReason) ? first.message : `${first.message}: ${unfitReason}`;
   throw new RefusalError(first.code, message, { outcome: first.notApplied ? 'not-applied' : 'unknown' });
 }
 

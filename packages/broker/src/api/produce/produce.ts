@@ -80,7 +80,11 @@ export class ProduceHandler {
     const known = this.#appendRuns(walked, runs, routed, topic, answer, deadline);
     if (unrouted.length > 0) await this.#assignAndAppend(walked, runs, unrouted, topic, answer, deadline);
     await known;
-    return answer.encode(this.#context.fitness.complaint);
+    const { reason, trouble } = this.#context.fitness;
+    // As in #requireDisk. With a producer id, the client can safely repeat what is stored already.
+    if (trouble === 'stalled-disk' && walked.producerId !== 0 && answer.hasStaleRoute)
+      throw new RefusalError('NO_META_LEADER', `a route is outdated: ${reason}`, { outcome: 'unknown' });
+    return answer.encode(reason);
   }
 
   /**
@@ -116,9 +120,9 @@ export class ProduceHandler {
    * stay with a node that stores a part of each request.
    */
   #requireDisk(newGroups: number): void {
-    const { complaint, trouble } = this.#context.fitness;
+    const { reason, trouble } = this.#context.fitness;
     if (trouble !== 'stalled-disk') return;
-    const refusal = new RefusalError('NO_META_LEADER', `new message groups get no route: ${complaint}`);
+    const refusal = new RefusalError('NO_META_LEADER', `new message groups get no route: ${reason}`);
     this.#countUnrouted(newGroups, refusal);
     throw refusal;
   }

@@ -30,7 +30,7 @@ export class MetaNodeAdmin {
   }
 
   async list(): Promise<ListNodesResponse> {
-    const { alive, catchUp, clock, leaders, state } = this.#context;
+    const { alive, catchUp, clock, fitness, leaders, state } = this.#context;
     const isCurrent = await catchUp(clock.now() + LIST_MILLISECONDS).then(
       () => true,
       () => false,
@@ -49,7 +49,7 @@ export class MetaNodeAdmin {
         id,
         address: clientAddress,
         peerAddress: member?.address ?? record?.peerAddress ?? '',
-        alive: alive(id),
+        alive: alive(id) && !fitness.isSilent(id),
         state: stateOf(member, record !== undefined, held.has(id)),
         role: leaders.leader(META_SHARD)?.node === id ? 'leader' : role,
         version,

@@ -6,6 +6,7 @@ import type { MetaState } from '../../meta/state.ts';
 import type { ControlContext } from '../context.ts';
 import type { OperationSteps } from '../leader/operation-steps.ts';
 import type { RouteAssigner } from '../route-assigner.ts';
+import { laterStep } from './later-step.ts';
 
 type Context = Pick<ControlContext, 'clock' | 'state' | 'submitChecked' | 'waits' | 'token'> & {
   readonly steps: OperationSteps;
@@ -48,11 +49,12 @@ export class OperationAdmin {
     let moved = 0;
     await assigner.wake(topic, groups, deadline);
     for (let left = groups; left.length > 0; ) {
-      await this.#move(topic, left, to, deadline);
+      const moving = this.#move(topic, left, to, deadline);
+      await (left === groups ? moving : laterStep(moving));
       // These may have gone to sleep before the move began, or after it.
       const asleep = left.filter((group) => placeOf(group) === undefined);
       moved += left.filter((group) => placeOf(group) === to).length;
-      await assigner.wake(topic, asleep, deadline);
+      await laterStep(assigner.wake(topic, asleep, deadline));
       moved += asleep.filter((group) => placeOf(group) === to).length;
       left = asleep.filter((group) => (placeOf(group) ?? to) !== to);
     }
@@ -92,14 +94,14 @@ export class OperationAdmin {
     await waits.untilEveryNodeKnows('groups that are pinned', MOVES_LEVEL, deadline);
     await submitChecked({ type: 'pinGroup', topic, group, partition }, deadline);
     if (partition === null) return;
-    await this.#context.assigner.wake(topic, [group], deadline);
+    await laterStep(this.#context.assigner.wake(topic, [group], deadline));
     const isWanted = (): boolean => {
       const record = state.topicById(topic);
       return record !== undefined && pinOf(record, group) === partition;
     };
     // An earlier move may still take it elsewhere. A later pin may take the place of this one.
     while (isWanted() && (routeOf(state, topic, group)?.partition ?? partition) !== partition) {
-      await this.moveGroups(topic, [group], partition, deadline);
+      await laterStep(this.moveGroups(topic, [group], partition, deadline));
     }
   }
 }

@@ -18,6 +18,7 @@ import {
   TIMERS_LEVEL,
 } from '../../meta/model.ts';
 import type { ControlContext } from '../context.ts';
+import { laterStep } from './later-step.ts';
 
 type Context = Pick<
   ControlContext,
@@ -104,7 +105,8 @@ export class MetaAdmin {
       const placing = this.#placing(state.topic(name)?.replicas ?? REPLICAS_DEFAULT);
       await submitChecked({ type: 'growTopic', name, partitions, ...placing }, deadline);
     }
-    await submitChecked({ type: 'alterTopic', name, settings }, deadline);
+    const altering = submitChecked({ type: 'alterTopic', name, settings }, deadline);
+    await (partitions === 0 ? altering : laterStep(altering));
     const look = (): TopicView | undefined => {
       const topic = state.topic(name);
       if (topic === undefined) throw new RefusalError('UNKNOWN_TOPIC', `topic "${name}" was deleted`);

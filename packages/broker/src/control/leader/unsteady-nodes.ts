@@ -1,10 +1,12 @@
 import type { NodeId } from '@seriatim/multiraft';
-import { RefusalError } from '@seriatim/protocol';
+import { type ErrorCode, RefusalError } from '@seriatim/protocol';
 import type { ControlContext } from '../context.ts';
 
 const ANSWER_MILLISECONDS = 1_000;
+/** Nodes of earlier releases refuse the question with these codes. */
+const UNKNOWN_QUESTION: readonly ErrorCode[] = ['INTERNAL', 'INVALID_REQUEST'];
 
-type Context = Pick<ControlContext, 'ask' | 'clock'>;
+type Context = Pick<ControlContext, 'ask' | 'clock' | 'state'>;
 
 /**
  * The nodes that get no leaders, because they lacked a quorum or a working disk a moment ago. Each
@@ -28,8 +30,7 @@ export class UnsteadyNodes {
     const { ask, clock } = this.#context;
     const isSteady = await ask(node, { type: 'steady' }, clock.now() + ANSWER_MILLISECONDS).then(
       ({ done }) => done,
-      // A node of an earlier release does not know the question.
-      (error: unknown) => error instanceof RefusalError && error.code === 'INTERNAL',
+      (error: unknown) => error instanceof RefusalError && UNKNOWN_QUESTION.includes(error.code),
     );
     if (isSteady) this.#nodes.delete(node);
     else this.#nodes.add(node);
@@ -38,6 +39,8 @@ export class UnsteadyNodes {
 
   /** Asks those again whose last answer was no. */
   async review(): Promise<void> {
+    for (const node of this.#nodes)
+      if (this.#context.state.node(node) === undefined) this.#nodes.delete(node);
     await Promise.all([...this.#nodes].map((node) => this.mayLead(node)));
   }
 }

@@ -12,11 +12,12 @@ const PAUSE_MILLISECONDS = 500;
  * replica shows it, or `signal` aborts.
  */
 export async function registerNode(
-  { clock, fitness, onEvent, submit }: ControlContext,
+  { clock, fitness, onEvent, state, submit }: ControlContext,
   node: NodeRecord & { readonly restoredAt: number | undefined },
   signal: AbortSignal,
 ): Promise<void> {
   const onWait = (reason: string): void => onEvent(`this node is not registered yet: ${reason}`);
+  let isCommitted = false;
   while (!signal.aborted) {
     await fitness.untilWell(clock.now() + ATTEMPT_MILLISECONDS, signal);
     try {
@@ -26,8 +27,11 @@ export async function registerNode(
       onWait(answer.message);
     } catch (error) {
       if (!(error instanceof RefusalError)) throw error;
+      isCommitted ||= error.code === 'DEADLINE';
       onWait(error.message);
     }
     await pauseUnless(clock, PAUSE_MILLISECONDS, signal);
+    // With a very slow disk, each attempt ends before this node has applied its command.
+    if (isCommitted && state.node(node.id)?.bootNumber === node.bootNumber) return;
   }
 }

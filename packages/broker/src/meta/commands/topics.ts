@@ -25,7 +25,7 @@ interface NewTopic extends TopicSettings, Stamp {
   readonly name: string;
   readonly partitions: number;
   readonly replicas: number;
-  /** Nodes that can't be reached. They get replicas only if there are too few others. */
+  /** Nodes that are down or still join. They get replicas only if there are too few others. */
   readonly avoid?: readonly NodeId[];
 }
 

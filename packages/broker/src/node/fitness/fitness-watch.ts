@@ -1,27 +1,38 @@
-import { META_SHARD, type MultiRaft } from '@seriatim/multiraft';
+import { type Clock, META_SHARD, type MultiRaft } from '@seriatim/multiraft';
 import { type Fitness, TROUBLES, type Trouble } from '../../contracts/fitness.ts';
 import type { SharedLeaderDirectory } from '../../peer/leader-directory.ts';
 import type { Logger } from '../../runtime/log.ts';
+import { RepeatLog } from '../../runtime/repeat-log.ts';
 import type { KnownMembers } from '../known-members.ts';
+import type { Links } from '../peers.ts';
 
 interface Sources {
   readonly fitness: Fitness;
   readonly leaders: Pick<SharedLeaderDirectory, 'isConnected' | 'leader' | 'onChange'>;
   readonly members: Pick<KnownMembers, 'votingPeers'>;
+  readonly links: Pick<Links, 'reset'>;
+  readonly clock: Clock;
   readonly log: Pick<Logger, 'warn'>;
 }
 
-type Health = Pick<MultiRaft, 'isDiskStalled' | 'onHealthChange' | 'silentNodes'>;
+type Health = Pick<MultiRaft, 'diskHealth' | 'onHealthChange' | 'silentNodes'>;
 
 /** Keeps `fitness` current from now on. */
 export function watchFitness(sources: Sources, health: Health): void {
-  const { fitness, leaders, log } = sources;
+  const { clock, fitness, leaders, links, log } = sources;
+  const warnings = new RepeatLog(
+    (event, fields) => log.warn(fields, event),
+    () => clock.now(),
+  );
   const review = (): void => {
     const trouble = troubleOf(sources, health);
-    // A trouble that comes and goes is logged once.
-    if (trouble !== null && fitness.isSteady)
-      log.warn({ trouble }, `this node ${TROUBLES[trouble]}, and sends clients to other nodes`);
-    fitness.update(trouble, health.silentNodes);
+    const isNew = trouble !== null && trouble !== fitness.trouble;
+    fitness.update(trouble, health.silentNodes, health.diskHealth !== 'well');
+    if (!isNew) return;
+    warnings.note(trouble, `this node ${TROUBLES[trouble]}, and sends clients to other nodes`, { trouble });
+    // A command that waits in a connection must not arrive after its client has gone on at another
+    // node. It could undo what the client has done there.
+    if (trouble === 'no-quorum') for (const node of health.silentNodes) links.reset(node);
   };
   health.onHealthChange(review);
   leaders.onChange((shard) => {
@@ -31,7 +42,7 @@ export function watchFitness(sources: Sources, health: Health): void {
 
 function troubleOf(sources: Sources, health: Health): Trouble | null {
   if (!hasQuorum(sources, health)) return 'no-quorum';
-  return health.isDiskStalled ? 'stalled-disk' : null;
+  return health.diskHealth === 'stalled' ? 'stalled-disk' : null;
 }
 
 /**

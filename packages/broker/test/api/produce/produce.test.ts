@@ -231,6 +231,24 @@ describe('OrderedProduce', () => {
     },
   );
 
+  test('with a stalled disk, a request with an outdated route is refused whole', async () => {
+    const cluster = new FakeCluster(2, 2);
+    cluster.addRoute('stays', 0);
+    cluster.addRoute('moved', 1);
+    const stale = { type: 'refusal', code: 'STALE_ROUTE', message: 'moved', notApplied: true } as const;
+    for (const partition of cluster.partitions.slice(1)) partition.answer = () => stale;
+    cluster.client.context.fitness.update('stalled-disk');
+    const lines: Line[] = [
+      ['stays', '1'],
+      ['moved', '1'],
+    ];
+    const stamped = request(lines, { producerId: 1, producerEpoch: 1, runLengths: [1, 1], runSequences: [1, 1] });
+    const error = await refused(cluster.client.orderedProduce(stamped, cluster.deadline()));
+    expect(error).toMatchObject({ code: 'NO_META_LEADER', outcome: 'unknown' });
+    // Without a producer id, a retry would store the first message again.
+    expect((await send(cluster, request(lines))).successfulMessages).toBe(1);
+  });
+
   test('names the leader that refused, and says what is not known', async () => {
     const cluster = new FakeCluster(2, 2);
     cluster.addRoute('a', 0);
