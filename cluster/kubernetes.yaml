@@ -71,6 +71,7 @@ spec:
   ordinals: { start: 1 }
   # No node is ready without a quorum, so all must start together. Updates still go one by one.
   podManagementPolicy: Parallel
+  minReadySeconds: 40
   selector:
     matchLabels: { app.kubernetes.io/name: seriatim, app.kubernetes.io/instance: "seriatim" }
   template:
@@ -117,7 +118,7 @@ spec:
               valueFrom: { fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" } }
             - name: SERIATIM_MACHINE
               valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
-            - name: SERIATIM_ZONE
+            - name: SERIATIM_DEFAULT_ZONE
               valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
             - name: SERIATIM_PEERS
               value: 1=seriatim-1.seriatim-nodes.$(POD_NAMESPACE).svc:7201,2=seriatim-2.seriatim-nodes.$(POD_NAMESPACE).svc:7201,3=seriatim-3.seriatim-nodes.$(POD_NAMESPACE).svc:7201

@@ -51,6 +51,9 @@ httpFrom: []
 
 # The time that a node gets to hand its work over.
 shutdownSeconds: 10
+# An update stops the next pod when the last one has been ready for so long. Keep this above the
+# time for which DNS caches the old address of a pod, usually 30 s. It needs Kubernetes 1.34.
+minReadySeconds: 40
 
 # Further settings of the nodes, as `env` of a container:
 #   - { name: SERIATIM_LOG_LEVEL, value: debug }

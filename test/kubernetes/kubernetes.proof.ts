@@ -95,12 +95,13 @@ describe('the Helm chart', () => {
     await expect(plane.run(`${RENDER} --set shutdownSeconds=61`)).rejects.toThrow('schema');
   });
 
-  it('gives a node one zone: from a label of its pod, or from env', async () => {
+  it('passes a label of the pod as the default zone, because SERIATIM_ZONE must not be empty', async () => {
     const zones = async (values: string): Promise<string[]> =>
-      (await plane.run(`${RENDER} --set ${values}`)).match(/SERIATIM_ZONE(\n.*|.*)/g) ?? [];
-    expect(await zones('zoneLabel=rack')).toEqual([expect.stringContaining("metadata.labels['rack']")]);
+      (await plane.run(`${RENDER} --set ${values}`)).match(/SERIATIM_\w*ZONE(\n.*|.*)/g) ?? [];
+    expect(await zones('zoneLabel=rack')).toEqual([
+      expect.stringMatching(/^SERIATIM_DEFAULT_ZONE\n.*metadata\.labels\['rack'\]/),
+    ]);
     expect(await zones('zoneLabel=')).toEqual([]);
-    expect(await zones('env[0].name=SERIATIM_ZONE,env[0].value=a')).toEqual(['SERIATIM_ZONE","value":"a"}']);
   });
 
   it('offers only the client port to callers outside', async () => {
@@ -142,6 +143,10 @@ describe('the Helm chart', () => {
       await pod?.passes('livenessProbe');
       const other = NAMES.find((one) => one !== name) ?? '';
       await expect(tryEviction(other)).rejects.toThrow('disruption budget');
+      await pod?.reportReady(0);
+      // The budget allows an eviction now, but the update waits for `minReadySeconds`.
+      await vi.waitFor(() => tryEviction(other), PATIENCE);
+      await startPods();
       await pod?.reportReady();
     }
     await producer.close();

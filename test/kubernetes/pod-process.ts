@@ -57,10 +57,11 @@ export class PodProcess {
     await vi.waitFor(() => this.#plane.run(line), PATIENCE);
   }
 
-  /** Waits until the node is ready, and tells the API server. */
-  async reportReady(): Promise<void> {
+  /** Waits until the node is ready, and tells the API server that it has been so for `seconds`. */
+  async reportReady(seconds = 3_600): Promise<void> {
     await this.passes('readinessProbe');
-    const status = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] };
+    const lastTransitionTime = new Date(Date.now() - seconds * 1_000).toISOString();
+    const status = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True', lastTransitionTime }] };
     const line = `kubectl patch pod ${this.pod.metadata.name} --subresource status --patch`;
     await this.#plane.run(line, JSON.stringify({ status }));
   }

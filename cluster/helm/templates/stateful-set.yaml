@@ -12,10 +12,6 @@
 {{- end }}
 {{- $data := "/var/lib/seriatim" }}
 {{- $credentials := "/etc/seriatim" }}
-{{- $zoneLabel := .Values.zoneLabel }}
-{{- range .Values.env }}
-{{- if eq .name "SERIATIM_ZONE" }}{{ $zoneLabel = "" }}{{ end }}
-{{- end }}
 {{- $user := 10001 }}
 {{- $preStopSeconds := 5 }}
 {{- $spareSeconds := 5 -}}
@@ -30,6 +26,7 @@ spec:
   ordinals: { start: 1 }
   # No node is ready without a quorum, so all must start together. Updates still go one by one.
   podManagementPolicy: Parallel
+  minReadySeconds: {{ int .Values.minReadySeconds }}
   selector:
     matchLabels: {{ include "seriatim.labels" . }}
   template:
@@ -78,8 +75,8 @@ spec:
               valueFrom: { fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" } }
             - name: SERIATIM_MACHINE
               valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
-            {{- with $zoneLabel }}
-            - name: SERIATIM_ZONE
+            {{- with .Values.zoneLabel }}
+            - name: SERIATIM_DEFAULT_ZONE
               valueFrom: { fieldRef: { fieldPath: "metadata.labels['{{ . }}']" } }
             {{- end }}
             - name: SERIATIM_PEERS

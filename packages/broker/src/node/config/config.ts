@@ -8,7 +8,7 @@ import { readSize } from '@seriatim/protocol/words';
 import { ConfigError } from './config-error.ts';
 import { isTree, readConfigFile, type Tree } from './config-file.ts';
 import { expandHome } from './home-path.ts';
-import { SETTINGS, type Setting } from './setting-names.ts';
+import { DEFAULT_ZONE_VARIABLE, SETTINGS, type Setting } from './setting-names.ts';
 import { type Settings, settingsSchema } from './settings.ts';
 import { refuseUnknownFlag, refuseUnknownSettings, unknownVariables } from './unknown-names.ts';
 
@@ -45,6 +45,8 @@ export function loadConfig({
     set(tree, path, text);
     origins.set(setting, flags.has(flag) ? flag : variable);
   }
+  const defaultZone = environment[DEFAULT_ZONE_VARIABLE] ?? '';
+  if (tree['zone'] === undefined && defaultZone !== '') tree['zone'] = defaultZone;
   // A misspelt name is often the reason why another setting is missing.
   refuseUnknownSettings(tree, file);
   for (const setting of SETTINGS) {

@@ -19,6 +19,12 @@ export interface Setting extends SettingNames {
 /** All settings, in the order of the schema. */
 export const SETTINGS: readonly Setting[] = settingsOf(settingsSchema, []);
 
+/**
+ * The zone of a node without the setting `zone`. Kubernetes passes a label that a pod lacks as an
+ * empty text, which `zone` refuses. This variable may be empty, and earlier releases ignore it.
+ */
+export const DEFAULT_ZONE_VARIABLE = 'SERIATIM_DEFAULT_ZONE';
+
 /** All settings by name, as the documentation lists them. */
 export const settingNames: readonly SettingNames[] = SETTINGS.map(({ path }) => namesOf(path));
 

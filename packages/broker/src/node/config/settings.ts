@@ -121,8 +121,7 @@ export const settingsSchema: z.ZodType<Settings> = z.strictObject({
     .min(1)
     .max(NODES_MAX, `must be at most ${NODES_MAX} nodes`),
   machine: label.optional(),
-  // Kubernetes passes a label that the pod lacks as an empty text.
-  zone: z.preprocess((text) => (text === '' ? undefined : text), label.optional()).optional(),
+  zone: label.optional(),
   processes: whole(1, NODES_MAX).optional(),
   clusterSecretFile: z.string().min(1).optional(),
   tls: z.strictObject({ certificateFile: file, keyFile: file, authorityFile: file }).optional(),

@@ -2,11 +2,11 @@
 import { nearestName } from '@seriatim/protocol';
 import { ConfigError } from './config-error.ts';
 import type { Tree } from './config-file.ts';
-import { SETTINGS } from './setting-names.ts';
+import { DEFAULT_ZONE_VARIABLE, SETTINGS } from './setting-names.ts';
 import { settingsSchema } from './settings.ts';
 
 const FLAGS = ['--config', ...SETTINGS.map(({ flag }) => flag)];
-const VARIABLES = ['SERIATIM_CONFIG', ...SETTINGS.map(({ variable }) => variable)];
+const VARIABLES = ['SERIATIM_CONFIG', DEFAULT_ZONE_VARIABLE, ...SETTINGS.map(({ variable }) => variable)];
 /** Settings, and the objects that hold them. */
 const KEYS = [...new Set(SETTINGS.flatMap(({ path, setting }) => [...path.slice(0, -1), setting]))];
 

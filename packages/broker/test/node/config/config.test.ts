@@ -38,10 +38,13 @@ function wrong(...given: Parameters<typeof load>): string {
 }
 
 describe('the configuration of a node', () => {
-  test('takes an empty zone as none', () => {
-    const zoneOf = (text: string) => load(complete, [], { SERIATIM_ZONE: text }).zone;
-    expect([zoneOf(''), zoneOf('eu-1a')]).toEqual([undefined, 'eu-1a']);
-    expect(wrong(complete, [], { SERIATIM_ZONE: 'a b' })).toContain('1 to 253');
+  test('takes SERIATIM_DEFAULT_ZONE unless it is empty, or the zone is set', () => {
+    const zoneOf = (text: string, file: object = complete) =>
+      load(file, [], { SERIATIM_DEFAULT_ZONE: text }).zone;
+    expect([zoneOf(''), zoneOf('a'), zoneOf('a', { ...complete, zone: 'b' })]).toEqual([undefined, 'a', 'b']);
+    expect(warnings).toEqual([]);
+    expect(wrong(complete, [], { SERIATIM_DEFAULT_ZONE: 'a b' })).toContain('1 to 253');
+    expect(wrong(complete, [], { SERIATIM_ZONE: '' })).toContain('1 to 253');
   });
 
   test('fills in defaults and advertises where it listens', () => {
