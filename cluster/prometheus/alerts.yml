@@ -86,6 +86,36 @@ groups:
           summary: "{{ $labels.instance }} reaches node {{ $labels.node }} only through node {{ $value }}."
           runbook_url: docs/operating/runbooks/nodes.md#21-a-link-is-cut
 
+      # Another node reaches the peer, so the peer runs, and the fault is in the network.
+      - alert: SeriatimLinkCutWithoutDetour
+        expr: |
+          seriatim_peer_up == 0
+          unless seriatim_peer_detour > 0
+          and on (job, instance) seriatim_free_bytes
+          and on (job, node) seriatim_peer_up == 1
+        for: 3m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has no path to node {{ $labels.node }}, which runs."
+          runbook_url: docs/operating/runbooks/nodes.md#21-a-link-is-cut
+
+      # Clients go to other nodes. The range also catches a fault that comes and goes.
+      - alert: SeriatimNodeCutOff
+        expr: max_over_time(seriatim_node_unfit{reason="no-quorum"}[2m]) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Node {{ $labels.instance }} runs, but most other nodes do not answer it.
+          runbook_url: docs/operating/runbooks/nodes.md#21-a-link-is-cut
+
+      - alert: SeriatimDiskStalls
+        expr: max_over_time(seriatim_node_unfit{reason="stalled-disk"}[2m]) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Writes hang on the disk of node {{ $labels.instance }}.
+          runbook_url: docs/operating/runbooks/disks.md#13-a-disk-is-slow
+
       # When all nodes are dead, none is left to say that a partition has no leader. A node that
       # waits for its peers after a start answers Prometheus, but it does not serve.
       - alert: SeriatimNoQuorum

@@ -50,6 +50,72 @@ tests:
               summary: a:7301 reaches node 2 only through node 3.
               runbook_url: docs/operating/runbooks/nodes.md#21-a-link-is-cut
 
+  - name: a cut link without a detour, one with a detour, and a dead node
+    interval: 1m
+    input_series:
+      - series: 'seriatim_free_bytes{job="seriatim", instance="a:7301"}'
+        values: "9e10x15"
+      - series: 'seriatim_free_bytes{job="seriatim", instance="b:7301"}'
+        values: "9e10x15"
+      # No detour leads to node 3.
+      - series: 'seriatim_peer_up{job="seriatim", instance="a:7301", node="3"}'
+        values: "1x5 0x10"
+      - series: 'seriatim_peer_detour{job="seriatim", instance="a:7301", node="3"}'
+        values: "0x15"
+      - series: 'seriatim_peer_up{job="seriatim", instance="b:7301", node="3"}'
+        values: "1x15"
+      # This node still waits for its peers after a start.
+      - series: 'seriatim_peer_up{job="seriatim", instance="f:7301", node="3"}'
+        values: "0x15"
+      # A detour leads to node 4.
+      - series: 'seriatim_peer_up{job="seriatim", instance="a:7301", node="4"}'
+        values: "1x5 0x10"
+      - series: 'seriatim_peer_detour{job="seriatim", instance="a:7301", node="4"}'
+        values: "0x5 2x10"
+      - series: 'seriatim_peer_up{job="seriatim", instance="b:7301", node="4"}'
+        values: "1x15"
+      # Node 5 is dead.
+      - series: 'seriatim_peer_up{job="seriatim", instance="a:7301", node="5"}'
+        values: "1x5 0x10"
+      - series: 'seriatim_peer_up{job="seriatim", instance="b:7301", node="5"}'
+        values: "1x5 0x10"
+    alert_rule_test:
+      - { alertname: SeriatimLinkCutWithoutDetour, eval_time: 8m, exp_alerts: [] }
+      - alertname: SeriatimLinkCutWithoutDetour
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: seriatim, instance: "a:7301", node: "3" }
+            exp_annotations:
+              summary: a:7301 has no path to node 3, which runs.
+              runbook_url: docs/operating/runbooks/nodes.md#21-a-link-is-cut
+
+  - name: nodes that are unfit for long, again and again, and only once
+    interval: 1m
+    input_series:
+      - series: 'seriatim_node_unfit{job="seriatim", instance="1", reason="no-quorum"}'
+        values: "0x3 1x10"
+      - series: 'seriatim_node_unfit{job="seriatim", instance="2", reason="stalled-disk"}'
+        values: "0 0 0 1 0 1 0 1 0 1 0 1"
+      - series: 'seriatim_node_unfit{job="seriatim", instance="3", reason="no-quorum"}'
+        values: "0x8 1 0x5"
+      - series: 'seriatim_node_unfit{job="seriatim", instance="3", reason="stalled-disk"}'
+        values: "0x8 1 0x5"
+    alert_rule_test:
+      - alertname: SeriatimNodeCutOff
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: seriatim, instance: "1", reason: no-quorum }
+            exp_annotations:
+              summary: Node 1 runs, but most other nodes do not answer it.
+              runbook_url: docs/operating/runbooks/nodes.md#21-a-link-is-cut
+      - alertname: SeriatimDiskStalls
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: seriatim, instance: "2", reason: stalled-disk }
+            exp_annotations:
+              summary: Writes hang on the disk of node 2.
+              runbook_url: docs/operating/runbooks/disks.md#13-a-disk-is-slow
+
   - name: a cluster that loses all of its nodes
     interval: 1m
     input_series:
