@@ -198,6 +198,7 @@ function openPaths(
   return new PeerPaths({
     node: config.nodeId as NodeId,
     clock,
+    electionTimeoutMilliseconds: config.raft.electionTimeoutMilliseconds,
     links,
     peers: () => members.peers(),
     bootNumber: () => storage.bootNumber,

@@ -19,7 +19,7 @@ export interface Beacon {
   readonly epoch: number;
   /** False: the path of this epoch is a detour. */
   readonly isDirect: boolean;
-  /** The beacons of the receiver arrive at the sender. */
+  /** The beacons of the receiver arrive at the sender, whose connections do not keep breaking. */
   readonly hearsYou: boolean;
   /** The nodes to which the sender has a steady link. It passes frames on to them. */
   readonly reaches: readonly number[];

@@ -1,13 +1,15 @@
 import type { Channel, Clock, NodeId, PeerState, PeerTransport } from '@seriatim/multiraft';
 import type { PathReport } from '../contracts/cluster.ts';
-import { TICK_MILLISECONDS } from './link-health.ts';
 import { decodeBeacon, decodeEnvelope, FRAME_BEACON, FRAME_DETOUR } from './path-frames.ts';
+import { PathTimer } from './path-timer.ts';
 import { type PathPorts, PeerPath } from './peer-path.ts';
 
 /** What {@link PeerPaths} needs of its node. */
 export interface PeerPathsOptions extends PathPorts {
   readonly clock: Clock;
-  /** The other members. */
+  /** All times of the paths grow with it. */
+  readonly electionTimeoutMilliseconds: number;
+  /** The other members. Any other node has only its link. */
   readonly peers: () => readonly NodeId[];
 }
 
@@ -20,18 +22,17 @@ export class PeerPaths implements PeerTransport {
   readonly #paths = new Map<NodeId, PeerPath>();
   readonly #frameHandlers: Parameters<PeerTransport['onFrame']>[0][] = [];
   readonly #stateHandlers: Parameters<PeerTransport['onPeerState']>[0][] = [];
-  /** Ticks begin with the first link, so a node without peers has no timer. */
-  #phase: 'waiting' | 'ticking' | 'stopped' = 'waiting';
-  #cancelTick: () => void = () => {};
+  readonly #timer: PathTimer;
 
   constructor(options: PeerPathsOptions) {
     this.#options = options;
+    this.#timer = new PathTimer(options.clock, options.electionTimeoutMilliseconds, () => this.#tick());
     options.links.onFrame((from, channel, frame) => this.#onFrame(from, channel, frame));
     options.links.onPeerState((peer, state) => this.#onLinkState(peer, state));
   }
 
   send(to: NodeId, channel: Channel, parts: readonly Uint8Array[]): boolean {
-    return this.#paths.get(to)?.send(channel, parts) ?? false;
+    return this.#paths.get(to)?.send(channel, parts) ?? this.#options.links.send(to, channel, parts);
   }
 
   onFrame(handler: (from: NodeId, channel: Channel, frame: Uint8Array) => void): void {
@@ -48,7 +49,7 @@ export class PeerPaths implements PeerTransport {
 
   /** State of a node as last told to the handlers. A node behind a detour is up. */
   peerState(node: NodeId): PeerState {
-    return this.#paths.get(node)?.state ?? 'down';
+    return this.#paths.get(node)?.state ?? this.#options.links.peerState(node);
   }
 
   /** The node that passes on the frames for `node`; null: there is no detour. */
@@ -61,24 +62,24 @@ export class PeerPaths implements PeerTransport {
   }
 
   stop(): void {
-    this.#phase = 'stopped';
-    this.#cancelTick();
+    this.#timer.stop();
   }
 
   /** Undefined: the node is no member. */
   #pathTo(node: NodeId): PeerPath | undefined {
     if (!this.#paths.has(node) && this.#options.peers().includes(node)) {
-      this.#paths.set(node, new PeerPath(node, this.#options, (state) => this.#tell(node, state)));
+      const path = new PeerPath(node, this.#options, this.#timer, (state) => this.#tell(node, state));
+      this.#paths.set(node, path);
     }
     return this.#paths.get(node);
   }
 
   #onLinkState(node: NodeId, state: PeerState): void {
-    if (state === 'up' && this.#phase === 'waiting') {
-      this.#phase = 'ticking';
-      this.#planTick();
-    }
+    // Ticks begin with the first link, so a node without peers has no timer.
+    if (state === 'up') this.#timer.start();
+    const hadPath = this.#paths.has(node);
     this.#pathTo(node)?.onLinkState(state);
+    if (!hadPath) this.#tell(node, state);
   }
 
   #tell(node: NodeId, state: PeerState): void {
@@ -88,8 +89,7 @@ export class PeerPaths implements PeerTransport {
   #onFrame(sender: NodeId, channel: Channel, frame: Uint8Array): void {
     if (frame[0] === FRAME_BEACON) this.#onBeacon(sender, frame);
     else if (frame[0] === FRAME_DETOUR) this.#onEnvelope(sender, channel, frame);
-    // A link that heals brings the frames that waited in it. Later ones have taken the detour.
-    else if (this.via(sender) === null) this.#deliver(sender, channel, frame);
+    else if (this.#paths.get(sender)?.onLinkFrame() ?? true) this.#deliver(sender, channel, frame);
   }
 
   #onBeacon(sender: NodeId, frame: Uint8Array): void {
@@ -99,7 +99,7 @@ export class PeerPaths implements PeerTransport {
 
   #onEnvelope(sender: NodeId, channel: Channel, frame: Uint8Array): void {
     const decoded = decodeEnvelope(frame);
-    if (decoded === null || this.#phase === 'stopped') return;
+    if (decoded === null || this.#timer.isStopped) return;
     const { head, body } = decoded;
     const [from, to] = [head.from as NodeId, head.to as NodeId];
     if (from === sender) {
@@ -115,14 +115,6 @@ export class PeerPaths implements PeerTransport {
     for (const handler of this.#frameHandlers) handler(from, channel, frame);
   }
 
-  #planTick(): void {
-    this.#cancelTick = this.#options.clock.after(TICK_MILLISECONDS, () => {
-      this.#planTick();
-      this.#followMembers();
-      this.#tick();
-    });
-  }
-
   #followMembers(): void {
     const peers = this.#options.peers();
     for (const peer of peers) this.#pathTo(peer);
@@ -134,6 +126,7 @@ export class PeerPaths implements PeerTransport {
   }
 
   #tick(): void {
+    this.#followMembers();
     const paths = [...this.#paths];
     for (const [node, { link }] of paths) link.tick(this.#options.links.peerState(node) === 'up');
     const reaches = paths.flatMap(([node, { link }]) => (link.isSteady ? node : []));

@@ -1,4 +1,4 @@
-import type { Channel, NodeId, PeerState, PeerTransport } from '@seriatim/multiraft';
+import type { Channel, Clock, NodeId, PeerState, PeerTransport } from '@seriatim/multiraft';
 import { SimulatedNetwork } from '../../../testkit/src/simulation/network.ts';
 import { Random } from '../../../testkit/src/simulation/random.ts';
 import { Scheduler } from '../../../testkit/src/simulation/scheduler.ts';
@@ -12,6 +12,8 @@ interface PathNode {
   readonly process: SimulatedProcess;
   /** What its handlers got, as `PEER STATE` and `PEER CHANNEL TEXT`. */
   readonly events: string[];
+  /** Its log, as `EVENT PEER`. */
+  readonly logged: string[];
 }
 
 /** Nodes that have only paths, on a simulated network. Each begins with the boot number 5. */
@@ -22,21 +24,25 @@ export class PathNodes {
   /** The boot numbers that a detour asked a node to admit. It refuses those below 5. */
   readonly asked = new Set<number>();
   /** True: the link accepts this frame, and loses it. */
-  loses: (from: number, frame: Buffer) => boolean = () => false;
+  loses: (from: number, to: number, frame: Buffer) => boolean = () => false;
+  readonly #electionTimeoutMilliseconds: number;
+  /** The timers of a node wait until this time, while it already reads frames. */
+  readonly #timersWaitUntil = new Map<number, number>();
   readonly #nodes = new Map<number, PathNode>();
 
-  private constructor(count: number) {
+  constructor(count: number, electionTimeoutMilliseconds = 1_000) {
+    this.#electionTimeoutMilliseconds = electionTimeoutMilliseconds;
     this.members = Array.from({ length: count }, (_, at) => (at + 1) as NodeId);
   }
 
   /** Resolves when all links are steady. The nodes do not tick at the same moments. */
-  static async connected(count = 3): Promise<PathNodes> {
-    const nodes = new PathNodes(count);
+  static async connected(count = 3, electionTimeoutMilliseconds = 1_000): Promise<PathNodes> {
+    const nodes = new PathNodes(count, electionTimeoutMilliseconds);
     for (const id of nodes.members) {
       nodes.start(id, 5);
       await nodes.pass(70);
     }
-    await nodes.pass(3_000);
+    await nodes.pass(3 * electionTimeoutMilliseconds);
     for (const id of nodes.members) nodes.takeEvents(id);
     return nodes;
   }
@@ -48,11 +54,14 @@ export class PathNodes {
     const links = this.network.attach(node, process);
     const states = new Map<NodeId, PeerState>();
     links.onPeerState((peer, state) => states.set(peer, state));
+    const logged: string[] = [];
     const paths = new PeerPaths({
       node,
-      clock: process.clock,
+      clock: this.#clockOf(id, process.clock),
+      electionTimeoutMilliseconds: this.#electionTimeoutMilliseconds,
       links: {
-        send: (to, channel, parts) => this.loses(id, Buffer.concat(parts)) || links.send(to, channel, parts),
+        send: (to, channel, parts) =>
+          this.loses(id, to, Buffer.concat(parts)) || links.send(to, channel, parts),
         onFrame: (handler) => links.onFrame(handler),
         onPeerState: (handler) => links.onPeerState(handler),
         drain: (drained) => links.drain(drained),
@@ -64,12 +73,25 @@ export class PathNodes {
         this.asked.add(boot);
         return boot < 5 ? 'an old copy' : null;
       },
-      log: () => {},
+      log: (event, { peer }) => logged.push(`${event} ${peer}`),
     });
     const events: string[] = [];
     paths.onPeerState((peer, state) => events.push(`${peer} ${state}`));
     paths.onFrame((peer, channel, frame) => events.push(`${peer} ${channel} ${Buffer.from(frame)}`));
-    this.#nodes.set(id, { paths, links, process, events });
+    this.#nodes.set(id, { paths, links, process, events, logged });
+  }
+
+  /** Pauses a node. It then reads frames for `frameMilliseconds` before its timers run. */
+  pause(id: number, milliseconds: number, frameMilliseconds = 0): void {
+    this.node(id).process.pause(milliseconds);
+    this.#timersWaitUntil.set(id, this.scheduler.now + milliseconds + frameMilliseconds);
+  }
+
+  /** The connections of one node to another break, and are back after 20 ms. */
+  async breakOnce(from: number, to: number): Promise<void> {
+    this.network.refuse(from as NodeId, to as NodeId);
+    await this.pass(20);
+    this.network.heal();
   }
 
   kill(id: number): void {
@@ -104,5 +126,14 @@ export class PathNodes {
 
   pass(milliseconds: number): Promise<void> {
     return this.scheduler.run(this.scheduler.now + milliseconds);
+  }
+
+  #clockOf(id: number, clock: Clock): Clock {
+    const runInTurn = (run: () => void): void => {
+      const wait = (this.#timersWaitUntil.get(id) ?? 0) - this.scheduler.now;
+      if (wait > 0) clock.after(wait, run);
+      else run();
+    };
+    return { ...clock, after: (milliseconds, run) => clock.after(milliseconds, () => runInTurn(run)) };
   }
 }

@@ -2,7 +2,7 @@ import type { NodeId } from '@seriatim/multiraft';
 import { expect, test } from 'vitest';
 import { WORK_KINDS } from '../../src/mixed-load/mixed-load.ts';
 import { withWorkScene } from '../work/simulated-worker.ts';
-import { cutLinks, SHORT_SCENARIO } from './cut-links.ts';
+import { cutLinks, FREE_CLIENTS, SHORT_SCENARIO, staggeredCut } from './cut-links.ts';
 
 const KINDS = WORK_KINDS.toSorted();
 const [ONE, TWO] = [1, 2] as [NodeId, NodeId];
@@ -12,6 +12,13 @@ test('all work takes at most 3 s with a cut or one-way link, for a client of onl
   const { longest, violations } = await cutLinks(SHORT_SCENARIO);
   expect(violations).toEqual([]);
   expect(Object.values(longest).map((kinds) => Object.keys(kinds).sort())).toEqual(Array(8).fill(KINDS));
+});
+
+test('all work takes at most 3 s when a node loses one link, and then its detour', async () => {
+  const cuts = [staggeredCut(2, 1, 3), staggeredCut(1, 2, 3)];
+  const { longest, violations } = await cutLinks({ ...FREE_CLIENTS, cuts });
+  expect(violations).toEqual([]);
+  expect(Object.values(longest).map((kinds) => Object.keys(kinds).sort())).toEqual(Array(4).fill(KINDS));
 });
 
 test.each([

@@ -15,6 +15,10 @@ const ROUND_MILLISECONDS = 370;
 const ROUNDS = 4;
 /** After this, the rounds cover the moment at which the nodes use a healed link again. */
 const HEALING_MILLISECONDS = 4_400;
+/** A link that is cut again sooner has a relapse, and then stays unused for longer. */
+const RESTING_MILLISECONDS = 6_500;
+/** The second of two cuts comes after these rounds, while the first one has its detour. */
+const STAGGER_ROUNDS = 3;
 const DISK_BYTES = 2 ** 40;
 
 /** Frames from one node to another vanish, and with `isBothWays` also those that come back. */
@@ -22,12 +26,16 @@ export interface CutLink {
   readonly from: number;
   readonly to: number;
   readonly isBothWays: boolean;
+  /** This link is cut about a second later. */
+  readonly andThen?: CutLink;
 }
 
 export interface LinkScenario {
   readonly nodes: number;
   /** The nodes that the SDK can reach. Each of the nodes 1 and 2 also has a worker. */
   readonly reachable: readonly number[];
+  /** A worker whose stream ends goes to the next node. Otherwise it keeps to its node. */
+  readonly doWorkersMove?: boolean;
   readonly cuts: readonly CutLink[];
 }
 
@@ -47,6 +55,17 @@ export const allCuts = (ids: readonly number[]): CutLink[] =>
     ]),
   );
 
+/** One of three nodes loses its link to `first`, and then the other link, which has the detour. */
+export const staggeredCut = (node: number, first: number, second: number): CutLink => ({
+  from: node,
+  to: first,
+  isBothWays: true,
+  andThen: { from: node, to: second, isBothWays: true },
+});
+
+/** Clients that may use all nodes. */
+export const FREE_CLIENTS = { nodes: 3, reachable: [1, 2, 3], doWorkersMove: true } as const;
+
 /** A client of only node 1, which loses each of its links, and each direction of one. */
 export const SHORT_SCENARIO: LinkScenario = {
   nodes: 3,
@@ -62,28 +81,43 @@ export async function cutLinks(scenario: LinkScenario): Promise<LinkResult> {
   const load = await startLoad(world, random, scenario);
   await pass(15_000);
   const longest: LinkResult['longest'] = {};
-  const measure = async (phase: string): Promise<void> => {
-    for (let round = 0; round < ROUNDS; round++) {
+  const runRounds = async (rounds: number): Promise<void> => {
+    for (let round = 0; round < rounds; round++) {
       load.round();
       await pass(ROUND_MILLISECONDS);
     }
+  };
+  const cutNow = ({ from, to, isBothWays }: CutLink): void => {
+    network.cut(from as NodeId, to as NodeId);
+    if (isBothWays) network.cut(to as NodeId, from as NodeId);
+  };
+  const measure = async (phase: string): Promise<void> => {
+    await runRounds(ROUNDS);
     await pass(BOUND_MILLISECONDS);
     longest[phase] = load.watches.take();
   };
   for (const cut of scenario.cuts) {
-    const [from, to] = [cut.from as NodeId, cut.to as NodeId];
-    const name = `${from} ${cut.isBothWays ? '<->' : '->'} ${to}`;
+    const name = nameOf(cut);
     // Work is under way when the link breaks.
     load.round();
     await pass(random.between(0, 15));
-    network.cut(from, to);
-    if (cut.isBothWays) network.cut(to, from);
+    cutNow(cut);
+    if (cut.andThen !== undefined) {
+      await runRounds(STAGGER_ROUNDS);
+      cutNow(cut.andThen);
+    }
     await measure(`${name} cut`);
     network.heal();
     await pass(HEALING_MILLISECONDS);
     await measure(`${name} healed`);
+    await pass(RESTING_MILLISECONDS);
   }
   return { longest, violations: [...slowWork(longest), ...load.violations, ...world.faults] };
+}
+
+function nameOf({ from, to, isBothWays, andThen }: CutLink): string {
+  const name = `${from} ${isBothWays ? '<->' : '->'} ${to}`;
+  return andThen === undefined ? name : `${name}, then ${nameOf(andThen)}`;
 }
 
 async function startLoad(
@@ -107,7 +141,7 @@ async function startLoad(
     topic: 'orders',
     partitions: ids.length,
     workerNodes: [1, 2],
-    runWorker: lastingWorkers(world, (node) => node),
+    runWorker: lastingWorkers(world, (node) => (scenario.doWorkersMove ? (node % ids.length) + 1 : node)),
   });
   await scheduler.finish(load.start(), 60_000);
   return load;

@@ -7,7 +7,9 @@ import type { NodeReport } from './node-report.ts';
 type Report = Pick<NodeReport, 'node' | 'paths'>;
 
 const RUNBOOK = 21;
-const ADVICE = 'Check the network between their peer ports, in both directions. Restart no node.';
+const CHECK = 'Check the network between their peer ports, in both directions.';
+const ADVICE_WITH_DETOUR = `${CHECK} Restart no node.`;
+const ADVICE_WITHOUT_DETOUR = `${CHECK} If you can't repair it soon, stop one of the two nodes, provided that a majority stays.`;
 
 /** True if one of the reporting nodes has a path to this node. */
 function isReached(reports: readonly Report[], node: number): boolean {
@@ -37,6 +39,11 @@ export function linkFindings(reports: readonly Report[]): Finding[] {
 function linkFinding(link: string, path: PathReport): Finding {
   const problem = `The link between ${link} does not work.`;
   return path.type === 'detour'
-    ? finding(RUNBOOK, `${problem} Their traffic goes through node ${path.via}.`, ADVICE)
-    : finding(RUNBOOK, `${problem} There is no detour, so calls between them fail.`, ADVICE, true);
+    ? finding(RUNBOOK, `${problem} Their traffic goes through node ${path.via}.`, ADVICE_WITH_DETOUR)
+    : finding(
+        RUNBOOK,
+        `${problem} There is no detour, so calls between them fail.`,
+        ADVICE_WITHOUT_DETOUR,
+        true,
+      );
 }

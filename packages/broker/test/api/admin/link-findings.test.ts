@@ -14,6 +14,7 @@ test('a link without a detour is critical, and its other end does not count as d
   expect(linkFindings(reports)).toMatchObject([
     { critical: true, runbook: 21, problem: expect.stringContaining('between node 1 and node 2') },
   ]);
+  expect(linkFindings(reports)[0]?.advice).toContain('stop one of the two nodes');
   expect(isBehindCutLink(reports, TWO)).toBe(true);
 });
 
