@@ -69,7 +69,11 @@ export const pathMistakes: readonly Mistake<Library>[] = [
         await nodes.pass(2_000);
       }
       expect(nodes.takeEvents(1)).toEqual([]);
+      // The pause shifts the ticks of one end, so that the other end must tell it of the change.
+      nodes.pause(2, 250);
+      const changedAt: number[] = [];
       for (const [from, to] of [[1, 2] as const, [2, 1] as const]) {
+        nodes.node(from).paths.onPeerState(() => changedAt.push(nodes.scheduler.now));
         nodes.node(from).paths.onPeerState((_, state) => state === 'up' && nodes.send(from, to, 'bulk', 'a'));
       }
       nodes.network.heal();
@@ -77,6 +81,8 @@ export const pathMistakes: readonly Mistake<Library>[] = [
       expect([nodes.via(1, 2), nodes.via(2, 1)]).toEqual([null, null]);
       expect(nodes.takeEvents(1)).toEqual(['2 down', '2 up', '2 bulk a']);
       expect(nodes.takeEvents(2)).toEqual(['1 down', '1 up', '1 bulk a']);
+      // The change takes one round trip, and waits for no tick.
+      expect(Math.max(...changedAt) - Math.min(...changedAt)).toBeLessThan(5);
     },
     mutants: [
       { file: PATH, find: 'this.link.isHealed ||', replace: '' },
