@@ -11,6 +11,7 @@ import type { ConsumeWire } from './consume/consume-responses.ts';
 import { type ConsumeCounters, ConsumeSession } from './consume/consume-session.ts';
 import { admitWorker } from './consume/worker-admission.ts';
 import type { ApiContext } from './context.ts';
+import { HeapGuard } from './heap-guard.ts';
 import { confirmAbsence, confirmAbsenceInStream } from './look-up.ts';
 import { type ProduceCounters, ProduceHandler } from './produce/produce.ts';
 
@@ -41,22 +42,30 @@ export class Api {
   readonly produced: Readonly<ProduceCounters>;
   /** The streams that this node passes to other nodes, or serves for them. */
   readonly relay: ConsumeRelay;
+  readonly heapGuard: HeapGuard;
   readonly #context: ApiContext;
   readonly #produce: ProduceHandler;
   readonly #answers: Answers;
   readonly #streams: Streams;
   readonly #workers: WorkStreams;
+  /** Open streams of readers. */
+  #reads = 0;
   #isClosing = false;
 
   constructor(context: ApiContext, backup: BackupAnswers, workers: WorkStreams) {
     this.#workers = workers;
     this.#context = context;
+    this.heapGuard = new HeapGuard(context);
     this.#produce = new ProduceHandler(context);
     this.produced = this.#produce.counters;
     ({ answers: this.#answers, streams: this.#streams } = callsOf(context, backup));
     servePartitionCalls(context);
     this.relay = new ConsumeRelay(context, (caller, wire) => {
-      const admit = (topic: string): void => this.#check('Consume', caller, { topic });
+      const admit = (topic: string): void => {
+        this.#check('Consume', caller, { topic });
+        // The session has counted itself already.
+        this.heapGuard.admitStream(this.#openStreams - 1);
+      };
       return new ConsumeSession(context, wire, this.consumed, caller, admit);
     });
   }
@@ -89,6 +98,7 @@ export class Api {
       // It may run again after a catch-up, and the rule may then need more.
       this.#check(name, caller, request);
       if (REFUSED_WHILE_CLOSING.has(name)) this.#checkOpen();
+      if (this.heapGuard.isGrowth(name, request)) await this.heapGuard.admitGrowth();
       return this.#answers[name](audited ? signed(request, caller) : request, deadline, caller);
     };
     const answered = confirmAbsence(answer, () => this.#context.catchUp(deadline));
@@ -112,15 +122,22 @@ export class Api {
   ): AsyncGenerator<unknown> {
     const { catchUp, clock } = this.#context;
     this.#check(name, caller, request);
+    const isRead = name === 'Fetch';
+    if (isRead) this.heapGuard.admitStream(this.#openStreams);
     const open = () => {
-      if (name === 'Fetch') this.#checkOpen();
+      if (isRead) this.#checkOpen();
       return this.#streams[name](request as never, signal, responseBytesMax, caller);
     };
     const deadline = clock.now() + STEP_MILLISECONDS;
-    for await (const response of confirmAbsenceInStream<unknown>(open, () => catchUp(deadline))) {
-      const wait = Buffer.isBuffer(response) ? caller.fetch(response.length) : 0;
-      if (wait > 0) await pauseUnless(clock, wait, signal);
-      yield response;
+    if (isRead) this.#reads++;
+    try {
+      for await (const response of confirmAbsenceInStream<unknown>(open, () => catchUp(deadline))) {
+        const wait = Buffer.isBuffer(response) ? caller.fetch(response.length) : 0;
+        if (wait > 0) await pauseUnless(clock, wait, signal);
+        yield response;
+      }
+    } finally {
+      if (isRead) this.#reads--;
     }
   }
 
@@ -163,6 +180,7 @@ export class Api {
       node: this.#context.node,
       admit: (open) => {
         this.#check('Work', caller, open);
+        this.heapGuard.admitStream(this.#openStreams);
         return admitWorker(this.#context, open);
       },
       answer: (name, request, timeout) =>
@@ -170,6 +188,11 @@ export class Api {
       consume: (inner) => this.consume(caller, inner),
     };
     return this.#workers.open(host, wire);
+  }
+
+  /** The streams of readers and consumers. A worker counts with the streams of its consumer. */
+  get #openStreams(): number {
+    return this.#reads + this.consumed.streams + this.relay.streams;
   }
 
   #checkOpen(): void {

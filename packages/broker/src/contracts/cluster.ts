@@ -281,11 +281,17 @@ export interface PeerCalls {
   call(to: NodeId, kind: number, parts: readonly Uint8Array[], deadline: number): Promise<Uint8Array>;
   /**
    * Registers the handler for one kind of request. It may reject only with a RefusalError, whose
-   * code reaches the caller.
+   * code reaches the caller. A handler that may wait long for new messages calls `beginWait` first.
+   * That moves the call to a separate limit, and throws OVERLOADED if that limit is reached.
    */
   handle(
     kind: number,
-    handler: (from: NodeId, body: Uint8Array, deadline: number) => Promise<readonly Uint8Array[]>,
+    handler: (
+      from: NodeId,
+      body: Uint8Array,
+      deadline: number,
+      beginWait?: () => void,
+    ) => Promise<readonly Uint8Array[]>,
   ): void;
 }
 

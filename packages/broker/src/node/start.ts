@@ -9,7 +9,6 @@ import { LevelIndexStore, nodeFileSystem } from '@seriatim/storage';
 import { HeapWatch } from '../runtime/heap-watch.ts';
 import { StopList } from '../runtime/stop-list.ts';
 import { GrpcServer } from '../server/grpc-server.ts';
-import { HeapGuard } from '../server/heap-guard.ts';
 import { HttpApi } from '../server/http-api.ts';
 import { grpcSettings } from './config/grpc-settings.ts';
 import { keepReserveWhenRoom, releaseReserve } from './disk/disk-reserve.ts';
@@ -115,16 +114,15 @@ async function serve(
   security.guard.cluster = { state, storedId: clusterId, isNew };
   const heap = new HeapWatch();
   stops.add('heap watch', () => heap.stop());
-  const heapGuard = new HeapGuard(heap);
+  api.heapGuard.watch(heap);
   const grpc = new GrpcServer({
     ...security,
     ...grpcSettings(config),
     api,
     clock,
-    heapGuard,
     onFailure: page.onFailure,
   });
-  page.api = new HttpApi(api, clock, heapGuard);
+  page.api = new HttpApi(api, clock);
   page.metrics = new NodeMetrics({ ...node, security, grpc }, clock);
   await grpc.listen();
   stops.add('grpc', () => grpc.close());

@@ -37,6 +37,7 @@ export const readRange = (
   kind: CALL_KINDS.readRange,
   request: readRequestCodec,
   answer: readAnswerCodec,
+  mayWait: ({ waitMilliseconds }) => waitMilliseconds > 0,
   async handle(ports, request) {
     const { node, clock, leaders } = ports;
     const partition = replicaOf(ports, request.shard);

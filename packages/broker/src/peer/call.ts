@@ -30,6 +30,7 @@ export const CALL_KINDS = {
   listGroups: 65,
   listTimers: 66,
   cancelTimer: 67,
+  heapUse: 68,
 } as const;
 
 /** One kind of call, and how its request and its answer travel. */
@@ -37,6 +38,8 @@ export interface PeerCall<Request, Answer> {
   readonly kind: (typeof CALL_KINDS)[keyof typeof CALL_KINDS];
   readonly request: Codec<Request>;
   readonly answer: Codec<Answer>;
+  /** True for a request that may wait for new messages. Such requests have their own limit. */
+  readonly mayWait?: (request: Request) => boolean;
 }
 
 /**
@@ -69,9 +72,11 @@ export function servePeer<Request, Answer>(
   call: PeerCall<Request, Answer>,
   handler: (request: Request, deadline: number, from: NodeId) => Promise<NoInfer<Answer>>,
 ): void {
-  calls.handle(call.kind, async (from, body, deadline) =>
-    call.answer.encode(await handler(readRequest(call.request, body, from), deadline, from)),
-  );
+  calls.handle(call.kind, async (from, body, deadline, beginWait) => {
+    const request = readRequest(call.request, body, from);
+    if (call.mayWait?.(request) === true) beginWait?.();
+    return call.answer.encode(await handler(request, deadline, from));
+  });
 }
 
 function readRequest<Request>(codec: Codec<Request>, body: Uint8Array, from: NodeId): Request {

@@ -17,6 +17,8 @@ export interface PeerCallLimits {
    * OVERLOADED (4,096).
    */
   readonly handledMax: number;
+  /** The same for reads that wait for messages. They don't count for `handledMax` (4,096). */
+  readonly waitingReadsMax: number;
   /** Deadlines are looked at this often, milliseconds (20). */
   readonly sweepMilliseconds: number;
 }
@@ -25,6 +27,7 @@ export interface PeerCallLimits {
 export const defaultPeerCallLimits: PeerCallLimits = {
   outstandingBytesMax: 32 * 1024 * 1024,
   handledMax: 4_096,
+  waitingReadsMax: 4_096,
   sweepMilliseconds: 20,
 };
 
@@ -56,6 +59,7 @@ export class FramedPeerCalls implements PeerCalls {
   readonly #outstanding = new Map<number, Outstanding>();
   readonly #outstandingBytes = new Map<NodeId, number>();
   readonly #handled = new Map<NodeId, number>();
+  readonly #waitingReads = new Map<NodeId, number>();
   #nextId = 1;
   #cancelSweep: (() => void) | null = null;
 
@@ -168,7 +172,6 @@ export class FramedPeerCalls implements PeerCalls {
       const message = `${handled} requests of node ${from} are being handled, that is the limit`;
       this.#refuse(from, id, new RefusalError('OVERLOADED', message));
     } else {
-      this.#handled.set(from, handled + 1);
       void this.#answer(handler, from, id, frame.subarray(CALL_HEAD_BYTES), deadline);
     }
   }
@@ -180,13 +183,26 @@ export class FramedPeerCalls implements PeerCalls {
     body: Uint8Array,
     deadline: number,
   ): Promise<void> {
+    let counts = this.#handled;
+    const count = (change: number): void => void counts.set(from, (counts.get(from) ?? 0) + change);
+    const beginWait = (): void => {
+      const waiting = this.#waitingReads.get(from) ?? 0;
+      if (waiting >= this.#limits.waitingReadsMax) {
+        const message = `${waiting} readers of node ${from} wait for messages at the leader, that is the limit; read at the leader`;
+        throw new RefusalError('OVERLOADED', message);
+      }
+      count(-1);
+      counts = this.#waitingReads;
+      count(1);
+    };
+    count(1);
     try {
-      const parts = await handler(from, body, deadline);
+      const parts = await handler(from, body, deadline, beginWait);
       this.#transport.send(from, 'bulk', [replyHead(id, true), ...parts]);
     } catch (error) {
       this.#refuse(from, id, error);
     } finally {
-      this.#handled.set(from, (this.#handled.get(from) ?? 1) - 1);
+      count(-1);
     }
   }
 

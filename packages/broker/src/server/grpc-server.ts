@@ -31,7 +31,6 @@ import type { TlsOptions } from '../net/tls-gate.ts';
 import { methodAt } from './call-headers.ts';
 import { ClientPort, SILENT_CONSUMER_MILLISECONDS } from './client-port.ts';
 import { serveConsumeStream } from './consume-stream.ts';
-import type { HeapGuard } from './heap-guard.ts';
 import type { Keepalive } from './pings.ts';
 import { type AnswerRequest, serveProduceStream } from './produce-stream.ts';
 import { serveResponseStream } from './response-stream.ts';
@@ -81,8 +80,6 @@ export interface GrpcServerOptions {
   readonly clock: Clock;
   readonly listen: HostPort;
   readonly limits: GrpcLimits;
-  /** Default: calls are taken however full the heap is. */
-  readonly heapGuard?: HeapGuard;
   /** Told of every refused call. */
   readonly onFailure: FailureListener;
 }
@@ -198,7 +195,7 @@ export class GrpcServer {
   }
 
   #handlerOf(name: MethodName): UntypedServiceImplementation[string] {
-    const { api, heapGuard, onFailure } = this.#options;
+    const { api, onFailure } = this.#options;
     if (api.streams(name)) {
       return streamHandler<unknown, unknown>(
         (_request, call) => this.#counted(this.#responseStream(name, call)),
@@ -223,15 +220,15 @@ export class GrpcServer {
           onFailure,
         );
       default:
-        return unaryHandler<object, unknown>(async (request, call) => {
-          heapGuard?.admitCall(name, request);
-          return this.#counted(api.answer(name, this.#port.callerOf(call), request, this.#deadline(call)));
-        }, onFailure);
+        return unaryHandler<object, unknown>(
+          async (request, call) =>
+            this.#counted(api.answer(name, this.#port.callerOf(call), request, this.#deadline(call))),
+          onFailure,
+        );
     }
   }
 
   async #responseStream(name: StreamName, call: ServerWritableStream<unknown, unknown>): Promise<void> {
-    if (name === 'Fetch') this.#options.heapGuard?.admitStream(this.#streams.size);
     const open = (signal: AbortSignal, responseBytesMax: () => number) =>
       this.#options.api.stream(name, this.#port.callerOf(call), call.request, signal, responseBytesMax);
     return this.#stream(call, (control) => serveResponseStream(call, control, open));
@@ -239,7 +236,6 @@ export class GrpcServer {
 
   async #consumeStream(name: 'Consume' | 'Work', stream: ServerDuplexStream<Buffer, Buffer>): Promise<void> {
     const caller = this.#port.callerOf(stream);
-    this.#options.heapGuard?.admitStream(this.#streams.size);
     const pings = this.#port.pingsOf(stream);
     const open = (wire: ConsumeWire) =>
       pings.open(wire, (guarded) => this.#options.api[name === 'Work' ? 'work' : 'consume'](caller, guarded));

@@ -6,7 +6,6 @@ import { ERRORS, RefusalError, requestFromJson, responseToJson } from '@seriatim
 import type { Caller } from '../access/caller.ts';
 import type { Api } from '../api/api.ts';
 import type { StreamName } from '../api/calls.ts';
-import type { HeapGuard } from './heap-guard.ts';
 import { slowLinkMilliseconds } from './unsent-bytes.ts';
 
 /** Largest request. A message of the default maximum size fits, in Base64. */
@@ -40,15 +39,13 @@ const HTTP_STATUS: Readonly<Partial<Record<status, number>>> = {
 export class HttpApi {
   readonly #api: Api;
   readonly #clock: Clock;
-  readonly #heapGuard: HeapGuard;
   /** Many streams may send the same response. It is encoded once. */
   readonly #lines = new WeakMap<object, Buffer>();
   #bytesInFlight = 0;
 
-  constructor(api: Api, clock: Clock, heapGuard: HeapGuard) {
+  constructor(api: Api, clock: Clock) {
     this.#api = api;
     this.#clock = clock;
-    this.#heapGuard = heapGuard;
   }
 
   /** Rejects with a refusal, which {@link sendRefusal} must answer. */
@@ -68,7 +65,6 @@ export class HttpApi {
     try {
       const given = requestFromJson(name, await bodyOf(request));
       if (api.streams(name)) return await this.#stream(name, caller, given, response);
-      this.#heapGuard.admitCall(name, given);
       const deadline = this.#clock.now() + CALL_MILLISECONDS;
       const answer = await (name === 'OrderedProduce'
         ? api.produce(name, caller, given as Buffer, deadline)

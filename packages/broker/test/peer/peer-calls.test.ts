@@ -3,6 +3,8 @@ import { RefusalError } from '@seriatim/protocol';
 import type { ReplicaId, Term } from '@seriatim/raft';
 import { describe, expect, test } from 'vitest';
 import { ManualClock } from '../../../testkit/test/support/manual-clock.ts';
+import { readRange } from '../../src/partition-calls/read-range.ts';
+import { callPeer, servePeer } from '../../src/peer/call.ts';
 import { SharedLeaderDirectory } from '../../src/peer/leader-directory.ts';
 import {
   defaultPeerCallLimits,
@@ -176,6 +178,31 @@ describe('peer calls', () => {
     expect((await refused(caller.call(two, 3, [Buffer.alloc(400)], end))).code).toBe('OVERLOADED');
     expect((await refused(caller.call(two, 3, [], end))).message).toContain('2 requests of node 1');
     clock.advance(600);
+  });
+
+  test('of readers that wait for messages leave space for all other calls', async () => {
+    const { clock, caller, callee } = setUp({ handledMax: 2, waitingReadsMax: 3 });
+    const ends: (() => void)[] = [];
+    servePeer(callee, readRange(), async ({ waitMilliseconds }) => {
+      if (waitMilliseconds > 0) await new Promise<void>((resolve) => ends.push(resolve));
+      throw new RefusalError('NOT_LEADER', 'answered');
+    });
+    callee.handle(3, async () => [Buffer.of(7)]);
+    const end = clock.now() + 500;
+    const place = { shard, from: 'earliest', offset: 0, bytesMax: 1, group: '', routeEpoch: 0 } as const;
+    const read = async (waitMilliseconds: number): Promise<string> => {
+      const request = { ...place, confirm: false, waitMilliseconds };
+      return (await refused(callPeer(caller, two, readRange(), request, end))).code;
+    };
+    const waiting = [read(100), read(100), read(100)];
+    expect(await read(100)).toBe('OVERLOADED');
+    expect([...(await caller.call(two, 3, [], end))]).toEqual([7]);
+    expect(await read(0)).toBe('NOT_LEADER');
+    ends.shift()?.();
+    await waiting[0];
+    waiting.push(read(100));
+    for (const answer of ends) answer();
+    expect(await Promise.all(waiting)).toEqual(waiting.map(() => 'NOT_LEADER'));
   });
 });
 

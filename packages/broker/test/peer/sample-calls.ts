@@ -4,6 +4,7 @@
  */
 import { REPORT } from '../../src/api/admin/node-report.ts';
 import { RETENTION_PREVIEW } from '../../src/api/admin/retention-preview.ts';
+import { HEAP_USE } from '../../src/api/heap-guard.ts';
 import { ImagePages } from '../../src/backup/image-pages.ts';
 import { CUT, SHARD_LOG, shardImage } from '../../src/backup/service.ts';
 import { META_INDEX } from '../../src/control/catch-up.ts';
@@ -280,4 +281,5 @@ export const SAMPLE_CALLS = {
     [json('{"shard":5,"route":{"group":"a","routeEpoch":2},"name":"t"}')],
     [json('{"cancelled":true}')],
   ),
+  68: samples(HEAP_USE, [[null, hex('')]], [[80, hex('0150')]]),
 };

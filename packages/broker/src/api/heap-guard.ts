@@ -1,0 +1,97 @@
+import type { NodeId } from '@seriatim/multiraft';
+import { RefusalError, type SmallCalls } from '@seriatim/protocol';
+import { CALL_KINDS, callPeer, type PeerCall, servePeer } from '../peer/call.ts';
+import { binary, empty, varint } from '../peer/codec.ts';
+import type { ApiContext } from './context.ts';
+import { AbsentError } from './look-up.ts';
+
+/** From this percentage of the heap on, the rest is kept for what the node already serves. */
+const USED_PERCENT_MAX = 75;
+/** A node always takes this many streams, so that it can work its backlog off. */
+export const STREAMS_MIN = 1_024;
+/** A node that does not answer within this time is assumed to have space. */
+const ANSWER_MILLISECONDS = 250;
+
+/** Asks a node for the percentage of its heap that is in use. Earlier releases refuse this. */
+export const HEAP_USE: PeerCall<null, number> = {
+  kind: CALL_KINDS.heapUse,
+  request: empty,
+  answer: binary(varint),
+};
+
+interface Heap {
+  /** From 0 to 1. */
+  readonly usedPart: number;
+}
+
+/**
+ * Topics and streams have no fixed limit, but each takes memory. This guard refuses further ones
+ * with OVERLOADED before they fill the heap. It refuses nothing until {@link watch} is called.
+ */
+export class HeapGuard {
+  readonly #context: ApiContext;
+  #heap: Heap | null = null;
+
+  constructor(context: ApiContext) {
+    this.#context = context;
+  }
+
+  watch(heap: Heap): void {
+    this.#heap = heap;
+    servePeer(this.#context.calls, HEAP_USE, async () => this.#usedPercent);
+  }
+
+  /** True if the call needs {@link admitGrowth}: it adds partitions or a subscription. */
+  isGrowth(name: keyof SmallCalls, request: unknown): boolean {
+    if (this.#heap === null) return false;
+    const { state } = this.#context;
+    switch (name) {
+      case 'CreateTopic':
+        return state.topic((request as SmallCalls[typeof name][0]).name) === undefined;
+      case 'AlterTopic': {
+        const wanted = request as SmallCalls[typeof name][0];
+        const topic = state.topic(wanted.name);
+        return topic !== undefined && wanted.partitions > topic.partitions.length;
+      }
+      case 'CreateSubscription': {
+        const wanted = request as SmallCalls[typeof name][0];
+        const topic = state.topic(wanted.topic);
+        return topic !== undefined && state.subscription(topic.id, wanted.name) === undefined;
+      }
+      default:
+        return false;
+    }
+  }
+
+  /** Checks the heaps of all nodes, because any of them may get the new partitions. */
+  async admitGrowth(): Promise<void> {
+    const { alive, state } = this.#context;
+    const nodes = state.nodes().filter(({ id }) => alive(id));
+    const uses = await Promise.all(nodes.map(async ({ id }) => ({ id, percent: await this.#ask(id) })));
+    const full = uses.find(({ percent }) => percent >= USED_PERCENT_MAX);
+    if (full === undefined) return;
+    // This node may be behind, and what the call asks for may exist already.
+    throw new AbsentError('OVERLOADED', complaint(full.id, full.percent, 'partitions or subscriptions'));
+  }
+
+  /** Checks a new stream of a reader or a consumer. The node has `others` besides it. */
+  admitStream(others: number): void {
+    if (others < STREAMS_MIN) return;
+    const percent = this.#usedPercent;
+    if (percent < USED_PERCENT_MAX) return;
+    throw new RefusalError('OVERLOADED', complaint(this.#context.node, percent, 'streams'));
+  }
+
+  get #usedPercent(): number {
+    return Math.floor(100 * (this.#heap?.usedPart ?? 0));
+  }
+
+  async #ask(id: NodeId): Promise<number> {
+    const { calls, clock, node } = this.#context;
+    if (id === node) return this.#usedPercent;
+    return callPeer(calls, id, HEAP_USE, null, clock.now() + ANSWER_MILLISECONDS).catch(() => 0);
+  }
+}
+
+const complaint = (node: NodeId, percent: number, what: string): string =>
+  `node ${node} uses ${percent} % of its heap, and takes no further ${what} from ${USED_PERCENT_MAX} % on; remove some, add nodes, or raise --max-old-space-size`;
