@@ -18,9 +18,9 @@ import { EPOCHS_SKIPPED, restoredMeta } from '../backup/restored-meta.ts';
 import { firstMetaConfiguration } from '../control/member/formation.ts';
 import { writeImage } from '../meta/image.ts';
 import type { TopicRecord } from '../meta/model.ts';
-import { descriptorLimits, openFilesMax } from '../runtime/descriptors.ts';
 import { RealClock } from '../runtime/real-clock.ts';
 import { type NodeConfig, splitAddress } from './config/config.ts';
+import { shardDescriptors } from './config/shard-descriptors.ts';
 
 /** What a store consists of. The identity comes last, because a node uses no data without it. */
 const STORE_NAMES = ['journal', 'segments', 'images', 'identity'];
@@ -168,7 +168,7 @@ async function fillStore(
     directory,
     node: config.nodeId as NodeId,
     files: nodeFileSystem(),
-    descriptorsMax: descriptorLimits(openFilesMax()).shardFiles,
+    descriptorsMax: shardDescriptors(config),
     lock: lockDirectory,
     clock: new BackgroundClock(),
     random: Math.random,

@@ -15,10 +15,10 @@ import {
 import { WritePause } from '../../backup/write-pause.ts';
 import { type OwnIdentity, ownIdentity } from '../../control/member/formation.ts';
 import type { Membership } from '../../meta/membership.ts';
-import { descriptorLimits, openFilesMax } from '../../runtime/descriptors.ts';
 import type { Logger } from '../../runtime/log.ts';
 import { RealClock } from '../../runtime/real-clock.ts';
 import type { NodeConfig } from '../config/config.ts';
+import { shardDescriptors } from '../config/shard-descriptors.ts';
 
 /** What {@link openStorage} needs. */
 export interface StorageOptions {
@@ -39,7 +39,7 @@ export async function openStorage(options: StorageOptions): Promise<NodeStorage>
     directory,
     node: config.nodeId as NodeId,
     files: nodeFileSystem(),
-    descriptorsMax: descriptorLimits(openFilesMax()).shardFiles,
+    descriptorsMax: shardDescriptors(config),
     onSync,
     pause: () => pause.current,
     lock: lockDirectory,
