@@ -86,8 +86,15 @@ export class LineOutput {
   }
 }
 
+let errorDescriptor = 2;
+
 /** The stderr of this process. All lines of a node go through it, so that they keep their order. */
-export const standardError: LineOutput = new LineOutput((bytes) => writeSync(2, bytes));
+export const standardError: LineOutput = new LineOutput((bytes) => writeSync(errorDescriptor, bytes));
+
+/** Makes {@link standardError} write to another file descriptor. */
+export function redirectStandardError(descriptor: number): void {
+  errorDescriptor = descriptor;
+}
 
 let isGuarded = false;
 

@@ -1,8 +1,10 @@
 /** Runs the nodes of one machine, each in a child process. */
-import { type ChildProcess, fork } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { span } from '@seriatim/protocol/words';
+import { redirectStandardError, standardError } from '../../runtime/line-output.ts';
 import { type Logger, openLog } from '../../runtime/log.ts';
 import { type NodeConfig, validate } from '../config/config.ts';
+import { forkWithLog, LOG_VARIABLE, type SharedLog } from './fork-with-log.ts';
 import { type NodeOutput, programOutput } from './output.ts';
 
 const PROGRAM = '../../../bin/seriatim-node.js';
@@ -13,6 +15,7 @@ const RESTART_MILLISECONDS_MIN = 1_000;
 const RESTART_MILLISECONDS_MAX = 60_000;
 /** A node that outlives its `shutdownMilliseconds` by this much hangs, and is killed. */
 const KILL_MILLISECONDS = 1_000;
+const LOG: SharedLog = { descriptor: 2, write: (line) => standardError.write(line) };
 
 /** Starts the nodes. The process ends when all have stopped, with exit code 1 if a stop failed. */
 export function supervise(configs: readonly NodeConfig[]): void {
@@ -35,6 +38,8 @@ export function supervise(configs: readonly NodeConfig[]): void {
 export function attachToSupervisor(): NodeConfig | null {
   const text = process.env[CONFIG_VARIABLE];
   if (text === undefined) return null;
+  // A supervisor of an earlier release may start this program. It passes its log as stderr.
+  redirectStandardError(Number(process.env[LOG_VARIABLE] ?? LOG.descriptor));
   const stop = (): void => void process.kill(process.pid, 'SIGTERM');
   if (process.connected) process.once('disconnect', stop);
   else stop();
@@ -68,8 +73,8 @@ class SupervisedNode {
     clearTimeout(this.#restart);
     this.#reason = undefined;
     const startedAt = performance.now();
-    const env = { ...process.env, [CONFIG_VARIABLE]: JSON.stringify(this.#config) };
-    this.#child = fork(new URL(PROGRAM, import.meta.url), [], { env })
+    const variables = { [CONFIG_VARIABLE]: JSON.stringify(this.#config) };
+    this.#child = forkWithLog(new URL(PROGRAM, import.meta.url), variables, LOG)
       .on('error', (error) => this.#log.error({ err: error }, "the node's process can't be controlled"))
       .on('message', (reason) => {
         this.#reason = String(reason);
