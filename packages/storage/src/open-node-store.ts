@@ -39,6 +39,7 @@ import { type OpenedLog, openAfterLostImage } from './segments/lost-image.ts';
 import type { Segment } from './segments/segment.ts';
 import { removeSegmentDirectory } from './segments/segment-recovery.ts';
 import { ShardSegments, type ShardSegmentsOptions } from './segments/shard-segments.ts';
+import { WriteBacklog } from './segments/write-backlog.ts';
 import { StoredShard } from './stored-shard.ts';
 
 /** How to open a node's storage. */
@@ -251,6 +252,7 @@ class StoreOpening {
   readonly #unlock: () => Promise<void>;
   readonly #journals: string;
   readonly #shardFiles: PooledFiles;
+  readonly #backlog: WriteBacklog;
   /** The segment directory of each shard in the journal. */
   readonly #directories = new Map<ShardId, string>();
   readonly #interrupted = new Map<ShardId, InterruptedTransfer>();
@@ -266,6 +268,7 @@ class StoreOpening {
     const { files, directory, clock, descriptorsMax } = options;
     this.#shardFiles =
       descriptorsMax === undefined ? { segments: files, images: files } : poolFiles(files, descriptorsMax);
+    this.#backlog = new WriteBacklog(this.#config.segmentBacklogBytesMax);
     this.#space = new FreeSpaceWatch(files, directory, clock, this.#config, (error) => this.#fault(error));
   }
 
@@ -418,6 +421,7 @@ class StoreOpening {
       shard,
       onFault: (error) => this.#fault(error),
       onWritten: (bytes) => this.#space.wrote(bytes),
+      backlog: this.#backlog,
     };
   }
 
@@ -439,7 +443,7 @@ class StoreOpening {
       mayReuse: () => this.#keeper.current.featureLevel !== undefined,
       onFault: (error) => this.#fault(error),
       onSync: this.#options.onSync,
-      pause: this.#options.pause,
+      pause: () => this.#journalPause(),
       shards,
       extents: replayed.files,
       nextFrame: replayed.nextFrame,
@@ -447,6 +451,12 @@ class StoreOpening {
       resets: recovery.resets,
       onFile,
     };
+  }
+
+  /** The journal has its own descriptors, so it could outrun segments that wait for theirs. */
+  #journalPause(): Promise<void> | null {
+    const { pause = () => null } = this.#options;
+    return this.#backlog.untilSpace()?.then(() => pause() ?? undefined) ?? pause();
   }
 
   #fault(error: Error): void {

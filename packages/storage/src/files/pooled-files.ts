@@ -1,4 +1,5 @@
 /** Lets any number of shards share a limited number of file descriptors. */
+import { dirname } from 'node:path/posix';
 import { Permits } from '../runtime/permits.ts';
 import { DescriptorPool } from './descriptor-pool.ts';
 import { PooledFile } from './pooled-file.ts';
@@ -9,7 +10,10 @@ const DIRECTORIES_MAX = 3;
 /** One of this many descriptors is for reads. So a read never waits for the sync of an eviction. */
 const READ_PART = 4;
 
-/** Two views of a file system. They share their descriptors. */
+/**
+ * Two views of a file system. They share their descriptors. Rename no directory that has open files
+ * in a subdirectory.
+ */
 export interface PooledFiles {
   /** A file that is open for reading counts. Its caller must close it before it opens another. */
   readonly segments: FileSystem;
@@ -27,6 +31,7 @@ export function poolFiles(files: FileSystem, descriptorsMax: number): PooledFile
 function withPooledWrites(files: FileSystem, descriptorsMax: number): FileSystem {
   const pool = new DescriptorPool(descriptorsMax);
   const directories = new Permits(DIRECTORIES_MAX);
+  /** Each file is here twice: under its path, and under its directory. */
   const writable = new Map<string, Set<PooledFile>>();
 
   const begin = async (
@@ -34,12 +39,15 @@ function withPooledWrites(files: FileSystem, descriptorsMax: number): FileSystem
     open: () => Promise<OpenFile>,
     reopen: () => Promise<OpenFile>,
   ): Promise<OpenFile> => {
-    const atPath = writable.get(path) ?? new Set();
+    const keys = [path, dirname(path)];
     const onClosed = (): void => {
-      if (atPath.delete(file) && atPath.size === 0) writable.delete(path);
+      for (const key of keys) {
+        const found = writable.get(key);
+        if (found?.delete(file) && found.size === 0) writable.delete(key);
+      }
     };
     const file: PooledFile = new PooledFile({ path, pool, reopen, onClosed });
-    writable.set(path, atPath.add(file));
+    for (const key of keys) writable.set(key, (writable.get(key) ?? new Set<PooledFile>()).add(file));
     await file.begin(open);
     return file;
   };
@@ -59,8 +67,7 @@ function withPooledWrites(files: FileSystem, descriptorsMax: number): FileSystem
       return mode === 'read' ? open() : begin(path, open, open);
     },
     rename: async (from, to) => {
-      const directory = `${from}/`;
-      await pin([from, to, ...[...writable.keys()].filter((path) => path.startsWith(directory))]);
+      await pin([from, to]);
       await files.rename(from, to);
     },
     unlink: async (path) => {

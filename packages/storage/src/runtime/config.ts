@@ -23,6 +23,8 @@ export interface StorageConfig {
   readonly segmentPieceBytes: number;
   /** Entries are written to a segment after this time at the latest. */
   readonly segmentDelayMilliseconds: number;
+  /** Bytes of all shards that wait for a write to a segment. Above it, the journal waits too. */
+  readonly segmentBacklogBytesMax: number;
   /** Bytes of a segment between two entries of its position index in memory. */
   readonly segmentIndexStrideBytes: number;
   /**
@@ -59,6 +61,7 @@ export const defaultStorageConfig: StorageConfig = Object.freeze({
   segmentBytes: 64 * MIB,
   segmentPieceBytes: 256 * KIB,
   segmentDelayMilliseconds: 1_000,
+  segmentBacklogBytesMax: 128 * MIB,
   segmentIndexStrideBytes: 32 * KIB,
   rebuildBytesMax: 256 * MIB,
   freeBytesRefuse: 1_024 * MIB,

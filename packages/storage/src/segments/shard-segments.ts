@@ -17,6 +17,7 @@ import {
   type SegmentPlace,
 } from './segment-recovery.ts';
 import { SegmentTail } from './segment-tail.ts';
+import type { WriteBacklog } from './write-backlog.ts';
 
 /** What a shard's segments need. */
 export interface ShardSegmentsOptions extends SegmentPlace {
@@ -24,6 +25,16 @@ export interface ShardSegmentsOptions extends SegmentPlace {
   readonly onFault: (error: Error) => void;
   /** Called with the number of bytes that were written to a file. */
   readonly onWritten: (bytes: number) => void;
+  readonly backlog?: WriteBacklog;
+}
+
+/** Adjacent pieces of a segment that wait for their turn. `last` is the index of their last entry. */
+interface QueuedWrite {
+  readonly segment: Segment;
+  readonly position: number;
+  readonly parts: Uint8Array[];
+  bytes: number;
+  last: Index;
 }
 
 /**
@@ -43,6 +54,8 @@ export class ShardSegments {
   #lastTerm: Term;
   readonly #piece = new PartsWriter();
   #piecePosition = 0;
+  /** The newest write, until it begins. */
+  #queued: QueuedWrite | null = null;
   #written: Index;
   #newNames = false;
   #cancelTimer: (() => void) | null = null;
@@ -283,17 +296,32 @@ export class ShardSegments {
     if (this.#piece.totalBytes === 0 || segment === undefined || this.#closed) return;
     const bytes = this.#piece.totalBytes;
     const parts = this.#piece.take();
-    const position = this.#piecePosition;
     const last = (this.#next - 1) as Index;
-    await this.#serial.run(async () => {
-      const handle = segment.handle ?? (await this.#create(segment));
-      await handle.write(position, parts);
-      segment.written = position + bytes;
-      this.options.onWritten(bytes);
-      if (last <= this.#written || last >= this.#next) return; // reset meanwhile
-      this.#written = last;
-      this.tail.evict(last);
-    });
+    this.options.backlog?.add(bytes);
+    const queued = this.#queued;
+    if (queued?.segment === segment) {
+      // Each write may cost an eviction, and so a sync. With larger writes, a shard catches up.
+      for (const part of parts) queued.parts.push(part);
+      queued.bytes += bytes;
+      queued.last = last;
+      return;
+    }
+    const write = { segment, position: this.#piecePosition, parts: [...parts], bytes, last };
+    this.#queued = write;
+    await this.#serial.run(() => this.#write(write));
+  }
+
+  async #write(write: QueuedWrite): Promise<void> {
+    if (this.#queued === write) this.#queued = null;
+    const { segment, position, parts, bytes, last } = write;
+    const handle = segment.handle ?? (await this.#create(segment));
+    await handle.write(position, parts);
+    segment.written = position + bytes;
+    this.options.onWritten(bytes);
+    this.options.backlog?.written(bytes);
+    if (last <= this.#written || last >= this.#next) return; // reset meanwhile
+    this.#written = last;
+    this.tail.evict(last);
   }
 
   async #create(segment: Segment): Promise<NonNullable<Segment['handle']>> {
