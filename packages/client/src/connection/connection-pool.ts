@@ -4,6 +4,8 @@ import { RefusalError } from '@seriatim/protocol';
 export const CONNECTIONS_MAX = 64;
 /** Streams may take this part of the calls that a connection allows. The rest is for sends. */
 const STREAMS_PART = 7 / 8;
+/** If no connection can be added, streams leave only the stream of the sends and one short call. */
+const SPARE_CALLS_MIN = 2;
 /** An added connection is closed when it has had no stream for this long. */
 export const IDLE_MILLISECONDS = 10_000;
 
@@ -11,6 +13,8 @@ export const IDLE_MILLISECONDS = 10_000;
 export interface Reservation<Connection> {
   /** Chooses the connection at the first call. Throws OVERLOADED if all are full. */
   connection(): Connection;
+  /** Moves to the first connection, because the chosen one failed. False if the first is full. */
+  fallBack(): boolean;
   /** Call this when the stream is over. Further calls do nothing. */
   release(): void;
 }
@@ -36,12 +40,14 @@ interface Member<Connection> {
  */
 export class ConnectionPool<Connection extends { close(): void }> {
   readonly #options: ConnectionPoolOptions<Connection>;
+  readonly #first: Member<Connection>;
   readonly #members = new Set<Member<Connection>>();
   #isClosed = false;
 
   constructor(options: ConnectionPoolOptions<Connection>) {
     this.#options = options;
-    this.#members.add({ connection: options.first, streams: 0 });
+    this.#first = { connection: options.first, streams: 0 };
+    this.#members.add(this.#first);
   }
 
   /** The connections besides the first. */
@@ -56,6 +62,14 @@ export class ConnectionPool<Connection extends { close(): void }> {
       connection: () => {
         if (member === undefined && !isReleased && !this.#isClosed) member = this.#take();
         return member?.connection ?? this.#options.first;
+      },
+      fallBack: () => {
+        if (member === undefined || isReleased) return false;
+        if (this.#first.streams >= this.#options.callsMax() - SPARE_CALLS_MIN) return false;
+        this.#release(member);
+        member = this.#first;
+        member.streams++;
+        return true;
       },
       release: () => {
         if (member !== undefined && !isReleased) this.#release(member);
@@ -91,7 +105,7 @@ export class ConnectionPool<Connection extends { close(): void }> {
 
   #release(member: Member<Connection>): void {
     member.streams--;
-    if (member.streams > 0 || member.connection === this.#options.first || this.#isClosed) return;
+    if (member.streams > 0 || member === this.#first || this.#isClosed) return;
     member.idleTimer = setTimeout(() => this.#remove(member), IDLE_MILLISECONDS);
     member.idleTimer.unref?.();
   }

@@ -294,7 +294,8 @@ class GrpcConnection implements BrokerConnection {
       );
     };
     const translate = (error: unknown): RefusalError => connection().#translate(error);
-    return new ResponseStream({ connected, openings, open, translate, onEnd });
+    const isQueued = (call: ClientReadableStream<Response>): boolean => connection().#channel.isQueued(call);
+    return new ResponseStream({ connected, openings, open, isQueued, translate, onEnd });
   }
 
   /** Finds the connection for one long-lived stream: this one, or one that the pool adds. */
@@ -308,6 +309,7 @@ class GrpcConnection implements BrokerConnection {
       const connection = reservation.connection();
       if (connection === this) return;
       await connection.#prepareStreams().catch((error: unknown) => {
+        if (this.#usable && reservation.fallBack()) return;
         if (!(error instanceof UnreachableError && this.ready())) throw error;
         const message = `the connections to ${this.#address} are full of streams, and a further one failed: ${error.message}`;
         throw new RefusalError('OVERLOADED', message, { cause: error });

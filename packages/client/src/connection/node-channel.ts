@@ -68,7 +68,8 @@ export class NodeChannel {
   #sockets: SocketWatch[] = [];
   /** One for each address of the host name. */
   readonly #subchannels = new Set<Subchannel>();
-  #calls = 0;
+  /** The calls that have not ended, the oldest first. */
+  readonly #calls = new Set<EventEmitter>();
   /** {@link socketCount} when a silent socket was closed; null after the next connection. */
   #givenUp: number | null = null;
   #gaveUpAt = Number.NEGATIVE_INFINITY;
@@ -99,6 +100,12 @@ export class NodeChannel {
     return Math.min(CALLS_MAX, ...limits);
   }
 
+  /** True if a call waits inside HTTP/2, because earlier calls take all places. */
+  isQueued(call: EventEmitter): boolean {
+    const { callsMax } = this;
+    return this.#calls.size > callsMax && [...this.#calls].indexOf(call) >= callsMax;
+  }
+
   /** Returns the state. It also starts to connect, unless the channel is connected or closed. */
   state(): connectivityState {
     const state = this.#client.getChannel().getConnectivityState(!this.#closed);
@@ -117,8 +124,8 @@ export class NodeChannel {
   start<Call extends EventEmitter>(open: (client: Client) => Call): Call {
     if (this.#closed) throw new UnreachableError('SHUTTING_DOWN', 'the connection was closed');
     const call = open(this.#client);
-    this.#calls++;
-    call.once('status', () => this.#calls--);
+    this.#calls.add(call);
+    call.once('status', () => this.#calls.delete(call));
     this.#watch();
     return call;
   }
@@ -183,7 +190,7 @@ export class NodeChannel {
   }
 
   readonly #look = (): void => {
-    if (this.#calls > 0) this.#lookAtSockets();
+    if (this.#calls.size > 0) this.#lookAtSockets();
     this.#lookAtDial();
   };
 

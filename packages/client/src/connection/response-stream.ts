@@ -9,6 +9,8 @@ export interface ResponseStreamOptions<T> {
   /** Limits how many streams are opened at a time. Null: this stream does not wait for others. */
   readonly openings: StreamOpenings | null;
   readonly open: () => ClientReadableStream<T>;
+  /** True if the call waits inside HTTP/2. */
+  readonly isQueued: (call: ClientReadableStream<T>) => boolean;
   /** Turns an error of grpc-js into a RefusalError. */
   readonly translate: (error: unknown) => RefusalError;
   /** Called at least once when the stream is over. */
@@ -42,6 +44,10 @@ export class ResponseStream<T> implements IncomingStream<T> {
     } finally {
       this.#opened();
     }
+  }
+
+  isQueued(): boolean {
+    return this.#call === null || this.#options.isQueued(this.#call);
   }
 
   cancel(): void {

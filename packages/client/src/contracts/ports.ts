@@ -36,6 +36,8 @@ export interface ClientClock {
 export interface IncomingStream<T> {
   /** The next response, null at the end. Rejects with a RefusalError. One call at a time. */
   next(): Promise<T | null>;
+  /** True while the request has not left this client, because it waits for a place. */
+  isQueued?(): boolean;
   /** Cancels the stream; a pending `next` rejects or gives null. */
   cancel(): void;
 }

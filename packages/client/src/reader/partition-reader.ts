@@ -6,7 +6,6 @@ import {
   FETCH_FROM_LATEST,
   FETCH_FROM_OFFSET,
   type FetchRequest,
-  REQUEST_TYPES,
   RefusalError,
 } from '@seriatim/protocol';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
@@ -17,7 +16,7 @@ import {
   toSeriatimError,
   UnreachableError,
 } from '../contracts/error.ts';
-import type { BrokerConnection, IncomingStream } from '../contracts/ports.ts';
+import type { IncomingStream } from '../contracts/ports.ts';
 import { messagesOf, type StoredMessage } from '../contracts/record.ts';
 import { Backoff } from '../runtime/backoff.ts';
 
@@ -44,11 +43,10 @@ export interface PartitionRead {
  */
 const BEHIND_MILLISECONDS = 5000;
 /**
- * A read that follows new messages waits at least this long for a stream's first response. A node
- * keeps the stream open for 5 s while it waits for a leader.
+ * A read that follows new messages waits at least this long for its stream to open. A thousand
+ * reads whose node is slow to answer need 4 s to pass the line of their connection.
  */
-const FIRST_RESPONSE_MILLISECONDS_MIN = 6000;
-const CAPABILITIES_MILLISECONDS = 1000;
+const OPEN_MILLISECONDS_MIN = 6000;
 
 /**
  * Reads one partition from its leader, or follows one group over the partitions. After each break
@@ -93,7 +91,7 @@ export class PartitionReader {
       const before = this.#next;
       try {
         const left = progressAt + timeoutMilliseconds - clock.now();
-        await this.#drain(link.connection, left, sink, () => {
+        await this.#drain(link.connection.fetch(this.#request()), left, sink, () => {
           this.#generation = generation;
           link.succeeded();
           backoff.succeeded();
@@ -127,19 +125,18 @@ export class PartitionReader {
     this.#stream?.cancel();
   }
 
-  /** Opens a stream and reads it. `leftMilliseconds` is what remains of the read's timeout. */
+  /** Reads a stream. `leftMilliseconds` is what remains of the read's timeout. */
   async #drain(
-    connection: BrokerConnection,
+    stream: IncomingStream<Buffer>,
     leftMilliseconds: number,
     sink: (batch: readonly StoredMessage[]) => Promise<void>,
     onResponse: () => void,
   ): Promise<void> {
-    const stream = connection.fetch(this.#request());
     this.#stream = stream;
     try {
       for (let isFirst = true; ; isFirst = false) {
         const bytes = await (isFirst && !this.#read.untilEnd
-          ? this.#firstResponse(connection, stream, leftMilliseconds)
+          ? this.#firstResponse(stream, leftMilliseconds)
           : this.#inTime(stream));
         if (bytes === null || this.#closed) return;
         onResponse();
@@ -162,19 +159,19 @@ export class PartitionReader {
     }
   }
 
-  /** Waits for the response that a node sends at once, even if it has no messages. */
-  async #firstResponse(
-    connection: BrokerConnection,
-    stream: IncomingStream<Buffer>,
-    leftMilliseconds: number,
-  ): Promise<Buffer | null> {
-    const milliseconds = Math.ceil(Math.max(leftMilliseconds, FIRST_RESPONSE_MILLISECONDS_MIN));
+  /**
+   * Waits for the first response, and fails if the stream can't be opened in time. An open stream
+   * may be silent for long: a node slows down a reader that is above its rate.
+   */
+  async #firstResponse(stream: IncomingStream<Buffer>, leftMilliseconds: number): Promise<Buffer | null> {
+    const milliseconds = Math.ceil(Math.max(leftMilliseconds, OPEN_MILLISECONDS_MIN));
     let cancelTimer = (): void => {};
     const silence = new Promise<never>((_, reject) => {
-      cancelTimer = this.#cluster.clock.schedule(milliseconds, async () => {
-        if (await waitsForFirstMessage(connection)) return;
+      cancelTimer = this.#cluster.clock.schedule(milliseconds, () => {
+        if (stream.isQueued?.() !== true) return;
         // This is no RefusalError, so the read ends: its time is over.
-        reject(this.#failed(new RefusalError('DEADLINE', `nothing came within ${milliseconds} ms`)));
+        const message = `the stream could not be opened within ${milliseconds} ms`;
+        reject(this.#failed(new RefusalError('DEADLINE', message)));
       });
     });
     try {
@@ -226,15 +223,4 @@ export class PartitionReader {
       cause: error,
     });
   }
-}
-
-/**
- * True for a node of feature level 2, which sends no response before it has a message. Such a node
- * does not know AlterTopic.
- */
-function waitsForFirstMessage(connection: BrokerConnection): Promise<boolean> {
-  return connection.call('GetCapabilities', {}, CAPABILITIES_MILLISECONDS).then(
-    ({ requestTypes }) => !requestTypes.includes(REQUEST_TYPES.ALTER_TOPIC),
-    () => false,
-  );
 }

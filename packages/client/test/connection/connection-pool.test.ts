@@ -4,15 +4,15 @@ import { CONNECTIONS_MAX, ConnectionPool, IDLE_MILLISECONDS } from '../../src/co
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-/** Each connection allows 8 calls, and so takes 7 streams. */
-function setUp(streams: number) {
+/** A connection that allows 8 calls takes 7 streams. */
+function setUp(streams: number, callsMax = 8) {
   const closed: number[] = [];
   let count = 0;
   const connect = () => {
     const id = count++;
     return { id, close: () => void closed.push(id) };
   };
-  const pool = new ConnectionPool({ address: 'n:1', first: connect(), connect, callsMax: () => 8 });
+  const pool = new ConnectionPool({ address: 'n:1', first: connect(), connect, callsMax: () => callsMax });
   const reservations = Array.from({ length: streams }, () => pool.reserve());
   const ids = reservations.map((reservation) => reservation.connection().id);
   return { pool, reservations, ids, closed };
@@ -51,4 +51,14 @@ it('adds no connection after it was closed', () => {
   const { pool, closed } = setUp(8);
   pool.close();
   expect([closed, pool.reserve().connection().id]).toEqual([[1], 0]);
+});
+
+it('fills the first connection up to two calls if a further one fails', () => {
+  const { reservations, closed } = setUp(31, 32);
+  const added = reservations.slice(28);
+  expect(added.map((reservation) => reservation.fallBack())).toEqual([true, true, false]);
+  expect(added.map((reservation) => reservation.connection().id)).toEqual([0, 0, 1]);
+  added[2]?.release();
+  vi.advanceTimersByTime(IDLE_MILLISECONDS);
+  expect(closed).toEqual([1]);
 });

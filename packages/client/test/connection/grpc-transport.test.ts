@@ -1,5 +1,7 @@
-import { createServer, type Server as NetServer } from 'node:net';
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer, type Server as NetServer } from 'node:net';
 import type { Server, ServerOptions } from '@grpc/grpc-js';
+import { FETCH_FROM_EARLIEST } from '@seriatim/protocol';
 import { afterEach, describe, expect, it } from 'vitest';
 import { Admin } from '../../src/admin/admin.ts';
 import { Cluster } from '../../src/cluster.ts';
@@ -71,6 +73,54 @@ describe('the client over gRPC', () => {
     await Promise.all(reads.map((read) => read.return()));
     await producer.close();
     cluster.close();
+  });
+
+  it('puts more readers on its connection if it gets no further one', async () => {
+    const broker = await start(1, { 'grpc.max_concurrent_streams': 32 });
+    broker.createTopic('t', 1);
+    const port = Number(broker.addresses[0]?.split(':')[1]);
+    const proxy = createServer((socket) => {
+      const node = connect(port, '127.0.0.1').on('error', () => {});
+      socket.on('error', () => {});
+      socket.pipe(node).pipe(socket);
+    });
+    proxy.maxConnections = 1;
+    silent.push(proxy);
+    await once(proxy.listen(0, '127.0.0.1'), 'listening');
+    broker.addresses[0] = `127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+    const cluster = new Cluster({ endpoints: broker.addresses });
+    const producer = cluster.producer();
+    await producer.send('t', { group: 'g', value: 'before' });
+    const reads = Array.from({ length: 30 }, () => cluster.reader().read({ topic: 't', partition: 0 }));
+    const nextValues = () => Promise.all(reads.map(async (read) => `${(await read.next()).value?.value}`));
+    expect(await nextValues()).toEqual(reads.map(() => 'before'));
+    await producer.send('t', { group: 'g', value: 'after' });
+    expect(await nextValues()).toEqual(reads.map(() => 'after'));
+    await Promise.all(reads.map((read) => read.return()));
+    await producer.close();
+    cluster.close();
+  });
+
+  it('tells a stream that waits inside HTTP/2 from one that is open and silent', async () => {
+    const broker = await start(1, { 'grpc.max_concurrent_streams': 2 });
+    broker.createTopic('t', 1);
+    const connection = grpcTransport({}).connect(broker.addresses[0] as string);
+    await connection.call('ListTopics', {}, 30_000);
+    broker.stalled = true;
+    const stops = [new AbortController(), new AbortController()];
+    const calls = stops.map(({ signal }) => connection.call('ListTopics', {}, 60_000, signal).catch(String));
+    const place = { topic: 't', partition: 0, from: FETCH_FROM_EARLIEST, offset: 0, routeEpoch: 0 };
+    const request = { ...place, group: '', followGroup: false, untilEnd: false, responseBytes: 0 };
+    const stream = connection.fetch(request);
+    const next = stream.next().catch(String);
+    await new Promise((resolve) => setImmediate(resolve));
+    expect(stream.isQueued?.()).toBe(true);
+    stops[0]?.abort();
+    await expect.poll(() => stream.isQueued?.()).toBe(false);
+    stops[1]?.abort();
+    stream.cancel();
+    await Promise.all([next, ...calls]);
+    connection.close();
   });
 
   it('names a failure of TLS even when the call has no time left', async () => {

@@ -1,4 +1,3 @@
-import { REQUEST_TYPES } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
 import { Cluster } from '../../src/cluster.ts';
 import { SeriatimError } from '../../src/contracts/error.ts';
@@ -252,15 +251,15 @@ describe('Reader', () => {
   it('fails at its timeout if a stream that follows new messages never opens', async () => {
     const { clock, all, transport } = await setUp(3, 3);
     transport.silent = true;
+    transport.queued = true;
     const started = clock.now();
     const read = all({ partition: 0, untilEnd: false, timeoutMilliseconds: 10_000 });
     expect(await failure(read)).toMatchObject({ code: 'DEADLINE' });
     expect(Math.round((clock.now() - started) / 1000)).toBe(10);
   });
 
-  it('waits for a node that is too old to answer before it has a message', async () => {
-    const { clock, broker, reader, transport } = await setUp(3, 3);
-    broker.requestTypes = broker.requestTypes.filter((type) => type < REQUEST_TYPES.ALTER_TOPIC);
+  it('waits beyond its timeout for a node that delays the first response', async () => {
+    const { clock, reader, transport } = await setUp(3, 3);
     transport.silent = true;
     const read = reader.read({ topic: 't', partition: 0, timeoutMilliseconds: 10_000 });
     expect((await clock.until(read.next())).value).toMatchObject({ offset: 0 });

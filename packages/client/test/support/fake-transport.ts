@@ -56,6 +56,8 @@ export class FakeTransport implements BrokerTransport {
   beforeProduce: (address: string, bytes: Buffer) => void = () => {};
   /** Fetch streams say nothing. */
   silent = false;
+  /** Silent streams say that they have not been opened. */
+  queued = false;
   onCall: (address: string, name: keyof SmallCalls) => void = () => {};
   /** Responses that readers have taken. */
   fetched = 0;
@@ -210,6 +212,7 @@ export class FakeTransport implements BrokerTransport {
     };
     return {
       next,
+      isQueued: () => this.queued,
       cancel: () => {
         cancelled = true;
       },
