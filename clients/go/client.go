@@ -49,8 +49,12 @@ type Client struct {
 // link is a connection to one endpoint. After a fail-over, it stays open until its users are done.
 type link struct {
 	*grpc.ClientConn
-	users  sync.WaitGroup
-	forget func() bool // Stops waiting for Client.Close.
+	users    sync.WaitGroup
+	forget   func() bool // Stops waiting for Client.Close.
+	endpoint string
+	accepted atomic.Bool // The endpoint has answered a probe on it.
+	workers  int         // Guarded by Client.mu, like added.
+	added    []*link     // Further connections to the endpoint, for workers only.
 }
 
 // NewClient checks the configuration. The first call connects.
@@ -135,19 +139,28 @@ func (c *Client) acquire() (*link, error) {
 	if c.ctx.Err() != nil {
 		return nil, errClosed
 	} else if c.link == nil {
-		security, endpoint := insecure.NewCredentials(), c.config.Endpoints[0]
-		if c.config.TLS != nil {
-			security = credentials.NewTLS(c.config.TLS)
-		}
-		conn, err := grpc.NewClient("passthrough:///"+endpoint, grpc.WithTransportCredentials(security),
-			grpc.WithDisableRetry(), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(responseBytesMax)))
+		l, err := c.dial(c.config.Endpoints[0])
 		if err != nil {
-			return nil, refusal("INVALID_ARGUMENT", "%v", err)
+			return nil, err
 		}
-		c.link = &link{ClientConn: conn, forget: context.AfterFunc(c.ctx, func() { conn.Close() })}
+		c.link = l
 	}
 	c.link.users.Add(1)
 	return c.link, nil
+}
+
+// dial makes a link. Its first call connects.
+func (c *Client) dial(endpoint string) (*link, error) {
+	security := insecure.NewCredentials()
+	if c.config.TLS != nil {
+		security = credentials.NewTLS(c.config.TLS)
+	}
+	conn, err := grpc.NewClient("passthrough:///"+endpoint, grpc.WithTransportCredentials(security),
+		grpc.WithDisableRetry(), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(responseBytesMax)))
+	if err != nil {
+		return nil, refusal("INVALID_ARGUMENT", "%v", err)
+	}
+	return &link{ClientConn: conn, endpoint: endpoint, forget: context.AfterFunc(c.ctx, func() { conn.Close() })}, nil
 }
 
 // addHeaders adds the token and the cluster's id. The first call asks for that id.

@@ -36,6 +36,7 @@ type fakeNode struct {
 	calls       chan *produceCall
 	streams     chan *workStream
 	createTopic func(context.Context) error
+	server      []grpc.ServerOption
 }
 
 func startNode(t *testing.T, options ...func(*fakeNode)) *fakeNode {
@@ -48,7 +49,7 @@ func startNode(t *testing.T, options ...func(*fakeNode)) *fakeNode {
 	for _, option := range options {
 		option(n)
 	}
-	server := grpc.NewServer()
+	server := grpc.NewServer(n.server...)
 	pb.RegisterBrokerServer(server, n)
 	pb.RegisterWorkersServer(server, n)
 	go server.Serve(listener)
@@ -151,8 +152,10 @@ func (c *produceCall) store(failures ...*pb.PartitionError) {
 
 func (c *produceCall) refuse(grpcCode codes.Code, code Code) { c.end <- refuse(c.ctx, grpcCode, code) }
 
-func (c *produceCall) connection() string {
-	from, _ := peer.FromContext(c.ctx)
+func (c *produceCall) connection() string { return connectionOf(c.ctx) }
+
+func connectionOf(ctx context.Context) string {
+	from, _ := peer.FromContext(ctx)
 	return from.Addr.String()
 }
 

@@ -85,7 +85,9 @@ func (c *Client) Work(ctx context.Context, config WorkerConfig, handler Handler)
 }
 
 // serve runs one stream until it ends. It returns nil after a graceful stop.
-func (w *worker) serve(ctx context.Context, l *link, silence *time.Timer) error {
+func (w *worker) serve(ctx context.Context, shared *link, silence *time.Timer) error {
+	l := w.client.placeWorker(ctx, shared)
+	defer w.client.unplaceWorker(shared, l)
 	stream, err := pb.NewWorkersClient(l).Work(ctx)
 	if err != nil {
 		return statusError(err, nil)

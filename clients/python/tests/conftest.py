@@ -71,6 +71,7 @@ class Node(broker_pb2_grpc.BrokerServicer, work_pb2_grpc.WorkersServicer):
         self.message_bytes_max, self.topic = 1 << 20, api.TopicInfo(name="t")
         # Functions of the context, for the next requests: before and after storing.
         self.before, self.after, self.refused = [], [], {}
+        self.connections_max, self.connections = 1_000, set()
         self.server = grpc.server(ThreadPoolExecutor(16), options=[("grpc.max_receive_message_length", -1)])
         broker_pb2_grpc.add_BrokerServicer_to_server(self, self.server)
         work_pb2_grpc.add_WorkersServicer_to_server(self, self.server)
@@ -90,6 +91,9 @@ class Node(broker_pb2_grpc.BrokerServicer, work_pb2_grpc.WorkersServicer):
         return api.DescribeClusterResponse(cluster_id="ours")
 
     def GetCapabilities(self, request, context):
+        if len(self.connections | {context.peer()}) > self.connections_max:
+            refuse(context, "LIMIT_EXCEEDED")
+        self.connections.add(context.peer())
         limits = {"request_bytes_max": 4 << 20, "request_messages_max": 100}
         return api.GetCapabilitiesResponse(message_bytes_max=self.message_bytes_max, **limits)
 

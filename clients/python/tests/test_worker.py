@@ -3,6 +3,7 @@ import queue
 import signal
 import threading
 import time
+from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from types import SimpleNamespace
 
@@ -10,7 +11,7 @@ import grpc
 import pytest
 from conftest import WAIT
 
-from seriatim import Postpone, Producer, Reject, SeriatimError, Worker, _worker
+from seriatim import Postpone, Producer, Reject, SeriatimError, Worker, _client, _worker
 from seriatim.v1.message_pb2 import Effects
 from seriatim.v1.work_pb2 import TASK_OUTCOME_DONE, TASK_OUTCOME_FAILED, TASK_OUTCOME_REJECTED, WorkResponse
 
@@ -140,6 +141,22 @@ def test_leaves_a_silent_node_on_a_new_connection(node, client, start, monkeypat
     first = node.stream()
     monkeypatch.setattr(_worker, "SILENCE_SECONDS_MAX", 0.5)
     assert node.stream().peer != first.peer
+
+
+@pytest.mark.parametrize(("connections_max", "wanted"), [(9, [1, 2, 2]), (1, [5])])
+def test_spreads_many_workers_over_the_connections_it_gets(node, client, monkeypatch, connections_max, wanted):
+    monkeypatch.setattr(_client, "CONNECTION_WORKERS_MAX", 2)
+    node.connections_max = connections_max
+    workers = [Worker(client, "t", "s", print, stop_timeout=0) for _ in range(5)]
+    with ThreadPoolExecutor(len(workers)) as threads:
+        ends = [threads.submit(worker.run) for worker in workers]
+        try:
+            assert sorted(Counter(node.stream().peer for _ in workers).values()) == wanted
+        finally:
+            for worker in workers:
+                worker.stop()
+    assert [end.result() for end in ends] == [None] * len(workers)
+    assert (client._current.workers, client._current.added) == (0, [])
 
 
 def test_a_pause_of_the_process_is_not_silence_of_the_node(node, client, start, monkeypatch):

@@ -24,6 +24,8 @@ Out = TypeVar("Out")
 CALL_SECONDS_MAX, ATTEMPT_SECONDS_MIN = 30, 3
 # A node that refuses calls might be cut off. The client leaves it, but not more often than this.
 CONNECTION_SECONDS_MIN = 0.5
+# Many proxies allow 100 calls on a connection. Further calls wait, and sends need some too.
+CONNECTION_WORKERS_MAX = 64
 CLOSE_SECONDS_MAX = 2  # In a signal handler or a callback.
 _LOCKING_MODULES = {__name__, "seriatim._producer", "concurrent.futures._base", "logging"}
 _LOOPBACK = re.compile(r"(localhost|127(\.\d+){3}|\[::1\]):\d+")
@@ -39,6 +41,8 @@ class Connection:
         self.endpoint, self.channel, self.broker = endpoint, channel, BrokerStub(channel)
         self.metadata: tuple[tuple[str, str], ...] = ()
         self.users, self.kept_until = 0, time.monotonic() + CONNECTION_SECONDS_MIN
+        self.workers = 0
+        self.added: list[Connection] = []  # Further channels to the endpoint, for workers only.
 
 
 class Client(contextlib.AbstractContextManager["Client"], contextlib.AbstractAsyncContextManager["Client"]):
@@ -101,9 +105,7 @@ class Client(contextlib.AbstractContextManager["Client"], contextlib.AbstractAsy
         with self._lock:
             require(not self._closed, "the client is closed", "CLOSED")
             if self._current is None:
-                to, tls = next(self._endpoints), self._tls
-                channel = grpc.secure_channel(to, tls, _OPTIONS) if tls else grpc.insecure_channel(to, _OPTIONS)
-                self._current = Connection(to, channel)
+                self._current = self._dial(next(self._endpoints))
             node, sent = self._current, False
             node.users += 1
         try:
@@ -139,6 +141,31 @@ class Client(contextlib.AbstractContextManager["Client"], contextlib.AbstractAsy
     async def __aexit__(self, *_: object) -> None:
         await asyncio.to_thread(self.close)
 
+    def _dial(self, to: str) -> Connection:
+        tls = self._tls
+        return Connection(to, grpc.secure_channel(to, tls, _OPTIONS) if tls else grpc.insecure_channel(to, _OPTIONS))
+
+    @contextlib.contextmanager
+    def _place_worker(self, shared: Connection) -> Iterator[Connection]:
+        """Lends the connection for one stream: the shared one, or a further one if that is full."""
+        with self._lock:
+            place = next((one for one in (shared, *shared.added) if one.workers < CONNECTION_WORKERS_MAX), None)
+            if place is None:
+                shared.added.append(place := self._dial(shared.endpoint))
+            place.workers += 1
+        try:
+            try:
+                self._greet(place)
+            except grpc.RpcError:  # For example, the identity is limited to one connection.
+                with self._lock:
+                    _unplace_worker(shared, place)
+                    place = shared
+                    place.workers += 1
+            yield place
+        finally:
+            with self._lock:
+                _unplace_worker(shared, place)
+
     def _greet(self, node: Connection, timeout: float = ATTEMPT_SECONDS_MIN) -> None:
         """Pins the cluster. A dead node fails here, before a request's outcome can be unknown."""
         if not self._cluster:
@@ -154,6 +181,13 @@ class Client(contextlib.AbstractContextManager["Client"], contextlib.AbstractAsy
         with self._lock:
             if node is self._current and (refused or error.code == "PEER_UNREACHABLE"):
                 self._current = None
+
+
+def _unplace_worker(shared: Connection, place: Connection) -> None:
+    place.workers -= 1
+    if place.workers == 0 and place is not shared:
+        shared.added.remove(place)
+        place.channel.close()
 
 
 def close_without_deadlock(close: Callable[[], None]) -> None:

@@ -210,8 +210,8 @@ class Worker:
     def _connect(self) -> float:
         """Works on one stream until it ends. Returns the pause before the next stream."""
         try:
-            with self.client.connect() as node:
-                stream = _Stream(node, self._events)
+            with self.client.connect() as node, self.client._place_worker(node) as place:
+                stream = _Stream(place, self._events)
                 try:
                     self._work(node, stream)
                 finally:
