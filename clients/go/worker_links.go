@@ -15,7 +15,8 @@ const linkWorkersMax = 64
 const probeTimeout = 2 * time.Second
 
 // placeWorker chooses the connection for one stream: the shared one, or one that it adds. If the
-// endpoint takes no further connection, the stream uses the shared one. Call unplaceWorker afterwards.
+// endpoint takes no further connection, the stream uses the shared one.
+// Call unplaceWorker afterwards.
 func (c *Client) placeWorker(ctx context.Context, shared *link) *link {
 	l := c.reserveWorker(shared)
 	if l == shared {

@@ -28,7 +28,7 @@ export interface ShardSegmentsOptions extends SegmentPlace {
   readonly backlog?: WriteBacklog;
 }
 
-/** Adjacent pieces of a segment that wait for their turn. `last` is the index of their last entry. */
+/** Adjacent pieces of a segment that wait for their turn, up to the entry `last`. */
 interface QueuedWrite {
   readonly segment: Segment;
   readonly position: number;
