@@ -1,6 +1,5 @@
-import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { closeSync, constants, openSync, readFileSync, readSync, writeFileSync } from 'node:fs';
+import { closeSync, constants, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
@@ -13,12 +12,12 @@ const CHILD = `
   writeSync(2, 'a crash');
 `;
 
-test('a child writes to the shared pipe, and leaves it non-blocking', async () => {
+test('a child writes to the shared log, and leaves it non-blocking', async () => {
   const directory = temporaryDirectory();
-  const [pipe, program] = [join(directory, 'pipe'), join(directory, 'child.cjs')];
-  execFileSync('mkfifo', [pipe]);
+  const [log, program] = [join(directory, 'log'), join(directory, 'child.cjs')];
   writeFileSync(program, CHILD);
-  const descriptor = openSync(pipe, constants.O_RDWR | constants.O_NONBLOCK);
+  // A file keeps this mode just as a pipe does.
+  const descriptor = openSync(log, constants.O_CREAT | constants.O_RDWR | constants.O_NONBLOCK);
   onTestFinished(() => closeSync(descriptor));
   const flags = () => /^flags:.*/m.exec(readFileSync(`/proc/self/fdinfo/${descriptor}`, 'utf8'))?.[0];
   const before = String(flags());
@@ -27,7 +26,6 @@ test('a child writes to the shared pipe, and leaves it non-blocking', async () =
   expect(flags()).toBe(before);
   await once(child, 'close');
   expect(flags()).toBe(before);
-  const bytes = Buffer.alloc(100);
-  expect(bytes.toString('utf8', 0, readSync(descriptor, bytes))).toBe('a line of the log\n');
+  expect(readFileSync(log, 'utf8')).toBe('a line of the log\n');
   expect(lines).toEqual(['a crash\n']);
 });
