@@ -28,6 +28,8 @@ export interface Attribute {
 export interface OutgoingMessage {
   readonly message: OrderedMessage;
   readonly deduplicationId: string;
+  /** True if its trace header comes from the HTTP request, and not from the message. */
+  readonly hasRequestTrace: boolean;
   /** Its size, as SQS counts it. */
   readonly bytes: number;
   /** The fields of the answer that let the client check what arrived. */
@@ -75,7 +77,8 @@ export function outgoingMessage(
     MD5OfMessageAttributes: attributesChecksum(attributes),
     MD5OfMessageSystemAttributes: attributesChecksum(system),
   };
-  return { message: { group, value, headers }, deduplicationId, bytes, checksums };
+  const hasRequestTrace = system.length === 0 && Boolean(traceHeader);
+  return { message: { group, value, headers }, deduplicationId, hasRequestTrace, bytes, checksums };
 }
 
 /** The attributes of a stored message. A native header is a `String` if it is text. */

@@ -8,7 +8,7 @@ import {
 } from '@seriatim/client';
 import { type ErrorCode, encodeGroupField, messageSize, RefusalError } from '@seriatim/protocol';
 import { DeduplicationWindow, type Place, WINDOW_MILLISECONDS } from './deduplication-window.ts';
-import { DEDUPLICATION_HEADER, headerText, type OutgoingMessage } from './message-format.ts';
+import { DEDUPLICATION_HEADER, headerText, type OutgoingMessage, TRACE_HEADER } from './message-format.ts';
 import { movedFrom, QUEUE_HEADER } from './moved-message.ts';
 import type { QueueDefinition } from './queue-catalog.ts';
 import { findOffset } from './receipt-log.ts';
@@ -83,12 +83,10 @@ export class Sender {
     return Promise.allSettled(messages.map((message) => this.#sendOne(message)));
   }
 
-  #sendOne({ message: given, deduplicationId }: OutgoingMessage): Promise<Place> {
-    const origin = { name: QUEUE_HEADER, value: String(this.#definition.topicId) };
-    const message = { ...given, headers: [...(given.headers ?? []), origin] };
-    const { group } = message;
-    return this.#window.once(this.#key(group, deduplicationId), async () => {
-      requireSize(message);
+  #sendOne(outgoing: OutgoingMessage): Promise<Place> {
+    const { group } = outgoing.message;
+    return this.#window.once(this.#key(group, outgoing.deduplicationId), async () => {
+      const message = storedForm(outgoing, this.#definition.topicId);
       const producer = this.#refusingGroups.has(group) ? this.#unnamed : this.#named;
       const receipt = await producer.send(this.#topic, message).catch((error: unknown) => {
         if (!(error instanceof SeriatimError)) throw error;
@@ -200,11 +198,25 @@ export class Sender {
   }
 }
 
-/** The producer would refuse the message too, but with it the later ones of its group. */
-function requireSize(message: OutgoingMessage['message']): void {
+/**
+ * The message with the headers that fit the size limit. The client has not asked for the request's
+ * trace header or for the queue's id, so these never cause a refusal.
+ */
+function storedForm(
+  { message, hasRequestTrace }: OutgoingMessage,
+  topicId: number,
+): OutgoingMessage['message'] {
   const { messageBytesMax } = DEFAULT_PRODUCER_CONFIG;
-  const bytes = messageSize(message, encodeGroupField(message.group).length);
-  if (bytes <= messageBytesMax) return;
+  const origin = { name: QUEUE_HEADER, value: String(topicId) };
+  const given = message.headers ?? [];
+  const needed = hasRequestTrace ? given.filter(({ name }) => name !== TRACE_HEADER) : given;
+  let bytes = 0;
+  for (const headers of [[...given, origin], [...needed, origin], needed]) {
+    const form = { ...message, headers };
+    bytes = messageSize(form, encodeGroupField(message.group).length);
+    if (bytes <= messageBytesMax) return form;
+  }
+  // The producer would refuse the message too, but with it the later ones of its group.
   const reason = `${bytes} bytes with its group and ids (limit ${messageBytesMax})`;
   throw new SeriatimError('MESSAGE_TOO_LARGE', reason);
 }
