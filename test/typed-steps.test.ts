@@ -58,6 +58,31 @@ describe.each([
     expect(reasons()).toContain(`the ${what} does not fit`);
   });
 
+  it("ignore a program's own field timers of an emit, as an emit without a schema does", async () => {
+    const { topic, consumer, deliver, rows, steps } = setUp();
+    const timers = { lap: { after: 5, value: '13' }, total: 7 };
+    void consumer.run((_message, step) => {
+      const row = { group: 'h', value: '2', timers };
+      step.emit(topic, row);
+      step.emit('t', row);
+    });
+    await deliver(stored(), ['"1"']);
+    expect(rows()).toEqual(['ack 1']);
+    expect(steps().flatMap(sentBy)).toMatchObject([{ value: '"2"' }, { value: '2' }]);
+  });
+
+  it.each([
+    [{ after: 5, value: '2' }, "an emit can't change timers"],
+    [{ after: 'soon', value: '2' }, 'timers.lap'],
+  ])('fail for an emit with the timer %o', async (lap, reason) => {
+    const { topic, consumer, deliver, rows, reasons } = setUp();
+    const row = { group: 'h', value: '2', timers: { lap } };
+    void consumer.run((_message, step) => step.emit(topic, row));
+    await deliver(stored(), ['"1"']);
+    expect(rows()).toEqual(['nack 1']);
+    expect(reasons()).toContain(reason);
+  });
+
   it('give a message that can be rejected', async () => {
     const { consumer, deliver, reasons } = setUp();
     void consumer.run(({ group, token, settled, reject }) => reject(`${group} ${token.epoch} ${settled}`));

@@ -34,6 +34,8 @@ export interface MessageOverrides {
   readonly shared?: { readonly group: string | undefined } | undefined;
   /** Turns a value into its content. Throws a SeriatimError. */
   readonly convert?: ((value: unknown) => string) | undefined;
+  /** Gets the message's own converted value, and not those of its timers. Throws a SeriatimError. */
+  readonly check?: (converted: string) => void;
   /** Each message is the argument of this method, and becomes a placeholder. */
   readonly timerMethod?: 'schedule' | 'cancelTimer';
 }
@@ -115,7 +117,7 @@ function isAttached(bytes: Uint8Array): boolean {
   }
 }
 
-export function readMessage(given: unknown, { shared, convert }: MessageOverrides): MessageInput {
+export function readMessage(given: unknown, { shared, convert, check }: MessageOverrides): MessageInput {
   // Right arguments skip the general checks, which cost as much as encoding a small message.
   const message = isRecord(given) ? given : object(given, 'message');
   const {
@@ -144,6 +146,7 @@ export function readMessage(given: unknown, { shared, convert }: MessageOverride
         : Math.trunc(+time(fromDigits(producerTimestamp), 'producerTimestamp')),
     headers: headers === undefined ? headers : readHeaders(headers),
   };
+  check?.(input.value as string);
   if (timers === undefined || timers === null) return input;
   const field = readTimersField(timers, contentReader(convert));
   if (field.type === 'ignored') warnOnce('timers', field.advice, field.reason);

@@ -2,6 +2,7 @@ import type { OpenStep } from '../consumer/steps/open-step.ts';
 import type { Step } from '../consumer/steps/step.ts';
 import { invalidArgument } from '../contracts/arguments.ts';
 import type { OrderedMessage } from '../contracts/message.ts';
+import type { MessageOverrides } from '../contracts/message-input.ts';
 import type { Timer } from '../contracts/timer.ts';
 import { fitting, readValue, writeValue } from './json-value.ts';
 import type { StandardSchema } from './standard-schema.ts';
@@ -71,11 +72,16 @@ export class JsonStep implements TypedStep<unknown> {
     const schema = topicSchemas.get(topic as object);
     if (typeof topic === 'string') this.#step.emit(topic, message);
     else if (schema === undefined) throw invalidArgument('topic', 'give a typed topic, or a name');
-    else this.#step.emit(topic.name, message, { convert: this.#converter(schema, 'the emitted value') });
+    else this.#step.emit(topic.name, message, this.#asJson(schema, 'the emitted value'));
   }
 
   setTimer(name: string, timer: unknown): void {
-    this.#step.setTimer(name, timer, { convert: this.#converter(this.#valueSchema, "the timer's value") });
+    const convert = (value: unknown): string => {
+      const json = fitting(writeValue(value), "the timer's value");
+      this.#check(this.#valueSchema, json, "the timer's value");
+      return json;
+    };
+    this.#step.setTimer(name, timer, { convert });
   }
 
   cancelTimer(name: string): void {
@@ -88,11 +94,11 @@ export class JsonStep implements TypedStep<unknown> {
     return this.#checks.length === 0 ? undefined : Promise.all(this.#checks);
   }
 
-  #converter(schema: StandardSchema, subject: string): (value: unknown) => string {
-    return (value) => {
-      const json = fitting(writeValue(value), subject);
-      this.#check(schema, json, subject);
-      return json;
+  /** The schema sees no entry of the message's field `timers`, which might be the program's own. */
+  #asJson(schema: StandardSchema, subject: string): MessageOverrides {
+    return {
+      convert: (value) => fitting(writeValue(value), subject),
+      check: (json) => void this.#check(schema, json, subject),
     };
   }
 
