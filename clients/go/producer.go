@@ -72,6 +72,7 @@ func (c *Client) NewProducer(ctx context.Context, config ProducerConfig) (*Produ
 type SendOption func(*Future)
 
 // ExpectSequence stores all messages of a send if their group has exactly n before them, else none.
+// Only 0 also works for messages of several groups. Each group then succeeds or fails alone.
 func ExpectSequence(n uint64) SendOption {
 	return func(f *Future) { f.expected = min(n, neverSequence) + 1 }
 }
@@ -103,8 +104,8 @@ func (p *Producer) Send(topic string, messages []Message, options ...SendOption)
 			return nil, refusal("INVALID_GROUP", "the group %.300q is not 1 to 256 bytes of UTF-8", m.Group)
 		} else if size := entries[at].size; size > int(p.limits.MessageBytesMax) {
 			return nil, refusal("MESSAGE_TOO_LARGE", "a message has %d bytes, the limit is %d", size, p.limits.MessageBytesMax)
-		} else if f.ownRun() && m.Group != messages[0].Group {
-			return nil, refusal("INVALID_ARGUMENT", "with an expected sequence or timers, send to only one group")
+		} else if (f.expected > 1 || f.timers != nil) && m.Group != messages[0].Group {
+			return nil, refusal("INVALID_ARGUMENT", "with an expected sequence above 0 or timers, send to only one group")
 		}
 		bytes += entries[at].size
 	}
