@@ -49,7 +49,10 @@ const shuffled = <T>(items: T[]): fc.Arbitrary<T[]> =>
 const atMostOne = <T>(item: fc.Arbitrary<T>): fc.Arbitrary<T[]> =>
   fc.option(item, { freq: 4 }).map((one) => (one === null ? [] : [one]));
 
-const anyBytes = fc.oneof(fc.uint8Array(), fc.uint8Array({ minLength: 120, maxLength: 300 }));
+const anyBytes: fc.Arbitrary<Uint8Array> = fc.oneof(
+  fc.uint8Array(),
+  fc.uint8Array({ minLength: 120, maxLength: 300 }),
+);
 const anyName = fc.oneof(
   fc.string({ unit: 'binary', minLength: 1, maxLength: 20 }),
   fc.constantFrom('g', '\0', '\ufeffg', '\ufffd', '\u{10ffff}', '__proto__', 'é'.repeat(128)),
@@ -65,8 +68,13 @@ const anyInt64 = fc.oneof(
 );
 const varintBytes = fc.oneof(fc.constant(1), fc.integer({ min: 1, max: 10 }));
 
-const bytesField = (number: number, name: 'key' | 'value', bytesMin = 1): fc.Arbitrary<Field> =>
-  anyBytes.map((bytes) => ({ bytes: delimited(number, bytes, bytesMin), sets: { [name]: base64(bytes) } }));
+const bytesField = (
+  number: number,
+  name: 'key' | 'value',
+  bytesMin = 1,
+  content = anyBytes,
+): fc.Arbitrary<Field> =>
+  content.map((bytes) => ({ bytes: delimited(number, bytes, bytesMin), sets: { [name]: base64(bytes) } }));
 const groupField = (group: string): Field => ({ bytes: delimited(3, group), sets: { group } });
 const timestampField = fc.tuple(anyInt64, varintBytes).map(
   ([value, bytesMin]): Field => ({
@@ -108,26 +116,29 @@ const laxFields: fc.Arbitrary<Field[]> = fc.oneof(
 );
 
 /** Encodings with or without a group. About a quarter of them are not strict. */
-export const encodings: fc.Arbitrary<Encoding> = fc
-  .tuple(
-    fc.oneof(
-      { weight: 3, arbitrary: anyName.map((name) => [groupField(name)]) },
-      { weight: 1, arbitrary: fc.constantFrom<Field[]>([], [groupField('')]) },
-    ),
-    atMostOne(bytesField(1, 'key')),
-    atMostOne(bytesField(2, 'value')),
-    atMostOne(timestampField),
-    fc.array(headerField(fc.constant([])), { maxLength: 4 }),
-    fc.oneof({ weight: 3, arbitrary: fc.constant<Field[]>([]) }, { weight: 1, arbitrary: laxFields }),
-  )
-  .chain((kinds) =>
-    shuffled(kinds.flat()).map((fields) => ({
-      bytes: Buffer.concat(fields.map(({ bytes }) => bytes)),
-      content: contentOf(fields),
-      timestampField: Buffer.concat(kinds[3].map(({ bytes }) => bytes)),
-      isStrict: kinds[5].length === 0,
-    })),
-  );
+export const encodingsOf = (values: typeof anyBytes): fc.Arbitrary<Encoding> =>
+  fc
+    .tuple(
+      fc.oneof(
+        { weight: 3, arbitrary: anyName.map((name) => [groupField(name)]) },
+        { weight: 1, arbitrary: fc.constantFrom<Field[]>([], [groupField('')]) },
+      ),
+      atMostOne(bytesField(1, 'key')),
+      atMostOne(bytesField(2, 'value', 1, values)),
+      atMostOne(timestampField),
+      fc.array(headerField(fc.constant([])), { maxLength: 4 }),
+      fc.oneof({ weight: 3, arbitrary: fc.constant<Field[]>([]) }, { weight: 1, arbitrary: laxFields }),
+    )
+    .chain((kinds) =>
+      shuffled(kinds.flat()).map((fields) => ({
+        bytes: Buffer.concat(fields.map(({ bytes }) => bytes)),
+        content: contentOf(fields),
+        timestampField: Buffer.concat(kinds[3].map(({ bytes }) => bytes)),
+        isStrict: kinds[5].length === 0,
+      })),
+    );
+
+export const encodings: fc.Arbitrary<Encoding> = encodingsOf(anyBytes);
 
 /** As in protobuf, the last value of a field counts, and headers add up. */
 function contentOf(fields: readonly Field[]): Content {

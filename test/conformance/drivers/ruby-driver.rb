@@ -85,7 +85,7 @@ class Driver
     { group: task.group, attempt: task.attempt, token:, messages: }
   end
 
-  def text(bytes) = String.new(bytes, encoding: 'UTF-8')
+  def text(bytes) = String.new(bytes, encoding: 'UTF-8').scrub
 
   def write(object) = $stdout.write("#{JSON.generate(object)}\n")
 end

@@ -1,4 +1,5 @@
 import type { Scenario } from '../runner/scenario.ts';
+import { ENCODING_SCENARIOS } from './encodings.ts';
 import { FAULT_SCENARIOS } from './faults.ts';
 import { PRODUCER_SCENARIOS } from './producer.ts';
 import { STEP_SCENARIOS } from './steps.ts';
@@ -8,6 +9,7 @@ import { WORKER_SCENARIOS } from './worker.ts';
 /** The worker's scenarios wait longest, so they begin first. */
 export const SCENARIOS: readonly Scenario[] = [
   ...WORKER_SCENARIOS,
+  ...ENCODING_SCENARIOS,
   ...STEP_SCENARIOS,
   ...PRODUCER_SCENARIOS,
   ...TIMER_SCENARIOS,
