@@ -73,6 +73,7 @@ const LONG_PROOFS = {
   ledger: ['steps/', 'timers/'],
   packaging: ['programs/packaging'],
   programs: ['programs/', 'languages/', 'recipes/'],
+  rolling: ['nodes/rolling-upgrade'],
   security: ['security/', 'proxies/'],
   sqs: ['sqs/'],
   upgrade: ['nodes/'],

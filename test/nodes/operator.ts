@@ -22,3 +22,12 @@ export function startReady(cluster: ProcessCluster, node: NodeProcess): Promise<
   cluster.launch(node);
   return until(`node ${node.id} is ready`, 60_000, async () => (await cluster.http(node, '/readyz')).ok);
 }
+
+/** One step of a rolling upgrade: stops a node, starts `program`, and waits for the cluster. */
+export async function restartWith(cluster: ProcessCluster, id: number, program: string): Promise<void> {
+  const node = cluster.node(id);
+  expect(await cluster.stop(node)).toBe(true);
+  node.program = program;
+  await startReady(cluster, node);
+  await command(cluster, 'status --wait');
+}

@@ -1,0 +1,58 @@
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { expect, onTestFinished, test } from 'vitest';
+import { ProcessCluster } from '../support/process-cluster.ts';
+import { repository } from '../support/source-files.ts';
+import { CheckedLoad } from './checked-load.ts';
+import { buildCommit, nodeProgramIn } from './earlier-build.ts';
+import { MixedWork } from './mixed-work.ts';
+import { restartWith } from './operator.ts';
+
+/** The last release with the current feature level. */
+const RELEASE = 'cb7c6bed1b38ae232c3c3b3e4601b1f349ca6c18';
+const RELEASED_CLIENT = join(repository, 'test/nodes/released-client.mjs');
+
+test('a rolling upgrade within a feature level loses nothing, and released clients go on', async () => {
+  const build = buildCommit(RELEASE);
+  const [released, current] = [nodeProgramIn(build), nodeProgramIn(repository)];
+  // Small images, so that each version reads images of the other one.
+  const settings = { storage: { imageAfterBytes: 256 * 1024 } };
+  const cluster = await ProcessCluster.start({ program: released, settings });
+  onTestFinished(() => cluster.destroy());
+  const runReleasedClient = async (...action: string[]): Promise<string> => {
+    const args = [RELEASED_CLIENT, build, cluster.endpoints.join(','), ...action];
+    return (await promisify(execFile)(process.execPath, args, { timeout: 60_000 })).stdout;
+  };
+  const { topics, subscriptions } = cluster.cluster.admin;
+  await topics.create({ name: 'stamps', partitions: 1 });
+  await subscriptions.create({ topic: 'stamps', name: 'released' });
+  await runReleasedClient('send', 'before');
+
+  const load = await CheckedLoad.start(cluster, 5_000);
+  const mixed = new MixedWork(cluster.endpoints);
+  onTestFinished(() => mixed.close());
+  await mixed.start();
+  const roll = async (program: string, ...ids: number[]): Promise<void> => {
+    for (const id of ids) {
+      await restartWith(cluster, id, program);
+      await Promise.all([load.progress(), mixed.progress()]);
+    }
+  };
+
+  await roll(current, 1, 2, 3);
+  await roll(released, 1);
+  await roll(current, 1);
+  const [plain, steps] = await Promise.all([load.stop(), mixed.stop()]);
+  console.log(plain, steps);
+  expect([plain.wrong, steps.wrong, cluster.unexpectedEnds]).toEqual([[], [], []]);
+
+  // The released producer writes the group behind the time stamp, where its consumer can't find it.
+  await runReleasedClient('send', 'after');
+  expect(JSON.parse(await runReleasedClient('consume', '4'))).toEqual({
+    'odd before': -1,
+    'odd after': -1,
+    'healthy before': 0,
+    'healthy after': 0,
+  });
+}, 600_000);
