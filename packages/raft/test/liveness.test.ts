@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
+import { seededRandom } from '../../../test/support/random.mjs';
 import { Raft } from '../src/index.ts';
 import { initialRestored } from '../src/raft-config.ts';
 import { exchange, work } from './mistakes.ts';
 import { Network } from './network.ts';
-import { seededRandom } from './random.ts';
 import { bytes, config, configurationOf, replicaId } from './replica.ts';
 import { append, diskOf, heartbeat, voteRequest } from './words.ts';
 

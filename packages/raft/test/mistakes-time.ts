@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
+import { seededRandom } from '../../../test/support/random.mjs';
 import type { Message } from '../src/index.ts';
 import { exchange, type Mistake, networkOf, work } from './mistakes.ts';
-import { seededRandom } from './random.ts';
 import { bytes, configurationOf, replicaId } from './replica.ts';
 import { append, diskOf, heartbeat, voteRequest } from './words.ts';
 

@@ -1,8 +1,8 @@
+import { seededRandom } from '../../../test/support/random.mjs';
 import type { Entry, Index, Message, ReplicaId } from '../src/index.ts';
 import { NO_REPLICA } from '../src/index.ts';
 import { calm, type Profile, profiles } from './profiles.ts';
 import { Promises, Violation } from './promises.ts';
-import { seededRandom } from './random.ts';
 import { bytes, configurationOf, type Library, Replica, replicaId, type World } from './replica.ts';
 
 export interface ModelOptions {

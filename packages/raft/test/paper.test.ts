@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import { seededRandom } from '../../../test/support/random.mjs';
 import { exchange, work } from './mistakes.ts';
 import { Network } from './network.ts';
-import { seededRandom } from './random.ts';
 import { bytes, configurationOf, type Replica, replicaId } from './replica.ts';
 import { append, diskOf, granted, heartbeat, image, voteRequest } from './words.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { seededRandom } from '../../../test/support/random.mjs';
 import { Network } from './network.ts';
-import { seededRandom } from './random.ts';
 
 describe('a shard of three', () => {
   test('elects a leader, replicates, and applies on every replica', () => {

@@ -1,6 +1,6 @@
+import { seededRandom } from '../../../test/support/random.mjs';
 import type { Index, Message } from '../src/index.ts';
 import * as sources from '../src/index.ts';
-import { seededRandom } from './random.ts';
 import { configurationOf, type Library, Replica, replicaId, type World } from './replica.ts';
 
 /** All times are milliseconds. */
