@@ -47,7 +47,7 @@ export class MixedWork {
     return until('further rounds of mixed work', 3 * PATIENCE_MILLISECONDS, isOver);
   }
 
-  /** Waits for all work. Gives the first things that went wrong, and the longest time of each kind. */
+  /** Waits for all work. Gives the first violations, and the longest time of each kind. */
   async stop(): Promise<{ rounds: number; wrong: string[]; longestMs: Record<string, number> }> {
     this.#phase = 'finishing';
     await this.#running;

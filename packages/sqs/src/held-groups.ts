@@ -342,7 +342,7 @@ export class HeldGroups {
     closeExpired(row);
   }
 
-  /** Reports one failure of the head, once the log shows that no endpoint has extended its timeout. */
+  /** Reports one failure of the head, unless the log shows that its timeout was extended. */
   #report(group: Group, head: ConsumedMessage): void {
     const { log, mayFail, failuresLeft } = this.#ports;
     const takeFailure = (row: GroupReceipts): boolean => {

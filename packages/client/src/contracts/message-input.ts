@@ -34,7 +34,7 @@ export interface MessageOverrides {
   readonly shared?: { readonly group: string | undefined } | undefined;
   /** Turns a value into its content. Throws a SeriatimError. */
   readonly convert?: ((value: unknown) => string) | undefined;
-  /** Gets the message's own converted value, and not those of its timers. Throws a SeriatimError. */
+  /** Gets the message's own converted value, not those of its timers. Throws a SeriatimError. */
   readonly check?: (converted: string) => void;
   /** Each message is the argument of this method, and becomes a placeholder. */
   readonly timerMethod?: 'schedule' | 'cancelTimer';
