@@ -11,25 +11,22 @@ const MEBIBYTE = 1024 * 1024;
 
 interface Scene {
   readonly broker: TestBroker;
-  /** One queue, through two endpoints. */
   readonly queue: TestQueue;
-  readonly elsewhere: TestQueue;
 }
 
 async function withScene(play: (scene: Scene) => Promise<void>): Promise<void> {
   const broker = await TestBroker.start();
-  const start = () => startSqsEndpoint({ cluster: broker.cluster, port: 0 });
-  const endpoints = [await start(), await start()] as const;
-  const [first, second] = [sqsClient(endpoints[0].url), sqsClient(endpoints[1].url)];
+  const endpoint = await startSqsEndpoint({ cluster: broker.cluster, port: 0 });
+  const client = sqsClient(endpoint.url);
   let isOver = false;
-  const work = TestQueue.create(first, { VisibilityTimeout: '43200' })
-    .then((queue) => play({ broker, queue, elsewhere: new TestQueue(second, queue.QueueUrl) }))
+  const work = TestQueue.create(client, { VisibilityTimeout: '43200' })
+    .then((queue) => play({ broker, queue }))
     .finally(async () => {
-      for (const client of [first, second]) client.destroy();
-      await Promise.all(endpoints.map((endpoint) => endpoint.close({ drainMilliseconds: 0 })));
+      client.destroy();
+      await endpoint.close({ drainMilliseconds: 0 });
       isOver = true;
     });
-  // The endpoints wait on the broker's clock, which moves only when it is told to.
+  // The endpoint waits on the broker's clock, which moves only when it is told to.
   const passTime = async (): Promise<void> => {
     for (; !isOver; await nextTurn()) await broker.advance(5);
   };
@@ -51,30 +48,12 @@ describe('a message with a visibility timeout of 0', () => {
     return next[0];
   }
 
-  it('comes with each next poll, ahead of 3,000 groups', () =>
+  it('comes with each next poll, ahead of 500 groups', () =>
     withScene(async (scene) => {
-      await addGroups(scene, 3_000);
+      await addGroups(scene, 500);
       let [message] = await scene.queue.receive(ONE);
       for (let left = 5; left > 0; left--) message = await expectAgain(scene.queue, message);
       expect(message?.Attributes?.ApproximateReceiveCount).toBe('6');
-    }));
-
-  it('comes with the next poll after the idle endpoint has released its groups', () =>
-    withScene(async (scene) => {
-      await addGroups(scene, 3_000);
-      const [message] = await scene.queue.receive(ONE);
-      await scene.broker.cluster.sleep(12_000);
-      await expectAgain(scene.queue, message);
-    }));
-
-  it('stays with its endpoint while another one is connected', () =>
-    withScene(async ({ queue, elsewhere }) => {
-      await queue.send('g', 'a');
-      let [message] = await queue.receive();
-      expect(await elsewhere.receive({ WaitTimeSeconds: 0 })).toEqual([]);
-      for (let left = 4; left > 0; left--) message = await expectAgain(queue, message);
-      await elsewhere.changeVisibility(message, 0);
-      expect(bodies(await queue.receive({ WaitTimeSeconds: 0 }))).toEqual(['a']);
     }));
 
   it('parks its group after maxReceiveCount receives, with that many failures', () =>

@@ -1,13 +1,9 @@
 import type { ConsumedMessage } from '@seriatim/client';
 import type { ClientClock } from '@seriatim/client/internal';
-import { ReadyGroups, STUBBORN_RECEIVES_MIN } from './ready-groups.ts';
 import { type ReceiptLog, randomId } from './receipt-log.ts';
 import {
-  closeExpired,
   type GroupReceipts,
-  hasFailed,
   isFenced,
-  isGivenBack,
   isInFlight,
   isLate,
   markDeleted,
@@ -28,10 +24,8 @@ const POSTPONE_MILLISECONDS_MIN = 1_000;
 const POSTPONE_MILLISECONDS_MAX = 30_000;
 /** More than a lease has messages. Beyond it, a group forgets its earliest receipts. */
 const GROUP_RECEIPTS_MAX = 50;
-/** Beyond this, a stubborn message goes back to the broker, and waits there for its turn. */
-const REPEATING_GROUPS_MAX = 1_024;
-/** An older receipt that says "given back" might belong to a message that is gone. */
-const GIVEN_BACK_MILLISECONDS_MAX = 60_000;
+/** After so many receives, a message also does not jump right after another jump. */
+const JUMPS_IN_ROW_MAX = 20;
 /** The log's scope, the group's key, the message's sequence, and the receipt's id. */
 const HANDLE = /^([\w-]+)\.([\w-]{1,1400})\.(\d+)\.([\w-]{16})$/;
 
@@ -52,6 +46,14 @@ interface Group {
   cancelTimer: () => void;
 }
 
+/** The place of a ready group in the queue for polls. */
+interface Place {
+  /** The time since which the group waits for its turn. */
+  readonly since: number;
+  /** How often the group's first message was received, if a client gave it back; otherwise 0. */
+  readonly givenBackAfter: number;
+}
+
 export interface HeldGroupsPorts {
   readonly clock: Pick<ClientClock, 'schedule'>;
   readonly log: Pick<ReceiptLog, 'id' | 'scope' | 'phase' | 'table' | 'change'>;
@@ -59,9 +61,8 @@ export interface HeldGroupsPorts {
   readonly delaySeconds: () => number;
   /** False if one more failure would park a group that must not be parked. */
   readonly mayFail: (head: ConsumedMessage) => boolean;
-  /** After so many more failures, the broker parks the group or moves the message. At least 1. */
-  readonly failuresLeft: (head: ConsumedMessage) => number;
-  readonly heldBytesMax: number;
+  /** True if one more failure parks the group, or moves the message. */
+  readonly isLastAttempt: (head: ConsumedMessage) => boolean;
   /** A group may have become ready, or memory free. */
   readonly onAdvanced: () => void;
 }
@@ -69,10 +70,6 @@ export interface HeldGroupsPorts {
 /**
  * The groups of one queue that this endpoint holds. It settles their messages as the receipts say.
  * A group is *ready* if a poll can get its first message.
- *
- * Reporting a failure ends the lease, and the group then waits behind the broker's backlog. So a
- * message that is given back stays here, and its receipt counts its failures. The broker learns of
- * them when the message has no receive left.
  */
 export class HeldGroups {
   /** Approximate memory of all held messages. */
@@ -81,8 +78,10 @@ export class HeldGroups {
   readonly returning: ReturningGroups;
   readonly #ports: HeldGroupsPorts;
   readonly #groups = new Map<string, Group>();
-  readonly #ready = new ReadyGroups<Group>();
-  /** Ready groups whose message comes again without the broker, possibly for ever. */
+  readonly #ready = new Map<Group, Place>();
+  /** Turns since the last one of a group that had not jumped the queue. */
+  #jumpsInRow = 0;
+  /** Ready groups that are delivered again without counting a failure, possibly for ever. */
   readonly #repeating = new Set<Group>();
   /** The last acknowledgement of each group, until the broker answers whether it is durable. */
   readonly #acknowledgements = new Map<string, Promise<boolean>>();
@@ -94,7 +93,7 @@ export class HeldGroups {
 
   /** Groups that repeat for ever do not count, because they must not keep other groups out. */
   get readyGroups(): number {
-    return this.#ready.places.size - this.#repeating.size;
+    return this.#ready.size - this.#repeating.size;
   }
 
   /** Adds a message that the broker delivered. */
@@ -121,12 +120,16 @@ export class HeldGroups {
     if (group.messages.length === 1) this.advance(key);
   }
 
-  /** Puts up to `count` messages in flight, as {@link ReadyGroups} says. Null if none is ready. */
+  /** Puts up to `count` messages in flight, in the order of the turns. Null if none is ready. */
   take(count: number, seconds: number, signal: AbortSignal): Promise<InFlight[]> | null {
     const { log } = this.#ports;
     const taken = new Map<Group, Promise<InFlight[]>>();
-    const availableOf = (group: Group): number => this.#available(group, log.table.get(group.key)).length;
-    for (const [group, share] of this.#ready.shareOut(count, availableOf)) {
+    let left = count;
+    for (const { group, jumps } of this.#turns()) {
+      if (left <= 0) break;
+      this.#jumpsInRow = jumps ? this.#jumpsInRow + 1 : 0;
+      const share = Math.min(left, this.#available(group, log.table.get(group.key)).length);
+      left -= share;
       this.#count(group, group.inFlight + share);
       const stored = log.change(group.key, (row) => this.#receive(group, row, share, seconds));
       taken.set(group, stored);
@@ -138,6 +141,20 @@ export class HeldGroups {
       await Promise.all(flights.map((flight) => this.#undo(flight)));
       return [];
     });
+  }
+
+  /**
+   * The ready groups in the order of their turns. A message that was given back jumps the queue,
+   * and the others follow by their waiting time. Jumps in a row are limited, because a message that
+   * always fails would starve all other groups.
+   */
+  #turns(): { readonly group: Group; readonly jumps: boolean }[] {
+    const turns = [...this.#ready].map(([group, { since, givenBackAfter }]) => {
+      const jumpsMax = givenBackAfter < JUMPS_IN_ROW_MAX ? JUMPS_IN_ROW_MAX : 1;
+      const jumps = givenBackAfter === 1 || (givenBackAfter > 1 && this.#jumpsInRow < jumpsMax);
+      return { group, since, jumps };
+    });
+    return turns.sort((one, other) => Number(other.jumps) - Number(one.jumps) || one.since - other.since);
   }
 
   /** Takes back a receive that reached no client. */
@@ -178,23 +195,9 @@ export class HeldGroups {
     await this.#ports.log.change(key, (row) => setVisibility(row, id, seconds, askedAt));
   }
 
-  /** Expects the groups of all messages that were given back lately. */
-  expectAll(): void {
-    for (const key of this.#ports.log.table.rows.keys()) this.#expect(key);
-  }
-
-  /** Waits briefly for the group of a message that was given back, unless it is here. */
-  expect(handle: string): Promise<void> {
-    const { key } = this.#parse(handle);
-    this.#expect(key);
-    return this.returning.waitBriefly([key]);
-  }
-
-  #expect(key: string): void {
-    if (this.#groups.has(key)) return;
-    const first = this.#ports.log.table.get(key).receipts.find(({ state }) => state === 'open');
-    if (first === undefined || !isGivenBack(first)) return;
-    if (Date.now() - first.until < GIVEN_BACK_MILLISECONDS_MAX) this.returning.begin(key, first.id);
+  /** Resolves when a poll can get those of the messages that were given back and come again. */
+  whenReturned(handles: readonly string[]): Promise<void> {
+    return this.returning.wait(handles.map((handle) => this.#parse(handle).key));
   }
 
   /** Extends all leases, and confirms that this endpoint has lived to answer its polls. */
@@ -215,7 +218,7 @@ export class HeldGroups {
   clear(): void {
     for (const group of this.#groups.values()) group.cancelTimer();
     this.#groups.clear();
-    this.#ready.places.clear();
+    this.#ready.clear();
     this.#repeating.clear();
     this.returning.endAll();
     this.inFlightMessages = 0;
@@ -223,13 +226,12 @@ export class HeldGroups {
 
   /** Sends the group's pending acknowledgements or its failure, and notes whether it is ready. */
   advance(key: string): void {
-    const { log, clock, canPostpone, onAdvanced } = this.#ports;
+    const { log, clock, canPostpone, isLastAttempt, onAdvanced } = this.#ports;
     const group = this.#groups.get(key);
     const row = log.table.get(key);
+    // Another endpoint may have got the group, and given the message to a poll.
     const awaited = this.returning.receiptIdOf(key);
-    // Another endpoint may hold the group, and have given the message to a poll.
-    const isOpen = row.receipts.some(({ id, state }) => id === awaited && state === 'open');
-    if (group !== undefined || !isOpen) this.returning.end(key);
+    if (awaited !== undefined && !row.receipts.some(({ id }) => id === awaited)) this.returning.end(key);
     if (group === undefined || group.isChanging || log.phase === 'closed') return;
     onAdvanced();
     this.#suspend(group);
@@ -252,38 +254,20 @@ export class HeldGroups {
     if (waits.length > 0)
       group.cancelTimer = clock.schedule(Math.max(1, Math.min(...waits)), () => this.advance(key));
     if (this.#available(group, row).length === 0) return;
-    if (this.#mustReport(head, receiptOf(row, head))) this.#report(group, head);
-    else this.#makeReady(group, head, row);
-  }
-
-  /** True if the head goes back to the broker before a poll may get it. */
-  #mustReport(head: ConsumedMessage, receipt: Receipt | undefined): boolean {
-    const { failuresLeft, heldBytesMax } = this.#ports;
-    if (receipt === undefined) return false;
-    if (this.#unreported(receipt) >= failuresLeft(head)) return true;
-    if (!isGivenBack(receipt)) return receipt.state === 'open';
-    const isFull = this.bytes >= heldBytesMax || this.#repeating.size >= REPEATING_GROUPS_MAX;
-    return isFull && receipt.count >= STUBBORN_RECEIVES_MIN;
-  }
-
-  /** The failures of a group's first message that the broker does not know. */
-  #unreported(receipt: Receipt): number {
-    return (receipt.unreported ?? 0) + Number(hasFailed(receipt, this.#ports.log.id));
+    const receipt = receiptOf(row, head);
+    if (receipt?.state === 'open') {
+      if (receipt.givenBack && !isLastAttempt(head)) this.returning.begin(key, receipt.id);
+      this.#expire(group, head);
+    } else this.#makeReady(group, head, row);
   }
 
   #makeReady(group: Group, head: ConsumedMessage, row: GroupReceipts): void {
-    // The fence has the time of the group's last turn. So an old backlog starves no other group.
-    const since = Math.max(head.timestamp, row.fence?.at ?? 0);
     const receipt = receiptOf(row, head);
-    if (receipt === undefined || !isGivenBack(receipt)) {
-      this.#ready.places.set(group, { since, kind: 'waiting', givenBackMessages: 0 });
-      if (!this.#ports.mayFail(head)) this.#repeating.add(group);
-      return;
-    }
-    const kind = receipt.count < STUBBORN_RECEIVES_MIN ? 'given back' : 'stubborn';
-    const givenBack = row.receipts.filter((one) => one.sequence >= head.sequence && isGivenBack(one));
-    this.#ready.places.set(group, { since, kind, givenBackMessages: givenBack.length });
-    this.#repeating.add(group);
+    const givenBackAfter = receipt?.givenBack === true ? receipt.count : 0;
+    // The fence has the time of the group's last turn. So an old backlog starves no other group.
+    this.#ready.set(group, { since: Math.max(head.timestamp, row.fence?.at ?? 0), givenBackAfter });
+    if (!this.#ports.mayFail(head)) this.#repeating.add(group);
+    this.returning.end(group.key);
   }
 
   /** The messages that a poll can get now. */
@@ -311,10 +295,9 @@ export class HeldGroups {
     const { log } = this.#ports;
     const now = Date.now();
     const messages = this.#available(group, row).slice(0, count);
-    if (messages[0] !== undefined) this.#noteFailure(row, messages[0]);
     return messages.map((message) => {
       const { sequence, timestamp: sentAt, token } = message;
-      const { count: before = 0, firstAt = now, unreported } = receiptOf(row, message) ?? {};
+      const { count: before = 0, firstAt = now } = receiptOf(row, message) ?? {};
       const times = { sentAt, firstAt, receivedAt: now, until: now + seconds * 1000 };
       const receipt: Receipt = {
         id: randomId(),
@@ -324,7 +307,6 @@ export class HeldGroups {
         state: 'open',
         pendingIssuer: log.id,
         givenBack: seconds === 0 || undefined,
-        unreported,
       };
       const others = receiptsFor(row, message).filter((one) => one.sequence !== sequence);
       row.receipts = [...others.slice(1 - GROUP_RECEIPTS_MAX), receipt];
@@ -334,30 +316,20 @@ export class HeldGroups {
     });
   }
 
-  /** Counts the head's failure in its receipt, if its timeout is over. */
-  #noteFailure(row: GroupReceipts, head: ConsumedMessage): void {
-    const receipt = receiptOf(row, head);
-    if (receipt?.state !== 'open' || isInFlight(receipt)) return;
-    receipt.unreported = this.#unreported(receipt) || undefined;
-    closeExpired(row);
-  }
-
-  /** Reports one failure of the head, unless the log shows that its timeout was extended. */
-  #report(group: Group, head: ConsumedMessage): void {
-    const { log, mayFail, failuresLeft } = this.#ports;
-    const takeFailure = (row: GroupReceipts): boolean => {
+  /** Reports the head's failure, once the log shows that no endpoint has extended its timeout. */
+  #expire(group: Group, head: ConsumedMessage): void {
+    const { log, mayFail } = this.#ports;
+    const close = (row: GroupReceipts): boolean => {
       if (head.settled || isFenced(row, head.token)) return false;
-      this.#noteFailure(row, head);
-      const receipt = receiptOf(row, head);
-      if (receipt?.state !== 'closed' || receipt.unreported === undefined) return false;
-      // The last report leaves nothing, so that an operator's retry gives the message all receives.
-      receipt.unreported = Math.min(receipt.unreported, failuresLeft(head)) - 1 || undefined;
-      return true;
+      const expired = row.receipts.filter((one) => one.state === 'open' && !isInFlight(one));
+      for (const receipt of expired) receipt.state = 'closed';
+      const failed = expired.find((one) => one.sequence === head.sequence && !one.reopened);
+      return failed !== undefined && (failed.pendingIssuer ?? log.id) === log.id;
     };
     this.#whileChanging([group], async () => {
-      const isDue = await log.change(group.key, takeFailure);
+      const hasFailed = await log.change(group.key, close);
       const isClosed = receiptOf(log.table.get(group.key), head)?.state === 'closed';
-      if (isDue && isClosed && mayFail(head)) head.nack({ delay: 0, reason: EXPIRED_REASON });
+      if (hasFailed && isClosed && mayFail(head)) head.nack({ delay: 0, reason: EXPIRED_REASON });
     }).catch(() => {});
   }
 
@@ -396,7 +368,7 @@ export class HeldGroups {
 
   #suspend(group: Group): void {
     group.cancelTimer();
-    this.#ready.places.delete(group);
+    this.#ready.delete(group);
     this.#repeating.delete(group);
   }
 

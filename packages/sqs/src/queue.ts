@@ -83,10 +83,9 @@ export class Queue {
       canPostpone,
       delaySeconds: () => Number(this.definition.attributes.DelaySeconds),
       mayFail: ({ attempt }) => attempt < DELIVERIES_MAX || this.definition.attributes.RedrivePolicy !== '',
-      failuresLeft: ({ attempt }) => {
-        const redrive = redriveOf(this.definition.attributes.RedrivePolicy);
-        return Math.max(1, (redrive?.maxReceiveCount ?? Number.POSITIVE_INFINITY) - attempt + 1);
-      },
+      isLastAttempt: ({ attempt }) =>
+        attempt >=
+        (redriveOf(this.definition.attributes.RedrivePolicy)?.maxReceiveCount ?? Number.POSITIVE_INFINITY),
     });
     this.#receiver.phase = this.#phase;
     this.#receivedAt = clock.now();

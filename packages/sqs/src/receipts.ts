@@ -22,8 +22,6 @@ export interface Receipt {
   reopened?: true;
   /** The client has set the timeout to 0, and so expects the message with its next poll. */
   givenBack?: true | undefined;
-  /** Failures of earlier receives that the broker has not counted. */
-  unreported?: number | undefined;
 }
 
 /** What all endpoints know about one group. */
@@ -45,22 +43,6 @@ export const isLate = (start: number, seconds: number): boolean =>
 
 /** True while the visibility timeout hides the message. */
 export const isInFlight = ({ state, until }: Receipt): boolean => state === 'open' && until > Date.now();
-
-/** True if a client has set the timeout to 0, and no endpoint has dealt with that yet. */
-export const isGivenBack = (receipt: Receipt): boolean =>
-  receipt.state === 'open' && receipt.givenBack === true && !isInFlight(receipt);
-
-/** True if the timeout is over, and the endpoint `logId` may blame the message for that. */
-export const hasFailed = (receipt: Receipt, logId: string): boolean =>
-  receipt.state === 'open' &&
-  !isInFlight(receipt) &&
-  !receipt.reopened &&
-  (receipt.pendingIssuer ?? logId) === logId;
-
-/** Closes the receipts whose timeout is over. The messages behind a failed one are not to blame. */
-export function closeExpired({ receipts }: GroupReceipts): void {
-  for (const one of receipts) if (one.state === 'open' && !isInFlight(one)) one.state = 'closed';
-}
 
 /** True if a newer lease than that of `token` has changed the receipts. */
 export function isFenced({ fence }: GroupReceipts, token: LeaseToken): boolean {

@@ -8,8 +8,8 @@ import { SqsError } from './sqs-error.ts';
 
 /** The receiver takes messages from its consumer until so many groups are ready. */
 const READY_GROUPS_TARGET = 64;
-/** The same while it expects a group. This is more than an earlier receiver can have released. */
-const READY_GROUPS_MAX = 4_096;
+/** The same while it expects a message that was given back, which comes behind the backlog. */
+const READY_GROUPS_MAX = 1_024;
 /** Even a short poll waits this long, because a message that was just sent is still on its way. */
 const WAIT_MILLISECONDS_MIN = 100;
 /** The same for a new receiver, whose consumer must connect first. */
@@ -34,7 +34,7 @@ interface WaitingPoll extends Poll {
   readonly answer: (result: Promise<InFlight[]> | Error | null) => void;
 }
 
-export interface ReceiverOptions extends Omit<HeldGroupsPorts, 'onAdvanced' | 'heldBytesMax'> {
+export interface ReceiverOptions extends Omit<HeldGroupsPorts, 'onAdvanced'> {
   readonly log: ReceiptLog;
   readonly newConsumer: () => Consumer;
   readonly clock: ClientClock;
@@ -63,8 +63,7 @@ export class Receiver {
 
   constructor(options: ReceiverOptions) {
     this.#options = options;
-    const { heldBytesMax } = options.limits;
-    this.groups = new HeldGroups({ ...options, heldBytesMax, onAdvanced: () => this.#serveSoon() });
+    this.groups = new HeldGroups({ ...options, onAdvanced: () => this.#serveSoon() });
     options.log.onChange = (key) => this.groups.advance(key);
     this.#renew();
   }
@@ -100,6 +99,7 @@ export class Receiver {
       if (flights === null) break;
       if (flights.length === 0) continue;
       if (poll.attemptId !== undefined) this.#attempts.set(poll.attemptId, flights);
+      if (poll.visibilitySeconds === 0) await this.#whenReturned(flights.map(({ handle }) => handle));
       return flights;
     }
     return [];
@@ -142,13 +142,16 @@ export class Receiver {
     });
   }
 
-  /** Changes a visibility timeout. For 0, it waits briefly for a group that is not here. */
+  /** Changes a visibility timeout. For 0, it resolves when the next poll can get the message. */
   async changeVisibility(handle: string, seconds: number, askedAt: number): Promise<void> {
     await this.groups.changeVisibility(handle, seconds, askedAt);
-    if (seconds > 0 || this.consumer === null) return;
-    const returned = this.groups.expect(handle);
+    if (seconds === 0) await this.#whenReturned([handle]);
+  }
+
+  #whenReturned(handles: readonly string[]): Promise<void> {
+    // A pump that is full then ends the wait at once.
     this.#wakePump();
-    await returned;
+    return this.groups.whenReturned(handles);
   }
 
   /** Gives all groups back, which counts as no failure. Waiting polls get `error`, or nothing. */
@@ -166,7 +169,6 @@ export class Receiver {
     if (this.consumer !== null || this.phase === 'closed') return;
     this.consumer = this.#options.newConsumer();
     this.#connectedAt = this.#options.clock.now() + CONNECT_MILLISECONDS;
-    this.groups.expectAll();
     trustSuspects(this.consumer, this.#options.canPostpone);
     // Without a listener, the consumer would write a line each time a queue is used again.
     this.consumer.events.on('connected', () => {});
@@ -196,7 +198,7 @@ export class Receiver {
     const linger = this.#awaitsFirstArrivals ? FIRST_LINGER_MILLISECONDS : LINGER_MILLISECONDS;
     this.#cancelLinger ??= this.#options.clock.schedule(linger, async () => {
       // A client may have given a message back while no endpoint held its group.
-      if (this.#awaitsFirstArrivals) await this.groups.returning.wait();
+      if (this.#awaitsFirstArrivals) await this.groups.returning.waitBriefly();
       this.#awaitsFirstArrivals = false;
       this.#cancelLinger = null;
       this.#serve();

@@ -1,9 +1,9 @@
 import type { ClientClock } from '@seriatim/client/internal';
 
-/** Another endpoint may hold the group, so the endpoint expects it only this long. */
+/** The broker may give a group to another consumer, so the endpoint waits only this long. */
 const RETURN_MILLISECONDS_MAX = 2_000;
-/** A request waits less, because it may have nothing to do with the groups that are away. */
-const BRIEF_MILLISECONDS_MAX = 200;
+/** A poll waits less, because it may have nothing to do with the groups that are away. */
+const POLL_MILLISECONDS_MAX = 200;
 
 interface Return {
   /** The receipt of the message that was given back. */
@@ -13,8 +13,8 @@ interface Return {
 }
 
 /**
- * The groups that this endpoint does not hold, and whose first message a client has given back. No
- * poll can get such a message here until the broker has delivered it.
+ * The groups whose first message a client has given back. Only the broker counts a failure, and
+ * that ends the lease. So no poll can get such a message until the broker has delivered it again.
  */
 export class ReturningGroups {
   readonly #clock: Pick<ClientClock, 'schedule'>;
@@ -51,16 +51,18 @@ export class ReturningGroups {
     for (const key of this.#returns.keys()) this.end(key);
   }
 
-  /** Resolves when these groups are back, or not expected any more. Default: all groups. */
-  async wait(keys: readonly string[] = [...this.#returns.keys()]): Promise<void> {
+  /** Resolves when these groups are back, or not expected any more. */
+  async wait(keys: readonly string[]): Promise<void> {
     await Promise.all(keys.map((key) => this.#returns.get(key)?.ended));
   }
 
-  /** Like {@link wait}, but only as long as a request may be delayed. */
-  waitBriefly(keys?: readonly string[]): Promise<void> {
+  /** Waits for all groups that are away, but only as long as a poll may be delayed. */
+  waitBriefly(): Promise<void> {
     return new Promise((resolve) => {
-      const cancel = this.#clock.schedule(BRIEF_MILLISECONDS_MAX, resolve);
-      void this.wait(keys).then(cancel).then(resolve);
+      const cancel = this.#clock.schedule(POLL_MILLISECONDS_MAX, resolve);
+      void this.wait([...this.#returns.keys()])
+        .then(cancel)
+        .then(resolve);
     });
   }
 }

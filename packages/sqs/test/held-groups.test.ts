@@ -22,12 +22,11 @@ class Stage {
   counter = 1;
   /** The group of the next lease. */
   group = 'g';
-  /** The broker parks the group after so many failures. */
-  failuresMax = Number.POSITIVE_INFINITY;
+  isLastAttempt = false;
   readonly #sentAt = Date.now();
   #lease = new AbortController();
 
-  constructor(mayFail = true, delaySeconds = 0, heldBytesMax = 2 ** 28) {
+  constructor(mayFail = true, delaySeconds = 0) {
     const schedule = (milliseconds: number, task: () => void): (() => void) => {
       const timer = setTimeout(task, milliseconds);
       return () => clearTimeout(timer);
@@ -40,8 +39,7 @@ class Stage {
       canPostpone: false,
       delaySeconds: () => delaySeconds,
       mayFail: () => mayFail,
-      failuresLeft: () => this.failuresMax - this.told.filter((one) => one.startsWith('nack')).length,
-      heldBytesMax,
+      isLastAttempt: () => this.isLastAttempt,
       onAdvanced: () => {},
     });
   }
@@ -210,141 +208,83 @@ describe('a visibility timeout', () => {
 });
 
 describe('a message that is given back', () => {
-  async function giveBack(stage: Stage, ...sequences: readonly number[]): Promise<void> {
-    for (const one of sequences) await stage.groups.changeVisibility(stage.handle(one), 0, Date.now());
+  /** Gives the message back. The result tells whether its client still waits for the answer. */
+  async function giveBack(stage: Stage, sequence: number): Promise<() => Promise<boolean>> {
+    await stage.groups.changeVisibility(stage.handle(sequence), 0, Date.now());
+    const returned = stage.groups.whenReturned([stage.handle(sequence)]).then(() => false);
+    await stage.pass(0);
+    return () => Promise.race([returned, new Promise<boolean>((resolve) => setImmediate(resolve, true))]);
   }
 
-  /** Delivers each list as a group of its own. */
-  async function withGroups(...groups: readonly number[][]): Promise<Stage> {
+  async function received(): Promise<Stage> {
     const stage = new Stage();
-    for (const sequences of groups) {
-      stage.group = `${sequences[0]}`;
-      stage.deliver(...sequences);
-    }
-    await stage.pass(1);
+    stage.deliver(1, 2);
+    await stage.take();
     return stage;
   }
 
-  const range = (first: number, length: number): number[] => Array.from({ length }, (_, at) => first + at);
-
-  /** Polls so many times, and gives each message below 100 back. */
-  async function poll(stage: Stage, times: number, count: number): Promise<number[][]> {
-    const polls: number[][] = [];
-    while (polls.length < times) {
-      const taken = await stage.take(count);
-      await giveBack(stage, ...taken.filter((sequence) => sequence < 100));
-      polls.push(taken);
-    }
-    return polls;
-  }
-
-  it('comes with each next poll, without the broker', async () => {
-    const stage = await withGroups([1], [100]);
-    expect([await poll(stage, 20, 1), stage.told]).toEqual([Array(20).fill([1]), []]);
-    expect(stage.groups.readyGroups).toBe(1);
+  it('is awaited until the broker has counted its failure and delivered it again', async () => {
+    const stage = await received();
+    const waits = await giveBack(stage, 1);
+    await stage.pass(1);
+    expect([stage.told, await waits()]).toEqual([['nack 1'], true]);
+    stage.deliver(1, 2);
+    expect([await waits(), await stage.take()]).toEqual([false, [1]]);
   });
 
-  it('comes with the whole batch that was given back, before later messages of its group', async () => {
-    const stage = await withGroups([1, 2], [3, 4], [100]);
-    expect(await poll(stage, 1, 4)).toEqual([[1, 2, 3, 4]]);
-    stage.group = '1';
-    stage.deliver(1, 2, 5, 6, 7);
-    expect((await stage.take(4)).sort()).toEqual([1, 2, 3, 4]);
+  it.each([
+    ['2 s have passed', (stage: Stage) => stage.pass(2)],
+    ['the receiver closes', (stage: Stage) => stage.groups.clear()],
+    [
+      'another endpoint has given it to a poll',
+      (stage: Stage) =>
+        stage.log.change(stage.handle(1).split('.')[1], (row) => {
+          row.receipts = row.receipts.map((one) => ({ ...one, id: 'newer' }));
+        }),
+    ],
+  ])('is not awaited once %s', async (_what, event) => {
+    const stage = await received();
+    const waits = await giveBack(stage, 1);
+    await event(stage);
+    expect(await waits()).toBe(false);
   });
 
-  it('comes at once when the message before it is deleted', async () => {
-    const stage = await withGroups([1, 2], [100]);
-    await stage.take(2);
-    await giveBack(stage, 2);
-    void stage.delete(1);
-    expect(await stage.take(1)).toEqual([2]);
+  it('is not awaited behind a message in flight, or after its last attempt', async () => {
+    const stage = await received();
+    expect(await (await giveBack(stage, 2))()).toBe(false);
+    stage.isLastAttempt = true;
+    expect([await (await giveBack(stage, 1))(), stage.told]).toEqual([false, ['nack 1']]);
   });
 
-  it('leaves every second poll of one message to other groups after 20 receives', async () => {
-    const stage = await withGroups([1], [100], [101]);
-    expect((await poll(stage, 26, 1)).slice(19).flat()).toEqual([1, 100, 1, 101, 1, 1, 1]);
+  it('delays a poll by at most 200 ms', async () => {
+    const stage = await received();
+    const waits = await giveBack(stage, 1);
+    const polled = vi.fn();
+    void stage.groups.returning.waitBriefly().then(polled);
+    await stage.pass(0.1);
+    expect(polled).not.toHaveBeenCalled();
+    await stage.pass(0.1);
+    expect([polled.mock.calls.length, await waits()]).toEqual([1, true]);
   });
 
-  it('comes with each larger poll after 20 receives, and leaves half of it to other groups', async () => {
-    const stage = await withGroups(range(1, 4), [100], [101], [102]);
-    expect((await poll(stage, 22, 4)).slice(19)).toEqual([
-      [1, 2, 3, 4],
-      [1, 2, 100, 101],
-      [1, 2, 3, 102],
-    ]);
-  });
-
-  it('goes back to the broker after 20 receives if the memory is full', async () => {
-    const stage = new Stage(true, 0, 1);
+  it('comes with each next poll 20 times, and then at every second turn, so that it starves no group', async () => {
+    const stage = new Stage();
     stage.deliver(1);
-    expect([(await poll(stage, 21, 1)).flat().length, stage.told]).toEqual([20, ['nack 1']]);
-  });
-
-  it('has all its failures reported after its last receive, and then begins anew', async () => {
-    const stage = await withGroups([1]);
-    stage.failuresMax = 4;
-    await stage.take();
-    await stage.pass(30);
-    stage.deliver(1);
-    expect([await poll(stage, 3, 1), stage.told.length]).toEqual([[[1], [1], [1]], 1]);
-    for (const reports of [2, 3, 4]) {
-      expect([await stage.take(), stage.told.length]).toEqual([[], reports]);
-      // After the last report, an operator retries the parked group.
-      if (reports === 4) stage.told.length = 0;
-      stage.deliver(1);
+    for (const sequence of [2, 3, 4]) {
+      stage.group = `other ${sequence}`;
+      stage.deliver(sequence);
     }
-    expect((await poll(stage, 5, 1)).flat()).toEqual([1, 1, 1, 1]);
-  });
-
-  it('counts no failure for the later messages of its batch', async () => {
-    const stage = await withGroups([1, 2]);
-    stage.failuresMax = 2;
-    await poll(stage, 1, 2);
-    await stage.take(1);
-    void stage.delete(1);
-    expect((await poll(stage, 3, 1)).flat()).toEqual([2, 2]);
-  });
-
-  describe('while its group is not here', () => {
-    /** The result tells whether the endpoint still expects the group. */
-    async function expected(): Promise<[Stage, () => Promise<boolean>]> {
-      const stage = await withGroups([1]);
-      await stage.take();
-      stage.groups.clear();
-      await giveBack(stage, 1);
-      stage.groups.expectAll();
-      const returned = stage.groups.returning.wait().then(() => false);
-      const later = () => new Promise<boolean>((resolve) => setImmediate(resolve, true));
-      return [stage, () => Promise.race([returned, later()])];
+    stage.group = 'g';
+    await stage.pass(1);
+    const turns = await stage.take(1);
+    while (turns.length < 25) {
+      if (turns.at(-1) === 1) {
+        await giveBack(stage, 1);
+        stage.deliver(1);
+      }
+      turns.push(...(await stage.take(1)));
     }
-
-    it.each([
-      ['the broker delivers it', (stage: Stage) => stage.deliver(1)],
-      ['2 s have passed', (stage: Stage) => stage.pass(2)],
-      ['the receiver closes', (stage: Stage) => stage.groups.clear()],
-      [
-        'another endpoint has given it to a poll',
-        (stage: Stage) =>
-          stage.log.change(stage.handle(1).split('.')[1], (row) => {
-            row.receipts = row.receipts.map((one) => ({ ...one, id: 'newer' }));
-          }),
-      ],
-    ])('is expected until %s', async (_what, event) => {
-      const [stage, waits] = await expected();
-      expect(await waits()).toBe(true);
-      await event(stage);
-      expect(await waits()).toBe(false);
-    });
-
-    it('delays a request by at most 200 ms', async () => {
-      const [stage, waits] = await expected();
-      const answered = vi.fn();
-      void stage.groups.expect(stage.handle(1)).then(answered);
-      await stage.pass(0.1);
-      expect(answered).not.toHaveBeenCalled();
-      await stage.pass(0.1);
-      expect([answered.mock.calls.length, await waits()]).toEqual([1, true]);
-    });
+    expect(turns).toEqual([...Array(20).fill(1), 2, 1, 3, 1, 4]);
   });
 });
 
