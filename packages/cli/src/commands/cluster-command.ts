@@ -1,6 +1,11 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Admin } from '@seriatim/client';
-import type { DescribeClusterResponse, NodeInfo, PartitionInfo } from '@seriatim/protocol';
+import { type Admin, SeriatimError } from '@seriatim/client';
+import type {
+  DescribeClusterResponse,
+  DescribeTopicResponse,
+  NodeInfo,
+  PartitionInfo,
+} from '@seriatim/protocol';
 import { count } from '@seriatim/protocol/words';
 import { callOf, withAdmin, withSubscriptions } from '../options/clients.ts';
 import type { CommonOptions } from '../options/usage.ts';
@@ -103,14 +108,13 @@ async function statusOf(admin: Admin, options: CommonOptions): Promise<Status> {
   const cluster = await admin.describeCluster(callOf(options));
   // Only the description of a topic says how far its replicas are.
   const names = [...new Set(cluster.partitions.map(({ topic }) => topic))];
-  const described = await Promise.all(names.map((name) => admin.describeTopic(name, callOf(options))));
-  const topics = names.map((name, at) => {
-    const { topic, partitions = [] } = described[at] ?? {};
-    return {
-      name,
-      partitions,
-      lacksReplicas: partitions.some(({ replicas }) => replicas.length < (topic?.replicas ?? 0)),
-    };
+  const described = await Promise.all(names.map((name) => describeIfExists(admin, name, options)));
+  const topics = names.flatMap((name, at) => {
+    const found = described[at];
+    if (found === undefined) return [];
+    const { topic, partitions } = found;
+    const lacksReplicas = partitions.some(({ replicas }) => replicas.length < (topic?.replicas ?? 0));
+    return { name, partitions, lacksReplicas };
   });
   const isHealthy =
     cluster.nodes.every(({ alive }) => alive) &&
@@ -119,6 +123,18 @@ async function statusOf(admin: Admin, options: CommonOptions): Promise<Status> {
     cluster.nodes.some(({ id }) => id === cluster.meta?.leader) &&
     topics.every(({ partitions }) => partitions.every((one) => !isSilent(one) && lagOf(one) === ''));
   return { ...cluster, topics, isHealthy };
+}
+
+/** Undefined: the topic was deleted after the cluster had listed it. */
+function describeIfExists(
+  admin: Admin,
+  name: string,
+  options: CommonOptions,
+): Promise<DescribeTopicResponse | undefined> {
+  return admin.describeTopic(name, callOf(options)).catch((error: unknown) => {
+    if (error instanceof SeriatimError && error.code === 'UNKNOWN_TOPIC') return undefined;
+    throw error;
+  });
 }
 
 async function writeStatus(
