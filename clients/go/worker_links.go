@@ -11,6 +11,9 @@ import (
 // Many proxies allow 100 calls on a connection. Further calls wait, and sends need some too.
 const linkWorkersMax = 64
 
+// Other processes may need the few connections that an identity has. A node allows 1,024 calls.
+const identityLinkWorkersMax = 1000
+
 // A probe must leave the worker's stream enough of silenceMax.
 const probeTimeout = 2 * time.Second
 
@@ -38,7 +41,11 @@ func (c *Client) placeWorker(ctx context.Context, shared *link) *link {
 func (c *Client) reserveWorker(shared *link) *link {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	hasSpace := func(l *link) bool { return l.workers < linkWorkersMax }
+	workersMax := linkWorkersMax
+	if c.config.Token != "" || c.config.TLS != nil {
+		workersMax = identityLinkWorkersMax
+	}
+	hasSpace := func(l *link) bool { return l.workers < workersMax }
 	chosen := shared
 	if !hasSpace(shared) {
 		if at := slices.IndexFunc(shared.added, hasSpace); at >= 0 {

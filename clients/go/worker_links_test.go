@@ -13,9 +13,10 @@ import (
 )
 
 // startWorkers gives the numbers of workers on the connections of one client, in rising order.
-func startWorkers(n *fakeNode, count int) []int {
+func startWorkers(n *fakeNode, token string, count int) []int {
 	n.createTopic = func(context.Context) error { return nil }
 	client, workers := n.client(), map[string]int{}
+	client.config.Token = token
 	must(n.t, client.CreateTopic(n.t.Context(), &pb.CreateTopicRequest{}))
 	for range count {
 		go client.Work(n.t.Context(), WorkerConfig{}, func(context.Context, *Task) error { return nil })
@@ -31,7 +32,11 @@ func startWorkers(n *fakeNode, count int) []int {
 
 func TestManyWorkersLeaveSpaceForOtherCalls(t *testing.T) {
 	n := startNode(t, func(n *fakeNode) { n.server = []grpc.ServerOption{grpc.MaxConcurrentStreams(100)} })
-	equal(t, startWorkers(n, 130), []int{2, 64, 64})
+	equal(t, startWorkers(n, "", 130), []int{2, 64, 64})
+}
+
+func TestWorkersOfAnIdentityLeaveItsConnectionsToOthers(t *testing.T) {
+	equal(t, startWorkers(startNode(t, func(*fakeNode) {}), "secret", 70), []int{70})
 }
 
 func TestWorkersShareOneConnectionIfTheyGetNoOther(t *testing.T) {
@@ -43,5 +48,5 @@ func TestWorkersShareOneConnectionIfTheyGetNoOther(t *testing.T) {
 		return answer(ctx, in)
 	}
 	n := startNode(t, func(n *fakeNode) { n.server = []grpc.ServerOption{grpc.UnaryInterceptor(admit)} })
-	equal(t, startWorkers(n, 70), []int{70})
+	equal(t, startWorkers(n, "", 70), []int{70})
 }

@@ -29,9 +29,9 @@ const untilReady = (...expected: boolean[]): Promise<void> =>
 afterAll(() => rmSync(directory, { recursive: true }));
 
 async function start() {
-  const supervisor = spawn(process.execPath, command, { stdio: ['ignore', 'pipe', 'ignore'] });
+  const supervisor = spawn(process.execPath, command, { stdio: ['ignore', 'ignore', 'pipe'] });
   // The nodes inherit the pipe, so it closes only when all of them have ended.
-  supervisor.stdout.resume();
+  supervisor.stderr.resume();
   const allEnded = once(supervisor, 'close');
   onTestFinished(async () => {
     supervisor.kill();

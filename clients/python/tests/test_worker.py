@@ -145,7 +145,7 @@ def test_leaves_a_silent_node_on_a_new_connection(node, client, start, monkeypat
 
 @pytest.mark.parametrize(("connections_max", "wanted"), [(9, [1, 2, 2]), (1, [5])])
 def test_spreads_many_workers_over_the_connections_it_gets(node, client, monkeypatch, connections_max, wanted):
-    monkeypatch.setattr(_client, "CONNECTION_WORKERS_MAX", 2)
+    monkeypatch.setattr(_client, "IDENTITY_CONNECTION_WORKERS_MAX", 2)
     node.connections_max = connections_max
     workers = [Worker(client, "t", "s", print, stop_timeout=0) for _ in range(5)]
     with ThreadPoolExecutor(len(workers)) as threads:

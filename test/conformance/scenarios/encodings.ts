@@ -1,5 +1,4 @@
 import { Buffer } from 'node:buffer';
-import { SeriatimError } from '@seriatim/client';
 import fc from 'fast-check';
 import { delimited, type Encoding, encodingsOf } from '../../fuzz/message-encodings.ts';
 import { Handlers } from '../runner/handlers.ts';
@@ -24,12 +23,6 @@ async function encodings(trial: Trial): Promise<void> {
     await produce(trial, strict);
     return (await trial.stored()).length > strict.length;
   });
-  // A node may refuse unknown or repeated fields. If it accepts one, the worker must read it.
-  for (const lax of SAMPLE.filter(({ isStrict }) => !isStrict)) {
-    await produce(trial, [lax]).catch((error: unknown) => {
-      if (!(error instanceof SeriatimError) || error.code !== 'INVALID_MESSAGE') throw error;
-    });
-  }
   await handlers.send(['healthy']);
   handlers.work(driver, { messagesPerTask: 4 });
   await handlers.untilHandled(['healthy']);

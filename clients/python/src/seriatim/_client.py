@@ -26,6 +26,8 @@ CALL_SECONDS_MAX, ATTEMPT_SECONDS_MIN = 30, 3
 CONNECTION_SECONDS_MIN = 0.5
 # Many proxies allow 100 calls on a connection. Further calls wait, and sends need some too.
 CONNECTION_WORKERS_MAX = 64
+# Other processes may need the few connections that an identity has. A node allows 1,024 calls.
+IDENTITY_CONNECTION_WORKERS_MAX = 1000
 CLOSE_SECONDS_MAX = 2  # In a signal handler or a callback.
 _LOCKING_MODULES = {__name__, "seriatim._producer", "concurrent.futures._base", "logging"}
 _LOOPBACK = re.compile(r"(localhost|127(\.\d+){3}|\[::1\]):\d+")
@@ -148,8 +150,9 @@ class Client(contextlib.AbstractContextManager["Client"], contextlib.AbstractAsy
     @contextlib.contextmanager
     def _place_worker(self, shared: Connection) -> Iterator[Connection]:
         """Lends the connection for one stream: the shared one, or a further one if that is full."""
+        workers_max = IDENTITY_CONNECTION_WORKERS_MAX if self._token or self._tls else CONNECTION_WORKERS_MAX
         with self._lock:
-            place = next((one for one in (shared, *shared.added) if one.workers < CONNECTION_WORKERS_MAX), None)
+            place = next((one for one in (shared, *shared.added) if one.workers < workers_max), None)
             if place is None:
                 shared.added.append(place := self._dial(shared.endpoint))
             place.workers += 1

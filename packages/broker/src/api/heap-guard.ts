@@ -1,5 +1,6 @@
 import type { NodeId } from '@seriatim/multiraft';
 import { RefusalError, type SmallCalls } from '@seriatim/protocol';
+import { memberOf } from '../meta/membership.ts';
 import { CALL_KINDS, callPeer, type PeerCall, servePeer } from '../peer/call.ts';
 import { binary, empty, varint } from '../peer/codec.ts';
 import type { ApiContext } from './context.ts';
@@ -63,10 +64,12 @@ export class HeapGuard {
     }
   }
 
-  /** Checks the heaps of all nodes, because any of them may get the new partitions. */
+  /** Checks the heaps of all nodes that can get partitions. So draining a full node helps. */
   async admitGrowth(): Promise<void> {
     const { alive, state } = this.#context;
-    const nodes = state.nodes().filter(({ id }) => alive(id));
+    const isActive = (id: NodeId): boolean =>
+      (memberOf(state.membership, id)?.state ?? 'active') === 'active';
+    const nodes = state.nodes().filter(({ id }) => alive(id) && isActive(id));
     const uses = await Promise.all(nodes.map(async ({ id }) => ({ id, percent: await this.#ask(id) })));
     const full = uses.find(({ percent }) => percent >= USED_PERCENT_MAX);
     if (full === undefined) return;
@@ -94,4 +97,4 @@ export class HeapGuard {
 }
 
 const complaint = (node: NodeId, percent: number, what: string): string =>
-  `node ${node} uses ${percent} % of its heap, and takes no further ${what} from ${USED_PERCENT_MAX} % on; remove some, add nodes, or raise --max-old-space-size`;
+  `node ${node} uses ${percent} % of its heap, and takes no further ${what} from ${USED_PERCENT_MAX} % on; remove some, drain that node, or raise --max-old-space-size`;

@@ -308,7 +308,9 @@ class GrpcConnection implements BrokerConnection {
       await this.#prepareStreams();
       const connection = reservation.connection();
       if (connection === this) return;
-      await connection.#prepareStreams().catch((error: unknown) => {
+      // A stream that falls back never returns. So a brief failure gets a second attempt.
+      const prepared = connection.#prepareStreams().catch(() => connection.#prepareStreams());
+      await prepared.catch((error: unknown) => {
         if (this.#usable && reservation.fallBack()) return;
         if (!(error instanceof UnreachableError && this.ready())) throw error;
         const message = `the connections to ${this.#address} are full of streams, and a further one failed: ${error.message}`;

@@ -27,6 +27,8 @@ const WAIT_MILLISECONDS = 1_000;
 /** How long a stream waits for a leader before it ends with an error, milliseconds. */
 const LEADERLESS_MILLISECONDS = 5_000;
 const RETRY_MILLISECONDS = 25;
+/** Hundreds of readers can be beyond the leader's limit. Their retries must not add to its load. */
+const OVERLOADED_RETRY_MILLISECONDS = 500;
 /** Most bytes in one response; the transport's limit is twice that. */
 const RESPONSE_BYTES_MAX = 4 * 1024 * 1024;
 
@@ -113,16 +115,18 @@ export async function untilLed(
   const { clock, fitness, state } = context;
   const giveUp = clock.now() + LEADERLESS_MILLISECONDS;
   while (!signal.aborted) {
+    let pause = RETRY_MILLISECONDS;
     try {
       return await readFromLeader(context, partition, question, signal);
     } catch (error) {
       if (!(error instanceof RefusalError) || !ERRORS[error.code].retryable) throw error;
       if (clock.now() >= giveUp || fitness.trouble === 'no-quorum') throw error;
+      if (error.code === 'OVERLOADED') pause = OVERLOADED_RETRY_MILLISECONDS;
     }
     if (state.shardOwner(partition.shard) === undefined) {
       throw new RefusalError('UNKNOWN_TOPIC', 'the topic was deleted');
     }
-    await new Promise<void>((resolve) => clock.after(RETRY_MILLISECONDS, resolve));
+    await new Promise<void>((resolve) => clock.after(pause, resolve));
   }
   return null;
 }
