@@ -91,6 +91,7 @@ groups:
         expr: |
           seriatim_peer_up == 0
           unless seriatim_peer_detour > 0
+          unless on (job, instance) seriatim_node_unfit{reason="no-quorum"} == 1
           and on (job, instance) seriatim_free_bytes
           and on (job, node) seriatim_peer_up == 1
         for: 3m

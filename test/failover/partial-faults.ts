@@ -23,50 +23,44 @@ export interface PartialFault {
 const PAIRS = ROLES.flatMap((from) => ROLES.flatMap((to) => (from === to ? [] : [[from, to] as const])));
 
 export const PARTIAL_FAULTS: readonly PartialFault[] = [
-  ...PAIRS.filter(([from, to]) => ROLES.indexOf(from) < ROLES.indexOf(to)).map(([from, to]) =>
-    networkFault(`link ${from}-${to} cut`, 'link', (roles) => bothWays(roles[from], roles[to])),
+  ...PAIRS.filter(([one, other]) => ROLES.indexOf(one) < ROLES.indexOf(other)).map(([one, other]) =>
+    networkFault(`link ${one}-${other} cut`, 'link', ({ network }, roles) => {
+      network.cut(roles[one], roles[other]);
+      network.cut(roles[other], roles[one]);
+    }),
   ),
   ...PAIRS.map(([from, to]) =>
-    networkFault(`nothing from ${from} to ${to}`, 'link', (roles) => [[roles[from], roles[to]]]),
+    networkFault(`nothing from ${from} to ${to}`, 'link', ({ network }, roles) =>
+      network.cut(roles[from], roles[to]),
+    ),
   ),
   ...(['M', 'A'] as const).flatMap((role) => [
-    nodeFault(`${role} deaf`, role, (victim, other) => [[other, victim]]),
-    nodeFault(`${role} mute`, role, (victim, other) => [[victim, other]]),
-    nodeFault(`${role} isolated`, role, bothWays),
+    nodeFault(role, 'deaf'),
+    nodeFault(role, 'mute'),
+    nodeFault(role, 'isolated'),
+    networkFault(`${role} behind a firewall`, 'node', ({ network }, roles) => network.wall(roles[role])),
     { name: `${role} stalled ${STALLS} times`, play: (cluster: HalfFailingCluster) => stall(cluster, role) },
   ]),
 ];
 
-type Cut = readonly [from: number, to: number];
-
-function bothWays(one: number, other: number): readonly Cut[] {
-  return [
-    [one, other],
-    [other, one],
-  ];
-}
-
-function nodeFault(
-  name: string,
-  role: Role,
-  cutsOf: (victim: number, other: number) => readonly Cut[],
-): PartialFault {
-  return networkFault(name, 'node', ({ [role]: victim }, ids) =>
-    ids.flatMap((other) => (other === victim ? [] : cutsOf(victim, other))),
-  );
+function nodeFault(role: Role, fault: 'deaf' | 'mute' | 'isolated'): PartialFault {
+  return networkFault(`${role} ${fault}`, 'node', ({ ids, network }, { [role]: victim }) => {
+    for (const other of ids.filter((id) => id !== victim)) {
+      if (fault !== 'mute') network.cut(other, victim);
+      if (fault !== 'deaf') network.cut(victim, other);
+    }
+  });
 }
 
 function networkFault(
   name: string,
   kind: keyof typeof AFTER_MILLISECONDS,
-  cutsOf: (roles: Roles, ids: readonly number[]) => readonly Cut[],
+  strike: (cluster: HalfFailingCluster, roles: Roles) => void,
 ): PartialFault {
   const play = async (cluster: HalfFailingCluster): Promise<void> => {
     await cluster.calm();
-    const cuts = cutsOf(await rolesIn(cluster), cluster.ids);
-    await suffer(cluster, () => {
-      for (const [from, to] of cuts) cluster.network.cut(from, to);
-    });
+    const roles = await rolesIn(cluster);
+    await suffer(cluster, () => strike(cluster, roles));
     cluster.network.heal();
     await cluster.use(AFTER_MILLISECONDS[kind]);
     await cluster.finish();

@@ -12,11 +12,14 @@ export interface PeerPlaces {
 class Flow {
   readonly from: number;
   readonly to: number;
+  /** The node that has accepted the connection. */
+  readonly acceptor: number;
   readonly #source: Socket;
   readonly #sink: Socket;
   #isOpen = false;
 
-  constructor(from: number, to: number, source: Socket, sink: Socket) {
+  constructor(from: number, to: number, acceptor: number, source: Socket, sink: Socket) {
+    this.acceptor = acceptor;
     this.from = from;
     this.to = to;
     this.#source = source;
@@ -49,6 +52,7 @@ export class PeerNetwork {
   readonly #places: () => PeerPlaces;
   readonly #servers: Server[] = [];
   readonly #cuts = new Set<string>();
+  readonly #walled = new Set<number>();
   #flows: Flow[] = [];
   /** Connections that were dialed across a cut. They never reach their node. */
   readonly #unanswered: Socket[] = [];
@@ -80,7 +84,14 @@ export class PeerNetwork {
     this.#review();
   }
 
+  /** A firewall drops all connections to a node's port. Those that the node dials still work. */
+  wall(node: number): void {
+    this.#walled.add(node);
+    this.#review();
+  }
+
   heal(): void {
+    this.#walled.clear();
     this.#cuts.clear();
     for (const socket of this.#unanswered.splice(0)) socket.destroy();
     this.#review();
@@ -98,7 +109,7 @@ export class PeerNetwork {
     dialed.on('error', () => {});
     if (from === 0) {
       dialed.destroy();
-    } else if (this.#isCut(from, to) || this.#isCut(to, from)) {
+    } else if (this.#walled.has(to) || this.#isCut(from, to) || this.#isCut(to, from)) {
       this.#unanswered.push(dialed);
     } else {
       const node = connect({
@@ -107,7 +118,7 @@ export class PeerNetwork {
         noDelay: true,
         allowHalfOpen: true,
       });
-      this.#flows.push(new Flow(from, to, dialed, node), new Flow(to, from, node, dialed));
+      this.#flows.push(new Flow(from, to, to, dialed, node), new Flow(to, from, to, node, dialed));
       this.#review();
     }
   }
@@ -118,6 +129,7 @@ export class PeerNetwork {
 
   #review(): void {
     this.#flows = this.#flows.filter((flow) => !flow.isOver);
-    for (const flow of this.#flows) flow.setOpen(!this.#isCut(flow.from, flow.to));
+    for (const flow of this.#flows)
+      flow.setOpen(!this.#walled.has(flow.acceptor) && !this.#isCut(flow.from, flow.to));
   }
 }

@@ -80,10 +80,15 @@ export class SilentNodes {
     if (this.#nodes.has(node)) this.#review();
   }
 
-  /** The links to the node are up again. Their handshake was an answer. */
+  /**
+   * The links to the node are up again. That is no answer by itself: a firewall can let this node
+   * dial, and still block all that the other one sends.
+   */
   connected(node: NodeId): void {
-    if (!this.#contacts.has(node)) return;
-    this.#contacts.set(node, { answeredAt: this.#now, hasAnswered: false });
+    const contact = this.#contacts.get(node);
+    if (contact === undefined) return;
+    contact.hasAnswered = false;
+    if (this.#options.peers?.isUp(node) === true) contact.answeredAt = this.#now;
     this.#review();
   }
 

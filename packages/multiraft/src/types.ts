@@ -149,7 +149,7 @@ export interface Intake {
 /** The other nodes of the cluster. */
 export interface WatchedPeers {
   all(): Iterable<NodeId>;
-  /** True while the links to the node are up. */
+  /** True while the links to the node are up, unless its frames are known not to arrive. */
   isUp(node: NodeId): boolean;
 }
 

@@ -36,6 +36,15 @@ describe('a node', () => {
     expect(pass(4, TWO, THREE)).toEqual([]);
   });
 
+  it('stays silent after a new connection while its frames do not arrive', () => {
+    const { down, pass, silent } = setUp();
+    pass(400, TWO, THREE);
+    down.add(THREE);
+    pass(48, TWO);
+    silent.connected(THREE);
+    expect([[...silent.nodes], pass(400, TWO)]).toEqual([[THREE], [THREE]]);
+  });
+
   it('that knows no heartbeats is silent only while its links are down', () => {
     const { down, pass, silent } = setUp();
     expect(pass(400, TWO)).toEqual([]);

@@ -9,6 +9,14 @@ export const TROUBLES = {
 
 export type Trouble = keyof typeof TROUBLES;
 
+interface Condition {
+  readonly trouble: Trouble | null;
+  /** This must be a new set if it has other nodes than before. */
+  readonly silent: ReadonlySet<NodeId>;
+  /** A slow disk is no trouble, but it keeps leaders away. */
+  readonly isDiskSlow: boolean;
+}
+
 /** After its last trouble or slow write, a node gets no leaders for this long. */
 const PROBATION_MILLISECONDS = 10_000;
 
@@ -51,11 +59,12 @@ export class Fitness {
     return this.#silent.has(node);
   }
 
-  /**
-   * `silent` must be a new set if it has other nodes than before. A slow disk is no trouble, but it
-   * keeps leaders away.
-   */
-  update(trouble: Trouble | null, silent: ReadonlySet<NodeId> = this.#silent, isDiskSlow = false): void {
+  /** What is left out stays as it is. */
+  update({
+    trouble = this.#trouble,
+    silent = this.#silent,
+    isDiskSlow = this.#isDiskSlow,
+  }: Partial<Condition>): void {
     if (!this.#isWell) this.#recoveredAt = this.#clock.now();
     this.#isDiskSlow = isDiskSlow;
     if (trouble === this.#trouble && silent === this.#silent) return;

@@ -208,7 +208,7 @@ function openPaths(
 }
 
 async function openConsensus(
-  { clock, config, fitness, leaders, links, log, members, node, paths, random, storage }: Base,
+  { clock, config, fitness, leaders, log, members, node, paths, random, storage }: Base,
   stops: StopList,
 ): Promise<Pick<OpenNode, 'host' | 'faults'> & { readonly silenceOf: (node: NodeId) => number }> {
   stops.add('clock', () => clock.stop());
@@ -220,7 +220,7 @@ async function openConsensus(
     transport: paths,
     store: storage.store,
     intake: new RecordGate(clock, () => storage.store.status() === 'stop'),
-    peers: { all: () => members.peers(), isUp: (peer) => paths.peerState(peer) === 'up' },
+    peers: { all: () => members.peers(), isUp: (peer) => paths.isHeard(peer) },
     random,
     config: {
       ...defaultHostConfig,
@@ -234,7 +234,7 @@ async function openConsensus(
     },
   });
   stops.add('consensus', () => raft.stop());
-  watchFitness({ clock, fitness, leaders, links, log, members }, raft);
+  watchFitness({ clock, fitness, leaders, log, members, paths }, raft);
   return { host: observedHost(raft, leaders), faults, silenceOf: (peer) => raft.silenceMilliseconds(peer) };
 }
 

@@ -70,11 +70,8 @@ export class LinkHealth {
   }
 
   heard(beacon: Beacon): void {
-    if (beacon.bootNumber !== this.#beacon?.bootNumber) {
-      // The end of a process breaks its connections, and that says nothing about the link.
-      this.#brokeAtTick = Number.NEGATIVE_INFINITY;
-      this.#brokenUntilTick = 0;
-    }
+    // The end of a process breaks its connections, and that says nothing about the link.
+    if (beacon.bootNumber !== this.#beacon?.bootNumber) this.forgetBreaks();
     this.#beacon = beacon;
     this.#silentTicks = 0;
     if (!beacon.hearsYou) this.#workingTicks = 0;
@@ -94,6 +91,11 @@ export class LinkHealth {
     const isRepeated = this.#ticks - this.#brokeAtTick < BREAK_MEMORY_TICKS;
     if (isRepeated) this.#brokenUntilTick = this.#ticks + BROKEN_TICKS;
     this.#brokeAtTick = this.#ticks;
+  }
+
+  forgetBreaks(): void {
+    this.#brokeAtTick = Number.NEGATIVE_INFINITY;
+    this.#brokenUntilTick = 0;
   }
 
   detourClosed(): void {

@@ -150,9 +150,13 @@ export class PeerLinks implements PeerTransport {
     for (const handler of this.#stateHandlers) handler(node, 'down');
   }
 
-  /** Drops the frames that have not reached the node yet, and dials it again. */
+  /**
+   * Drops the frames that have not reached the node yet, and dials it again. It also closes the
+   * node's own connections, so that the node ends the calls whose answers are lost.
+   */
   reset(node: NodeId): void {
     for (const link of this.#peers.get(node)?.links.values() ?? []) link.reset('the node does not answer');
+    for (const link of this.#heard(node)) link.close(null);
   }
 
   /**

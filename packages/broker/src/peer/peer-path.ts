@@ -18,7 +18,7 @@ const DEAD_TICKS = 15;
 export interface PathPorts {
   readonly node: NodeId;
   /** The direct links. */
-  readonly links: PeerTransport & { peerState(node: NodeId): PeerState };
+  readonly links: PeerTransport & { peerState(node: NodeId): PeerState; reset(node: NodeId): void };
   readonly bootNumber: () => number;
   /** The check of a handshake. Null: the node is accepted, and its boot number is durable. */
   readonly admit: (node: NodeId, bootNumber: number) => Promise<string | null>;

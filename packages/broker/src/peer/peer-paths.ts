@@ -52,6 +52,19 @@ export class PeerPaths implements PeerTransport {
     return this.#paths.get(node)?.state ?? this.#options.links.peerState(node);
   }
 
+  /** True if the node is up, unless its beacons have stopped and it has no detour. */
+  isHeard(node: NodeId): boolean {
+    const path = this.#paths.get(node);
+    const isLost = path !== undefined && path.via === null && path.link.hasFailed;
+    return this.peerState(node) === 'up' && !isLost;
+  }
+
+  /** Breaks the direct connections with a node. That says nothing about the link. */
+  reset(node: NodeId): void {
+    this.#options.links.reset(node);
+    this.#paths.get(node)?.link.forgetBreaks();
+  }
+
   /** The node that passes on the frames for `node`; null: there is no detour. */
   via(node: NodeId): NodeId | null {
     return this.#paths.get(node)?.via ?? null;

@@ -68,12 +68,12 @@ describe('catching up with the meta shard', () => {
 
   test('works with a stalled disk while the node is not behind, and never without a quorum', async () => {
     meta.lead(1);
-    fitness.update('stalled-disk');
+    fitness.update({ trouble: 'stalled-disk' });
     expect(await catchUp(2)).toBe('current');
     meta.slow.add(2);
     meta.apply(topicCommand('orders', 1, 3));
     expect(await catchUp(2)).toBe('NOT_READY');
-    fitness.update('no-quorum');
+    fitness.update({ trouble: 'no-quorum' });
     expect(await catchUp(3)).toBe('NOT_READY');
   });
 

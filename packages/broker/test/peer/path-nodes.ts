@@ -64,6 +64,7 @@ export class PathNodes {
           this.loses(id, to, Buffer.concat(parts)) || links.send(to, channel, parts),
         onFrame: (handler) => links.onFrame(handler),
         onPeerState: (handler) => links.onPeerState(handler),
+        reset: (peer) => this.network.redial(id as NodeId, peer),
         drain: (drained) => links.drain(drained),
         peerState: (peer) => states.get(peer) ?? 'down',
       },

@@ -171,8 +171,7 @@ export class SimulatedCluster {
         known.delete(peer);
         network.noticeSoon();
       },
-      // A simulated cut drops frames, so none waits in it.
-      reset: () => {},
+      reset: (peer) => network.redial(node, peer),
       peerState: (peer) => states.get(peer) ?? 'down',
       status: async (peer) => {
         await process.sleep(2);

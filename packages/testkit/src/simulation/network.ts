@@ -201,6 +201,20 @@ export class SimulatedNetwork {
     this.#breakPath(b, a);
   }
 
+  /** A node breaks its connections with another one, and both dial again when they notice it. */
+  redial(from: NodeId, to: NodeId): void {
+    this.reset(from, to);
+    for (const [node, other] of [
+      [from, to],
+      [to, from],
+    ] as const) {
+      const end = this.#ends.get(node);
+      const notices = node === from || !this.#isCut(from, to);
+      if (notices && end?.states.get(other) === 'up') this.#setState(end, other, 'down');
+    }
+    this.noticeSoon();
+  }
+
   /** @internal */
   send(end: SimulatedTransport, to: NodeId, channel: Channel, parts: readonly Uint8Array[]): boolean {
     if (end.process.dead || (end.states.get(to) ?? 'down') !== 'up') return false;
@@ -284,15 +298,18 @@ export class SimulatedNetwork {
       for (const other of this.#nodes) {
         if (other === end.node) continue;
         const state = this.#stateOf(end.node, other);
-        if (end.states.get(other) === state) continue;
-        end.states.set(other, state);
-        if (state === 'refused' && this.#ends.has(other)) this.refusals += 1;
-        end.changedAt.set(other, this.#scheduler.now);
-        this.#scheduler.soon('frame', end.process, () => {
-          for (const handler of end.stateHandlers) handler(other, state);
-        });
+        if (end.states.get(other) !== state) this.#setState(end, other, state);
       }
     }
+  }
+
+  #setState(end: SimulatedTransport, other: NodeId, state: PeerState): void {
+    end.states.set(other, state);
+    if (state === 'refused' && this.#ends.has(other)) this.refusals += 1;
+    end.changedAt.set(other, this.#scheduler.now);
+    this.#scheduler.soon('frame', end.process, () => {
+      for (const handler of end.stateHandlers) handler(other, state);
+    });
   }
 
   /** A node is let in when its boot number is durable on the other side. */

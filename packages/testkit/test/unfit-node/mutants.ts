@@ -70,6 +70,13 @@ export const mutants: readonly OperationMutant[] = [
     edits: edit('broker/src/partition/dispatch/lease-recovery.ts', 'if (silence === 0) return;', 'return;'),
   },
   {
+    name: 'a deaf node takes its own new connections for answers',
+    rule: 'says so',
+    actions: 'deaf,other,3',
+    seed: 1,
+    edits: edit('broker/src/peer/peer-paths.ts', ' && !isLost', ''),
+  },
+  {
     name: 'a node gets leaders as soon as it is well',
     rule: 'probation',
     actions: 'isolated,other,3',

@@ -49,8 +49,9 @@ export class OperationAdmin {
     let moved = 0;
     await assigner.wake(topic, groups, deadline);
     for (let left = groups; left.length > 0; ) {
+      const isFirstRound = left === groups;
       const moving = this.#move(topic, left, to, deadline);
-      await (left === groups ? moving : laterStep(moving));
+      await (isFirstRound ? moving : laterStep(moving));
       // These may have gone to sleep before the move began, or after it.
       const asleep = left.filter((group) => placeOf(group) === undefined);
       moved += left.filter((group) => placeOf(group) === to).length;

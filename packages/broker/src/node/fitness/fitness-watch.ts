@@ -1,16 +1,16 @@
 import { type Clock, META_SHARD, type MultiRaft } from '@seriatim/multiraft';
 import { type Fitness, TROUBLES, type Trouble } from '../../contracts/fitness.ts';
 import type { SharedLeaderDirectory } from '../../peer/leader-directory.ts';
+import type { PeerPaths } from '../../peer/peer-paths.ts';
 import type { Logger } from '../../runtime/log.ts';
 import { RepeatLog } from '../../runtime/repeat-log.ts';
 import type { KnownMembers } from '../known-members.ts';
-import type { Links } from '../peers.ts';
 
 interface Sources {
   readonly fitness: Fitness;
   readonly leaders: Pick<SharedLeaderDirectory, 'isConnected' | 'leader' | 'onChange'>;
   readonly members: Pick<KnownMembers, 'votingPeers'>;
-  readonly links: Pick<Links, 'reset'>;
+  readonly paths: Pick<PeerPaths, 'reset'>;
   readonly clock: Clock;
   readonly log: Pick<Logger, 'warn'>;
 }
@@ -19,20 +19,21 @@ type Health = Pick<MultiRaft, 'diskHealth' | 'onHealthChange' | 'silentNodes'>;
 
 /** Keeps `fitness` current from now on. */
 export function watchFitness(sources: Sources, health: Health): void {
-  const { clock, fitness, leaders, links, log } = sources;
+  const { clock, fitness, leaders, log, paths } = sources;
   const warnings = new RepeatLog(
     (event, fields) => log.warn(fields, event),
     () => clock.now(),
   );
   const review = (): void => {
     const trouble = troubleOf(sources, health);
-    const isNew = trouble !== null && trouble !== fitness.trouble;
-    fitness.update(trouble, health.silentNodes, health.diskHealth !== 'well');
-    if (!isNew) return;
-    warnings.note(trouble, `this node ${TROUBLES[trouble]}, and sends clients to other nodes`, { trouble });
+    const isNew = trouble !== fitness.trouble;
+    const newlySilent = [...health.silentNodes].filter((node) => isNew || !fitness.isSilent(node));
+    fitness.update({ trouble, silent: health.silentNodes, isDiskSlow: health.diskHealth !== 'well' });
+    if (isNew && trouble !== null)
+      warnings.note(trouble, `this node ${TROUBLES[trouble]}, and sends clients to other nodes`, { trouble });
     // A command that waits in a connection must not arrive after its client has gone on at another
     // node. It could undo what the client has done there.
-    if (trouble === 'no-quorum') for (const node of health.silentNodes) links.reset(node);
+    if (trouble === 'no-quorum') for (const node of newlySilent) paths.reset(node);
   };
   health.onHealthChange(review);
   leaders.onChange((shard) => {

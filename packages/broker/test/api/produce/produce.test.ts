@@ -219,7 +219,7 @@ describe('OrderedProduce', () => {
       cluster.metaLeader = 0;
       // With a stalled disk, the node could still have the known group stored.
       if (trouble === 'no-quorum') cluster.leaders[0] = 0;
-      cluster.client.context.fitness.update(trouble);
+      cluster.client.context.fitness.update({ trouble });
       const lines: Line[] = [
         ['known', '1'],
         ['new', '1'],
@@ -237,12 +237,17 @@ describe('OrderedProduce', () => {
     cluster.addRoute('moved', 1);
     const stale = { type: 'refusal', code: 'STALE_ROUTE', message: 'moved', notApplied: true } as const;
     for (const partition of cluster.partitions.slice(1)) partition.answer = () => stale;
-    cluster.client.context.fitness.update('stalled-disk');
+    cluster.client.context.fitness.update({ trouble: 'stalled-disk' });
     const lines: Line[] = [
       ['stays', '1'],
       ['moved', '1'],
     ];
-    const stamped = request(lines, { producerId: 1, producerEpoch: 1, runLengths: [1, 1], runSequences: [1, 1] });
+    const stamped = request(lines, {
+      producerId: 1,
+      producerEpoch: 1,
+      runLengths: [1, 1],
+      runSequences: [1, 1],
+    });
     const error = await refused(cluster.client.orderedProduce(stamped, cluster.deadline()));
     expect(error).toMatchObject({ code: 'NO_META_LEADER', outcome: 'unknown' });
     // Without a producer id, a retry would store the first message again.
