@@ -87,10 +87,12 @@ export class DamagedSegments {
   }
 
   statistics(): DamageStatistics {
-    // A removed segment stays in the list until its next attempt.
-    const waiting = [...this.#damages.values()].filter(({ shard, segment }) =>
-      this.#options.find(shard)?.segments.includes(segment),
-    );
+    const shards = new Set([...this.#damages.values()].map(({ shard }) => shard));
+    // A removed segment stays in the list until its next attempt. The placeholder for the rest of a
+    // gap gets into the list only when the repair before it has ended.
+    const waiting = [...shards]
+      .flatMap((shard) => this.#options.find(shard)?.segments ?? [])
+      .filter((segment) => this.#damages.has(segment) || segment.index.isMissing);
     return { found: this.#found, restored: this.#restored, waiting: waiting.length };
   }
 
