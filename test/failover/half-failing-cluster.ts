@@ -25,7 +25,7 @@ export interface HalfFailingOptions {
   readonly ownDisks: boolean;
 }
 
-/** Real nodes with default settings and a mixed load. Their links and disks can fail. Linux only. */
+/** Real nodes on Linux, with default settings and a mixed load. Their links and disks can fail. */
 export class HalfFailingCluster {
   readonly ids: readonly number[];
   readonly network: PeerNetwork;

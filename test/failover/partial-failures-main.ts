@@ -1,6 +1,6 @@
 /**
- * `npm run bench -- partial-failures [--nodes N] [--tls] [--only PATTERN]`: the longest wait of each
- * kind of work, in milliseconds, with each partial fault. It needs root on Linux.
+ * `npm run bench -- partial-failures [--nodes N] [--tls] [--only PATTERN]`: the longest wait of
+ * each kind of work, in milliseconds, with each partial fault. It needs root on Linux.
  */
 import { parseArgs } from 'node:util';
 import { WORK_KINDS } from '@seriatim/testkit';

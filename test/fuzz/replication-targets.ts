@@ -88,6 +88,7 @@ export const REPLICATION_TARGETS: readonly Target[] = [
         silenceTicks: 9,
         random: () => 0.5,
         find: () => undefined,
+        onAnswer: () => {},
       });
       quiescence.receive(PEER, decodeHeartbeat(bytes));
       // A repeated frame must get no second answer.

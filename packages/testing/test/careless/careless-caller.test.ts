@@ -24,6 +24,7 @@ const INTERNAL = [
   'link',
   'pick',
   'learn',
+  'refused',
   'refresh',
   'retrying',
   'onClose',
