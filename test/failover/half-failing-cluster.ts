@@ -105,11 +105,13 @@ export class HalfFailingCluster {
   async calm(): Promise<void> {
     await until('a calm cluster', WAIT_MILLISECONDS_MAX, async () => {
       const metrics = await Promise.all(this.ids.map((id) => this.metrics(id)));
-      if (metrics.some((text) => /^seriatim_(node_unfit|peer_detour)\S* [1-9]/m.test(text))) return false;
+      const trouble = /^seriatim_(node_unfit|peer_detour)\S* [1-9].*/m.exec(metrics.join('\n'));
+      if (trouble !== null) throw new Error(trouble[0]);
       const { id: meta } = await this.nodes.metaLeader();
       const [quiet, light] = [await this.#leaders(this.quiet), await this.#leaders(this.light)];
       const isGathered = this.ids.length > 3 || light.every((leader) => leader === meta);
-      return isGathered && this.ids.every((id) => quiet.includes(id));
+      if (isGathered && this.ids.every((id) => quiet.includes(id))) return true;
+      throw new Error(`the leaders are ${quiet} and ${light}, and ${meta} for meta`);
     });
   }
 

@@ -6,7 +6,7 @@ import { parseArgs } from 'node:util';
 import { WORK_KINDS } from '@seriatim/testkit';
 import { volumesUnavailable } from '../support/ext4-volume.ts';
 import { HalfFailingCluster } from './half-failing-cluster.ts';
-import { PARTIAL_FAULTS } from './partial-faults.ts';
+import { DISK_FAULTS, NETWORK_FAULTS, type PartialFault } from './partial-faults.ts';
 
 const WAIT_MILLISECONDS_MAX = 3_000;
 const WARM_UP_MILLISECONDS = 5_000;
@@ -23,32 +23,43 @@ if (unavailable !== null) throw new Error(unavailable);
 
 const printRow = (cells: readonly unknown[]): void => console.log(`| ${cells.join(' | ')} |`);
 
-const cluster = await HalfFailingCluster.start({
-  nodes: Number(flags.nodes),
-  tls: flags.tls,
-  ownDisks: true,
-});
-// A node can't even be killed while its disk is stalled.
-for (const signal of ['SIGINT', 'SIGTERM'])
-  process.once(signal, () => void cluster.close().then(() => process.exit(1)));
+const isWanted = ({ name }: PartialFault): boolean => new RegExp(flags.only).test(name);
+const violations: string[] = [];
 let worst = 0;
-try {
-  await cluster.use(WARM_UP_MILLISECONDS);
-  await cluster.finish();
-  cluster.takeLongest();
-  printRow(['Fault', ...WORK_KINDS]);
-  console.log(`${'|---'.repeat(WORK_KINDS.length + 1)}|`);
-  for (const { name, play } of PARTIAL_FAULTS.filter(({ name }) => new RegExp(flags.only).test(name))) {
-    await play(cluster);
-    const longest = cluster.takeLongest();
-    const cells = WORK_KINDS.map((kind) => longest[kind] ?? Number.POSITIVE_INFINITY);
-    worst = Math.max(worst, ...cells);
-    printRow([name, ...cells]);
+
+/** Plays the faults one after another on a new cluster, and prints their rows. */
+async function measure(faults: readonly PartialFault[]): Promise<void> {
+  if (faults.length === 0) return;
+  const cluster = await HalfFailingCluster.start({
+    nodes: Number(flags.nodes),
+    tls: flags.tls,
+    ownDisks: true,
+  });
+  // A node can't even be killed while its disk is stalled.
+  const stop = (): void => void cluster.close().then(() => process.exit(1));
+  process.once('SIGINT', stop).once('SIGTERM', stop);
+  try {
+    await cluster.use(WARM_UP_MILLISECONDS);
+    await cluster.finish();
+    cluster.takeLongest();
+    for (const { name, play } of faults) {
+      await play(cluster);
+      const longest = cluster.takeLongest();
+      const cells = WORK_KINDS.map((kind) => longest[kind] ?? Number.POSITIVE_INFINITY);
+      worst = Math.max(worst, ...cells);
+      printRow([name, ...cells]);
+    }
+    violations.push(...cluster.violations);
+  } finally {
+    process.off('SIGINT', stop).off('SIGTERM', stop);
+    await cluster.close();
   }
-  const { violations } = cluster;
-  console.log(`\nThe longest wait: ${worst} ms. Violations: ${violations.length}.`);
-  for (const violation of violations.slice(0, 20)) console.log(violation);
-  process.exitCode = worst <= WAIT_MILLISECONDS_MAX && violations.length === 0 ? 0 : 1;
-} finally {
-  await cluster.close();
 }
+
+printRow(['Fault', ...WORK_KINDS]);
+console.log(`${'|---'.repeat(WORK_KINDS.length + 1)}|`);
+await measure(NETWORK_FAULTS.filter(isWanted));
+for (const fault of DISK_FAULTS.filter(isWanted)) await measure([fault]);
+console.log(`\nThe longest wait: ${worst} ms. Violations: ${violations.length}.`);
+for (const violation of violations.slice(0, 20)) console.log(violation);
+process.exitCode = worst <= WAIT_MILLISECONDS_MAX && violations.length === 0 ? 0 : 1;
