@@ -68,6 +68,7 @@ const LONG_PROOFS = {
   damage: ['damage/', 'disks/'],
   failover: ['failover/', 'costs/'],
   installers: ['programs/install'],
+  limits: ['integration/limits'],
   integration: ['integration/', 'sdk/'],
   kubernetes: ['kubernetes/'],
   ledger: ['steps/', 'timers/'],

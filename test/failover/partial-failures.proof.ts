@@ -41,5 +41,5 @@ test('a deletion that waited in a cut link does not hit the next topic of that n
   network.heal();
 
   await cluster.calm();
-  expect((await topics.get('again')).id).toBe(id);
+  expect((await topics.get('again')).topic?.id).toBe(id);
 });
