@@ -5,7 +5,7 @@ testMutants(
   {
     name: 'the simulation',
     program: 'testkit/src/bin/simulate.ts',
-    search: () => ({ seed: 1, count: 60, args: ['--first'], found: /^seed (\d+) at/m }),
+    search: ({ seed = 1 }) => ({ seed, count: 60, args: ['--first'], found: /^seed (\d+) at/m }),
   },
   mutants,
 );

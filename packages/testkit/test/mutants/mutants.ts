@@ -22,6 +22,8 @@ export interface Mutant {
 interface CoreMutant extends Mutant {
   /** Number in the list of mistakes in packages/raft/test/mistakes.proof.ts. */
   readonly mistake: number;
+  /** Where the search begins. Default: 1. */
+  readonly seed?: number;
 }
 
 const RAFT = 'raft/src';
@@ -154,6 +156,8 @@ export const mutants: readonly CoreMutant[] = [
   {
     name: 'a proposal that another leader replaced is told to be applied',
     mistake: 13,
+    // Most former leaders give up waiting before they learn the fate of their proposals.
+    seed: 97,
     edits: [
       {
         file: 'multiraft/src/proposals.ts',

@@ -30,7 +30,7 @@ export const mutants: readonly OperationMutant[] = [
   {
     name: 'calls to a silent node stay open',
     rule: 'in time',
-    actions: 'deaf,other,3',
+    actions: 'mute,other,3',
     seed: 1,
     edits: edit('broker/src/node/wiring.ts', 'watchedCalls(framed, fitness)', 'framed'),
   },
