@@ -98,8 +98,8 @@ export class Api {
       // It may run again after a catch-up, and the rule may then need more.
       this.#check(name, caller, request);
       if (REFUSED_WHILE_CLOSING.has(name)) this.#checkOpen();
-      if (this.heapGuard.isGrowth(name, request)) await this.heapGuard.admitGrowth();
-      return this.#answers[name](audited ? signed(request, caller) : request, deadline, caller);
+      const call = () => this.#answers[name](audited ? signed(request, caller) : request, deadline, caller);
+      return this.heapGuard.admit(name, request, call);
     };
     const answered = confirmAbsence(answer, () => this.#context.catchUp(deadline));
     if (audited) {

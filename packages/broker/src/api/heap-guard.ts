@@ -4,6 +4,7 @@ import { memberOf } from '../meta/membership.ts';
 import { CALL_KINDS, callPeer, type PeerCall, servePeer } from '../peer/call.ts';
 import { binary, empty, varint } from '../peer/codec.ts';
 import type { ApiContext } from './context.ts';
+import { addedBytes, presentBytes } from './heap-estimate.ts';
 import { AbsentError } from './look-up.ts';
 
 /** From this percentage of the heap on, the rest is kept for what the node already serves. */
@@ -23,6 +24,7 @@ export const HEAP_USE: PeerCall<null, number> = {
 interface Heap {
   /** From 0 to 1. */
   readonly usedPart: number;
+  readonly bytesMax: number;
 }
 
 /**
@@ -32,6 +34,8 @@ interface Heap {
 export class HeapGuard {
   readonly #context: ApiContext;
   #heap: Heap | null = null;
+  /** The estimate for the admitted calls that are under way. */
+  #growingBytes = 0;
 
   constructor(context: ApiContext) {
     this.#context = context;
@@ -42,30 +46,35 @@ export class HeapGuard {
     servePeer(this.#context.calls, HEAP_USE, async () => this.#usedPercent);
   }
 
-  /** True if the call needs {@link admitGrowth}: it adds partitions or a subscription. */
-  isGrowth(name: keyof SmallCalls, request: unknown): boolean {
-    if (this.#heap === null) return false;
-    const { state } = this.#context;
-    switch (name) {
-      case 'CreateTopic':
-        return state.topic((request as SmallCalls[typeof name][0]).name) === undefined;
-      case 'AlterTopic': {
-        const wanted = request as SmallCalls[typeof name][0];
-        const topic = state.topic(wanted.name);
-        return topic !== undefined && wanted.partitions > topic.partitions.length;
-      }
-      case 'CreateSubscription': {
-        const wanted = request as SmallCalls[typeof name][0];
-        const topic = state.topic(wanted.topic);
-        return topic !== undefined && state.subscription(topic.id, wanted.name) === undefined;
-      }
-      default:
-        return false;
+  /** Runs a call, unless it would add partitions or a subscription for which there is no space. */
+  admit<T>(name: keyof SmallCalls, request: unknown, call: () => T | Promise<T>): T | Promise<T> {
+    const bytes = this.#heap === null ? 0 : addedBytes(this.#context.state, name, request);
+    return bytes === 0 ? call() : this.#grow(bytes, call);
+  }
+
+  async #grow<T>(bytes: number, call: () => T | Promise<T>): Promise<T> {
+    await this.#checkMeasured();
+    this.#checkEstimated(bytes);
+    this.#growingBytes += bytes;
+    try {
+      return await call();
+    } finally {
+      this.#growingBytes -= bytes;
     }
   }
 
+  /** Assumes that all nodes have this node's heap, and equal shares. */
+  #checkEstimated(bytes: number): void {
+    const { state } = this.#context;
+    const heapBytes = (this.#heap?.bytesMax ?? Number.POSITIVE_INFINITY) * (state.nodes().length || 1);
+    const percent = Math.floor((100 * (presentBytes(state) + this.#growingBytes + bytes)) / heapBytes);
+    if (percent < USED_PERCENT_MAX) return;
+    const message = `with this call, partitions and subscriptions would take about ${percent} % of each node's heap, and the limit is ${USED_PERCENT_MAX} %; use fewer partitions, add nodes, or raise --max-old-space-size`;
+    throw new AbsentError('OVERLOADED', message);
+  }
+
   /** Checks the heaps of all nodes that can get partitions. So draining a full node helps. */
-  async admitGrowth(): Promise<void> {
+  async #checkMeasured(): Promise<void> {
     const { alive, state } = this.#context;
     const isActive = (id: NodeId): boolean =>
       (memberOf(state.membership, id)?.state ?? 'active') === 'active';

@@ -10,7 +10,7 @@ const SEMI_SPACE_PART = 1 / 128;
 /** Measures how much of the JavaScript heap is needed. V8 ends the process if the heap is full. */
 export class HeapWatch {
   readonly #observer: PerformanceObserver;
-  readonly #bytesMax = oldGenerationBytesMax(getHeapStatistics().heap_size_limit, [
+  readonly bytesMax: number = oldGenerationBytesMax(getHeapStatistics().heap_size_limit, [
     process.env['NODE_OPTIONS'] ?? '',
     ...process.execArgv,
   ]);
@@ -28,7 +28,7 @@ export class HeapWatch {
 
   /** The part of the limit that was in use after the last full collection, or is now if less. */
   get usedPart(): number {
-    return Math.min(this.#bytesAfterCollection, getHeapStatistics().used_heap_size) / this.#bytesMax;
+    return Math.min(this.#bytesAfterCollection, getHeapStatistics().used_heap_size) / this.bytesMax;
   }
 
   stop(): void {

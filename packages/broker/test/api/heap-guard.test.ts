@@ -29,13 +29,14 @@ function setUp(...usedParts: readonly number[]) {
   const cluster = new FakeCluster(2, 2);
   cluster.definitions.set(definition(1));
   const context = cluster.context(node(1));
-  const succeed = async () => cluster.topic;
+  const succeed = () => new Promise<typeof cluster.topic>((resolve) => setImmediate(resolve, cluster.topic));
   const client = apiClient({
     ...context,
     admin: { ...context.admin, createTopic: succeed, alterTopic: succeed },
   });
   const apis = [client.api, cluster.clients[1]?.api];
-  for (const [at, usedPart] of usedParts.entries()) apis[at]?.heapGuard.watch({ usedPart });
+  for (const [at, usedPart] of usedParts.entries())
+    apis[at]?.heapGuard.watch({ usedPart, bytesMax: 2 ** 32 });
   const codeOf = (name: keyof SmallCalls, request: object): Promise<string> =>
     client.call(name, request as never).then(
       () => 'OK',
@@ -59,6 +60,15 @@ test.each([
   ['OK', [0.1]],
 ])('new partitions and subscriptions get %s with the heaps %j', async (code, heaps) => {
   expect(await setUp(...heaps).grow()).toEqual([code, code, code]);
+});
+
+test('an empty node refuses what would fill its heap, also if the calls come together', async () => {
+  const { client, codeOf } = setUp();
+  // Both nodes together have space for about 1,500 replicas.
+  client.api.heapGuard.watch({ usedPart: 0, bytesMax: 85_000_000 });
+  const create = (name: string, partitions: number) => codeOf('CreateTopic', { ...ORDERS, name, partitions });
+  expect(await create('wide', 1_024)).toBe('OVERLOADED');
+  expect(await Promise.all([create('a', 500), create('b', 500)])).toEqual(['OK', 'OVERLOADED']);
 });
 
 test('a full node takes calls that add nothing', async () => {
