@@ -125,6 +125,7 @@ export async function openNode(options: NodeOptions, stops: StopList, machine: M
     health: () => ({
       ...nodeHealth(config, storage, { tls }),
       clock: clock.health(),
+      isDiskStalled: base.fitness.trouble === 'stalled-disk',
       paths: paths.reports(),
     }),
     diskHasRoom: () => store.status() === 'ok',

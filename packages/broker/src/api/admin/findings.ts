@@ -79,7 +79,13 @@ export function* nodeFindings(
       'Stop no other node until it has caught up.',
     );
   }
-  if (lastSyncMilliseconds > SLOW_SYNC_MILLISECONDS) {
+  if (health.isDiskStalled === true) {
+    yield finding(
+      13,
+      `The disk of node ${id} has finished no write for more than a second.`,
+      'Other nodes do its work. Check that disk, and stop no other node meanwhile.',
+    );
+  } else if (lastSyncMilliseconds > SLOW_SYNC_MILLISECONDS) {
     yield finding(
       13,
       `The last write to the disk of node ${id} took ${about(lastSyncMilliseconds)}.`,

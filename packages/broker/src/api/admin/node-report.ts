@@ -28,6 +28,8 @@ export interface NodeHealth {
   readonly certificateExpiresAt: number | null;
   /** Nodes of earlier releases do not report it. */
   readonly clock?: ClockHealth;
+  /** Nodes of earlier releases do not report it. */
+  readonly isDiskStalled?: boolean;
   /** Leaves out peers whose state has just changed. Nodes of earlier releases do not report it. */
   readonly paths?: readonly PathReport[];
 }

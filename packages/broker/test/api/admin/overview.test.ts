@@ -21,7 +21,7 @@ const PARKED: SubscriptionFigures = {
 };
 
 /** The findings when, of three nodes, only node 1 answers. It leads `led` of two partitions. */
-function findingsWith(led: number, metaLeader: number | undefined): string[] {
+function findingsWith(led: number, metaLeader: number | undefined, isDiskStalled = false): string[] {
   const meta = new FakeMetaShard(3);
   registerNodes(meta, 3);
   meta.apply(topicCommand('t', 2, 3));
@@ -35,6 +35,7 @@ function findingsWith(led: number, metaLeader: number | undefined): string[] {
     freeBytes: 1,
     freeBytesMin: 0,
     lastSyncMilliseconds: 0,
+    isDiskStalled,
     hasStalePeers: false,
     segmentsToRepair: 0,
     certificateExpiresAt: null,
@@ -66,4 +67,10 @@ test('only warns of silent nodes, and gives exact figures, while every shard has
 test('does not know the rates while one partition has not measured them', () => {
   const sum = (ratesUnknown: boolean) => sumFigures([PARKED, { ...PARKED, ratesUnknown }]).get(1);
   expect([sum(true)?.ratesUnknown, sum(false)?.ratesUnknown]).toEqual([true, false]);
+});
+
+test('names a disk whose write has not ended', () => {
+  expect(findingsWith(2, 1, true)).toContain(
+    'warning: The disk of node 1 has finished no write for more than a second.',
+  );
 });
