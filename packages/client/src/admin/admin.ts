@@ -296,7 +296,12 @@ export class Admin extends ClusterClient {
   }
 
   async describeCluster(options: CallOptions = {}): Promise<DescribeClusterResponse> {
-    const description = await this.call('DescribeCluster', { nodesOnly: false }, callOptions(options));
+    const description = await this.majorityView(
+      'DescribeCluster',
+      { nodesOnly: false },
+      callOptions(options),
+      ({ nodes }) => nodes.map(({ alive }) => alive),
+    );
     this.cluster.learn(description);
     return description;
   }

@@ -64,10 +64,13 @@ export class RepairDesk extends ClusterClient {
     options: CallOptions = {},
   ): Promise<Overview> {
     const { topic = '', subscription: name = '' } = ONLY(only, 'only');
-    return present(
-      (await this.call('GetOverview', { topic, name }, callOptions(options))).overview,
-      'the overview',
+    const answer = await this.majorityView(
+      'GetOverview',
+      { topic, name },
+      callOptions(options),
+      ({ overview }) => overview?.nodes.map(({ answers }) => answers) ?? [],
     );
+    return present(answer.overview, 'the overview');
   }
 
   /**

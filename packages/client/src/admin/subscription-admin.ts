@@ -335,8 +335,8 @@ export class SubscriptionAdmin extends ClusterClient {
   }
 
   /**
-   * Gives the parked groups one by one. If the stream breaks, it throws and does not resume.
-   * The timeout applies only until the first page. Throws UNSUPPORTED if the node that answers is
+   * Gives the parked groups one by one. If the stream breaks, it asks again, and gives no group
+   * twice. The timeout applies to each such retry. Throws UNSUPPORTED if the node that answers is
    * too old for `cause`, `prefix`, `limit` or `after`.
    */
   parkedGroups(
@@ -359,6 +359,8 @@ export class SubscriptionAdmin extends ClusterClient {
             'the node has an earlier release, which cannot filter parked groups; upgrade it, or list all parked groups';
           throw new SeriatimError('UNSUPPORTED', message);
         },
+        // A second attempt could exceed `limit`, and such a list has only one page anyway.
+        limit > 0 ? undefined : parkedKey,
       );
     });
   }
@@ -409,3 +411,7 @@ function placeOf(topic: string, name: string): Pick<NewSubscription, 'topic' | '
 function groupIn(topic: string, name: string, group: string): ExplainGroupRequest {
   return { ...placeOf(topic, name), group: nameText(group, 'group') };
 }
+
+/** Each partition can have a group without a name. */
+const parkedKey = ({ group, partition }: ParkedGroup): string =>
+  group === '' ? `${partition}` : `/${group}`;

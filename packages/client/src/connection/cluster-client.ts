@@ -1,4 +1,4 @@
-import type { SmallCalls } from '@seriatim/protocol';
+import { RefusalError, type SmallCalls } from '@seriatim/protocol';
 import {
   abortSignal,
   type Checks,
@@ -9,15 +9,20 @@ import {
   optional,
   options as optionsOf,
 } from '../contracts/arguments.ts';
-import { SeriatimError, type SeriatimErrorCode, toSeriatimError } from '../contracts/error.ts';
+import { isRetryable, SeriatimError, type SeriatimErrorCode, toSeriatimError } from '../contracts/error.ts';
 import type { BrokerConnection, IncomingStream } from '../contracts/ports.ts';
+import { emitWarning } from '../contracts/standard-error.ts';
 import {
   type CallOptions,
   CLUSTER_CHECKS,
   ClusterConnection,
   type ClusterOptions,
+  isMinority,
   sharedCluster,
 } from './cluster-connection.ts';
+
+/** How long other nodes get to describe the cluster, if the first one is cut off. */
+const OTHER_VIEW_MILLISECONDS = 2_000;
 
 /** Options of a call that creates something. */
 export interface CreateOptions extends CallOptions {
@@ -69,7 +74,7 @@ export function beginNow<T>(begin: () => AsyncGenerator<T, void, void>): AsyncGe
 /** Passes the broker's hint on, if it gave one. */
 export function tellHint(hint: string, { onHint }: CreateOptions): void {
   if (hint === '') return;
-  if (onHint === undefined) process.emitWarning(hint, 'SeriatimWarning');
+  if (onHint === undefined) emitWarning(hint, 'SeriatimWarning');
   else onHint(hint);
 }
 
@@ -146,8 +151,33 @@ export abstract class ClusterClient {
   }
 
   /**
-   * Gives the items of a list that arrives in pages. `options` and retries apply only until the
-   * first page arrives. If the stream breaks later, the generator throws.
+   * Asks for a description of the cluster. A node that is cut off takes the others for dead, so
+   * this prefers the answer of a node that reaches a majority. `reachedIn` has a flag per node.
+   */
+  protected async majorityView<Name extends keyof SmallCalls>(
+    name: Name,
+    request: SmallCalls[Name][0],
+    options: CallOptions,
+    reachedIn: (answer: SmallCalls[Name][1]) => readonly boolean[],
+  ): Promise<SmallCalls[Name][1]> {
+    const isCutOff = (answer: SmallCalls[Name][1]): boolean => isMinority(reachedIn(answer));
+    const first = await this.call(name, request, options);
+    if (!isCutOff(first)) return first;
+    const ask = async (address: string): Promise<SmallCalls[Name][1]> => {
+      const link = this.cluster.link(address);
+      const answer = await link.connection.call(name, request, OTHER_VIEW_MILLISECONDS, options.signal);
+      if (!isCutOff(answer)) return answer;
+      this.cluster.avoid(link);
+      throw new Error(`${address} is cut off`);
+    };
+    const answers = await Promise.allSettled(this.cluster.view.candidates.map(ask));
+    return answers.find((answer) => answer.status === 'fulfilled')?.value ?? first;
+  }
+
+  /**
+   * Gives the items of a list that arrives in pages. `options` and retries apply until the first
+   * page arrives. If the stream breaks later, the generator throws. With `keyOf`, it asks again
+   * instead, and leaves out the items that it has given.
    */
   protected async *items<Page, Item>(
     name: string,
@@ -155,17 +185,39 @@ export abstract class ClusterClient {
     options: CallOptions,
     open: (connection: BrokerConnection) => IncomingStream<Page>,
     itemsOf: (page: Page) => readonly Item[],
+    keyOf?: (item: Item) => string,
   ): AsyncGenerator<Item, void, void> {
-    const { stream, first } = await this.cluster.retrying(name, options, async ({ connection }) => {
-      const opened = open(connection);
-      return { stream: opened, first: await opened.next() };
-    });
-    try {
-      for (let page = first; page !== null; page = await stream.next()) yield* itemsOf(page);
-    } catch (error) {
-      throw toSeriatimError(error, { topic });
-    } finally {
-      stream.cancel();
+    const given = new Set<string>();
+    const nextItems = async (stream: IncomingStream<Page>): Promise<readonly Item[] | null> => {
+      for (let page = await stream.next(); page !== null; page = await stream.next()) {
+        const items = itemsOf(page).filter((item) => keyOf === undefined || !given.has(keyOf(item)));
+        if (items.length > 0) return items;
+      }
+      return null;
+    };
+    for (;;) {
+      // An attempt counts only if it brings something new. So the retries end at the timeout.
+      const { stream, first } = await this.cluster.retrying(name, options, async ({ connection }) => {
+        const opened = open(connection);
+        try {
+          return { stream: opened, first: await nextItems(opened) };
+        } catch (error) {
+          opened.cancel();
+          throw error;
+        }
+      });
+      try {
+        for (let items = first; items !== null; items = await nextItems(stream)) {
+          if (keyOf !== undefined) for (const item of items) given.add(keyOf(item));
+          yield* items;
+        }
+        return;
+      } catch (error) {
+        const mayResume = keyOf !== undefined && error instanceof RefusalError && isRetryable(error.code);
+        if (!mayResume) throw toSeriatimError(error, { topic });
+      } finally {
+        stream.cancel();
+      }
     }
   }
 }

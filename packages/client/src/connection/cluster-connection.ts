@@ -27,6 +27,7 @@ import {
   UnreachableError,
 } from '../contracts/error.ts';
 import type { BrokerConnection, BrokerTransport, ClientClock } from '../contracts/ports.ts';
+import { writeLine } from '../contracts/standard-error.ts';
 import { Backoff, type BackoffConfig, DEFAULT_BACKOFF } from '../runtime/backoff.ts';
 import { systemClock } from '../runtime/system-clock.ts';
 import { ClusterIdentity } from './cluster-identity.ts';
@@ -207,11 +208,15 @@ export class ClusterConnection {
     if (code === 'NO_META_LEADER' && leaderAddress === undefined) this.#leave(link);
   }
 
-  /** Later calls go to other nodes, if there are any. */
-  #leave({ address, connection }: NodeLink): void {
+  /** @internal Later calls go to other nodes, if there are any. */
+  avoid({ address }: NodeLink): void {
     this.#unfit = { address, until: this.clock.now() + UNFIT_MILLISECONDS };
+  }
+
+  #leave(link: NodeLink): void {
+    this.avoid(link);
     // The address might be a balancer's. A new connection can then lead to another node.
-    if (this.view.onlyNodeAt(address) === 0) connection.reconnect?.();
+    if (this.view.onlyNodeAt(link.address) === 0) link.connection.reconnect?.();
   }
 
   /** Applies a node's description of the cluster, and closes the links to removed nodes. */
@@ -245,9 +250,7 @@ export class ClusterConnection {
       const description = await link.connection.call('DescribeCluster', { nodesOnly: false }, 1000);
       this.learn(description);
       link.succeeded();
-      const { nodes } = description;
-      const isCutOff = nodes.filter(({ alive }) => alive).length * 2 < nodes.length;
-      if (isCutOff) this.#leave(link);
+      if (isMinority(description.nodes.map(({ alive }) => alive))) this.#leave(link);
     } catch (error) {
       if (error instanceof UnreachableError) link.failed();
       else if (error instanceof RefusalError && error.code === 'UNAUTHENTICATED') this.lockedOut = error;
@@ -352,7 +355,7 @@ export class ClusterConnection {
 
   #writeNotice(): void {
     this.#owesNotice = false;
-    console.error(`seriatim: no answer from ${this.view.candidates.join(', ')}, trying again`);
+    writeLine(`seriatim: no answer from ${this.view.candidates.join(', ')}, trying again`);
   }
 
   #requireOpen(signal: AbortSignal | undefined, earlierUnknown: boolean): void {
@@ -383,3 +386,7 @@ function gaveUp(
   const details = { operation: what, ...limitDetails(error) };
   return new SeriatimError(code, `${error.message}${text}`, { outcome, details, cause: error });
 }
+
+/** True if fewer than half of the nodes are reached. */
+export const isMinority = (reached: readonly boolean[]): boolean =>
+  reached.filter(Boolean).length * 2 < reached.length;

@@ -1,6 +1,7 @@
 import { RefusalError } from '@seriatim/protocol';
 import { UnreachableError } from '../contracts/error.ts';
 import type { ClientClock, ExpectedCluster } from '../contracts/ports.ts';
+import { emitWarning } from '../contracts/standard-error.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { describeNodes } from './node-discovery.ts';
 import type { NodeLink } from './node-link.ts';
@@ -73,7 +74,7 @@ export class ClusterIdentity implements ExpectedCluster {
     this.#aloneSince ??= clock.now();
     const mayReturn = endpointsWith('silent').length > 0;
     if (mayReturn && clock.now() - this.#aloneSince < PATIENCE_MILLISECONDS) return;
-    process.emitWarning(
+    emitWarning(
       `cluster ${this.id} does not answer, and ${other} leads to a new cluster; the client starts afresh there`,
       { type: 'SeriatimWarning', code: 'SERIATIM_NEW_CLUSTER' },
     );
@@ -85,7 +86,7 @@ export class ClusterIdentity implements ExpectedCluster {
   #warnOfStranger(endpoint: string): void {
     if (this.#hasWarned) return;
     this.#hasWarned = true;
-    process.emitWarning(
+    emitWarning(
       `cluster ${this.id} does not answer, and ${endpoint} leads to another cluster; to use that one, create a new client`,
       { type: 'SeriatimWarning', code: 'SERIATIM_WRONG_CLUSTER' },
     );

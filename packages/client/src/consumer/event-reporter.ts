@@ -2,6 +2,7 @@ import type { EventEmitter } from 'node:events';
 import { reasonInOneLine } from '@seriatim/protocol/words';
 import type { ClientClock } from '../contracts/ports.ts';
 import { reasonOf } from '../contracts/reason.ts';
+import { emitWarning, writeLine } from '../contracts/standard-error.ts';
 import { emitSafely } from '../runtime/emit-safely.ts';
 import type { ConsumerEvents, ParkedEvent } from './consumer-events.ts';
 
@@ -51,7 +52,7 @@ export class EventReporter {
     const text = LINES[name]?.(event);
     if (name !== 'partial') this.#write(text);
     else
-      process.emitWarning(`${this.#consumer}: ${text}`, {
+      emitWarning(`${this.#consumer}: ${text}`, {
         type: 'SeriatimWarning',
         code: 'SERIATIM_PARTIAL',
       });
@@ -70,7 +71,7 @@ export class EventReporter {
   }
 
   #line(text: string): void {
-    console.error(`seriatim ${this.#consumer}: ${text.replace(/\s+/g, ' ')}`);
+    writeLine(`seriatim ${this.#consumer}: ${text.replace(/\s+/g, ' ')}`);
   }
 }
 

@@ -5,6 +5,7 @@
 import { isSet } from 'node:util/types';
 import { nearestName, readTimeOption } from '@seriatim/protocol';
 import { SeriatimError } from './error.ts';
+import { emitWarning } from './standard-error.ts';
 
 /** Returns the value or a copy of it. Throws INVALID_ARGUMENT, with `field` in its details. */
 export type Check<T> = (value: unknown, field: string) => T;
@@ -87,7 +88,7 @@ function warnIgnored(field: string, reason: string, detail: string): void {
   const warning = `the option "${field}" is ignored, because ${reason}`;
   if (shownWarnings.has(warning)) return;
   shownWarnings.add(warning);
-  process.emitWarning(warning + detail, 'SeriatimWarning');
+  emitWarning(warning + detail, 'SeriatimWarning');
 }
 
 /**
@@ -250,7 +251,7 @@ function copier<T>(
     for (const name of Object.keys(given)) {
       if (quiet.has(name) || quiet.size >= quietMax || given[name] === undefined) continue;
       quiet.add(name);
-      process.emitWarning(
+      emitWarning(
         `the unknown option "${prefix}${name}" is ignored; the nearest known one is "${prefix}${nearestName(name, known)}"`,
         'SeriatimWarning',
       );

@@ -11,6 +11,7 @@ import { accepting, type Check, fromDigits, invalidArgument, list, object, text 
 import { SeriatimError } from './error.ts';
 import { groupOf, oldTimestampOf } from './legacy.ts';
 import { reasonOf } from './reason.ts';
+import { emitWarning } from './standard-error.ts';
 import {
   type ContentInput,
   type IgnoreReason,
@@ -175,7 +176,7 @@ function warnOnce(field: IgnoredField, advice: string, reason: WarningReason = '
   const key = `${field}: ${reason}` as const;
   if (warnings.has(key)) return;
   warnings.add(key);
-  process.emitWarning(`the field "${field}" of a message is ignored; ${advice}`, 'SeriatimWarning');
+  emitWarning(`the field "${field}" of a message is ignored; ${advice}`, 'SeriatimWarning');
 }
 
 function readHeaders(given: unknown): Header[] {

@@ -281,18 +281,33 @@ describe('parked groups', () => {
       { filtered: false, groups: [parkedGroup('c')] },
     ];
     expect(await clock.until(collect(admin.parkedGroups('t', 's')))).toEqual(['a', 'b', 'c']);
-    expect(world).toMatchObject({ streams: 2, cancelled: 1 });
+    expect(world).toMatchObject({ streams: 2, cancelled: 2 });
   });
 
-  it('fail where the stream breaks, and are let go where nobody wants more', async () => {
+  it('go on after the stream has broken, and none comes twice', async () => {
+    const { clock, admin, world } = setUp();
+    const page = (...names: string[]) => ({
+      filtered: false,
+      groups: names.map((name) => parkedGroup(name)),
+    });
+    const broken = new RefusalError('NO_LEADER', 'shard 11 has no leader');
+    world.pages = [page('a'), broken, page('a'), broken, page('a', 'b'), page('c')];
+    expect(await clock.until(collect(admin.parkedGroups('t', 's')))).toEqual(['a', 'b', 'c']);
+
+    world.pages = Array.from({ length: 1_000 }, () => [page('a'), broken]).flat();
+    const listing = collect(admin.parkedGroups('t', 's', { timeoutMilliseconds: 1_000 }));
+    expect(await clock.until(failure(listing))).toMatchObject({ code: 'NO_LEADER' });
+  });
+
+  it('fail at a final error, and are let go where nobody wants more', async () => {
     const { clock, admin, world } = setUp();
     world.pages = [
       { filtered: false, groups: [parkedGroup('a')] },
-      new RefusalError('NO_LEADER', 'shard 11 has no leader'),
+      new RefusalError('UNKNOWN_SUBSCRIPTION', 'it was deleted'),
     ];
     expect(await clock.until(failure(collect(admin.parkedGroups('t', 's'))))).toMatchObject({
       name: 'SeriatimError',
-      code: 'NO_LEADER',
+      code: 'UNKNOWN_SUBSCRIPTION',
     });
     world.pages = [{ filtered: false, groups: [parkedGroup('a'), parkedGroup('b')] }];
     expect(await clock.until(collect(admin.parkedGroups('t', 's'), 1))).toEqual(['a']);

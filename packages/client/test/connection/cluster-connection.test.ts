@@ -1,6 +1,7 @@
 import { RefusalError } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
 import { Cluster } from '../../src/cluster.ts';
+import type { BrokerTransport } from '../../src/contracts/ports.ts';
 import { FakeBroker } from '../support/fake-broker.ts';
 import { FakeTransport } from '../support/fake-transport.ts';
 import { TestClock } from '../support/test-clock.ts';
@@ -49,4 +50,25 @@ it.each([
   });
   await clock.until(call);
   expect([...transport.reconnected]).toEqual(expected);
+});
+
+it.each([
+  ['that reaches a majority', ['n:1'], [false, true, true]],
+  ['that was asked first, if all are cut off', NODES, [true, false, false]],
+])('a description of the cluster comes from the node %s', async (_, cutOff, expected) => {
+  const clock = new TestClock(5);
+  const broker = new FakeBroker(NODES);
+  const inner = new FakeTransport(broker, clock);
+  const viewOf = (address: string) => {
+    const reaches = (other: string) =>
+      other === address || !(cutOff.includes(address) || cutOff.includes(other));
+    const { nodes, ...rest } = broker.describe();
+    return { ...rest, nodes: nodes.map((node) => ({ ...node, alive: reaches(node.address) })) };
+  };
+  const transport: BrokerTransport = {
+    connect: (address) => ({ ...inner.connect(address), call: async () => viewOf(address) as never }),
+  };
+  const cluster = new Cluster({ endpoints: NODES, transport, clock });
+  const { nodes } = await clock.until(cluster.admin.cluster.get());
+  expect(nodes.map(({ alive }) => alive)).toEqual(expected);
 });

@@ -25,6 +25,8 @@ const INTERNAL = [
   'pick',
   'learn',
   'refused',
+  'avoid',
+  'majorityView',
   'refresh',
   'retrying',
   'onClose',

@@ -1,0 +1,24 @@
+let isGuarded = false;
+
+/**
+ * If the device is full or the pipe is closed, stderr emits an error. Without a listener, a line of
+ * the SDK would then end the application.
+ */
+function guardStandardError(): void {
+  if (isGuarded) return;
+  isGuarded = true;
+  process.stderr.on('error', () => {});
+}
+
+/** Writes a line to stderr, or drops it if nothing takes it. */
+export function writeLine(line: string): void {
+  guardStandardError();
+  console.error(line);
+}
+
+/** Like `process.emitWarning`, which also writes to stderr. */
+export function emitWarning(text: string, options: string | NodeJS.EmitWarningOptions): void {
+  guardStandardError();
+  if (typeof options === 'string') process.emitWarning(text, options);
+  else process.emitWarning(text, options);
+}
