@@ -63,11 +63,14 @@ export class HeapGuard {
     }
   }
 
-  /** Assumes that all nodes have this node's heap, and equal shares. */
+  /** Assumes that all nodes have this node's heap, equal shares, and as many calls under way. */
   #checkEstimated(bytes: number): void {
     const { state } = this.#context;
-    const heapBytes = (this.#heap?.bytesMax ?? Number.POSITIVE_INFINITY) * (state.nodes().length || 1);
-    const percent = Math.floor((100 * (presentBytes(state) + this.#growingBytes + bytes)) / heapBytes);
+    const nodes = state.nodes().length || 1;
+    const heapBytes = nodes * (this.#heap?.bytesMax ?? Number.POSITIVE_INFINITY);
+    const percent = Math.floor(
+      (100 * (presentBytes(state) + nodes * this.#growingBytes + bytes)) / heapBytes,
+    );
     if (percent < USED_PERCENT_MAX) return;
     const message = `with this call, partitions and subscriptions would take about ${percent} % of each node's heap, and the limit is ${USED_PERCENT_MAX} %; use fewer partitions, add nodes, or raise --max-old-space-size`;
     throw new AbsentError('OVERLOADED', message);
@@ -106,4 +109,4 @@ export class HeapGuard {
 }
 
 const complaint = (node: NodeId, percent: number, what: string): string =>
-  `node ${node} uses ${percent} % of its heap, and takes no further ${what} from ${USED_PERCENT_MAX} % on; remove some, drain that node, or raise --max-old-space-size`;
+  `node ${node} uses ${percent} % of its heap, and takes no further ${what} from ${USED_PERCENT_MAX} % on; remove some, add a node and drain this one, or raise --max-old-space-size`;

@@ -19,6 +19,7 @@ import {
   type ClusterOptions,
   isMinority,
   sharedCluster,
+  timeoutIn,
 } from './cluster-connection.ts';
 
 /** How long other nodes get to describe the cluster, if the first one is cut off. */
@@ -161,17 +162,21 @@ export abstract class ClusterClient {
     reachedIn: (answer: SmallCalls[Name][1]) => readonly boolean[],
   ): Promise<SmallCalls[Name][1]> {
     const isCutOff = (answer: SmallCalls[Name][1]): boolean => isMinority(reachedIn(answer));
+    const { clock, view } = this.cluster;
+    const deadline = clock.now() + timeoutIn(options);
     const first = await this.call(name, request, options);
     if (!isCutOff(first)) return first;
+    if (view.candidates.length === 1) await this.cluster.refresh();
+    const milliseconds = Math.min(OTHER_VIEW_MILLISECONDS, deadline - clock.now());
+    if (milliseconds <= 0) return first;
     const ask = async (address: string): Promise<SmallCalls[Name][1]> => {
       const link = this.cluster.link(address);
-      const answer = await link.connection.call(name, request, OTHER_VIEW_MILLISECONDS, options.signal);
+      const answer = await link.connection.call(name, request, milliseconds, options.signal);
       if (!isCutOff(answer)) return answer;
       this.cluster.avoid(link);
       throw new Error(`${address} is cut off`);
     };
-    const answers = await Promise.allSettled(this.cluster.view.candidates.map(ask));
-    return answers.find((answer) => answer.status === 'fulfilled')?.value ?? first;
+    return Promise.any(view.candidates.map(ask)).catch(() => first);
   }
 
   /**

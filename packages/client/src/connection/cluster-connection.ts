@@ -270,8 +270,7 @@ export class ClusterConnection {
     preferred?: string,
   ): Promise<T> {
     const { signal } = options;
-    const timeoutMilliseconds =
-      durationIn(options, 'timeout', 'timeoutMilliseconds', timeLimit) ?? DEFAULT_TIMEOUT_MILLISECONDS;
+    const timeoutMilliseconds = timeoutIn(options);
     const started = this.clock.now();
     const deadline = started + timeoutMilliseconds;
     const backoff = new Backoff(this.backoff, this.clock);
@@ -390,3 +389,7 @@ function gaveUp(
 /** True if fewer than half of the nodes are reached. */
 export const isMinority = (reached: readonly boolean[]): boolean =>
   reached.filter(Boolean).length * 2 < reached.length;
+
+/** The milliseconds that a call may take, with all its attempts. */
+export const timeoutIn = (options: CallOptions): number =>
+  durationIn(options, 'timeout', 'timeoutMilliseconds', timeLimit) ?? DEFAULT_TIMEOUT_MILLISECONDS;
