@@ -12,6 +12,7 @@ import { ProcessCluster } from '../support/process-cluster.ts';
 import { TestSecurity } from '../support/test-security.ts';
 import { PeerNetwork } from './peer-network.ts';
 
+const REPLICAS = 3;
 const ROUND_MILLISECONDS = 250;
 const REOPEN_MILLISECONDS = 200;
 const WAIT_MILLISECONDS_MAX = 60_000;
@@ -33,8 +34,8 @@ export class HalfFailingCluster {
   readonly volumes: readonly Ext4Volume[];
   /** The leaders of its topics are spread. */
   readonly quiet: MixedLoad;
-  /** Among three nodes, the leader of meta gathers the leaders of its topic. */
-  readonly light: MixedLoad;
+  /** The leader of meta gathers the leaders of its topic. Null: no node has all its replicas. */
+  readonly light: MixedLoad | null;
   readonly #security: TestSecurity | null;
   readonly #client: Cluster;
   readonly #directory: string;
@@ -51,7 +52,7 @@ export class HalfFailingCluster {
     this.#directory = parts.directory;
     this.#client = new Cluster({ endpoints: this.nodes.endpoints, ...parts.security?.admin, quiet: true });
     this.quiet = this.#load('quiet');
-    this.light = this.#load('light');
+    this.light = this.ids.length > REPLICAS ? null : this.#load('light');
   }
 
   static async start(options: HalfFailingOptions): Promise<HalfFailingCluster> {
@@ -63,7 +64,7 @@ export class HalfFailingCluster {
       await cluster.close();
       throw error;
     }
-    cluster.#filling = setInterval(() => void cluster.light.fill(), ROUND_MILLISECONDS);
+    cluster.#filling = setInterval(() => void cluster.light?.fill(), ROUND_MILLISECONDS);
     return cluster;
   }
 
@@ -108,8 +109,8 @@ export class HalfFailingCluster {
       const trouble = /^seriatim_(node_unfit|peer_detour)\S* [1-9].*/m.exec(metrics.join('\n'));
       if (trouble !== null) throw new Error(trouble[0]);
       const { id: meta } = await this.nodes.metaLeader();
-      const [quiet, light] = [await this.#leaders(this.quiet), await this.#leaders(this.light)];
-      const isGathered = this.ids.length > 3 || light.every((leader) => leader === meta);
+      const [quiet = [], light = []] = await Promise.all(this.#loads.map((load) => this.#leaders(load)));
+      const isGathered = light.every((leader) => leader === meta);
       if (isGathered && this.ids.every((id) => quiet.includes(id))) return true;
       throw new Error(`the leaders are ${quiet} and ${light}, and ${meta} for meta`);
     });
@@ -135,7 +136,7 @@ export class HalfFailingCluster {
   }
 
   get #loads(): readonly MixedLoad[] {
-    return [this.quiet, this.light];
+    return this.light === null ? [this.quiet] : [this.quiet, this.light];
   }
 
   #load(topic: string): MixedLoad {

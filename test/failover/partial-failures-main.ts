@@ -9,7 +9,7 @@ import { HalfFailingCluster } from './half-failing-cluster.ts';
 import { DISK_FAULTS, NETWORK_FAULTS, type PartialFault } from './partial-faults.ts';
 
 const WAIT_MILLISECONDS_MAX = 3_000;
-const WARM_UP_MILLISECONDS = 5_000;
+const WARM_UP_MILLISECONDS = 10_000;
 
 const { values: flags } = parseArgs({
   options: {
