@@ -16,6 +16,8 @@ const REPLICAS = 3;
 const ROUND_MILLISECONDS = 250;
 const REOPEN_MILLISECONDS = 200;
 const WAIT_MILLISECONDS_MAX = 60_000;
+/** The balancer can pause for 5 minutes. */
+const CALM_MILLISECONDS_MAX = 330_000;
 /** The images are sparse. With this size, the default limits for free space hold. */
 const VOLUME_MEGABYTES = 16_384;
 
@@ -104,7 +106,7 @@ export class HalfFailingCluster {
 
   /** Waits until no node is unfit or uses a detour, and the leaders are where they belong. */
   async calm(): Promise<void> {
-    await until('a calm cluster', WAIT_MILLISECONDS_MAX, async () => {
+    await until('a calm cluster', CALM_MILLISECONDS_MAX, async () => {
       const metrics = await Promise.all(this.ids.map((id) => this.metrics(id)));
       const trouble = /^seriatim_(node_unfit|peer_detour)\S* [1-9].*/m.exec(metrics.join('\n'));
       if (trouble !== null) throw new Error(trouble[0]);

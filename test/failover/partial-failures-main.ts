@@ -6,7 +6,7 @@ import { parseArgs } from 'node:util';
 import { WORK_KINDS } from '@seriatim/testkit';
 import { volumesUnavailable } from '../support/ext4-volume.ts';
 import { HalfFailingCluster } from './half-failing-cluster.ts';
-import { DISK_FAULTS, NETWORK_FAULTS, type PartialFault } from './partial-faults.ts';
+import { FAULT_SERIES, type PartialFault } from './partial-faults.ts';
 
 const WAIT_MILLISECONDS_MAX = 3_000;
 const WARM_UP_MILLISECONDS = 10_000;
@@ -58,8 +58,7 @@ async function measure(faults: readonly PartialFault[]): Promise<void> {
 
 printRow(['Fault', ...WORK_KINDS]);
 console.log(`${'|---'.repeat(WORK_KINDS.length + 1)}|`);
-await measure(NETWORK_FAULTS.filter(isWanted));
-for (const fault of DISK_FAULTS.filter(isWanted)) await measure([fault]);
+for (const series of FAULT_SERIES) await measure(series.filter(isWanted));
 console.log(`\nThe longest wait: ${worst} ms. Violations: ${violations.length}.`);
 for (const violation of violations.slice(0, 20)) console.log(violation);
 process.exitCode = worst <= WAIT_MILLISECONDS_MAX && violations.length === 0 ? 0 : 1;

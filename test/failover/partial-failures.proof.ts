@@ -6,14 +6,16 @@ import { WORK_KINDS } from '@seriatim/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { RawClient } from '../support/raw-client.ts';
 import { HalfFailingCluster } from './half-failing-cluster.ts';
-import { NETWORK_FAULTS } from './partial-faults.ts';
+import { FAULT_SERIES } from './partial-faults.ts';
 
 test('all work goes on with a cut link, and with a leader behind a firewall', {
   timeout: 300_000,
 }, async () => {
   const cluster = await HalfFailingCluster.start({ nodes: 3, tls: true, ownDisks: false });
   onTestFinished(() => cluster.close());
-  const faults = NETWORK_FAULTS.filter(({ name }) => ['link M-A cut', 'M behind a firewall'].includes(name));
+  const faults = FAULT_SERIES.flat().filter(({ name }) =>
+    ['link M-A cut', 'M behind a firewall'].includes(name),
+  );
   expect(faults).toHaveLength(2);
   for (const { play } of faults) {
     await play(cluster);

@@ -22,7 +22,7 @@ export interface PartialFault {
 
 const PAIRS = ROLES.flatMap((from) => ROLES.flatMap((to) => (from === to ? [] : [[from, to] as const])));
 
-export const NETWORK_FAULTS: readonly PartialFault[] = [
+const LINK_FAULTS: readonly PartialFault[] = [
   ...PAIRS.filter(([one, other]) => ROLES.indexOf(one) < ROLES.indexOf(other)).map(([one, other]) =>
     networkFault(`link ${one}-${other} cut`, 'link', ({ network }, roles) => {
       network.cut(roles[one], roles[other]);
@@ -34,22 +34,28 @@ export const NETWORK_FAULTS: readonly PartialFault[] = [
       network.cut(roles[from], roles[to]),
     ),
   ),
-  ...(['M', 'A'] as const).flatMap((role) => [
+];
+
+/**
+ * Each series needs a new cluster. After many faults of one node, the balancer would wait for
+ * minutes before it gives that node its leaders again.
+ */
+export const FAULT_SERIES: readonly (readonly PartialFault[])[] = [
+  [...LINK_FAULTS, ...nodeFaults('M')],
+  nodeFaults('A'),
+  ...(['M', 'A'] as const).map((role) => [
+    { name: `${role} stalled ${STALLS} times`, play: (cluster: HalfFailingCluster) => stall(cluster, role) },
+  ]),
+];
+
+function nodeFaults(role: Role): PartialFault[] {
+  return [
     nodeFault(role, 'deaf'),
     nodeFault(role, 'mute'),
     nodeFault(role, 'isolated'),
     networkFault(`${role} behind a firewall`, 'node', ({ network }, roles) => network.wall(roles[role])),
-  ]),
-];
-
-/**
- * Each of these needs a new cluster. After earlier faults, the balancer would wait for minutes
- * before it gives a node its leaders again.
- */
-export const DISK_FAULTS: readonly PartialFault[] = (['M', 'A'] as const).map((role) => ({
-  name: `${role} stalled ${STALLS} times`,
-  play: (cluster) => stall(cluster, role),
-}));
+  ];
+}
 
 function nodeFault(role: Role, fault: 'deaf' | 'mute' | 'isolated'): PartialFault {
   return networkFault(`${role} ${fault}`, 'node', ({ ids, network }, { [role]: victim }) => {
