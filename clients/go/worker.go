@@ -3,6 +3,7 @@ package seriatim
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -12,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/proto"
 	pb "seriatim.invalid/seriatim/seriatimpb"
 )
@@ -58,6 +60,8 @@ type worker struct {
 	slots    chan struct{}   // Has an element for each running handler, of any stream.
 	running  sync.Map        // For each group with a handler: a channel that is closed at its end.
 	handlers sync.WaitGroup
+
+	streamName string // With it, the nodes end this worker's earlier streams, and free their groups.
 }
 
 // Work runs the handler for a subscription's tasks, until an error that a new stream can't fix.
@@ -69,7 +73,8 @@ func (c *Client) Work(ctx context.Context, config WorkerConfig, handler Handler)
 	w := &worker{WorkerConfig: config, client: c, handler: handler, stop: ctx}
 	w.slots = make(chan struct{}, max(config.Concurrency, 1))
 	defer w.handlers.Wait()
-	for ctx.Err() == nil {
+	for id, number := rand.Text(), 1; ctx.Err() == nil; number++ {
+		w.streamName = fmt.Sprintf("%s/%d", id, number)
 		stream, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 		silence := time.AfterFunc(silenceMax, func() { cancel(errors.New("the node is silent")) })
 		err := c.use(stream, func(ctx context.Context, l *link) error { return w.serve(ctx, l, silence) })
@@ -88,7 +93,7 @@ func (c *Client) Work(ctx context.Context, config WorkerConfig, handler Handler)
 func (w *worker) serve(ctx context.Context, shared *link, silence *time.Timer) error {
 	l := w.client.placeWorker(ctx, shared)
 	defer w.client.unplaceWorker(shared, l)
-	stream, err := pb.NewWorkersClient(l).Work(ctx)
+	stream, err := pb.NewWorkersClient(l).Work(metadata.AppendToOutgoingContext(ctx, "seriatim-worker-stream", w.streamName))
 	if err != nil {
 		return statusError(err, nil)
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
 	pb "seriatim.invalid/seriatim/seriatimpb"
 )
 
@@ -201,4 +202,18 @@ func TestAGroupOrAPartitionsMessagesWithoutAGroupHaveOneHandler(t *testing.T) {
 	give(6, "", 4)
 	old.end <- done
 	equal(t, receive(t, w.calls).Offsets, []uint64{6})
+}
+
+func TestAWorkerNumbersItsStreams(t *testing.T) {
+	name := func(s *workStream) string {
+		return strings.Join(metadata.ValueFromIncomingContext(s.Context(), "seriatim-worker-stream"), ",")
+	}
+	n := startNode(t)
+	_, first := startWorker(n, WorkerConfig{})
+	id, number, _ := strings.Cut(name(first), "/")
+	equal(t, fmt.Sprint(len(id) >= 16, " ", number), "true 1")
+	first.end <- errProxy
+	equal(t, name(receive(t, n.streams)), id+"/2")
+	_, other := startWorker(n, WorkerConfig{})
+	equal(t, strings.HasPrefix(name(other), id), false)
 }

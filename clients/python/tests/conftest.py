@@ -150,7 +150,7 @@ class Node(broker_pb2_grpc.BrokerServicer, work_pb2_grpc.WorkersServicer):
 
     def Work(self, requests, context):
         stream = Stream(requests)
-        stream.peer = context.peer()
+        stream.peer, stream.metadata = context.peer(), dict(context.invocation_metadata())
         self.streams.put(stream)
         for response in iter(stream.responses.get, None):
             if isinstance(response, str):

@@ -136,6 +136,17 @@ def test_a_handler_of_an_ended_stream_keeps_its_slot_and_group(node, client, sta
     assert stream.result().outcome == TASK_OUTCOME_DONE
 
 
+def test_numbers_its_streams(node, client, start):
+    start(Worker(client, "t", "s", print).run)
+    first = node.stream()
+    worker_id, number = first.metadata["seriatim-worker-stream"].split("/")
+    assert (len(worker_id), number) == (36, "1")
+    first.end("SHUTTING_DOWN")
+    assert node.stream().metadata["seriatim-worker-stream"] == f"{worker_id}/2"
+    start(Worker(client, "t", "s", print).run)
+    assert worker_id not in node.stream().metadata["seriatim-worker-stream"]
+
+
 def test_leaves_a_silent_node_on_a_new_connection(node, client, start, monkeypatch):
     start(Worker(client, "t", "s", print).run)
     first = node.stream()

@@ -18,8 +18,18 @@ export interface WorkWire {
   end(refusal: unknown): void;
 }
 
-/** What a worker's stream needs to know of its subscription. */
+/** One of the streams that a worker opens, one after the other. */
+export interface WorkerStream {
+  /** The same for all streams of one worker, and for no others. */
+  readonly worker: string;
+  /** A later stream has a higher number. */
+  readonly number: number;
+}
+
+/** What a worker's stream needs to know of its subscription, and of itself. */
 export interface Admission {
+  /** Missing or null if the worker does not number its streams. */
+  readonly stream?: WorkerStream | null;
   readonly steps: boolean;
   /** Gives the current lease time. */
   readonly leaseMilliseconds: () => number;

@@ -5,7 +5,7 @@ import { encodeWorkResponse, isErrorCode, RefusalError, type WorkOpen } from '@s
 import { innerConnection } from './inner-connection.ts';
 import { LeaderWatch } from './leader-watch.ts';
 import { OpenTasks } from './open-tasks.ts';
-import type { Admission, WorkHost, WorkWire } from './ports.ts';
+import type { Admission, WorkerStream, WorkHost, WorkWire } from './ports.ts';
 import { sessionPrefix } from './session-name.ts';
 import type { TaskMemory } from './task-memory.ts';
 import { decodeWorkRequest } from './work-request.ts';
@@ -54,6 +54,7 @@ export class WorkSession {
   /** `draining`: it sends no tasks, and waits for results. `leaving`: it ignores results too. */
   #state: 'new' | 'open' | 'draining' | 'leaving' | 'over' = 'new';
   #accepted: Accepted | null = null;
+  #stream: WorkerStream | null = null;
   /** How the stream ends after draining. */
   #status: RefusalError | null = null;
   #isFull = false;
@@ -131,9 +132,15 @@ export class WorkSession {
     this.#end(status);
   }
 
+  /** True if the same worker has opened this stream before `later`. */
+  precedes(later: WorkerStream): boolean {
+    return this.#stream?.worker === later.worker && this.#stream.number < later.number;
+  }
+
   async #serve(open: WorkOpen): Promise<void> {
     this.#state = 'open';
     const admission = await this.#options.host.admit(open);
+    this.#stream = admission.stream ?? null;
     if (this.#state === 'open') await this.#consume(open, admission);
     this.#end(this.#status);
   }

@@ -1,6 +1,6 @@
 import type { ClientClock } from '@seriatim/client/internal';
 import { RefusalError } from '@seriatim/protocol';
-import type { NodeClock, WorkHost, WorkWire } from './ports.ts';
+import type { NodeClock, WorkerStream, WorkHost, WorkWire } from './ports.ts';
 import { TaskMemory } from './task-memory.ts';
 import { WorkSession } from './work-session.ts';
 
@@ -44,6 +44,13 @@ export class WorkStreams {
     });
     this.#sessions.add(session);
     return session;
+  }
+
+  /** Ends a worker's earlier streams. It has not crashed, so their tasks count no failure. */
+  endBefore(later: WorkerStream): void {
+    for (const session of this.#sessions)
+      if (session.precedes(later))
+        session.shutDown(new RefusalError('DEADLINE', 'the worker has opened a later stream'));
   }
 
   /** Lets the workers finish their tasks, and ends all streams within `milliseconds`. */

@@ -2,6 +2,7 @@ import asyncio
 import contextlib
 import contextvars
 import inspect
+import itertools
 import os
 import platform
 import queue
@@ -9,6 +10,7 @@ import re
 import signal
 import threading
 import time
+import uuid
 from collections.abc import Awaitable, Callable, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
 from dataclasses import dataclass, field
@@ -123,11 +125,13 @@ class Job:
 
 
 class _Stream:
-    def __init__(self, node: Connection, events: "queue.SimpleQueue[_Event]"):
+    def __init__(self, node: Connection, name: str, events: "queue.SimpleQueue[_Event]"):
         self.requests: queue.SimpleQueue[api.WorkRequest | None] = queue.SimpleQueue()
         self.jobs: dict[int, Job] = {}  # The tasks that have no result.
         self.silent_seconds, self.stop_sent, self._events = 0.0, False, events
-        self.call = WorkersStub(node.channel).Work(iter(self.requests.get, None), metadata=node.metadata)
+        # With the name, the nodes end this worker's earlier streams, and free their groups.
+        metadata = (*node.metadata, ("seriatim-worker-stream", name))
+        self.call = WorkersStub(node.channel).Work(iter(self.requests.get, None), metadata=metadata)
         start_thread(self._read)
 
     def answer(self, job: Job) -> None:
@@ -193,6 +197,7 @@ class Worker:
     def _serve(self, loop: asyncio.AbstractEventLoop | None) -> None:
         require(self._started.acquire(blocking=False), "a worker runs only once", "CLOSED")
         self._loop = loop
+        self._id, self._stream_numbers = uuid.uuid4(), itertools.count(1)
         try:
             while not self._stop_by:
                 until = time.monotonic() + self._connect()
@@ -211,7 +216,7 @@ class Worker:
         """Works on one stream until it ends. Returns the pause before the next stream."""
         try:
             with self.client.connect() as node, self.client._place_worker(node) as place:
-                stream = _Stream(place, self._events)
+                stream = _Stream(place, f"{self._id}/{next(self._stream_numbers)}", self._events)
                 try:
                     self._work(node, stream)
                 finally:

@@ -10,6 +10,7 @@ import { type ConsumeEnd, ConsumeRelay } from './consume/consume-relay.ts';
 import type { ConsumeWire } from './consume/consume-responses.ts';
 import { type ConsumeCounters, ConsumeSession } from './consume/consume-session.ts';
 import { admitWorker } from './consume/worker-admission.ts';
+import { WorkerSuccession } from './consume/worker-succession.ts';
 import type { ApiContext } from './context.ts';
 import { HeapGuard } from './heap-guard.ts';
 import { confirmAbsence, confirmAbsenceInStream } from './look-up.ts';
@@ -48,12 +49,14 @@ export class Api {
   readonly #answers: Answers;
   readonly #streams: Streams;
   readonly #workers: WorkStreams;
+  readonly #succession: WorkerSuccession;
   /** Open streams of readers. */
   #reads = 0;
   #isClosing = false;
 
   constructor(context: ApiContext, backup: BackupAnswers, workers: WorkStreams) {
     this.#workers = workers;
+    this.#succession = new WorkerSuccession(context, workers);
     this.#context = context;
     this.heapGuard = new HeapGuard(context);
     this.#produce = new ProduceHandler(context);
@@ -174,14 +177,18 @@ export class Api {
     return this.relay.open(caller, wire);
   }
 
-  /** Opens a worker's stream. Its consumer calls this API as `caller`. */
-  work(caller: Caller, wire: ConsumeWire): ConsumeEnd {
+  /**
+   * Opens a worker's stream. Its consumer calls this API as `caller`. `streamHeader` is the value
+   * of the header `seriatim-worker-stream`.
+   */
+  work(caller: Caller, wire: ConsumeWire, streamHeader = ''): ConsumeEnd {
     const host: WorkHost = {
       node: this.#context.node,
-      admit: (open) => {
+      admit: async (open) => {
         this.#check('Work', caller, open);
         this.heapGuard.admitStream(this.#openStreams);
-        return admitWorker(this.#context, open);
+        const admission = await admitWorker(this.#context, open);
+        return { ...admission, stream: this.#succession.begin(caller, open, streamHeader) };
       },
       answer: (name, request, timeout) =>
         this.answer(name, caller, request, this.#context.clock.now() + timeout),

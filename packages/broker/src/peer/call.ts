@@ -31,6 +31,7 @@ export const CALL_KINDS = {
   listTimers: 66,
   cancelTimer: 67,
   heapUse: 68,
+  laterStream: 69,
 } as const;
 
 /** One kind of call, and how its request and its answer travel. */

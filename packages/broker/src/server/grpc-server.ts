@@ -25,6 +25,7 @@ import type { Guard } from '../access/guard.ts';
 import type { Api, ProduceName } from '../api/api.ts';
 import type { StreamName } from '../api/calls.ts';
 import type { ConsumeWire } from '../api/consume/consume-responses.ts';
+import { WORKER_STREAM_HEADER } from '../api/consume/worker-succession.ts';
 import type { HostPort } from '../net/address.ts';
 import type { ConnectionLimits } from '../net/connection-table.ts';
 import type { TlsOptions } from '../net/tls-gate.ts';
@@ -237,8 +238,12 @@ export class GrpcServer {
   async #consumeStream(name: 'Consume' | 'Work', stream: ServerDuplexStream<Buffer, Buffer>): Promise<void> {
     const caller = this.#port.callerOf(stream);
     const pings = this.#port.pingsOf(stream);
+    const { api } = this.#options;
+    const header = stream.metadata.get(WORKER_STREAM_HEADER).join();
     const open = (wire: ConsumeWire) =>
-      pings.open(wire, (guarded) => this.#options.api[name === 'Work' ? 'work' : 'consume'](caller, guarded));
+      pings.open(wire, (guarded) =>
+        name === 'Work' ? api.work(caller, guarded, header) : api.consume(caller, guarded),
+      );
     return this.#stream(
       stream,
       (control) => serveConsumeStream(stream, control, open),

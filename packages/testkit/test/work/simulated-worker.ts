@@ -31,16 +31,22 @@ export class SimulatedWorker {
   onEnd: () => void = () => {};
   readonly #node: ServingNode;
 
-  constructor(node: ServingNode, open: Partial<protocol.WorkOpen> | null) {
+  constructor(
+    node: ServingNode,
+    open: Partial<protocol.WorkOpen> | null,
+    streamHeader = '',
+    caller: ServingNode['caller'] = node.caller,
+  ) {
     this.#node = node;
-    this.stream = node.api.work(node.caller, {
+    const wire: Parameters<ServingNode['api']['work']>[1] = {
       write: (bytes) => this.#read(bytes),
       end: (error) => {
         const { code = 'OK', message = '' } = error === null ? {} : protocol.toRefusal(error);
         [this.status, this.message] = [code, message];
         this.onEnd();
       },
-    });
+    };
+    this.stream = node.api.work(caller, wire, streamHeader);
     if (open !== null) this.send({ open: { ...NAMES, ...open } });
   }
 

@@ -20,6 +20,8 @@ public final class Worker implements AutoCloseable {
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
   /** The order keys of the running tasks. It includes the handlers of ended streams. */
   private final Set<Object> running = new HashSet<>();
+  private final UUID workerId = UUID.randomUUID();
+  private long streamNumber;
   private Stream stream;
   private volatile boolean stopping;
   private long stopByMs = Long.MAX_VALUE;
@@ -131,7 +133,10 @@ public final class Worker implements AutoCloseable {
       synchronized (lock) {
         if (stopping) return;
         call = channel.newCall(WorkersGrpc.getWorkMethod(), CallOptions.DEFAULT);
-        call.start(this, new Metadata());
+        var headers = new Metadata();
+        // With this, the nodes end the worker's earlier streams, and free their groups.
+        headers.put(key("seriatim-worker-stream"), workerId + "/" + ++streamNumber);
+        call.start(this, headers);
         call.sendMessage(WorkRequest.newBuilder().setOpen(open).build());
         call.request(1);
         stream = this;

@@ -51,6 +51,20 @@ class WorkerTest {
   }
 
   @Test
+  void numbersItsStreams() throws Exception {
+    client.worker("t", "s").start(task -> {});
+    node.nextStream().responses().onError(FakeNode.refusal("SHUTTING_DOWN"));
+    node.nextStream();
+    client.worker("t", "s").start(task -> {});
+    node.nextStream();
+    var names = node.headers.stream().map(sent -> sent.get(Connections.key("seriatim-worker-stream")))
+        .filter(name -> name != null).toList();
+    assertTrue(names.get(0).matches("[0-9a-f-]{36}/1"));
+    assertEquals(names.get(0).replace("/1", "/2"), names.get(1));
+    assertNotEquals(names.get(0), names.get(2));
+  }
+
+  @Test
   void postponesForAMillisecondToADay() throws Exception {
     client.worker("t", "s").start(task -> {
       task.markDone(1);
