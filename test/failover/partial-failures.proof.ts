@@ -8,6 +8,9 @@ import { RawClient } from '../support/raw-client.ts';
 import { HalfFailingCluster } from './half-failing-cluster.ts';
 import { FAULT_SERIES } from './partial-faults.ts';
 
+/** The first field of a request to create or delete a topic. */
+const NAME_FIELD = Buffer.from('\x0a\x05again');
+
 test('all work goes on with a cut link, and with a leader behind a firewall', {
   timeout: 300_000,
 }, async () => {
@@ -35,10 +38,11 @@ test('a deletion that waited in a cut link does not hit the next topic of that n
   onTestFinished(() => client.close());
 
   for (const other of ids) network.cut(mute, other);
-  // The first field of the request is the topic's name.
-  const first = await client.unary('DeleteTopic', Buffer.from('\x0a\x05again'));
+  const first = await client.unary('DeleteTopic', NAME_FIELD);
   expect(first.status).toBe('UNAVAILABLE');
   await topics.delete('again');
+  // The mute node still knows the deleted topic, and must not say that it exists.
+  expect((await client.unary('CreateTopic', NAME_FIELD)).status).toBe('UNAVAILABLE');
   const { id } = await topics.create({ name: 'again', partitions: 1 });
   network.heal();
 

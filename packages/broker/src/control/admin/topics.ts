@@ -71,7 +71,9 @@ export class MetaAdmin {
     } as const;
     const { topic } = await this.#context.submitChecked(command, deadline).catch((error: unknown) => {
       // The request takes any number of replicas, and this node has heard of the topic only now.
-      const known = request.replicas === 0 ? state.topic(name) : undefined;
+      // After any other error, the topic that this node knows may have been deleted.
+      const exists = error instanceof RefusalError && error.code === 'TOPIC_EXISTS';
+      const known = exists && request.replicas === 0 ? state.topic(name) : undefined;
       if (known === undefined) throw error;
       return { topic: known.id };
     });
