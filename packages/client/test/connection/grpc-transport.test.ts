@@ -59,10 +59,9 @@ describe('the client over gRPC', () => {
     cluster.close();
   });
 
-  it('has more readers than a connection allows calls, and still sends', async () => {
-    const broker = await start(1, { 'grpc.max_concurrent_streams': 8 });
-    broker.createTopic('t', 1);
-    const cluster = new Cluster({ endpoints: broker.addresses });
+  /** Opens 30 readers of the topic `t`, and sends while they are open. */
+  async function expectReadsAndSends(endpoints: readonly string[]): Promise<void> {
+    const cluster = new Cluster({ endpoints });
     const producer = cluster.producer();
     await producer.send('t', { group: 'g', value: 'before' });
     const reads = Array.from({ length: 30 }, () => cluster.reader().read({ topic: 't', partition: 0 }));
@@ -73,6 +72,12 @@ describe('the client over gRPC', () => {
     await Promise.all(reads.map((read) => read.return()));
     await producer.close();
     cluster.close();
+  }
+
+  it('has more readers than a connection allows calls, and still sends', async () => {
+    const broker = await start(1, { 'grpc.max_concurrent_streams': 8 });
+    broker.createTopic('t', 1);
+    await expectReadsAndSends(broker.addresses);
   });
 
   it('puts more readers on its connection if it gets no further one', async () => {
@@ -88,17 +93,7 @@ describe('the client over gRPC', () => {
     silent.push(proxy);
     await once(proxy.listen(0, '127.0.0.1'), 'listening');
     broker.addresses[0] = `127.0.0.1:${(proxy.address() as AddressInfo).port}`;
-    const cluster = new Cluster({ endpoints: broker.addresses });
-    const producer = cluster.producer();
-    await producer.send('t', { group: 'g', value: 'before' });
-    const reads = Array.from({ length: 30 }, () => cluster.reader().read({ topic: 't', partition: 0 }));
-    const nextValues = () => Promise.all(reads.map(async (read) => `${(await read.next()).value?.value}`));
-    expect(await nextValues()).toEqual(reads.map(() => 'before'));
-    await producer.send('t', { group: 'g', value: 'after' });
-    expect(await nextValues()).toEqual(reads.map(() => 'after'));
-    await Promise.all(reads.map((read) => read.return()));
-    await producer.close();
-    cluster.close();
+    await expectReadsAndSends(broker.addresses);
   });
 
   it('tells a stream that waits inside HTTP/2 from one that is open and silent', async () => {
