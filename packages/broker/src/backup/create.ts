@@ -1,6 +1,7 @@
 /** `seriatim backup create`. */
 import { META_SHARD, type ShardId } from '@seriatim/multiraft';
-import type { TakeCutResponse } from '@seriatim/protocol';
+import type { ShardPosition, TakeCutResponse } from '@seriatim/protocol';
+import type { TopicRecord } from '../meta/model.ts';
 import { MetaState } from '../meta/state.ts';
 import {
   BackupDirectory,
@@ -13,9 +14,15 @@ import {
 } from './backup-directory.ts';
 import { shardNames } from './cut.ts';
 import { type BackupSource, ShardCopier } from './shard-copier.ts';
+import { withoutTopics } from './without-topics.ts';
 
 /** Cuts that one run may take. It needs another if retention or a deletion overtakes it. */
 const CUTS_MAX = 10;
+/**
+ * In this many cuts, a deletion that overtakes the run leads to a new cut: an application may have
+ * moved the topic's messages elsewhere after the old one. Later cuts leave such a topic out.
+ */
+const EXACT_CUTS_MAX = 4;
 
 /** What a run did. */
 export interface CreatedBackup {
@@ -26,6 +33,8 @@ export interface CreatedBackup {
   readonly transferredBytes: number;
   /** What was damaged in the earlier backup. The run has copied those shards again. */
   readonly repaired: readonly string[];
+  /** Topics that the backup lacks, because they were deleted before the run could copy them. */
+  readonly deletedTopics: readonly string[];
 }
 
 /**
@@ -45,14 +54,19 @@ export async function createBackup(
     const copies = new Map(earlier?.partitions.map((copy) => [copy.shard, copy]));
     const copier = new ShardCopier(source, directory);
     const requireSameHistory = await historyCheck(directory, earlier, copier.damage);
-    let missed: readonly string[] = [];
+    const run = { copier, copies, onPartition, requireSameHistory };
+    let missed = '';
     for (let cuts = 0; cuts < CUTS_MAX; cuts++) {
       // The image comes first, so that it is not newer than the cut.
-      const state = await copier.meta();
+      const whole = await copier.meta();
       const cut = await source('TakeCut', {});
       const { clusterId, timeMs } = cut;
-      missed = await copyToCut({ copier, copies, onPartition, requireSameHistory }, state, cut);
-      if (missed.length > 0) continue;
+      const pass = await copyToCut(run, whole, cut, cuts < EXACT_CUTS_MAX);
+      if (pass.type === 'missed') {
+        missed = pass.name;
+        continue;
+      }
+      const state = withoutTopics(whole, [...pass.deleted, ...pass.unfinished]);
       const meta = await directory.write(META_SHARD, 'image', [...state.image()]);
       const partitions = [...copies.values()].filter(({ shard }) => state.shardOwner(shard) !== undefined);
       const { history, appliedIndex, nextShard } = state;
@@ -61,10 +75,12 @@ export async function createBackup(
       await directory.commit(manifest);
       const bytes = filesOf(manifest).reduce((sum, file) => sum + file.bytes, 0);
       const topics = state.topics().map(({ name }) => name);
-      return { timeMs, topics, bytes, transferredBytes: copier.transferredBytes, repaired: copier.damage };
+      const deletedTopics = pass.deleted.map(({ name }) => name);
+      const { transferredBytes, damage: repaired } = copier;
+      return { timeMs, topics, bytes, transferredBytes, repaired, deletedTopics };
     }
     throw new BackupError(
-      `the cluster changed too fast in ${CUTS_MAX} attempts, last in ${missed[0]}; raise the retention, stop deleting topics, or use a faster link or disk`,
+      `the cluster changed too fast in ${CUTS_MAX} attempts, last in ${missed}; raise the retention, or use a faster link or disk`,
     );
   } catch (error) {
     // On a full disk, the files of this run would leave no space for the next one.
@@ -121,28 +137,60 @@ interface Run {
   readonly requireSameHistory: (state: MetaState) => void;
 }
 
-/** Brings the meta state and the copies to the cut. Returns the names of shards that missed it. */
-async function copyToCut(
-  { copier, copies, onPartition, requireSameHistory }: Run,
-  state: MetaState,
-  cut: TakeCutResponse,
-): Promise<readonly string[]> {
+type Pass =
+  | { readonly type: 'missed'; readonly name: string }
+  | {
+      readonly type: 'complete';
+      /** Topics that were deleted after the cut, before they were copied. */
+      readonly deleted: readonly TopicRecord[];
+      /** Topics whose creation was under way at the cut. They have no messages. */
+      readonly unfinished: readonly TopicRecord[];
+    };
+
+/** Brings the meta state and the copies to the cut. With `isExact`, a deletion misses the cut. */
+async function copyToCut(run: Run, state: MetaState, cut: TakeCutResponse, isExact: boolean): Promise<Pass> {
   const positions = new Map(cut.positions.map((position) => [position.shard, position]));
-  if (!(await copier.advanceMeta(state, positions.get(META_SHARD)?.index ?? 0))) return ['the meta shard'];
-  requireSameHistory(state);
+  const hasMeta = await run.copier.advanceMeta(state, positions.get(META_SHARD)?.index ?? 0);
+  if (!hasMeta) return { type: 'missed', name: 'the meta shard' };
+  run.requireSameHistory(state);
+  const deleted: TopicRecord[] = [];
+  const unfinished: TopicRecord[] = [];
+  let missed: string | undefined;
+  // The youngest topics come first, because temporary topics are among them.
+  for (const topic of state.topics().toSorted((a, b) => b.id - a.id)) {
+    if (!topic.ready && topic.partitions.some(({ shard }) => !positions.has(shard))) {
+      unfinished.push(topic);
+      continue;
+    }
+    try {
+      const behind = await copyTopic(run, topic, positions);
+      missed ??= behind[0];
+    } catch (error) {
+      if ((error as { readonly code?: string }).code !== 'UNKNOWN_PARTITION') throw error;
+      if (isExact) return { type: 'missed', name: `topic "${topic.name}"` };
+      deleted.push(topic);
+    }
+  }
+  return missed === undefined ? { type: 'complete', deleted, unfinished } : { type: 'missed', name: missed };
+}
+
+/**
+ * Returns the names of the partitions that missed the cut. Rejects with UNKNOWN_PARTITION if the
+ * topic was deleted.
+ */
+async function copyTopic(
+  { copier, copies, onPartition }: Run,
+  topic: TopicRecord,
+  positions: ReadonlyMap<number, ShardPosition>,
+): Promise<readonly string[]> {
   const missed: string[] = [];
-  for (const [shard, name] of shardNames(state.topics())) {
+  for (const [shard, name] of shardNames([topic])) {
     if (shard === META_SHARD) continue;
     onPartition(name);
     const position = positions.get(shard);
-    const copy = position && (await copier.partition(position, copies.get(shard)).catch(unlessDeleted));
+    const copy = position && (await copier.partition(position, copies.get(shard)));
     if (copy) copies.set(shard, copy);
     if (!copy || copy.index !== position?.index) missed.push(name);
   }
   return missed;
-}
-
-function unlessDeleted(error: { readonly code?: string }): null {
-  if (error.code === 'UNKNOWN_PARTITION') return null;
-  throw error;
 }

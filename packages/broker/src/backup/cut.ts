@@ -25,6 +25,8 @@ export interface CutOptions {
   readonly nodes: readonly NodeId[];
   /** The shards that the cut must have, with their names for messages. */
   readonly shards: ReadonlyMap<ShardId, string>;
+  /** The cut can do without a shard whose topic was deleted meanwhile. */
+  readonly isDeleted: (shard: ShardId) => boolean;
   /** Runs {@link answerCut} on a node. */
   readonly ask: (node: NodeId, step: CutStep, deadline: number) => Promise<readonly ShardPosition[]>;
 }
@@ -32,13 +34,14 @@ export interface CutOptions {
 /**
  * Asks all leaders until two rounds in a row give the same positions. Commit indexes only rise, so
  * all shards stood there between these rounds. The pause only makes equal rounds likely: a cut is
- * correct without it. Rejects with NO_LEADER or NOT_READY, and the caller may try again.
+ * correct without it. The cut has every shard with a confirmed leader, so it includes topics that
+ * were created meanwhile. Rejects with NO_LEADER or NOT_READY, and the caller may try again.
  */
 export async function takeCut(options: CutOptions): Promise<readonly ShardPosition[]> {
-  const { clock, shards } = options;
+  const { clock, isDeleted, shards } = options;
   const { nodes, positions } = await round(options, 'look', clock.now() + ANSWER_MILLISECONDS);
   for (const [shard, name] of shards) {
-    if (positions.has(shard)) continue;
+    if (positions.has(shard) || isDeleted(shard)) continue;
     throw new RefusalError('NO_LEADER', `${name} has no leader, or its node is too old for backups`);
   }
   const answering = { ...options, nodes };
@@ -49,7 +52,9 @@ export async function takeCut(options: CutOptions): Promise<readonly ShardPositi
     throw new RefusalError('NOT_READY', `the shards did not stand still within ${PAUSE_MILLISECONDS_MAX} ms`);
   }
   const isConfirmed = ({ shard, term }: ShardPosition) => confirmed.positions.get(shard)?.term === term;
-  if (cut.length === shards.size && cut.every(isConfirmed)) return cut;
+  const sure = cut.filter(isConfirmed);
+  const found = new Set(sure.map(({ shard }) => shard));
+  if ([...shards.keys()].every((shard) => found.has(shard) || isDeleted(shard))) return sure;
   throw new RefusalError('NOT_READY', 'a leader changed while the cut was taken; try again');
 }
 
@@ -65,9 +70,9 @@ async function untilStill(options: CutOptions): Promise<readonly ShardPosition[]
 }
 
 /** Returns the nodes that answered, and for each shard the position with the highest term. */
-async function round({ ask, nodes, shards }: CutOptions, step: CutStep, deadline: number) {
+async function round({ ask, nodes }: CutOptions, step: CutStep, deadline: number) {
   const answers = await Promise.all(nodes.map((node) => ask(node, step, deadline).catch(() => null)));
-  const found = answers.flatMap((answer) => answer ?? []).filter(({ shard }) => shards.has(shard as ShardId));
+  const found = answers.flatMap((answer) => answer ?? []);
   return {
     nodes: nodes.filter((_, at) => answers[at] !== null),
     positions: new Map(found.sort((a, b) => a.term - b.term).map((one) => [one.shard, one])),

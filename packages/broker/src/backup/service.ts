@@ -92,7 +92,10 @@ export function serveBackups(ports: BackupPorts): BackupAnswers {
       const nodes = state.nodes().map(({ id }) => id);
       // Writes that are acknowledged while the cut is taken may be missing from it.
       const timeMs = clock.wallTime();
-      const positions = await takeCut({ clock, nodes, shards: shardNames(state.topics()), ask });
+      // A topic that is being created has no messages, and might have no leaders yet.
+      const shards = shardNames(state.topics().filter(({ ready }) => ready));
+      const isDeleted = (shard: ShardId): boolean => !hasShard(state, shard);
+      const positions = await takeCut({ clock, nodes, shards, isDeleted, ask });
       return { clusterId: state.clusterId, timeMs, positions };
     },
     ReadShardLog: async (request, deadline) => {
@@ -137,9 +140,9 @@ async function readShard<Request extends { readonly shard: number }>(
   deadline: number,
 ): Promise<Uint8Array> {
   const shard = request.shard as ShardId;
-  const exists = (): boolean => shard === META_SHARD || ports.state.shardOwner(shard) !== undefined;
-  if (!exists()) await ports.catchUp(deadline);
-  if (!exists()) throw new RefusalError('UNKNOWN_PARTITION', `shard ${shard} does not exist`);
+  if (!hasShard(ports.state, shard)) await ports.catchUp(deadline);
+  if (!hasShard(ports.state, shard))
+    throw new RefusalError('UNKNOWN_PARTITION', `shard ${shard} does not exist`);
   return askLeader(ports, call, { ...request, shard }, deadline);
 }
 
@@ -165,6 +168,9 @@ async function readLog(ports: BackupPorts, request: ReadShardLogRequest): Promis
   const bytes = entries.reduce((sum, { data }) => sum + data.length, 0);
   return encodePiece({ shard, first, previousTerm: read.previousTerm }, records, bytes);
 }
+
+const hasShard = (state: MetaState, shard: ShardId): boolean =>
+  shard === META_SHARD || state.shardOwner(shard) !== undefined;
 
 const leads = ({ host }: BackupPorts, shard: ShardId): boolean => host.get(shard)?.leadsForSure() === true;
 

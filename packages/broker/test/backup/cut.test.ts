@@ -6,13 +6,14 @@ import { type CutStep, takeCut } from '../../src/backup/cut.ts';
 type Answer = { readonly index: number; readonly term: number } | null;
 
 /** Node 1 leads shard 1, and answers as `answer` says. Node 2 is down. */
-function cutOf(answer: (step: CutStep, round: number) => Answer) {
+function cutOf(answer: (step: CutStep, round: number) => Answer, isDeleted = false) {
   const clock = new ManualClock();
   const steps: CutStep[] = [];
   const cut = takeCut({
     clock,
     nodes: [1, 2] as NodeId[],
     shards: new Map([[1 as ShardId, 'the meta shard']]),
+    isDeleted: () => isDeleted,
     ask: async (node, step) => {
       if (node === 2) throw new Error('down');
       clock.advance(10);
@@ -38,6 +39,11 @@ it('pauses nothing while a shard has no leader', async () => {
   const { cut, steps } = cutOf(() => null);
   await expect(cut).rejects.toMatchObject({ code: 'NO_LEADER' });
   expect(steps).toEqual(['look']);
+});
+
+it('does without a shard whose topic was deleted meanwhile', async () => {
+  const { cut } = cutOf((step) => (step === 'confirm' ? null : { index: 1, term: 1 }), true);
+  expect(await cut).toEqual([]);
 });
 
 it.each<[CutStep, Answer]>([
