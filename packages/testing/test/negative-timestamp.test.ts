@@ -25,7 +25,7 @@ it('a consumer handles a message with a negative time stamp, and the other group
   expect(seen).toEqual({ odd: -1, healthy: 0 });
 });
 
-it('the producer writes the group before a negative time stamp, and otherwise last', async () => {
+it('the producer writes the group before a negative or huge time stamp, and otherwise last', async () => {
   const { clientOptions } = await setUp();
   const orders: number[][] = [];
   const connect = (address: string) => {
@@ -49,13 +49,38 @@ it('the producer writes the group before a negative time stamp, and otherwise la
     { group: 'g', value: 'x', producerTimestamp: Number.MAX_SAFE_INTEGER },
     { group: 'g', value: 'x'.repeat(300), producerTimestamp: Number.MIN_SAFE_INTEGER },
     { group: 'g', value: 'x' },
+    { group: 'g', value: 'x', producerTimestamp: 2 ** 53 },
   ]);
   expect(orders).toEqual([
     [3, 2, 4],
     [2, 4, 3],
     [3, 2, 4],
     [2, 3],
+    [3, 2, 4],
   ]);
+});
+
+it.each([
+  [1.7e18, 1.7e18],
+  [-(2 ** 63), -(2 ** 63)],
+  [2 ** 63, 2 ** 63 - 1_024],
+])('a step passes on a message with the time stamp %d', async (producerTimestamp, expected) => {
+  const broker = await setUp();
+  const { cluster } = broker;
+  await cluster.admin.topics.create({ name: 'out', partitions: 1 });
+  await cluster.admin.subscriptions.delete('t', 's');
+  await cluster.admin.subscriptions.create({ topic: 't', name: 'steps', steps: true, emitsTo: ['out'] });
+  await cluster.admin.subscriptions.create({ topic: 'out', name: 's' });
+  await cluster.producer().send('t', { group: 'g', value: 'x', producerTimestamp });
+  const seen: number[] = [];
+  void cluster
+    .consumer({ topic: 't', subscription: 'steps', steps: true })
+    .run((message, step) => step.emit('out', message));
+  void cluster.consumer({ topic: 'out', subscription: 's' }).run((message) => {
+    seen.push(message.producerTimestamp);
+  });
+  await broker.drain();
+  expect(seen).toEqual([expected]);
 });
 
 function fieldNumbers(message: Buffer): number[] {

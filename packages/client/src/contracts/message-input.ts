@@ -45,6 +45,10 @@ type Header = NonNullable<MessageContent['headers']>[number];
 type IgnoredField = 'expectedSequence' | 'delay' | 'after' | 'at' | 'timer' | 'timers';
 type WarningReason = IgnoreReason | 'no group';
 
+/** A consumed time stamp can be any int64. The decoder rounds the largest ones up to this. */
+const INT64_BOUND = 2 ** 63;
+/** The largest int64 that JavaScript has. */
+const TIMESTAMP_MAX = INT64_BOUND - 1_024;
 const CONTENT = 'bytes or a string';
 const TIMER_ADVICE = 'to send a message later, use schedule() or the field "timers"';
 const NO_GROUP = 'a timer belongs to a group, and this call names none';
@@ -58,7 +62,7 @@ export const valueContent: Check<string | Uint8Array> = accepting(
 );
 const time = accepting<number | Date>(
   'a time in milliseconds',
-  (given) => (typeof given === 'number' || given instanceof Date) && Number.isSafeInteger(Math.trunc(+given)),
+  (given) => (typeof given === 'number' || given instanceof Date) && Math.abs(+given) <= INT64_BOUND,
 );
 const headerList = list<Header>((given, field) => {
   const { name, value } = object(given, field);
@@ -144,7 +148,7 @@ export function readMessage(given: unknown, { shared, convert, check }: MessageO
     producerTimestamp:
       producerTimestamp === undefined || producerTimestamp === null
         ? undefined
-        : Math.trunc(+time(fromDigits(producerTimestamp), 'producerTimestamp')),
+        : Math.min(Math.trunc(+time(fromDigits(producerTimestamp), 'producerTimestamp')), TIMESTAMP_MAX),
     headers: headers === undefined ? headers : readHeaders(headers),
   };
   check?.(input.value as string);

@@ -52,8 +52,8 @@ export class EncodedMessages {
   readonly #bounds: number[];
   readonly #writer = new MessageWriter(0);
   /**
-   * The messages with a negative time stamp. Consumers of earlier releases can't skip that field,
-   * so they must find the group before it. Null if there are none.
+   * The messages with a time stamp below 0 or from 2^53 on. Consumers of earlier releases can't
+   * skip that field, so they must find the group before it. Null if there are none.
    */
   #groupFirst: Set<number> | null = null;
   #count = 0;
@@ -80,7 +80,8 @@ export class EncodedMessages {
     this.#bounds[2 * index] = writer.length - size;
     this.#bounds[2 * index + 1] = writer.length;
     this.groups[index] = message.group as string;
-    if ((message.producerTimestamp ?? 0) < 0) {
+    const { producerTimestamp = 0 } = message;
+    if (producerTimestamp < 0 || producerTimestamp > Number.MAX_SAFE_INTEGER) {
       this.#groupFirst ??= new Set();
       this.#groupFirst.add(index);
     }

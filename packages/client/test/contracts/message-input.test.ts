@@ -45,7 +45,7 @@ const WRONG_FIELDS: [field: string, fields: object][] = [
   ['key', { key: new Uint16Array(2) }],
   ['key', { key: detached() }],
   ['producerTimestamp', { producerTimestamp: Number.NaN }],
-  ['producerTimestamp', { producerTimestamp: 2 ** 60 }],
+  ['producerTimestamp', { producerTimestamp: 2 ** 64 }],
   ['producerTimestamp', { producerTimestamp: 5n }],
   ['headers', { headers: { name: 'value' } }],
   ['headers[0]', { headers: [['x', 'y']] }],
