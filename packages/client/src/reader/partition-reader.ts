@@ -63,6 +63,8 @@ export class PartitionReader {
   #routeEpoch = 0;
   /** The next offset to read; undefined until it is known. */
   #next: number | undefined;
+  /** True from the first message on. The reader must then hear of a gap. */
+  #hasMessages = false;
   /** The cluster's generation at the first response. Offsets mean nothing in another cluster. */
   #generation: number | undefined;
 
@@ -106,8 +108,11 @@ export class PartitionReader {
         // failure.
         if (backoff.failures === 0) progressAt = clock.now();
         const pause = backoff.failed();
-        const patience =
-          error.code === 'OFFSET_OUT_OF_RANGE' && before !== undefined && before !== this.#read.from;
+        const isOutOfRange = error.code === 'OFFSET_OUT_OF_RANGE';
+        // Retention has removed the start of the log. The read begins at the new start.
+        const beginsAgain = isOutOfRange && this.#read.from === 'earliest' && !this.#hasMessages;
+        if (beginsAgain) this.#next = undefined;
+        const patience = beginsAgain || (isOutOfRange && before !== undefined && before !== this.#read.from);
         const limit = patience ? BEHIND_MILLISECONDS : timeoutMilliseconds;
         const over = clock.now() + pause - progressAt > limit;
         if (over || !(patience || isRetryable(error.code))) throw this.#failed(error);
@@ -151,6 +156,7 @@ export class PartitionReader {
         // begins.
         this.#next = last === undefined ? response.baseOffset : last.offset + 1;
         if (last === undefined) continue;
+        this.#hasMessages = true;
         await sink(batch);
       }
     } finally {

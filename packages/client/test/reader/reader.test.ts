@@ -1,3 +1,4 @@
+import { FETCH_FROM_EARLIEST, RefusalError } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
 import { Cluster } from '../../src/cluster.ts';
 import { SeriatimError } from '../../src/contracts/error.ts';
@@ -283,6 +284,30 @@ describe('Reader', () => {
     );
     expect(await clock.until(Promise.all(reads))).toEqual(['CANCELLED', 3, 3]);
     expect(questions).toBe(1);
+  });
+
+  it('begins again if retention removes the earliest message before it is read', async () => {
+    const { all, transport } = await setUp(6, 1);
+    let removals = 3;
+    transport.breakFetchAfter = () => {
+      if (removals-- > 0) throw new RefusalError('OFFSET_OUT_OF_RANGE', 'offset 0 is not stored');
+      return Number.POSITIVE_INFINITY;
+    };
+    expect(await all({ group: 'g0' })).toHaveLength(6);
+  });
+
+  it('asks for the earliest message again if retention passes the place where it waits', async () => {
+    const { clock, reader, transport } = await setUp(0);
+    transport.breakFetchAfter = () => {
+      if (transport.fetches.at(-1)?.request.from === FETCH_FROM_EARLIEST) return 1;
+      throw new RefusalError('OFFSET_OUT_OF_RANGE', 'offset 0 is not stored');
+    };
+    const stop = new AbortController();
+    const read = failure(collect(reader.read({ topic: 't', partition: 0, signal: stop.signal })));
+    await clock.pass(6_000);
+    stop.abort();
+    expect(await clock.until(read)).toMatchObject({ code: 'CANCELLED' });
+    expect(transport.fetches[2]?.request.from).toBe(FETCH_FROM_EARLIEST);
   });
 
   it('refuses at once what no retry changes, and in time what does not get better', async () => {
