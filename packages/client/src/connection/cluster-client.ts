@@ -9,7 +9,13 @@ import {
   optional,
   options as optionsOf,
 } from '../contracts/arguments.ts';
-import { isRetryable, SeriatimError, type SeriatimErrorCode, toSeriatimError } from '../contracts/error.ts';
+import {
+  cancelledBy,
+  isRetryable,
+  SeriatimError,
+  type SeriatimErrorCode,
+  toSeriatimError,
+} from '../contracts/error.ts';
 import type { BrokerConnection, IncomingStream } from '../contracts/ports.ts';
 import { emitWarning } from '../contracts/standard-error.ts';
 import {
@@ -17,12 +23,14 @@ import {
   CLUSTER_CHECKS,
   ClusterConnection,
   type ClusterOptions,
+  DEFAULT_TIMEOUT_MILLISECONDS,
   isMinority,
   sharedCluster,
   timeoutIn,
 } from './cluster-connection.ts';
+import { describeNodes } from './node-discovery.ts';
 
-/** How long other nodes get to describe the cluster, if the first one is cut off. */
+/** How long other nodes get to answer, if the first one is cut off. */
 const OTHER_VIEW_MILLISECONDS = 2_000;
 
 /** Options of a call that creates something. */
@@ -152,31 +160,42 @@ export abstract class ClusterClient {
   }
 
   /**
-   * Asks for a description of the cluster. A node that is cut off takes the others for dead, so
-   * this prefers the answer of a node that reaches a majority. `reachedIn` has a flag per node.
+   * Asks for a description or a list. A node that is cut off takes the others for dead, and has old
+   * lists. So this prefers the answer of a node that reaches a majority. `reachedIn` has a flag per
+   * node. Without it, a second call asks the node whom it reaches.
    */
   protected async majorityView<Name extends keyof SmallCalls>(
     name: Name,
     request: SmallCalls[Name][0],
     options: CallOptions,
-    reachedIn: (answer: SmallCalls[Name][1]) => readonly boolean[],
+    reachedIn?: (answer: SmallCalls[Name][1]) => readonly boolean[],
   ): Promise<SmallCalls[Name][1]> {
-    const isCutOff = (answer: SmallCalls[Name][1]): boolean => isMinority(reachedIn(answer));
-    const { clock, view } = this.cluster;
+    const { cluster } = this;
+    const { clock, view } = cluster;
+    const { signal } = options;
     const deadline = clock.now() + timeoutIn(options);
-    const first = await this.call(name, request, options);
-    if (!isCutOff(first)) return first;
-    if (view.candidates.length === 1) await this.cluster.refresh();
-    const milliseconds = Math.min(OTHER_VIEW_MILLISECONDS, deadline - clock.now());
-    if (milliseconds <= 0) return first;
-    const ask = async (address: string): Promise<SmallCalls[Name][1]> => {
-      const link = this.cluster.link(address);
-      const answer = await link.connection.call(name, request, milliseconds, options.signal);
-      if (!isCutOff(answer)) return answer;
-      this.cluster.avoid(link);
+    const left = (): number => Math.min(OTHER_VIEW_MILLISECONDS, deadline - clock.now());
+    const ask = async (connection: BrokerConnection, milliseconds: number) => {
+      const answer = await connection.call(name, request, milliseconds, signal);
+      const reached = reachedIn?.(answer) ?? (await reachedBy(connection, left(), signal));
+      return { answer, isCutOff: isMinority(reached) };
+    };
+    const askOther = async (address: string): Promise<SmallCalls[Name][1]> => {
+      const link = cluster.link(address);
+      const { answer, isCutOff } = await ask(link.connection, left());
+      if (!isCutOff) return answer;
+      cluster.avoid(link);
       throw new Error(`${address} is cut off`);
     };
-    return Promise.any(view.candidates.map(ask)).catch(() => first);
+    const first = await cluster.retrying(name, options, (one) =>
+      ask(one.connection, one.timeoutMilliseconds),
+    );
+    if (first.isCutOff && view.candidates.length === 1) await refreshWithin(cluster, left(), signal);
+    const asksOthers = first.isCutOff && left() > 0 && signal?.aborted !== true;
+    const others = asksOthers ? view.candidates.map(askOther) : [];
+    const answer = await Promise.any(others).catch(() => first.answer);
+    if (signal?.aborted === true) throw cancelledBy(signal);
+    return answer;
   }
 
   /**
@@ -225,6 +244,36 @@ export abstract class ClusterClient {
       }
     }
   }
+}
+
+/** Whether a node reaches each node of the cluster. Empty if it does not say so in time. */
+async function reachedBy(
+  connection: BrokerConnection,
+  milliseconds: number,
+  signal: AbortSignal | undefined,
+): Promise<readonly boolean[]> {
+  if (milliseconds <= 0) return [];
+  const description = await describeNodes(connection, milliseconds, signal).catch(() => null);
+  return description?.nodes.map(({ alive }) => alive) ?? [];
+}
+
+/** Waits for a refresh of the view, but at most `milliseconds`, and only until `signal` aborts. */
+export function refreshWithin(
+  cluster: ClusterConnection,
+  milliseconds: number,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  if (milliseconds <= 0 || signal?.aborted === true) return Promise.resolve();
+  return new Promise((resolve) => {
+    const done = (): void => {
+      cancel();
+      signal?.removeEventListener('abort', done);
+      resolve();
+    };
+    const cancel = cluster.clock.schedule(Math.min(milliseconds, DEFAULT_TIMEOUT_MILLISECONDS), done);
+    signal?.addEventListener('abort', done, { once: true });
+    void cluster.refresh().then(done);
+  });
 }
 
 /** Throws if the broker's answer lacks a required part. */

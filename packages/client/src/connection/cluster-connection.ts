@@ -19,6 +19,7 @@ import {
   text,
 } from '../contracts/arguments.ts';
 import {
+  cancelledBy,
   isRetryable,
   limitDetails,
   replacedCluster,
@@ -360,12 +361,7 @@ export class ClusterConnection {
   #requireOpen(signal: AbortSignal | undefined, earlierUnknown: boolean): void {
     const outcome = earlierUnknown ? 'unknown' : 'not-applied';
     if (this.#closed) throw new SeriatimError('CLOSED', 'the client is closed', { outcome });
-    if (signal?.aborted === true) {
-      throw new SeriatimError('CANCELLED', 'cancelled by its signal', {
-        outcome: 'unknown',
-        cause: signal.reason,
-      });
-    }
+    if (signal?.aborted === true) throw cancelledBy(signal);
   }
 }
 

@@ -93,3 +93,7 @@ export function toSeriatimError(error: unknown, details: ErrorDetails = {}): Ser
   const text = error instanceof Error ? error.message : String(error);
   return new SeriatimError('INTERNAL', text, { outcome: 'unknown', details, cause: error });
 }
+
+/** The error of a call that its signal has ended. */
+export const cancelledBy = (signal: AbortSignal | undefined): SeriatimError =>
+  new SeriatimError('CANCELLED', 'cancelled by its signal', { outcome: 'unknown', cause: signal?.reason });

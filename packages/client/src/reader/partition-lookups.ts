@@ -1,5 +1,5 @@
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
-import { SeriatimError } from '../contracts/error.ts';
+import { cancelledBy } from '../contracts/error.ts';
 
 /** A question for the partitions of a topic. */
 export interface PartitionQuestion {
@@ -48,7 +48,7 @@ export class PartitionLookups {
    */
   async find(question: PartitionQuestion, after = 0): Promise<readonly number[]> {
     const { topic, timeoutMilliseconds, signal } = question;
-    if (signal?.aborted === true) throw cancelled(signal);
+    if (signal?.aborted === true) throw cancelledBy(signal);
     const key = `${timeoutMilliseconds} ${topic}`;
     const running = this.#running.get(key);
     const lookup = running !== undefined && running.number > after ? running : this.#begin(question);
@@ -57,7 +57,7 @@ export class PartitionLookups {
     let abort = (): void => {};
     try {
       return await new Promise((resolve, reject) => {
-        abort = () => reject(cancelled(signal));
+        abort = () => reject(cancelledBy(signal));
         signal?.addEventListener('abort', abort, { once: true });
         lookup.answer.then(resolve, reject);
       });
@@ -81,6 +81,3 @@ export class PartitionLookups {
     return { number: ++this.#begun, answer, controller, callers: 0 };
   }
 }
-
-const cancelled = (signal: AbortSignal | undefined): SeriatimError =>
-  new SeriatimError('CANCELLED', 'cancelled by its signal', { outcome: 'unknown', cause: signal?.reason });

@@ -1,4 +1,4 @@
-import { beginNow, CALL_OPTIONS, ClusterClient } from '../connection/cluster-client.ts';
+import { beginNow, CALL_OPTIONS, ClusterClient, refreshWithin } from '../connection/cluster-client.ts';
 import { DEFAULT_TIMEOUT_MILLISECONDS } from '../connection/cluster-connection.ts';
 import {
   accepting,
@@ -100,7 +100,7 @@ export class Reader extends ClusterClient {
     const { signal, partition, group = '' } = options;
     const lookups = PartitionLookups.of(this.cluster);
     const { begun } = lookups;
-    await this.cluster.refresh();
+    await refreshWithin(this.cluster, options.timeoutMilliseconds ?? DEFAULT_TIMEOUT_MILLISECONDS, signal);
     const isWholeTopic = partition === undefined && group === '';
     const places = isWholeTopic ? await lookups.find(options, begun) : [partition];
     const queue = new MergeQueue<Item>();
