@@ -70,7 +70,7 @@ export class AccessAdmin extends ClusterClient {
   }
 
   async list(options: CallOptions = {}): Promise<readonly IdentityInfo[]> {
-    return (await this.call('ListIdentities', {}, callOptions(options))).identities;
+    return (await this.majorityView('ListIdentities', {}, callOptions(options))).identities;
   }
 
   /** Removes an identity; the nodes close its connections. Throws UNKNOWN_IDENTITY. */
@@ -95,7 +95,7 @@ export class AccessAdmin extends ClusterClient {
   ): Promise<readonly AuditEvent[]> {
     const given = AUDIT_FILTER(filter, 'filter');
     const request = { limit: 0, who: '', withoutActions: false, withoutRefusals: false, ...given };
-    return (await this.call('ListAuditEvents', request, callOptions(options))).events;
+    return (await this.majorityView('ListAuditEvents', request, callOptions(options))).events;
   }
 
   async #create(identity: NewIdentity, tokenHash: string, options: CallOptions): Promise<void> {

@@ -139,7 +139,7 @@ export class Admin extends ClusterClient {
   }
 
   async listTopics(options: CallOptions = {}): Promise<readonly TopicInfo[]> {
-    return (await this.call('ListTopics', {}, callOptions(options))).topics;
+    return (await this.majorityView('ListTopics', {}, callOptions(options))).topics;
   }
 
   /** Throws UNKNOWN_TOPIC. */
@@ -292,7 +292,7 @@ export class Admin extends ClusterClient {
    * Operations that concern several partitions or nodes: running ones, and some that ended lately.
    */
   async listOperations(options: CallOptions = {}): Promise<readonly OperationInfo[]> {
-    return (await this.call('ListOperations', {}, callOptions(options))).operations;
+    return (await this.majorityView('ListOperations', {}, callOptions(options))).operations;
   }
 
   async describeCluster(options: CallOptions = {}): Promise<DescribeClusterResponse> {

@@ -121,6 +121,6 @@ export class RepairDesk extends ClusterClient {
 
   /** The open repairs and the last ones that ended, newest first. */
   async repairs(options: CallOptions = {}): Promise<readonly RepairInfo[]> {
-    return (await this.call('ListRepairs', {}, callOptions(options))).repairs;
+    return (await this.majorityView('ListRepairs', {}, callOptions(options))).repairs;
   }
 }

@@ -195,7 +195,7 @@ export class SubscriptionAdmin extends ClusterClient {
   /** Lists the subscriptions of one topic, or of all topics. */
   async list(topic = '', options: CallOptions = {}): Promise<readonly Subscription[]> {
     const request = { topic: nameText(topic ?? '', 'topic') };
-    return (await this.call('ListSubscriptions', request, callOptions(options))).subscriptions.map(
+    return (await this.majorityView('ListSubscriptions', request, callOptions(options))).subscriptions.map(
       subscriptionOf,
     );
   }

@@ -105,7 +105,7 @@ describe('Admin', () => {
       if (asked.length < 4) throw new RefusalError('NO_META_LEADER', 'elsewhere', { leaderAddress: 'n:2' });
     };
     transport.onCall = (address) => asked.push(address);
-    await clock.until(admin.listTopics());
+    await clock.until(admin.capabilities());
     expect(asked.slice(1)).toEqual(['n:2', 'n:2', 'n:2']);
   });
 
@@ -118,7 +118,7 @@ describe('Admin', () => {
       const elsewhere = asked.at(-1)?.address === 'n:1' ? 'n:2' : 'n:1';
       throw new RefusalError('NO_META_LEADER', 'elsewhere', { leaderAddress: elsewhere });
     };
-    await clock.until(admin.listTopics());
+    await clock.until(admin.capabilities());
     const waits = asked.slice(1).map(({ at }, index) => at - (asked[index]?.at ?? 0) - 1);
     expect(asked).toHaveLength(5);
     // A call takes 1 ms; only the third hint in a row is waited for.

@@ -27,6 +27,7 @@ import { placeOfGroup } from '../../partition-calls/sleeping-groups.ts';
 import { before } from '../../runtime/deadline.ts';
 import type { ApiContext, Handlers } from '../context.ts';
 import { AbsentError, requireGroupName, requireTopic, throwNotApplied } from '../look-up.ts';
+import { catchUpIfPossible } from './catch-up-if-possible.ts';
 import { committedState, NO_STATE, withSteps } from './group-state.ts';
 import { requireSubscription, resolutionOf, stateChoiceOf } from './subscription-requests.ts';
 import { groupTimers } from './timers.ts';
@@ -203,7 +204,7 @@ export async function actOnGroup(
  * not be asked. The outcome is then unknown if other partitions have resolved theirs.
  */
 async function actWithoutGroup(
-  { administration, state }: ApiContext,
+  context: ApiContext,
   request: Named,
   action: GroupAction,
   deadline: number,
@@ -214,6 +215,9 @@ async function actWithoutGroup(
       `messages without a group form one group in each partition: to ${action.type} one of them, give its head_sequence`,
     );
   }
+  const { administration, state } = context;
+  // The topic might have partitions that this node has not heard of.
+  await catchUpIfPossible(context, deadline);
   const { topic, subscription } = requireSubscription(state, request.topic, request.name);
   const sum = { settled: 0, waiting: 0, done: 0 };
   let refusal: unknown = null;

@@ -26,7 +26,8 @@ export const MOVE_HANDLERS: Handlers<'MoveGroups' | 'PinGroup' | 'DescribeTraffi
       const pinned = pinOf(topic, group) ?? toPartition;
       if (pinned !== toPartition) {
         const message = `group ${JSON.stringify(group)} is pinned to partition ${pinned}; unpin it first`;
-        throw new RefusalError('INVALID_REQUEST', message);
+        // This node might not have heard yet that the pin is gone.
+        throw new AbsentError('INVALID_REQUEST', message);
       }
       if (!unknown.has(group)) continue;
       const message = `group ${JSON.stringify(group)} of topic "${topic.name}" has no route`;
