@@ -12,40 +12,58 @@ const REPLICA_BYTES = 45_000;
 /** For each partition of the subscription, on its leader. */
 const SUBSCRIPTION_BYTES = 23_000;
 
-const partitionBytes = (replicas: number, subscriptions: number): number =>
-  replicas * REPLICA_BYTES + subscriptions * SUBSCRIPTION_BYTES;
+/** What the estimate counts, summed over all nodes. */
+export interface HeapBytes {
+  /** Of nodes and replicas. These bytes stay where they are when a node fails. */
+  readonly fixed: number;
+  /** Of subscriptions. These bytes move to the remaining nodes with the leaderships. */
+  readonly moving: number;
+}
+
+export const NO_BYTES: HeapBytes = { fixed: 0, moving: 0 };
+
+/** Adds `times` the second to the first. */
+export const sumOf = (first: HeapBytes, second: HeapBytes, times = 1): HeapBytes => ({
+  fixed: first.fixed + times * second.fixed,
+  moving: first.moving + times * second.moving,
+});
+
+const partitionBytes = (partitions: number, replicas: number, subscriptions: number): HeapBytes => ({
+  fixed: partitions * replicas * REPLICA_BYTES,
+  moving: partitions * subscriptions * SUBSCRIPTION_BYTES,
+});
 
 /** The bytes of what exists. */
-export function presentBytes(state: MetaState): number {
-  let bytes = state.nodes().length * NODE_BYTES;
+export function presentBytes(state: MetaState): HeapBytes {
+  let bytes: HeapBytes = { fixed: state.nodes().length * NODE_BYTES, moving: 0 };
   for (const { id, partitions, replicas } of state.topics())
-    bytes += partitions.length * partitionBytes(replicas, state.subscriptions(id).length);
+    bytes = sumOf(bytes, partitionBytes(partitions.length, replicas, state.subscriptions(id).length));
   return bytes;
 }
 
-/** The bytes that a call would add. 0 if it adds nothing, or asks for too many partitions. */
-export function addedBytes(state: MetaState, name: keyof SmallCalls, request: unknown): number {
+/** The bytes that a call would add. None if it asks for too many partitions. */
+export function addedBytes(state: MetaState, name: keyof SmallCalls, request: unknown): HeapBytes {
   switch (name) {
     case 'CreateTopic': {
       const wanted = request as SmallCalls[typeof name][0];
-      if (state.topic(wanted.name) !== undefined || wanted.partitions > PARTITIONS_MAX) return 0;
+      if (state.topic(wanted.name) !== undefined || wanted.partitions > PARTITIONS_MAX) return NO_BYTES;
       const replicas = Math.min(wanted.replicas || REPLICAS_DEFAULT, state.nodes().length || 1);
-      return (wanted.partitions || PARTITIONS_DEFAULT) * partitionBytes(replicas, 0);
+      return partitionBytes(wanted.partitions || PARTITIONS_DEFAULT, replicas, 0);
     }
     case 'AlterTopic': {
       const wanted = request as SmallCalls[typeof name][0];
       const topic = state.topic(wanted.name);
-      if (topic === undefined || wanted.partitions > PARTITIONS_MAX) return 0;
+      if (topic === undefined || wanted.partitions > PARTITIONS_MAX) return NO_BYTES;
       const added = Math.max(0, wanted.partitions - topic.partitions.length);
-      return added * partitionBytes(topic.replicas, state.subscriptions(topic.id).length);
+      return partitionBytes(added, topic.replicas, state.subscriptions(topic.id).length);
     }
     case 'CreateSubscription': {
       const wanted = request as SmallCalls[typeof name][0];
       const topic = state.topic(wanted.topic);
-      if (topic === undefined || state.subscription(topic.id, wanted.name) !== undefined) return 0;
-      return topic.partitions.length * SUBSCRIPTION_BYTES;
+      if (topic === undefined || state.subscription(topic.id, wanted.name) !== undefined) return NO_BYTES;
+      return partitionBytes(topic.partitions.length, 0, 1);
     }
     default:
-      return 0;
+      return NO_BYTES;
   }
 }

@@ -4,11 +4,13 @@ import { memberOf } from '../meta/membership.ts';
 import { CALL_KINDS, callPeer, type PeerCall, servePeer } from '../peer/call.ts';
 import { binary, empty, varint } from '../peer/codec.ts';
 import type { ApiContext } from './context.ts';
-import { addedBytes, presentBytes } from './heap-estimate.ts';
+import { addedBytes, type HeapBytes, NO_BYTES, presentBytes, sumOf } from './heap-estimate.ts';
 import { AbsentError } from './look-up.ts';
 
 /** From this percentage of the heap on, the rest is kept for what the node already serves. */
 const USED_PERCENT_MAX = 75;
+/** The same limit for the nodes that remain after the others have failed. */
+const FAIL_OVER_PERCENT_MAX = 95;
 /** A node always takes this many streams, so that it can work its backlog off. */
 export const STREAMS_MIN = 1_024;
 /** A node that does not answer within this time is assumed to have space. */
@@ -35,7 +37,7 @@ export class HeapGuard {
   readonly #context: ApiContext;
   #heap: Heap | null = null;
   /** The estimate for the admitted calls that are under way. */
-  #growingBytes = 0;
+  #growingBytes: HeapBytes = NO_BYTES;
 
   constructor(context: ApiContext) {
     this.#context = context;
@@ -48,32 +50,36 @@ export class HeapGuard {
 
   /** Runs a call, unless it would add partitions or a subscription for which there is no space. */
   admit<T>(name: keyof SmallCalls, request: unknown, call: () => T | Promise<T>): T | Promise<T> {
-    const bytes = this.#heap === null ? 0 : addedBytes(this.#context.state, name, request);
-    return bytes === 0 ? call() : this.#grow(bytes, call);
+    const bytes = this.#heap === null ? NO_BYTES : addedBytes(this.#context.state, name, request);
+    return bytes.fixed + bytes.moving === 0 ? call() : this.#grow(bytes, call);
   }
 
-  async #grow<T>(bytes: number, call: () => T | Promise<T>): Promise<T> {
+  async #grow<T>(bytes: HeapBytes, call: () => T | Promise<T>): Promise<T> {
     await this.#checkMeasured();
     this.#checkEstimated(bytes);
-    this.#growingBytes += bytes;
+    this.#growingBytes = sumOf(this.#growingBytes, bytes);
     try {
       return await call();
     } finally {
-      this.#growingBytes -= bytes;
+      this.#growingBytes = sumOf(this.#growingBytes, bytes, -1);
     }
   }
 
   /** Assumes that all nodes have this node's heap, equal shares, and as many calls under way. */
-  #checkEstimated(bytes: number): void {
+  #checkEstimated(added: HeapBytes): void {
     const { state } = this.#context;
     const nodes = state.nodes().length || 1;
-    const heapBytes = nodes * (this.#heap?.bytesMax ?? Number.POSITIVE_INFINITY);
-    const percent = Math.floor(
-      (100 * (presentBytes(state) + nodes * this.#growingBytes + bytes)) / heapBytes,
-    );
-    if (percent < USED_PERCENT_MAX) return;
-    const message = `with this call, partitions and subscriptions would take about ${percent} % of each node's heap, and the limit is ${USED_PERCENT_MAX} %; use fewer partitions, add nodes, or raise --max-old-space-size`;
-    throw new AbsentError('OVERLOADED', message);
+    const heapBytes = this.#heap?.bytesMax ?? Number.POSITIVE_INFINITY;
+    const { fixed, moving } = sumOf(sumOf(presentBytes(state), added), this.#growingBytes, nodes);
+    const check = (serving: number, percentMax: number, when: string): void => {
+      const percent = Math.floor((100 * (fixed / nodes + moving / serving)) / heapBytes);
+      if (percent < percentMax) return;
+      const message = `with this call, partitions and subscriptions would take about ${percent} % of each node's heap${when}, and the limit is ${percentMax} %; use fewer partitions, add nodes, or raise --max-old-space-size`;
+      throw new AbsentError('OVERLOADED', message);
+    };
+    check(nodes, USED_PERCENT_MAX, '');
+    const majority = Math.floor(nodes / 2) + 1;
+    check(majority, FAIL_OVER_PERCENT_MAX, ` when only ${majority} nodes run`);
   }
 
   /** Checks the heaps of all nodes that can get partitions. So draining a full node helps. */

@@ -71,6 +71,25 @@ test('an empty node refuses what would fill its heap, also if the calls come tog
   expect(await Promise.all([create('a', 500), create('b', 500)])).toEqual(['OK', 'OVERLOADED']);
 });
 
+test('a node refuses a subscription that would fill the heaps after a fail-over', async () => {
+  const cluster = new FakeCluster(1_000, 3);
+  for (let id = 1; id <= 100; id++) cluster.definitions.set(definition(id));
+  const context = cluster.context(node(1));
+  const nodes = () => [1, 2, 3].flatMap((id) => context.state.node(node(id)) ?? []);
+  const client = apiClient({ ...context, state: { ...context.state, nodes } });
+  // 101 subscriptions take 2,323 MB. That is 72 % of three such heaps, and more than two hold.
+  client.api.heapGuard.watch({ usedPart: 0, bytesMax: 1_180_000_000 });
+  const created = client.call('CreateSubscription', {
+    ...NO_SETTINGS,
+    topic: 'orders',
+    name: 'more',
+  } as never);
+  await expect(created).rejects.toMatchObject({
+    code: 'OVERLOADED',
+    message: expect.stringContaining('when only 2 nodes run'),
+  });
+});
+
 test('a full node takes calls that add nothing', async () => {
   const { codeOf, subscribe } = setUp(0.9, 0.9);
   expect(await codeOf('CreateTopic', ORDERS)).toBe('OK');
