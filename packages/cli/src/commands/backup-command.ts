@@ -44,8 +44,10 @@ export async function create(terminal: Terminal, options: BackupOptions & Common
       if (terminal.stderr.isTTY === true) note(terminal, `Copying ${name}`);
     });
   });
-  const { topics, timeMs, bytes, transferredBytes, repaired } = created;
+  const { topics, timeMs, bytes, transferredBytes, repaired, deletedTopics } = created;
   for (const damage of repaired) note(terminal, `${damage}. This run has replaced it.`);
+  for (const topic of deletedTopics)
+    note(terminal, `The backup lacks topic "${topic}", which was deleted before it could be copied.`);
   const sizes = `The backup has ${size(bytes)}; this run transferred ${size(transferredBytes)}.`;
   await say(
     terminal,
