@@ -20,9 +20,12 @@ import {
 import type { ControlContext } from '../context.ts';
 import { laterStep } from './later-step.ts';
 
+/** A node that does not answer within this time is assumed to be fit for new replicas. */
+const FIT_ANSWER_MILLISECONDS = 250;
+
 type Context = Pick<
   ControlContext,
-  'clock' | 'state' | 'leaders' | 'submitChecked' | 'waits' | 'token' | 'cluster' | 'alive'
+  'clock' | 'state' | 'leaders' | 'submitChecked' | 'waits' | 'token' | 'cluster' | 'alive' | 'ask'
 >;
 
 /** A topic that is to be created. 0 stands for the default. */
@@ -67,7 +70,7 @@ export class MetaAdmin {
       partitions,
       replicas,
       ...this.#storable(name, settings),
-      ...this.#placing(replicas),
+      ...(await this.#placing(replicas)),
     } as const;
     const { topic } = await this.#context.submitChecked(command, deadline).catch((error: unknown) => {
       // The request takes any number of replicas, and this node has heard of the topic only now.
@@ -104,7 +107,7 @@ export class MetaAdmin {
     if (partitions !== 0) {
       checkPartitions(name, partitions);
       await waits.untilEveryNodeKnows('topics that get more partitions', MOVES_LEVEL, deadline);
-      const placing = this.#placing(state.topic(name)?.replicas ?? REPLICAS_DEFAULT);
+      const placing = await this.#placing(state.topic(name)?.replicas ?? REPLICAS_DEFAULT);
       await submitChecked({ type: 'growTopic', name, partitions, ...placing }, deadline);
     }
     const altering = submitChecked({ type: 'alterTopic', name, settings }, deadline);
@@ -163,15 +166,26 @@ export class MetaAdmin {
    * What a command that places replicas has besides them. It avoids a node that is not a member of
    * the meta shard yet, if enough others are left. A restart of that node would replace its
    * replicas as after a lost disk, and one really lost disk would then leave a new partition
-   * without a majority.
+   * without a majority. It avoids an unfit node too, because a replica there could not vote.
    */
-  #placing(replicas: number): Stamp & { readonly avoid: readonly NodeId[] } {
+  async #placing(replicas: number): Promise<Stamp & { readonly avoid: readonly NodeId[] }> {
     const { clock, alive, token, state } = this.#context;
     const joining = state.unfilledReplicas().flatMap(({ node, shard }) => (shard === META_SHARD ? node : []));
     const nodes = state.nodes().map(({ id }) => id);
-    const joined = nodes.filter((id) => alive(id) && !joining.includes(id));
-    const usable = joined.length >= replicas ? joined : nodes.filter((id) => alive(id));
+    const up = nodes.filter((id) => alive(id));
+    const fit = up.length > replicas ? await this.#fitAmong(up) : up;
+    const joined = fit.filter((id) => !joining.includes(id));
+    const usable = [joined, fit].find(({ length }) => length >= replicas) ?? up;
     return { avoid: nodes.filter((id) => !usable.includes(id)), token: token(), time: clock.wallTime() };
+  }
+
+  async #fitAmong(nodes: readonly NodeId[]): Promise<NodeId[]> {
+    const { ask, clock } = this.#context;
+    const deadline = clock.now() + FIT_ANSWER_MILLISECONDS;
+    const answers = await Promise.all(
+      nodes.map((id) => ask(id, { type: 'fit' }, deadline).catch(() => null)),
+    );
+    return nodes.filter((_, at) => answers[at]?.done !== false);
   }
 
   /**

@@ -23,6 +23,8 @@ export type AgentQuestion =
   | { readonly type: 'room' }
   /** Has the node been well for long enough to get leaders? Earlier releases refuse this. */
   | { readonly type: 'steady' }
+  /** Can the node finish calls at this moment? Earlier releases refuse this. */
+  | { readonly type: 'fit' }
   /** Bring the meta state up to date. Needs feature level 8. */
   | { readonly type: 'catchUp' }
   /** Report on the replicas of these shards here. */
@@ -150,6 +152,10 @@ export class NodeAgent {
         return this.#options.fitness.isSteady
           ? done('the node is well')
           : pending('the node was unfit lately');
+      case 'fit': {
+        const { reason } = this.#options.fitness;
+        return reason === null ? done('the node is fit') : pending(reason);
+      }
       case 'catchUp':
         return done('the meta state is current');
       case 'survey':
