@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
@@ -42,6 +43,7 @@ type Client struct {
 	ctx     context.Context // Ends at Close.
 	cancel  context.CancelFunc
 	cluster atomic.Pointer[string]
+	silence *silenceCheck
 	mu      sync.Mutex // Guards the link, and the order of the endpoints: the first one is in use.
 	link    *link
 }
@@ -73,7 +75,9 @@ func NewClient(config Config) (*Client, error) {
 		}
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	return &Client{config: config, log: cmp.Or(config.Logger, slog.Default()), ctx: ctx, cancel: cancel}, nil
+	c := &Client{config: config, log: cmp.Or(config.Logger, slog.Default()), ctx: ctx, cancel: cancel}
+	c.silence = newSilenceCheck(config.Endpoints, c.dial)
+	return c, nil
 }
 
 // Close ends all calls, producers and workers with [ErrClosed]. Stop them first to let them finish.
@@ -96,7 +100,7 @@ func (c *Client) retry(ctx context.Context, method string, in, out any) error {
 	defer cancel()
 	for began, outcome := time.Now(), NotApplied; ; {
 		attempt, cancel := context.WithTimeout(ctx, min(3*time.Second+time.Since(began)/3, time.Minute))
-		err := c.use(attempt, func(ctx context.Context, l *link) error { return l.Invoke(ctx, method, in, out) })
+		err := c.use(attempt, expectIn(callLate), func(ctx context.Context, l *link) error { return l.Invoke(ctx, method, in, out) })
 		cancel()
 		if err == nil {
 			return nil
@@ -113,12 +117,17 @@ func (c *Client) retry(ctx context.Context, method string, in, out any) error {
 
 // use runs one attempt, whose error must be an *Error. After a retryable error it takes the next
 // endpoint. With only one it still connects again, since a balancer might then pick another node.
-func (c *Client) use(ctx context.Context, attempt func(context.Context, *link) error) *Error {
+func (c *Client) use(ctx context.Context, answer *expectation, attempt func(context.Context, *link) error) *Error {
 	l, err := c.acquire()
 	if err == nil {
 		defer l.users.Done()
-		if ctx, err = c.addHeaders(ctx, l); err == nil {
+		watched, unwatch := c.silence.watch(ctx, l.endpoint, answer)
+		defer unwatch()
+		if ctx, err = c.addHeaders(watched, l); err == nil {
 			err = attempt(ctx, l)
+		}
+		if e, ok := err.(*Error); ok && status.Code(e) == codes.Canceled && context.Cause(watched) == errSilent {
+			e.Message, e.cause = l.endpoint+": "+errSilent.Error(), errSilent
 		}
 	}
 	failure, failed := err.(*Error)
@@ -190,6 +199,9 @@ func (l *link) Invoke(ctx context.Context, method string, in, out any, options .
 }
 
 func backoff(age time.Duration, err *Error) time.Duration {
+	if errors.Is(err, errSilent) {
+		return 0 // The next endpoint has just answered.
+	}
 	half := min(10*time.Millisecond+age/4, 500*time.Millisecond)
 	return err.RetryAfter + half + rand.N(half)
 }

@@ -150,7 +150,7 @@ func (p *Producer) sendRequests(ctx context.Context) {
 			r, slowest := newRequest(groups), slices.MaxFunc(groups, func(a, b *group) int { return a.timeouts - b.timeouts })
 			ctx, cancel := context.WithTimeout(ctx, time.Duration(min(3+2*slowest.timeouts, 60))*time.Second)
 			p.mu.Unlock()
-			err := p.client.use(ctx, r.attempt)
+			err := p.client.use(ctx, expectIn(callLate), r.attempt)
 			cancel()
 			p.mu.Lock()
 			p.settle(r, err)

@@ -77,7 +77,8 @@ func (c *Client) Work(ctx context.Context, config WorkerConfig, handler Handler)
 		w.streamName = fmt.Sprintf("%s/%d", id, number)
 		stream, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 		silence := time.AfterFunc(silenceMax, func() { cancel(errors.New("the node is silent")) })
-		err := c.use(stream, func(ctx context.Context, l *link) error { return w.serve(ctx, l, silence) })
+		heartbeat := expectIn(heartbeatLate)
+		err := c.use(stream, heartbeat, func(ctx context.Context, l *link) error { return w.serve(ctx, l, silence, heartbeat) })
 		cancel(nil)
 		if err != nil && !err.retryable() && err.Code != "INTERNAL" {
 			return err
@@ -90,7 +91,7 @@ func (c *Client) Work(ctx context.Context, config WorkerConfig, handler Handler)
 }
 
 // serve runs one stream until it ends. It returns nil after a graceful stop.
-func (w *worker) serve(ctx context.Context, shared *link, silence *time.Timer) error {
+func (w *worker) serve(ctx context.Context, shared *link, silence *time.Timer, heartbeat *expectation) error {
 	l := w.client.placeWorker(ctx, shared)
 	defer w.client.unplaceWorker(shared, l)
 	stream, err := pb.NewWorkersClient(l).Work(metadata.AppendToOutgoingContext(ctx, "seriatim-worker-stream", w.streamName))
@@ -106,7 +107,9 @@ func (w *worker) serve(ctx context.Context, shared *link, silence *time.Timer) e
 	var cancels sync.Map // By the id of the task.
 	for {
 		response, err := stream.Recv()
-		silence.Reset(silenceMax + time.Duration(response.GetExtraWaitMs())*time.Millisecond)
+		extraWait := time.Duration(response.GetExtraWaitMs()) * time.Millisecond
+		silence.Reset(silenceMax + extraWait)
+		heartbeat.renew(heartbeatLate + extraWait)
 		if err == io.EOF && w.stop.Err() != nil {
 			return nil
 		} else if err != nil {

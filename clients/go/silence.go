@@ -1,0 +1,133 @@
+package seriatim
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"google.golang.org/grpc/connectivity"
+)
+
+const (
+	// An answer is late after these times. A node sends a heartbeat every second.
+	callLate, heartbeatLate = 400 * time.Millisecond, 1100 * time.Millisecond
+
+	// A check counts looks and not time, so a pause of this process counts only once.
+	lookInterval = 100 * time.Millisecond
+	pauseLooks   = 10 // A node may pause for this long.
+	looksMax     = 30
+
+	// After a slow check, the endpoint's next one waits longer. That spares a slow link.
+	checkIntervalFactor, checkIntervalMax = 10, 3 * time.Second
+
+	verdictLife = 2 * time.Second
+	// No check follows a verdict for this long. So a wrong one can't stop a transfer repeatedly.
+	verdictInterval = 30 * time.Second
+)
+
+var errSilent = errors.New("the node is silent, and another one answers")
+
+// expectation says from when on an answer is late.
+type expectation struct{ lateAt atomic.Pointer[time.Time] }
+
+func expectIn(wait time.Duration) *expectation {
+	e := &expectation{}
+	e.renew(wait)
+	return e
+}
+
+func (e *expectation) renew(wait time.Duration) { e.lateAt.Store(new(time.Now().Add(wait))) }
+func (e *expectation) isLate() bool             { return time.Now().After(*e.lateAt.Load()) }
+
+// silenceCheck tells a silent node from a slow answer. It opens a connection to the node and one to
+// the next endpoint, and compares their handshakes. It makes no call, so no limit of an identity
+// applies.
+type silenceCheck struct {
+	endpoints   []string
+	dial        func(endpoint string) (*link, error)
+	mu          sync.Mutex
+	nextCheck   map[string]time.Time
+	silentUntil map[string]time.Time
+	restUntil   time.Time
+}
+
+func newSilenceCheck(endpoints []string, dial func(string) (*link, error)) *silenceCheck {
+	s := &silenceCheck{dial: dial, nextCheck: map[string]time.Time{}, silentUntil: map[string]time.Time{}}
+	for _, endpoint := range endpoints {
+		if !slices.Contains(s.endpoints, endpoint) {
+			s.endpoints = append(s.endpoints, endpoint)
+		}
+	}
+	return s
+}
+
+// watch gives a context that ends with errSilent if the answer is late and the node is silent.
+func (s *silenceCheck) watch(ctx context.Context, endpoint string, answer *expectation) (context.Context, func()) {
+	if len(s.endpoints) < 2 {
+		return ctx, func() {}
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	go func() {
+		for await(ctx, time.After(lookInterval)) {
+			if answer.isLate() && s.isSilent(endpoint) {
+				cancel(errSilent)
+			}
+		}
+	}()
+	return ctx, func() { cancel(nil) }
+}
+
+// isSilent gives the current verdict, and starts a check if one is due.
+func (s *silenceCheck) isSilent(endpoint string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now := time.Now()
+	if now.After(s.nextCheck[endpoint]) && now.After(s.restUntil) {
+		s.nextCheck[endpoint] = now.Add(looksMax*lookInterval + checkIntervalMax)
+		go s.check(endpoint)
+	}
+	return now.Before(s.silentUntil[endpoint])
+}
+
+func (s *silenceCheck) check(endpoint string) {
+	began := time.Now()
+	silent := s.compare(endpoint, s.endpoints[(slices.Index(s.endpoints, endpoint)+1)%len(s.endpoints)])
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now := time.Now()
+	s.nextCheck[endpoint] = now.Add(min(checkIntervalFactor*now.Sub(began), checkIntervalMax))
+	if silent {
+		s.silentUntil[endpoint], s.restUntil = now.Add(verdictLife), now.Add(verdictInterval)
+	}
+}
+
+// compare is true if the suspect has not answered in twice the other's time, plus a pause. A
+// refused connection is an answer: a node that stops in order still finishes its calls.
+func (s *silenceCheck) compare(suspect, other string) bool {
+	var links []*link
+	for _, endpoint := range []string{suspect, other} {
+		l, err := s.dial(endpoint)
+		if err != nil {
+			return false
+		}
+		defer func() { l.forget(); l.Close() }()
+		l.Connect()
+		links = append(links, l)
+	}
+	for looks, otherLooks := 1, 0; looks <= looksMax; looks++ {
+		time.Sleep(lookInterval)
+		if links[0].GetState() != connectivity.Connecting {
+			return false
+		}
+		if otherLooks == 0 && links[1].GetState() == connectivity.Ready {
+			otherLooks = looks
+		}
+		if otherLooks > 0 && looks >= 2*otherLooks+pauseLooks {
+			return true
+		}
+	}
+	return false
+}
