@@ -19,10 +19,12 @@ final class Connections {
 
   /** The producers that still need these connections. */
   final Set<SendQueues> producers = ConcurrentHashMap.newKeySet();
+  final SilenceCheck silence;
   private final List<String> endpoints;
   private final ChannelCredentials credentials;
   private final String token;
-  private final List<ManagedChannel> channels = new ArrayList<>();
+  /** Each channel, with its endpoint. */
+  private final Map<ManagedChannel, String> channels = new HashMap<>();
   private final AtomicReference<String> clusterId = new AtomicReference<>("");
   private ManagedChannel shared;
   private int sharedIndex = -1;
@@ -32,16 +34,25 @@ final class Connections {
     this.endpoints = endpoints;
     this.credentials = credentials;
     this.token = token;
+    silence = new SilenceCheck(endpoints, this::dial);
   }
 
   /** Makes a new connection, which a balancer might lead to another node than the last one. */
   synchronized ManagedChannel open(int index) {
     SeriatimException.require(!closed, "CLOSED", "the client is closed");
-    channels.removeIf(ManagedChannel::isTerminated);
-    String address = endpoints.get(Math.floorMod(index, endpoints.size())).replace("[", "%5B").replace("]", "%5D");
-    channels.add(Grpc.newChannelBuilder("dns:///" + address, credentials).disableRetry()
-        .maxInboundMessageSize(RESPONSE_BYTES_MAX).build());
-    return channels.get(channels.size() - 1);
+    channels.keySet().removeIf(ManagedChannel::isTerminated);
+    String endpoint = endpoints.get(Math.floorMod(index, endpoints.size()));
+    ManagedChannel channel = dial(endpoint);
+    channels.put(channel, endpoint);
+    return channel;
+  }
+
+  /** Gives any endpoint for a channel that has ended, because its calls fail at once. */
+  synchronized String endpointOf(ManagedChannel channel) { return channels.getOrDefault(channel, endpoints.get(0)); }
+
+  private ManagedChannel dial(String endpoint) {
+    return Grpc.newChannelBuilder("dns:///" + endpoint.replace("[", "%5B").replace("]", "%5D"), credentials)
+        .disableRetry().maxInboundMessageSize(RESPONSE_BYTES_MAX).build();
   }
 
   synchronized ManagedChannel shared() {
@@ -51,7 +62,7 @@ final class Connections {
 
   synchronized void close() {
     closed = true;
-    channels.forEach(ManagedChannel::shutdownNow);
+    channels.keySet().forEach(ManagedChannel::shutdownNow);
   }
 
   /** Gives a stub that sends the token and the cluster's id. The first use asks for that id. */
@@ -70,7 +81,8 @@ final class Connections {
   /** Makes one attempt. Each earlier attempt that ran out of time makes its deadline longer. */
   <T> T attempt(ManagedChannel used, int timeouts, long limitMs, Function<BrokerGrpc.BrokerBlockingStub, T> call) {
     try {
-      return call.apply(stub(used, Math.min(limitMs, ATTEMPT_STEP_MS * (timeouts + 1))));
+      long timeoutMs = Math.min(limitMs, ATTEMPT_STEP_MS * (timeouts + 1));
+      return silence.watch(endpointOf(used), () -> call.apply(stub(used, timeoutMs)));
     } catch (RuntimeException thrown) {
       var error = SeriatimException.from(thrown);
       if (error.isRetryable() && error.retryAfterMs == 0) used.shutdown(); // Its calls can finish.

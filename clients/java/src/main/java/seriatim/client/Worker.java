@@ -7,6 +7,7 @@ import io.grpc.*;
 import java.time.Duration;
 import java.util.*;
 import java.util.concurrent.*;
+import java.util.function.BooleanSupplier;
 import seriatim.proto.v1.*;
 
 /** Runs a handler for the tasks of a subscription, and reconnects by itself. */
@@ -73,7 +74,10 @@ public final class Worker implements AutoCloseable {
   /** Serves one stream, and the pause after it. */
   private void serve(Connections connections, ManagedChannel channel) throws InterruptedException {
     try {
-      new Stream().serve(connections.stub(channel, SILENCE_MS_MAX).getChannel());
+      String endpoint = connections.endpointOf(channel);
+      var next = new Stream();
+      var stub = connections.silence.watch(endpoint, () -> connections.stub(channel, SILENCE_MS_MAX));
+      next.serve(stub.getChannel(), () -> connections.silence.isSilent(endpoint));
       channel.shutdownNow();
     } catch (StatusRuntimeException | SeriatimException thrown) {
       channel.shutdownNow();
@@ -126,10 +130,11 @@ public final class Worker implements AutoCloseable {
     private final Map<Long, Task> unanswered = new HashMap<>();
     private final List<Task> waiting = new ArrayList<>();
     private long silentAtMs = nowMs() + SILENCE_MS_MAX;
+    private long lateAtMs = nowMs() + SilenceCheck.HEARTBEAT_LATE_MS;
     private StatusRuntimeException end;
 
     /** Waits for the end of the stream, and throws unless that is a graceful stop. */
-    void serve(Channel channel) throws InterruptedException {
+    void serve(Channel channel, BooleanSupplier isNodeSilent) throws InterruptedException {
       synchronized (lock) {
         if (stopping) return;
         call = channel.newCall(WorkersGrpc.getWorkMethod(), CallOptions.DEFAULT);
@@ -140,7 +145,10 @@ public final class Worker implements AutoCloseable {
         call.sendMessage(WorkRequest.newBuilder().setOpen(open).build());
         call.request(1);
         stream = this;
-        for (long left; end == null && (left = Math.min(silentAtMs, stopByMs) - nowMs()) > 0; ) lock.wait(left);
+        for (long left; end == null && (left = Math.min(silentAtMs, stopByMs) - nowMs()) > 0; ) {
+          if (nowMs() >= lateAtMs && isNodeSilent.getAsBoolean()) break;
+          lock.wait(Math.min(left, Math.max(SilenceCheck.LOOK_MS, lateAtMs - nowMs())));
+        }
         stream = null;
         unanswered.values().forEach(Task::cancel);
         SeriatimException.require(end != null, "DEADLINE", stopping ? "the stop timed out" : "the node is silent");
@@ -159,6 +167,7 @@ public final class Worker implements AutoCloseable {
         if (stream != this) return;
         if (silentAtMs > nowMs() + SILENCE_MS_MAX) lock.notifyAll(); // An extra wait ends early.
         silentAtMs = nowMs() + SILENCE_MS_MAX + response.getExtraWaitMs();
+        lateAtMs = nowMs() + SilenceCheck.HEARTBEAT_LATE_MS + response.getExtraWaitMs();
         failures = 0;
         if (response.getSerializedSize() == 0) call.sendMessage(WorkRequest.getDefaultInstance());
         response.getTasksList().forEach(t -> waiting.add(unanswered.computeIfAbsent(t.getId(), id -> new Task(t))));

@@ -1,0 +1,57 @@
+package seriatim.client;
+
+import static org.junit.jupiter.api.Assertions.*;
+
+import io.grpc.InsecureChannelCredentials;
+import java.io.IOException;
+import java.net.*;
+import java.util.List;
+import org.junit.jupiter.api.*;
+import seriatim.proto.v1.*;
+
+@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class SilenceCheckTest {
+  /** It takes connections and answers nothing, as the host of a frozen node does. */
+  private ServerSocket frozen;
+  private FakeNode node;
+  private Connections connections;
+
+  @BeforeEach
+  void start() throws IOException {
+    frozen = new ServerSocket(0, 50, InetAddress.getByName("127.0.0.1"));
+    node = new FakeNode();
+    connections = new Connections(List.of(endpoint(frozen), node.endpoint()), InsecureChannelCredentials.create(), "");
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    connections.close();
+    node.close();
+    frozen.close();
+  }
+
+  @Test
+  void endsAnAttemptAtASilentNodeBeforeItsDeadline() {
+    var error = assertThrows(SeriatimException.class, this::attempt);
+    assertEquals("PEER_UNREACHABLE", error.code());
+    assertTrue(error.getMessage().contains("is silent"), error.getMessage());
+    assertEquals(1_000, attempt().getMessageBytesMax());
+  }
+
+  @Test
+  void findsANodeSilentOnlyIfItAloneGivesNoAnswer() throws IOException {
+    var closed = new ServerSocket(0, 50, InetAddress.getByName("127.0.0.1"));
+    closed.close();
+    assertFalse(connections.silence.compare(node.endpoint(), node.endpoint()));
+    assertFalse(connections.silence.compare(endpoint(closed), node.endpoint()));
+    assertFalse(connections.silence.compare(endpoint(frozen), endpoint(frozen)));
+    assertTrue(connections.silence.compare(endpoint(frozen), node.endpoint()));
+  }
+
+  private GetCapabilitiesResponse attempt() {
+    return connections.attempt(connections.shared(), 9, Connections.TIMEOUT_MS,
+        broker -> broker.getCapabilities(GetCapabilitiesRequest.getDefaultInstance()));
+  }
+
+  private static String endpoint(ServerSocket socket) { return "127.0.0.1:" + socket.getLocalPort(); }
+}
