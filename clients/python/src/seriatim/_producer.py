@@ -120,7 +120,7 @@ class Producer:
     def _attempt(self, batch: list[Group]) -> list[Result]:
         timeout, sent = min(ATTEMPT_SECONDS_MIN + max(one.timeouts for one in batch), ATTEMPT_SECONDS_MAX), False
         try:
-            with self._client.connect() as node:
+            with self._client._lend() as node:
                 request, sent = self._request(node, batch, timeout), True
                 response = node.broker.OrderedProduce(request, timeout, node.metadata)
                 results = list(_results(request, response))

@@ -20,6 +20,7 @@ import grpc
 
 from ._client import Client, Connection, pause_seconds, start_thread
 from ._errors import RETRYABLE, Postpone, Reject, SeriatimError, log, require
+from ._silence import HEARTBEAT_LATE_SECONDS
 from .v1 import message_pb2, work_pb2 as api
 from .v1.work_pb2_grpc import WorkersStub
 
@@ -125,7 +126,8 @@ class Job:
 
 
 class _Stream:
-    def __init__(self, node: Connection, name: str, events: "queue.SimpleQueue[_Event]"):
+    def __init__(self, shared: Connection, node: Connection, name: str, events: "queue.SimpleQueue[_Event]"):
+        self.shared = shared  # The client watches the node through this connection.
         self.requests: queue.SimpleQueue[api.WorkRequest | None] = queue.SimpleQueue()
         self.jobs: dict[int, Job] = {}  # The tasks that have no result.
         self.silent_seconds, self.stop_sent, self._events = 0.0, False, events
@@ -215,8 +217,8 @@ class Worker:
     def _connect(self) -> float:
         """Works on one stream until it ends. Returns the pause before the next stream."""
         try:
-            with self.client.connect() as node, self.client._place_worker(node) as place:
-                stream = _Stream(place, f"{self._id}/{next(self._stream_numbers)}", self._events)
+            with self.client._lend(HEARTBEAT_LATE_SECONDS) as node, self.client._place_worker(node) as place:
+                stream = _Stream(node, place, f"{self._id}/{next(self._stream_numbers)}", self._events)
                 try:
                     self._work(node, stream)
                 finally:
@@ -283,6 +285,7 @@ class Worker:
             if (response := event[1]) is None:
                 return False
             self._failures, stream.silent_seconds = 0, -response.extra_wait_ms / 1000
+            stream.shared._heard(HEARTBEAT_LATE_SECONDS + response.extra_wait_ms / 1000)
             if not response.tasks and not response.lost_tasks:
                 stream.requests.put(api.WorkRequest())
             for task in response.tasks:
