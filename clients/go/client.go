@@ -54,6 +54,7 @@ type link struct {
 	users    sync.WaitGroup
 	forget   func() bool // Stops waiting for Client.Close.
 	endpoint string
+	silence  *silenceCheck
 	accepted atomic.Bool // The endpoint has answered a probe on it.
 	workers  int         // Guarded by Client.mu, like added.
 	added    []*link     // Further connections to the endpoint, for workers only.
@@ -76,7 +77,7 @@ func NewClient(config Config) (*Client, error) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	c := &Client{config: config, log: cmp.Or(config.Logger, slog.Default()), ctx: ctx, cancel: cancel}
-	c.silence = newSilenceCheck(config.Endpoints, c.dial)
+	c.silence = newSilenceCheck(config.Endpoints, c.probe)
 	return c, nil
 }
 
@@ -169,14 +170,34 @@ func (c *Client) dial(endpoint string) (*link, error) {
 	if err != nil {
 		return nil, refusal("INVALID_ARGUMENT", "%v", err)
 	}
-	return &link{ClientConn: conn, endpoint: endpoint, forget: context.AfterFunc(c.ctx, func() { conn.Close() })}, nil
+	return &link{ClientConn: conn, endpoint: endpoint, silence: c.silence, forget: context.AfterFunc(c.ctx, func() { conn.Close() })}, nil
+}
+
+// probe makes the cheapest call on a new connection. The link reports an answer to c.silence.
+func (c *Client) probe(endpoint string) {
+	l, err := c.dial(endpoint)
+	if err != nil {
+		return
+	}
+	defer func() { l.forget(); l.Close() }()
+	ctx, cancel := context.WithTimeout(c.addToken(c.ctx), probeLife)
+	defer cancel()
+	if cluster := c.cluster.Load(); cluster != nil {
+		ctx = metadata.AppendToOutgoingContext(ctx, "seriatim-cluster", *cluster)
+	}
+	l.probe(ctx)
+}
+
+func (c *Client) addToken(ctx context.Context) context.Context {
+	if c.config.Token == "" {
+		return ctx
+	}
+	return metadata.AppendToOutgoingContext(ctx, "authorization", "Bearer "+c.config.Token)
 }
 
 // addHeaders adds the token and the cluster's id. The first call asks for that id.
 func (c *Client) addHeaders(ctx context.Context, l *link) (context.Context, error) {
-	if c.config.Token != "" {
-		ctx = metadata.AppendToOutgoingContext(ctx, "authorization", "Bearer "+c.config.Token)
-	}
+	ctx = c.addToken(ctx)
 	if c.cluster.Load() == nil {
 		reply, err := pb.NewBrokerClient(l).DescribeCluster(ctx, &pb.DescribeClusterRequest{NodesOnly: true})
 		if err != nil {
@@ -193,9 +214,18 @@ func (c *Client) addHeaders(ctx context.Context, l *link) (context.Context, erro
 func (l *link) Invoke(ctx context.Context, method string, in, out any, options ...grpc.CallOption) error {
 	var trailers metadata.MD
 	if err := l.ClientConn.Invoke(ctx, method, in, out, append(options, grpc.Trailer(&trailers))...); err != nil {
-		return statusError(err, trailers)
+		return l.failure(err, trailers)
 	}
+	l.silence.heard(l.endpoint)
 	return nil
+}
+
+// failure translates a failed call. A node's refusal shows that it is not silent.
+func (l *link) failure(err error, trailers metadata.MD) *Error {
+	if len(trailers.Get("seriatim-code")) > 0 {
+		l.silence.heard(l.endpoint)
+	}
+	return statusError(err, trailers)
 }
 
 func backoff(age time.Duration, err *Error) time.Duration {

@@ -7,8 +7,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"google.golang.org/grpc/connectivity"
 )
 
 const (
@@ -22,6 +20,9 @@ const (
 
 	// After a slow check, the endpoint's next one waits longer. That spares a slow link.
 	checkIntervalFactor, checkIntervalMax = 10, 3 * time.Second
+
+	// A probe outlives its check: with TLS, a node distrusts an address that hangs up early.
+	probeLife = 20 * time.Second
 
 	verdictLife = 2 * time.Second
 	// No check follows a verdict for this long. So a wrong one can't stop a transfer repeatedly.
@@ -42,20 +43,20 @@ func expectIn(wait time.Duration) *expectation {
 func (e *expectation) renew(wait time.Duration) { e.lateAt.Store(new(time.Now().Add(wait))) }
 func (e *expectation) isLate() bool             { return time.Now().After(*e.lateAt.Load()) }
 
-// silenceCheck tells a silent node from a slow answer. It opens a connection to the node and one to
-// the next endpoint, and compares their handshakes. It makes no call, so no limit of an identity
-// applies.
+// silenceCheck tells a silent node from a slow answer. It sends a probe to the node and one to the
+// next endpoint, and compares when they answer. Any other answer counts like that to a probe.
 type silenceCheck struct {
 	endpoints   []string
-	dial        func(endpoint string) (*link, error)
+	probe       func(endpoint string) // Makes one call on a new connection, and waits for its end.
 	mu          sync.Mutex
+	answers     map[string]uint64
 	nextCheck   map[string]time.Time
 	silentUntil map[string]time.Time
 	restUntil   time.Time
 }
 
-func newSilenceCheck(endpoints []string, dial func(string) (*link, error)) *silenceCheck {
-	s := &silenceCheck{dial: dial, nextCheck: map[string]time.Time{}, silentUntil: map[string]time.Time{}}
+func newSilenceCheck(endpoints []string, probe func(string)) *silenceCheck {
+	s := &silenceCheck{probe: probe, answers: map[string]uint64{}, nextCheck: map[string]time.Time{}, silentUntil: map[string]time.Time{}}
 	for _, endpoint := range endpoints {
 		if !slices.Contains(s.endpoints, endpoint) {
 			s.endpoints = append(s.endpoints, endpoint)
@@ -80,6 +81,20 @@ func (s *silenceCheck) watch(ctx context.Context, endpoint string, answer *expec
 	return ctx, func() { cancel(nil) }
 }
 
+// heard notes an answer on any call or stream. It ends a verdict.
+func (s *silenceCheck) heard(endpoint string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.answers[endpoint]++
+	delete(s.silentUntil, endpoint)
+}
+
+func (s *silenceCheck) answersOf(endpoint string) uint64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.answers[endpoint]
+}
+
 // isSilent gives the current verdict, and starts a check if one is due.
 func (s *silenceCheck) isSilent(endpoint string) bool {
 	s.mu.Lock()
@@ -93,13 +108,13 @@ func (s *silenceCheck) isSilent(endpoint string) bool {
 }
 
 func (s *silenceCheck) check(endpoint string) {
-	began := time.Now()
+	began, answers := time.Now(), s.answersOf(endpoint)
 	silent := s.compare(endpoint, s.endpoints[(slices.Index(s.endpoints, endpoint)+1)%len(s.endpoints)])
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := time.Now()
 	s.nextCheck[endpoint] = now.Add(min(checkIntervalFactor*now.Sub(began), checkIntervalMax))
-	if silent {
+	if silent && s.answers[endpoint] == answers {
 		s.silentUntil[endpoint], s.restUntil = now.Add(verdictLife), now.Add(verdictInterval)
 	}
 }
@@ -107,22 +122,16 @@ func (s *silenceCheck) check(endpoint string) {
 // compare is true if the suspect has not answered in twice the other's time, plus a pause. A
 // refused connection is an answer: a node that stops in order still finishes its calls.
 func (s *silenceCheck) compare(suspect, other string) bool {
-	var links []*link
-	for _, endpoint := range []string{suspect, other} {
-		l, err := s.dial(endpoint)
-		if err != nil {
-			return false
-		}
-		defer func() { l.forget(); l.Close() }()
-		l.Connect()
-		links = append(links, l)
-	}
+	suspectAnswers, otherAnswers := s.answersOf(suspect), s.answersOf(other)
+	var hasEnded atomic.Bool
+	go func() { s.probe(suspect); hasEnded.Store(true) }()
+	go s.probe(other)
 	for looks, otherLooks := 1, 0; looks <= looksMax; looks++ {
 		time.Sleep(lookInterval)
-		if links[0].GetState() != connectivity.Connecting {
+		if hasEnded.Load() || s.answersOf(suspect) != suspectAnswers {
 			return false
 		}
-		if otherLooks == 0 && links[1].GetState() == connectivity.Ready {
+		if otherLooks == 0 && s.answersOf(other) != otherAnswers {
 			otherLooks = looks
 		}
 		if otherLooks > 0 && looks >= 2*otherLooks+pauseLooks {

@@ -7,6 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
 	pb "seriatim.invalid/seriatim/seriatimpb"
 )
 
@@ -58,4 +61,66 @@ func TestNoCheckFollowsSoonAfterAVerdict(t *testing.T) {
 	silence.check(frozen)
 	equal(t, silence.isSilent(n.address), false)
 	equal(t, silence.nextCheck[n.address], time.Time{})
+}
+
+func TestAProbeShowsTheTokenAndTakesARefusalAsAnAnswer(t *testing.T) {
+	tokens := make(chan []string, 1)
+	limit := func(ctx context.Context, _ any, _ *grpc.UnaryServerInfo, _ grpc.UnaryHandler) (any, error) {
+		tokens <- metadata.ValueFromIncomingContext(ctx, "authorization")
+		return nil, refuse(ctx, codes.ResourceExhausted, "LIMIT_EXCEEDED")
+	}
+	n := startNode(t, func(n *fakeNode) { n.server = []grpc.ServerOption{grpc.UnaryInterceptor(limit)} })
+	equal(t, n.client().silence.compare(frozenEndpoint(t), n.address), true)
+	equal(t, receive(t, tokens), []string{"Bearer secret"})
+}
+
+func TestAProbeOutlivesItsCheck(t *testing.T) {
+	n := startNode(t)
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	must(t, err)
+	silence, frozen := n.client().silence, listener.Addr().String()
+	equal(t, silence.compare(frozen, n.address), true)
+	calls := make(chan string, 1)
+	thawed := grpc.NewServer(grpc.UnknownServiceHandler(func(_ any, stream grpc.ServerStream) error {
+		method, _ := grpc.MethodFromServerStream(stream)
+		calls <- method
+		return nil
+	}))
+	go thawed.Serve(listener)
+	defer thawed.Stop()
+	equal(t, receive(t, calls), pb.Broker_GetCapabilities_FullMethodName)
+}
+
+func TestAnyAnswerOfTheNodeDropsTheVerdict(t *testing.T) {
+	n := startNode(t)
+	client := n.client()
+	go client.Work(t.Context(), WorkerConfig{}, func(context.Context, *Task) error { return nil })
+	stream := receive(t, n.streams)
+	silence, other, probed := client.silence, "other:1", make(chan bool)
+	silence.mu.Lock()
+	silence.endpoints, silence.nextCheck[n.address] = []string{n.address, other}, time.Now().Add(hangTime)
+	silence.probe = func(endpoint string) {
+		if endpoint == other {
+			silence.heard(other)
+		} else {
+			probed <- true
+			<-t.Context().Done()
+		}
+	}
+	silence.mu.Unlock()
+	checked := make(chan bool)
+	check := func() { silence.check(n.address); checked <- true }
+
+	go check()
+	receive(t, probed)
+	stream.heartbeat()
+	receive(t, checked)
+	equal(t, silence.isSilent(n.address), false)
+
+	go check()
+	receive(t, probed)
+	receive(t, checked)
+	equal(t, silence.isSilent(n.address), true)
+	stream.heartbeat()
+	equal(t, silence.isSilent(n.address), false)
 }

@@ -113,8 +113,10 @@ func (w *worker) serve(ctx context.Context, shared *link, silence *time.Timer, h
 		if err == io.EOF && w.stop.Err() != nil {
 			return nil
 		} else if err != nil {
-			return statusError(err, stream.Trailer())
-		} else if len(response.Tasks)+len(response.LostTasks) == 0 {
+			return l.failure(err, stream.Trailer())
+		}
+		l.silence.heard(l.endpoint)
+		if len(response.Tasks)+len(response.LostTasks) == 0 {
 			send(&pb.WorkRequest{})
 		}
 		for _, task := range response.Tasks {

@@ -72,6 +72,7 @@ class Node(broker_pb2_grpc.BrokerServicer, work_pb2_grpc.WorkersServicer):
         # Functions of the context, for the next requests: before and after storing.
         self.before, self.after, self.refused = [], [], {}
         self.connections_max, self.connections = 1_000, set()
+        self.greeting = {}  # The metadata of the last GetCapabilities.
         self.server = grpc.server(ThreadPoolExecutor(16), options=[("grpc.max_receive_message_length", -1)])
         broker_pb2_grpc.add_BrokerServicer_to_server(self, self.server)
         work_pb2_grpc.add_WorkersServicer_to_server(self, self.server)
@@ -91,6 +92,7 @@ class Node(broker_pb2_grpc.BrokerServicer, work_pb2_grpc.WorkersServicer):
         return api.DescribeClusterResponse(cluster_id="ours")
 
     def GetCapabilities(self, request, context):
+        self.greeting = dict(context.invocation_metadata())
         if len(self.connections | {context.peer()}) > self.connections_max:
             refuse(context, "LIMIT_EXCEEDED")
         self.connections.add(context.peer())

@@ -1,13 +1,14 @@
 import queue
 import socket
+import threading
 from concurrent.futures import ThreadPoolExecutor
 
-import grpc
 import pytest
 from conftest import WAIT
 
 from seriatim import Client, Producer, Worker, _worker
 from seriatim._silence import SilenceCheck
+from seriatim.v1 import work_pb2, work_pb2_grpc
 
 
 @pytest.fixture
@@ -28,7 +29,7 @@ def test_a_worker_leaves_a_silent_node_unless_a_heartbeat_comes_during_the_check
     monkeypatch.setattr(_worker, "SILENCE_SECONDS_MAX", 2 * WAIT)
     checks = queue.Queue()
 
-    def is_silent(_self, _endpoint):
+    def compare(_self, _suspect, _other):
         checks.put(verdict := queue.Queue())
         return verdict.get()
 
@@ -38,7 +39,7 @@ def test_a_worker_leaves_a_silent_node_unless_a_heartbeat_comes_during_the_check
         threads.submit(worker.run)
         try:
             first = node.stream()
-            monkeypatch.setattr(SilenceCheck, "is_silent", is_silent)
+            monkeypatch.setattr(SilenceCheck, "compare", compare)
             verdict = checks.get(timeout=WAIT)
             first.heartbeat()
             verdict.put(True)
@@ -53,9 +54,41 @@ def test_a_worker_leaves_a_silent_node_unless_a_heartbeat_comes_during_the_check
 def test_only_a_node_that_alone_gives_no_answer_is_silent(node, frozen):
     with socket.create_server(("127.0.0.1", 0)) as listener:
         closed = f"127.0.0.1:{listener.getsockname()[1]}"
-    check = SilenceCheck([frozen, node.address], grpc.insecure_channel)
+    check = Client([frozen, node.address, closed])._silence
     assert not check.compare(node.address, node.address)
     assert not check.compare(closed, node.address)
     assert not check.compare(frozen, frozen)
+    assert check.compare(frozen, node.address)
+
+
+def test_a_probe_shows_the_token_and_takes_a_refusal_as_an_answer(node, frozen):
+    node.connections_max = 0
+    assert Client([frozen, node.address], token="secret")._silence.compare(frozen, node.address)
+    assert node.greeting["authorization"] == "Bearer secret"
+
+
+def test_an_answer_ends_a_verdict_and_no_check_follows_soon(node, frozen, monkeypatch):
+    check, checked = Client([frozen, node.address])._silence, threading.Event()
+    check.check(frozen)
     assert check.is_silent(frozen)
-    assert not check.is_silent(frozen), "no check follows soon after a verdict"
+    check.heard(frozen)
+    monkeypatch.setattr(check, "check", lambda _: checked.set())
+    assert not check.is_silent(frozen)
+    assert not check.is_silent(node.address)
+    assert not checked.wait(0.1)
+
+
+def test_a_verdict_ends_a_late_call_but_no_stream_of_the_program(node, monkeypatch):
+    monkeypatch.setattr("seriatim._producer.ATTEMPT_SECONDS_MIN", 2 * WAIT)
+    requests = queue.Queue()
+    requests.put(work_pb2.WorkRequest(open={}))
+    with Client([node.address, node.address.replace("127.0.0.1", "localhost")]) as client, client.connect() as lent:
+        responses = work_pb2_grpc.WorkersStub(lent.channel).Work(iter(requests.get, None), metadata=lent.metadata)
+        stream, (arrived, release) = node.stream(), node.hold()
+        monkeypatch.setattr(SilenceCheck, "compare", lambda *_: arrived.wait(WAIT))
+        Producer(client, send_timeout=10).send("t", "g", b"a")
+        release.set()
+        assert node.peers[0] == stream.peer != node.peers[-1]
+        stream.give(1, "g", b"b")
+        assert next(responses).tasks[0].id == 1
+        requests.put(None)

@@ -1,9 +1,7 @@
 import asyncio
 import contextlib
-import functools
 import inspect
 import itertools
-import math
 import random
 import re
 import threading
@@ -17,7 +15,7 @@ from typing import Any, TypeVar
 import grpc
 
 from ._errors import RETRYABLE, SeriatimError, error_of, require
-from ._silence import CALL_LATE_SECONDS, LOOK_SECONDS, SilenceCheck
+from ._silence import PROBE_LIFE_SECONDS, SilenceCheck, SilentNodeError
 from .v1 import broker_pb2 as api, subscription_pb2 as sub
 from .v1.broker_pb2_grpc import BrokerStub
 from .v1.subscription_pb2_grpc import SubscriptionsStub
@@ -48,13 +46,6 @@ class Connection:
         self.users, self.kept_until = 0, time.monotonic() + CONNECTION_SECONDS_MIN
         self.workers = 0
         self.added: list[Connection] = []  # Further channels to the endpoint, for workers only.
-        self._late_at: dict[int, float] = {}  # For each thread that waits: when its answer is late.
-        self._answers, self._is_watched, self._is_silent = 0, False, False
-
-    def _heard(self, late_seconds: float) -> None:
-        """The node has answered this thread, whose next answer is late after this time."""
-        self._answers += 1
-        self._late_at[threading.get_ident()] = time.monotonic() + late_seconds
 
 
 class Client(contextlib.AbstractContextManager["Client"], contextlib.AbstractAsyncContextManager["Client"]):
@@ -82,7 +73,7 @@ class Client(contextlib.AbstractContextManager["Client"], contextlib.AbstractAsy
         self._token = (("authorization", f"Bearer {token}"),) if token else ()
         self._endpoints, self._cluster = itertools.cycle(addresses), ""
         self._lock, self._closed = threading.Lock(), False
-        self._silence = SilenceCheck(addresses, functools.partial(_open_channel, self._tls))
+        self._silence = SilenceCheck(addresses, self._probe)
         self._current: Connection | None = None
         self._limits: api.GetCapabilitiesResponse | None = None
         self._producers: weakref.WeakSet[Any] = weakref.WeakSet()
@@ -102,8 +93,8 @@ class Client(contextlib.AbstractContextManager["Client"], contextlib.AbstractAsy
         deadline, unknown, failures, timeouts = time.monotonic() + CALL_SECONDS_MAX, False, 0, 0
         while True:
             try:
-                with self._lend() as node:
-                    return method(node.channel)(request, ATTEMPT_SECONDS_MIN + timeouts, node.metadata)
+                with self.connect() as node:
+                    return self._ask(node, method(node.channel), request, ATTEMPT_SECONDS_MIN + timeouts)
             except SeriatimError as error:
                 unknown = error.unknown = unknown or error.unknown
                 pause, failures = error.retry_after_seconds + pause_seconds(failures), failures + 1
@@ -115,62 +106,30 @@ class Client(contextlib.AbstractContextManager["Client"], contextlib.AbstractAsy
     @contextlib.contextmanager
     def connect(self) -> Iterator[Connection]:
         """Lends the connection for one attempt. After a failure, the next one has a new node."""
-        with self._lend(math.inf) as node:
-            yield node
-
-    @contextlib.contextmanager
-    def _lend(self, late_seconds: float = CALL_LATE_SECONDS) -> Iterator[Connection]:
-        """Like `connect`. After `late_seconds`, the client checks whether the node is silent."""
-        thread = threading.get_ident()
         with self._lock:
             require(not self._closed, "the client is closed", "CLOSED")
             if self._current is None:
                 self._current = self._dial(next(self._endpoints))
             node, sent = self._current, False
-            if self._silence.is_possible and not node._is_watched:
-                with contextlib.suppress(RuntimeError):  # Python 3.12 starts no thread at exit.
-                    start_thread(self._watch, node)
-                    node._is_watched = True
             node.users += 1
-            node._late_at[thread] = time.monotonic() + late_seconds
         try:
             self._greet(node)
             sent = True
             yield node
-            node._answers += 1
         except grpc.RpcError as cause:
             error = error_of(cause, node.endpoint)
             error.unknown &= sent
             self._leave(node, error)
             raise error from cause
-        except ValueError as cause:  # grpcio raises it for a call on a closed channel.
-            if not node._is_silent:
-                raise
-            raise SeriatimError("PEER_UNREACHABLE", f"{node.endpoint} is silent", sent) from cause
+        except SilentNodeError:
+            error = SeriatimError("PEER_UNREACHABLE", f"{node.endpoint} is silent", sent)
+            self._leave(node, error)
+            raise error from None
         finally:
             with self._lock:
-                node._late_at.pop(thread, None)
                 node.users -= 1
                 if node.users == 0 and node is not self._current:
                     node.channel.close()
-
-    def _watch(self, node: Connection) -> None:
-        """Closes the connection if its node is silent. Nothing else ends a blocking call."""
-        while True:
-            time.sleep(LOOK_SECONDS)
-            with self._lock:
-                if not node.users:
-                    node._is_watched = False
-                    return
-                answers, late_at = node._answers, min(node._late_at.copy().values(), default=math.inf)
-            if time.monotonic() > late_at and self._silence.is_silent(node.endpoint) and node._answers == answers:
-                break
-        with self._lock:
-            node._is_silent = True
-            if node is self._current:
-                self._current = None
-            for one in (node, *node.added):
-                one.channel.close()
 
     def close(self) -> None:
         """Waits for pending sends, and disconnects. A worker that still runs ends with CLOSED."""
@@ -191,7 +150,21 @@ class Client(contextlib.AbstractContextManager["Client"], contextlib.AbstractAsy
         await asyncio.to_thread(self.close)
 
     def _dial(self, to: str) -> Connection:
-        return Connection(to, _open_channel(self._tls, to))
+        tls = self._tls
+        return Connection(to, grpc.secure_channel(to, tls, _OPTIONS) if tls else grpc.insecure_channel(to, _OPTIONS))
+
+    def _ask(self, node: Connection, method: Callable[..., Out], request: object, timeout: float) -> Out:
+        """Makes one call inside `connect`. Gives it up if the node is silent."""
+        return self._silence.watch(node.endpoint, lambda: method(request, timeout, node.metadata or self._headers()))
+
+    def _headers(self) -> tuple[tuple[str, str], ...]:
+        return (*self._token, ("seriatim-cluster", self._cluster)) if self._cluster else self._token
+
+    def _probe(self, endpoint: str) -> None:
+        """Makes the cheapest call on a new connection."""
+        probe = self._dial(endpoint)
+        with probe.channel:
+            probe.broker.GetCapabilities(api.GetCapabilitiesRequest(), PROBE_LIFE_SECONDS, self._headers())
 
     @contextlib.contextmanager
     def _place_worker(self, shared: Connection) -> Iterator[Connection]:
@@ -218,22 +191,17 @@ class Client(contextlib.AbstractContextManager["Client"], contextlib.AbstractAsy
     def _greet(self, node: Connection, timeout: float = ATTEMPT_SECONDS_MIN) -> None:
         """Pins the cluster. A dead node fails here, before a request's outcome can be unknown."""
         if not self._cluster:
-            found = node.broker.DescribeCluster(api.DescribeClusterRequest(nodes_only=True), timeout, self._token)
+            found = self._ask(node, node.broker.DescribeCluster, api.DescribeClusterRequest(nodes_only=True), timeout)
             self._cluster = self._cluster or found.cluster_id
         if not node.metadata:
-            metadata = (*self._token, ("seriatim-cluster", self._cluster))
-            self._limits = node.broker.GetCapabilities(api.GetCapabilitiesRequest(), timeout, metadata)
-            node.metadata = metadata
+            self._limits = self._ask(node, node.broker.GetCapabilities, api.GetCapabilitiesRequest(), timeout)
+            node.metadata = self._headers()
 
     def _leave(self, node: Connection, error: SeriatimError) -> None:
         refused = error.code in RETRYABLE - {"LIMIT_EXCEEDED"} and time.monotonic() > node.kept_until
         with self._lock:
             if node is self._current and (refused or error.code == "PEER_UNREACHABLE"):
                 self._current = None
-
-
-def _open_channel(tls: grpc.ChannelCredentials | None, to: str) -> grpc.Channel:
-    return grpc.secure_channel(to, tls, _OPTIONS) if tls else grpc.insecure_channel(to, _OPTIONS)
 
 
 def _unplace_worker(shared: Connection, place: Connection) -> None:

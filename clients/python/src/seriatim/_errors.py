@@ -38,6 +38,11 @@ class Postpone(Exception):
     reason: str = ""
 
 
+def is_refusal(call: Any) -> bool:
+    """True if a node has ended the call, and not gRPC or a proxy."""
+    return "seriatim-code" in dict(call.trailing_metadata() or ())
+
+
 def error_of(call: Any, endpoint: str) -> SeriatimError:
     trailers = dict(call.trailing_metadata() or ())
     text = call.details() if "seriatim-code" in trailers else f"{endpoint}: {call.details()}"

@@ -120,9 +120,9 @@ class Producer:
     def _attempt(self, batch: list[Group]) -> list[Result]:
         timeout, sent = min(ATTEMPT_SECONDS_MIN + max(one.timeouts for one in batch), ATTEMPT_SECONDS_MAX), False
         try:
-            with self._client._lend() as node:
+            with self._client.connect() as node:
                 request, sent = self._request(node, batch, timeout), True
-                response = node.broker.OrderedProduce(request, timeout, node.metadata)
+                response = self._client._ask(node, node.broker.OrderedProduce, request, timeout)
                 results = list(_results(request, response))
                 if not response.successful_messages and isinstance(results[0], SeriatimError):
                     self._client._leave(node, results[0])
@@ -134,11 +134,11 @@ class Producer:
 
     def _request(self, node: Connection, batch: list[Group], timeout: float) -> Request:
         if (identity := batch[0].identity) is None:
-            fresh = node.broker.InitProducer(api.InitProducerRequest(), timeout, node.metadata)
+            fresh = self._client._ask(node, node.broker.InitProducer, api.InitProducerRequest(), timeout)
             with self._lock:
                 identity = self._groups.identity = self._groups.identity or (fresh.producer_id, fresh.epoch)
         request = Request(topic=batch[0].key[0], producer_id=identity[0], producer_epoch=identity[1])
-        for group, is_late in zip(batch, _late_retries(node, batch, timeout), strict=True):
+        for group, is_late in zip(batch, _late_retries(self._client, node, batch, timeout), strict=True):
             group.identity, expected = identity, group.sends[0].expected
             request.messages.extend(run := [one for send in group.sends[: group.run] for one in send.messages])
             request.timers.extend(group.sends[0].timers)
@@ -149,10 +149,10 @@ class Producer:
         return request
 
 
-def _late_retries(node: Connection, batch: list[Group], timeout: float) -> Iterator[bool]:
+def _late_retries(client: Client, node: Connection, batch: list[Group], timeout: float) -> Iterator[bool]:
     """A group that has ended would store the retry of a run with sequence 1 again."""
     firsts = [group.unknown_since if group.sequence == 1 else None for group in batch]
-    topics = node.broker.ListTopics(api.ListTopicsRequest(), timeout, node.metadata).topics if any(firsts) else ()
+    topics = client._ask(node, node.broker.ListTopics, api.ListTopicsRequest(), timeout).topics if any(firsts) else ()
     topic = next((one for one in topics if one.name == batch[0].key[0]), None)
     idle_ms = min(topic.group_ttl_ms, GROUP_LIFE_MS_MIN) if topic else 0
     kept_ms = (topic.retention_ms or math.inf) if topic and not topic.retention_bytes else 0

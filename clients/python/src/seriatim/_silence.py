@@ -1,10 +1,17 @@
+import contextlib
+import contextvars
 import math
+import queue
 import threading
 import time
 from collections.abc import Callable, Sequence
+from typing import TypeVar
 
 import grpc
 
+from ._errors import is_refusal
+
+Out = TypeVar("Out")
 # An answer is late after these times. A node sends a heartbeat every second.
 CALL_LATE_SECONDS, HEARTBEAT_LATE_SECONDS = 0.4, 1.1
 # A check counts looks and not time, so a pause of this process or a held GIL counts only once.
@@ -14,69 +21,126 @@ PAUSE_LOOKS = 10  # A node may pause for this long.
 CHECK_INTERVAL_FACTOR, CHECK_INTERVAL_SECONDS_MAX = 10, 3
 # No check follows a verdict for this long. So a wrong one can't stop a transfer repeatedly.
 VERDICT_INTERVAL_SECONDS = 30
-# grpcio polls a channel's state for 0.2 s more, and its thread raises if the channel is closed.
-_UNSUBSCRIBE_SECONDS = 1
+VERDICT_LIFE_SECONDS = 2
+# A probe outlives its check: with TLS, a node distrusts an address that hangs up early.
+PROBE_LIFE_SECONDS = 20
+
+
+class SilentNodeError(Exception):
+    """The client has given up a late call."""
 
 
 class SilenceCheck:
     """Tells a silent node from a slow answer.
 
-    It opens a connection to the node and one to the next endpoint, and compares their handshakes.
-    It makes no call, so no limit of an identity applies.
+    It sends a probe to the node and one to the next endpoint, and compares when they answer. Any
+    other answer counts like that to a probe. `probe` makes one call on a new connection.
     """
 
-    def __init__(self, endpoints: Sequence[str], dial: Callable[[str], grpc.Channel]):
-        self._endpoints, self._dial = list(dict.fromkeys(endpoints)), dial
-        self.is_possible = len(self._endpoints) > 1
+    def __init__(self, endpoints: Sequence[str], probe: Callable[[str], object]):
+        self._endpoints, self._probe = list(dict.fromkeys(endpoints)), probe
+        self._lock = threading.RLock()  # A signal handler can call the client.
+        self._answers = dict.fromkeys(endpoints, 0)
         self._next_check = dict.fromkeys(endpoints, -math.inf)
+        self._silent_until = dict.fromkeys(endpoints, -math.inf)
+        self._rest_until = -math.inf
+
+    def watch(self, endpoint: str, call: Callable[[], Out]) -> Out:
+        """Gives the result of a blocking call, or raises SilentNodeError.
+
+        Only the end of its channel can end such a call, and others may still need that channel. So
+        the call runs in a thread of its own, which the caller can leave behind.
+        """
+        ends: queue.SimpleQueue[tuple[Out] | Exception] = queue.SimpleQueue()
+
+        def run() -> None:
+            try:
+                ends.put((self._listen(endpoint, call),))
+            except Exception as error:
+                ends.put(error)
+
+        if len(self._endpoints) < 2 or not _start(run):
+            return call()
+        wait = CALL_LATE_SECONDS
+        while True:
+            with contextlib.suppress(queue.Empty):
+                end = ends.get(timeout=wait)
+                break
+            if self.is_silent(endpoint):
+                raise SilentNodeError
+            wait = LOOK_SECONDS
+        if isinstance(end, Exception):
+            raise end
+        return end[0]
+
+    def heard(self, endpoint: str) -> None:
+        """Notes an answer on any call or stream. It ends a verdict."""
+        with self._lock:
+            self._answers[endpoint] += 1
+            self._silent_until[endpoint] = -math.inf
 
     def is_silent(self, endpoint: str) -> bool:
-        """Blocks during the check. Gives False at once if no check is due."""
-        if (began := time.monotonic()) < self._next_check[endpoint]:
-            return False
-        other = self._endpoints[(self._endpoints.index(endpoint) + 1) % len(self._endpoints)]
-        try:
-            silent = self.compare(endpoint, other)
-        except RuntimeError:  # Python 3.12 starts no thread at exit.
-            silent = False
-        if silent:
-            self._next_check = dict.fromkeys(self._endpoints, time.monotonic() + VERDICT_INTERVAL_SECONDS)
-        else:
-            interval = min(CHECK_INTERVAL_FACTOR * (time.monotonic() - began), CHECK_INTERVAL_SECONDS_MAX)
-            self._next_check[endpoint] = max(self._next_check[endpoint], time.monotonic() + interval)
-        return silent
+        """Gives the verdict, and starts a check if one is due. Ask only if an answer is late."""
+        with self._lock:
+            now = time.monotonic()
+            if len(self._endpoints) > 1 and now >= max(self._next_check[endpoint], self._rest_until):
+                self._next_check[endpoint] = math.inf
+                _start(lambda: self.check(endpoint))
+            return now < self._silent_until[endpoint]
+
+    def check(self, endpoint: str) -> None:
+        began, answers = time.monotonic(), self._answers[endpoint]
+        silent = self.compare(endpoint, self._endpoints[(self._endpoints.index(endpoint) + 1) % len(self._endpoints)])
+        with self._lock:
+            now = time.monotonic()
+            self._next_check[endpoint] = now + min(CHECK_INTERVAL_FACTOR * (now - began), CHECK_INTERVAL_SECONDS_MAX)
+            if silent and self._answers[endpoint] == answers:
+                self._silent_until[endpoint] = now + VERDICT_LIFE_SECONDS
+                self._rest_until = now + VERDICT_INTERVAL_SECONDS
 
     def compare(self, suspect: str, other: str) -> bool:
         """True if the suspect has not answered in twice the other's time, plus a pause."""
-        to_suspect, to_other = _Handshake(self._dial(suspect)), _Handshake(self._dial(other))
+        before, other_looks = self._answers.copy(), 0
+        ended = self._send_probe(suspect)
+        self._send_probe(other)
+        for looks in range(1, LOOKS_MAX + 1):
+            time.sleep(LOOK_SECONDS)
+            # A refused connection is an answer: a node that stops in order finishes its calls.
+            if ended.is_set() or self._answers[suspect] != before[suspect]:
+                return False
+            if self._answers[other] != before[other]:
+                other_looks = other_looks or looks
+                if looks >= 2 * other_looks + PAUSE_LOOKS:
+                    return True
+        return False
+
+    def _send_probe(self, endpoint: str) -> threading.Event:
+        """Returns the event for the end of the probe."""
+        ended = threading.Event()
+
+        def run() -> None:
+            with contextlib.suppress(grpc.RpcError):
+                self._listen(endpoint, lambda: self._probe(endpoint))
+            ended.set()
+
+        if not _start(run):
+            ended.set()
+        return ended
+
+    def _listen(self, endpoint: str, call: Callable[[], Out]) -> Out:
         try:
-            other_looks = 0
-            for looks in range(1, LOOKS_MAX + 1):
-                time.sleep(LOOK_SECONDS)
-                # A refusal is an answer: a node that stops in order still finishes its calls.
-                if to_suspect.is_ready or to_suspect.has_failed:
-                    return False
-                if to_other.is_ready:
-                    other_looks = other_looks or looks
-                    if looks >= 2 * other_looks + PAUSE_LOOKS:
-                        return True
-            return False
-        finally:
-            to_suspect.close()
-            to_other.close()
+            response = call()
+        except grpc.RpcError as error:
+            if is_refusal(error):
+                self.heard(endpoint)
+            raise
+        self.heard(endpoint)
+        return response
 
 
-class _Handshake:
-    def __init__(self, channel: grpc.Channel):
-        self._channel, self.is_ready, self.has_failed = channel, False, False
-        channel.subscribe(self._note, try_to_connect=True)
-
-    def close(self) -> None:
-        self._channel.unsubscribe(self._note)
-        closing = threading.Timer(_UNSUBSCRIBE_SECONDS, self._channel.close)
-        closing.daemon = True
-        closing.start()
-
-    def _note(self, state: grpc.ChannelConnectivity) -> None:
-        self.is_ready |= state == grpc.ChannelConnectivity.READY
-        self.has_failed |= state == grpc.ChannelConnectivity.TRANSIENT_FAILURE
+def _start(function: Callable[[], None]) -> bool:
+    try:
+        threading.Thread(target=contextvars.copy_context().run, args=(function,), name="seriatim", daemon=True).start()
+    except RuntimeError:  # Python 3.12 starts no thread at exit.
+        return False
+    return True

@@ -19,7 +19,7 @@ from logging import DEBUG, ERROR
 import grpc
 
 from ._client import Client, Connection, pause_seconds, start_thread
-from ._errors import RETRYABLE, Postpone, Reject, SeriatimError, log, require
+from ._errors import RETRYABLE, Postpone, Reject, SeriatimError, is_refusal, log, require
 from ._silence import HEARTBEAT_LATE_SECONDS
 from .v1 import message_pb2, work_pb2 as api
 from .v1.work_pb2_grpc import WorkersStub
@@ -126,8 +126,8 @@ class Job:
 
 
 class _Stream:
-    def __init__(self, shared: Connection, node: Connection, name: str, events: "queue.SimpleQueue[_Event]"):
-        self.shared = shared  # The client watches the node through this connection.
+    def __init__(self, node: Connection, name: str, events: "queue.SimpleQueue[_Event]"):
+        self.endpoint = node.endpoint
         self.requests: queue.SimpleQueue[api.WorkRequest | None] = queue.SimpleQueue()
         self.jobs: dict[int, Job] = {}  # The tasks that have no result.
         self.silent_seconds, self.stop_sent, self._events = 0.0, False, events
@@ -217,8 +217,8 @@ class Worker:
     def _connect(self) -> float:
         """Works on one stream until it ends. Returns the pause before the next stream."""
         try:
-            with self.client._lend(HEARTBEAT_LATE_SECONDS) as node, self.client._place_worker(node) as place:
-                stream = _Stream(node, place, f"{self._id}/{next(self._stream_numbers)}", self._events)
+            with self.client.connect() as node, self.client._place_worker(node) as place:
+                stream = _Stream(place, f"{self._id}/{next(self._stream_numbers)}", self._events)
                 try:
                     self._work(node, stream)
                 finally:
@@ -249,7 +249,8 @@ class Worker:
             if self._stop_by and time.monotonic() > self._stop_by:
                 log.warning("the stop timed out, so the worker cancels %d tasks", len(stream.jobs))
                 return
-            if stream.silent_seconds > SILENCE_SECONDS_MAX:
+            is_silent = stream.silent_seconds > HEARTBEAT_LATE_SECONDS and self.client._silence.is_silent(node.endpoint)
+            if is_silent or stream.silent_seconds > SILENCE_SECONDS_MAX:
                 error = SeriatimError("PEER_UNREACHABLE", f"{node.endpoint} is silent", True)
                 self.client._leave(node, error)
                 raise error
@@ -260,6 +261,8 @@ class Worker:
                 elif len(self._running) < self.concurrency and job.key not in self._running:
                     self._running[job.key] = job
                     start_thread(contextvars.copy_context().run, job.run, self.handler)
+        if is_refusal(stream.call):
+            self.client._silence.heard(node.endpoint)
         # grpcio hides the content type. So only its text shows the 404 of a proxy without a route.
         if "http2 header with status" not in (stream.call.details() or ""):
             require(stream.call.code() != grpc.StatusCode.UNIMPLEMENTED, "upgrade the nodes", "UNSUPPORTED")
@@ -285,7 +288,7 @@ class Worker:
             if (response := event[1]) is None:
                 return False
             self._failures, stream.silent_seconds = 0, -response.extra_wait_ms / 1000
-            stream.shared._heard(HEARTBEAT_LATE_SECONDS + response.extra_wait_ms / 1000)
+            self.client._silence.heard(stream.endpoint)
             if not response.tasks and not response.lost_tasks:
                 stream.requests.put(api.WorkRequest())
             for task in response.tasks:

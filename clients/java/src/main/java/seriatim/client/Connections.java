@@ -16,6 +16,8 @@ final class Connections {
   private static final int RESPONSE_BYTES_MAX = 256 << 20;
   private static final long ATTEMPT_STEP_MS = 3_000;
   private static final long PAUSE_MS_MAX = 1_000;
+  /** A probe outlives its check: with TLS, a node distrusts an address that hangs up early. */
+  private static final long PROBE_LIFE_MS = 20_000;
 
   /** The producers that still need these connections. */
   final Set<SendQueues> producers = ConcurrentHashMap.newKeySet();
@@ -34,25 +36,44 @@ final class Connections {
     this.endpoints = endpoints;
     this.credentials = credentials;
     this.token = token;
-    silence = new SilenceCheck(endpoints, this::dial);
+    silence = new SilenceCheck(endpoints, this::probe);
   }
 
   /** Makes a new connection, which a balancer might lead to another node than the last one. */
   synchronized ManagedChannel open(int index) {
     SeriatimException.require(!closed, "CLOSED", "the client is closed");
-    channels.keySet().removeIf(ManagedChannel::isTerminated);
-    String endpoint = endpoints.get(Math.floorMod(index, endpoints.size()));
-    ManagedChannel channel = dial(endpoint);
-    channels.put(channel, endpoint);
-    return channel;
+    return dial(endpoints.get(Math.floorMod(index, endpoints.size())));
   }
 
   /** Gives any endpoint for a channel that has ended, because its calls fail at once. */
   synchronized String endpointOf(ManagedChannel channel) { return channels.getOrDefault(channel, endpoints.get(0)); }
 
   private ManagedChannel dial(String endpoint) {
-    return Grpc.newChannelBuilder("dns:///" + endpoint.replace("[", "%5B").replace("]", "%5D"), credentials)
+    channels.keySet().removeIf(ManagedChannel::isTerminated);
+    String target = "dns:///" + endpoint.replace("[", "%5B").replace("]", "%5D");
+    ManagedChannel channel = Grpc.newChannelBuilder(target, credentials).intercept(silence.listenerOf(endpoint))
         .disableRetry().maxInboundMessageSize(RESPONSE_BYTES_MAX).build();
+    channels.put(channel, endpoint);
+    return channel;
+  }
+
+  /** Makes the cheapest call on a new connection, which closes at the end of that call. */
+  private synchronized Future<?> probe(String endpoint) {
+    if (closed) return CompletableFuture.completedFuture(null);
+    ManagedChannel channel = dial(endpoint);
+    var headers = tokenHeaders();
+    if (!clusterId.get().isEmpty()) headers.put(key("seriatim-cluster"), clusterId.get());
+    var call = BrokerGrpc.newFutureStub(channel).withDeadlineAfter(PROBE_LIFE_MS, TimeUnit.MILLISECONDS)
+        .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
+        .getCapabilities(GetCapabilitiesRequest.getDefaultInstance());
+    call.addListener(channel::shutdownNow, Runnable::run);
+    return call;
+  }
+
+  private Metadata tokenHeaders() {
+    var headers = new Metadata();
+    if (!token.isEmpty()) headers.put(key("authorization"), "Bearer " + token);
+    return headers;
   }
 
   synchronized ManagedChannel shared() {
@@ -67,8 +88,7 @@ final class Connections {
 
   /** Gives a stub that sends the token and the cluster's id. The first use asks for that id. */
   BrokerGrpc.BrokerBlockingStub stub(Channel channel, long timeoutMs) {
-    var headers = new Metadata();
-    if (!token.isEmpty()) headers.put(key("authorization"), "Bearer " + token);
+    var headers = tokenHeaders();
     var stub = BrokerGrpc.newBlockingStub(channel).withDeadlineAfter(timeoutMs, TimeUnit.MILLISECONDS)
         .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
     var request = DescribeClusterRequest.newBuilder().setNodesOnly(true).build();

@@ -9,8 +9,8 @@ import java.util.concurrent.*;
 import java.util.function.*;
 
 /**
- * Tells a silent node from a slow answer. It opens a connection to the node and one to the next
- * endpoint, and compares their handshakes. It makes no call, so no limit of an identity applies.
+ * Tells a silent node from a slow answer. It sends a probe to the node and one to the next
+ * endpoint, and compares when they answer. Any other answer counts like that to a probe.
  */
 final class SilenceCheck {
   /** An answer is late after these times. A node sends a heartbeat every second. */
@@ -27,15 +27,17 @@ final class SilenceCheck {
   private static final long VERDICT_INTERVAL_MS = 30_000;
 
   private final List<String> endpoints;
-  private final Function<String, ManagedChannel> dial;
+  /** Makes one call on a new connection. The result completes at the end of that call. */
+  private final Function<String, Future<?>> probe;
   private final ThreadFactory threads = new ThreadFactoryBuilder().setNameFormat("seriatim").setDaemon(true).build();
   private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, threads);
   private final Map<String, Long> nextCheckMs = new HashMap<>(), silentUntilMs = new HashMap<>();
+  private final Map<String, Long> answers = new HashMap<>();
   private long restUntilMs = Long.MIN_VALUE;
 
-  SilenceCheck(List<String> endpoints, Function<String, ManagedChannel> dial) {
+  SilenceCheck(List<String> endpoints, Function<String, Future<?>> probe) {
     this.endpoints = endpoints.stream().distinct().toList();
-    this.dial = dial;
+    this.probe = probe;
     // The thread ends when no call waits, so the timer needs no shutdown.
     timer.setRemoveOnCancelPolicy(true);
     timer.setKeepAliveTime(1_000, MILLISECONDS);
@@ -59,20 +61,57 @@ final class SilenceCheck {
     }
   }
 
+  /** Notes an answer on any call or stream. It ends a verdict. */
+  synchronized void heard(String endpoint) {
+    answers.merge(endpoint, 1L, Long::sum);
+    silentUntilMs.remove(endpoint);
+  }
+
+  /** Reports each response of the endpoint, and each refusal by a node. */
+  ClientInterceptor listenerOf(String endpoint) {
+    return new ClientInterceptor() {
+      @Override public <Q, R> ClientCall<Q, R> interceptCall(MethodDescriptor<Q, R> method, CallOptions options,
+          Channel next) {
+        return new ForwardingClientCall.SimpleForwardingClientCall<>(next.newCall(method, options)) {
+          @Override public void start(Listener<R> listener, Metadata headers) {
+            super.start(reporting(endpoint, listener), headers);
+          }
+        };
+      }
+    };
+  }
+
+  private <R> ClientCall.Listener<R> reporting(String endpoint, ClientCall.Listener<R> listener) {
+    return new ForwardingClientCallListener.SimpleForwardingClientCallListener<>(listener) {
+      @Override public void onMessage(R message) {
+        heard(endpoint);
+        super.onMessage(message);
+      }
+
+      @Override public void onClose(Status status, Metadata trailers) {
+        if (trailers.containsKey(Connections.key("seriatim-code"))) heard(endpoint);
+        super.onClose(status, trailers);
+      }
+    };
+  }
+
+  private synchronized long answersOf(String endpoint) { return answers.getOrDefault(endpoint, 0L); }
+
   /** Gives the current verdict, and starts a check if one is due. Ask only if an answer is late. */
   synchronized boolean isSilent(String endpoint) {
     long now = nowMs();
     if (endpoints.size() > 1 && now >= restUntilMs && now >= nextCheckMs.getOrDefault(endpoint, now)) {
       nextCheckMs.put(endpoint, Long.MAX_VALUE);
       String other = endpoints.get((endpoints.indexOf(endpoint) + 1) % endpoints.size());
-      threads.newThread(() -> conclude(endpoint, now, compare(endpoint, other))).start();
+      long answersBefore = answersOf(endpoint);
+      threads.newThread(() -> conclude(endpoint, now, answersBefore, compare(endpoint, other))).start();
     }
     return now < silentUntilMs.getOrDefault(endpoint, now);
   }
 
-  private synchronized void conclude(String endpoint, long beganMs, boolean silent) {
+  private synchronized void conclude(String endpoint, long beganMs, long answersBefore, boolean silent) {
     nextCheckMs.put(endpoint, nowMs() + Math.min(CHECK_INTERVAL_FACTOR * (nowMs() - beganMs), CHECK_INTERVAL_MS_MAX));
-    if (!silent) return;
+    if (!silent || answersOf(endpoint) != answersBefore) return;
     silentUntilMs.put(endpoint, nowMs() + VERDICT_LIFE_MS);
     restUntilMs = nowMs() + VERDICT_INTERVAL_MS;
   }
@@ -82,21 +121,18 @@ final class SilenceCheck {
    * connection is an answer: a node that stops in order still finishes its calls.
    */
   boolean compare(String suspect, String other) {
-    ManagedChannel toSuspect = dial.apply(suspect), toOther = dial.apply(other);
+    long suspectAnswers = answersOf(suspect), otherAnswers = answersOf(other);
+    Future<?> toSuspect = probe.apply(suspect);
+    probe.apply(other);
     try {
-      toSuspect.getState(true);
-      toOther.getState(true);
       for (int looks = 1, otherLooks = 0; looks <= LOOKS_MAX; looks++) {
         Thread.sleep(LOOK_MS);
-        if (toSuspect.getState(false) != ConnectivityState.CONNECTING) return false;
-        if (otherLooks == 0 && toOther.getState(false) == ConnectivityState.READY) otherLooks = looks;
+        if (toSuspect.isDone() || answersOf(suspect) != suspectAnswers) return false;
+        if (otherLooks == 0 && answersOf(other) != otherAnswers) otherLooks = looks;
         if (otherLooks > 0 && looks >= 2 * otherLooks + PAUSE_LOOKS) return true;
       }
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
-    } finally {
-      toSuspect.shutdownNow();
-      toOther.shutdownNow();
     }
     return false;
   }

@@ -2,10 +2,12 @@ package seriatim.client;
 
 import static org.junit.jupiter.api.Assertions.*;
 
+import io.grpc.ClientInterceptors;
 import io.grpc.InsecureChannelCredentials;
 import java.io.IOException;
 import java.net.*;
 import java.util.List;
+import java.util.concurrent.*;
 import org.junit.jupiter.api.*;
 import seriatim.proto.v1.*;
 
@@ -20,7 +22,8 @@ class SilenceCheckTest {
   void start() throws IOException {
     frozen = new ServerSocket(0, 50, InetAddress.getByName("127.0.0.1"));
     node = new FakeNode();
-    connections = new Connections(List.of(endpoint(frozen), node.endpoint()), InsecureChannelCredentials.create(), "");
+    connections = new Connections(List.of(endpoint(frozen), node.endpoint()), InsecureChannelCredentials.create(),
+        "secret");
   }
 
   @AfterEach
@@ -46,6 +49,34 @@ class SilenceCheckTest {
     assertFalse(connections.silence.compare(endpoint(closed), node.endpoint()));
     assertFalse(connections.silence.compare(endpoint(frozen), endpoint(frozen)));
     assertTrue(connections.silence.compare(endpoint(frozen), node.endpoint()));
+  }
+
+  @Test
+  void showsTheTokenInAProbe() {
+    assertTrue(connections.silence.compare(endpoint(frozen), node.endpoint()));
+    assertEquals("Bearer secret", node.headers.remove().get(Connections.key("authorization")));
+  }
+
+  @Test
+  void dropsTheVerdictIfTheNodeAnswersAnotherCall() throws Exception {
+    var probed = new CountDownLatch(2);
+    var silence = new SilenceCheck(List.of("suspect", "other"), endpoint -> {
+      probed.countDown();
+      return new CompletableFuture<>();
+    });
+    var verdict = CompletableFuture.supplyAsync(() -> silence.compare("suspect", "other"));
+    probed.await();
+    silence.heard("other");
+    var channel = ClientInterceptors.intercept(connections.open(1), silence.listenerOf("suspect"));
+    BrokerGrpc.newBlockingStub(channel).getCapabilities(GetCapabilitiesRequest.getDefaultInstance());
+    assertFalse(verdict.get());
+  }
+
+  @Test
+  void endsAVerdictWhenTheNodeAnswers() throws InterruptedException {
+    while (!connections.silence.isSilent(endpoint(frozen))) Thread.sleep(10);
+    connections.silence.heard(endpoint(frozen));
+    assertFalse(connections.silence.isSilent(endpoint(frozen)));
   }
 
   private GetCapabilitiesResponse attempt() {
