@@ -4,6 +4,7 @@ import { CALL_RULES, type CallRule } from '../access/call-rules.ts';
 import type { Caller } from '../access/caller.ts';
 import type { BackupAnswers } from '../backup/service.ts';
 import { servePartitionCalls } from '../partition-calls/service.ts';
+import { servePeer } from '../peer/call.ts';
 import { pauseUnless } from '../runtime/deadline.ts';
 import { type Answers, callsOf, STEP_MILLISECONDS, type StreamName, type Streams } from './calls.ts';
 import { type ConsumeEnd, ConsumeRelay } from './consume/consume-relay.ts';
@@ -14,6 +15,7 @@ import { WorkerSuccession } from './consume/worker-succession.ts';
 import type { ApiContext } from './context.ts';
 import { HeapGuard } from './heap-guard.ts';
 import { confirmAbsence, confirmAbsenceInStream } from './look-up.ts';
+import { FORWARDED_PRODUCE } from './produce/forwarded-produce.ts';
 import { type ProduceCounters, ProduceHandler } from './produce/produce.ts';
 
 /** Unary calls that a node refuses while it shuts down. It refuses to produce and to read too. */
@@ -63,6 +65,9 @@ export class Api {
     this.produced = this.#produce.counters;
     ({ answers: this.#answers, streams: this.#streams } = callsOf(context, backup));
     servePartitionCalls(context);
+    servePeer(context.calls, FORWARDED_PRODUCE, (request, deadline) =>
+      this.produce('OrderedProduce', null, request, deadline),
+    );
     this.relay = new ConsumeRelay(context, (caller, wire) => {
       const admit = (topic: string): void => {
         this.#check('Consume', caller, { topic });
@@ -144,7 +149,10 @@ export class Api {
     }
   }
 
-  /** Answers one produce request. The node's own requests have no caller, and no limits. */
+  /**
+   * Answers one produce request. The requests of nodes have no caller and no limits, and are never
+   * forwarded.
+   */
   async produce(
     name: ProduceName,
     caller: Caller | null,
@@ -161,8 +169,10 @@ export class Api {
       if (!isCounted) caller.produce(name, messages, request.length);
       isCounted = true;
     };
-    const method = name === 'Produce' ? 'produce' : 'orderedProduce';
-    const produce = () => this.#produce[method](request, deadline, admit);
+    const produce = () =>
+      name === 'Produce'
+        ? this.#produce.produce(request, deadline, admit)
+        : this.#produce.orderedProduce(request, deadline, admit, caller !== null);
     const answer = await confirmAbsence(produce, () => catchUp(deadline));
     onProduced?.(clock.now() - start);
     return answer;

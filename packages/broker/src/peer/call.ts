@@ -32,6 +32,7 @@ export const CALL_KINDS = {
   cancelTimer: 67,
   heapUse: 68,
   laterStream: 69,
+  forwardedProduce: 70,
 } as const;
 
 /** One kind of call, and how its request and its answer travel. */

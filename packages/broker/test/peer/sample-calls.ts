@@ -6,6 +6,7 @@ import { REPORT } from '../../src/api/admin/node-report.ts';
 import { RETENTION_PREVIEW } from '../../src/api/admin/retention-preview.ts';
 import { LATER_STREAM } from '../../src/api/consume/worker-succession.ts';
 import { HEAP_USE } from '../../src/api/heap-guard.ts';
+import { FORWARDED_PRODUCE } from '../../src/api/produce/forwarded-produce.ts';
 import { ImagePages } from '../../src/backup/image-pages.ts';
 import { CUT, SHARD_LOG, shardImage } from '../../src/backup/service.ts';
 import { META_INDEX } from '../../src/control/catch-up.ts';
@@ -284,4 +285,5 @@ export const SAMPLE_CALLS = {
   ),
   68: samples(HEAP_USE, [[null, hex('')]], [[80, hex('0150')]]),
   69: samples(LATER_STREAM, [[{ worker: 'a', number: 2 }, hex('01016102')]], [[null, hex('')]]),
+  70: samples(FORWARDED_PRODUCE, [unchanged('request')], [unchanged('response')]),
 };

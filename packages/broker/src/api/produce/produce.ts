@@ -20,6 +20,7 @@ import {
   withoutRoute,
 } from '../look-up.ts';
 import { type PlannedBatch, planBatches } from './batch-builder.ts';
+import { forwardingTarget, forwardProduce } from './forwarded-produce.ts';
 import { ProduceAnswer } from './produce-answer.ts';
 import { type RequestRuns, RunBuilder, routeAgain, UNROUTED } from './request-runs.ts';
 import { timersOfRuns } from './request-timers.ts';
@@ -55,11 +56,22 @@ export class ProduceHandler {
   /**
    * Handles an OrderedProduceRequest. Appends the messages of groups with a route at once, and
    * those of new groups as soon as they have one. Throws a {@link RefusalError} if the request is
-   * wrong, or as {@link ProduceAnswer.encode} does.
+   * wrong, or as {@link ProduceAnswer.encode} does. With `mayForward`, another node may handle it.
    */
-  async orderedProduce(bytes: Buffer, deadline: number, admit: AdmitProduce): Promise<Buffer> {
+  async orderedProduce(
+    bytes: Buffer,
+    deadline: number,
+    admit: AdmitProduce,
+    mayForward = false,
+  ): Promise<Buffer> {
     const walked = this.#walker.orderedProduce(bytes);
     admit(walked.topic, Math.max(walked.count, walked.timers?.length ?? 0));
+    // Only a producer's sequences keep a later request from overtaking a forwarded one.
+    const target = mayForward && walked.producerId !== 0 ? forwardingTarget(this.#context) : undefined;
+    if (target !== undefined) {
+      const response = await forwardProduce(this.#context, target, bytes, deadline);
+      if (response !== null) return response;
+    }
     requireProducer(this.#context.state, walked.producerId);
     if (walked.timers !== undefined) requireTimers(this.#context.state);
     const topic = readyTopic(this.#context.state, walked.topic);
