@@ -80,7 +80,7 @@ export async function createBackup(
       return { timeMs, topics, bytes, transferredBytes, repaired, deletedTopics };
     }
     throw new BackupError(
-      `the cluster changed too fast in ${CUTS_MAX} attempts, last in ${missed}; raise the retention, or use a faster link or disk`,
+      `the cluster changed too fast in ${CUTS_MAX} attempts, last in ${missed}; raise the retention, stop deleting topics, or use a faster link or disk`,
     );
   } catch (error) {
     // On a full disk, the files of this run would leave no space for the next one.
@@ -167,11 +167,22 @@ async function copyToCut(run: Run, state: MetaState, cut: TakeCutResponse, isExa
       missed ??= behind[0];
     } catch (error) {
       if ((error as { readonly code?: string }).code !== 'UNKNOWN_PARTITION') throw error;
-      if (isExact) return { type: 'missed', name: `topic "${topic.name}"` };
       deleted.push(topic);
     }
   }
+  const leftOut = [...deleted, ...unfinished];
+  const needed =
+    (isExact ? deleted[0] : undefined) ?? leftOut.find((topic) => isEmittedTo(state, topic, leftOut));
+  if (needed !== undefined) missed ??= `topic "${needed.name}"`;
   return missed === undefined ? { type: 'complete', deleted, unfinished } : { type: 'missed', name: missed };
+}
+
+/** True if a subscription of a topic that stays emits to this topic. */
+function isEmittedTo(state: MetaState, target: TopicRecord, leftOut: readonly TopicRecord[]): boolean {
+  const staying = state.topics().filter(({ id }) => !leftOut.some((topic) => topic.id === id));
+  return staying.some(({ id }) =>
+    state.subscriptions(id).some(({ emitsTo }) => emitsTo?.includes(target.id)),
+  );
 }
 
 /**

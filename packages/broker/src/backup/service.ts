@@ -92,8 +92,7 @@ export function serveBackups(ports: BackupPorts): BackupAnswers {
       const nodes = state.nodes().map(({ id }) => id);
       // Writes that are acknowledged while the cut is taken may be missing from it.
       const timeMs = clock.wallTime();
-      // A topic that is being created has no messages, and might have no leaders yet.
-      const shards = shardNames(state.topics().filter(({ ready }) => ready));
+      const shards = shardNames(state.topics());
       const isDeleted = (shard: ShardId): boolean => !hasShard(state, shard);
       const positions = await takeCut({ clock, nodes, shards, isDeleted, ask });
       return { clusterId: state.clusterId, timeMs, positions };

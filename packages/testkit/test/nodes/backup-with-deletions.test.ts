@@ -82,6 +82,24 @@ it('leaves a topic out if a deletion overtakes every cut', () =>
     expect(deletedTopics).toEqual([`x${cuts - 1}`]);
   }));
 
+it('leaves out no topic that a remaining subscription emits to', () =>
+  onThreeNodes(async ({ world }, connect) => {
+    const cluster = connect();
+    const { subscriptions, topics } = cluster.admin;
+    for (const name of ['kept', 'x0']) await createWithMessage(cluster, name);
+    await subscriptions.create({ topic: 'kept', name: 'steps0', steps: true, emitsTo: ['x0'] });
+    let cuts = 0;
+    const { deletedTopics, messages } = await backUp(world, cluster, async () => {
+      if (cuts === 6) return;
+      await subscriptions.delete('kept', `steps${cuts}`);
+      await topics.delete(`x${cuts}`);
+      await createWithMessage(cluster, `x${++cuts}`);
+      await subscriptions.create({ topic: 'kept', name: `steps${cuts}`, steps: true, emitsTo: [`x${cuts}`] });
+    });
+    expect(messages).toMatchObject({ kept: 1, x6: 1 });
+    expect(deletedTopics).toEqual([]);
+  }));
+
 it('finishes while topics are created and deleted without a pause', () =>
   onThreeNodes(async ({ world }, connect) => {
     const cluster = connect();
