@@ -30,7 +30,7 @@ CONNECTION_WORKERS_MAX = 64
 # Other processes may need the few connections that an identity has. A node allows 1,024 calls.
 IDENTITY_CONNECTION_WORKERS_MAX = 1000
 CLOSE_SECONDS_MAX = 2  # In a signal handler or a callback.
-_LOCKING_MODULES = {__name__, "seriatim._producer", "concurrent.futures._base", "logging"}
+_LOCKING_MODULES = {__name__, "seriatim._producer", "seriatim._silence", "concurrent.futures._base", "logging"}
 _LOOPBACK = re.compile(r"(localhost|127(\.\d+){3}|\[::1\]):\d+")
 _OPTIONS = [("grpc.enable_retries", 0), ("grpc.max_receive_message_length", 256 << 20)]
 # Otherwise a new channel shares the socket of an old one, which might lead to a frozen node.
