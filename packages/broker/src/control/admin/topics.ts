@@ -18,10 +18,11 @@ import {
   TIMERS_LEVEL,
 } from '../../meta/model.ts';
 import type { ControlContext } from '../context.ts';
+import { isUnknownQuestion } from '../member/node-agent.ts';
 import { laterStep } from './later-step.ts';
 
-/** A node that does not answer within this time is assumed to be fit for new replicas. */
-const FIT_ANSWER_MILLISECONDS = 250;
+/** A node that needs longer to apply an entry counts as unfit for new replicas. */
+const FIT_ANSWER_MILLISECONDS = 500;
 
 type Context = Pick<
   ControlContext,
@@ -70,7 +71,7 @@ export class MetaAdmin {
       partitions,
       replicas,
       ...this.#storable(name, settings),
-      ...(await this.#placing(replicas)),
+      ...this.#placing(replicas, state.topic(name) ? [] : await this.#unfitNodes(replicas, deadline)),
     } as const;
     const { topic } = await this.#context.submitChecked(command, deadline).catch((error: unknown) => {
       // The request takes any number of replicas, and this node has heard of the topic only now.
@@ -107,7 +108,9 @@ export class MetaAdmin {
     if (partitions !== 0) {
       checkPartitions(name, partitions);
       await waits.untilEveryNodeKnows('topics that get more partitions', MOVES_LEVEL, deadline);
-      const placing = await this.#placing(state.topic(name)?.replicas ?? REPLICAS_DEFAULT);
+      const replicas = state.topic(name)?.replicas ?? REPLICAS_DEFAULT;
+      const grows = partitions > (state.topic(name)?.partitions.length ?? 0);
+      const placing = this.#placing(replicas, grows ? await this.#unfitNodes(replicas, deadline) : []);
       await submitChecked({ type: 'growTopic', name, partitions, ...placing }, deadline);
     }
     const altering = submitChecked({ type: 'alterTopic', name, settings }, deadline);
@@ -166,26 +169,35 @@ export class MetaAdmin {
    * What a command that places replicas has besides them. It avoids a node that is not a member of
    * the meta shard yet, if enough others are left. A restart of that node would replace its
    * replicas as after a lost disk, and one really lost disk would then leave a new partition
-   * without a majority. It avoids an unfit node too, because a replica there could not vote.
+   * without a majority. It avoids the `unfit` nodes in the same way.
    */
-  async #placing(replicas: number): Promise<Stamp & { readonly avoid: readonly NodeId[] }> {
+  #placing(replicas: number, unfit: readonly NodeId[]): Stamp & { readonly avoid: readonly NodeId[] } {
     const { clock, alive, token, state } = this.#context;
     const joining = state.unfilledReplicas().flatMap(({ node, shard }) => (shard === META_SHARD ? node : []));
     const nodes = state.nodes().map(({ id }) => id);
     const up = nodes.filter((id) => alive(id));
-    const fit = up.length > replicas ? await this.#fitAmong(up) : up;
+    const fit = up.filter((id) => !unfit.includes(id));
     const joined = fit.filter((id) => !joining.includes(id));
     const usable = [joined, fit].find(({ length }) => length >= replicas) ?? up;
     return { avoid: nodes.filter((id) => !usable.includes(id)), token: token(), time: clock.wallTime() };
   }
 
-  async #fitAmong(nodes: readonly NodeId[]): Promise<NodeId[]> {
-    const { ask, clock } = this.#context;
-    const deadline = clock.now() + FIT_ANSWER_MILLISECONDS;
-    const answers = await Promise.all(
-      nodes.map((id) => ask(id, { type: 'fit' }, deadline).catch(() => null)),
-    );
-    return nodes.filter((_, at) => answers[at]?.done !== false);
+  /**
+   * The nodes that can't store entries now, if they could leave a new partition without a majority.
+   * A node with nothing to write does not notice that its disk stalls. So each node must apply a
+   * new entry, which only reserves a producer id.
+   */
+  async #unfitNodes(replicas: number, deadline: number): Promise<NodeId[]> {
+    const { alive, ask, clock, state } = this.#context;
+    const up = state.nodes().flatMap(({ id }) => (alive(id) ? id : []));
+    if (up.length <= replicas) return [];
+    await this.producerId(deadline);
+    const answerBy = clock.now() + FIT_ANSWER_MILLISECONDS;
+    const isFit = (id: NodeId): Promise<boolean> =>
+      ask(id, { type: 'catchUp' }, answerBy).then(() => true, isUnknownQuestion);
+    const answers = await Promise.all(up.map(isFit));
+    const unfit = up.filter((_, at) => !answers[at]);
+    return 2 * unfit.length >= replicas ? unfit : [];
   }
 
   /**

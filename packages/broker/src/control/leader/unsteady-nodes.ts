@@ -1,10 +1,8 @@
 import type { NodeId } from '@seriatim/multiraft';
-import { type ErrorCode, RefusalError } from '@seriatim/protocol';
 import type { ControlContext } from '../context.ts';
+import { isUnknownQuestion } from '../member/node-agent.ts';
 
 const ANSWER_MILLISECONDS = 1_000;
-/** Nodes of earlier releases refuse the question with these codes. */
-const UNKNOWN_QUESTION: readonly ErrorCode[] = ['INTERNAL', 'INVALID_REQUEST'];
 
 type Context = Pick<ControlContext, 'ask' | 'clock' | 'state'>;
 
@@ -30,7 +28,7 @@ export class UnsteadyNodes {
     const { ask, clock } = this.#context;
     const isSteady = await ask(node, { type: 'steady' }, clock.now() + ANSWER_MILLISECONDS).then(
       ({ done }) => done,
-      (error: unknown) => error instanceof RefusalError && UNKNOWN_QUESTION.includes(error.code),
+      isUnknownQuestion,
     );
     if (isSteady) this.#nodes.delete(node);
     else this.#nodes.add(node);

@@ -23,8 +23,6 @@ export type AgentQuestion =
   | { readonly type: 'room' }
   /** Has the node been well for long enough to get leaders? Earlier releases refuse this. */
   | { readonly type: 'steady' }
-  /** Can the node finish calls at this moment? Earlier releases refuse this. */
-  | { readonly type: 'fit' }
   /** Bring the meta state up to date. Needs feature level 8. */
   | { readonly type: 'catchUp' }
   /** Report on the replicas of these shards here. */
@@ -72,6 +70,10 @@ export const AGENT: PeerCall<AgentQuestion, AgentAnswer> = {
   request: json('question of the meta leader'),
   answer: jsonAnswer(),
 };
+
+/** True for the refusal of an earlier release that does not know the question. */
+export const isUnknownQuestion = (error: unknown): boolean =>
+  error instanceof RefusalError && (error.code === 'INTERNAL' || error.code === 'INVALID_REQUEST');
 
 /** What the agent needs of its node. */
 export interface NodeAgentOptions extends Pick<NodeContext, 'node' | 'clock' | 'calls' | 'fitness'> {
@@ -152,10 +154,6 @@ export class NodeAgent {
         return this.#options.fitness.isSteady
           ? done('the node is well')
           : pending('the node was unfit lately');
-      case 'fit': {
-        const { reason } = this.#options.fitness;
-        return reason === null ? done('the node is fit') : pending(reason);
-      }
       case 'catchUp':
         return done('the meta state is current');
       case 'survey':

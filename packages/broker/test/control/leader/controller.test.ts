@@ -242,7 +242,7 @@ describe('admin', () => {
   test('a request without a number of replicas finds a topic that this node had not heard of', async () => {
     cluster.meta.slow.add(2);
     const creations = [createTopic(1, 'orders', 6, 1)];
-    await cluster.clock.pass(10);
+    await cluster.clock.pass(600);
     expect([1, 2].map((node) => cluster.meta.state(node).topic('orders')?.replicas)).toEqual([1, undefined]);
     creations.push(createTopic(2, 'orders', 0, 0));
     cluster.meta.slow.delete(2);
