@@ -14,11 +14,12 @@ export interface Origin extends Pick<Identity, 'name' | 'createdMs'> {
 
 /**
  * Finds the caller of a relayed stream, and counts the stream until `release` is called. Calls
- * `end` if the identity is revoked before that. Throws a {@link RefusalError}.
+ * `end` if the identity is revoked before that. Without `end`, it finds the caller of a single
+ * call, and counts nothing. Throws a {@link RefusalError}.
  */
 export type AdmitRelayed = (
   origin: Origin,
-  end: (refusal: RefusalError) => void,
+  end: ((refusal: RefusalError) => void) | null,
 ) => { readonly caller: Caller; readonly release: () => void };
 
 /**

@@ -137,10 +137,11 @@ export class Guard {
   readonly admitRelayed: AdmitRelayed = (origin, end) => {
     const identity = this.#findRelayed(origin);
     if (identity === undefined) {
-      const message = `the node that must serve the stream does not know the identity "${origin.name}"; try again`;
+      const message = `the node that must serve the call does not know the identity "${origin.name}"; try again`;
       throw new RefusalError('NOT_READY', message);
     }
     const caller = new Caller(identity, origin.address, this.#quotaOf(identity), this.#options.audit);
+    if (end === null) return { caller, release: () => {} };
     const release = caller.hold('Consume', 'streams');
     this.#relayed.set(origin, end);
     return { caller, release: () => this.#relayed.delete(origin) && release() };

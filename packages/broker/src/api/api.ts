@@ -6,6 +6,7 @@ import type { BackupAnswers } from '../backup/service.ts';
 import { servePartitionCalls } from '../partition-calls/service.ts';
 import { servePeer } from '../peer/call.ts';
 import { pauseUnless } from '../runtime/deadline.ts';
+import { catchUpIfPossible } from './admin/catch-up-if-possible.ts';
 import { type Answers, callsOf, STEP_MILLISECONDS, type StreamName, type Streams } from './calls.ts';
 import { type ConsumeEnd, ConsumeRelay } from './consume/consume-relay.ts';
 import type { ConsumeWire } from './consume/consume-responses.ts';
@@ -13,9 +14,16 @@ import { type ConsumeCounters, ConsumeSession } from './consume/consume-session.
 import { admitWorker } from './consume/worker-admission.ts';
 import { WorkerSuccession } from './consume/worker-succession.ts';
 import type { ApiContext } from './context.ts';
+import {
+  callerOf,
+  FORWARDED_LIST,
+  FORWARDED_PRODUCE,
+  forward,
+  forwardingTarget,
+  isList,
+} from './forwarding.ts';
 import { HeapGuard } from './heap-guard.ts';
 import { confirmAbsence, confirmAbsenceInStream } from './look-up.ts';
-import { FORWARDED_PRODUCE } from './produce/forwarded-produce.ts';
 import { type ProduceCounters, ProduceHandler } from './produce/produce.ts';
 
 /** Unary calls that a node refuses while it shuts down. It refuses to produce and to read too. */
@@ -65,8 +73,11 @@ export class Api {
     this.produced = this.#produce.counters;
     ({ answers: this.#answers, streams: this.#streams } = callsOf(context, backup));
     servePartitionCalls(context);
-    servePeer(context.calls, FORWARDED_PRODUCE, (request, deadline) =>
-      this.produce('OrderedProduce', null, request, deadline),
+    servePeer(context.calls, FORWARDED_PRODUCE, async ({ origin, request }, deadline) =>
+      this.produce('OrderedProduce', await callerOf(context, origin, deadline), request, deadline, false),
+    );
+    servePeer(context.calls, FORWARDED_LIST, async ({ origin, name, request }, deadline) =>
+      this.answer(name, await callerOf(context, origin, deadline), request, deadline, false),
     );
     this.relay = new ConsumeRelay(context, (caller, wire) => {
       const admit = (topic: string): void => {
@@ -99,8 +110,16 @@ export class Api {
     caller: Caller,
     request: SmallCalls[Name][0],
     deadline: number,
+    mayForward = true,
   ): Promise<SmallCalls[Name][1]> {
     this.#check(name, caller, request);
+    const isBehind = isList(name) && (await catchUpIfPossible(this.#context, deadline)) !== null;
+    const target = isBehind && mayForward ? forwardingTarget(this.#context) : undefined;
+    if (target !== undefined && isList(name)) {
+      const forwarded = { origin: caller.origin, name, request };
+      const list = await forward(this.#context, target, FORWARDED_LIST, forwarded, deadline);
+      if (list !== null) return list as SmallCalls[Name][1];
+    }
     const { audited } = CALL_RULES[name];
     const answer = async () => {
       // It may run again after a catch-up, and the rule may then need more.
@@ -149,15 +168,13 @@ export class Api {
     }
   }
 
-  /**
-   * Answers one produce request. The requests of nodes have no caller and no limits, and are never
-   * forwarded.
-   */
+  /** Answers one produce request. The node's own requests have no caller, and no limits. */
   async produce(
     name: ProduceName,
     caller: Caller | null,
     request: Buffer,
     deadline: number,
+    mayForward = true,
   ): Promise<Buffer> {
     this.#checkOpen();
     const { catchUp, clock, onProduced } = this.#context;
@@ -172,7 +189,7 @@ export class Api {
     const produce = () =>
       name === 'Produce'
         ? this.#produce.produce(request, deadline, admit)
-        : this.#produce.orderedProduce(request, deadline, admit, caller !== null);
+        : this.#produce.orderedProduce(request, deadline, admit, mayForward ? caller?.origin : undefined);
     const answer = await confirmAbsence(produce, () => catchUp(deadline));
     onProduced?.(clock.now() - start);
     return answer;

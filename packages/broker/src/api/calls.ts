@@ -7,7 +7,6 @@ import type { BackupAnswers } from '../backup/service.ts';
 import { RELAY_LEVEL, STEPS_LEVEL, TIMERS_LEVEL } from '../meta/model.ts';
 import { serveLeader } from '../partition-calls/leader-call.ts';
 import { VERSION } from '../runtime/version.ts';
-import { catchUpIfPossible } from './admin/catch-up-if-possible.ts';
 import { DESCRIBE_HANDLERS } from './admin/describe.ts';
 import { GROUP_HANDLERS, parkedGroups } from './admin/groups.ts';
 import { MOVE_HANDLERS } from './admin/operations.ts';
@@ -36,15 +35,6 @@ const REQUEST_LEVELS: Readonly<Record<number, number>> = {
   [REQUEST_TYPES.GET_STATE]: STEPS_LEVEL,
   [REQUEST_TYPES.SET_STATE]: STEPS_LEVEL,
 };
-/** Calls that list a part of the meta state. An old list would hide what was just created. */
-const LISTS: ReadonlySet<keyof SmallCalls> = new Set<keyof SmallCalls>([
-  'ListTopics',
-  'ListSubscriptions',
-  'ListIdentities',
-  'ListOperations',
-  'ListRepairs',
-  'ListAuditEvents',
-]);
 /** What one step of a stream may take. */
 export const STEP_MILLISECONDS = 30_000;
 
@@ -96,10 +86,7 @@ export function callsOf(context: ApiContext, backup: BackupAnswers): { answers: 
 function bind<Name extends keyof SmallCalls>(context: ApiContext, handlers: Handlers<Name>): Answers<Name> {
   const answers = {} as { -readonly [Call in Name]: Answers<Name>[Call] };
   for (const name of Object.keys(handlers) as Name[]) {
-    answers[name] = (request, deadline, caller) => {
-      const answer = () => handlers[name](context, request, deadline, caller);
-      return LISTS.has(name) ? catchUpIfPossible(context, deadline).then(answer) : answer();
-    };
+    answers[name] = (request, deadline, caller) => handlers[name](context, request, deadline, caller);
   }
   return answers;
 }

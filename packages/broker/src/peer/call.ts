@@ -33,6 +33,7 @@ export const CALL_KINDS = {
   heapUse: 68,
   laterStream: 69,
   forwardedProduce: 70,
+  forwardedList: 71,
 } as const;
 
 /** One kind of call, and how its request and its answer travel. */

@@ -5,8 +5,8 @@
 import { REPORT } from '../../src/api/admin/node-report.ts';
 import { RETENTION_PREVIEW } from '../../src/api/admin/retention-preview.ts';
 import { LATER_STREAM } from '../../src/api/consume/worker-succession.ts';
+import { FORWARDED_LIST, FORWARDED_PRODUCE } from '../../src/api/forwarding.ts';
 import { HEAP_USE } from '../../src/api/heap-guard.ts';
-import { FORWARDED_PRODUCE } from '../../src/api/produce/forwarded-produce.ts';
 import { ImagePages } from '../../src/backup/image-pages.ts';
 import { CUT, SHARD_LOG, shardImage } from '../../src/backup/service.ts';
 import { META_INDEX } from '../../src/control/catch-up.ts';
@@ -285,5 +285,14 @@ export const SAMPLE_CALLS = {
   ),
   68: samples(HEAP_USE, [[null, hex('')]], [[80, hex('0150')]]),
   69: samples(LATER_STREAM, [[{ worker: 'a', number: 2 }, hex('01016102')]], [[null, hex('')]]),
-  70: samples(FORWARDED_PRODUCE, [unchanged('request')], [unchanged('response')]),
+  70: samples(
+    FORWARDED_PRODUCE,
+    [[{ origin: { name: 'a', createdMs: 2, address: 'b' }, request: utf8('c') }, hex('0101610201620163')]],
+    [unchanged('response')],
+  ),
+  71: samples(
+    FORWARDED_LIST,
+    [json('{"origin":{"name":"a","createdMs":2,"address":"b"},"name":"ListTopics","request":{}}')],
+    [json('{"topics":[]}')],
+  ),
 };

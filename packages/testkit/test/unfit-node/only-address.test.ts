@@ -27,6 +27,8 @@ class StallingCluster extends TopicCluster {
         longest = Math.max(longest, this.scheduler.now - began);
       }
     }
+    // Producers list the topics before some retries.
+    expect((await cluster.admin.topics.list({ timeout: '2s' })).map(({ name }) => name)).toContain(TOPIC);
     await producer.close();
     cluster.close();
     return longest;

@@ -217,7 +217,8 @@ async function actWithoutGroup(
   }
   const { administration, state } = context;
   // The topic might have partitions that this node has not heard of.
-  await catchUpIfPossible(context, deadline);
+  const behind = await catchUpIfPossible(context, deadline);
+  if (behind !== null && context.fitness.trouble === 'stalled-disk') throw behind;
   const { topic, subscription } = requireSubscription(state, request.topic, request.name);
   const sum = { settled: 0, waiting: 0, done: 0 };
   let refusal: unknown = null;

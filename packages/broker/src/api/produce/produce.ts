@@ -7,10 +7,12 @@ import {
   type WalkedOrderedProduce,
   type WalkedProduce,
 } from '@seriatim/protocol';
+import type { Origin } from '../../access/caller.ts';
 import { type AppendReceipt, RUN_REFUSED, RUN_STORED, type TopicView } from '../../contracts/cluster.ts';
 import { appendToLeader } from '../../partition-calls/partition-appender.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import type { ApiContext } from '../context.ts';
+import { FORWARDED_PRODUCE, forward, forwardingTarget } from '../forwarding.ts';
 import {
   leaderAddress,
   readyTopic,
@@ -20,7 +22,6 @@ import {
   withoutRoute,
 } from '../look-up.ts';
 import { type PlannedBatch, planBatches } from './batch-builder.ts';
-import { forwardingTarget, forwardProduce } from './forwarded-produce.ts';
 import { ProduceAnswer } from './produce-answer.ts';
 import { type RequestRuns, RunBuilder, routeAgain, UNROUTED } from './request-runs.ts';
 import { timersOfRuns } from './request-timers.ts';
@@ -56,20 +57,21 @@ export class ProduceHandler {
   /**
    * Handles an OrderedProduceRequest. Appends the messages of groups with a route at once, and
    * those of new groups as soon as they have one. Throws a {@link RefusalError} if the request is
-   * wrong, or as {@link ProduceAnswer.encode} does. With `mayForward`, another node may handle it.
+   * wrong, or as {@link ProduceAnswer.encode} does. With an `origin`, another node may handle it.
    */
   async orderedProduce(
     bytes: Buffer,
     deadline: number,
     admit: AdmitProduce,
-    mayForward = false,
+    origin?: Origin,
   ): Promise<Buffer> {
     const walked = this.#walker.orderedProduce(bytes);
     admit(walked.topic, Math.max(walked.count, walked.timers?.length ?? 0));
     // Only a producer's sequences keep a later request from overtaking a forwarded one.
-    const target = mayForward && walked.producerId !== 0 ? forwardingTarget(this.#context) : undefined;
-    if (target !== undefined) {
-      const response = await forwardProduce(this.#context, target, bytes, deadline);
+    const target = walked.producerId === 0 ? undefined : forwardingTarget(this.#context);
+    if (target !== undefined && origin !== undefined) {
+      const forwarded = { origin, request: bytes };
+      const response = await forward(this.#context, target, FORWARDED_PRODUCE, forwarded, deadline);
       if (response !== null) return response;
     }
     requireProducer(this.#context.state, walked.producerId);

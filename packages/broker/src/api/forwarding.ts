@@ -1,0 +1,104 @@
+/**
+ * A node with a stalled disk learns nothing new from the meta shard. It passes the calls that need
+ * such news to the meta leader, for the sake of clients that know no other node. The leader checks
+ * the caller's rights again, because the stalled node can't know of a revocation.
+ */
+import { META_SHARD, type NodeId } from '@seriatim/multiraft';
+import { ERRORS, RefusalError, type SmallCalls } from '@seriatim/protocol';
+import type { Caller, Origin } from '../access/caller.ts';
+import type { NodeContext } from '../contracts/context.ts';
+import { CALL_KINDS, callPeer, type PeerCall } from '../peer/call.ts';
+import { binary, bytes, type Codec, json, jsonAnswer, record, text, varint } from '../peer/codec.ts';
+import type { ApiContext } from './context.ts';
+
+/** Calls that list a part of the meta state. An old list would hide what was just created. */
+const LISTS = [
+  'ListTopics',
+  'ListSubscriptions',
+  'ListIdentities',
+  'ListOperations',
+  'ListRepairs',
+  'ListAuditEvents',
+] as const;
+
+type ListName = (typeof LISTS)[number];
+
+export const isList = (name: keyof SmallCalls): name is ListName => LISTS.some((list) => list === name);
+
+interface ForwardedList {
+  readonly origin: Origin;
+  readonly name: ListName;
+  readonly request: SmallCalls[ListName][0];
+}
+
+export const FORWARDED_LIST: PeerCall<ForwardedList, SmallCalls[ListName][1]> = {
+  kind: CALL_KINDS.forwardedList,
+  request: json('forwarded list call'),
+  answer: jsonAnswer(),
+};
+
+interface ForwardedProduce {
+  readonly origin: Origin;
+  /** An OrderedProduceRequest. */
+  readonly request: Buffer;
+}
+
+const response: Codec<Buffer> = {
+  encode: (message) => [message],
+  decode: ({ buffer, byteOffset, length }) => Buffer.from(buffer, byteOffset, length),
+};
+
+export const FORWARDED_PRODUCE: PeerCall<ForwardedProduce, Buffer> = {
+  kind: CALL_KINDS.forwardedProduce,
+  request: binary(
+    record<ForwardedProduce>({
+      origin: record<Origin>({ name: text, createdMs: varint, address: text }),
+      request: bytes,
+    }),
+  ),
+  answer: response,
+};
+
+/** The node that should handle this node's calls; undefined: this node itself. */
+export function forwardingTarget({ fitness, leaders, node }: NodeContext): NodeId | undefined {
+  if (fitness.trouble !== 'stalled-disk') return undefined;
+  const leader = leaders.leader(META_SHARD)?.node;
+  return leader === undefined || leader === node || fitness.isSilent(leader) ? undefined : leader;
+}
+
+/**
+ * Resolves with the other node's response. Resolves with null if that node can't serve the call
+ * now and has changed nothing, as a node of an earlier release does. Rejects with a final refusal,
+ * and if the outcome is unknown.
+ */
+export async function forward<Request, Response>(
+  { calls }: NodeContext,
+  to: NodeId,
+  call: PeerCall<Request, Response>,
+  request: Request,
+  deadline: number,
+): Promise<Response | null> {
+  try {
+    return await callPeer(calls, to, call, request, deadline);
+  } catch (error) {
+    const isRetryable = error instanceof RefusalError && ERRORS[error.code].retryable;
+    if (isRetryable && error.outcome === 'not-applied') return null;
+    throw error;
+  }
+}
+
+/** The caller of a forwarded call. Rejects with UNAUTHENTICATED if its identity is revoked. */
+export async function callerOf(context: ApiContext, origin: Origin, deadline: number): Promise<Caller> {
+  const find = (): Caller | null => {
+    try {
+      return context.admitRelayed(origin, null).caller;
+    } catch (error) {
+      if (error instanceof RefusalError) return null;
+      throw error;
+    }
+  };
+  if (find() === null) await context.catchUp(deadline);
+  const caller = find();
+  if (caller === null) throw new RefusalError('UNAUTHENTICATED', `the identity "${origin.name}" was revoked`);
+  return caller;
+}
