@@ -18,16 +18,16 @@ export { RECORDS, serveRecords } from './node/replica-links.ts';
 export { restoreBackup } from './node/restore-backup.ts';
 export { stopServing } from './node/stop-serving.ts';
 export { type NodeOptions, type OpenNode, openNode } from './node/wiring.ts';
-export { explain as explainGroup } from './partition/admin/group-explanation.ts';
-export { subscriptionLag } from './partition/admin/subscription-lag.ts';
-export { defaultSubscriptionLimits } from './partition/dispatch/limits.ts';
-export { PartitionSubscriptions } from './partition/dispatch/partition-subscriptions.ts';
-export type { SubscriptionDispatcher } from './partition/dispatch/subscription-dispatcher.ts';
 export {
   defaultPartitionConfig,
   type OpenPartition,
   openPartition,
 } from './partition/index.ts';
+export { defaultSubscriptionLimits } from './partition/leader/dispatch/limits.ts';
+export { PartitionSubscriptions } from './partition/leader/dispatch/partition-subscriptions.ts';
+export type { SubscriptionDispatcher } from './partition/leader/dispatch/subscription-dispatcher.ts';
+export { explain as explainGroup } from './partition/leader/operator/group-explanation.ts';
+export { subscriptionLag } from './partition/leader/operator/subscription-lag.ts';
 export { PartitionState } from './partition/state/partition-state.ts';
 export { FLAG_POSTPONED } from './partition/state/subscription-rows.ts';
 export { callPeer } from './peer/call.ts';

@@ -1,6 +1,6 @@
 import { createHash, randomBytes } from 'node:crypto';
 import type { IdentityLimits } from './generated/api.ts';
-import { decodeText } from './text/index.ts';
+import { decodeText } from './text.ts';
 
 /** The limits of an identity that has none. */
 export const NO_LIMITS: IdentityLimits = {

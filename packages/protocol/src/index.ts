@@ -6,7 +6,7 @@ export * from './generated/api.ts';
 export * from './legacy.ts';
 export * from './limits.ts';
 export * from './settings.ts';
-export * from './steps/index.ts';
+export * from './steps.ts';
 export * from './timers.ts';
 
 // For the other packages of this repository: the services, their errors, and the codecs of the hot

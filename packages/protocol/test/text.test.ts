@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { decodeText, readTextFile, Transcoder } from '../src/text/index.ts';
+import { decodeText, readTextFile, Transcoder } from '../src/text.ts';
 
 const TEXT = 'a,b\r\nMüller € 😀 \ufffd\n';
 const raw = (text: string): Buffer => Buffer.from(text, 'latin1');

@@ -1,6 +1,6 @@
 import { type Clock, META_SHARD } from '@seriatim/multiraft';
 import type { SegmentReader } from '@seriatim/storage';
-import { decideRetention } from '../partition/admin/retention/retention.ts';
+import { decideRetention } from '../partition/leader/retention/retention.ts';
 import type { NodeConfig } from './config/config.ts';
 import { segmentSource } from './disk/segment-source.ts';
 

@@ -1,6 +1,6 @@
 import { decodeOrderedProduceResponse, type SmallCalls } from '@seriatim/protocol';
 import { encodeRequest } from '../../../protocol/test/request-bytes.ts';
-import { leading, tick } from '../partition/append/timing.ts';
+import { leading, tick } from '../partition/leader/append/timing.ts';
 import { FakeCluster } from './fakes.ts';
 
 /** Two nodes with a real partition each. Group a is on the node that is called, b on the other. */

@@ -7,5 +7,5 @@ export {
   progress,
   subscribed,
   turn,
-} from '../partition/dispatch/subscribed.ts';
+} from '../partition/leader/dispatch/subscribed.ts';
 export { PathNodes } from '../peer/path-nodes.ts';

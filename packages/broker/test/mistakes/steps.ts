@@ -4,7 +4,7 @@ import { SETTLEMENT_KIND_ACK } from '@seriatim/protocol';
 import { expect } from 'vitest';
 import type { Mistake } from '../../../testkit/test/mutants/mistakes.ts';
 import type { SubscriptionId } from '../../src/contracts/subscription.ts';
-import type { FakeConsumer } from '../partition/dispatch/fake-consumer.ts';
+import type { FakeConsumer } from '../partition/leader/dispatch/fake-consumer.ts';
 import type { Setup } from '../partition/setup.ts';
 
 type Library = typeof import('./library.ts');
@@ -26,12 +26,12 @@ export const stepMistakes: readonly Mistake<Library>[] = [
     },
     mutants: [
       {
-        file: 'partition/dispatch/uncommitted-progress.ts',
+        file: 'partition/leader/dispatch/uncommitted-progress.ts',
         find: ' || this.effects.hasUnproposed(key)',
         replace: '',
       },
       {
-        file: 'partition/dispatch/uncommitted-progress.ts',
+        file: 'partition/leader/dispatch/uncommitted-progress.ts',
         find: 'totals, this.rows, keys)',
         replace:
           'totals, this.rows, keys.filter((key) => !this.rows.saysNothing(this.rows.find(key), this.#options.window.floor)))',
@@ -47,7 +47,7 @@ export const stepMistakes: readonly Mistake<Library>[] = [
       await library.progress(setup);
       expect(await afterFailover(library, setup)).toEqual({ state: '', delivered: ['a:1', 'a:2'] });
     },
-    mutants: [{ file: 'partition/dispatch/settlements.ts', find: '!beginsAtHead ||', replace: '' }],
+    mutants: [{ file: 'partition/leader/dispatch/settlements.ts', find: '!beginsAtHead ||', replace: '' }],
   },
   {
     title: "an operator's action does not settle a step whose effects are not proposed",
@@ -69,7 +69,7 @@ export const stepMistakes: readonly Mistake<Library>[] = [
     },
     mutants: [
       {
-        file: 'partition/admin/group-operator.ts',
+        file: 'partition/leader/operator/group-operator.ts',
         find: 'progress.effects.hasUnproposed(key)',
         replace: 'false',
       },
@@ -85,7 +85,7 @@ export const stepMistakes: readonly Mistake<Library>[] = [
       await library.progress(setup);
       expect(await afterFailover(library, setup)).toEqual({ state: 'first run', delivered: ['a:2'] });
     },
-    mutants: [{ file: 'partition/dispatch/settlements.ts', find: '!knowsState ||', replace: '' }],
+    mutants: [{ file: 'partition/leader/dispatch/settlements.ts', find: '!knowsState ||', replace: '' }],
   },
 ];
 

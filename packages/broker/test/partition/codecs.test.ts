@@ -2,7 +2,7 @@ import { DecodeError } from '@seriatim/bytes';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { AppendAnswer } from '../../src/contracts/cluster.ts';
-import { AppendBuilder } from '../../src/partition/append/append-builder.ts';
+import { AppendBuilder } from '../../src/partition/leader/append/append-builder.ts';
 import { AppendHeader } from '../../src/partition/state/append-header.ts';
 import { ShardFault } from '../../src/partition/state/shard-fault.ts';
 import {

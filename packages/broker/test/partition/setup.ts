@@ -3,7 +3,10 @@ import { MemoryIndexStore } from '@seriatim/storage';
 import { MANUAL_TURNS, ManualClock } from '../../../testkit/test/support/manual-clock.ts';
 import type { AppendAnswer, AppendReceipt, OldRoute, TopicId } from '../../src/contracts/cluster.ts';
 import type { DeadLetter, DeadLetterResult } from '../../src/contracts/consume.ts';
-import { defaultSubscriptionLimits, type SubscriptionLimits } from '../../src/partition/dispatch/limits.ts';
+import {
+  defaultSubscriptionLimits,
+  type SubscriptionLimits,
+} from '../../src/partition/leader/dispatch/limits.ts';
 import { type OpenPartition, openPartition } from '../../src/partition/open-partition.ts';
 import { defaultPartitionConfig, type PartitionConfig } from '../../src/partition/state/config.ts';
 import type { NodeServices } from '../../src/partition/state/partition-context.ts';

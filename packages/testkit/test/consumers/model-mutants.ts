@@ -9,7 +9,7 @@ export const modelMutants: readonly Mutant[] = [
     name: 'a group that catches up is taken for ordinary one message early',
     edits: [
       {
-        file: 'broker/src/partition/dispatch/active-group.ts',
+        file: 'broker/src/partition/leader/dispatch/active-group.ts',
         find: 'this.readFrom >= scanPosition ?',
         replace: 'this.readFrom >= scanPosition - 1 ?',
       },
@@ -19,7 +19,7 @@ export const modelMutants: readonly Mutant[] = [
     name: 'a token is looked up by its counter alone',
     edits: [
       {
-        file: 'broker/src/partition/dispatch/settlements.ts',
+        file: 'broker/src/partition/leader/dispatch/settlements.ts',
         find: 'if (lease === undefined || !valid) return',
         replace: 'void valid; if (lease === undefined) return',
       },
@@ -29,7 +29,7 @@ export const modelMutants: readonly Mutant[] = [
     name: 'what was delivered to a former holder is not given to the one that takes over',
     edits: [
       {
-        file: 'broker/src/partition/dispatch/lease-recovery.ts',
+        file: 'broker/src/partition/leader/dispatch/lease-recovery.ts',
         find: 'this.#deliverAgain(group, named.lastSequence);',
         replace: 'if (named.tokenEpoch === tokenEpoch) this.#deliverAgain(group, named.lastSequence);',
       },
@@ -39,7 +39,7 @@ export const modelMutants: readonly Mutant[] = [
     name: 'what was dropped from the read-ahead is not read again',
     edits: [
       {
-        file: 'broker/src/partition/dispatch/group-queues.ts',
+        file: 'broker/src/partition/leader/dispatch/group-queues.ts',
         find: 'group.readAgainFrom(pool.offset[group.readAhead.first] as number);',
         replace: 'group.leaveScan(); group.cancelRead();',
       },
@@ -69,7 +69,7 @@ export const modelMutants: readonly Mutant[] = [
     name: 'a turn that found more to read does not lead to a reading',
     edits: [
       {
-        file: 'broker/src/partition/dispatch/subscription-dispatcher.ts',
+        file: 'broker/src/partition/leader/dispatch/subscription-dispatcher.ts',
         find: ' && !this.#scan.canReadGroups',
         replace: '',
       },
@@ -79,7 +79,7 @@ export const modelMutants: readonly Mutant[] = [
     name: 'a read that was overtaken is taken all the same',
     edits: [
       {
-        file: 'broker/src/partition/dispatch/record-scan.ts',
+        file: 'broker/src/partition/leader/dispatch/record-scan.ts',
         find: 'group.readRestarts === readRestarts',
         replace: 'group.readRestarts >= 0 * readRestarts',
       },
@@ -89,7 +89,7 @@ export const modelMutants: readonly Mutant[] = [
     name: 'the floor stays behind a slow holder',
     edits: [
       {
-        file: 'broker/src/partition/dispatch/group-intake.ts',
+        file: 'broker/src/partition/leader/dispatch/group-intake.ts',
         find: 'while (window.end - window.floor > limits.floorDistanceMax) {',
         replace: 'while (window.end < 0 && limits.floorDistanceMax > 0) {',
       },
@@ -99,22 +99,22 @@ export const modelMutants: readonly Mutant[] = [
     name: 'a group reads by its index past the scan',
     edits: [
       {
-        file: 'broker/src/partition/dispatch/group-positions.ts',
+        file: 'broker/src/partition/leader/dispatch/group-positions.ts',
         find: 'if (!group.empty && (group.next < window.floor || group.readFrom > window.end)) return;',
         replace: 'if (!group.empty && group.next < window.floor) return;',
       },
       {
-        file: 'broker/src/partition/dispatch/group-intake.ts',
+        file: 'broker/src/partition/leader/dispatch/group-intake.ts',
         find: 'cutFrom(run, window.end);',
         replace: 'void window;',
       },
       {
-        file: 'broker/src/partition/dispatch/record-scan.ts',
+        file: 'broker/src/partition/leader/dispatch/record-scan.ts',
         find: 'if (run.offset >= window.end) break;',
         replace: 'if (run.offset >= this.#options.state.nextOffset) break;',
       },
       {
-        file: 'broker/src/partition/dispatch/record-scan.ts',
+        file: 'broker/src/partition/leader/dispatch/record-scan.ts',
         find: ' || reached >= window.end',
         replace: '',
       },
@@ -124,7 +124,7 @@ export const modelMutants: readonly Mutant[] = [
     name: 'settled messages are counted twice',
     edits: [
       {
-        file: 'broker/src/partition/dispatch/group-positions.ts',
+        file: 'broker/src/partition/leader/dispatch/group-positions.ts',
         find: 'progress.done += settled;',
         replace: 'progress.done += settled + (settled > 2 ? 1 : 0);',
       },
@@ -134,7 +134,7 @@ export const modelMutants: readonly Mutant[] = [
     name: 'a cursor that says nothing is believed by the next leader',
     edits: [
       {
-        file: 'broker/src/partition/dispatch/uncommitted-progress.ts',
+        file: 'broker/src/partition/leader/dispatch/uncommitted-progress.ts',
         find: 'this.rows.sweep(applied.floor);',
         replace: '',
       },
@@ -144,7 +144,7 @@ export const modelMutants: readonly Mutant[] = [
     name: 'what a read brings is delivered although the group was paused meanwhile',
     edits: [
       {
-        file: 'broker/src/partition/dispatch/record-scan.ts',
+        file: 'broker/src/partition/leader/dispatch/record-scan.ts',
         find: 'known.catchUp && !groups.isBlocked(key) ? known',
         replace: 'known.catchUp ? known',
       },
@@ -154,7 +154,7 @@ export const modelMutants: readonly Mutant[] = [
     name: 'a group takes what was read for another one, although messages lie between',
     edits: [
       {
-        file: 'broker/src/partition/dispatch/record-scan.ts',
+        file: 'broker/src/partition/leader/dispatch/record-scan.ts',
         find: 'if (isFull || !intake.continues(group, run)) {',
         replace: 'if (isFull) {',
       },
@@ -164,7 +164,7 @@ export const modelMutants: readonly Mutant[] = [
     name: 'a group takes a kept run, although an earlier one is missing',
     edits: [
       {
-        file: 'broker/src/partition/dispatch/record-scan.ts',
+        file: 'broker/src/partition/leader/dispatch/record-scan.ts',
         find: 'if (run === undefined || !intake.continues(group, run)) return false;',
         replace: 'if (run === undefined) return false;',
       },
@@ -174,7 +174,7 @@ export const modelMutants: readonly Mutant[] = [
     name: 'a group that took a part of what an entry has for it goes on behind the entry',
     edits: [
       {
-        file: 'broker/src/partition/dispatch/record-scan.ts',
+        file: 'broker/src/partition/leader/dispatch/record-scan.ts',
         find: 'sharing.delete(group);\n      return;',
         replace: 'return;',
       },
@@ -184,12 +184,12 @@ export const modelMutants: readonly Mutant[] = [
     name: 'what is stored after a pause goes to the holder',
     edits: [
       {
-        file: 'broker/src/partition/dispatch/group-intake.ts',
+        file: 'broker/src/partition/leader/dispatch/group-intake.ts',
         find: 'if (isFull || group.lease?.paused === true ||',
         replace: 'if (isFull ||',
       },
       {
-        file: 'broker/src/partition/dispatch/subscription-dispatcher.ts',
+        file: 'broker/src/partition/leader/dispatch/subscription-dispatcher.ts',
         find: 'group.readAgainFrom(group.readFrom);',
         replace: '',
       },
@@ -198,9 +198,13 @@ export const modelMutants: readonly Mutant[] = [
   {
     name: "an operator's command counts what is not told",
     edits: [
-      { file: 'broker/src/partition/admin/group-operator.ts', find: 'progress.flushAll();', replace: '' },
       {
-        file: 'broker/src/partition/admin/group-operator.ts',
+        file: 'broker/src/partition/leader/operator/group-operator.ts',
+        find: 'progress.flushAll();',
+        replace: '',
+      },
+      {
+        file: 'broker/src/partition/leader/operator/group-operator.ts',
         find: 'const { floor, done, lost } = progress.totalsTold;',
         replace: 'const { done, lost } = progress; const { floor } = progress.totalsTold;',
       },
@@ -210,7 +214,7 @@ export const modelMutants: readonly Mutant[] = [
     name: 'a pause is answered as done while it may still be lost',
     edits: [
       {
-        file: 'broker/src/partition/admin/group-operator.ts',
+        file: 'broker/src/partition/leader/operator/group-operator.ts',
         find: 'const stored = dispatcher.applied.rows.flagsOf(key) & FLAG_PAUSED;',
         replace: 'void dispatcher; void key; const stored = before.flags & FLAG_PAUSED;',
       },
@@ -220,7 +224,7 @@ export const modelMutants: readonly Mutant[] = [
     name: 'a lease from before a rewind goes on after it',
     edits: [
       {
-        file: 'broker/src/partition/dispatch/lease-recovery.ts',
+        file: 'broker/src/partition/leader/dispatch/lease-recovery.ts',
         find: 'if (rewound || (settled >= 0',
         replace: 'void rewound; if ((settled >= 0',
       },
@@ -230,7 +234,7 @@ export const modelMutants: readonly Mutant[] = [
     name: 'a lease from before a reset goes on at the next leader',
     edits: [
       {
-        file: 'broker/src/partition/dispatch/lease-recovery.ts',
+        file: 'broker/src/partition/leader/dispatch/lease-recovery.ts',
         find: "if (named.tokenEpoch < applied.tokenEpochMin) return lost('GENERATION_CHANGED');",
         replace: 'void applied;',
       },
@@ -240,7 +244,7 @@ export const modelMutants: readonly Mutant[] = [
     name: "a token serves whoever names it, also one that is another's",
     edits: [
       {
-        file: 'broker/src/partition/dispatch/settlements.ts',
+        file: 'broker/src/partition/leader/dispatch/settlements.ts',
         find: ' && lease?.holder === consumer',
         replace: '',
       },
@@ -250,7 +254,7 @@ export const modelMutants: readonly Mutant[] = [
     name: 'every group that a dead consumer had counts a failure',
     edits: [
       {
-        file: 'broker/src/partition/dispatch/settlements.ts',
+        file: 'broker/src/partition/leader/dispatch/settlements.ts',
         find: "if (suspect === 'begun') {",
         replace: 'if (key >= 0) {',
       },
@@ -260,7 +264,7 @@ export const modelMutants: readonly Mutant[] = [
     name: 'a suspect is handed out with what lies behind it',
     edits: [
       {
-        file: 'broker/src/partition/dispatch/group-queues.ts',
+        file: 'broker/src/partition/leader/dispatch/group-queues.ts',
         find: '= alone ? 1 : ',
         replace: '= alone ? 3 : ',
       },
@@ -270,7 +274,7 @@ export const modelMutants: readonly Mutant[] = [
     name: 'a suspect is offered to nobody',
     edits: [
       {
-        file: 'broker/src/partition/dispatch/group-queues.ts',
+        file: 'broker/src/partition/leader/dispatch/group-queues.ts',
         find: 'this.suspects.push(key);',
         replace: 'void 0;',
       },

@@ -9,7 +9,7 @@ export const consumerMutants: readonly Mutant[] = [
     name: 'the floor passes messages that are not settled',
     edits: [
       {
-        file: 'broker/src/partition/dispatch/collections/offset-window.ts',
+        file: 'broker/src/partition/leader/dispatch/collections/offset-window.ts',
         find: 'for (let at = offset; at < end; at++) this.#ring[at & mask] = key + 1;',
         replace: 'void key; void mask;',
       },
@@ -19,7 +19,7 @@ export const consumerMutants: readonly Mutant[] = [
     name: 'a group that its holder leaves is not marked as behind',
     edits: [
       {
-        file: 'broker/src/partition/dispatch/group-queues.ts',
+        file: 'broker/src/partition/leader/dispatch/group-queues.ts',
         find: 'positions.markBehind(group);\n    this.#releaseReadAhead(group);\n    pool.releaseAll(group.inFlight);',
         replace: 'this.#releaseReadAhead(group);\n    pool.releaseAll(group.inFlight);',
       },
@@ -39,7 +39,7 @@ export const consumerMutants: readonly Mutant[] = [
     name: 'two leases get the same counter',
     edits: [
       {
-        file: 'broker/src/partition/dispatch/partition-subscriptions.ts',
+        file: 'broker/src/partition/leader/dispatch/partition-subscriptions.ts',
         find: 'nextCounter: () => ++this.#counter,',
         replace: 'nextCounter: () => Math.ceil(++this.#counter / 2),',
       },
@@ -49,7 +49,7 @@ export const consumerMutants: readonly Mutant[] = [
     name: 'a failed message is settled',
     edits: [
       {
-        file: 'broker/src/partition/dispatch/settlements.ts',
+        file: 'broker/src/partition/leader/dispatch/settlements.ts',
         find: 'this.#fail(group, settlement.reason, delay, settlement.kind === SETTLEMENT_KIND_REJECT);',
         replace:
           'this.#options.positions.settleTo(group, settlement.sequence); this.#fail(group, settlement.reason, delay, settlement.kind === SETTLEMENT_KIND_REJECT);',
@@ -60,7 +60,7 @@ export const consumerMutants: readonly Mutant[] = [
     name: 'a settlement is answered before it is committed',
     edits: [
       {
-        file: 'broker/src/partition/dispatch/uncommitted-progress.ts',
+        file: 'broker/src/partition/leader/dispatch/uncommitted-progress.ts',
         find: 'this.#takeAnswers(flight);\n',
         replace:
           'this.#takeAnswers(flight);\n    for (const { consumer, number, count } of flight) consumer.answered(number, count);\n',
@@ -71,7 +71,7 @@ export const consumerMutants: readonly Mutant[] = [
     name: 'a holder that resumes is given again what it has',
     edits: [
       {
-        file: 'broker/src/partition/dispatch/lease-recovery.ts',
+        file: 'broker/src/partition/leader/dispatch/lease-recovery.ts',
         find: 'lease.resumedTo = named.lastSequence;',
         replace: 'lease.resumedTo = 0;',
       },
@@ -81,7 +81,7 @@ export const consumerMutants: readonly Mutant[] = [
     name: 'what did not reach a holder before its stream broke is not given to it again',
     edits: [
       {
-        file: 'broker/src/partition/dispatch/lease-recovery.ts',
+        file: 'broker/src/partition/leader/dispatch/lease-recovery.ts',
         find: 'this.#deliverAgain(group, named.lastSequence);',
         replace: 'if (named.tokenEpoch !== tokenEpoch) this.#deliverAgain(group, named.lastSequence);',
       },
@@ -117,7 +117,7 @@ export const consumerMutants: readonly Mutant[] = [
     name: 'a suspect is never blamed',
     edits: [
       {
-        file: 'broker/src/partition/dispatch/settlements.ts',
+        file: 'broker/src/partition/leader/dispatch/settlements.ts',
         find: "if (suspect === 'begun') {",
         replace: 'if (key < 0) {',
       },
@@ -148,12 +148,12 @@ export const consumerMutants: readonly Mutant[] = [
     name: 'a delay ends at a time of day of the leader that wrote it',
     edits: [
       {
-        file: 'broker/src/partition/dispatch/settlements.ts',
+        file: 'broker/src/partition/leader/dispatch/settlements.ts',
         find: 'rows.setFailures(row, failures, delay);',
         replace: 'rows.setFailures(row, failures, delay > 0 ? (clock.wallTime() % 2 ** 32) + delay : 0);',
       },
       {
-        file: 'broker/src/partition/dispatch/lease-recovery.ts',
+        file: 'broker/src/partition/leader/dispatch/lease-recovery.ts',
         find: 'const end = (rows.delayedAt.get(key) ?? clock.now()) + rows.delay(row);',
         replace: 'const end = clock.now() + rows.delay(row) - (clock.wallTime() % 2 ** 32);',
       },

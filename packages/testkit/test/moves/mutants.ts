@@ -33,7 +33,7 @@ export const moveMutants: readonly Mutant[] = [
     name: 'a subscription waits for the first stay only',
     edits: [
       {
-        file: 'broker/src/partition/dispatch/earlier-partitions.ts',
+        file: 'broker/src/partition/leader/dispatch/earlier-partitions.ts',
         find: 'if (left.length > 0) {',
         replace: 'if (left.length > before.length) {',
       },
@@ -43,7 +43,7 @@ export const moveMutants: readonly Mutant[] = [
     name: 'what the subscription settled before a reset counts',
     edits: [
       {
-        file: 'broker/src/partition/admin/remainders.ts',
+        file: 'broker/src/partition/leader/moves/remainders.ts',
         find: 'progress.generation !== subscription?.generation',
         replace: 'false',
       },
@@ -53,7 +53,7 @@ export const moveMutants: readonly Mutant[] = [
     name: 'the last message of a stay does not count',
     edits: [
       {
-        file: 'broker/src/partition/admin/remainders.ts',
+        file: 'broker/src/partition/leader/moves/remainders.ts',
         find: 'return next > records.lastOffset(group)',
         replace: 'return next >= records.lastOffset(group)',
       },
@@ -93,7 +93,7 @@ export const moveMutants: readonly Mutant[] = [
     name: 'a group ends while an earlier partition stores its messages',
     edits: [
       {
-        file: 'broker/src/partition/append/group-expiry.ts',
+        file: 'broker/src/partition/leader/expiry/group-expiry.ts',
         find: "answers[at] !== 'nothing' && stored.add(group)",
         replace: "answers[at] === 'unsettled' && groups.length < 0 && stored.add(group)",
       },
@@ -103,7 +103,7 @@ export const moveMutants: readonly Mutant[] = [
     name: 'the old partition forgets a group before its route has changed',
     edits: [
       {
-        file: 'broker/src/partition/append/group-expiry.ts',
+        file: 'broker/src/partition/leader/expiry/group-expiry.ts',
         find: 'return epoch === 0 || epoch > state.records.routeEpoch(group);',
         replace: 'return epoch >= 0;',
       },

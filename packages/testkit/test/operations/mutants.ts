@@ -52,7 +52,7 @@ export const mutants: readonly OperationMutant[] = [
     rule: 'left over',
     actions: 'send,clockJump,kill',
     seed: 1,
-    edits: edit('broker/src/partition/append/future-stamps.ts', 'return old?.offset ?? 0;', 'return 0;'),
+    edits: edit('broker/src/partition/leader/term/future-stamps.ts', 'return old?.offset ?? 0;', 'return 0;'),
   },
   {
     name: 'a single node counts a long jump as age',
@@ -67,7 +67,7 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'poison,explain,retentionByAge,wait',
     seed: 1,
     edits: edit(
-      'broker/src/partition/admin/retention/retention-check.ts',
+      'broker/src/partition/leader/retention/retention-check.ts',
       'let waiting = Math.min(...waitingFrom);',
       'let waiting = Infinity;',
     ),
@@ -78,7 +78,7 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'poison,explain,move,retentionByAge,wait',
     seed: 2,
     edits: edit(
-      'broker/src/partition/admin/retention/waiting-groups.ts',
+      'broker/src/partition/leader/retention/waiting-groups.ts',
       'if (!isFree) yield*',
       'if (false) yield*',
     ),
@@ -88,7 +88,7 @@ export const mutants: readonly OperationMutant[] = [
     rule: 'retention',
     actions: 'send,pauseAll,retentionByAge,wait',
     seed: 1,
-    edits: edit('broker/src/partition/admin/retention/waiting-groups.ts', 'settings().paused || ', ''),
+    edits: edit('broker/src/partition/leader/retention/waiting-groups.ts', 'settings().paused || ', ''),
   },
   {
     name: 'age removes waiting messages as soon as their group may go on',
@@ -96,7 +96,7 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'poison,explain,retry,retentionByAge,wait,killConsumer',
     seed: 1,
     edits: edit(
-      'broker/src/partition/admin/remainders.ts',
+      'broker/src/partition/leader/moves/remainders.ts',
       'return noted.continuedAt >= since;',
       'return false;',
     ),
@@ -107,7 +107,7 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'poison,send,retentionBySize,skip,wait',
     seed: 1,
     edits: edit(
-      'broker/src/partition/dispatch/group-intake.ts',
+      'broker/src/partition/leader/dispatch/group-intake.ts',
       '    cutBefore(run, state.lowWatermark);',
       'if (!state.isDense(run.key)) cutBefore(run, state.lowWatermark);',
     ),
@@ -118,7 +118,7 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'send,retentionByAge,consumersAway',
     seed: 1,
     edits: edit(
-      'broker/src/partition/dispatch/record-scan.ts',
+      'broker/src/partition/leader/dispatch/record-scan.ts',
       'if (this.#droppedTo < lowWatermark) groups.dropRemoved();',
       '',
     ),
@@ -129,7 +129,7 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'poison,retentionBySize,explain',
     seed: 2,
     edits: edit(
-      'broker/src/partition/admin/group-explanation.ts',
+      'broker/src/partition/leader/operator/group-explanation.ts',
       'first === undefined || !isHeadGone(key, row, first, state.lowWatermark)',
       'true',
     ),
@@ -151,7 +151,7 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'send,retentionByAge,groupExpiry,killAfterGroupEnd,wait',
     seed: 1,
     edits: edit(
-      'broker/src/partition/append/group-expiry.ts',
+      'broker/src/partition/leader/expiry/group-expiry.ts',
       'if (this.#options.remover.isIdle) await this.#options.unusedRoutes.search();',
       '',
     ),
@@ -162,7 +162,7 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'refusedFirstSend',
     seed: 1,
     edits: edit(
-      'broker/src/partition/append/unused-routes.ts',
+      'broker/src/partition/leader/routes/unused-routes.ts',
       'Math.max(this.#seenEpoch, state.highestForgotten)',
       'state.highestForgotten',
     ),
@@ -173,7 +173,7 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'poison,deadLetters,letterRetention,groupExpiry,killAfterLetter,wait',
     seed: 6,
     edits: edit(
-      'broker/src/partition/dispatch/dead-letter-sender.ts',
+      'broker/src/partition/leader/dispatch/dead-letter-sender.ts',
       "{ result: { type: 'recount' }, sequence: sequence - 1 }",
       '{ result: await this.#send({ ...letter, producerSequence: sequence }), sequence }',
     ),
@@ -191,7 +191,7 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'poison,move,discard',
     seed: 1,
     edits: edit(
-      'broker/src/partition/admin/group-operator.ts',
+      'broker/src/partition/leader/operator/group-operator.ts',
       "action.type === 'discard' && later.has(key)",
       'false',
     ),
@@ -202,7 +202,7 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'poison,move,skip,listActions',
     seed: 1,
     edits: edit(
-      'broker/src/partition/admin/group-administration.ts',
+      'broker/src/partition/leader/operator/group-administration.ts',
       'group === null || name === group',
       'group === null || key === keyOf(dispatcher, group)',
     ),
@@ -246,7 +246,7 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'send,send,idle',
     seed: 1,
     edits: edit(
-      'broker/src/partition/append/group-sleep.ts',
+      'broker/src/partition/leader/sleep/group-sleep.ts',
       'this.woken.get(group) === this.#options.state.records.lastOffset(group)',
       'this.woken.has(group)',
     ),
@@ -354,7 +354,7 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'payOrder',
     seed: 1,
     edits: edit(
-      'broker/src/partition/append/timer-firing.ts',
+      'broker/src/partition/leader/timers/timer-firing.ts',
       'leader.timers.of(group)',
       'state.timers.of(group)',
     ),
@@ -371,7 +371,7 @@ export const mutants: readonly OperationMutant[] = [
         'shown() { return this.#machine.wallTime(); } majorityTime() {',
       ),
       ...edit(
-        'broker/src/partition/append/timer-firing.ts',
+        'broker/src/partition/leader/timers/timer-firing.ts',
         'null : agreedTime(clock)',
         'null : clock.shown()',
       ),
@@ -401,7 +401,7 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'leaveTimer,kill',
     seed: 1,
     edits: edit(
-      'broker/src/partition/append/timer-batch.ts',
+      'broker/src/partition/leader/timers/timer-batch.ts',
       '({ name, cancel: true,',
       '({ name: timers[0].name, cancel: true,',
     ),
@@ -412,7 +412,7 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'leaveTimer',
     seed: 1,
     edits: edit(
-      'broker/src/partition/dispatch/settlements.ts',
+      'broker/src/partition/leader/dispatch/settlements.ts',
       'rows.setFailures(row, rows.failures(row), milliseconds);',
       'rows.setFailures(row, rows.failures(row) + 1, milliseconds);',
     ),
@@ -440,7 +440,11 @@ export const mutants: readonly OperationMutant[] = [
     rule: 'left over',
     actions: 'transfer,move',
     seed: 1,
-    edits: edit('broker/src/partition/steps/step-cleaner.ts', 'if (isUnused) shard', 'if (false) shard'),
+    edits: edit(
+      'broker/src/partition/leader/steps/step-cleaner.ts',
+      'if (isUnused) shard',
+      'if (false) shard',
+    ),
   },
   {
     name: "a partition's image has no states",

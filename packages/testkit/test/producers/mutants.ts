@@ -12,7 +12,7 @@ export const producerMutants: readonly Mutant[] = [
     name: 'a retry is stored again instead of being answered with its receipt',
     edits: [
       {
-        file: 'broker/src/partition/append/run-checker.ts',
+        file: 'broker/src/partition/leader/append/run-checker.ts',
         find: 'if (same) return VERDICT_DUPLICATE;',
         replace: 'if (same) return VERDICT_TAKE;',
       },
@@ -32,7 +32,7 @@ export const producerMutants: readonly Mutant[] = [
     name: 'older epochs are not fenced',
     edits: [
       {
-        file: 'broker/src/partition/append/run-checker.ts',
+        file: 'broker/src/partition/leader/append/run-checker.ts',
         find: 'if (batch.producerEpoch < fence) return this.#fenced(batch, fence);',
         replace: '',
       },
@@ -88,7 +88,7 @@ export const producerMutants: readonly Mutant[] = [
     name: 'two writers that expect the same sequence are both stored',
     edits: [
       {
-        file: 'broker/src/partition/append/run-checker.ts',
+        file: 'broker/src/partition/leader/append/run-checker.ts',
         find: 'if (expected === 0 || expected === next) return VERDICT_TAKE;',
         replace: 'if (expected <= next) return VERDICT_TAKE;',
       },
@@ -98,7 +98,7 @@ export const producerMutants: readonly Mutant[] = [
     name: 'an expected sequence is asked before the run is known as a duplicate',
     edits: [
       {
-        file: 'broker/src/partition/append/run-checker.ts',
+        file: 'broker/src/partition/leader/append/run-checker.ts',
         find: 'return verdict === VERDICT_TAKE ? this.#checkExpectation(batch, run) : verdict;\n  }\n\n  #checkNew',
         replace:
           'return verdict === VERDICT_REFUSE ? verdict : this.#checkExpectation(batch, run);\n  }\n\n  #checkNew',
@@ -136,7 +136,7 @@ export const producerMutants: readonly Mutant[] = [
         replace: "return 'renew';",
       },
       {
-        file: 'broker/src/partition/append/run-checker.ts',
+        file: 'broker/src/partition/leader/append/run-checker.ts',
         find: 'if (same) return VERDICT_DUPLICATE;',
         replace: '',
       },
@@ -146,7 +146,7 @@ export const producerMutants: readonly Mutant[] = [
     name: 'a refused proposal is told to be stored',
     edits: [
       {
-        file: 'broker/src/partition/append/partition-leader.ts',
+        file: 'broker/src/partition/leader/append/partition-leader.ts',
         find: "fate.type === 'applied'\n        ? OUTCOME_CONFIRMED\n        : fate.type",
         replace: "fate.type !== 'unknown'\n        ? OUTCOME_CONFIRMED\n        : fate.type",
       },
@@ -156,12 +156,12 @@ export const producerMutants: readonly Mutant[] = [
     name: 'a group takes messages while its seal is in flight',
     edits: [
       {
-        file: 'broker/src/partition/append/entry-planner.ts',
+        file: 'broker/src/partition/leader/append/entry-planner.ts',
         find: 'count(this.#checker.closing, closing, 1);',
         replace: '',
       },
       {
-        file: 'broker/src/partition/append/entry-planner.ts',
+        file: 'broker/src/partition/leader/append/entry-planner.ts',
         find: 'count(this.#checker.closingNames, closingNames, 1);',
         replace: '',
       },

@@ -18,7 +18,11 @@ export const mutants: readonly OperationMutant[] = [
     rule: 'no loss',
     actions: 'retention,powerCut',
     seed: 1,
-    edits: edit('broker/src/partition/steps/state-carrier.ts', 'first = Math.min(first, index);', ''),
+    edits: edit(
+      'broker/src/partition/leader/retention/state-carrier.ts',
+      'first = Math.min(first, index);',
+      '',
+    ),
   },
   {
     name: 'the state does not follow a move',
@@ -26,7 +30,7 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'move',
     seed: 1,
     edits: edit(
-      'broker/src/partition/steps/moved-states.ts',
+      'broker/src/partition/leader/steps/moved-states.ts',
       'return second?.stored ?? NO_STATE;',
       'return NO_STATE;',
     ),

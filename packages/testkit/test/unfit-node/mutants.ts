@@ -67,7 +67,11 @@ export const mutants: readonly OperationMutant[] = [
     rule: 'in time',
     actions: 'isolated,other,3',
     seed: 1,
-    edits: edit('broker/src/partition/dispatch/lease-recovery.ts', 'if (silence === 0) return;', 'return;'),
+    edits: edit(
+      'broker/src/partition/leader/dispatch/lease-recovery.ts',
+      'if (silence === 0) return;',
+      'return;',
+    ),
   },
   {
     name: 'a deaf node takes its own new connections for answers',

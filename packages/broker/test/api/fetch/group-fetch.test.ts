@@ -17,7 +17,7 @@ import { Fitness } from '../../../src/contracts/fitness.ts';
 import { encodeRemoveBefore } from '../../../src/partition/state/command.ts';
 import { serveLeader } from '../../../src/partition-calls/leader-call.ts';
 import { readRange } from '../../../src/partition-calls/read-range.ts';
-import { MovingTopic } from '../../partition/moves/moving-topic.ts';
+import { MovingTopic } from '../../partition/leader/moves/moving-topic.ts';
 import { receipt } from '../../partition/setup.ts';
 
 const RUNS = Number(process.env['MODEL_RUNS'] ?? 150);

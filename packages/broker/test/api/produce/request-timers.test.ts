@@ -2,7 +2,7 @@ import { MESSAGE_STATUS_DUPLICATE, TIMER_MILLISECONDS_MAX } from '@seriatim/prot
 import { describe, expect, test } from 'vitest';
 import { encodeRequest } from '../../../../protocol/test/request-bytes.ts';
 import { ProduceHandler } from '../../../src/api/produce/produce.ts';
-import { stored, tick } from '../../partition/append/timing.ts';
+import { stored, tick } from '../../partition/leader/append/timing.ts';
 import { timerNodes } from '../timer-nodes.ts';
 
 const value = Buffer.from('v');

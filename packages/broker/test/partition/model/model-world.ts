@@ -10,7 +10,7 @@ import fc from 'fast-check';
 
 import type { Offset } from '../../../src/contracts/cluster.ts';
 import type { SubscriptionId } from '../../../src/contracts/subscription.ts';
-import type { PartitionSubscriptions } from '../../../src/partition/dispatch/partition-subscriptions.ts';
+import type { PartitionSubscriptions } from '../../../src/partition/leader/dispatch/partition-subscriptions.ts';
 import { PartitionState } from '../../../src/partition/state/partition-state.ts';
 import { FLAG_BEHIND } from '../../../src/partition/state/subscription-rows.ts';
 import { batch } from '../batches.ts';
@@ -21,8 +21,8 @@ import {
   readPastScan,
   settledRecords,
   stuckGroups,
-} from '../dispatch/dispatcher-check.ts';
-import { subscribed, turn } from '../dispatch/subscribed.ts';
+} from '../leader/dispatch/dispatcher-check.ts';
+import { subscribed, turn } from '../leader/dispatch/subscribed.ts';
 import { peek, replay, type Setup, settle } from '../setup.ts';
 import { ModelConsumer } from './model-consumer.ts';
 import { EXAMPLES } from './model-examples.ts';

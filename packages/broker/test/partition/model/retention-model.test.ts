@@ -1,9 +1,17 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { SubscriptionId } from '../../../src/contracts/subscription.ts';
-import { store } from '../append/appending.ts';
-import type { FakeConsumer } from '../dispatch/fake-consumer.ts';
-import { consumer, nextLeader, pass, progress, remove, subscribed, turn } from '../dispatch/subscribed.ts';
+import { store } from '../leader/append/appending.ts';
+import type { FakeConsumer } from '../leader/dispatch/fake-consumer.ts';
+import {
+  consumer,
+  nextLeader,
+  pass,
+  progress,
+  remove,
+  subscribed,
+  turn,
+} from '../leader/dispatch/subscribed.ts';
 import type { Setup } from '../setup.ts';
 
 const RUNS = Number(process.env['MODEL_RUNS'] ?? 300);

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { LogReader } from '../../../src/partition/read/log-reader.ts';
-import { leading, store } from '../append/appending.ts';
+import { leading, store } from '../leader/append/appending.ts';
 
 const ANONYMOUS = { id: 0, epoch: 0 };
 

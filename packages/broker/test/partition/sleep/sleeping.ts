@@ -4,8 +4,8 @@ import type { AppendReceipt } from '../../../src/contracts/cluster.ts';
 import { commandKind } from '../../../src/partition/state/command.ts';
 import { COMMAND_SLEEP } from '../../../src/partition/state/sleep-command.ts';
 import { batch, type RunSpec } from '../batches.ts';
-import { pin } from '../dispatch/subscribed.ts';
 import { definition } from '../fake-definitions.ts';
+import { pin } from '../leader/dispatch/subscribed.ts';
 import { receipt, type Setup, setUp } from '../setup.ts';
 
 export const TTL = 3_000;

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { RUN_STORED } from '../../../src/contracts/cluster.ts';
 import { COMMAND_END, encodeForget } from '../../../src/partition/state/command.ts';
-import { cancel, commit, enqueue, propose, set, stored } from '../append/timing.ts';
-import { remove } from '../dispatch/subscribed.ts';
+import { cancel, commit, enqueue, propose, set, stored } from '../leader/append/timing.ts';
+import { remove } from '../leader/dispatch/subscribed.ts';
 import { receipt, replay, type Setup } from '../setup.ts';
 import { answered, awake, IDLE, pass, proposeSleep, send, sleep, withGroups } from './sleeping.ts';
 

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import {
   SessionRegister,
   type SessionRegisterOptions,
-} from '../../../src/partition/dispatch/session-register.ts';
+} from '../../../src/partition/leader/dispatch/session-register.ts';
 import {
   COMMAND_POSITION,
   COMMAND_SESSIONS,

@@ -1,7 +1,7 @@
 import { ByteReader, ByteWriter, DecodeError } from '@seriatim/bytes';
 import type { Entry, Index, Term } from '@seriatim/raft';
 import { describe, expect, it } from 'vitest';
-import { AppendBuilder } from '../../../src/partition/append/append-builder.ts';
+import { AppendBuilder } from '../../../src/partition/leader/append/append-builder.ts';
 import { COMMAND_VERSION, encodeRemoveBefore } from '../../../src/partition/state/command.ts';
 import { IMAGE_CHUNK_BYTES_MAX } from '../../../src/partition/state/image-codec.ts';
 import { PartitionState } from '../../../src/partition/state/partition-state.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { AppendHeader } from '../../../src/partition/state/append-header.ts';
 import { TrafficMeter } from '../../../src/partition/state/traffic-meter.ts';
-import { MovingTopic } from '../moves/moving-topic.ts';
+import { MovingTopic } from '../leader/moves/moving-topic.ts';
 
 /** An entry with one run for each group and its bytes. */
 function entry(timestamp: number, runs: readonly (readonly [group: number, bytes: number])[]): AppendHeader {

@@ -1,0 +1,342 @@
+import type { AppendBatch, OldRoute, RunTimers } from '../../../contracts/cluster.ts';
+import { nameKey } from '../../state/former-groups.ts';
+import type { PartitionState } from '../../state/partition-state.ts';
+import { WriterFences } from '../../state/writer-fences.ts';
+import { AppendBuilder } from './append-builder.ts';
+import type { PendingBatch } from './pending-batch.ts';
+import { PendingRuns } from './pending-runs.ts';
+import type { PendingTimers } from './pending-timers.ts';
+import { RunChecker, VERDICT_DUPLICATE, VERDICT_TAKE } from './run-checker.ts';
+
+/**
+ * What an entry added to the planner's overlay. It is removed when the entry's outcome is known.
+ */
+export interface PlannedEntry {
+  /** The leadership in which the entry was planned. The next one starts with an empty overlay. */
+  readonly generation: number;
+  /** When this entry is applied, all pending runs with an id below this mark are applied too. */
+  readonly mark: number;
+  /** Keys of the group names that the entry adds. */
+  readonly names: readonly string[];
+  /** The fence that it raises. */
+  readonly fence: { readonly producerId: number; readonly epoch: number } | null;
+}
+
+/** Groups that a command in flight ends, seals or installs. */
+export interface GroupChange {
+  /** They take no more appends here. */
+  readonly closing: readonly number[];
+  /** Names that may have no number here. No append gives them one while this is in flight. */
+  readonly closingNames: readonly string[];
+  /** Numbers for groups that arrive, see {@link EntryPlanner.takeNumbers}. */
+  readonly arriving: readonly number[];
+  /** The fences that arriving groups bring along. They hold for all groups of the partition. */
+  readonly fences?: readonly (readonly [producerId: number, epoch: number])[];
+}
+
+/**
+ * Combines batches into one log entry: checks each run, and assigns offsets and sequences. Accepted
+ * runs go into an overlay on the applied state, so that the next batch can be checked before this
+ * entry is applied.
+ *
+ * Handles one entry at a time: call `begin`, `plan` for each batch, then `finish`. If Raft refuses
+ * the entry, {@link EntryPlanner.rollBack} undoes all of it.
+ */
+export class EntryPlanner {
+  readonly #state: PartitionState;
+  readonly #pending = new PendingRuns();
+  readonly #fences = new WriterFences();
+  readonly #timers: PendingTimers;
+  readonly #checker: RunChecker;
+  readonly #builder = new AppendBuilder();
+  #generation = 0;
+  #nextOffset = 0;
+  /** The lowest number that no group has, applied or in flight. */
+  #nextGroup = 0;
+  /** Numbers of groups that arrive from another partition. */
+  readonly #arriving = new Set<number>();
+  /** Values at the last {@link begin}, for {@link rollBack}. */
+  #mark = 0;
+  #firstOffset = 0;
+  #firstGroup = 0;
+  #timestamp = 0;
+  #names: string[] = [];
+
+  readonly #forgotten: OldRoute[] = [];
+
+  constructor(state: PartitionState, timers: PendingTimers) {
+    this.#timers = timers;
+    this.#state = state;
+    this.#checker = new RunChecker(state, this.#pending, this.#fences);
+  }
+
+  /**
+   * Starts from the applied state. Call it when the new leader has applied its no-op: no older
+   * entry is in flight then.
+   */
+  start(): void {
+    this.drop();
+    this.#nextOffset = this.#state.nextOffset;
+    this.#nextGroup = this.#freeNumber(0);
+  }
+
+  /** Call it when numbers of sleeping groups have become free, with the lowest one. */
+  freed(from: number): void {
+    if (from < this.#nextGroup) this.#nextGroup = this.#freeNumber(from);
+  }
+
+  isClosing(group: number): boolean {
+    return this.#checker.closing.has(group);
+  }
+
+  /** The change that these names' groups leave, as far as they are known here. */
+  leaving(names: readonly Uint8Array[]): GroupChange {
+    const closingNames = names.map((name) => nameKey(name));
+    const numbers = names.map((name, at) => {
+      const known = this.#state.names.find(name, 0, name.length);
+      return known >= 0 ? known : (this.#pending.name(closingNames[at] ?? '') ?? -1);
+    });
+    return { closing: numbers.filter((number) => number >= 0), closingNames, arriving: [] };
+  }
+
+  /**
+   * Reserves numbers for groups that arrive, until {@link changed} or {@link changeRefused}.
+   */
+  takeNumbers(count: number): readonly number[] {
+    return Array.from({ length: count }, () => {
+      const number = this.#nextGroup;
+      this.#arriving.add(number);
+      this.#nextGroup = this.#freeNumber(number + 1);
+      return number;
+    });
+  }
+
+  /** A command is proposed: nothing more is planned for the groups that it closes. */
+  change({ closing, closingNames, fences = [] }: GroupChange): void {
+    for (const [producerId, epoch] of fences) this.#fences.raise(producerId, epoch);
+    count(this.#checker.closing, closing, 1);
+    count(this.#checker.closingNames, closingNames, 1);
+  }
+
+  /** The command is applied. Numbers that are free now can be given again. */
+  changed({ closing, closingNames, arriving, fences = [] }: GroupChange): void {
+    for (const [producerId, epoch] of fences) this.#fences.release(producerId, epoch);
+    count(this.#checker.closing, closing, -1);
+    count(this.#checker.closingNames, closingNames, -1);
+    this.#release(closing);
+    this.changeRefused({ arriving });
+  }
+
+  /** Raft refused the command, so {@link change} was not called for it. */
+  changeRefused({ arriving }: Pick<GroupChange, 'arriving'>): void {
+    for (const group of arriving) this.#arriving.delete(group);
+    this.#release(arriving);
+  }
+
+  #release(numbers: readonly number[]): void {
+    for (const group of numbers) {
+      if (this.#isFree(group)) this.#nextGroup = Math.min(this.#nextGroup, group);
+    }
+  }
+
+  /** False also for the number of a group that is new or arrives in an entry in flight. */
+  #isFree(group: number): boolean {
+    const { names, sleep } = this.#state;
+    return (
+      !sleep.reserves(group) &&
+      !names.has(group) &&
+      this.#pending.newest(group) < 0 &&
+      !this.#arriving.has(group)
+    );
+  }
+
+  /**
+   * Clears the overlay, because leadership changed. This replica can't tell any more what becomes
+   * of the entries in flight.
+   */
+  drop(): void {
+    this.#generation++;
+    this.#pending.clear();
+    this.#timers.rollBack(0);
+    this.#fences.clear();
+    this.#checker.sources.clear();
+    this.#checker.closing.clear();
+    this.#checker.closingNames.clear();
+    this.#arriving.clear();
+  }
+
+  begin(timestamp: number): void {
+    this.#timestamp = timestamp;
+    this.#mark = this.#pending.next;
+    this.#firstOffset = this.#nextOffset;
+    this.#firstGroup = this.#nextGroup;
+    this.#names = [];
+    this.#timers.begin();
+    this.#builder.begin(timestamp, this.#nextOffset);
+  }
+
+  /** True if no run was accepted since {@link begin}. */
+  get empty(): boolean {
+    return this.#builder.runs === 0;
+  }
+
+  /** Returns the command, and what it added to the overlay. */
+  finish(): { readonly data: Uint8Array; readonly entry: PlannedEntry } {
+    const { next: mark } = this.#pending;
+    const entry = { generation: this.#generation, mark, names: this.#names, fence: null };
+    return { data: this.#builder.finish(), entry };
+  }
+
+  /**
+   * Adds a fence to the overlay. Call it after Raft accepted the fence's command: everything
+   * planned from now on follows the fence in the log.
+   */
+  fence(producerId: number, epoch: number): PlannedEntry {
+    this.#fences.raise(producerId, epoch);
+    const { next: mark } = this.#pending;
+    return { generation: this.#generation, mark, names: [], fence: { producerId, epoch } };
+  }
+
+  /** Undoes everything since {@link begin}. */
+  rollBack(): void {
+    this.#pending.rollBack(this.#mark);
+    this.#timers.rollBack(this.#mark);
+    this.#pending.dropNames(this.#names);
+    this.#nextOffset = this.#firstOffset;
+    this.#nextGroup = this.#firstGroup;
+  }
+
+  /** Removes an applied entry from the overlay, because the state contains it now. */
+  applied(entry: PlannedEntry): void {
+    if (!this.isCurrent(entry)) return;
+    this.#pending.release(entry.mark);
+    this.#timers.release(entry.mark);
+    this.#pending.dropNames(entry.names);
+    if (entry.fence !== null) this.#fences.release(entry.fence.producerId, entry.fence.epoch);
+  }
+
+  isCurrent(entry: PlannedEntry): boolean {
+    return entry.generation === this.#generation;
+  }
+
+  /** Routes that were refused since the last call, because their groups ended. */
+  takeForgotten(): readonly OldRoute[] {
+    return this.#forgotten.splice(0);
+  }
+
+  /** Adds a batch to the entry; what becomes of each run is noted in `pending`. */
+  plan(pending: PendingBatch): void {
+    const batch = pending.batch;
+    const checker = this.#checker;
+    pending.begin(this.#timestamp);
+    let place = 0;
+    let start = 0;
+    // Start of the accepted bytes that the builder does not have yet.
+    let taken = 0;
+    for (let run = 0; run < batch.runs; run++) {
+      const end = batch.bodyEnd[run] as number;
+      const timers = batch.timers?.[run] ?? null;
+      const timersOnly = timers?.timersOnly === true;
+      let verdict = checker.check(batch, run, this.#nextGroup);
+      if (verdict === VERDICT_TAKE && batch.forwarded !== undefined)
+        verdict = checker.checkMark(batch.forwarded, run);
+      if (verdict === VERDICT_TAKE && timers !== null)
+        verdict = this.#takeTimers(timers, batch.count[run] as number);
+      if (verdict !== VERDICT_TAKE || timersOnly) {
+        if (start > taken) this.#builder.body(batch.body.subarray(taken, start));
+        taken = end;
+      }
+      if (verdict === VERDICT_TAKE) {
+        if (place === 0 && batch.producerId !== 0) {
+          place = this.#builder.producer(batch.producerId, batch.producerEpoch);
+        }
+        this.#take(pending, run, place, timersOnly ? 0 : end - start);
+      } else if (verdict === VERDICT_DUPLICATE) {
+        if (timersOnly) pending.duplicate(0, 0, checker.inFlight, -1);
+        else pending.duplicate(checker.offset, checker.sequence, checker.inFlight, checker.partition);
+        pending.timestamp = checker.timestamp;
+      } else {
+        if (checker.isForgotten) this.#noteForgotten(batch, run);
+        pending.refuse(checker.code, checker.message, checker.currentSequence ?? undefined);
+      }
+      start = end;
+    }
+    if (start > taken) this.#builder.body(taken === 0 ? batch.body : batch.body.subarray(taken, start));
+    if (pending.stored > 0) pending.timestamp = this.#timestamp;
+  }
+
+  #noteForgotten({ groupStart, groupEnd, routeEpoch, body }: AppendBatch, run: number): void {
+    const name = body.slice(groupStart[run], groupEnd[run]);
+    this.#forgotten.push({ name, epoch: routeEpoch[run] as number });
+  }
+
+  /** Adds the timer changes of a run that the checker has accepted. Returns the final verdict. */
+  #takeTimers(timers: RunTimers, count: number): number {
+    const added = this.#timers.add(this.#pending.next, this.#checker.group, timers);
+    if (!Array.isArray(added)) return this.#checker.refuse(added.code, added.message);
+    this.#builder.timers(timers.timersOnly ? count : 0, added);
+    return VERDICT_TAKE;
+  }
+
+  /** A run with 0 `bodyBytes` consists of placeholders. */
+  #take(pending: PendingBatch, run: number, place: number, bodyBytes: number): void {
+    const batch = pending.batch;
+    const checker = this.#checker;
+    const group = checker.group;
+    const sent = batch.count[run] as number;
+    const count = bodyBytes === 0 ? 0 : sent;
+    const checksum = batch.checksum[run] as number;
+    const offset = this.#nextOffset;
+    this.#nextOffset = offset + count;
+    if (group < 0) {
+      pending.store(offset, 0);
+      this.#builder.run(group, 0, count, 0, 0, 0, checksum, bodyBytes);
+      return;
+    }
+    if (checker.isNew) this.#declare(pending, run);
+    const routeEpoch = batch.routeEpoch[run] as number;
+    const { forwarded } = batch;
+    const sequence = (forwarded?.last ?? batch.producerSequence)[run] as number;
+    if (forwarded !== undefined) this.#builder.mark(forwarded.source, sequence);
+    const first = checker.lastSequence + 1;
+    if (count === 0) pending.store(0, 0);
+    else pending.store(offset, first);
+    this.#builder.run(group, place, count, routeEpoch, first, sequence, checksum, bodyBytes);
+    this.#pending.push(
+      group,
+      routeEpoch,
+      checker.lastSequence + count,
+      forwarded === undefined ? batch.producerId : checker.writerOf(forwarded.source),
+      batch.producerEpoch,
+      sequence,
+      sent,
+      checksum,
+      offset,
+      this.#timestamp,
+    );
+  }
+
+  #declare({ batch }: PendingBatch, run: number): void {
+    const { group, nameKey } = this.#checker;
+    this.#nextGroup = this.#freeNumber(group + 1);
+    this.#pending.addName(nameKey, group);
+    this.#names.push(nameKey);
+    const start = batch.groupStart[run] as number;
+    this.#builder.newGroup(group, batch.body, start, batch.groupEnd[run] as number);
+  }
+
+  #freeNumber(from: number): number {
+    let number = from;
+    while (!this.#isFree(number)) number = this.#state.sleep.firstUnreserved(number + 1);
+    return number;
+  }
+}
+
+/** Adds `change` to the count of each key, and removes keys whose count is 0. */
+function count<Key>(counts: Map<Key, number>, keys: readonly Key[], change: 1 | -1): void {
+  for (const key of keys) {
+    const next = (counts.get(key) ?? 0) + change;
+    if (next > 0) counts.set(key, next);
+    else counts.delete(key);
+  }
+}

@@ -1,0 +1,131 @@
+import { GROUP_TIMER_BYTES_MAX, GROUP_TIMERS_MAX } from '@seriatim/protocol';
+import type { RunError, RunTimers } from '../../../contracts/cluster.ts';
+import { timerStart } from '../../../contracts/node-time.ts';
+import type { PartitionContext } from '../../state/partition-context.ts';
+import { type Timer, timerBytes, withChanges } from '../../state/timers/timer-list.ts';
+
+/** The weight of the timer lists that runs in flight rewrite. More would block the event loops. */
+const WEIGHT_MAX = 32_768;
+/** A list up to this weight costs about as much as its run, and does not count. */
+const LIGHT_WEIGHT = 4;
+const TOO_HEAVY = { code: 'OVERLOADED', message: 'too many groups with many timers change now' } as const;
+const NO_TIME = {
+  code: 'NOT_READY',
+  message: "no timer can start while the nodes' clocks disagree",
+} as const;
+const NO_MESSAGE = new Uint8Array(0);
+
+/** One run in flight that changes timers. */
+interface Flight {
+  /** The run's id in PendingRuns. */
+  readonly run: number;
+  readonly group: number;
+  /** All timers of the group after the run. */
+  readonly timers: readonly Timer[];
+  readonly weight: number;
+  readonly addedCount: number;
+  readonly addedBytes: number;
+}
+
+/**
+ * The timers as they will be when the leader's entries in flight are applied. The leader checks the
+ * limits against these timers, and fires only these. So a timer never fires behind its cancel.
+ */
+export class PendingTimers {
+  readonly #options: Pick<PartitionContext, 'clock' | 'config' | 'state'>;
+  readonly #flights: Flight[] = [];
+  readonly #newest = new Map<number, Flight>();
+  #start: number | null = null;
+  #weight = 0;
+  /** Runs of this entry that a limit has refused. They have cost as much as accepted ones. */
+  #refusedWeight = 0;
+  #addedCount = 0;
+  #addedBytes = 0;
+
+  constructor(options: Pick<PartitionContext, 'clock' | 'config' | 'state'>) {
+    this.#options = options;
+  }
+
+  isChanging(group: number): boolean {
+    return this.#newest.has(group);
+  }
+
+  of(group: number): readonly Timer[] {
+    return this.#newest.get(group)?.timers ?? this.#options.state.timers.of(group);
+  }
+
+  /** Call it before each entry. The timers of one entry count from the same time. */
+  begin(): void {
+    this.#start = null;
+    this.#refusedWeight = 0;
+  }
+
+  /** Notes the changes of a run, and returns them as the log stores them. Or it refuses them. */
+  add(run: number, group: number, { changes: wanted, byLeader }: RunTimers): Timer[] | Omit<RunError, 'run'> {
+    const weight = Math.max(0, this.#options.state.timers.weightOf(group) - LIGHT_WEIGHT);
+    if (weight > 0 && this.#weight + this.#refusedWeight >= WEIGHT_MAX && !byLeader) return TOO_HEAVY;
+    if (wanted.some(({ cancel, atMs }) => !cancel && atMs === 0)) {
+      this.#start ??= timerStart(this.#options.clock);
+      if (this.#start === null) return NO_TIME;
+    }
+    const changes = wanted.map(({ name, cancel, atMs, afterMs, message }) => ({
+      name,
+      due: cancel ? 0 : atMs || (this.#start ?? 0) + afterMs,
+      message: message ?? NO_MESSAGE,
+    }));
+    const before = this.of(group);
+    const timers = withChanges(before, changes);
+    const addedBytes = timerBytes(timers) - timerBytes(before);
+    const flight = { run, group, timers, weight, addedCount: timers.length - before.length, addedBytes };
+    const excess = this.#excess(flight);
+    if (excess !== null) {
+      this.#refusedWeight += weight;
+      return { code: 'TOO_MANY_TIMERS', message: `${excess}; cancel timers, or wait until some have fired` };
+    }
+    this.#flights.push(flight);
+    this.#newest.set(group, flight);
+    this.#weight += flight.weight;
+    this.#addedCount += flight.addedCount;
+    this.#addedBytes += addedBytes;
+    return changes;
+  }
+
+  /** Removes the runs before `mark`, because their entry is applied. */
+  release(mark: number): void {
+    if (this.#flights.length > 0) this.#forget(this.#flights.splice(0, this.#countBefore(mark)));
+  }
+
+  /** Removes the runs from `mark` on, because Raft refused their entry or leadership changed. */
+  rollBack(mark: number): void {
+    this.#forget(this.#flights.splice(this.#countBefore(mark)));
+    for (const flight of this.#flights) this.#newest.set(flight.group, flight);
+  }
+
+  #countBefore(mark: number): number {
+    return this.#flights.findLastIndex(({ run }) => run < mark) + 1;
+  }
+
+  #forget(flights: readonly Flight[]): void {
+    for (const flight of flights) {
+      if (this.#newest.get(flight.group) === flight) this.#newest.delete(flight.group);
+      this.#weight -= flight.weight;
+      this.#addedCount -= flight.addedCount;
+      this.#addedBytes -= flight.addedBytes;
+    }
+  }
+
+  /** A move can take a partition over its limits. So only a run that adds something is refused. */
+  #excess({ timers, addedCount, addedBytes }: Flight): string | null {
+    const { config, state } = this.#options;
+    const bytes = timerBytes(timers);
+    if (timers.length > GROUP_TIMERS_MAX)
+      return `the group would have ${timers.length} timers, the limit is ${GROUP_TIMERS_MAX}`;
+    if (bytes > GROUP_TIMER_BYTES_MAX)
+      return `the group's timers would have ${bytes} bytes, the limit is ${GROUP_TIMER_BYTES_MAX}`;
+    if (addedCount > 0 && state.timers.count + this.#addedCount + addedCount > config.timersMax)
+      return `the partition has reached its limit of ${config.timersMax} timers`;
+    if (addedBytes > 0 && state.timers.bytes + this.#addedBytes + addedBytes > config.timerBytesMax)
+      return `the partition's timers have reached their limit of ${config.timerBytesMax} bytes`;
+    return null;
+  }
+}

@@ -1,0 +1,285 @@
+import type { ErrorCode } from '@seriatim/protocol';
+import type { AppendBatch, ForwardedRuns } from '../../../contracts/cluster.ts';
+import { NO_GROUP } from '../../state/append-header.ts';
+import { nameKey } from '../../state/former-groups.ts';
+import type { PartitionState } from '../../state/partition-state.ts';
+import type { WriterFences } from '../../state/writer-fences.ts';
+import {
+  WRITER_CHECKSUM,
+  WRITER_COUNT,
+  WRITER_EPOCH,
+  WRITER_FIRST_OFFSET,
+  WRITER_FIRST_SEQUENCE,
+  WRITER_SEQUENCE,
+  WRITER_TIMESTAMP,
+} from '../../state/writer-rows.ts';
+import type { PendingRuns } from './pending-runs.ts';
+
+/** The run is stored. */
+export const VERDICT_TAKE = 0;
+/** The run was stored before: the original receipt is in the checker's fields. */
+export const VERDICT_DUPLICATE = 1;
+/** The run is refused: code and message are in the checker's fields. */
+export const VERDICT_REFUSE = 2;
+
+const CURRENT = 0;
+const UNKNOWN = -1;
+
+/**
+ * Decides whether a run is stored, is a duplicate, or is refused. It looks at the applied state and
+ * at the runs in flight, and changes neither. The details are in its fields until the next call.
+ * This saves an object for each run.
+ */
+export class RunChecker {
+  /** Group number to use; {@link NO_GROUP} for a run without group. */
+  group: number = NO_GROUP;
+  /** True if the entry must add the group. Its number is then the `nextGroup` that was passed. */
+  isNew = false;
+  /** The group's name as a key for the pending runs. Valid only with {@link isNew}. */
+  nameKey = '';
+  /** The group's last sequence before the run. Valid only for VERDICT_TAKE. */
+  lastSequence = 0;
+  /** The original receipt. Valid only for VERDICT_DUPLICATE. */
+  offset = 0;
+  sequence = 0;
+  timestamp = 0;
+  /** The partition that has the original, if the group moved here since; else -1. */
+  partition = -1;
+  /** The original is not committed yet. */
+  inFlight = false;
+  code: ErrorCode = 'INTERNAL';
+  message = '';
+  /** The group's last sequence; only for SEQUENCE_CONFLICT. */
+  currentSequence: number | null = null;
+
+  /**
+   * Groups that take no more appends, with the number of commands in flight that end or move them.
+   */
+  readonly closing: Map<number, number> = new Map();
+  /** The same for names that may have no number yet: no append may begin such a group. */
+  readonly closingNames: Map<string, number> = new Map();
+  /** The run's route may belong to a group that ended or sleeps here. It must be removed. */
+  isForgotten = false;
+  /** See {@link writerOf}. */
+  readonly sources: Map<string, number> = new Map();
+  readonly #state: PartitionState;
+  readonly #pending: PendingRuns;
+  readonly #fences: WriterFences;
+
+  /** `fences`: those proposed and not applied yet. */
+  constructor(state: PartitionState, pending: PendingRuns, fences: WriterFences) {
+    this.#state = state;
+    this.#pending = pending;
+    this.#fences = fences;
+  }
+
+  /** Returns one of the VERDICT_ values. `nextGroup` is the number that a new group would get. */
+  check(batch: AppendBatch, run: number, nextGroup: number): number {
+    const start = batch.groupStart[run] as number;
+    const end = batch.groupEnd[run] as number;
+    this.isNew = false;
+    this.isForgotten = false;
+    this.lastSequence = 0;
+    if (start === end) {
+      this.group = NO_GROUP;
+      if (batch.producerId === 0) return VERDICT_TAKE;
+      return this.refuse(
+        'INVALID_REQUEST',
+        `producer ${batch.producerId} sent messages without group: only messages with a group can be idempotent, send them with producer 0`,
+      );
+    }
+    const fence = this.#fence(batch.producerId);
+    if (batch.producerEpoch < fence) return this.#fenced(batch, fence);
+    const routeEpoch = batch.routeEpoch[run] as number;
+    let group = this.#state.names.find(batch.body, start, end);
+    if (group < 0) {
+      this.nameKey = nameKey(batch.body, start, end);
+      group = this.#pending.name(this.nameKey) ?? UNKNOWN;
+    }
+    if (group < 0) return this.#checkNew(batch, run, routeEpoch, nextGroup);
+    this.group = group;
+    if (this.closing.has(group)) return this.#stale(routeEpoch, 'the group ends, moves or goes to sleep');
+    const newest = this.#pending.newest(group);
+    const current = newest >= 0 ? this.#pending.routeEpoch(newest) : this.#state.records.routeEpoch(group);
+    if (routeEpoch !== current) {
+      if (routeEpoch < current) return this.#stale(routeEpoch, `the group has epoch ${current} here`);
+      return this.#checkFirst(batch, run);
+    }
+    this.lastSequence =
+      newest >= 0 ? this.#pending.lastSequence(newest) : this.#state.records.lastSequence(group);
+    if (batch.producerId === 0) return VERDICT_TAKE;
+    const verdict = this.#checkWriter(batch, run, newest, routeEpoch);
+    return verdict === VERDICT_TAKE ? this.#checkExpectation(batch, run) : verdict;
+  }
+
+  #checkNew(batch: AppendBatch, run: number, routeEpoch: number, nextGroup: number): number {
+    const { former, highestForgotten, records, sleep } = this.#state;
+    const left = former.of(this.nameKey).at(-1);
+    const hasMoved = left !== undefined && routeEpoch <= records.routeEpoch(left);
+    // A replica that was behind may have brought this route back. Meta keeps it during a move.
+    this.isForgotten = hasMoved && sleep.hasBegun;
+    if (hasMoved || this.closingNames.has(this.nameKey)) return this.#stale(routeEpoch, 'the group moved');
+    this.isForgotten = routeEpoch <= highestForgotten;
+    if (this.isForgotten)
+      return this.#stale(routeEpoch, `groups up to epoch ${highestForgotten} were forgotten here`);
+    this.group = nextGroup;
+    this.isNew = true;
+    return this.#checkFirst(batch, run);
+  }
+
+  /** Checks the first run of a route epoch. */
+  #checkFirst(batch: AppendBatch, run: number): number {
+    const verdict = this.#checkUnknownWriter(batch, run, 0);
+    return verdict === VERDICT_TAKE ? this.#checkExpectation(batch, run) : verdict;
+  }
+
+  /**
+   * Compare-and-append: if several writers expect the same sequence, only the first one succeeds.
+   */
+  #checkExpectation(batch: AppendBatch, run: number): number {
+    const expected = batch.expectedSequence?.[run] ?? 0;
+    const next = this.lastSequence + 1;
+    if (expected === 0 || expected === next) return VERDICT_TAKE;
+    const message = `the group's last sequence is ${this.lastSequence}, the run expects ${expected - 1}: read what came between and decide again`;
+    this.refuse('SEQUENCE_CONFLICT', message);
+    this.currentSequence = this.lastSequence;
+    return VERDICT_REFUSE;
+  }
+
+  #fence(producer: number): number {
+    if (producer === 0) return 0;
+    return Math.max(this.#state.fences.epoch(producer), this.#fences.epoch(producer));
+  }
+
+  #checkWriter(batch: AppendBatch, run: number, newest: number, routeEpoch: number): number {
+    const producer = batch.producerId;
+    const pending = this.#pending;
+    const id = newest < 0 ? UNKNOWN : pending.ofProducer(newest, producer);
+    if (id >= 0) {
+      this.inFlight = true;
+      this.partition = -1;
+      this.offset = pending.firstOffset(id);
+      this.sequence = pending.lastSequence(id) - pending.runLength(id) + 1;
+      this.timestamp = pending.timestamp(id);
+      return this.#checkLastRun(
+        batch,
+        run,
+        pending.epoch(id),
+        pending.sequence(id),
+        pending.runLength(id),
+        pending.checksum(id),
+      );
+    }
+    const records = this.#state.records;
+    // The group has no record yet, or its record is from an older epoch. So it has no writer of
+    // this epoch.
+    if (!this.#state.names.has(this.group) || records.routeEpoch(this.group) !== routeEpoch) {
+      return this.#checkUnknownWriter(batch, run, 0);
+    }
+    const place = records.writer(this.group, producer);
+    if (place === null) return this.#checkUnknownWriter(batch, run, records.displacedProducer(this.group));
+    const { rows, at } = place;
+    this.inFlight = false;
+    this.offset = rows[at + WRITER_FIRST_OFFSET] as number;
+    this.sequence = rows[at + WRITER_FIRST_SEQUENCE] as number;
+    this.timestamp = rows[at + WRITER_TIMESTAMP] as number;
+    this.partition = records.earlierPartition(this.group, this.sequence);
+    return this.#checkLastRun(
+      batch,
+      run,
+      rows[at + WRITER_EPOCH] as number,
+      rows[at + WRITER_SEQUENCE] as number,
+      rows[at + WRITER_COUNT] as number,
+      rows[at + WRITER_CHECKSUM] as number,
+    );
+  }
+
+  /** Compares a run with its writer's last one. */
+  #checkLastRun(
+    batch: AppendBatch,
+    run: number,
+    epoch: number,
+    first: number,
+    count: number,
+    checksum: number,
+  ): number {
+    const sequence = batch.producerSequence[run] as number;
+    const order = Math.sign(batch.producerEpoch - epoch);
+    if (order < CURRENT) {
+      return this.#fenced(batch, epoch);
+    }
+    // A newer instance of a named producer continues after the last run of the previous instance.
+    const expected = first + count;
+    if (sequence === expected) return VERDICT_TAKE;
+    if (sequence > expected) {
+      return this.refuse(
+        'SEQUENCE_GAP',
+        `producer ${batch.producerId} sent sequence ${sequence}, expected ${expected}: send the missing messages first`,
+      );
+    }
+    const same =
+      order === CURRENT &&
+      sequence === first &&
+      batch.count[run] === count &&
+      batch.checksum[run] === checksum;
+    if (same) return VERDICT_DUPLICATE;
+    return this.refuse(
+      'WRITER_UNKNOWN',
+      `producer ${batch.producerId} sent sequence ${sequence} (${batch.count[run]} messages), which does not exactly repeat its last run here, sequence ${first} (${count} messages): ` +
+        'the messages may have been stored before, and are not stored now',
+    );
+  }
+
+  /**
+   * Checks a writer without a row. A new writer begins at sequence 1. Any other sequence may be a
+   * retry of a run that the group has forgotten.
+   */
+  #checkUnknownWriter(batch: AppendBatch, run: number, displaced: number): number {
+    const producer = batch.producerId;
+    const sequence = batch.producerSequence[run] as number;
+    if (producer === 0 || (sequence === 1 && producer > displaced)) return VERDICT_TAKE;
+    return this.refuse(
+      'WRITER_UNKNOWN',
+      `producer ${producer} (epoch ${batch.producerEpoch}) is not known to the group and sent sequence ${sequence}: a new writer begins at 1` +
+        (displaced > 0 ? `, and writers up to producer ${displaced} were displaced by later ones` : '') +
+        '; continue with a new producer id',
+    );
+  }
+
+  #stale(routeEpoch: number, why: string): number {
+    return this.refuse(
+      'STALE_ROUTE',
+      `the route's epoch ${routeEpoch} is not valid: ${why}; look the route up again`,
+    );
+  }
+
+  #fenced(batch: AppendBatch, epoch: number): number {
+    return this.refuse(
+      'PRODUCER_FENCED',
+      `producer ${batch.producerId} has epoch ${epoch} here, the request's is ${batch.producerEpoch}: another instance took over`,
+    );
+  }
+
+  /** Checks a run from an outbox against its group's mark, after {@link check} has accepted it. */
+  checkMark({ source, first }: ForwardedRuns, run: number): number {
+    const id = this.#pending.ofProducer(this.#pending.newest(this.group), this.writerOf(source));
+    const mark = id >= 0 ? this.#pending.sequence(id) : this.#state.steps.marks.of(source, this.group);
+    if ((first[run] as number) > mark) return VERDICT_TAKE;
+    this.refuse('SEQUENCE_CONFLICT', 'already stored');
+    this.currentSequence = mark;
+    return VERDICT_REFUSE;
+  }
+
+  /** A source's runs in flight have this negative producer id, and their mark as the sequence. */
+  writerOf(source: string): number {
+    if (!this.sources.has(source)) this.sources.set(source, -1 - this.sources.size);
+    return this.sources.get(source) as number;
+  }
+
+  refuse(code: ErrorCode, message: string): number {
+    this.code = code;
+    this.message = message;
+    this.currentSequence = null;
+    return VERDICT_REFUSE;
+  }
+}

@@ -1,0 +1,49 @@
+import type { SubscriptionView } from '../../../contracts/subscription.ts';
+import type { LogReader } from '../../read/log-reader.ts';
+import type { SleepingGroups } from '../../sleep/sleeping-groups.ts';
+import type { PartitionContext } from '../../state/partition-context.ts';
+import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
+import type { GroupSleep } from '../sleep/group-sleep.ts';
+import type { StepEntries } from '../steps/step-entries.ts';
+import type { OffsetWindow } from './collections/offset-window.ts';
+import type { RunPool } from './collections/run-pool.ts';
+import type { SubscriptionLimits } from './limits.ts';
+
+/** What the dispatchers of a partition share. */
+export interface SubscriptionsContext
+  extends Pick<
+      PartitionContext,
+      'clock' | 'deadLetters' | 'movesOf' | 'partition' | 'partitionCount' | 'shard' | 'state' | 'topic'
+    >,
+    Pick<PartitionContext, 'sessionSilence'> {
+  readonly shardId: number;
+  readonly log: LogReader;
+  readonly entries: StepEntries;
+  readonly limits: SubscriptionLimits;
+  readonly sleeping: Pick<SleepingGroups, 'byNumbers'>;
+  readonly sleep: Pick<GroupSleep, 'isAwake' | 'wake' | 'whileAwake'>;
+}
+
+/** What is fixed for the life of one dispatcher. Each part picks the fields that it uses. */
+export interface DispatchContext extends SubscriptionsContext {
+  /** The subscription's replicated progress in this generation. Applied commands change it. */
+  readonly applied: SubscriptionProgress;
+  readonly tokenEpoch: number;
+  /** Returns the counter for a new lease token. */
+  readonly nextCounter: () => number;
+  /** The subscription's definition. After a deletion it returns the last known definition. */
+  readonly settings: () => SubscriptionView;
+  /**
+   * False while the subscription is paused, is being changed, or can't store more steps, and during
+   * a hand-over.
+   */
+  readonly delivers: () => boolean;
+  /** True in the last phase of a hand-over: settlements wait, and no lease expires. */
+  readonly isSealed: () => boolean;
+  /** Lets a hand-over check whether the leases have ended, and the answers have left. */
+  readonly reviewHandOver: () => void;
+  /** Adds to the count of records that were examined in the search for messages to deliver. */
+  readonly countRead: (records: number) => void;
+  readonly window: OffsetWindow;
+  readonly pool: RunPool;
+}

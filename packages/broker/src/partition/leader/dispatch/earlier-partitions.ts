@@ -1,0 +1,131 @@
+import type { Stay } from '../../state/group-records.ts';
+import { askRemainders } from '../moves/ask-remainders.ts';
+import type { DispatchContext } from './dispatch-context.ts';
+import type { GroupQueues } from './group-queues.ts';
+
+/** The pause between questions to a partition. It doubles while no stay is reported as settled. */
+const ASK_MILLISECONDS_MIN = 5;
+const ASK_MILLISECONDS_MAX = 500;
+/** One question asks about roughly this many stays. */
+const STAYS_AT_ONCE = 1_000;
+
+export interface EarlierPartitionsOptions
+  extends Pick<DispatchContext, 'applied' | 'clock' | 'movesOf' | 'state'> {
+  readonly groups: Pick<GroupQueues, 'offerAgain'>;
+  /** Called after stays were reported as settled, so that the dispatcher looks for work. */
+  readonly onPassed: () => void;
+}
+
+/** The groups that wait for one earlier partition, in the order in which they are asked about. */
+class Queue {
+  readonly keys: Set<number> = new Set();
+  pause: number = ASK_MILLISECONDS_MIN;
+  isAsking = false;
+  cancel: () => void = () => {};
+}
+
+/**
+ * Holds back a group that has moved here, until the subscription has settled the group's messages
+ * in its earlier partitions. The answers of those partitions are not stored: each new leader and
+ * each new generation asks again. So the group stays in order after a reset too.
+ */
+export class EarlierPartitions {
+  readonly #options: EarlierPartitionsOptions;
+  /** Keys of the groups whose earlier stays are all settled. */
+  readonly #passed = new Set<number>();
+  /** Stays of each waiting group that are not known to be settled. */
+  readonly #waiting = new Map<number, readonly Stay[]>();
+  /** One queue per partition, so that a slow partition does not delay questions to the others. */
+  readonly #queues = new Map<number, Queue>();
+  #ended = false;
+
+  constructor(options: EarlierPartitionsOptions) {
+    this.#options = options;
+  }
+
+  /** True if the group must wait for an earlier partition. Starts asking that partition. */
+  holdsBack(key: number): boolean {
+    if (key === 0 || this.#passed.has(key)) return false;
+    if (this.#waiting.has(key)) return true;
+    const stays = this.#options.state.records.stays(key - 1);
+    if (stays.length > 0) this.#wait(key, stays);
+    return stays.length > 0;
+  }
+
+  /** Like {@link holdsBack}, but only looks at groups that already wait, and asks nothing. */
+  waits(key: number): boolean {
+    return this.#waiting.has(key);
+  }
+
+  /** Call it when a group has ended, because a new group can get the same key. */
+  forget(key: number): void {
+    this.#passed.delete(key);
+    this.#waiting.delete(key);
+  }
+
+  end(): void {
+    this.#ended = true;
+    for (const queue of this.#queues.values()) queue.cancel();
+  }
+
+  /** Queues the group for a question to the partition of the first stay in `left`. */
+  #wait(key: number, left: readonly Stay[]): void {
+    this.#waiting.set(key, left);
+    const partition = left[0]?.partition ?? -1;
+    const queue = this.#queues.get(partition) ?? new Queue();
+    this.#queues.set(partition, queue);
+    queue.keys.add(key);
+    queue.pause = ASK_MILLISECONDS_MIN;
+    this.#askLater(partition, queue);
+  }
+
+  #askLater(partition: number, queue: Queue): void {
+    if (queue.isAsking || this.#ended) return;
+    queue.cancel();
+    queue.cancel = this.#options.clock.after(queue.pause, () => void this.#ask(partition, queue));
+  }
+
+  async #ask(partition: number, queue: Queue): Promise<void> {
+    const asked: { readonly key: number; readonly stay: Stay }[] = [];
+    for (const key of queue.keys) {
+      if (asked.length >= STAYS_AT_ONCE) break;
+      queue.keys.delete(key);
+      const left = this.#waiting.get(key) ?? [];
+      if (left[0]?.partition !== partition) continue;
+      const here = left.filter((stay) => stay.partition === partition);
+      asked.push(...here.slice(0, STAYS_AT_ONCE).map((stay) => ({ key, stay })));
+    }
+    queue.isAsking = true;
+    const { applied, state } = this.#options;
+    const routes = asked.map(({ key, stay }) => ({ group: state.nameOf(key), routeEpoch: stay.routeEpoch }));
+    const subscription = { id: applied.id, generation: applied.generation };
+    const answers = await askRemainders(this.#options, partition, subscription, routes);
+    queue.isAsking = false;
+    if (this.#ended) return;
+    const settled = new Set(
+      asked.filter((_, at) => (answers[at] ?? 'unsettled') !== 'unsettled').map(({ stay }) => stay),
+    );
+    queue.pause = settled.size > 0 ? ASK_MILLISECONDS_MIN : Math.min(queue.pause * 2, ASK_MILLISECONDS_MAX);
+    for (const key of new Set(asked.map(({ key }) => key))) this.#answered(key, queue, settled);
+    if (settled.size > 0) this.#options.onPassed();
+    if (queue.keys.size > 0) this.#askLater(partition, queue);
+  }
+
+  #answered(key: number, queue: Queue, settled: ReadonlySet<Stay>): void {
+    const before = this.#waiting.get(key);
+    // The group ended meanwhile.
+    if (before === undefined) return;
+    const left = before.filter((stay) => !settled.has(stay));
+    if (left.length === before.length) {
+      queue.keys.add(key);
+      return;
+    }
+    if (left.length > 0) {
+      this.#wait(key, left);
+      return;
+    }
+    this.#waiting.delete(key);
+    this.#passed.add(key);
+    this.#options.groups.offerAgain(key);
+  }
+}

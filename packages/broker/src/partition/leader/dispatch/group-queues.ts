@@ -1,0 +1,357 @@
+import type { LeaseLossReason, RefusedStep } from '../../../contracts/consume.ts';
+import {
+  FLAG_BEHIND,
+  FLAG_PAUSED,
+  FLAG_POSTPONED,
+  FLAG_REWOUND,
+  FLAG_SUSPECT,
+  FLAGS_BLOCKING,
+} from '../../state/subscription-rows.ts';
+import { ActiveGroup, type FirstPhase } from './active-group.ts';
+import { DelayHeap } from './collections/delay-heap.ts';
+import { KeyQueue } from './collections/queues.ts';
+import { ReadyGroups } from './collections/ready-groups.ts';
+import { NO_RUN } from './collections/run-pool.ts';
+import type { DispatchContext } from './dispatch-context.ts';
+import type { GroupPositions } from './group-positions.ts';
+import { Lease, LeaseDeadlines } from './lease.ts';
+import type { LeaseHolder } from './lease-holder.ts';
+import type { UncommittedProgress } from './uncommitted-progress.ts';
+
+export interface GroupQueuesOptions
+  extends Pick<
+    DispatchContext,
+    'clock' | 'limits' | 'nextCounter' | 'pool' | 'settings' | 'state' | 'tokenEpoch'
+  > {
+  readonly progress: UncommittedProgress;
+  readonly positions: GroupPositions;
+  /**
+   * True while no consumer can get the group: a holder from an earlier term might resume its lease,
+   * or an earlier partition has unsettled messages of the group. When the wait is over,
+   * `offerAgain` is called for the group.
+   */
+  readonly heldBack: (group: ActiveGroup) => boolean;
+}
+
+/**
+ * Keeps the active groups of one subscription, their leases, and the queues in which groups wait.
+ * Each method is synchronous, and leaves the rows, the offset window and the queues consistent.
+ */
+export class GroupQueues {
+  readonly active: Map<number, ActiveGroup> = new Map();
+  readonly ready: ReadyGroups = new ReadyGroups();
+  /** Groups that wait for a read through their index. Resumed and returned groups come first. */
+  readonly toRead: KeyQueue = new KeyQueue();
+  /** Groups whose head is a suspect and that have no holder, in the order of their arrival. */
+  readonly suspects: KeyQueue = new KeyQueue();
+  /** Consumers that hold a group with more messages to deliver. */
+  readonly wanting: Set<LeaseHolder> = new Set();
+  readonly delays: DelayHeap = new DelayHeap();
+  /** Leases by the counter of their token. */
+  readonly leases: Map<number, Lease> = new Map();
+  readonly deadlines: LeaseDeadlines = new LeaseDeadlines();
+  readAheadBytes = 0;
+  readonly #options: GroupQueuesOptions;
+
+  constructor(options: GroupQueuesOptions) {
+    this.#options = options;
+  }
+
+  create(
+    key: number,
+    routeEpoch: number,
+    settled: number,
+    next: number,
+    phase: FirstPhase = 'ordinary',
+  ): ActiveGroup {
+    const group = new ActiveGroup(key, phase, routeEpoch, settled, next);
+    this.active.set(key, group);
+    return group;
+  }
+
+  /**
+   * Activates a group that is behind and has only a row. The group is read through its index.
+   * Returns null if the group is already active, is delayed or blocked, or is not behind.
+   */
+  createFromRow(key: number): ActiveGroup | null {
+    const { rows } = this.#options.progress;
+    const row = rows.find(key);
+    if (row < 0 || this.active.has(key) || this.delays.get(key) !== undefined) return null;
+    if ((rows.flags(row) & (FLAG_BEHIND | FLAGS_BLOCKING)) !== FLAG_BEHIND) return null;
+    return this.create(key, rows.routeEpoch(row), rows.settled(row), rows.next(row), 'catchUp');
+  }
+
+  /** How many more messages of the group its holder can get now. */
+  allowanceOf({ lease, inFlightMessages, turnMessages, singleMessages }: ActiveGroup): number {
+    const alone = singleMessages > 0 || (lease !== null && lease.suspect !== 'no');
+    const { groupInFlightMax } = this.#options.limits;
+    const wanted = alone ? 1 : lease?.holder.identity.groupMessagesMax || groupInFlightMax;
+    const usual = lease?.holder.sink.groupMessages ?? 0;
+    const turn = usual === 0 ? wanted : turnMessages || usual;
+    return Math.min(wanted, turn, groupInFlightMax) - inFlightMessages;
+  }
+
+  /**
+   * Queues a group for delivery: with its holder if it has one, otherwise among the ready groups.
+   * If no message is read ahead, calls {@link readOn} instead.
+   */
+  offer(group: ActiveGroup): void {
+    const { lease } = group;
+    if (group.readAheadMessages === 0) this.readOn(group);
+    else if (lease === null) this.#queueReady(group);
+    else if (!lease.waiting && this.allowanceOf(group) > 0) this.#queueFor(lease);
+  }
+
+  /**
+   * Queues a read through the group's index, if the group needs one. A group with a holder is read
+   * only if the holder can take more, or if the messages of a resumed lease are still missing.
+   */
+  readOn(group: ActiveGroup): void {
+    if (group.phase !== 'catchUp' || group.readAheadMessages > 0 || this.isBlocked(group.key)) return;
+    if (group.lease !== null && group.located) {
+      const { holder } = group.lease;
+      if (group.lease.waiting || this.allowanceOf(group) <= 0) return;
+      if (!holder.hasCredit) {
+        // The read is queued later, when the holder has credit and its queue reaches this lease.
+        this.#queueFor(group.lease);
+        return;
+      }
+    }
+    group.beginRead();
+    this.toRead.push(group.key, group.returned || group.missingMessages > 0);
+  }
+
+  /** Gives the group to a consumer, with a lease of the subscription's usual length. */
+  grantLease(group: ActiveGroup, holder: LeaseHolder): Lease {
+    const { clock, nextCounter, positions } = this.#options;
+    const lease = new Lease(group, holder, nextCounter(), clock);
+    group.lease = lease;
+    group.returned = false;
+    // If the group is still in the queue of ready groups, this makes Turns skip it there.
+    group.queued = false;
+    holder.pace.took(clock.now());
+    this.leases.set(lease.counter, lease);
+    this.#readRow(lease);
+    this.renew(lease);
+    positions.tellGap(group);
+    return lease;
+  }
+
+  /**
+   * Leases up to `share` groups from `suspects` to the consumer, within the consumer's credit and
+   * its limit of suspects. Then queues the reads of their heads.
+   */
+  grantSuspects(consumer: LeaseHolder, share: number): void {
+    const { clock, heldBack } = this.#options;
+    if (this.suspects.length === 0 || clock.now() < consumer.suspectsFrom) return;
+    let left = Math.min(share, consumer.sink.creditMessages);
+    while (left > 0 && consumer.suspects.size < consumer.suspectsMax) {
+      const key = this.suspects.shift();
+      if (key < 0) return;
+      const group = this.createFromRow(key);
+      if (group === null) continue;
+      if (heldBack(group)) {
+        // LeaseRecovery or EarlierPartitions offers the group again when its wait is over.
+        this.active.delete(key);
+        continue;
+      }
+      this.grantLease(group, consumer);
+      this.offer(group);
+      left--;
+    }
+  }
+
+  /**
+   * Extends a lease to `milliseconds` from now, but never shortens it. 0 means the subscription's
+   * usual lease length.
+   */
+  renew(lease: Lease, milliseconds = 0): void {
+    const length = milliseconds === 0 ? this.#options.settings().leaseMilliseconds : milliseconds;
+    const deadline = this.#options.clock.now() + length;
+    if (deadline > lease.deadline) this.deadlines.renew(lease, deadline, milliseconds === 0);
+  }
+
+  /** Ends the group's lease. The group's messages stay as they are. */
+  releaseLease(group: ActiveGroup): void {
+    const { lease } = group;
+    if (lease === null) return;
+    this.deadlines.remove(lease);
+    this.leases.delete(lease.counter);
+    lease.holder.pace.freed(this.#options.clock.now());
+    lease.holder.suspects.delete(lease);
+    group.lease = null;
+    group.queued = false;
+  }
+
+  tellLost(
+    { group, holder, counter: tokenCounter }: Lease,
+    reason: LeaseLossReason,
+    refused?: RefusedStep,
+  ): void {
+    const { state, tokenEpoch } = this.#options;
+    const { key, routeEpoch } = group;
+    holder.event({
+      type: 'lease-lost',
+      group: state.nameOf(key),
+      routeEpoch,
+      tokenEpoch,
+      tokenCounter,
+      reason,
+      ...(refused && { refused }),
+    });
+  }
+
+  /** Marks the first `messages` that are read ahead as in flight. They must be in one run. */
+  putInFlight(group: ActiveGroup, messages: number): void {
+    const { pool } = this.#options;
+    if (messages < (pool.count[group.readAhead.first] as number)) pool.split(group.readAhead, messages);
+    const run = pool.shift(group.readAhead);
+    pool.append(group.inFlight, run);
+    this.readAheadBytes -= (pool.end[run] as number) - (pool.start[run] as number);
+    group.readAheadMessages -= messages;
+    group.inFlightMessages += messages;
+    group.lastInFlight = (pool.sequence[run] as number) + messages - 1;
+  }
+
+  /** Deactivates the group if it has no holder, has no messages in memory, and has caught up. */
+  retire(group: ActiveGroup): void {
+    if (!group.empty || group.lease !== null || group.catchUp) return;
+    this.#options.positions.clearBehind(group);
+    if (group.phase === 'ordinary') this.active.delete(group.key);
+  }
+
+  /** Drops the group's read-ahead. These messages are read again through the group's index. */
+  dropReadAhead(group: ActiveGroup): void {
+    if (group.readAheadMessages === 0) return;
+    const { pool, positions } = this.#options;
+    positions.markBehind(group);
+    group.readAgainFrom(pool.offset[group.readAhead.first] as number);
+    this.#releaseReadAhead(group);
+    group.queued = false;
+  }
+
+  /** Drops the read-ahead of each group whose first undelivered message is no longer stored. */
+  dropRemoved(): void {
+    const { pool, state } = this.#options;
+    for (const group of this.active.values()) {
+      if (group.readAheadMessages === 0) continue;
+      if ((pool.offset[group.readAhead.first] as number) >= state.lowWatermark) continue;
+      this.dropReadAhead(group);
+      this.readOn(group);
+    }
+  }
+
+  /**
+   * Ends the group's lease, drops its messages and deactivates it. If messages are unsettled, a
+   * later {@link wake} reads them again through the group's index, starting at the head.
+   */
+  leaveToIndex(group: ActiveGroup): void {
+    const { pool, positions, progress } = this.#options;
+    this.releaseLease(group);
+    this.active.delete(group.key);
+    if (group.empty && !group.catchUp && group.settled >= 0) {
+      positions.clearBehind(group);
+      return;
+    }
+    if (group.settled < 0) return;
+    positions.markBehind(group);
+    this.#releaseReadAhead(group);
+    pool.releaseAll(group.inFlight);
+    group.inFlightMessages = 0;
+    progress.touch(group.key);
+  }
+
+  /** Queues a group that is behind for a read, or as a suspect, unless it is blocked or delayed. */
+  wake(key: number): void {
+    const flags = this.#options.progress.rows.flagsOf(key);
+    if ((flags & (FLAG_BEHIND | FLAGS_BLOCKING)) !== FLAG_BEHIND) return;
+    if (this.delays.get(key) !== undefined) return;
+    const group = this.active.get(key);
+    if (group !== undefined) this.readOn(group);
+    else if ((flags & FLAG_SUSPECT) !== 0) this.suspects.push(key);
+    else this.toRead.push(key);
+  }
+
+  /** Offers a group that was held back. */
+  offerAgain(key: number): void {
+    const group = this.active.get(key);
+    if (group === undefined) this.wake(key);
+    else this.offer(group);
+  }
+
+  /** Ends a fully settled lease, and queues the group again if it has more messages. */
+  free(group: ActiveGroup): void {
+    this.#options.positions.clearBehind(group);
+    this.releaseLease(group);
+    if (this.isBlocked(group.key)) {
+      this.leaveToIndex(group);
+    } else {
+      group.hadTurn = true;
+      this.offer(group);
+      this.retire(group);
+    }
+  }
+
+  /** True if the group is parked, is paused, or sends its head to the dead-letter topic. */
+  isBlocked(key: number): boolean {
+    return (this.#options.progress.rows.flagsOf(key) & FLAGS_BLOCKING) !== 0;
+  }
+
+  /** True if the group has few unsettled messages, and has had no turn since it was empty. */
+  isQuiet(group: ActiveGroup): boolean {
+    return !group.hadTurn && this.hasFewMessages(group);
+  }
+
+  /**
+   * True if the group has at most `quietMessagesMax` unsettled messages. For key 0 (messages
+   * without a group) the count can be too high, because it includes the records of all groups.
+   */
+  hasFewMessages({ key, settled }: ActiveGroup): boolean {
+    const { state, limits } = this.#options;
+    return state.lastSequenceOf(key) - settled <= limits.quietMessagesMax;
+  }
+
+  #queueReady(group: ActiveGroup): void {
+    if (group.queued || this.#options.heldBack(group)) return;
+    group.queued = true;
+    this.ready.push(group.key, this.isQuiet(group), group.returned);
+  }
+
+  #queueFor({ group, holder, counter }: Lease): void {
+    if (group.queued) return;
+    group.queued = true;
+    holder.more.push(counter);
+    this.wanting.add(holder);
+  }
+
+  /** Sets the state of a new lease from the group's row. */
+  #readRow(lease: Lease): void {
+    const { progress } = this.#options;
+    const { key } = lease.group;
+    const flags = progress.rows.flagsOf(key);
+    lease.paused = (flags & FLAG_PAUSED) !== 0;
+    if ((flags & FLAG_SUSPECT) !== 0) {
+      lease.suspect = 'given';
+      lease.holder.suspects.add(lease);
+    }
+    if ((flags & (FLAG_REWOUND | FLAG_POSTPONED)) === 0) return;
+    // These flags stop leases from being resumed. The new holder must be able to resume. Until
+    // this change is replicated, a new leader refuses to resume it, and delivers the group again.
+    const row = progress.rowOf(key);
+    progress.rows.setFlags(row, flags & ~(FLAG_REWOUND | FLAG_POSTPONED));
+    if ((flags & FLAG_POSTPONED) !== 0) {
+      progress.rows.setFailures(row, progress.rows.failures(row), 0);
+      progress.rows.details.delete(key);
+    }
+    progress.touch(key);
+  }
+
+  #releaseReadAhead(group: ActiveGroup): void {
+    const { pool } = this.#options;
+    for (let run = group.readAhead.first; run !== NO_RUN; run = pool.next[run] as number) {
+      this.readAheadBytes -= (pool.end[run] as number) - (pool.start[run] as number);
+    }
+    pool.releaseAll(group.readAhead);
+    group.readAheadMessages = 0;
+  }
+}

@@ -1,0 +1,101 @@
+import type { Clock } from '@seriatim/multiraft';
+import type { ResumedLease } from '../../../contracts/consume.ts';
+import type { ActiveGroup } from './active-group.ts';
+import type { LeaseHolder } from './lease-holder.ts';
+
+/** A consumer's temporary exclusive right to a group, with all state that ends with the lease. */
+export class Lease {
+  readonly group: ActiveGroup;
+  readonly holder: LeaseHolder;
+  /** The second part of the lease's token. The first part is the dispatcher's token epoch. */
+  readonly counter: number;
+  /** When the lease began, in milliseconds since 1970. */
+  readonly since: number;
+  /** When the lease expires, in monotonic milliseconds. */
+  deadline = 0;
+  /** When the lease began or last got an acknowledgement, in monotonic milliseconds. */
+  progressAt: number;
+  /** The previous lease in the list of LeaseDeadlines. `after` is the next lease. */
+  before: Lease | null = null;
+  after: Lease | null = null;
+  /** `given`: the head is a suspect, and is delivered alone. `begun`: its handler has started. */
+  suspect: 'no' | 'given' | 'begun' = 'no';
+  /** True if the group is paused. The holder can settle its messages, but gets no more. */
+  paused = false;
+  /**
+   * The last sequence that the consumer had when it resumed. Messages up to this sequence are not
+   * delivered again: they count as in flight as soon as they are read.
+   */
+  resumedTo = 0;
+  /** What the holder sent to resume the lease. Null if the lease was not resumed. */
+  resumed: ResumedLease | null = null;
+
+  constructor(group: ActiveGroup, holder: LeaseHolder, counter: number, clock: Clock) {
+    this.group = group;
+    this.holder = holder;
+    this.counter = counter;
+    this.since = clock.wallTime();
+    this.progressAt = clock.now();
+  }
+
+  /** True if the holder has left, for example with a broken stream, and might resume the lease. */
+  get waiting(): boolean {
+    return this.holder.left;
+  }
+}
+
+/**
+ * Orders leases by their deadline. Leases of the usual length are in a linked list, which stays
+ * sorted because a renewed lease goes to the end. The other leases are in an unsorted set, and each
+ * look-up examines the whole set.
+ */
+export class LeaseDeadlines {
+  #first: Lease | null = null;
+  #last: Lease | null = null;
+  readonly #extended = new Set<Lease>();
+
+  /** Adds or renews a lease. `usual`: it has the subscription's usual length. */
+  renew(lease: Lease, deadline: number, usual: boolean): void {
+    this.remove(lease);
+    lease.deadline = deadline;
+    if (!usual || (this.#last !== null && this.#last.deadline > deadline)) {
+      this.#extended.add(lease);
+      return;
+    }
+    lease.before = this.#last;
+    if (this.#last === null) this.#first = lease;
+    else this.#last.after = lease;
+    this.#last = lease;
+  }
+
+  /** Removes a lease. Does nothing if it is not here. */
+  remove(lease: Lease): void {
+    if (this.#extended.size > 0 && this.#extended.delete(lease)) return;
+    if (lease.before === null && this.#first !== lease) return;
+    if (lease.before === null) this.#first = lease.after;
+    else lease.before.after = lease.after;
+    if (lease.after === null) this.#last = lease.before;
+    else lease.after.before = lease.before;
+    lease.before = null;
+    lease.after = null;
+  }
+
+  /** The earliest deadline, or Infinity if there is no lease. */
+  get nextDeadline(): number {
+    let next = this.#first?.deadline ?? Number.POSITIVE_INFINITY;
+    for (const lease of this.#extended) next = Math.min(next, lease.deadline);
+    return next;
+  }
+
+  /** Removes and returns the leases that have ended. */
+  takeDue(now: number): readonly Lease[] {
+    const due: Lease[] = [];
+    while (this.#first !== null && this.#first.deadline <= now) {
+      due.push(this.#first);
+      this.remove(this.#first);
+    }
+    for (const lease of this.#extended) if (lease.deadline <= now) due.push(lease);
+    for (const lease of due) this.#extended.delete(lease);
+    return due;
+  }
+}

@@ -1,0 +1,300 @@
+import type { Leadership } from '@seriatim/multiraft';
+import { RefusalError } from '@seriatim/protocol';
+import type {
+  Attachment,
+  ConsumerIdentity,
+  ConsumerSink,
+  PartitionDispatch,
+  ResumedLease,
+  SubscriptionStanding,
+} from '../../../contracts/consume.ts';
+import type { KeptMessages, SubscriptionFigures } from '../../../contracts/repair.ts';
+import type { SubscriptionId, SubscriptionView } from '../../../contracts/subscription.ts';
+import type { PartitionContext } from '../../state/partition-context.ts';
+import { encodePosition } from '../../state/subscription-command.ts';
+import { hasWork } from '../../state/subscription-state.ts';
+import type { Outboxes } from '../steps/outboxes.ts';
+import { notLeading } from '../term/proposed.ts';
+import type { ConsumerAttachment } from './consumer-attachment.ts';
+import type { SubscriptionsContext } from './dispatch-context.ts';
+import { HandOverPreparation } from './hand-over-preparation.ts';
+import { SubscriptionDispatcher } from './subscription-dispatcher.ts';
+
+export interface PartitionSubscriptionsOptions
+  extends SubscriptionsContext,
+    Pick<PartitionContext, 'definitions' | 'onLateHandOver'> {
+  readonly outboxes: Outboxes;
+  readonly figuresOf: (dispatcher: SubscriptionDispatcher) => Promise<SubscriptionFigures>;
+  /** The messages that retention keeps because the subscription waits for an operator. */
+  readonly keptFor: (subscription: number) => KeptMessages | undefined;
+}
+
+/**
+ * Serves the subscriptions of a partition while this replica leads. Each subscription has one
+ * dispatcher, which needs the subscription's replicated progress and its definition. Consumers can
+ * attach when the progress and the definition have the same generation.
+ */
+export class PartitionSubscriptions implements PartitionDispatch {
+  readonly #options: PartitionSubscriptionsOptions;
+  readonly #dispatchers = new Map<SubscriptionId, SubscriptionDispatcher>();
+  readonly #listeners = new Set<(leads: boolean) => void>();
+  readonly #handOver: HandOverPreparation;
+  #term = 0;
+  #leads = false;
+  #counter = 0;
+  #recordsRead = 0;
+
+  constructor(options: PartitionSubscriptionsOptions) {
+    this.#options = options;
+    this.#handOver = new HandOverPreparation(options.clock, this.#dispatchers);
+  }
+
+  /** True while this replica is the confirmed leader. */
+  get leads(): boolean {
+    return this.#leads;
+  }
+
+  /** The progress of each subscription. Yields nothing unless this replica leads. */
+  *standings(): IterableIterator<SubscriptionStanding> {
+    if (!this.#leads) return;
+    for (const [id, dispatcher] of this.#dispatchers) {
+      const { parked } = dispatcher.progress.rows;
+      const steps = dispatcher.settings().steps ? this.#options.outboxes.figures(id) : undefined;
+      yield { subscription: id, ...dispatcher.totals, parked, steps, kept: this.#options.keptFor(id) };
+    }
+  }
+
+  async figures(): Promise<readonly SubscriptionFigures[]> {
+    const { figuresOf, keptFor, outboxes } = this.#options;
+    const figures: SubscriptionFigures[] = [];
+    for (const [id, dispatcher] of this.#dispatchers)
+      figures.push({
+        ...(await figuresOf(dispatcher)),
+        kept: keptFor(id),
+        stuckSend: outboxes.stuckSend(id),
+      });
+    return figures;
+  }
+
+  get recordsRead(): number {
+    return this.#recordsRead;
+  }
+
+  onDispatchChange(listener: (leads: boolean) => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  async attach(
+    identity: ConsumerIdentity,
+    sink: ConsumerSink,
+    resumed: readonly ResumedLease[] | null,
+    replaced: (reason: RefusalError) => void,
+    isPartial = false,
+  ): Promise<Attachment> {
+    await this.confirm();
+    const view = this.#options.definitions.subscriptionById(identity.subscription);
+    if (view === undefined || view.topic !== this.#options.topic) throw unknown(identity.subscription);
+    const dispatcher = view.ready ? this.dispatcher(identity.subscription) : undefined;
+    if (dispatcher === undefined || dispatcher.applied.generation !== view.generation) {
+      throw new RefusalError(
+        'SUBSCRIPTION_NOT_READY',
+        `subscription ${view.name} is being changed; try again`,
+      );
+    }
+    return dispatcher.attach(identity, sink, resumed, replaced, isPartial);
+  }
+
+  /** Resolves when a quorum has confirmed that this replica leads; rejects with NOT_LEADER. */
+  confirm(): Promise<void> {
+    const { shard } = this.#options;
+    if (!this.#leads) return Promise.reject(notLeading());
+    if (shard.leadsForSure()) return Promise.resolve();
+    return new Promise((resolve, reject) => {
+      shard.read((confirmed) => (confirmed && this.#leads ? resolve() : reject(notLeading())));
+    });
+  }
+
+  /** True if this node knows the subscription's definition. */
+  isDefined(id: SubscriptionId): boolean {
+    return this.#options.definitions.subscriptionById(id) !== undefined;
+  }
+
+  /**
+   * Returns the dispatcher of a subscription, and creates it if necessary. Returns undefined if
+   * this replica does not lead, or does not know the subscription's progress or definition.
+   */
+  dispatcher(id: SubscriptionId): SubscriptionDispatcher | undefined {
+    return this.#dispatchers.get(id) ?? this.#open(id);
+  }
+
+  /** Call it for each change of leadership, after all earlier entries have been applied. */
+  onLeadership(leadership: Leadership): void {
+    const leads = leadership.leads && leadership.confirmed;
+    const before = this.#leads;
+    if (leads === before && leadership.term === this.#term) return;
+    this.#endAll();
+    this.#term = leadership.term;
+    this.#leads = leads;
+    if (leads) {
+      this.#counter = 0;
+      for (const { id } of this.#options.state.subscriptions.all()) this.#open(id);
+    }
+    if (before !== leads) for (const listener of this.#listeners) listener(leads);
+  }
+
+  /** See StateMachine.prepareTransfer. It also covers the dispatchers that open meanwhile. */
+  prepareHandOver(ready: () => void): () => void {
+    this.#handOver.begin(ready);
+    return () => this.#handOver.end();
+  }
+
+  /**
+   * True while a subscription uses the message group with this number. A new leader returns true
+   * for every group until the consumers have resumed their leases, because it cannot know yet.
+   */
+  uses(group: number): boolean {
+    const key = group + 1;
+    for (const { id } of this.#options.state.subscriptions.all()) {
+      const dispatcher = this.#dispatchers.get(id);
+      if (dispatcher === undefined || dispatcher.recovery.open) return true;
+      if (this.#options.outboxes.hasUnsent(id, group)) return true;
+      const { applied, groups, progress } = dispatcher;
+      const row = progress.rows.find(key);
+      const isKnown = groups.active.has(key) || groups.delays.get(key) !== undefined;
+      if (isKnown || (row >= 0 && hasWork(progress.rows, row, applied.floor))) return true;
+    }
+    return false;
+  }
+
+  /** Call it when groups have ended or sleep. New groups can get the same numbers. */
+  forgotten(numbers: readonly number[]): void {
+    for (const { progress, earlier } of this.#dispatchers.values()) {
+      for (const group of numbers) {
+        progress.rows.clear(group + 1);
+        earlier.forget(group + 1);
+      }
+    }
+  }
+
+  /** See StateListener.lettersRestored. */
+  lettersRestored(group: number): void {
+    for (const { applied, progress } of this.#dispatchers.values()) {
+      progress.rows.restoreDeadLetters(group + 1, applied.rows.deadLettersOf(group + 1));
+    }
+  }
+
+  /** Call it when new records can be read. */
+  advanced(): void {
+    for (const dispatcher of this.#dispatchers.values()) dispatcher.wake();
+  }
+
+  /** Call it when an outbox or the disk might have space again. */
+  wakeSteps(): void {
+    for (const dispatcher of this.#dispatchers.values()) if (dispatcher.settings().steps) dispatcher.wake();
+  }
+
+  /** Replaces or ends the dispatcher after a command created, reset or deleted a subscription. */
+  repositioned(id: SubscriptionId): void {
+    const dispatcher = this.#dispatchers.get(id);
+    if (dispatcher === undefined) {
+      this.#open(id);
+      return;
+    }
+    for (const lease of dispatcher.groups.leases.values()) {
+      dispatcher.groups.tellLost(lease, 'GENERATION_CHANGED');
+      // The holder stays attached in the new generation, but has no leases there.
+      dispatcher.groups.releaseLease(lease.group);
+    }
+    const consumers = dispatcher.end();
+    // Consumers that are not active yet are told to attach again. So are consumers with steps:
+    // their last effects are void, and must not be confirmed.
+    const active = consumers.filter(({ phase }) => phase === 'active' && !dispatcher.settings().steps);
+    for (const consumer of active) consumer.answered(consumer.lastNumber, consumer.handledCount);
+    this.#dismiss(consumers.filter((consumer) => !active.includes(consumer)));
+    this.#dispatchers.delete(id);
+    const next = this.#open(id);
+    if (next === undefined) this.#dismiss(active);
+    else next.adopt(active);
+  }
+
+  /** Call it when the definition of one of this topic's subscriptions has changed. */
+  definitionsChanged(): void {
+    if (!this.#leads) return;
+    for (const { id } of this.#options.state.subscriptions.all()) this.dispatcher(id)?.wake();
+  }
+
+  /** Drops the progress of deleted subscriptions, which a late creation step can leave here. */
+  dropDeleted(): void {
+    const { state, definitions, shard, clock } = this.#options;
+    const none = { operation: 0, floor: 0, done: 0 };
+    for (const { id: subscription, generation } of state.subscriptions.all()) {
+      if (!definitions.wasDeleted(subscription)) continue;
+      const drop = { type: 'drop', time: clock.wallTime(), subscription, generation, ...none } as const;
+      shard.propose(encodePosition(drop), () => {});
+    }
+  }
+
+  close(): void {
+    this.#endAll();
+    this.#leads = false;
+  }
+
+  #open(id: SubscriptionId): SubscriptionDispatcher | undefined {
+    const { state, definitions, outboxes } = this.#options;
+    const applied = state.subscriptions.get(id);
+    const view = definitions.subscriptionById(id);
+    if (!this.#leads || applied === undefined || view === undefined) return undefined;
+    let known: SubscriptionView = view;
+    const dispatcher = new SubscriptionDispatcher({
+      ...this.#options,
+      applied,
+      tokenEpoch: state.subscriptions.tokenEpoch,
+      nextCounter: () => ++this.#counter,
+      settings: () => {
+        known = definitions.subscriptionById(id) ?? known;
+        return known;
+      },
+      delivers: () => {
+        if (this.#handOver.phase !== 'serving') return false;
+        const now = definitions.subscriptionById(id);
+        if (view.steps && outboxes.isBlocked(id)) return false;
+        return now?.ready === true && !now.paused && now.generation === applied.generation;
+      },
+      isSealed: () => this.#handOver.phase === 'sealed',
+      reviewHandOver: () => this.#handOver.review(),
+      countRead: (records) => {
+        this.#recordsRead += records;
+      },
+    });
+    this.#dispatchers.set(id, dispatcher);
+    return dispatcher;
+  }
+
+  #endAll(): void {
+    const dispatchers = [...this.#dispatchers.values()];
+    this.#dispatchers.clear();
+    const isSealed = this.#handOver.phase === 'sealed';
+    const isLate = dispatchers.some(({ owesAnswers }) => owesAnswers);
+    if (isSealed && isLate) this.#options.onLateHandOver?.();
+    for (const dispatcher of dispatchers) this.#dismiss(dispatcher.end(), isSealed);
+  }
+
+  /** Ends the attachments of consumers that this replica does not serve any more. */
+  #dismiss(consumers: readonly ConsumerAttachment[], isSealed = false): void {
+    for (const consumer of consumers) {
+      const { phase, sink } = consumer;
+      const event = {
+        type: 'leadership-ended',
+        ...(isSealed && !consumer.owesAnswers && { isHandedOver: true }),
+      } as const;
+      if (phase !== 'attaching') this.#options.clock.soon(() => sink.event(event));
+      consumer.close();
+    }
+  }
+}
+
+/** Refuses a call for a subscription that is not in this partition. */
+export function unknown(id: number): RefusalError {
+  return new RefusalError('UNKNOWN_SUBSCRIPTION', `subscription ${id} is not known in this partition`);
+}

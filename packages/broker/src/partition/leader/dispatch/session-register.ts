@@ -1,0 +1,104 @@
+import { encodeSessions } from '../../state/subscription-command.ts';
+import type { DispatchContext } from './dispatch-context.ts';
+
+/** Milliseconds before a command that Raft refused is proposed again. */
+const RETRY_MILLISECONDS = 1;
+
+const NOT_LEADER = { type: 'refused', reason: 'notLeader' } as const;
+
+export type SessionRegisterOptions = Pick<
+  DispatchContext,
+  'applied' | 'clock' | 'shard' | 'state' | 'tokenEpoch'
+>;
+
+interface Telling {
+  readonly data: Uint8Array;
+  readonly told: (applied: boolean) => void;
+}
+
+/**
+ * Maintains the replicated list of attached sessions, which can resume their leases after a leader
+ * change. A session is added before it gets messages. It is removed when it has left and its
+ * settlements are durable, or when its time to resume is over.
+ */
+export class SessionRegister {
+  readonly #options: SessionRegisterOptions;
+  /** Sessions whose removal is not applied yet. A session is here once for each removal. */
+  readonly #going: string[] = [];
+  readonly #queue: Telling[] = [];
+  /**
+   * The token epoch that must be in the log before a consumer sees it, or 0 if there is none.
+   * Each reset raises the token epoch. Images from feature level 2 do not store the number of
+   * resets, so replicas can compute different epochs. The log entry raises every replica to this
+   * epoch, so the next leader's epoch is higher.
+   */
+  #untoldEpoch: number;
+  #pausing = false;
+  #ended = false;
+
+  constructor(options: SessionRegisterOptions) {
+    this.#options = options;
+    this.#untoldEpoch = options.state.subscriptions.hasCountedResets ? options.tokenEpoch : 0;
+  }
+
+  /** True if the session and the token epoch are replicated, and no removal is pending. */
+  isKnown(session: string): boolean {
+    if (this.#untoldEpoch > 0) return false;
+    return this.#options.applied.sessions.has(session) && !this.#going.includes(session);
+  }
+
+  /** Adds a session. Resolves with true when that is applied, or false if leadership ends first. */
+  came(session: string): Promise<boolean> {
+    return this.#tell([session], []);
+  }
+
+  /** Removes a session. Resolves like {@link came}. */
+  async gone(session: string): Promise<boolean> {
+    this.#going.push(session);
+    const applied = await this.#tell([], [session]);
+    this.#going.splice(this.#going.indexOf(session), 1);
+    return applied;
+  }
+
+  end(): void {
+    this.#ended = true;
+  }
+
+  #tell(attached: readonly string[], gone: readonly string[]): Promise<boolean> {
+    const { id, generation } = this.#options.applied;
+    const data = encodeSessions({
+      subscription: id,
+      generation,
+      attached,
+      gone,
+      tokenEpoch: this.#untoldEpoch,
+    });
+    return new Promise((resolve) => {
+      const told = (applied: boolean): void => {
+        if (applied) this.#untoldEpoch = 0;
+        resolve(applied);
+      };
+      this.#queue.push({ data, told });
+      this.#propose();
+    });
+  }
+
+  /** Proposes the commands in order, so that a returning session is added after its removal. */
+  #propose(): void {
+    const { shard, clock } = this.#options;
+    while (this.#queue.length > 0 && !this.#pausing) {
+      const [{ data, told }] = this.#queue as [Telling];
+      const result = this.#ended ? NOT_LEADER : shard.propose(data, (fate) => told(fate.type === 'applied'));
+      if (result.type === 'refused' && result.reason !== 'notLeader') {
+        this.#pausing = true;
+        clock.after(RETRY_MILLISECONDS, () => {
+          this.#pausing = false;
+          this.#propose();
+        });
+        return;
+      }
+      this.#queue.shift();
+      if (result.type === 'refused') told(false);
+    }
+  }
+}

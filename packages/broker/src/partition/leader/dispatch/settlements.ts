@@ -1,0 +1,283 @@
+import {
+  type ErrorCode,
+  NACK_BACKOFF,
+  SETTLEMENT_KIND_ACK,
+  SETTLEMENT_KIND_BEGIN,
+  SETTLEMENT_KIND_EXTEND,
+  SETTLEMENT_KIND_NACK,
+  SETTLEMENT_KIND_POSTPONE,
+  SETTLEMENT_KIND_REJECT,
+  SETTLEMENT_KIND_RELEASE,
+} from '@seriatim/protocol';
+import type { CheckedStep } from '../../../contracts/steps.ts';
+import {
+  FLAG_DEAD_LETTERING,
+  FLAG_PARKED,
+  FLAG_POSTPONED,
+  FLAG_SUSPECT,
+} from '../../state/subscription-rows.ts';
+import type { ActiveGroup } from './active-group.ts';
+import type { DispatchContext } from './dispatch-context.ts';
+import type { GroupPositions } from './group-positions.ts';
+import type { GroupQueues } from './group-queues.ts';
+import type { Lease } from './lease.ts';
+import type { LeaseHolder } from './lease-holder.ts';
+import type { UncommittedProgress } from './uncommitted-progress.ts';
+
+/** SKIP in the API's PoisonPolicy. */
+const POLICY_SKIP = 1;
+/** A busy group that is given back gets no priority if this many groups are queued for a read. */
+const RETURNED_BUSY_MAX = 128;
+
+/** One settlement of a consumer. The caller reuses the object, so copy it to keep it. */
+export interface Settlement {
+  number: number;
+  kind: number;
+  tokenEpoch: number;
+  tokenCounter: number;
+  sequence: number;
+  milliseconds: number;
+  groupMessages: number;
+  reason: string;
+  /** Only for an ACK of a subscription with steps. */
+  step: CheckedStep | undefined;
+}
+
+/**
+ * An error code refuses the settlement, and `null` accepts it. `later` means that the caller must
+ * try again when the position of the group has been found.
+ */
+export type SettlementResult = ErrorCode | null | 'later';
+
+export interface SettlementsOptions
+  extends Pick<DispatchContext, 'clock' | 'limits' | 'pool' | 'settings' | 'state' | 'tokenEpoch'> {
+  readonly groups: GroupQueues;
+  readonly positions: GroupPositions;
+  readonly progress: UncommittedProgress;
+  /** Called when the group's head must be sent to the dead-letter topic. */
+  readonly onDeadLetter: (key: number) => void;
+}
+
+/** Applies the settlements of consumers: checks the lease, settles messages, counts failures. */
+export class Settlements {
+  readonly #options: SettlementsOptions;
+
+  constructor(options: SettlementsOptions) {
+    this.#options = options;
+  }
+
+  settle(consumer: LeaseHolder, settlement: Settlement): SettlementResult {
+    const { groups, tokenEpoch } = this.#options;
+    const lease = groups.leases.get(settlement.tokenCounter);
+    const valid = settlement.tokenEpoch === tokenEpoch && lease?.holder === consumer;
+    if (lease === undefined || !valid) return 'LEASE_LOST';
+    if (settlement.groupMessages > 0) lease.group.turnMessages = settlement.groupMessages;
+    switch (settlement.kind) {
+      case SETTLEMENT_KIND_ACK:
+        return this.#ack(lease, settlement);
+      case SETTLEMENT_KIND_NACK:
+      case SETTLEMENT_KIND_REJECT:
+      case SETTLEMENT_KIND_POSTPONE:
+        return this.#stopAtHead(lease.group, settlement);
+      case SETTLEMENT_KIND_EXTEND:
+        groups.renew(lease, settlement.milliseconds);
+        return null;
+      case SETTLEMENT_KIND_BEGIN:
+        return this.#begin(lease);
+      case SETTLEMENT_KIND_RELEASE:
+        if (settlement.sequence > 0) splitTask(lease, settlement.sequence);
+        return this.#release(lease.group);
+      default:
+        return 'INVALID_REQUEST';
+    }
+  }
+
+  /**
+   * Counts a failure of the group's head and ends the lease. Normally the group then waits for
+   * `delay` milliseconds. With `atOnce`, or when the failures reach both `maxDeliveries` and
+   * `failuresMin`, the group is parked instead, or its head goes to the dead-letter topic.
+   */
+  #fail(group: ActiveGroup, reason: string, delay: number, atOnce: boolean, failuresMin = 1): void {
+    const { groups, progress, clock, limits, settings, onDeadLetter } = this.#options;
+    const { maxDeliveries, poisonPolicy } = settings();
+    const { rows } = progress;
+    const { key, lease } = group;
+    groups.leaveToIndex(group);
+    const row = progress.rowOf(key);
+    const failures = rows.failures(row) + 1;
+    rows.details.set(key, { reason: cutText(reason, limits.reasonBytesMax), time: clock.wallTime() });
+    progress.touch(key);
+    if (atOnce || failures >= Math.max(maxDeliveries, failuresMin)) {
+      const flag = poisonPolicy === POLICY_SKIP ? FLAG_DEAD_LETTERING : FLAG_PARKED;
+      rows.setFailures(row, failures, 0);
+      rows.setFlags(row, rows.flags(row) | flag);
+      if (flag === FLAG_DEAD_LETTERING) onDeadLetter(key);
+      else if (lease !== null) groups.tellLost(lease, 'GROUP_PARKED');
+      return;
+    }
+    rows.setFailures(row, failures, delay);
+    if (delay > 0) groups.delays.set(key, clock.now() + delay);
+    else groups.wake(key);
+  }
+
+  /**
+   * Ends a lease whose holder died or hung before it settled the head. Normally the head becomes a
+   * suspect. If the holder was already handling the head as a suspect, the head counts a failure
+   * instead. If that is the head's first failure, the group is neither parked nor dead-lettered,
+   * because another suspect might have been the cause.
+   */
+  abandon({ group, suspect }: Lease, reason: string): void {
+    const { groups, progress } = this.#options;
+    const { key } = group;
+    if (suspect === 'begun') {
+      this.#fail(group, reason, this.#backoff(key), false, 2);
+      return;
+    }
+    groups.leaveToIndex(group);
+    const row = progress.rowOf(key);
+    progress.rows.setFlags(row, progress.rows.flags(row) | FLAG_SUSPECT);
+    progress.touch(key);
+    groups.wake(key);
+  }
+
+  /** Parks a group whatever the poison policy says, because its head is not to blame. */
+  park(group: ActiveGroup, reason: string): void {
+    const { clock, groups, progress } = this.#options;
+    const { key, lease } = group;
+    if (lease !== null) groups.tellLost(lease, 'GROUP_PARKED');
+    groups.leaveToIndex(group);
+    progress.rows.setFlags(progress.rowOf(key), progress.rows.flagsOf(key) | FLAG_PARKED);
+    progress.rows.details.set(key, { reason, time: clock.wallTime() });
+    progress.touch(key);
+  }
+
+  /**
+   * Frees a group that its holder gave back. Normally the group goes ahead of other waiting groups,
+   * and keeps the length of its turn. It loses both if its head is a suspect, or if the group is
+   * busy and at least {@link RETURNED_BUSY_MAX} groups are queued for a read.
+   */
+  #release(group: ActiveGroup): null {
+    const { groups, progress } = this.#options;
+    const { key } = group;
+    groups.leaveToIndex(group);
+    // A suspect is read only when a consumer takes it.
+    const isSuspect = (progress.rows.flagsOf(key) & FLAG_SUSPECT) !== 0;
+    // When many busy groups wait, they are read faster in the normal queue, where they share reads.
+    const waits = groups.toRead.length >= RETURNED_BUSY_MAX && !groups.isQuiet(group);
+    const again = isSuspect || (waits && group.singleMessages === 0) ? null : groups.createFromRow(key);
+    if (again !== null) {
+      again.hadTurn = group.hadTurn;
+      again.turnMessages = group.turnMessages;
+      again.singleMessages = group.singleMessages;
+      again.returned = true;
+    }
+    groups.wake(key);
+    return null;
+  }
+
+  #begin(lease: Lease): null {
+    const { group, holder, counter: tokenCounter } = lease;
+    const { state, tokenEpoch } = this.#options;
+    if (lease.suspect === 'given') lease.suspect = 'begun';
+    const name = state.nameOf(group.key);
+    holder.event({ type: 'begun', group: name, routeEpoch: group.routeEpoch, tokenEpoch, tokenCounter });
+    return null;
+  }
+
+  #ack(lease: Lease, { sequence, step }: Settlement): SettlementResult {
+    const { clock, groups, positions } = this.#options;
+    const { group } = lease;
+    // Already settled: the ACK was repeated after a resume, or a later ACK arrived first.
+    if (group.settled >= 0 && sequence <= group.settled) return null;
+    if (!group.located) return 'later';
+    if (sequence > group.lastFound) return 'SETTLEMENT_OUT_OF_ORDER';
+    if (step !== undefined && !this.#takeStep(lease, step)) return 'LEASE_LOST';
+    positions.settleTo(group, sequence);
+    if (group.inFlightMessages === 0) {
+      groups.free(group);
+    } else {
+      lease.progressAt = clock.now();
+      groups.renew(lease);
+      positions.clearBehind(group);
+      groups.offer(group);
+    }
+    return null;
+  }
+
+  /** Accepts the effects of a step. Otherwise ends the lease, and returns false. */
+  #takeStep(lease: Lease, { firstSequence, checksum, stored, sends, problem }: CheckedStep): boolean {
+    const { groups, pool, progress } = this.#options;
+    const { group } = lease;
+    const { key } = group;
+    // False if the holder's previous step was refused or lost.
+    const beginsAtHead = firstSequence === pool.sequence[group.inFlight.first];
+    // False if another consumer has committed the previous step, with another result.
+    const knowsState = checksum === progress.effects.checksumOf(key);
+    if (!progress.takesEffects) progress.flushAll();
+    if (!beginsAtHead || !knowsState || !progress.takesEffects) {
+      groups.tellLost(lease, 'LEASE_EXPIRED');
+      this.#release(group);
+      return false;
+    }
+    const needsGroup = key === 0 && (Boolean(stored?.length) || sends.some(({ isTimers }) => isTimers));
+    if (problem === '' && !needsGroup) {
+      progress.effects.add(key, stored, sends);
+      return true;
+    }
+    const reason = `invalid step: ${problem || 'messages without a group have no state and no timers'}`;
+    groups.releaseLease(group);
+    this.#fail(group, reason, this.#backoff(key), false);
+    const code = (progress.rows.flagsOf(key) & FLAG_PARKED) === 0 ? 'LEASE_EXPIRED' : 'GROUP_PARKED';
+    groups.tellLost(lease, code, { stepProblem: reason, firstSequence });
+    return false;
+  }
+
+  #stopAtHead(group: ActiveGroup, settlement: Settlement): SettlementResult {
+    if (!group.located) return 'later';
+    const head = group.inFlightMessages === 0 ? -1 : this.#options.pool.sequence[group.inFlight.first];
+    if (settlement.sequence !== head) return 'SETTLEMENT_OUT_OF_ORDER';
+    if (settlement.kind === SETTLEMENT_KIND_POSTPONE) return this.#postpone(group, settlement);
+    const delay =
+      settlement.milliseconds === NACK_BACKOFF ? this.#backoff(group.key) : settlement.milliseconds;
+    this.#fail(group, settlement.reason, delay, settlement.kind === SETTLEMENT_KIND_REJECT);
+    return null;
+  }
+
+  /** Ends the lease and delays the group. Its holder has survived the head, so it is no suspect. */
+  #postpone(group: ActiveGroup, { milliseconds, reason }: Settlement): null {
+    const { groups, progress, clock, limits } = this.#options;
+    const { rows } = progress;
+    const { key } = group;
+    groups.leaveToIndex(group);
+    const row = progress.rowOf(key);
+    rows.setFlags(row, (rows.flags(row) & ~FLAG_SUSPECT) | FLAG_POSTPONED);
+    rows.setFailures(row, rows.failures(row), milliseconds);
+    rows.details.set(key, { reason: cutText(reason, limits.reasonBytesMax), time: clock.wallTime() });
+    progress.touch(key);
+    groups.delays.set(key, clock.now() + milliseconds);
+    return null;
+  }
+
+  /** The delay before the next delivery, in milliseconds. It doubles with each failure. */
+  #backoff(key: number): number {
+    const { progress, settings } = this.#options;
+    const { backoffMilliseconds, backoffMaxMilliseconds } = settings();
+    const row = progress.rows.find(key);
+    const failures = row < 0 ? 0 : progress.rows.failures(row);
+    return Math.min(backoffMaxMilliseconds, backoffMilliseconds * 2 ** Math.min(failures, 40));
+  }
+}
+
+/** Makes the messages of a failed task come one by one. `last` is its last sequence. */
+function splitTask({ group, holder }: Lease, last: number): void {
+  group.singleMessages = Math.max(1, Math.min(last - group.settled, holder.sink.taskMessages ?? 0));
+}
+
+/** Truncates the text to at most `bytesMax` bytes of UTF-8, without splitting a character. */
+function cutText(text: string, bytesMax: number): string {
+  const bytes = Buffer.from(text, 'utf8');
+  if (bytes.length <= bytesMax) return text;
+  let end = bytesMax;
+  while (end > 0 && ((bytes[end] as number) & 0xc0) === 0x80) end--;
+  return bytes.toString('utf8', 0, end);
+}

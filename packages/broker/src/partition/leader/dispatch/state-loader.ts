@@ -1,0 +1,141 @@
+import { RefusalError } from '@seriatim/protocol';
+import { pause } from '../../../runtime/deadline.ts';
+import { NO_STATE } from '../../state/steps/step-command.ts';
+import { ANSWER_MILLISECONDS } from '../moves/ask-remainders.ts';
+import { committedState, type MovedStatesOptions, mayBeElsewhere } from '../steps/moved-states.ts';
+import { asRefusal, stateIn } from '../steps/step-entries.ts';
+import type { DispatchContext } from './dispatch-context.ts';
+import type { GroupPositions } from './group-positions.ts';
+import type { GroupQueues } from './group-queues.ts';
+import type { Settlements } from './settlements.ts';
+import type { UncommittedProgress } from './uncommitted-progress.ts';
+
+/** Entries that are read together, and stay in memory until their groups are delivered. */
+const READS_AT_ONCE = 16;
+/** Moved groups whose states are fetched at the same time. Other groups wait in a queue. */
+const FETCHES_AT_ONCE = 32;
+const RETRY_MILLISECONDS = 200;
+
+export interface StateLoaderOptions extends MovedStatesOptions, Pick<DispatchContext, 'applied' | 'clock'> {
+  readonly groups: GroupQueues;
+  readonly positions: GroupPositions;
+  readonly progress: UncommittedProgress;
+  readonly settlements: Pick<Settlements, 'park'>;
+  /** Makes the dispatcher look for work. */
+  readonly wake: () => void;
+}
+
+/** Gets the states of the groups whose turn has come: from the log, or from their earlier stays. */
+export class StateLoader {
+  readonly #options: StateLoaderOptions;
+  /** The keys that wait for each entry. */
+  readonly #toRead = new Map<number, Set<number>>();
+  /** The entries of the last reads, and the keys that waited for them. */
+  readonly #read = new Map<number, Uint8Array>();
+  #readFor: number[] = [];
+  #reads = 0;
+  readonly #toFetch: number[] = [];
+  #fetches = 0;
+  /** Keys that wait for another partition or for a retry, which can take long. */
+  readonly #delayed = new Set<number>();
+  #ended = false;
+
+  constructor(options: StateLoaderOptions) {
+    this.#options = options;
+  }
+
+  /** Undefined: the state is not in memory. The group is then offered again after {@link load}. */
+  stateOf(key: number): Uint8Array | undefined {
+    const { applied, entries, progress, state } = this.#options;
+    const uncommitted = progress.effects.stateOf(key);
+    if (uncommitted !== undefined || this.#delayed.has(key)) return uncommitted;
+    if (mayBeElsewhere(state, applied.id, key - 1)) {
+      this.#delayed.add(key);
+      this.#toFetch.push(key);
+      return undefined;
+    }
+    const pointer = state.steps.pointer(applied.id, key - 1);
+    if (!pointer?.length) return NO_STATE;
+    const entry = entries.cached(pointer.index) ?? this.#read.get(pointer.index);
+    if (entry !== undefined) return stateIn(entry, pointer);
+    this.#toRead.set(pointer.index, (this.#toRead.get(pointer.index) ?? new Set<number>()).add(key));
+    return undefined;
+  }
+
+  isDelayed(key: number): boolean {
+    return this.#delayed.has(key);
+  }
+
+  /** Starts the next reads and fetches. Call it after each round of deliveries. */
+  load(): void {
+    for (const key of this.#toFetch.splice(0, FETCHES_AT_ONCE - this.#fetches)) void this.#fetch(key);
+    const isReady = (key: number): boolean => {
+      const group = this.#options.groups.active.get(key);
+      return group?.queued === true && group.returned;
+    };
+    if (this.#reads > 0 || this.#toRead.size === 0 || this.#readFor.some(isReady)) return;
+    this.#read.clear();
+    this.#readFor = [];
+    for (const [index, keys] of this.#toRead) {
+      if (this.#reads === READS_AT_ONCE) return;
+      void this.#readEntry(index, keys);
+    }
+  }
+
+  end(): void {
+    this.#ended = true;
+  }
+
+  async #readEntry(index: number, keys: ReadonlySet<number>): Promise<void> {
+    const { applied, entries, state } = this.#options;
+    this.#reads++;
+    const entry = await entries.read(index).catch(asRefusal);
+    this.#reads--;
+    this.#toRead.delete(index);
+    if (!(entry instanceof RefusalError)) this.#read.set(index, entry);
+    for (const key of keys) {
+      this.#readFor.push(key);
+      const isThere = state.steps.pointer(applied.id, key - 1)?.index === index;
+      void this.#finish(key, entry instanceof RefusalError && isThere ? entry : null);
+    }
+  }
+
+  /** Makes the state of another stay the group's own. Its next command stores that value here. */
+  async #fetch(key: number): Promise<void> {
+    const { applied, clock, groups, positions, progress } = this.#options;
+    const group = groups.active.get(key);
+    const deadline = clock.now() + ANSWER_MILLISECONDS;
+    // EarlierPartitions has waited for the sends of earlier stays, but not of later ones.
+    const question = { subscription: applied.id, afterSends: this.#options.state.former.has(key - 1) };
+    this.#fetches++;
+    const stored =
+      group && (await committedState(this.#options, key - 1, question, deadline).catch(asRefusal));
+    this.#fetches--;
+    const isWanted =
+      group !== undefined && groups.active.get(key) === group && progress.effects.checksumOf(key) < 0;
+    if (isWanted && stored !== undefined && !(stored instanceof RefusalError)) {
+      progress.effects.add(key, stored, []);
+      positions.writeRow(group, false);
+    }
+    await this.#finish(key, isWanted && stored instanceof RefusalError ? stored : null);
+  }
+
+  async #finish(key: number, failure: RefusalError | null): Promise<void> {
+    const { clock, groups, settlements, wake } = this.#options;
+    const isLost = failure?.code === 'RECORDS_DAMAGED';
+    if (failure !== null && !isLost && !this.#ended) {
+      this.#delayed.add(key);
+      wake();
+      await pause(clock, RETRY_MILLISECONDS);
+    }
+    this.#delayed.delete(key);
+    if (this.#ended) return;
+    const group = groups.active.get(key);
+    // The group's turn had come, so it goes ahead of the others.
+    if (group?.lease === null) group.returned = true;
+    if (isLost && group?.inFlightMessages === 0)
+      settlements.park(group, "RECORDS_DAMAGED: no replica can read the group's state; set it, then retry");
+    else groups.offerAgain(key);
+    wake();
+  }
+}

@@ -1,0 +1,473 @@
+import type { Clock } from '@seriatim/multiraft';
+import { RefusalError } from '@seriatim/protocol';
+import type {
+  ConsumerEvent,
+  ConsumerIdentity,
+  ConsumerSink,
+  Departure,
+  ResumedLease,
+} from '../../../contracts/consume.ts';
+import type { SubscriptionView } from '../../../contracts/subscription.ts';
+import type { LogReader } from '../../read/log-reader.ts';
+import type { PartitionState } from '../../state/partition-state.ts';
+import type { Totals } from '../../state/subscription-command.ts';
+import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
+import { FLAG_BEHIND, FLAG_PAUSED, FLAG_REPLACED, type Row } from '../../state/subscription-rows.ts';
+import type { ActiveGroup } from './active-group.ts';
+import { OffsetWindow } from './collections/offset-window.ts';
+import { RunPool } from './collections/run-pool.ts';
+import { ConsumerAttachment } from './consumer-attachment.ts';
+import { DeadLetterSender } from './dead-letter-sender.ts';
+import type { DispatchContext } from './dispatch-context.ts';
+import { EarlierPartitions } from './earlier-partitions.ts';
+import { GroupIntake } from './group-intake.ts';
+import { GroupPositions } from './group-positions.ts';
+import { GroupQueues } from './group-queues.ts';
+import { KeptRuns } from './kept-runs.ts';
+import type { Lease } from './lease.ts';
+import { LeaseRecovery, lostLease } from './lease-recovery.ts';
+import { RecordScan } from './record-scan.ts';
+import { SessionRegister } from './session-register.ts';
+import { Settlements } from './settlements.ts';
+import { StateLoader } from './state-loader.ts';
+import { admitLater, noteInHand } from './suspects.ts';
+import { Turns } from './turns.ts';
+import { UncommittedProgress } from './uncommitted-progress.ts';
+
+/** After this many rounds of reading and delivering, a pump lets other events be handled. */
+const ROUNDS_MAX = 8;
+/** Timers can fire early, by less than this many milliseconds. */
+const TIMER_SLACK = 1;
+
+/** What an operator's command changes besides the group's row. */
+export interface OperatorCommand {
+  /** True if the command rewound the group, which ends the group's lease. */
+  readonly rewound: boolean;
+  /** The message to deliver in place of the head. Empty if there is no replacement. */
+  readonly replacement: Uint8Array;
+  readonly totals: Totals;
+}
+
+/**
+ * Serves one subscription at its partition's leader, during one term and one generation. It
+ * attaches consumers, delivers messages and takes settlements. {@link wake} schedules the work, and
+ * one synchronous pump does the work when the event loop is free.
+ *
+ * ```
+ * log ─▶ RecordScan ─▶ GroupIntake ─▶ GroupQueues ─▶ Turns ───▶ consumer
+ *                                                                  ▼
+ * Raft ◀─ UncommittedProgress ◀─ GroupPositions ◀─ Settlements ◀─ ConsumerAttachment
+ * ```
+ *
+ * LeaseRecovery and EarlierPartitions hold groups back. DeadLetterSender settles heads that failed
+ * too often, and SessionRegister replicates which consumers are attached. KeptRuns lets groups that
+ * are behind share reads. The constructor connects these parts. Of the parts, only
+ * ConsumerAttachment knows the dispatcher.
+ *
+ * A group is identified by its key: its number + 1, or 0 for all messages without a group.
+ * Other terms in this folder:
+ * - row: The stored state of one group in the subscription: its position, flags and failures.
+ * - floor: The offset below which all messages are settled, except in groups that are behind.
+ * - scan: The single pass over the log that reads for all groups. It starts at the floor.
+ * - behind: The floor does not wait for such a group. The group's row has its position.
+ * - open: A record that the floor waits for: scanned, unsettled, and its group is not behind.
+ * - turn: The messages that a group delivers under one lease, before it queues again.
+ * - quiet: A group with few unsettled messages that has had no turn since it was last empty.
+ * - busy: A group that is not quiet. Quiet groups are delivered before busy groups.
+ * - reserve: Credit that a consumer keeps for quiet groups, and that busy groups cannot use.
+ * - generation: A subscription's life from one reset to the next. A reset ends all leases.
+ * - session: The id of one consumer. It stays the same when the consumer reconnects.
+ * - token epoch: The first part of a lease's token. It rises with each term and each reset.
+ * - probe: A write of a dead letter that stores nothing, and only tests the letter's sequence.
+ */
+export class SubscriptionDispatcher {
+  readonly clock: Clock;
+  readonly state: PartitionState;
+  readonly log: LogReader;
+  readonly sleeping: DispatchContext['sleeping'];
+  // DispatchContext describes the next four fields.
+  readonly applied: SubscriptionProgress;
+  readonly tokenEpoch: number;
+  readonly settings: () => SubscriptionView;
+  readonly isSealed: () => boolean;
+  readonly window: OffsetWindow;
+  readonly pool: RunPool = new RunPool();
+  readonly groups: GroupQueues;
+  readonly kept: KeptRuns;
+  readonly progress: UncommittedProgress;
+  readonly recovery: LeaseRecovery;
+  readonly earlier: EarlierPartitions;
+  readonly settlements: Settlements;
+  readonly letters: DeadLetterSender;
+  readonly #context: DispatchContext;
+  readonly #positions: GroupPositions;
+  readonly #scan: RecordScan;
+  readonly #turns: Turns;
+  /** Null for a subscription without steps. */
+  readonly #states: StateLoader | null;
+  readonly #sessions: SessionRegister;
+  #consumers: ConsumerAttachment[] = [];
+  /** Consumers that left and wait until their settlements are durable. */
+  readonly #leaving = new Set<ConsumerAttachment>();
+  #pumpScheduled = false;
+  #confirming = false;
+  #timerAt = Number.POSITIVE_INFINITY;
+  #cancelTimer: () => void = () => {};
+  #ended = false;
+
+  constructor(options: Omit<DispatchContext, 'pool' | 'window'>) {
+    this.clock = options.clock;
+    this.state = options.state;
+    this.log = options.log;
+    this.sleeping = options.sleeping;
+    this.applied = options.applied;
+    this.tokenEpoch = options.tokenEpoch;
+    this.settings = options.settings;
+    this.isSealed = options.isSealed;
+    // If the floor is below the low watermark, the scan first counts the removed records.
+    this.window = new OffsetWindow(options.applied.floor);
+    const context = { ...options, pool: this.pool, window: this.window };
+    const onApplied = (): void => {
+      this.letters.writeNext();
+      if (this.#states !== null) this.wake();
+    };
+    const progress = new UncommittedProgress({ ...context, onApplied });
+    const positions = new GroupPositions({ ...context, progress });
+    const heldBack = (group: ActiveGroup) =>
+      this.recovery.holdsBack(group) || this.earlier.holdsBack(group.key);
+    const groups = new GroupQueues({ ...context, progress, positions, heldBack });
+    this.#context = context;
+    this.progress = progress;
+    this.#positions = positions;
+    this.groups = groups;
+
+    const shared = { ...context, progress, positions, groups };
+    const wake = (): void => this.wake();
+    const onLost = (from: number, to: number): void => {
+      // The groups of removed records are unknown. So each sequence in the event is an offset plus
+      // 1.
+      const gap = { group: '', routeEpoch: 0, firstSequence: from + 1, lastSequence: to };
+      for (const consumer of this.#consumers) consumer.event({ type: 'fell-behind', ...gap });
+    };
+    const kept = new KeptRuns({ ...shared, onFree: wake });
+    this.kept = kept;
+    this.#scan = new RecordScan({ ...shared, kept, intake: new GroupIntake(shared), onRead: wake, onLost });
+    this.settlements = new Settlements({ ...shared, onDeadLetter: (key) => this.letters.add(key) });
+    this.#states = options.settings().steps
+      ? new StateLoader({ ...shared, settlements: this.settlements, wake })
+      : null;
+    this.#turns = new Turns({ ...shared, states: this.#states });
+    this.#sessions = new SessionRegister(context);
+    this.recovery = new LeaseRecovery({
+      ...shared,
+      abandon: (lease) => this.settlements.abandon(lease, 'the consumer did not resume its lease'),
+      isAttached: (session) => this.#isAttached(session),
+      onGone: (session) => {
+        if (!this.#isAttached(session)) void this.#sessions.gone(session);
+      },
+      onFreed: wake,
+    });
+    this.earlier = new EarlierPartitions({ ...context, groups, onPassed: wake });
+    const onContinued = (key: number): void => {
+      groups.wake(key);
+      this.wake();
+    };
+    this.letters = new DeadLetterSender({ ...context, kept, progress, onContinued });
+  }
+
+  /** True after leadership has ended, or a new generation has begun. */
+  get ended(): boolean {
+    return this.#ended;
+  }
+
+  /**
+   * Counts the unsettled and the lost messages. `lost` includes removed messages that the scan has
+   * not counted yet: the scan does not advance while no consumer is attached.
+   */
+  get totals(): { readonly unsettled: number; readonly lost: number } {
+    const { lowWatermark, nextOffset } = this.state;
+    // A step counts when its state can be read, and its emits count as unsent.
+    const { done, lost } = this.#states === null ? this.progress : this.applied;
+    const uncounted = Math.max(0, lowWatermark - done);
+    return { unsettled: Math.max(0, nextOffset - done - uncounted), lost: lost + uncounted };
+  }
+
+  get consumers(): readonly ConsumerAttachment[] {
+    return this.#consumers;
+  }
+
+  /** True while a consumer waits for the answer to a settlement that was handled. */
+  get owesAnswers(): boolean {
+    return this.#leaving.size > 0 || this.#consumers.some(({ owesAnswers }) => owesAnswers);
+  }
+
+  /** Attaches a consumer; see PartitionDispatch.attach. The caller has confirmed the term. */
+  async attach(
+    identity: ConsumerIdentity,
+    sink: ConsumerSink,
+    resumed: readonly ResumedLease[] | null,
+    replaced: (reason: RefusalError) => void,
+    isPartial: boolean,
+  ): Promise<ConsumerAttachment> {
+    const { clock, limits, applied } = this.#context;
+    const { session } = identity;
+    this.#replace(session);
+    const max = limits.consumersMax;
+    if (this.#consumers.length + this.recovery.awaited >= max && !applied.sessions.has(session)) {
+      const message = `the subscription has ${max} consumers in this partition, which is the limit; close some`;
+      throw new RefusalError('TOO_MANY_CONSUMERS', message);
+    }
+    const consumer = new ConsumerAttachment(this.#context, this, identity, sink, replaced);
+    this.#consumers.push(consumer);
+    const named = resumed ?? [];
+    const events = named.map((lease) => this.recovery.resume(consumer, lease));
+    if (resumed !== null && !isPartial) this.recovery.settled(session);
+    await this.#register(consumer);
+    // Leadership might have ended right after the session's entry was applied.
+    if (this.#ended) throw attachingLost();
+    consumer.becomeAttached();
+    clock.soon(() => this.#begin(consumer, named, events));
+    return consumer;
+  }
+
+  /** Call it after handling settlements. The consumer is answered when they are durable. */
+  handled(consumer: ConsumerAttachment): void {
+    this.progress.answerLater(consumer);
+    this.wake();
+  }
+
+  /** Removes a consumer. Resolves with true when all its settlements are durable. */
+  async detach(consumer: ConsumerAttachment, how: Departure): Promise<boolean> {
+    const { session } = consumer.identity;
+    this.#consumers = this.#consumers.filter((other) => other !== consumer);
+    if (this.#ended) return false;
+    if (how !== 'clean') {
+      this.recovery.await(consumer, how === 'broken');
+      this.wake();
+      return false;
+    }
+    this.recovery.settled(session);
+    this.progress.flush();
+    this.#leaving.add(consumer);
+    const durable = await consumer.whenAnswered();
+    this.#leaving.delete(consumer);
+    return !durable || this.#isAttached(session) ? durable : this.#sessions.gone(session);
+  }
+
+  /** Schedules a pump, which starts after the pending events have been handled. */
+  wake(): void {
+    if (this.#pumpScheduled || this.#ended) return;
+    this.#pumpScheduled = true;
+    this.clock.soon(() => {
+      this.#pumpScheduled = false;
+      this.#pump();
+    });
+  }
+
+  /** Call it when the term or generation ends. The caller must inform the returned consumers. */
+  end(): readonly ConsumerAttachment[] {
+    this.#ended = true;
+    this.#cancelTimer();
+    this.#scan.end();
+    this.kept.end();
+    this.recovery.end();
+    this.earlier.end();
+    this.#states?.end();
+    this.progress.end();
+    this.#sessions.end();
+    this.letters.end();
+    for (const consumer of this.#leaving) consumer.forsake();
+    return this.#consumers;
+  }
+
+  /** Takes over the active consumers of the previous generation. */
+  adopt(consumers: readonly ConsumerAttachment[]): void {
+    for (const consumer of consumers) consumer.dispatcher = this;
+    this.#consumers = [...consumers];
+    for (const { identity } of consumers) this.recovery.settled(identity.session);
+    this.wake();
+  }
+
+  /** Updates the group after an operator's command was proposed. `row` is the group's new row. */
+  takeRow(key: number, row: Row, { rewound, replacement, totals }: OperatorCommand): void {
+    const { groups, progress } = this;
+    const group = groups.active.get(key);
+    const lease = group?.lease ?? null;
+    const isPaused = (row.flags & FLAG_PAUSED) !== 0;
+    if (rewound) groups.delays.cancel(key);
+    // A paused group is not read, so it cannot find the messages of a resumed lease.
+    const isOver = rewound || (isPaused && group?.located === false);
+    if (lease !== null && isOver) groups.tellLost(lease, rewound ? 'GROUP_REWOUND' : 'LEASE_EXPIRED');
+    if (group !== undefined && (lease === null || isOver)) {
+      groups.leaveToIndex(group);
+    } else if (group !== undefined && (row.flags & FLAG_BEHIND) !== 0) {
+      // The holder can still settle its messages. The rest is read when the group is unblocked.
+      this.#positions.markBehind(group);
+      groups.dropReadAhead(group);
+      // This makes the scan ignore the result of a read that is in progress.
+      group.readAgainFrom(group.readFrom);
+    }
+    if (lease !== null) lease.paused = isPaused;
+    progress.told(key, row, totals);
+    if (replacement.length > 0) progress.rows.replacements.set(key, replacement);
+    else if ((row.flags & FLAG_REPLACED) === 0) progress.rows.replacements.delete(key);
+    groups.wake(key);
+    this.wake();
+  }
+
+  #pump(): void {
+    const { shard, delivers } = this.#context;
+    if (this.#ended) return;
+    if (this.#consumers.length > 0 && delivers() && this.progress.takesEffects) {
+      if (!shard.leadsForSure()) this.#confirm();
+      else this.#work();
+    } else {
+      // Nothing is read now, but a deferred settlement can be refused if its lease has ended.
+      this.#retryDeferred();
+      this.#context.reviewHandOver();
+    }
+    this.#arm();
+  }
+
+  /** Asks a quorum whether this replica still leads, and delivers only after the answer. */
+  #confirm(): void {
+    if (this.#confirming) return;
+    this.#confirming = true;
+    this.#context.shard.read((confirmed) => {
+      this.#confirming = false;
+      if (!confirmed || this.#ended) return;
+      if (this.#context.delivers()) this.#work();
+      this.#arm();
+    });
+  }
+
+  #work(): void {
+    let rounds = 0;
+    this.#scan.serve(this.#consumers);
+    for (; rounds < ROUNDS_MAX; rounds++) {
+      const scanned = this.#scan.step();
+      const read = this.#scan.readGroups();
+      const delivered = this.#turns.round(this.#consumers);
+      // A delivery can queue another read of a group that is behind, so check the queue again.
+      if (!scanned && !read && !delivered && !this.#scan.canReadGroups && !this.#shrinkReadAhead()) break;
+    }
+    if (rounds === ROUNDS_MAX) this.wake();
+    this.#states?.load();
+    this.#retryDeferred();
+  }
+
+  #retryDeferred(): void {
+    for (const consumer of this.#consumers) if (consumer.hasDeferred) consumer.retryDeferred();
+  }
+
+  /**
+   * If the read-ahead is full, drops the messages in it that nobody can take now. They are read
+   * again later.
+   */
+  #shrinkReadAhead(): boolean {
+    const { groups } = this;
+    if (groups.readAheadBytes < this.#context.limits.readAheadBytesMax) return false;
+    if (!this.#consumers.some((consumer) => consumer.hasCredit)) return false;
+    const before = groups.readAheadBytes;
+    for (const group of groups.active.values()) {
+      const isHeld = group.lease !== null;
+      const waits = this.recovery.waitsUntil(group.key) > 0 || this.earlier.waits(group.key);
+      if (isHeld || waits || this.#states?.isDelayed(group.key)) groups.dropReadAhead(group);
+      if (isHeld) groups.readOn(group);
+    }
+    return groups.readAheadBytes < before;
+  }
+
+  /**
+   * Tells the consumer which of its leases it has resumed, and then starts deliveries. A lease that
+   * another consumer has taken since the call to attach is reported as lost.
+   */
+  #begin(
+    consumer: ConsumerAttachment,
+    resumed: readonly ResumedLease[],
+    events: readonly ConsumerEvent[],
+  ): void {
+    if (this.#ended || !this.#consumers.includes(consumer)) return;
+    events.forEach((event, at) => {
+      const named = resumed[at];
+      const taken = event.type === 'held' && this.groups.leases.get(event.tokenCounter)?.holder !== consumer;
+      consumer.sink.event(taken && named !== undefined ? lostLease(named, 'LEASE_TAKEN') : event);
+    });
+    consumer.activate();
+    const wait = admitLater(consumer, this.#context.partition, this.clock.now());
+    // When the timer fires, the consumer might belong to the dispatcher of a later generation.
+    if (wait > 0) this.clock.after(wait, () => consumer.dispatcher.wake());
+    this.wake();
+  }
+
+  /** Closes the session's earlier attachment, if there is one. Its leases can be resumed. */
+  #replace(session: string): void {
+    const before = this.#consumers.find(({ identity }) => identity.session === session);
+    if (before === undefined) return;
+    before.close();
+    this.#consumers = this.#consumers.filter((other) => other !== before);
+    this.recovery.await(before, true);
+    const reason = new RefusalError(
+      'SESSION_REPLACED',
+      `a newer stream of session ${session} replaced this one`,
+    );
+    this.clock.soon(() => before.replaced(reason));
+  }
+
+  /** Adds the consumer's session to the replicated list. Rejects if leadership ends first. */
+  async #register(consumer: ConsumerAttachment): Promise<void> {
+    const { session } = consumer.identity;
+    if (this.#sessions.isKnown(session) || (await this.#sessions.came(session))) return;
+    this.#consumers = this.#consumers.filter((other) => other !== consumer);
+    throw attachingLost();
+  }
+
+  /** Sets the dispatcher's only timer to the next end of a lease or of a delay. */
+  #arm(): void {
+    if (this.#ended || this.isSealed()) return;
+    const next = Math.min(this.groups.deadlines.nextDeadline, this.groups.delays.nextTime);
+    if (next >= this.#timerAt) return;
+    this.#cancelTimer();
+    this.#timerAt = next;
+    this.#cancelTimer = this.clock.after(Math.max(0, next - this.clock.now()), () => {
+      this.#timerAt = Number.POSITIVE_INFINITY;
+      this.#due();
+    });
+  }
+
+  #due(): void {
+    // An extension might be among the settlements that wait. The next pump sets the timer again.
+    if (this.isSealed()) return;
+    // Settlements that have waited for a failed hand-over came in time.
+    this.#retryDeferred();
+    const { groups } = this;
+    const now = this.clock.now() + TIMER_SLACK;
+    const due = groups.deadlines.takeDue(now);
+    for (const { holder } of due) noteInHand(holder);
+    for (const lease of due) this.#expire(lease);
+    for (let key = groups.delays.takeDue(now); key >= 0; key = groups.delays.takeDue(now)) groups.wake(key);
+    this.wake();
+    this.#arm();
+  }
+
+  #expire(lease: Lease): void {
+    const { group, holder } = lease;
+    if (group.inFlightMessages > 0) {
+      this.groups.tellLost(lease, 'LEASE_EXPIRED');
+      holder.stalled = true;
+      this.settlements.abandon(lease, 'the lease ended before the message was settled');
+    } else {
+      this.groups.leaveToIndex(group);
+      this.groups.wake(group.key);
+    }
+  }
+
+  #isAttached(session: string): boolean {
+    return this.#consumers.some(({ identity }) => identity.session === session);
+  }
+}
+
+/** Refuses a consumer whose dispatcher ended before the consumer was attached. */
+function attachingLost(): RefusalError {
+  return new RefusalError('NOT_LEADER', 'leadership was lost while the consumer was being attached');
+}

@@ -1,0 +1,187 @@
+import type { ActiveGroup } from './active-group.ts';
+import { DeliveryBuilder } from './delivery-builder.ts';
+import type { DispatchContext } from './dispatch-context.ts';
+import type { GroupQueues } from './group-queues.ts';
+import type { Lease } from './lease.ts';
+import type { LeaseHolder } from './lease-holder.ts';
+import type { StateLoader } from './state-loader.ts';
+import type { UncommittedProgress } from './uncommitted-progress.ts';
+
+/** A newly leased group gets at most 1/16 of a consumer's credit, but at least one message. */
+const GROUPS_TOGETHER = 16;
+/** A delivery of tasks may be so many times larger than others, because its end cuts a task. */
+const TASK_DELIVERY_TIMES = 4;
+/**
+ * A consumer's reserve is not used if another consumer is likely to be free much sooner. The
+ * longest accepted wait is BUSIER_TIMES times the shortest wait, plus BUSIER_MILLISECONDS.
+ */
+const BUSIER_TIMES = 2;
+const BUSIER_MILLISECONDS = 50;
+
+export interface TurnsOptions
+  extends Pick<DispatchContext, 'applied' | 'limits' | 'pool' | 'settings' | 'tokenEpoch'> {
+  readonly groups: GroupQueues;
+  readonly progress: UncommittedProgress;
+  /** Null for a subscription without steps. */
+  readonly states: Pick<StateLoader, 'stateOf'> | null;
+}
+
+/** Delivers to each consumer with credit: ready groups, and more of the groups that it holds. */
+export class Turns {
+  readonly #options: TurnsOptions;
+  readonly #groups: GroupQueues;
+  readonly #builder = new DeliveryBuilder();
+  /** Selects the consumer that is served next, round-robin. */
+  #next = 0;
+
+  constructor(options: TurnsOptions) {
+    this.#options = options;
+    this.#groups = options.groups;
+  }
+
+  /**
+   * Serves the consumers once. They share the ready groups evenly, but a quick consumer can get
+   * more (see Pace). Returns false if nothing was delivered.
+   */
+  round(consumers: readonly LeaseHolder[]): boolean {
+    const { ready, suspects, wanting } = this.#groups;
+    let delivered = false;
+    if (ready.length + suspects.length > 0) {
+      let willing = 0;
+      for (const consumer of consumers) if (consumer.hasCredit) willing++;
+      const share = Math.ceil(ready.length / Math.max(1, willing));
+      const suspectsShare = Math.ceil(suspects.length / Math.max(1, willing));
+      for (let left = consumers.length; left > 0 && ready.length + suspects.length > 0; left--) {
+        const consumer = consumers[this.#next++ % consumers.length];
+        if (consumer?.hasCredit !== true) continue;
+        this.#groups.grantSuspects(consumer, suspectsShare);
+        if (this.#deliver(consumer, Math.max(share, consumer.pace.groups))) delivered = true;
+      }
+    }
+    for (const consumer of wanting) {
+      if (consumer.more.length === 0 || consumer.left) wanting.delete(consumer);
+      else if (consumer.hasCredit && this.#deliver(consumer, 0)) delivered = true;
+    }
+    return this.#useReserves(consumers) || delivered;
+  }
+
+  /**
+   * Delivers quiet groups on the consumers' reserves, if no consumer has other credit. The consumer
+   * with the shortest expected wait comes first. Consumers with a much longer wait get nothing.
+   */
+  #useReserves(consumers: readonly LeaseHolder[]): boolean {
+    const { ready } = this.#groups;
+    if (ready.quietLength === 0 || consumers.some((consumer) => consumer.hasCredit)) return false;
+    if (!consumers.some((consumer) => consumer.hasReserve)) return false;
+    const busy = consumers.map((consumer) => ({ consumer, milliseconds: consumer.busyMilliseconds }));
+    busy.sort((a, b) => a.milliseconds - b.milliseconds);
+    const most = (busy[0]?.milliseconds ?? 0) * BUSIER_TIMES + BUSIER_MILLISECONDS;
+    let delivered = false;
+    for (const { consumer, milliseconds } of busy) {
+      while (milliseconds <= most && consumer.hasReserve && ready.quietLength > 0) {
+        this.#builder.begin(1, 1);
+        if (this.#lease(ready.shift(true), consumer, 1)) this.#builder.markQuiet();
+        if (this.#send(consumer)) delivered = true;
+      }
+    }
+    return delivered;
+  }
+
+  #deliver(consumer: LeaseHolder, share: number): boolean {
+    const { sink, more } = consumer;
+    const { leases, ready } = this.#groups;
+    const builder = this.#builder;
+    const task = sink.taskMessages || 1;
+    const bytesMax = this.#options.limits.deliveryBytesMax * (task > 1 ? TASK_DELIVERY_TIMES : 1);
+    builder.begin(sink.creditMessages, Math.min(sink.creditBytes, bytesMax), task);
+    // Suspects come first: no other consumer can get them, so they must not wait for other groups.
+    for (const lease of consumer.suspects) if (!builder.full) this.#takeMore(lease);
+    // New groups come next and share the credit, because the consumer handles groups in parallel.
+    const most = Math.ceil(sink.creditMessages / GROUPS_TOGETHER);
+    let given = 0;
+    for (let quiet = true; given < share && !builder.full && ready.length > 0; ) {
+      quiet &&= ready.nextIsQuiet;
+      if (!this.#lease(ready.shift(), consumer, most)) continue;
+      if (quiet) builder.markQuiet();
+      given++;
+    }
+    // Each new group might have added a lease to `more`. So examine at least `given + 1` leases,
+    // even without credit. This removes ended leases, and keeps the queue from growing.
+    for (let left = more.length; left > 0 && (!builder.full || given >= 0); left--, given--) {
+      const lease = leases.get(more.shift());
+      if (lease?.group.queued !== true) continue;
+      if (builder.full) more.push(lease.counter);
+      else this.#takeMore(lease);
+    }
+    return this.#send(consumer);
+  }
+
+  /** Leases a group and adds up to `most` messages. Returns false if it is no longer ready. */
+  #lease(key: number, consumer: LeaseHolder, most: number): boolean {
+    const group = this.#groups.active.get(key);
+    if (group === undefined || group.lease !== null || !group.queued) return false;
+    if (this.#stateFor(group) === undefined) {
+      group.queued = false;
+      return false;
+    }
+    this.#take(this.#groups.grantLease(group, consumer), most);
+    return true;
+  }
+
+  /** Returns false if the delivery is empty. */
+  #send({ sink }: LeaseHolder): boolean {
+    const builder = this.#builder;
+    if (builder.empty) return false;
+    const { applied, settings, tokenEpoch } = this.#options;
+    const { leaseMilliseconds } = settings();
+    sink.deliver(builder.finish({ generation: applied.generation, tokenEpoch, leaseMilliseconds }));
+    return true;
+  }
+
+  /** Adds more messages of a group, if there are any for its holder. */
+  #takeMore(lease: Lease): void {
+    if (!lease.group.queued) return;
+    lease.group.queued = false;
+    this.#take(lease);
+  }
+
+  /** Adds up to `most` of the group's messages to the delivery. They are in flight now. */
+  #take(lease: Lease, most = Number.POSITIVE_INFINITY): void {
+    const { group } = lease;
+    const { pool } = this.#options;
+    const builder = this.#builder;
+    const stored = this.#stateFor(group);
+    if (stored === undefined) return;
+    const portion = builder.wholeTasks(most);
+    // The last task of a delivery can exceed the credit.
+    const loan = Math.max(0, portion - builder.messagesLeft);
+    builder.messagesLeft += loan;
+    const lastMessagesLeft = builder.messagesLeft - portion;
+    while (group.readAheadMessages > 0 && !builder.full) {
+      const wanted = Math.min(this.#groups.allowanceOf(group), builder.messagesLeft - lastMessagesLeft);
+      if (wanted <= 0) break;
+      const run = group.readAhead.first;
+      const attempts = this.#attempts(group, pool.sequence[run] as number);
+      if (stored !== null && group.inFlightMessages === 0) builder.addState(stored);
+      this.#groups.putInFlight(group, builder.fitting(pool, run, wanted));
+      builder.add(pool, run, lease, attempts);
+      pool.forgetBytes(run);
+    }
+    builder.messagesLeft -= loan;
+    this.#groups.offer(group);
+  }
+
+  /** Null: the group's next run needs no state. Undefined: the group must wait for its state. */
+  #stateFor({ key, inFlightMessages }: ActiveGroup): Uint8Array | null | undefined {
+    const { states } = this.#options;
+    return states === null || inFlightMessages > 0 ? null : states.stateOf(key);
+  }
+
+  #attempts(group: ActiveGroup, sequence: number): number {
+    if (sequence !== group.settled + 1 && group.key !== 0) return 1;
+    const { rows } = this.#options.progress;
+    if (group.inFlightMessages > 0 || rows.count === 0) return 1;
+    const row = rows.find(group.key);
+    return row < 0 ? 1 : 1 + rows.tries(row);
+  }
+}

@@ -1,0 +1,129 @@
+import { crc32 } from '@seriatim/bytes';
+import type { Fate } from '@seriatim/multiraft';
+import type { Send } from '../../../contracts/steps.ts';
+import { sourceName } from '../../state/steps/forward-marks.ts';
+import {
+  COMMAND_BYTES,
+  encodeSteps,
+  type GroupSend,
+  type StateValue,
+} from '../../state/steps/step-command.ts';
+import { mayBeElsewhere } from '../steps/moved-states.ts';
+import type { DispatchContext } from './dispatch-context.ts';
+
+/** About what a value or a send takes in a command besides its bytes and its group's name. */
+const ITEM_BYTES = 16;
+
+export type UncommittedEffectsOptions = Pick<
+  DispatchContext,
+  'applied' | 'clock' | 'shard' | 'shardId' | 'state' | 'tokenEpoch'
+>;
+type Proposal = ReturnType<DispatchContext['shard']['propose']>;
+
+/** The effects of a group's steps since its last proposed row. */
+interface Unproposed {
+  value: StateValue | null;
+  readonly sends: GroupSend[];
+  bytes: number;
+}
+
+/** The effects that a dispatcher has accepted, until the commands with their rows are applied. */
+export class UncommittedEffects {
+  unproposedBytes = 0;
+  readonly #options: UncommittedEffectsOptions;
+  readonly #source: string;
+  readonly #unproposed = new Map<number, Unproposed>();
+  /** Each group's newest state that is not applied yet, by key. */
+  readonly #values = new Map<number, StateValue>();
+
+  constructor(options: UncommittedEffectsOptions) {
+    const { applied, clock, shardId, tokenEpoch } = options;
+    this.#options = options;
+    this.#source = sourceName(shardId, applied.id, tokenEpoch, clock.wallTime());
+  }
+
+  hasUnproposed(key: number): boolean {
+    return this.unproposedBytes > 0 && this.#unproposed.has(key);
+  }
+
+  /** Undefined: the applied state is the newest. */
+  stateOf(key: number): Uint8Array | undefined {
+    return this.#values.get(key)?.stored;
+  }
+
+  /** Of the group's newest state; -1: another partition might have that state. */
+  checksumOf(key: number): number {
+    const { applied, state } = this.#options;
+    const stored = this.stateOf(key);
+    if (stored !== undefined) return crc32(stored);
+    return mayBeElsewhere(state, applied.id, key - 1)
+      ? -1
+      : (state.steps.pointer(applied.id, key - 1)?.checksum ?? 0);
+  }
+
+  /** The caller must also mark the group's row as changed. `stored` is null to keep the state. */
+  add(key: number, stored: Uint8Array | null, sends: readonly Send[]): void {
+    if (stored === null && sends.length === 0) return;
+    const known = this.#unproposed.get(key);
+    const effects = known ?? { value: null, sends: [], bytes: ITEM_BYTES };
+    if (known === undefined) this.#unproposed.set(key, effects);
+    else this.unproposedBytes -= known.bytes;
+    if (stored !== null) {
+      effects.bytes += stored.length - (effects.value?.stored.length ?? 0);
+      effects.value = { group: key - 1, replaces: 0, stored };
+      this.#values.set(key, effects.value);
+    }
+    for (const { topic, group: target, isTimers, bytes } of sends) {
+      const group = isTimers ? this.#options.state.nameOf(key) : target;
+      effects.sends.push({ key, topic, group, isTimers, bytes });
+      effects.bytes += bytes.length + group.length + ITEM_BYTES;
+    }
+    this.unproposedBytes += effects.bytes;
+  }
+
+  /** The first of these keys, as far as their effects fit into one command. */
+  fitting(keys: readonly number[]): readonly number[] {
+    if (this.unproposedBytes <= COMMAND_BYTES) return keys;
+    let count = 0;
+    for (let bytes = 0; count < keys.length && bytes < COMMAND_BYTES; count++)
+      bytes += this.#unproposed.get(keys[count] as number)?.bytes ?? 0;
+    return keys.slice(0, count);
+  }
+
+  /** Proposes a progress command in one entry with the effects of its groups. */
+  propose(inner: Uint8Array, keys: readonly number[], settle: (fate: Fate) => void): Proposal {
+    const all = this.unproposedBytes === 0 ? [] : keys.flatMap((key) => this.#unproposed.get(key) ?? []);
+    if (all.length === 0) return this.#options.shard.propose(inner, settle);
+    const result = this.#propose(inner, all, settle);
+    if (result.type === 'refused') return result;
+    for (const key of keys) this.#unproposed.delete(key);
+    for (const { bytes } of all) this.unproposedBytes -= bytes;
+    return result;
+  }
+
+  /** Proposes an operator's action in one entry with the group's new state. */
+  proposeAction(inner: Uint8Array, key: number, stored: Uint8Array, settle: (fate: Fate) => void): Proposal {
+    const value = { group: key - 1, replaces: 0, stored };
+    const result = this.#propose(inner, [{ value, sends: [], bytes: stored.length }], settle);
+    if (result.type === 'accepted') this.#values.set(key, value);
+    return result;
+  }
+
+  #propose(inner: Uint8Array, all: readonly Unproposed[], settle: (fate: Fate) => void): Proposal {
+    const { id: subscription, generation } = this.#options.applied;
+    const values: StateValue[] = [];
+    const sends: GroupSend[] = [];
+    let bytes = 0;
+    for (const effects of all) {
+      if (effects.value !== null) values.push(effects.value);
+      for (const send of effects.sends) sends.push(send);
+      bytes += effects.bytes;
+    }
+    const data = encodeSteps({ subscription, generation, inner, values, source: this.#source }, sends, bytes);
+    return this.#options.shard.propose(data, (fate) => {
+      for (const value of fate.type === 'applied' ? values : [])
+        if (this.#values.get(value.group + 1) === value) this.#values.delete(value.group + 1);
+      settle(fate);
+    });
+  }
+}

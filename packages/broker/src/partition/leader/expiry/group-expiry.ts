@@ -1,0 +1,252 @@
+/**
+ * Ends groups that nobody uses any more. None of their messages is stored, none came for the
+ * topic's `groupTtlMs`, and no subscription needs them. Also removes what is left of groups that
+ * moved away. Only the partition's leader does this.
+ */
+
+import { DEFAULT_TOPIC_SETTINGS, GROUP_IDLE_MILLISECONDS_MIN, RefusalError } from '@seriatim/protocol';
+import type { OldRoute } from '../../../contracts/cluster.ts';
+import type { GroupRoute } from '../../../contracts/move.ts';
+import { timeSlices } from '../../../runtime/time-slices.ts';
+import {
+  COMMAND_DROP_TIMERS,
+  COMMAND_END,
+  COMMAND_FORGET,
+  encodeForget,
+  type GroupEnd,
+} from '../../state/command.ts';
+import type { PartitionContext } from '../../state/partition-context.ts';
+import type { PartitionLeader } from '../append/partition-leader.ts';
+import { ANSWER_MILLISECONDS, askRemainders } from '../moves/ask-remainders.ts';
+import type { RouteRemover } from '../routes/route-remover.ts';
+import type { UnusedRoutes } from '../routes/unused-routes.ts';
+import { type IdleGroups, NEARLY_FULL } from '../sleep/idle-groups.ts';
+import { FutureStamps } from '../term/future-stamps.ts';
+
+/** Groups that one command ends. Applying it takes about 1 ms. */
+const GROUPS_AT_ONCE = 512;
+/** Longest time until changed settings take effect, milliseconds. */
+const LOOK_MILLISECONDS_MAX = 10_000;
+
+/** Exactness of the time that groups may stay when the topic is nearly full. */
+const IDLE_STEPS = 64;
+
+type Shared = 'clock' | 'clockTrusted' | 'hasSafeguards' | 'onCleanup' | 'settings' | 'shard' | 'state';
+type Routing = 'catchUp' | 'movesOf' | 'routeCount' | 'routeEpochOf';
+
+/** What expiry needs of its partition. */
+export interface GroupExpiryOptions extends Pick<PartitionContext, Shared | Routing> {
+  readonly leader: Pick<PartitionLeader, 'changeGroups' | 'leads'>;
+  readonly remover: RouteRemover;
+  readonly idleGroups: Pick<IdleGroups, 'check' | 'round'>;
+  readonly unusedRoutes: Pick<UnusedRoutes, 'search'>;
+  /** True while a consumer or an operator works on a group, or timers or steps keep it. */
+  readonly inUse: (group: number) => boolean;
+}
+
+/**
+ * Ends unused groups in two steps. First the partition forgets the group and refuses its old route
+ * for ever. Then the route is removed. Each step may run twice. If a leader dies between them, the
+ * next leader's round finds the route, see {@link UnusedRoutes}. Each round also lets idle groups
+ * go to sleep.
+ */
+export class GroupExpiry {
+  readonly #options: GroupExpiryOptions;
+  readonly #futureStamps: FutureStamps;
+  #lastRound = 0;
+  #cancel: () => void = () => {};
+  #stopped = false;
+
+  constructor(options: GroupExpiryOptions) {
+    this.#options = options;
+    this.#futureStamps = new FutureStamps(options.clock);
+  }
+
+  start(): void {
+    this.#lastRound = this.#options.clock.now();
+    this.#runLater();
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    this.#cancel();
+  }
+
+  #runLater(): void {
+    const { clock, settings } = this.#options;
+    if (this.#stopped) return;
+    const left = this.#lastRound + settings().cleanupIntervalMs - clock.now();
+    this.#cancel = clock.after(Math.min(Math.max(left, 1), LOOK_MILLISECONDS_MAX), () => {
+      this.#options.idleGroups.check();
+      const isDue = this.#excess > 0 || clock.now() - this.#lastRound >= settings().cleanupIntervalMs;
+      void (isDue ? this.#round() : Promise.resolve()).then(() => this.#runLater());
+    });
+  }
+
+  async #round(): Promise<void> {
+    const { clock, leader, onCleanup, state } = this.#options;
+    const began = clock.now();
+    this.#lastRound = began;
+    if (!leader.leads) return;
+    // Routes that wait for their removal would be found again.
+    if (this.#options.remover.isIdle) await this.#options.unusedRoutes.search();
+    await this.#dropMovedTimers();
+    const unused: number[] = [];
+    const idle = await this.#idleLimit();
+    const isUnused = this.#unused(idle);
+    await timeSlices(clock).each(
+      () => state.records.end,
+      (row) => {
+        const group = state.names.groupIn(row);
+        if (isUnused(group)) unused.push(group);
+      },
+    );
+    while (unused.length > 0 && !this.#stopped) {
+      const groups = await this.#storedNowhere(unused.splice(-GROUPS_AT_ONCE));
+      if (state.sleep.hasBegun && !(await this.#knowsRoutes(groups))) break;
+      if (!(await this.#end(groups, idle))) break;
+    }
+    await this.#options.idleGroups.round();
+    onCleanup(clock.now() - began);
+  }
+
+  /** Frees the timers of groups whose move is over. The next round repeats what gets lost. */
+  async #dropMovedTimers(): Promise<void> {
+    const { shard, state } = this.#options;
+    const left = state.former.numbers().filter((group) => state.timers.has(group));
+    while (left.length > 0) {
+      const ends = left.splice(-GROUPS_AT_ONCE).map((group) => ({ group, ...state.records.status(group) }));
+      if (!(await this.#knowsRoutes(ends.map(({ group }) => group))) || this.#stopped) return;
+      const moved = ends.filter(({ group }) => state.former.has(group) && this.#hasMoved(group));
+      if (moved.length > 0) shard.propose(encodeForget(moved, COMMAND_DROP_TIMERS), () => {});
+    }
+  }
+
+  /** The part of the groups that should end, because the topic is nearly full. */
+  get #excess(): number {
+    const { routeCount, settings } = this.#options;
+    return 1 - (NEARLY_FULL * settings().groupsMax) / Math.max(1, routeCount());
+  }
+
+  /** Returns for how long a group has to be unused, in milliseconds, before it may end. */
+  async #idleLimit(): Promise<number> {
+    const { clock, settings, state } = this.#options;
+    const { groupTtlMs } = settings();
+    let surplus = state.names.size * this.#excess;
+    if (surplus <= 0 || groupTtlMs <= GROUP_IDLE_MILLISECONDS_MIN) return groupTtlMs;
+    const now = clock.wallTime();
+    const isUnused = this.#unused(GROUP_IDLE_MILLISECONDS_MIN);
+    // Steps of a very long time to live would be too wide to tell the groups apart.
+    let longest = DEFAULT_TOPIC_SETTINGS.groupTtlMs;
+    await timeSlices(clock).each(
+      () => (groupTtlMs > longest ? state.records.end : 0),
+      (row) => {
+        const group = state.names.groupIn(row);
+        if (isUnused(group)) longest = Math.max(longest, now - state.records.lastTimestamp(group) + 1);
+      },
+    );
+    const step = (Math.min(groupTtlMs, longest) - GROUP_IDLE_MILLISECONDS_MIN) / IDLE_STEPS;
+    /** How many groups are unused for each time. */
+    const counts = new Array<number>(IDLE_STEPS + 1).fill(0);
+    await timeSlices(clock).each(
+      () => state.records.end,
+      (row) => {
+        const group = state.names.groupIn(row);
+        if (!isUnused(group)) return;
+        const idle = now - state.records.lastTimestamp(group) - GROUP_IDLE_MILLISECONDS_MIN;
+        const at = Math.min(IDLE_STEPS, Math.max(0, Math.floor(idle / step)));
+        counts[at] = (counts[at] ?? 0) + 1;
+      },
+    );
+    let at = IDLE_STEPS;
+    for (surplus -= counts[at] ?? 0; surplus > 0 && at > 0; surplus -= counts[at] ?? 0) at--;
+    return GROUP_IDLE_MILLISECONDS_MIN + at * step;
+  }
+
+  /** Whether a group may end now, if nobody has used it for so many milliseconds. */
+  #unused(idleMilliseconds: number): (group: number) => boolean {
+    const { clockTrusted, inUse, state } = this.#options;
+    if (!clockTrusted()) return () => false;
+    const isIdle = this.#futureStamps.idleGroups(state, idleMilliseconds);
+    const isNeeded = state.subscriptions.needed(!this.#options.hasSafeguards());
+    return (group) =>
+      state.names.has(group) &&
+      state.records.lastOffset(group) < state.lowWatermark &&
+      (state.former.has(group) ? this.#hasMoved(group) : isIdle(group)) &&
+      !isNeeded(group) &&
+      !inUse(group);
+  }
+
+  /**
+   * True if the group's move is over. Before that, the new partition may ask for its record again.
+   */
+  #hasMoved(group: number): boolean {
+    const { routeEpochOf, state } = this.#options;
+    const epoch = routeEpochOf(state.names.view(group));
+    // A lower one means that this node's routes are behind.
+    return epoch === 0 || epoch > state.records.routeEpoch(group);
+  }
+
+  /** A sleeping group gets its route back for a move. `#hasMoved` must not miss that route. */
+  async #knowsRoutes(groups: readonly number[]): Promise<boolean> {
+    const { catchUp, clock, state } = this.#options;
+    try {
+      if (groups.some((group) => state.former.has(group))) await catchUp(clock.now() + ANSWER_MILLISECONDS);
+      return true;
+    } catch (error) {
+      if (error instanceof RefusalError) return false;
+      throw error;
+    }
+  }
+
+  /**
+   * Leaves out groups that moved here, while an earlier partition stores messages of them.
+   * Otherwise the group's sequences would begin at 1 again while others can still be read.
+   */
+  async #storedNowhere(groups: readonly number[]): Promise<readonly number[]> {
+    const { state } = this.#options;
+    const stored = new Set<number>();
+    const earlier = new Map<number, { readonly groups: number[]; readonly routes: GroupRoute[] }>();
+    for (const group of groups) {
+      if (state.former.has(group)) continue;
+      const name = state.nameOf(group + 1);
+      for (const { partition, routeEpoch } of state.records.stays(group)) {
+        const asked = earlier.get(partition) ?? { groups: [], routes: [] };
+        earlier.set(partition, asked);
+        asked.groups.push(group);
+        asked.routes.push({ group: name, routeEpoch });
+      }
+    }
+    for (const [partition, asked] of earlier) {
+      const answers = await askRemainders(this.#options, partition, null, asked.routes);
+      asked.groups.forEach((group, at) => void (answers[at] !== 'nothing' && stored.add(group)));
+    }
+    return groups.filter((group) => !stored.has(group));
+  }
+
+  /** Returns false if this replica may not lead any more. */
+  async #end(groups: readonly number[], idleMilliseconds: number): Promise<boolean> {
+    const { hasSafeguards, leader, state } = this.#options;
+    const { names, records } = state;
+    const ends: GroupEnd[] = [];
+    const routes: OldRoute[] = [];
+    for (const group of groups.filter(this.#unused(idleMilliseconds))) {
+      const routeEpoch = records.routeEpoch(group);
+      ends.push({ group, routeEpoch, lastSequence: records.lastSequence(group) });
+      routes.push({ name: names.view(group).slice(), epoch: routeEpoch });
+    }
+    if (ends.length === 0) return true;
+    const change = { closing: ends.map(({ group }) => group), closingNames: [], arriving: [] };
+    const isApplied = await new Promise<boolean>((resolve) => {
+      const command = { data: encodeForget(ends, hasSafeguards() ? COMMAND_END : COMMAND_FORGET), change };
+      const result = leader.changeGroups(
+        () => command,
+        (fate) => resolve(fate.type === 'applied'),
+      );
+      if (result.type === 'refused') resolve(false);
+    });
+    if (isApplied)
+      void this.#options.remover.remove(routes.filter(({ name }) => names.find(name, 0, name.length) < 0));
+    return isApplied;
+  }
+}

@@ -1,0 +1,113 @@
+import { RefusalError } from '@seriatim/protocol';
+import type { StaySize, SubscriptionGeneration } from '../../../contracts/move.ts';
+import type { Actor } from '../../../contracts/subscription.ts';
+import type { PartitionContext } from '../../state/partition-context.ts';
+import type { PartitionState } from '../../state/partition-state.ts';
+import { ANSWER_MILLISECONDS } from './ask-remainders.ts';
+
+/** What a partition needs to reach the later stays of its former groups. */
+export type LaterStaysOptions = Pick<
+  PartitionContext,
+  'clock' | 'hasSafeguards' | 'movesOf' | 'partitionOf' | 'state'
+>;
+
+/**
+ * Reaches the messages that a group got after it moved away from this partition. They wait for the
+ * messages here, so an operator who looks at the group or discards it means them too.
+ */
+export class LaterStays {
+  readonly #options: LaterStaysOptions;
+
+  constructor(options: LaterStaysOptions) {
+    this.#options = options;
+  }
+
+  /** True if the group with this key has moved away, and its later stays can be reached. */
+  has(key: number): boolean {
+    const { hasSafeguards, state } = this.#options;
+    return state.former.has(key - 1) && hasSafeguards();
+  }
+
+  /** Counts the later messages of each group. Leaves out a partition that can't be asked. */
+  async messages(keys: readonly number[]): Promise<ReadonlyMap<number, number>> {
+    const asked = new Map<number, number[]>();
+    for (const key of keys.filter((one) => this.has(one))) {
+      const partition = await this.#partitionOf(key).catch((error: unknown) => {
+        if (error instanceof RefusalError) return -1;
+        throw error;
+      });
+      if (partition >= 0) asked.set(partition, [...(asked.get(partition) ?? []), key]);
+    }
+    const counts = new Map<number, number>();
+    const count = async ([partition, some]: readonly [number, readonly number[]]): Promise<void> => {
+      try {
+        for (const [key, stays] of await this.#ask(partition, some)) {
+          for (const { messages } of stays) counts.set(key, (counts.get(key) ?? 0) + messages);
+        }
+      } catch (error) {
+        if (!(error instanceof RefusalError)) throw error;
+      }
+    };
+    await Promise.all([...asked].map(count));
+    return counts;
+  }
+
+  /**
+   * Discards the later messages of a group that is parked here. Calls `onDiscarded` with the number
+   * of each stay. Rejects with STALE_ROUTE during a move, or with the refusal of another partition.
+   */
+  async discard(
+    { id, generation }: SubscriptionGeneration,
+    key: number,
+    { who, why }: Actor,
+    onDiscarded: (messages: number) => void,
+  ): Promise<void> {
+    const { clock, movesOf, state } = this.#options;
+    const present = await this.#partitionOf(key);
+    if (present < 0) return;
+    const group = state.nameOf(key);
+    const stays = (await this.#ask(present, [key])).get(key) ?? [];
+    if (stays.length === 0) throw new RefusalError('STALE_ROUTE', 'the group is being moved; try again');
+    const subscription = { id: id, generation };
+    for (const { partition, routeEpoch, messages } of stays) {
+      if (messages === 0) continue;
+      const deadline = clock.now() + ANSWER_MILLISECONDS;
+      onDiscarded(
+        await movesOf(partition).discardStay(subscription, { group, routeEpoch }, { who, why }, deadline),
+      );
+    }
+  }
+
+  async #partitionOf(key: number): Promise<number> {
+    const { partitionOf, state } = this.#options;
+    const partition = this.has(key) ? await partitionOf(state.nameOf(key)) : -1;
+    return this.has(key) ? partition : -1;
+  }
+
+  /** The stays after the one here, by key. None: the group is not in that partition now. */
+  async #ask(partition: number, keys: readonly number[]): Promise<ReadonlyMap<number, readonly StaySize[]>> {
+    const { clock, movesOf, state } = this.#options;
+    const names = keys.map((key) => state.nameOf(key));
+    const epochs = keys.map((key) => state.records.routeEpoch(key - 1));
+    const answers = await movesOf(partition).stays(names, clock.now() + ANSWER_MILLISECONDS);
+    const later = (at: number): readonly StaySize[] =>
+      (answers[at] ?? []).filter(({ routeEpoch }) => routeEpoch > (epochs[at] ?? 0));
+    return new Map(keys.map((key, at) => [key, later(at)]));
+  }
+}
+
+/** See {@link PartitionMoves.stays}. */
+export function staysOf(
+  { names, records }: PartitionState,
+  partition: number,
+  group: string,
+): readonly StaySize[] {
+  const name = Buffer.from(group, 'utf8');
+  const known = names.find(name, 0, name.length);
+  if (known < 0) return [];
+  return [...records.stays(known), records.presentStay(known, partition)].map((stay) => ({
+    partition: stay.partition,
+    routeEpoch: stay.routeEpoch,
+    messages: stay.lastSequence - stay.firstSequence + 1,
+  }));
+}

@@ -1,0 +1,78 @@
+import type { Clock } from '@seriatim/multiraft';
+import type { GroupRoute, PartitionMoves, Remainder } from '../../../contracts/move.ts';
+import { isFuture } from '../../../contracts/node-time.ts';
+import { groupAt } from '../../state/former-groups.ts';
+import type { PartitionContext } from '../../state/partition-context.ts';
+import type { PartitionState } from '../../state/partition-state.ts';
+import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
+import { FLAG_BEHIND, FLAGS_BLOCKING } from '../../state/subscription-rows.ts';
+
+/** What the answer depends on. */
+export interface RemainderOptions extends Pick<PartitionContext, 'clock' | 'state'> {
+  /** True while a consumer or an operator works on a group. */
+  readonly inUse: (group: number) => boolean;
+  readonly outboxes: { hasUnsent(subscription: number, group: number): boolean };
+}
+
+/** Says what is left here of a group that moved away. See {@link PartitionMoves.remainders}. */
+export function remainderOf(
+  { clock, state, inUse, outboxes }: RemainderOptions,
+  subscription: Parameters<PartitionMoves['remainders']>[0],
+  { group: name, routeEpoch }: GroupRoute,
+): Remainder {
+  const group = groupAt(state, Buffer.from(name, 'utf8'), routeEpoch);
+  if (subscription?.waitedSince !== undefined) {
+    const { id, waitedSince } = subscription;
+    return hasWaited(clock, state.subscriptions.get(id), group, waitedSince) ? 'unsettled' : 'settled';
+  }
+  if (group < 0) return 'nothing';
+  // The group must not end while its state is here, and its later emits must not overtake these.
+  if (subscription === null ? state.steps.keeps(group) : outboxes.hasUnsent(subscription.id, group))
+    return 'unsettled';
+  const last = state.records.lastOffset(group);
+  if (last < state.lowWatermark && !inUse(group)) return 'nothing';
+  const progress = subscription === null ? undefined : state.subscriptions.get(subscription.id);
+  if (progress === undefined || progress.generation !== subscription?.generation) return 'unsettled';
+  return isSettled(state, progress, group) ? 'settled' : 'unsettled';
+}
+
+/**
+ * True if the subscription has settled all messages of a group here, and no operator holds it up.
+ * Only what is committed counts: a new leader would deliver the rest again.
+ */
+export function isSettled(
+  { records }: PartitionState,
+  { rows, floor }: SubscriptionProgress,
+  group: number,
+): boolean {
+  const key = group + 1;
+  const row = rows.find(key);
+  // The row of a group that is not behind may be out of date, because the floor is ahead of it.
+  const isBehind = row >= 0 && (rows.flags(row) & FLAG_BEHIND) !== 0;
+  const next = isBehind ? rows.next(row) : Math.max(floor, row < 0 ? 0 : rows.next(row));
+  return next > records.lastOffset(group) && (rows.flagsOf(key) & FLAGS_BLOCKING) === 0;
+}
+
+/**
+ * True if waiting messages could continue at `since` or later. It replaces a stamp from the future
+ * with the present, so that retention does not wait until that date.
+ */
+export function hasContinued(clock: Clock, noted: { continuedAt: number }, since: number): boolean {
+  if (isFuture(clock, noted.continuedAt)) noted.continuedAt = clock.wallTime();
+  return noted.continuedAt >= since;
+}
+
+/**
+ * True if a group waits here for an operator, or may have done so until `since` or later. `group`
+ * is -1 if the partition has forgotten it.
+ */
+function hasWaited(
+  clock: Clock,
+  progress: SubscriptionProgress | undefined,
+  group: number,
+  since: number,
+): boolean {
+  if (progress === undefined) return false;
+  const isBlocked = group >= 0 && (progress.rows.flagsOf(group + 1) & FLAGS_BLOCKING) !== 0;
+  return isBlocked || hasContinued(clock, progress, since);
+}

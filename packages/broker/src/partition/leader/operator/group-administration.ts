@@ -1,0 +1,491 @@
+import {
+  RefusalError,
+  SUBSCRIPTION_START_EARLIEST,
+  SUBSCRIPTION_START_LATEST,
+  SUBSCRIPTION_START_OFFSET,
+} from '@seriatim/protocol';
+import { byGroupName, selects } from '../../../contracts/causes.ts';
+import type { Offset } from '../../../contracts/cluster.ts';
+import type {
+  GroupRoute,
+  Remainder,
+  SealedGroups,
+  StaySize,
+  SubscriptionGeneration,
+} from '../../../contracts/move.ts';
+import type { GroupResult, PartitionPlan, PlannedGroup } from '../../../contracts/repair.ts';
+import type { GroupOutbox, StayQuestion, StayState } from '../../../contracts/steps.ts';
+import {
+  type ActionRecord,
+  type Actor,
+  type GroupAction,
+  type GroupActionResult,
+  type GroupExplanation,
+  PARKED_PAGE_MAX,
+  type ParkedFilter,
+  type ParkedGroupStatus,
+  type PartitionAdministration,
+  type PartitionLagStatus,
+  type PinnedStart,
+  type PositionPreview,
+  type PositionStep,
+  type Resolution,
+  type StartPosition,
+  type SubscriptionId,
+} from '../../../contracts/subscription.ts';
+import { byLoad, type PartitionTraffic, SETTLED_MILLISECONDS } from '../../../contracts/traffic.ts';
+import { FirstItems } from '../../../runtime/first-items.ts';
+import { timeSlices } from '../../../runtime/time-slices.ts';
+import type { LogReader } from '../../read/log-reader.ts';
+import { groupAt, groupNumbers, nameKey } from '../../state/former-groups.ts';
+import {
+  encodeInstall,
+  encodeSeal,
+  installationOf,
+  requireInstalled,
+  sealedRecords,
+} from '../../state/group-move.ts';
+import { encodePosition } from '../../state/subscription-command.ts';
+import { FLAG_PARKED, FLAG_PAUSED } from '../../state/subscription-rows.ts';
+import type { PartitionLeader } from '../append/partition-leader.ts';
+import type { SubscriptionsContext } from '../dispatch/dispatch-context.ts';
+import { type PartitionSubscriptions, unknown } from '../dispatch/partition-subscriptions.ts';
+import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
+import { LaterStays, type LaterStaysOptions, staysOf } from '../moves/later-stays.ts';
+import { remainderOf } from '../moves/remainders.ts';
+import { committedState, type MovedStatesOptions, stayState } from '../steps/moved-states.ts';
+import type { Outboxes } from '../steps/outboxes.ts';
+import { proposed } from '../term/proposed.ts';
+import { explain } from './group-explanation.ts';
+import { GroupOperator } from './group-operator.ts';
+import { planRepair, repairGroups } from './group-repair.ts';
+import { isHeadGone, keyOf } from './group-standing.ts';
+import { eachParked, type Parking } from './parked-groups.ts';
+import { positionPreview } from './position-preview.ts';
+import { subscriptionLag } from './subscription-lag.ts';
+
+const QUICK_RECORDS_MAX = 4_096;
+
+/** What administration needs. */
+export interface GroupAdministrationOptions
+  extends Pick<SubscriptionsContext, 'limits' | 'log' | 'partition' | 'shard' | 'sleep'>,
+    LaterStaysOptions,
+    MovedStatesOptions {
+  readonly outboxes: Outboxes;
+  readonly subscriptions: PartitionSubscriptions;
+  readonly leader: Pick<PartitionLeader, 'changeGroups'>;
+}
+
+/**
+ * Serves operators at the partition's leader: shows the state of subscriptions, and acts on their
+ * groups.
+ */
+export class GroupAdministration implements PartitionAdministration {
+  readonly #options: GroupAdministrationOptions;
+  readonly #operator: GroupOperator;
+  readonly #later: LaterStays;
+  readonly #openedAt: number;
+  #goingBack = 0;
+
+  constructor(options: GroupAdministrationOptions) {
+    this.#options = options;
+    this.#openedAt = options.clock.now();
+    this.#later = new LaterStays(options);
+    this.#operator = new GroupOperator({ ...options, later: this.#later });
+  }
+
+  /** True while a rewind or a new start is pending. Retention must then keep older records. */
+  get goesBack(): boolean {
+    return this.#goingBack > 0;
+  }
+
+  positionStep(step: PositionStep, deadline: number): Promise<PinnedStart> {
+    return this.#byGoingBack(deadline, async () => {
+      const { state, log, clock, subscriptions } = this.#options;
+      const { subscription, generation, operation, type } = step;
+      const before = state.subscriptions.get(subscription);
+      const isThere = before !== undefined && before.generation >= generation;
+      if (type === 'pin' && isThere) return pinned(before.generation, before.start);
+      if (type === 'drop' && before === undefined) return pinned(generation, 0);
+      // This node does not know the subscription: it may be new, or deleted. The caller repeats the
+      // step.
+      if (type === 'pin' && !subscriptions.isDefined(subscription)) {
+        const message = `subscription ${subscription} is not known on this node yet; try again`;
+        throw new RefusalError('NOT_READY', message);
+      }
+      const floor = type === 'drop' ? 0 : await startOffset(step.start, log);
+      const time = clock.wallTime();
+      // What lies before the start counts as done.
+      const position = { type, time, subscription, generation, operation, floor, done: floor };
+      const command = encodePosition({ ...position, clearsState: step.start.clearsState });
+      await proposed((settle) => this.#options.shard.propose(command, settle));
+      const after = state.subscriptions.get(subscription);
+      return pinned(after?.generation ?? generation, after?.start ?? floor);
+    });
+  }
+
+  preview(subscription: SubscriptionId, start: StartPosition, deadline: number): Promise<PositionPreview> {
+    return this.#by(deadline, async () => {
+      const dispatcher = this.#dispatcher(subscription);
+      const to = await startOffset(start, this.#options.log);
+      return positionPreview(dispatcher, to);
+    });
+  }
+
+  lag(subscription: SubscriptionId, topGroups: number, deadline: number): Promise<PartitionLagStatus> {
+    return this.#by(deadline, () => subscriptionLag(this.#dispatcher(subscription), topGroups));
+  }
+
+  quickLag(subscription: SubscriptionId, topGroups: number, deadline: number): Promise<PartitionLagStatus> {
+    return this.#by(deadline, () =>
+      subscriptionLag(this.#dispatcher(subscription), topGroups, QUICK_RECORDS_MAX),
+    );
+  }
+
+  explain(subscription: SubscriptionId, group: string, deadline: number): Promise<GroupExplanation> {
+    return this.#byAwake([group], deadline, async () => {
+      const dispatcher = this.#dispatcher(subscription);
+      const key = this.#key(dispatcher, group);
+      const explanation = await explain(dispatcher, key);
+      const later = (await this.#later.messages([key])).get(key) ?? 0;
+      return { ...explanation, lastSequence: explanation.lastSequence + later };
+    });
+  }
+
+  parked(
+    subscription: SubscriptionId,
+    after: string | null,
+    deadline: number,
+  ): Promise<readonly ParkedGroupStatus[]> {
+    return this.#byAwake(after === null ? [] : [after], deadline, async () => {
+      const dispatcher = this.#dispatcher(subscription);
+      const from = after === null ? -1 : this.#key(dispatcher, after);
+      return this.#parkedPage(dispatcher, async () => {
+        const { rows } = dispatcher.applied;
+        const keys = new FirstItems<number>(PARKED_PAGE_MAX, (a, b) => a - b);
+        await timeSlices(this.#options.clock).each(
+          () => rows.count,
+          (row) => {
+            if ((rows.flags(row) & FLAG_PARKED) !== 0 && rows.key(row) > from) keys.add(rows.key(row));
+          },
+        );
+        return keys.take();
+      });
+    });
+  }
+
+  parkedByName(
+    subscription: SubscriptionId,
+    filter: ParkedFilter,
+    limit: number,
+    deadline: number,
+  ): Promise<readonly ParkedGroupStatus[]> {
+    return this.#by(deadline, async () => {
+      const dispatcher = this.#dispatcher(subscription);
+      return this.#parkedPage(dispatcher, async () => {
+        const first = new FirstItems<Parking>(limit, byGroupName);
+        await eachParked(dispatcher, (one) => {
+          if (selects(filter, one.group, () => one.cause.id)) first.add(one);
+        });
+        return first.take().map(({ key }) => key);
+      });
+    });
+  }
+
+  act(
+    subscription: SubscriptionId,
+    group: string,
+    action: GroupAction,
+    deadline: number,
+  ): Promise<GroupActionResult> {
+    const run = (): Promise<GroupActionResult> =>
+      this.#options.sleep.whileAwake([Buffer.from(group, 'utf8')], () => {
+        const dispatcher = this.#dispatcher(subscription);
+        return this.#operator.act(dispatcher, this.#key(dispatcher, group), action);
+      });
+    return action.type === 'rewind' ? this.#byGoingBack(deadline, run) : this.#by(deadline, run);
+  }
+
+  plan(
+    subscription: SubscriptionId,
+    cause: string,
+    groupsMax: number,
+    deadline: number,
+  ): Promise<PartitionPlan> {
+    return this.#by(deadline, () =>
+      planRepair(this.#dispatcher(subscription), this.#options.partition, cause, groupsMax),
+    );
+  }
+
+  repair(
+    subscription: SubscriptionId,
+    groups: readonly PlannedGroup[],
+    resolution: Resolution | null,
+    deadline: number,
+  ): Promise<readonly GroupResult[]> {
+    const names = groups.map(({ group }) => group);
+    return this.#byAwake(names, deadline, () =>
+      repairGroups(this.#operator, this.#dispatcher(subscription), groups, resolution),
+    );
+  }
+
+  offsetAt(time: number, deadline: number): Promise<number> {
+    return this.#by(deadline, () => this.#options.log.offsetAtTime(time));
+  }
+
+  waitsFor(subscription: SubscriptionId, group: string, deadline: number): Promise<number | null> {
+    return this.#by(deadline, async () => {
+      const { state, movesOf } = this.#options;
+      const { id, generation } = this.#dispatcher(subscription).applied;
+      // The group may be on its way to yet another partition.
+      const known = groupNumbers(state, group).at(-1) ?? -1;
+      const about = { id: id, generation };
+      for (const { partition: earlier, routeEpoch } of known < 0 ? [] : state.records.stays(known)) {
+        const [left] = await movesOf(earlier).remainders(about, [{ group, routeEpoch }], deadline);
+        if (left === 'unsettled') return earlier;
+      }
+      return null;
+    });
+  }
+
+  seal(groups: readonly GroupRoute[], deadline: number): Promise<SealedGroups> {
+    const leaving = groups.map(({ group }) => group);
+    return this.#byAwake(leaving, deadline, async () => {
+      const { leader, partition, state } = this.#options;
+      const names = groups.map(({ group }) => Buffer.from(group, 'utf8'));
+      await proposed((settle) =>
+        leader.changeGroups(
+          (planner) => ({ data: encodeSeal(groups), change: planner.leaving(names) }),
+          settle,
+        ),
+      );
+      return sealedRecords(state, partition, groups, (group) => this.#isPaused(group + 1));
+    });
+  }
+
+  install(routeEpoch: number, sealed: SealedGroups, deadline: number): Promise<void> {
+    return this.#by(deadline, async () => {
+      const { leader, state } = this.#options;
+      await proposed((settle) =>
+        leader.changeGroups((planner) => {
+          const arriving = planner.takeNumbers(sealed.groups.length);
+          const installation = installationOf(state, routeEpoch, sealed, arriving);
+          const closingNames = sealed.groups.map((group) => nameKey(Buffer.from(group, 'utf8')));
+          const change = { closing: [], closingNames, arriving, fences: installation.fences };
+          return { data: encodeInstall(installation), change };
+        }, settle),
+      );
+      requireInstalled(state, routeEpoch, sealed.groups);
+    });
+  }
+
+  remainders(
+    subscription: SubscriptionGeneration | null,
+    groups: readonly GroupRoute[],
+    deadline: number,
+  ): Promise<readonly Remainder[]> {
+    return this.#by(deadline, async () => {
+      const { clock, outboxes, state, subscriptions } = this.#options;
+      const inUse = (group: number): boolean => subscriptions.uses(group);
+      const dispatcher = subscription === null ? undefined : subscriptions.dispatcher(subscription.id);
+      // A pause or a rewind that is not committed yet must hold the group back too.
+      const isActedOn = ({ group, routeEpoch }: GroupRoute): boolean =>
+        dispatcher !== undefined &&
+        this.#operator.isActing(dispatcher, groupAt(state, Buffer.from(group, 'utf8'), routeEpoch) + 1);
+      return groups.map((route) =>
+        isActedOn(route) ? 'unsettled' : remainderOf({ clock, state, inUse, outboxes }, subscription, route),
+      );
+    });
+  }
+
+  stays(groups: readonly string[], deadline: number): Promise<readonly (readonly StaySize[])[]> {
+    const { partition, state } = this.#options;
+    return this.#by(deadline, async () => groups.map((group) => staysOf(state, partition, group)));
+  }
+
+  discardStay(
+    { id, generation }: SubscriptionGeneration,
+    route: GroupRoute,
+    actor: Actor,
+    deadline: number,
+  ): Promise<number> {
+    return this.#by(deadline, () =>
+      this.#operator.discardStay(this.#dispatcher(id), generation, route, actor),
+    );
+  }
+
+  storedState(subscription: SubscriptionId, name: string, deadline: number): Promise<{ stored: Uint8Array }> {
+    return this.#by(deadline, async () => {
+      const { state } = this.#options;
+      const group = groupNumbers(state, name).at(-1) ?? -1;
+      if (state.former.has(group)) throw new RefusalError('STALE_ROUTE', 'the group moves; try again');
+      return { stored: await committedState(this.#options, group, { subscription }, deadline) };
+    });
+  }
+
+  stayState(question: StayQuestion, deadline: number): Promise<StayState | null> {
+    return this.#by(deadline, () => stayState(this.#options, question));
+  }
+
+  groupOutbox(subscription: number, group: string, deadline: number): Promise<GroupOutbox> {
+    return this.#by(deadline, async () => this.#options.outboxes.describe(subscription, group));
+  }
+
+  forwardedTo(subscription: number, deadline: number): Promise<number> {
+    return this.#by(deadline, async () => this.#options.state.steps.forwardedTo(subscription));
+  }
+
+  traffic(groupsMax: number, deadline: number): Promise<PartitionTraffic> {
+    return this.#by(deadline, async () => {
+      const { clock, state } = this.#options;
+      if (clock.now() - this.#openedAt < SETTLED_MILLISECONDS) {
+        throw new RefusalError('NOT_READY', 'this replica was opened less than 30 s ago; ask again later');
+      }
+      const { former, names, traffic } = state;
+      const time = clock.wallTime();
+      const groups = [...traffic.groups(time)]
+        .filter(([group]) => names.has(group) && !former.has(group))
+        .sort(([, left], [, right]) => byLoad(left, right))
+        .slice(0, groupsMax)
+        .map(([group, rates]) => ({ group: state.nameOf(group + 1), ...rates }));
+      return { ...traffic.total(time), groups };
+    });
+  }
+
+  actions(
+    subscription: SubscriptionId,
+    group: string | null,
+    limit: number,
+    deadline: number,
+  ): Promise<readonly ActionRecord[]> {
+    return this.#by(deadline, async () => {
+      const dispatcher = this.#dispatcher(subscription);
+      const found: ActionRecord[] = [];
+      const { actions } = dispatcher.applied;
+      for (let at = actions.length - 1; at >= 0 && found.length < limit; at--) {
+        const kept = actions[at];
+        if (kept === undefined) continue;
+        const { time, action, key, ended, sequence, who, why } = kept;
+        // Each stay of a group has its own key, so only the name finds all of its actions.
+        const name = ended ?? dispatcher.state.nameOf(key);
+        if (group === null || name === group) found.push({ time, action, group: name, sequence, who, why });
+      }
+      return found;
+    });
+  }
+
+  /** The groups whose keys `find` gives. It leaves out the groups that are resolved meanwhile. */
+  async #parkedPage(
+    dispatcher: SubscriptionDispatcher,
+    find: () => Promise<number[]>,
+  ): Promise<ParkedGroupStatus[]> {
+    const found: ParkedGroupStatus[] = [];
+    const parked = [...new Set(await find())];
+    const later = await this.#later.messages(parked);
+    for (const key of parked) {
+      const status = await this.#parkedStatus(dispatcher, key);
+      if (status !== null) found.push({ ...status, waiting: status.waiting + (later.get(key) ?? 0) });
+    }
+    // A page without a name would end the list, although more groups might follow.
+    const isEmptied = found.length < parked.length && found.every(({ group }) => group === '');
+    return isEmptied ? this.#parkedPage(dispatcher, find) : found;
+  }
+
+  async #parkedStatus(dispatcher: SubscriptionDispatcher, key: number): Promise<ParkedGroupStatus | null> {
+    const { rows } = dispatcher.applied;
+    const at = rows.find(key);
+    if (at < 0 || (rows.flags(at) & FLAG_PARKED) === 0) return null;
+    const row = rows.row(at);
+    const detail = rows.details.get(key);
+    // List the group even if its head can't be read now.
+    const head = await dispatcher.kept.head(key, row.next).catch(() => undefined);
+    // It may have been resolved during the read, and have left memory.
+    if (key > 0 && !dispatcher.state.names.has(key - 1)) return null;
+    const isGone = head !== undefined && isHeadGone(key, row, head, this.#options.state.lowWatermark);
+    const last = key === 0 ? row.settled + 1 : this.#options.state.records.lastSequence(key - 1);
+    return {
+      group: dispatcher.state.nameOf(key),
+      routeEpoch: row.routeEpoch,
+      headSequence: row.settled + 1,
+      headOffset: isGone ? row.next : (head?.offset ?? row.next),
+      waiting: Math.max(0, last - (isGone ? (head?.sequence ?? last + 1) - 1 : row.settled)),
+      failures: row.failures,
+      reason: detail?.reason ?? '',
+      sinceMs: detail?.time ?? 0,
+    };
+  }
+
+  /** True if any subscription has paused the group, or has proposed to. */
+  #isPaused(key: number): boolean {
+    const { state, subscriptions } = this.#options;
+    return [...state.subscriptions.all()].some(({ id, rows }) => {
+      const proposedFlags = subscriptions.dispatcher(id)?.progress.rows.flagsOf(key) ?? 0;
+      return ((rows.flagsOf(key) | proposedFlags) & FLAG_PAUSED) !== 0;
+    });
+  }
+
+  #dispatcher(subscription: SubscriptionId): SubscriptionDispatcher {
+    const dispatcher = this.#options.subscriptions.dispatcher(subscription);
+    if (dispatcher === undefined) throw unknown(subscription);
+    return dispatcher;
+  }
+
+  #key(dispatcher: SubscriptionDispatcher, group: string): number {
+    const key = keyOf(dispatcher, group);
+    if (key >= 0) return key;
+    throw new RefusalError('UNKNOWN_GROUP', `group ${JSON.stringify(group)} is not in this partition`);
+  }
+
+  #byAwake<T>(groups: readonly string[], deadline: number, run: () => Promise<T>): Promise<T> {
+    const names = groups.map((group) => Buffer.from(group, 'utf8'));
+    return this.#by(deadline, () => this.#options.sleep.whileAwake(names, run));
+  }
+
+  #byGoingBack<T>(deadline: number, run: () => Promise<T>): Promise<T> {
+    return this.#by(deadline, async () => {
+      this.#goingBack++;
+      try {
+        return await run();
+      } finally {
+        this.#goingBack--;
+      }
+    });
+  }
+
+  /**
+   * Confirms that this replica leads, then calls `run`. Rejects with DEADLINE if that takes too
+   * long.
+   */
+  #by<T>(deadline: number, run: () => Promise<T>): Promise<T> {
+    const { clock, subscriptions } = this.#options;
+    return new Promise((resolve, reject) => {
+      const cancel = clock.after(Math.max(0, deadline - clock.now()), () => {
+        const message = 'the partition did not answer before the deadline; the request may still take effect';
+        reject(new RefusalError('DEADLINE', message, { outcome: 'unknown' }));
+      });
+      subscriptions.confirm().then(run).then(resolve, reject).finally(cancel);
+    });
+  }
+}
+
+function pinned(generation: number, floor: number): PinnedStart {
+  return { generation, floor: floor as Offset };
+}
+
+/**
+ * Where a subscription begins: a start position as an offset of this partition. Rejects as
+ * LogReader.read.
+ */
+async function startOffset(start: StartPosition, log: LogReader): Promise<number> {
+  const { lowWatermark, nextOffset } = log.state;
+  switch (start.kind) {
+    case SUBSCRIPTION_START_EARLIEST:
+      return lowWatermark;
+    case SUBSCRIPTION_START_LATEST:
+      return nextOffset;
+    case SUBSCRIPTION_START_OFFSET:
+      return Math.min(Math.max(start.offset, lowWatermark), nextOffset);
+    default:
+      return log.offsetAtTime(start.time);
+  }
+}

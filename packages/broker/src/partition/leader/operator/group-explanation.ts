@@ -1,0 +1,135 @@
+/** Answers why a group is where it is, and what happens next. */
+
+import {
+  GROUP_STATE_DEAD_LETTERING,
+  GROUP_STATE_DELAYED,
+  GROUP_STATE_DRAINED,
+  GROUP_STATE_HELD,
+  GROUP_STATE_MOVING,
+  GROUP_STATE_PARKED,
+  GROUP_STATE_PAUSED,
+  GROUP_STATE_READY,
+  GROUP_STATE_WAITING_FOR_HOLDER,
+} from '@seriatim/protocol';
+import { count } from '@seriatim/protocol/words';
+import type { GroupExplanation } from '../../../contracts/subscription.ts';
+import { FLAG_POSTPONED, FLAG_REPLACED, type Row } from '../../state/subscription-rows.ts';
+import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
+import { isHeadGone, standingOf, stateOf } from './group-standing.ts';
+
+/** A failed head, and which messages retention removed with it; empty: it is stored. */
+interface FailedHead {
+  readonly message: Uint8Array;
+  readonly removed: string;
+}
+const NO_HEAD: FailedHead = { message: new Uint8Array(0), removed: '' };
+const NEXT_IF_POSTPONED =
+  'A consumer postponed it. After the delay it continues with its first waiting message.';
+
+/** See PartitionAdministration.explain. */
+export async function explain(dispatcher: SubscriptionDispatcher, key: number): Promise<GroupExplanation> {
+  let row = await standingOf(dispatcher, key);
+  // Other groups' messages leave gaps in the sequences of messages without a group. So only a read
+  // shows whether one of them is left.
+  const mayBeEmpty = key === 0 && stateOf(dispatcher, key, row) === GROUP_STATE_READY;
+  if (mayBeEmpty && (await dispatcher.log.head(key, row.next)) === null)
+    row = { ...row, settled: dispatcher.state.lastSequenceOf(key) };
+  const head = row.failures === 0 ? NO_HEAD : await headOf(dispatcher, key, row);
+  const state = stateOf(dispatcher, key, row);
+  const group = dispatcher.groups.active.get(key);
+  const postponed = state === GROUP_STATE_DELAYED && (row.flags & FLAG_POSTPONED) !== 0;
+  const next = postponed ? NEXT_IF_POSTPONED : nextOf(dispatcher, state);
+  const { rows } = postponed ? dispatcher.progress : dispatcher.applied;
+  const detail = rows.details.get(key) ?? dispatcher.progress.rows.details.get(key);
+  const lease = state === GROUP_STATE_HELD ? (group?.lease ?? null) : null;
+  const blocked =
+    state === GROUP_STATE_PARKED || state === GROUP_STATE_PAUSED || state === GROUP_STATE_DEAD_LETTERING;
+  return {
+    routeEpoch: row.routeEpoch,
+    state,
+    sinceMs: lease?.since ?? (blocked || state === GROUP_STATE_DELAYED ? (detail?.time ?? 0) : 0),
+    settledSequence: row.settled,
+    lastSequence: dispatcher.state.lastSequenceOf(key),
+    failures: row.failures,
+    consumer: lease?.holder.identity.consumer ?? '',
+    tokenEpoch: lease === null ? 0 : dispatcher.tokenEpoch,
+    tokenCounter: lease?.counter ?? 0,
+    deliveredSequence: lease === null ? 0 : Math.max(lease.group.lastFound, lease.resumedTo),
+    untilMs: untilOf(dispatcher, key, state),
+    why: detail?.reason ?? '',
+    headMessage: head.message,
+    headReplaced: (row.flags & FLAG_REPLACED) !== 0 && head.removed === '',
+    postponed,
+    next: head.removed === '' ? next : nextAfterRemoval(dispatcher, state, head.removed),
+  };
+}
+
+/** The message that consumers get as the group's head. It is empty if it can't be read now. */
+async function headOf(dispatcher: SubscriptionDispatcher, key: number, row: Row): Promise<FailedHead> {
+  const { applied, log, state } = dispatcher;
+  const first = await log.head(key, row.next).catch(() => undefined);
+  if (first === undefined || !isHeadGone(key, row, first, state.lowWatermark)) {
+    return { message: applied.rows.replacements.get(key) ?? first?.message ?? NO_HEAD.message, removed: '' };
+  }
+  const last = first === null ? dispatcher.state.lastSequenceOf(key) : first.sequence - 1;
+  const later = key === 0 ? 0 : last - row.settled - 1;
+  return {
+    ...NO_HEAD,
+    removed: later > 0 ? `the failed message and ${count(later, 'later one')}` : 'the failed message',
+  };
+}
+
+function nextAfterRemoval(dispatcher: SubscriptionDispatcher, state: number, removed: string): string {
+  const next =
+    state === GROUP_STATE_PARKED
+      ? 'The group waits for an operator. Retry and skip both continue with its next stored message.'
+      : state === GROUP_STATE_PAUSED
+        ? nextOf(dispatcher, state)
+        : 'The group continues with its next stored message.';
+  return `Retention removed ${removed}. ${next}`;
+}
+
+/** When the state ends by itself, milliseconds since 1970; 0: it does not. */
+function untilOf(dispatcher: SubscriptionDispatcher, key: number, state: number): number {
+  const { clock } = dispatcher;
+  const wall = (monotonic: number): number =>
+    Math.max(0, Math.round(clock.wallTime() + monotonic - clock.now()));
+  switch (state) {
+    case GROUP_STATE_HELD:
+    case GROUP_STATE_WAITING_FOR_HOLDER:
+      return wall(dispatcher.groups.active.get(key)?.lease?.deadline ?? dispatcher.recovery.waitsUntil(key));
+    case GROUP_STATE_DELAYED:
+      return wall(dispatcher.groups.delays.get(key) ?? clock.now());
+    default:
+      return 0;
+  }
+}
+
+function nextOf(dispatcher: SubscriptionDispatcher, state: number): string {
+  const consumers = dispatcher.consumers.length;
+  const { hindrance } = dispatcher.letters;
+  switch (state) {
+    case GROUP_STATE_DRAINED:
+      return 'The next message that is stored goes to a free consumer.';
+    case GROUP_STATE_HELD:
+      return 'Its holder settles its messages. If the lease ends before that, another consumer gets the group.';
+    case GROUP_STATE_DELAYED:
+      return 'After the delay the failed message is delivered again, and then the later ones.';
+    case GROUP_STATE_PARKED:
+      return 'It waits until an operator resolves it: retry, skip, replace or discard.';
+    case GROUP_STATE_PAUSED:
+      return 'It waits until an operator resumes it or the subscription.';
+    case GROUP_STATE_DEAD_LETTERING:
+      return hindrance === null
+        ? 'When its head is stored in the dead-letter topic, the group continues with the next message.'
+        : `The dead-letter topic answers ${hindrance}. The broker repeats the write until the head is stored; then the group continues.`;
+    case GROUP_STATE_WAITING_FOR_HOLDER:
+      return 'Its holder may resume its lease. If it does not, another consumer gets the group.';
+    case GROUP_STATE_MOVING:
+      return 'It continues here when its messages in its earlier partition are settled.';
+    default:
+      return consumers === 0
+        ? 'No consumer is attached to this partition; the first one that comes gets the group.'
+        : `One of ${consumers} consumers gets it as soon as it asks for more messages.`;
+  }
+}

@@ -1,0 +1,272 @@
+import { RefusalError } from '@seriatim/protocol';
+import type { GroupRoute } from '../../../contracts/move.ts';
+import type { Actor, GroupAction, GroupActionResult } from '../../../contracts/subscription.ts';
+import type { Head } from '../../read/log-reader.ts';
+import { groupAt } from '../../state/former-groups.ts';
+import { NO_STATE } from '../../state/steps/step-command.ts';
+import { ACTION_NAMES, encodeAction } from '../../state/subscription-command.ts';
+import {
+  FLAG_PAUSED,
+  FLAGS_BLOCKING,
+  FLAGS_FAILED,
+  type Row,
+  SubscriptionRows,
+} from '../../state/subscription-rows.ts';
+import type { SubscriptionsContext } from '../dispatch/dispatch-context.ts';
+import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
+import type { LaterStays } from '../moves/later-stays.ts';
+import { proposed } from '../term/proposed.ts';
+import {
+  discarded,
+  isResolution,
+  isSeen,
+  type Operation,
+  type Outcome,
+  outcomeOf,
+  outOfRange,
+  removedOf,
+  waiting,
+} from './group-outcome.ts';
+import { look, standingBy } from './group-standing.ts';
+
+/** How often an action reads a group that keeps changing before it gives up. */
+const LOOKS_MAX = 20;
+
+/** What an operator's command needs. */
+export interface GroupOperatorOptions extends Pick<SubscriptionsContext, 'clock' | 'limits' | 'shard'> {
+  readonly later: LaterStays;
+}
+
+/**
+ * Applies an operator's action to one group. It proposes a command with the group's new row. When
+ * Raft accepts the command, it updates the leader's memory.
+ */
+export class GroupOperator {
+  readonly #options: GroupOperatorOptions;
+  readonly #acting = new WeakMap<SubscriptionDispatcher, number[]>();
+
+  constructor(options: GroupOperatorOptions) {
+    this.#options = options;
+  }
+
+  /** True from the start of an action on the group until it is applied or has failed. */
+  isActing(dispatcher: SubscriptionDispatcher, key: number): boolean {
+    return this.#acting.get(dispatcher)?.includes(key) === true;
+  }
+
+  /** See PartitionAdministration.act. */
+  async act(
+    dispatcher: SubscriptionDispatcher,
+    key: number,
+    action: GroupAction,
+  ): Promise<GroupActionResult> {
+    const keys = this.#acting.get(dispatcher) ?? [];
+    this.#acting.set(dispatcher, keys);
+    keys.push(key);
+    try {
+      return await this.#act(dispatcher, key, action);
+    } finally {
+      keys.splice(keys.indexOf(key), 1);
+    }
+  }
+
+  /** See PartitionMoves.discardStay. */
+  async discardStay(
+    dispatcher: SubscriptionDispatcher,
+    generation: number,
+    { group, routeEpoch }: GroupRoute,
+    actor: Actor,
+  ): Promise<number> {
+    const { applied, state } = dispatcher;
+    if (applied.generation !== generation) {
+      throw new RefusalError('SUBSCRIPTION_NOT_READY', 'the subscription is being reset; try again');
+    }
+    const key = groupAt(state, Buffer.from(group, 'utf8'), routeEpoch) + 1;
+    if (key === 0) return 0;
+    const action = { ...actor, type: 'discard', headSequence: 0 } as const;
+    const operation: Operation = { dispatcher, key, action, target: null, seen: null, ungrouped: null };
+    return this.#whenSeen(operation, async (before) => {
+      requireServing(dispatcher);
+      if (dispatcher.state.routeEpochOf(key) !== routeEpoch) return 0;
+      if (before.settled >= dispatcher.state.lastSequenceOf(key)) return 0;
+      const isHeld = (dispatcher.groups.active.get(key)?.lease ?? null) !== null;
+      if (isHeld || !dispatcher.earlier.holdsBack(key)) {
+        throw new RefusalError('HEAD_CHANGED', 'the group went on during the discard; look again');
+      }
+      const outcome = discarded(operation, before);
+      await this.#propose(operation, before, outcome);
+      return outcome.settled;
+    });
+  }
+
+  async #act(
+    dispatcher: SubscriptionDispatcher,
+    key: number,
+    action: GroupAction,
+  ): Promise<GroupActionResult> {
+    const { later } = this.#options;
+    const target = action.type === 'rewind' ? await this.#target(dispatcher, key, action.sequence) : null;
+    const operation: Operation = { dispatcher, key, action, target, seen: null, ungrouped: null };
+    const result = await this.#whenSeen(operation, (before) =>
+      action.type === 'discard' && later.has(key)
+        ? this.#discardMoved(operation, before)
+        : this.#decide(operation, before),
+    );
+    if (action.type === 'discard' || !isResolution(action) || !later.has(key)) return result;
+    return { ...result, waiting: result.waiting + ((await later.messages([key])).get(key) ?? 0) };
+  }
+
+  /**
+   * Discards a group that has moved away. Its later stays go first: nobody gets their messages
+   * while the group is parked here. So after a failure the group is still parked, and can be
+   * discarded again.
+   */
+  async #discardMoved(operation: Operation, parked: Row): Promise<GroupActionResult> {
+    const { dispatcher, key, action } = operation;
+    requireServing(dispatcher);
+    // This throws if the group is not parked as the operator saw it.
+    outcomeOf(operation, parked);
+    let settled = 0;
+    try {
+      await this.#options.later.discard(dispatcher.applied, key, action, (messages) => {
+        settled += messages;
+      });
+      const here = await this.#whenSeen(operation, (before) => this.#decide(operation, before));
+      return { ...here, settled: settled + here.settled };
+    } catch (error) {
+      if (settled === 0 || !(error instanceof RefusalError)) throw error;
+      const message = `${error.message}; ${settled} later messages of the group were discarded before that`;
+      throw new RefusalError(error.code, message, { outcome: 'unknown' });
+    }
+  }
+
+  /** Reads what the action needs, then calls `decide` with the group's row. */
+  async #whenSeen<T>(operation: Operation, decide: (before: Row) => Promise<T>): Promise<T> {
+    for (let looks = 0; looks < LOOKS_MAX; looks++) {
+      const before = standingBy(operation.dispatcher, operation.key, operation.seen);
+      // Everything up to the proposal is synchronous, so the group can't change in between.
+      if (before !== null && isSeen(operation, before)) return await decide(before);
+      await this.#look(operation, before);
+    }
+    throw new RefusalError('OVERLOADED', 'the group changes faster than it can be read; try again');
+  }
+
+  async #target(dispatcher: SubscriptionDispatcher, key: number, sequence: number): Promise<Head> {
+    const { log, state } = dispatcher;
+    const found = await log.head(key, state.lowWatermark, sequence);
+    if (found === null || found.sequence !== sequence) throw outOfRange(sequence);
+    return found;
+  }
+
+  async #look(operation: Operation, before: Row | null): Promise<void> {
+    const { dispatcher, key, action, target, seen } = operation;
+    const { log, state } = dispatcher;
+    if (before === null || (isResolution(action) && seen?.from !== before.next)) {
+      operation.seen = await look(dispatcher, key, before?.next ?? dispatcher.window.floor);
+      return;
+    }
+    const from = target?.offset ?? before.next;
+    const to = target === null ? state.nextOffset : before.next;
+    const found = { messages: 0 };
+    await log.findRun(0, from, to, ({ count }) => {
+      found.messages += count;
+    });
+    operation.ungrouped = { from, to, ...found };
+  }
+
+  async #decide(operation: Operation, before: Row): Promise<GroupActionResult> {
+    const { dispatcher, key } = operation;
+    requireServing(dispatcher);
+    if (hasMovedOn(operation, before)) {
+      const message = 'the subscription works on this group in another partition now; try again';
+      throw new RefusalError('STALE_ROUTE', message);
+    }
+    checkReplacements(operation, this.#options.limits.replacementBytesMax);
+    if (isDone(operation, before)) return { settled: 0, waiting: waiting(dispatcher, key, before) };
+    const outcome = outcomeOf(operation, before);
+    const routeEpoch = dispatcher.state.routeEpochOf(key);
+    await this.#propose(operation, before, outcome);
+    // The group's end was in the log before this action, which then had no effect.
+    if (dispatcher.state.routeEpochOf(key) !== routeEpoch) {
+      const message = 'the group was not used for long and has ended; its next message begins it anew';
+      throw new RefusalError('UNKNOWN_GROUP', message);
+    }
+    // Removed messages are not delivered, so they do not wait.
+    const left = Math.max(0, waiting(dispatcher, key, outcome.row) - removedOf(operation, before));
+    return { settled: outcome.settled, waiting: left };
+  }
+
+  #propose(operation: Operation, before: Row, outcome: Outcome): Promise<void> {
+    const { dispatcher, key, action } = operation;
+    const { applied, progress } = dispatcher;
+    const { id: subscription, generation } = applied;
+    progress.flushAll();
+    // The action's row would settle these steps without their effects.
+    if (progress.effects.hasUnproposed(key))
+      throw new RefusalError('OVERLOADED', "the group's last steps are not stored yet; try again");
+    const { floor, done, lost } = progress.totalsTold;
+    // After the other resolutions, the group counts its removed messages when it reads on.
+    const removed = action.type === 'discard' ? Math.min(outcome.settled, removedOf(operation, before)) : 0;
+    const totals = { floor, done: done + outcome.settled - outcome.reopened, lost: lost + removed };
+    const rows = new SubscriptionRows();
+    rows.setRow(rows.add(key), outcome.row);
+    const time = this.#options.clock.wallTime();
+    // The row of a failed head keeps the reason of the failure. If such a group is paused, only the
+    // list of actions has the reason of the pause.
+    const failed = (outcome.row.flags & FLAGS_FAILED) !== 0;
+    const { who, why, type } = action;
+    const reason = failed ? (progress.rows.details.get(key)?.reason ?? '') : type === 'pause' ? why : '';
+    if (reason !== '') rows.details.set(key, { reason, time });
+    const replacement = type === 'replace' ? action.replacement : new Uint8Array(0);
+    const number = ACTION_NAMES.findIndex((name) => name === type || name === `resolve-${type}`);
+    const about = { time, subscription, generation, headBefore: before.settled + 1 };
+    const command = encodeAction({ ...about, action: number, who, why, replacement }, totals, rows, key);
+    const { shard } = this.#options;
+    const cleared = type === 'rewind' && action.clearsState ? NO_STATE : null;
+    const stored = type === 'set-state' ? action.stored : cleared;
+    const committed = proposed((settle) =>
+      stored !== null
+        ? progress.effects.proposeAction(command, key, stored, settle)
+        : shard.propose(command, settle),
+    );
+    // Raft accepted the command. Update the leader's memory now, because later commands follow this
+    // one in the log.
+    if (!failed && reason === '') progress.rows.details.delete(key);
+    else if (!failed) progress.rows.details.set(key, { reason, time });
+    dispatcher.takeRow(key, outcome.row, { rewound: type === 'rewind', replacement, totals });
+    return committed;
+  }
+}
+
+function requireServing({ ended }: SubscriptionDispatcher): void {
+  if (!ended) return;
+  throw new RefusalError('NOT_LEADER', 'leadership was lost or the subscription was reset; try again');
+}
+
+/**
+ * True if the group has left this partition, and nothing holds up its delivery in the next one. A
+ * rewind here would then deliver earlier messages beside later ones.
+ */
+function hasMovedOn({ dispatcher, key }: Operation, { settled, flags }: Row): boolean {
+  if (!dispatcher.state.former.has(key - 1)) return false;
+  return settled >= dispatcher.state.lastSequenceOf(key) && (flags & FLAGS_BLOCKING) === 0;
+}
+
+/**
+ * True if the stored state is already paused or unpaused as requested. A change that is only
+ * proposed does not count, because it may still be lost.
+ */
+function isDone({ dispatcher, key, action: { type } }: Operation, before: Row): boolean {
+  if (type !== 'pause' && type !== 'resume') return false;
+  const stored = dispatcher.applied.rows.flagsOf(key) & FLAG_PAUSED;
+  return stored === (before.flags & FLAG_PAUSED) && (stored !== 0) === (type === 'pause');
+}
+
+function checkReplacements({ dispatcher, action }: Operation, max: number): void {
+  if (action.type !== 'replace') return;
+  let bytes = action.replacement.length;
+  for (const [, kept] of dispatcher.progress.rows.replacements.entries()) bytes += kept.length;
+  if (bytes <= max) return;
+  const message = `replacements of this subscription would take ${bytes} bytes here, the limit is ${max}; settle others first`;
+  throw new RefusalError('OVERLOADED', message);
+}

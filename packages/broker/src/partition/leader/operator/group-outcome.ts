@@ -1,0 +1,181 @@
+/**
+ * Calculates what an operator's action does to one group: its new row, and how many messages become
+ * settled or unsettled.
+ */
+
+import { RefusalError } from '@seriatim/protocol';
+import type { GroupAction } from '../../../contracts/subscription.ts';
+import type { Head } from '../../read/log-reader.ts';
+import {
+  FLAG_BEHIND,
+  FLAG_DEAD_LETTERING,
+  FLAG_PARKED,
+  FLAG_PAUSED,
+  FLAG_REPLACED,
+  FLAG_REWOUND,
+  FLAGS_OF_HEAD,
+  type Row,
+} from '../../state/subscription-rows.ts';
+import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
+import { isHeadGone, type Seen } from './group-standing.ts';
+
+/** The group's new row, and how many messages the action settles. */
+export interface Outcome {
+  readonly row: Row;
+  readonly settled: number;
+  /** Messages that were settled, and are delivered again. */
+  readonly reopened: number;
+}
+
+/** The number of messages without a group between two offsets. */
+interface Ungrouped {
+  readonly from: number;
+  readonly to: number;
+  readonly messages: number;
+}
+
+/** An operator's action on one group, and what was read for it. */
+export interface Operation {
+  readonly dispatcher: SubscriptionDispatcher;
+  readonly key: number;
+  readonly action: GroupAction;
+  /** The message that a rewind goes back to. */
+  readonly target: Head | null;
+  seen: Seen | null;
+  ungrouped: Ungrouped | null;
+}
+
+/** An action on a parked group: retry, skip, replace, discard or set-state. */
+export function isResolution(action: GroupAction): boolean {
+  return action.type !== 'pause' && action.type !== 'resume' && action.type !== 'rewind';
+}
+
+/** True if everything was read that the action needs at the group's current position. */
+export function isSeen({ key, action, seen, ungrouped, target }: Operation, before: Row): boolean {
+  if (isResolution(action)) {
+    // The group is not parked. The action is refused for that, without reading.
+    if ((before.flags & FLAG_PARKED) === 0) return true;
+    if (seen?.from !== before.next) return false;
+  }
+  if (key !== 0) return true;
+  if (action.type === 'rewind') return ungrouped?.from === target?.offset && ungrouped?.to === before.next;
+  return action.type !== 'discard' || ungrouped?.from === before.next;
+}
+
+/**
+ * Returns what the action does to a group with the row `before`. Throws a RefusalError if the
+ * action is not possible.
+ */
+export function outcomeOf(operation: Operation, before: Row): Outcome {
+  const { dispatcher, key, action, target, ungrouped } = operation;
+  const unsettled = dispatcher.state.lastSequenceOf(key) > before.settled ? FLAG_BEHIND : 0;
+  const unchanged = { settled: 0, reopened: 0 };
+  switch (action.type) {
+    case 'pause':
+      return { row: { ...before, flags: before.flags | FLAG_PAUSED | unsettled }, ...unchanged };
+    case 'resume':
+      // The group may have caught up when it was unpaused before. It reads through its index again.
+      return { row: { ...before, flags: (before.flags & ~FLAG_PAUSED) | unsettled }, ...unchanged };
+    case 'rewind': {
+      if (target === null || action.sequence > before.settled + 1) throw outOfRange(action.sequence);
+      if ((before.flags & FLAG_PARKED) !== 0)
+        throw new RefusalError('GROUP_PARKED', 'the group is parked; resolve it first');
+      if ((before.flags & FLAG_DEAD_LETTERING) !== 0) {
+        // The letter in progress would settle the wrong message: the new head.
+        const message = "the group's head is on its way to the dead-letter topic; try again";
+        throw new RefusalError('OVERLOADED', message);
+      }
+      const flags = (before.flags & FLAG_PAUSED) | FLAG_BEHIND | FLAG_REWOUND;
+      const settled = action.sequence - 1;
+      const row = { ...before, failures: 0, delay: 0, flags, settled, next: target.offset };
+      const reopened = key === 0 ? (ungrouped?.messages ?? 0) : before.settled - settled;
+      return { row, settled: 0, reopened };
+    }
+    default:
+      return resolution(operation, action, before);
+  }
+}
+
+/**
+ * See {@link isResolution}. The group must be parked, and its head must be the one that the
+ * operator saw.
+ */
+function resolution(
+  operation: Operation,
+  action: Exclude<GroupAction, { type: 'pause' | 'resume' | 'rewind' }>,
+  before: Row,
+): Outcome {
+  if ((before.flags & FLAG_PARKED) === 0) {
+    throw new RefusalError(
+      'GROUP_NOT_PARKED',
+      `only a parked group can ${action.type === 'set-state' ? 'get another state' : 'be resolved'}, and this one is not parked`,
+    );
+  }
+  const head = operation.seen?.head ?? null;
+  const headSequence = before.settled + 1;
+  if (action.headSequence !== 0 && action.headSequence !== headSequence) {
+    const message = `the head is ${headSequence} now, not ${action.headSequence}; look again`;
+    throw new RefusalError('HEAD_CHANGED', message);
+  }
+  const flags = before.flags & ~FLAG_PARKED;
+  const again = { failures: 0, delay: 0 };
+  // Retention removed the head. The next message has not failed, so it is delivered.
+  const isGone = isHeadGone(operation.key, before, head, operation.dispatcher.state.lowWatermark);
+  const retried = { row: { ...before, ...again, flags }, settled: 0, reopened: 0 };
+  switch (action.type) {
+    case 'set-state':
+      return { ...retried, row: before };
+    case 'retry':
+      return retried;
+    case 'replace':
+      if (isGone)
+        throw new RefusalError('HEAD_CHANGED', 'retention removed the head; use retry to continue after it');
+      return { ...retried, row: { ...retried.row, flags: flags | FLAG_REPLACED } };
+    case 'skip': {
+      if (isGone || head === null) return retried;
+      const row = { ...before, ...again, flags: flags & ~FLAGS_OF_HEAD };
+      const settled = { settled: head.sequence, next: head.offset + 1 };
+      return { row: { ...row, ...settled }, settled: 1, reopened: 0 };
+    }
+    case 'discard':
+      return discarded(operation, { ...before, ...again, flags: flags & ~FLAGS_OF_HEAD });
+  }
+}
+
+/** Settles all messages that this partition stores of the group. */
+export function discarded({ dispatcher, key, ungrouped }: Operation, row: Row): Outcome {
+  const { records, nextOffset } = dispatcher.state;
+  if (key !== 0) {
+    const settled = dispatcher.state.lastSequenceOf(key);
+    const flags = row.flags & ~FLAG_BEHIND;
+    const all = { ...row, settled, next: records.lastOffset(key - 1) + 1, flags };
+    return { row: all, settled: settled - row.settled, reopened: 0 };
+  }
+  // Messages that were stored after the count stay unsettled. The group keeps its flags, so that it
+  // reads them through its index if the scan has passed them.
+  const { to, messages } = ungrouped ?? { to: row.next, messages: 0 };
+  const flags = to < nextOffset ? row.flags : row.flags & ~FLAG_BEHIND;
+  return { row: { ...row, settled: to, next: to, flags }, settled: messages, reopened: 0 };
+}
+
+/** How many unsettled messages of a resolved group retention has removed. */
+export function removedOf({ key, action, seen }: Operation, before: Row): number {
+  if (key === 0 || seen === null || !isResolution(action)) return 0;
+  return (seen.head?.sequence ?? seen.last + 1) - 1 - before.settled;
+}
+
+/**
+ * Returns how many messages of the group wait. For messages without a group it is 1 if there may be
+ * any, or 0.
+ */
+export function waiting(dispatcher: SubscriptionDispatcher, key: number, row: Row): number {
+  const behind = dispatcher.state.lastSequenceOf(key) - row.settled;
+  return key === 0 ? Math.min(1, behind) : behind;
+}
+
+export function outOfRange(sequence: number): RefusalError {
+  return new RefusalError(
+    'SEQUENCE_OUT_OF_RANGE',
+    `sequence ${sequence} is not stored any more, came before the group's last move, or comes after the group's head`,
+  );
+}

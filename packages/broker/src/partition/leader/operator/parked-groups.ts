@@ -1,0 +1,46 @@
+import { causeOf } from '../../../contracts/causes.ts';
+import { timeSlices } from '../../../runtime/time-slices.ts';
+import { FLAG_PARKED, type Row } from '../../state/subscription-rows.ts';
+import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
+import { waiting } from './group-outcome.ts';
+
+/** Groups between two looks at the clock. */
+const GROUPS_AT_ONCE = 64;
+
+export interface Parking {
+  readonly key: number;
+  readonly group: string;
+  readonly cause: ReturnType<typeof causeOf>;
+  readonly time: number;
+}
+
+/** By the detail of a row, which is replaced when it changes. */
+const parkings = new WeakMap<object, Parking>();
+
+/** Calls `take` for each group whose parking is committed, in as many turns as needed. */
+export async function eachParked(
+  dispatcher: SubscriptionDispatcher,
+  take: (parking: Parking, row: Row, waiting: number) => void,
+): Promise<void> {
+  const { applied, clock, state } = dispatcher;
+  const { rows } = applied;
+  if (rows.details.size === 0) return;
+  const slices = timeSlices(clock);
+  let seen = 0;
+  for (const [key] of rows.details.entries()) {
+    if (seen++ % GROUPS_AT_ONCE === 0 && slices.over) await slices.next();
+    const detail = rows.details.get(key);
+    if (detail === undefined || (rows.flagsOf(key) & FLAG_PARKED) === 0) continue;
+    let parking = parkings.get(detail);
+    if (parking === undefined) {
+      // After a reset these rows are old, and the group may have left memory.
+      if (key > 0 && !state.names.has(key - 1)) continue;
+      const group = dispatcher.state.nameOf(key);
+      parking = { key, group, cause: causeOf(detail.reason, group), time: detail.time };
+      parkings.set(detail, parking);
+    }
+    const row = rows.row(rows.find(key));
+    const isEmpty = key !== 0 && state.records.lastOffset(key - 1) < state.lowWatermark;
+    take(parking, row, isEmpty ? 0 : Math.max(0, waiting(dispatcher, key, row)));
+  }
+}

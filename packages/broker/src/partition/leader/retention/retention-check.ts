@@ -1,0 +1,260 @@
+import { RefusalError } from '@seriatim/protocol';
+import { isFuture, timeAgo } from '../../../contracts/node-time.ts';
+import type { RetentionChange, RetentionPreview } from '../../../contracts/partition.ts';
+import type { KeptMessages } from '../../../contracts/repair.ts';
+import type { SubscriptionDefinitions } from '../../../contracts/subscription.ts';
+import type { RecordSource, SegmentView } from '../../read/record-source.ts';
+import { encodeRemoveBefore } from '../../state/command.ts';
+import type { PartitionContext } from '../../state/partition-context.ts';
+import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
+import { FLAG_BEHIND } from '../../state/subscription-rows.ts';
+import type { SubscriptionsState } from '../../state/subscription-state.ts';
+import type { PartitionSubscriptions } from '../dispatch/partition-subscriptions.ts';
+import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
+import { positionPreview } from '../operator/position-preview.ts';
+import { protectedAge } from '../sleep/idle-groups.ts';
+import { FutureStamps } from '../term/future-stamps.ts';
+import {
+  decideRetention,
+  keptMessages,
+  type RetentionCut,
+  type RetentionLimits,
+  yieldToDisk,
+} from './retention.ts';
+import type { StateCarrier } from './state-carrier.ts';
+import { WaitingGroups, type WaitingGroupsOptions } from './waiting-groups.ts';
+
+/** After an operator's action, consumers have one retention period, and at least this long. */
+const GRACE_MILLISECONDS_MIN = 60_000;
+const CATCH_UP_MILLISECONDS = 2_000;
+/** Waiting messages yield to disks that have been full for this long, not to a short peak. */
+const FULL_MILLISECONDS_MIN = 5_000;
+
+type Shared = 'catchUp' | 'clock' | 'clockTrusted' | 'majorityHasRoom' | 'settings' | 'shard';
+
+/** What retention works with. */
+export interface RetentionCheckOptions extends Pick<PartitionContext, Shared>, WaitingGroupsOptions {
+  readonly source: Pick<RecordSource, 'segments'>;
+  readonly subscriptions: PartitionSubscriptions;
+  readonly carrier: StateCarrier;
+  /** True while a rewind or a new start is pending. It needs older records. */
+  readonly goesBack: () => boolean;
+}
+
+/** Applies the topic's retention while this replica leads, and says what other limits would do. */
+export class RetentionCheck {
+  readonly #options: RetentionCheckOptions;
+  readonly #waiting = new WeakMap<SubscriptionDispatcher, WaitingGroups>();
+  readonly #kept = new Map<number, KeptMessages>();
+  readonly #futureStamps: FutureStamps;
+  #phase: 'idle' | 'asking' | 'proposed' = 'idle';
+  /** Monotonic milliseconds since which each check has found the disk full. */
+  #fullSince = Number.POSITIVE_INFINITY;
+
+  constructor(options: RetentionCheckOptions) {
+    this.#options = options;
+    this.#futureStamps = new FutureStamps(options.clock);
+  }
+
+  /** What the last run kept for a subscription that waits for an operator. */
+  keptFor(subscription: number): KeptMessages | undefined {
+    return this.#kept.get(subscription);
+  }
+
+  /** Proposes to remove what retention no longer keeps. If Raft refuses, a later run does. */
+  async run(): Promise<void> {
+    const { clock, majorityHasRoom, settings, subscriptions } = this.#options;
+    const isFull = subscriptions.leads && !majorityHasRoom();
+    this.#fullSince = isFull ? Math.min(this.#fullSince, clock.now()) : Number.POSITIVE_INFINITY;
+    if (this.#phase !== 'idle') return;
+    if (subscriptions.leads) subscriptions.dropDeleted();
+    // Retention and the end of groups go by the stored floor.
+    for (const { progress } of this.#staying()) progress.reviewFloor();
+    // The warning before a size limit needs the waiting messages before anything is due.
+    if (!subscriptions.leads || (settings().retentionBytes === 0 && !this.#isDue([]))) {
+      this.#kept.clear();
+      return;
+    }
+    this.#phase = 'asking';
+    const waiting = await this.#refresh();
+    const isDue = this.#isDue(waiting.values());
+    const isCurrent = isDue && (await this.#catchUp());
+    this.#phase = 'idle';
+    if (!subscriptions.leads) return;
+    this.#noteKept(waiting);
+    if (isDue) this.#apply(isCurrent);
+  }
+
+  /** See Partition.previewRetention. */
+  async preview(change: RetentionChange): Promise<RetentionPreview> {
+    const { clock, state, subscriptions } = this.#options;
+    await subscriptions.confirm();
+    const waiting = await Promise.all(
+      this.#staying(change).map((one) => WaitingGroups.preview(this.#options, one)),
+    );
+    const { lowWatermark } = this.#cut(change, clock.wallTime(), waiting, change);
+    const messages = Math.max(0, lowWatermark - state.lowWatermark);
+    const unsettled: RetentionPreview['unsettled'][number][] = [];
+    for (const dispatcher of this.#staying(change)) {
+      const { skippedMessages } = await positionPreview(dispatcher, lowWatermark);
+      unsettled.push({ subscription: dispatcher.applied.id, messages: skippedMessages });
+    }
+    // Another leader may have settled or stored messages meanwhile.
+    await subscriptions.confirm();
+    return { messages, unsettled };
+  }
+
+  /** True if retention would remove something although messages wait from these offsets on. */
+  #isDue(waiting: Iterable<number>): boolean {
+    const limits = this.#options.settings();
+    if (limits.retentionMs === 0 && limits.retentionBytes === 0) return false;
+    return this.#removes(this.#cut(limits, this.#ageTime(), waiting));
+  }
+
+  #noteKept(waiting: ReadonlyMap<number, number>): void {
+    const { definitions, settings, source, state } = this.#options;
+    const segments = source.segments();
+    const needed = neededFrom(definitions, state.subscriptions);
+    this.#kept.clear();
+    for (const [id, from] of waiting) {
+      if (from < needed) this.#kept.set(id, keptMessages(segments, settings(), this.#ageTime(), from));
+    }
+  }
+
+  /** Decides and proposes in one step, so that no group is parked or paused in between. */
+  #apply(isCurrent: boolean): void {
+    const { carrier, clock, clockTrusted, goesBack, settings, shard, source } = this.#options;
+    const timestamp = clock.wallTime();
+    const limits = settings();
+    const since = this.#graceStart(limits);
+    const waiting = this.#staying().map((one) => this.#waitingOf(one).firstOffset(since));
+    const due = this.#cut(limits, isCurrent && clockTrusted() ? this.#ageTime() : null, waiting);
+    const cut = { ...due, firstIndex: carrier.firstKept(source.segments(), due.firstIndex) };
+    if (cut.firstIndex < due.firstIndex) void carrier.carry(source.segments(), due.firstIndex);
+    if (goesBack() || !this.#removes(cut)) return;
+    const result = shard.propose(encodeRemoveBefore({ timestamp, ...cut }), () => {
+      this.#phase = 'idle';
+    });
+    if (result.type === 'accepted') this.#phase = 'proposed';
+  }
+
+  #cut(
+    limits: RetentionLimits,
+    wallTime: number | null,
+    waitingFrom: Iterable<number>,
+    change?: RetentionChange,
+  ): RetentionCut {
+    const { clock, definitions, source, state } = this.#options;
+    const segments = this.#futureStamps.correct(source.segments(), limits.retentionMs, change !== undefined);
+    let waiting = Math.min(...waitingFrom);
+    if (clock.now() - this.#fullSince >= FULL_MILLISECONDS_MIN)
+      waiting = yieldToDisk(segments, limits, wallTime, waiting);
+    const needed = neededFrom(definitions, state.subscriptions, change?.subscription);
+    // A preview must also count the messages that go a few minutes later.
+    const young = change === undefined ? this.#youngFrom(segments) : Number.POSITIVE_INFINITY;
+    // Otherwise the copies of live states would push out messages that have just arrived.
+    const retentionBytes = limits.retentionBytes && limits.retentionBytes + state.steps.stateBytes;
+    return decideRetention(
+      segments,
+      { ...limits, retentionBytes },
+      wallTime,
+      Math.min(needed, young),
+      waiting,
+    );
+  }
+
+  /**
+   * If retention was shortened just after young groups went to sleep, their messages must stay for
+   * their `protectedAge`. Returns the first offset that may be theirs, or infinity.
+   */
+  #youngFrom(segments: readonly SegmentView[]): number {
+    const { clock, settings, state } = this.#options;
+    const { count, newestTimestamp } = state.sleep;
+    const age = protectedAge(settings());
+    if (count === 0 || age === 0 || isFuture(clock, newestTimestamp)) return Number.POSITIVE_INFINITY;
+    const since = timeAgo(clock, age);
+    if (newestTimestamp < since) return Number.POSITIVE_INFINITY;
+    const nowWithoutJumps = since + age;
+    return decideRetention(segments, { retentionMs: age, retentionBytes: 0 }, nowWithoutJumps).lowWatermark;
+  }
+
+  #removes({ lowWatermark, firstIndex }: RetentionCut): boolean {
+    const { state } = this.#options;
+    return lowWatermark > state.lowWatermark || firstIndex > state.firstIndex;
+  }
+
+  /** The dispatchers of all subscriptions, except one that `change` deletes. */
+  #staying(change?: RetentionChange): SubscriptionDispatcher[] {
+    const deleted = change?.deleted === true ? change.subscription : 0;
+    const { state, subscriptions } = this.#options;
+    return [...state.subscriptions.all()].flatMap(({ id }) =>
+      id === deleted ? [] : (subscriptions.dispatcher(id) ?? []),
+    );
+  }
+
+  #waitingOf(dispatcher: SubscriptionDispatcher): WaitingGroups {
+    const waiting = this.#waiting.get(dispatcher) ?? new WaitingGroups(this.#options, dispatcher);
+    this.#waiting.set(dispatcher, waiting);
+    return waiting;
+  }
+
+  /** The present, less the jumps of the clock within the topic's retention. */
+  #ageTime(): number {
+    const { retentionMs } = this.#options.settings();
+    return timeAgo(this.#options.clock, retentionMs) + retentionMs;
+  }
+
+  #graceStart({ retentionMs }: RetentionLimits): number {
+    return timeAgo(this.#options.clock, Math.max(retentionMs, GRACE_MILLISECONDS_MIN));
+  }
+
+  /** The first waiting offset of each subscription, by its id. */
+  async #refresh(): Promise<Map<number, number>> {
+    const since = this.#graceStart(this.#options.settings());
+    const firsts = this.#staying().map(async (one) => {
+      const { offset } = await this.#waitingOf(one).refresh(since);
+      return [one.applied.id, offset] as const;
+    });
+    return new Map(await Promise.all(firsts));
+  }
+
+  /** False if this node may have missed a pause or a longer retention. Age does not count then. */
+  async #catchUp(): Promise<boolean> {
+    const { catchUp, clock } = this.#options;
+    try {
+      await catchUp(clock.now() + CATCH_UP_MILLISECONDS);
+      return true;
+    } catch (error) {
+      if (error instanceof RefusalError) return false;
+      throw error;
+    }
+  }
+}
+
+/**
+ * Returns the first offset that a subscription with `retainUnread` has not settled, as far as its
+ * progress is replicated. Infinity: there is none. If this node does not know the definition of a
+ * subscription yet, it assumes `retainUnread`. The subscription `except` does not count.
+ */
+export function neededFrom(
+  definitions: SubscriptionDefinitions,
+  state: SubscriptionsState,
+  except = 0,
+): number {
+  let needed = Number.POSITIVE_INFINITY;
+  for (const progress of state.all()) {
+    const { id } = progress;
+    const retains = definitions.subscriptionById(id)?.retainUnread ?? !definitions.wasDeleted(id);
+    if (retains && id !== except) needed = Math.min(needed, firstUnsettled(progress));
+  }
+  return needed;
+}
+
+/** The floor, or where the group that is furthest behind goes on. */
+function firstUnsettled({ floor, rows }: SubscriptionProgress): number {
+  let first = floor;
+  for (let row = 0; row < rows.count; row++) {
+    if ((rows.flags(row) & FLAG_BEHIND) !== 0) first = Math.min(first, rows.next(row));
+  }
+  return first;
+}

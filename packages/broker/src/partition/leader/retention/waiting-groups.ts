@@ -1,0 +1,199 @@
+import { RefusalError } from '@seriatim/protocol';
+import { FirstItems } from '../../../runtime/first-items.ts';
+import type { PartitionContext } from '../../state/partition-context.ts';
+import { letsContinue } from '../../state/subscription-progress.ts';
+import { FLAG_BEHIND, FLAGS_BLOCKING, type SubscriptionRows } from '../../state/subscription-rows.ts';
+import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
+import { ANSWER_MILLISECONDS } from '../moves/ask-remainders.ts';
+import { hasContinued, isSettled } from '../moves/remainders.ts';
+
+/** Heads that one refresh reads. Until the others are read, retention keeps more than it must. */
+const HEADS_AT_ONCE = 16;
+/** Heads that a preview reads before it gives up. */
+const PREVIEW_HEADS_MAX = 1_000;
+const STAYS_AT_ONCE = 1_000;
+
+/** What the search needs of its partition. */
+export type WaitingGroupsOptions = Pick<PartitionContext, 'clock' | 'definitions' | 'movesOf' | 'state'>;
+type Subscription = Pick<SubscriptionDispatcher, 'applied' | 'log' | 'progress' | 'settings'>;
+
+/** A group whose unsettled messages lie at `from` or later. */
+interface Waiting {
+  readonly key: number;
+  readonly from: number;
+}
+
+/** The first offset to keep; Infinity: none. Unless it is exact, the true one may be higher. */
+export interface FirstWaiting {
+  readonly offset: number;
+  readonly isExact: boolean;
+}
+
+/**
+ * Finds the messages of one subscription that retention by age must keep, because they wait for an
+ * operator:
+ * - those of a group that is parked or paused, or whose head is on its way to the dead-letter topic
+ * - those of a group that moved here and waits for such a part in an earlier partition
+ * - all unsettled ones while the subscription is paused, and for a time after an operator let the
+ *   subscription or a group continue, or after a late dead letter was stored
+ *
+ * A new leader gives the same answer, but an image does not hold the time after a late letter.
+ * {@link refresh} only narrows it: what is not known yet counts as waiting.
+ */
+export class WaitingGroups {
+  readonly #options: WaitingGroupsOptions & Subscription;
+  /** Offsets of heads by key. A row has only the end of what is settled, which may be older. */
+  #heads = new Map<number, { readonly from: number; readonly offset: number }>();
+  /** Route epochs, by key, of moved groups that no earlier partition holds up for an operator. */
+  #free = new Map<number, number>();
+  /** The last action that let the whole subscription continue. */
+  #whole = { stamp: Number.NEGATIVE_INFINITY, continuedAt: Number.NEGATIVE_INFINITY };
+
+  constructor(options: WaitingGroupsOptions, { applied, log, progress, settings }: Subscription) {
+    this.#options = { ...options, applied, log, progress, settings };
+  }
+
+  /**
+   * What {@link firstOffset} comes to when the periods after operators' actions are over, because
+   * these end by themselves. It rejects if it can't find that out now.
+   */
+  static async preview(options: WaitingGroupsOptions, subscription: Subscription): Promise<number> {
+    const waiting = new WaitingGroups(options, subscription);
+    const { offset, isExact } = await waiting.refresh(Number.MAX_SAFE_INTEGER, PREVIEW_HEADS_MAX);
+    if (isExact) return offset;
+    throw new RefusalError(
+      'NOT_READY',
+      `a partition does not answer, or more than ${PREVIEW_HEADS_MAX} groups wait for an operator`,
+    );
+  }
+
+  /**
+   * The first offset to keep; Infinity: none. An operator's action counts if it is not older than
+   * `since`, milliseconds since 1970.
+   */
+  firstOffset(since: number): number {
+    const keepsAll = this.#keepsAll(since);
+    let first = this.#floor(keepsAll);
+    for (const group of this.#groups(keepsAll)) first = Math.min(first, this.#head(group) ?? group.from);
+    return Math.max(first, this.#options.state.lowWatermark);
+  }
+
+  /** Asks the earlier partitions of moved groups, and reads where the oldest heads are. */
+  async refresh(since: number, headsMax: number = HEADS_AT_ONCE): Promise<FirstWaiting> {
+    const { log, state } = this.#options;
+    const allAnswered = await this.#askEarlier(since);
+    const keepsAll = this.#keepsAll(since);
+    const froms = new Map<number, number>();
+    for (const { key, from } of this.#groups(keepsAll))
+      froms.set(key, Math.min(from, froms.get(key) ?? from));
+    const heads = new Map<number, { readonly from: number; readonly offset: number }>();
+    // One more than is read: it says where the groups begin that stay unread.
+    const unread = new FirstItems<Waiting>(headsMax + 1, (a, b) => a.from - b.from);
+    let first = this.#floor(keepsAll);
+    for (const [key, from] of froms) {
+      const offset = this.#head({ key, from });
+      if (offset === undefined) unread.add({ key, from });
+      else heads.set(key, { from, offset });
+      first = Math.min(first, offset ?? first);
+    }
+    this.#heads = heads;
+    for (const [read, { key, from }] of unread.take().entries()) {
+      if (from >= first) break;
+      const end = state.nextOffset;
+      const head = read < headsMax ? await log.head(key, from).catch(() => undefined) : undefined;
+      if (head === undefined) return { offset: from, isExact: false };
+      heads.set(key, { from, offset: head?.offset ?? end });
+      first = Math.min(first, head?.offset ?? end);
+    }
+    return { offset: Math.max(first, state.lowWatermark), isExact: allAnswered };
+  }
+
+  #floor(keepsAll: boolean): number {
+    const { applied, state } = this.#options;
+    return keepsAll && applied.floor < state.nextOffset ? applied.floor : Number.POSITIVE_INFINITY;
+  }
+
+  #head({ key, from }: Waiting): number | undefined {
+    const head = this.#heads.get(key);
+    return head?.from === from ? head.offset : undefined;
+  }
+
+  #keepsAll(since: number): boolean {
+    const { applied, clock, definitions, settings } = this.#options;
+    const actions = definitions.subscriptionActions(applied.id);
+    const stamp = actions.findLast(letsContinue)?.time ?? Number.NEGATIVE_INFINITY;
+    if (stamp !== this.#whole.stamp) this.#whole = { stamp, continuedAt: stamp };
+    return (
+      settings().paused || hasContinued(clock, this.#whole, since) || hasContinued(clock, applied, since)
+    );
+  }
+
+  /** The waiting groups that have stored messages. A group may come more than once. */
+  *#groups(withBehind: boolean): Generator<Waiting> {
+    const { applied, progress, state } = this.#options;
+    const flags = FLAGS_BLOCKING | (withBehind ? FLAG_BEHIND : 0);
+    // The leader's own rows also have what is proposed. A removal would follow that in the log.
+    for (const rows of [applied.rows, progress.rows]) {
+      for (let row = 0; row < rows.count; row++) {
+        if ((rows.flags(row) & flags) !== 0) yield* this.#ifStored(rows, rows.key(row));
+      }
+    }
+    for (const key of this.#moved()) {
+      const isFree = this.#free.get(key) === state.records.routeEpoch(key - 1);
+      if (!isFree) yield* this.#ifStored(applied.rows, key);
+    }
+  }
+
+  #ifStored(rows: SubscriptionRows, key: number): readonly Waiting[] {
+    const { applied, state } = this.#options;
+    const row = rows.find(key);
+    const next = row < 0 ? 0 : rows.next(row);
+    const isBehind = (rows.flagsOf(key) & FLAG_BEHIND) !== 0;
+    const from = Math.max(next, isBehind ? 0 : applied.floor, state.lowWatermark);
+    return from <= state.lastOffsetOf(key) ? [{ key, from }] : [];
+  }
+
+  /** Keys of the groups that came from another partition, and have unsettled messages here. */
+  *#moved(): Generator<number> {
+    const { applied, state } = this.#options;
+    for (const group of state.records.moved()) {
+      const isStored = state.records.lastOffset(group) >= state.lowWatermark;
+      if (isStored && !isSettled(state, applied, group)) yield group + 1;
+    }
+  }
+
+  /** Finds the moved groups that are free. False if a partition did not answer. */
+  async #askEarlier(waitedSince: number): Promise<boolean> {
+    const { applied, clock, movesOf, state } = this.#options;
+    const free = new Map<number, number>();
+    const stays = new Map<number, { key: number; group: string; routeEpoch: number }[]>();
+    for (const key of this.#moved()) {
+      free.set(key, state.records.routeEpoch(key - 1));
+      for (const { partition, routeEpoch } of state.records.stays(key - 1)) {
+        const list = stays.get(partition) ?? [];
+        stays.set(partition, list);
+        list.push({ key, group: state.nameOf(key), routeEpoch });
+      }
+    }
+    const subscription = { id: applied.id, generation: applied.generation, waitedSince };
+    const deadline = clock.now() + ANSWER_MILLISECONDS;
+    let allAnswered = true;
+    for (const [partition, list] of stays) {
+      try {
+        while (list.length > 0) {
+          const asked = list.slice(-STAYS_AT_ONCE);
+          const routes = asked.map(({ group, routeEpoch }) => ({ group, routeEpoch }));
+          const answers = await movesOf(partition).remainders(subscription, routes, deadline);
+          for (const [at, { key }] of asked.entries()) if (answers[at] === 'unsettled') free.delete(key);
+          list.length -= asked.length;
+        }
+      } catch (error) {
+        if (!(error instanceof RefusalError)) throw error;
+        for (const { key } of list) free.delete(key);
+        allAnswered = false;
+      }
+    }
+    this.#free = free;
+    return allAnswered;
+  }
+}

@@ -1,0 +1,55 @@
+import { RefusalError } from '@seriatim/protocol';
+import type { OldRoute } from '../../../contracts/cluster.ts';
+import { pause } from '../../../runtime/deadline.ts';
+import type { PartitionContext } from '../../state/partition-context.ts';
+
+/** Routes that one command removes. Applying it takes about 2 ms. */
+const ROUTES_AT_ONCE = 4_096;
+/** Most old routes that wait to be removed. More are dropped: the next round finds them again. */
+const ROUTES_WAITING_MAX = 100_000;
+/** Pause before the next attempt to remove routes, milliseconds. */
+const RETRY_MILLISECONDS = 500;
+
+type RouteRemoverOptions = Pick<PartitionContext, 'clock' | 'removeRoutes' | 'state'>;
+
+/** Asks the meta shard to remove the routes of groups that have ended or sleep. */
+export class RouteRemover {
+  readonly #options: RouteRemoverOptions;
+  readonly #waiting: OldRoute[] = [];
+  #removing: Promise<void> = Promise.resolve();
+  #stopped = false;
+
+  constructor(options: RouteRemoverOptions) {
+    this.#options = options;
+  }
+
+  get isIdle(): boolean {
+    return this.#waiting.length === 0;
+  }
+
+  /** Resolves when no route waits any more. */
+  remove(routes: readonly OldRoute[]): Promise<void> {
+    const { isIdle } = this;
+    this.#waiting.push(...routes.slice(0, ROUTES_WAITING_MAX - this.#waiting.length));
+    if (isIdle) this.#removing = this.#run();
+    return this.#removing;
+  }
+
+  stop(): void {
+    this.#stopped = true;
+  }
+
+  async #run(): Promise<void> {
+    const { clock, removeRoutes, state } = this.#options;
+    while (this.#waiting.length > 0 && !this.#stopped) {
+      const routes = this.#waiting.slice(0, ROUTES_AT_ONCE);
+      try {
+        await removeRoutes(routes, state.sleep.hasBegun ? state.appliedIndex : 0);
+        this.#waiting.splice(0, routes.length);
+      } catch (error) {
+        if (!(error instanceof RefusalError)) throw error;
+        await pause(clock, RETRY_MILLISECONDS);
+      }
+    }
+  }
+}

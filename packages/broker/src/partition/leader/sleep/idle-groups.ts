@@ -1,0 +1,238 @@
+import { GROUP_IDLE_MILLISECONDS_MIN, RefusalError, type TopicSettings } from '@seriatim/protocol';
+import { pause } from '../../../runtime/deadline.ts';
+import { timeSlices } from '../../../runtime/time-slices.ts';
+import { canLeaveMemory } from '../../state/group-life.ts';
+import type { PartitionContext } from '../../state/partition-context.ts';
+import type { PartitionLeader } from '../append/partition-leader.ts';
+import type { RouteRemover } from '../routes/route-remover.ts';
+import { FutureStamps } from '../term/future-stamps.ts';
+import { COMMAND_GROUPS_MAX, type GroupSleep } from './group-sleep.ts';
+
+/** From this part of the topic's `groupsMax` on, groups sleep or end before their time. */
+export const NEARLY_FULL = 0.9;
+/** Groups then go to sleep until the topic is down to this part. */
+const TARGET_PART = 0.75;
+/** Even then, a group that was used within this time stays awake. */
+const EARLY_MILLISECONDS = 2_000;
+/** Rows that show how long the groups of a nearly full topic have been idle. */
+const SAMPLES = 2_048;
+/** The shortest pause between two early rounds. It doubles while they find nothing. */
+const PAUSE_MILLISECONDS_MIN = 50;
+const PAUSE_MILLISECONDS_MAX = 800;
+/** Shared by a topic's partitions; each gets at least one. More would block event loops. */
+const COMMANDS_AT_ONCE = 24;
+/** The woken groups are looked at again when there are at least this many more. */
+const WOKEN_GROUPS_STEP = 8_192;
+/** Woken groups with unread messages can fill this part of a partition's share of `groupsMax`. */
+const WOKEN_PART_MAX = 0.25;
+
+type Shared = 'canSleep' | 'clock' | 'clockTrusted' | 'settings' | 'state';
+type Routing = 'partitionCount' | 'routeCount' | 'routeEpochOf' | 'routes';
+type GroupTest = (group: number) => boolean;
+
+export interface IdleGroupsOptions extends Pick<PartitionContext, Shared | Routing> {
+  readonly leader: Pick<PartitionLeader, 'isClosing' | 'leads'>;
+  readonly sleep: GroupSleep;
+  readonly remover: Pick<RouteRemover, 'remove'>;
+  /** True while a consumer or an operator works on a group, or timers or steps keep it. */
+  readonly inUse: GroupTest;
+}
+
+/**
+ * Chooses the groups that go to sleep, at the partition's leader. A group first leaves the memory
+ * of the partition, and then loses its route. A group that has moved here only loses its route.
+ */
+export class IdleGroups {
+  readonly #options: IdleGroupsOptions;
+  readonly #futureStamps: FutureStamps;
+  #isMakingRoom = false;
+  #wokenMax = WOKEN_GROUPS_STEP;
+  #stopped = false;
+
+  constructor(options: IdleGroupsOptions) {
+    this.#options = options;
+    this.#futureStamps = new FutureStamps(options.clock);
+  }
+
+  stop(): void {
+    this.#stopped = true;
+  }
+
+  /** Puts groups to sleep that are unused for `groupTtl`, and that all subscriptions have read. */
+  async round(): Promise<void> {
+    if (!this.#isActive) return;
+    const isIdle = this.#idleTest(this.#options.settings().groupTtlMs);
+    const isRead = this.#readTest();
+    await this.#putToSleep(await this.#all((group) => isIdle(group) && isRead(group)), isIdle);
+    await this.#returnWoken();
+  }
+
+  /** Call it when groups have come into memory. If there are too many, some go to sleep early. */
+  check(): void {
+    if (!this.#isMakingRoom && this.#needsRoom) void this.#makeRoom();
+  }
+
+  get #isActive(): boolean {
+    return !this.#stopped && this.#options.leader.leads && this.#options.canSleep();
+  }
+
+  get #isNearlyFull(): boolean {
+    return this.#options.routeCount() > NEARLY_FULL * this.#options.settings().groupsMax;
+  }
+
+  get #needsRoom(): boolean {
+    return this.#isActive && (this.#isNearlyFull || this.#options.sleep.woken.size >= this.#wokenMax);
+  }
+
+  async #makeRoom(): Promise<void> {
+    const { clock, sleep } = this.#options;
+    this.#isMakingRoom = true;
+    for (let wait = PAUSE_MILLISECONDS_MIN; this.#needsRoom; ) {
+      await pause(clock, wait);
+      const returned = sleep.woken.size >= this.#wokenMax ? await this.#returnWoken() : 0;
+      const slept = this.#isActive && this.#isNearlyFull ? await this.#sleepEarly() : 0;
+      wait = returned + slept > 0 ? PAUSE_MILLISECONDS_MIN : Math.min(2 * wait, PAUSE_MILLISECONDS_MAX);
+    }
+    this.#isMakingRoom = false;
+  }
+
+  /** Puts this partition's part of the surplus to sleep, the longest idle groups first. */
+  async #sleepEarly(): Promise<number> {
+    const { routeCount, routes, settings, state } = this.#options;
+    const { groupsMax, groupTtlMs } = settings();
+    const isIdle = this.#idleTest(
+      Math.max(Math.min(EARLY_MILLISECONDS, groupTtlMs), protectedAge(settings())),
+    );
+    const isFree = this.#freeTest();
+    const step = Math.ceil(state.records.end / SAMPLES);
+    const offsets: number[] = [];
+    for (let row = 0; row < state.records.end; row += step) {
+      const group = state.names.groupIn(row);
+      if (isIdle(group) && isFree(group) && this.#hasRoute(group))
+        offsets.push(state.records.lastOffset(group));
+    }
+    const surplus = routes.count() * (1 - (TARGET_PART * groupsMax) / routeCount());
+    const last = offsets
+      .sort((a, b) => a - b)
+      .slice(0, Math.ceil(surplus / step))
+      .at(-1);
+    if (last === undefined) return 0;
+    const isDue: GroupTest = (group) => state.records.lastOffset(group) <= last && isIdle(group);
+    return this.#putToSleep(await this.#all(isDue), isDue);
+  }
+
+  /** Lets the groups sleep again that were woken for a subscription or an operator. */
+  async #returnWoken(): Promise<number> {
+    const { clock, partitionCount, settings, sleep } = this.#options;
+    const woken = [...sleep.woken.keys()];
+    const areTooMany = woken.length > (WOKEN_PART_MAX * settings().groupsMax) / partitionCount();
+    const isRead = this.#readTest();
+    const groups: number[] = [];
+    await timeSlices(clock).each(
+      () => woken.length,
+      (at) => {
+        const group = woken[at] as number;
+        if (!sleep.isUnchanged(group)) sleep.woken.delete(group);
+        else if (areTooMany || isRead(group)) groups.push(group);
+      },
+    );
+    const slept = await this.#putToSleep(groups, (group) => sleep.isUnchanged(group));
+    const left = Math.min(sleep.woken.size, woken.length - slept);
+    this.#wokenMax = left + Math.max(WOKEN_GROUPS_STEP, left / 4);
+    return slept;
+  }
+
+  /** The groups in memory that pass a test. A group may come twice. */
+  async #all(passes: GroupTest): Promise<number[]> {
+    const { clock, state } = this.#options;
+    const groups: number[] = [];
+    await timeSlices(clock).each(
+      () => state.records.end,
+      (row) => {
+        const group = state.names.groupIn(row);
+        if (group >= 0 && passes(group)) groups.push(group);
+      },
+    );
+    return groups;
+  }
+
+  /** Returns how many groups went. `isDue` is asked again at the moment of each proposal. */
+  async #putToSleep(groups: number[], isDue: GroupTest): Promise<number> {
+    const slices = timeSlices(this.#options.clock);
+    let count = 0;
+    while (groups.length > 0 && this.#isActive) {
+      const commands: Promise<number>[] = [];
+      while (groups.length > 0 && commands.length < COMMANDS_AT_ONCE / this.#options.partitionCount()) {
+        if (slices.over) await slices.next();
+        commands.push(
+          this.#propose(groups.splice(-COMMAND_GROUPS_MAX).filter(isDue).filter(this.#freeTest())),
+        );
+      }
+      for (const slept of await Promise.all(commands)) count += slept;
+    }
+    return count;
+  }
+
+  async #propose(groups: readonly number[]): Promise<number> {
+    const { remover, sleep, state } = this.#options;
+    if (groups.length === 0) return 0;
+    const routes = groups
+      .filter((group) => !sleep.isUnchanged(group) || this.#hasRoute(group))
+      .map((group) => ({
+        group,
+        name: state.names.view(group).slice(),
+        epoch: state.records.routeEpoch(group),
+      }));
+    try {
+      await sleep.sleep(groups.filter((group) => canLeaveMemory(state, group)));
+    } catch (error) {
+      if (error instanceof RefusalError) return 0;
+      throw error;
+    }
+    await remover.remove(routes.filter(({ group }) => !state.names.has(group) || this.#hasMovedHere(group)));
+    return groups.length;
+  }
+
+  /** Whether a group may go to sleep now, apart from its age. */
+  #freeTest(): GroupTest {
+    const { inUse, leader, state } = this.#options;
+    const isNeeded = state.subscriptions.needed(false);
+    return (group) =>
+      state.names.has(group) &&
+      (canLeaveMemory(state, group) || (this.#hasMovedHere(group) && this.#hasRoute(group))) &&
+      !leader.isClosing(group) &&
+      !isNeeded(group) &&
+      !inUse(group);
+  }
+
+  #hasMovedHere(group: number): boolean {
+    const { former, records } = this.#options.state;
+    return records.stays(group).length > 0 && !former.has(group);
+  }
+
+  #hasRoute(group: number): boolean {
+    const { routeEpochOf, state } = this.#options;
+    return routeEpochOf(state.names.view(group)) === state.records.routeEpoch(group);
+  }
+
+  #idleTest(milliseconds: number): GroupTest {
+    const { clockTrusted, state } = this.#options;
+    return clockTrusted() ? this.#futureStamps.idleGroups(state, milliseconds) : () => false;
+  }
+
+  /** Whether the floors of all subscriptions have passed a group's messages. */
+  #readTest(): GroupTest {
+    const { state } = this.#options;
+    const floor = Math.min(...[...state.subscriptions.all()].map(({ floor }) => floor));
+    return (group) => state.records.lastOffset(group) < floor;
+  }
+}
+
+/**
+ * A group must know its writers for a while, because producers can retry. But a sleeping group ends
+ * with its last message. Returns that while if retention could be quicker, and otherwise 0.
+ */
+export function protectedAge({ groupTtlMs, retentionBytes, retentionMs }: TopicSettings): number {
+  const age = Math.min(groupTtlMs, GROUP_IDLE_MILLISECONDS_MIN);
+  return retentionBytes > 0 || (retentionMs > 0 && retentionMs < age) ? age : 0;
+}

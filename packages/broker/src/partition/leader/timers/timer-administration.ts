@@ -1,0 +1,75 @@
+import { type PendingTimer, RefusalError } from '@seriatim/protocol';
+import type { GroupRoute } from '../../../contracts/move.ts';
+import type { PartitionTimers, TimerPage } from '../../../contracts/timers.ts';
+import { FirstItems } from '../../../runtime/first-items.ts';
+import { timeSlices } from '../../../runtime/time-slices.ts';
+import { groupAt } from '../../state/former-groups.ts';
+import type { PartitionContext } from '../../state/partition-context.ts';
+import { NEVER } from '../../state/timers/due-tree.ts';
+import type { PartitionLeader } from '../append/partition-leader.ts';
+import { timerBatch } from './timer-batch.ts';
+
+export interface TimerAdministrationOptions extends Pick<PartitionContext, 'clock' | 'state'> {
+  readonly leader: Pick<PartitionLeader, 'appendNow' | 'isClosing' | 'timers'>;
+  /** Resolves when a quorum has confirmed that this replica leads. */
+  readonly confirm: (deadline: number) => Promise<unknown>;
+}
+
+/** See {@link PartitionTimers}. */
+export class TimerAdministration implements PartitionTimers {
+  readonly #options: TimerAdministrationOptions;
+
+  constructor(options: TimerAdministrationOptions) {
+    this.#options = options;
+  }
+
+  async list(route: GroupRoute | null, limit: number, deadline: number): Promise<TimerPage> {
+    const { clock, confirm, state } = this.#options;
+    await confirm(deadline);
+    if (route !== null) {
+      const timers = this.#describe(this.#numberOf(route));
+      return { timers: timers.slice(0, limit), total: timers.length };
+    }
+    const first = new FirstItems<PendingTimer>(limit, (a, b) => a.dueMs - b.dueMs);
+    const groups: number[] = [];
+    for (const group of state.timers.dueGroups(NEVER)) if (groups.push(group) === limit) break;
+    const slices = timeSlices(clock, 'records');
+    for (const group of groups) {
+      if (slices.over) await slices.next();
+      if (state.timers.has(group)) for (const timer of this.#describe(group)) first.add(timer);
+    }
+    return { timers: first.take(), total: state.timers.count };
+  }
+
+  async cancel(route: GroupRoute, name: string, deadline: number): Promise<boolean> {
+    const { confirm, leader, state } = this.#options;
+    await confirm(deadline);
+    const group = this.#numberOf(route);
+    const timer = state.timers.of(group).find((one) => one.name === name);
+    if (timer === undefined) return false;
+    if (leader.isClosing(group) || !leader.timers.of(group).some((one) => one.name === name)) {
+      throw new RefusalError('NOT_READY', 'the timer fires, moves or is cancelled at this moment; try again');
+    }
+    const answer = await leader.appendNow(timerBatch(state, new Map([[group, [timer]]]), 'cancel'), deadline);
+    const error = answer.type === 'receipt' ? answer.errors[0] : answer;
+    if (error === undefined) return true;
+    const outcome = answer.type === 'receipt' || answer.notApplied ? 'not-applied' : 'unknown';
+    throw new RefusalError(error.code, error.message, { outcome });
+  }
+
+  /** -1: the group is not in memory, so it has no timers. */
+  #numberOf({ group, routeEpoch }: GroupRoute): number {
+    const { state } = this.#options;
+    const number = groupAt(state, Buffer.from(group, 'utf8'), routeEpoch);
+    if (state.former.has(number)) throw new RefusalError('STALE_ROUTE', 'the group moves; try again');
+    return number;
+  }
+
+  #describe(number: number): PendingTimer[] {
+    const { state } = this.#options;
+    const group = state.nameOf(number + 1);
+    return state.timers
+      .of(number)
+      .map(({ name, due, message }) => ({ group, name, dueMs: due, messageBytes: message.length }));
+  }
+}

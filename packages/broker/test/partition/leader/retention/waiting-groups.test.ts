@@ -1,0 +1,398 @@
+import { POISON_POLICY_SKIP } from '@seriatim/protocol';
+import { describe, expect, it, vi } from 'vitest';
+import { retentionFindings } from '../../../../src/api/admin/findings.ts';
+import type { TopicId } from '../../../../src/contracts/cluster.ts';
+import type { GroupAction, SubscriptionId } from '../../../../src/contracts/subscription.ts';
+import { WaitingGroups } from '../../../../src/partition/leader/retention/waiting-groups.ts';
+import { SubscriptionProgress } from '../../../../src/partition/state/subscription-progress.ts';
+import type { Setup } from '../../setup.ts';
+import type { FakeConsumer } from '../dispatch/fake-consumer.ts';
+import {
+  consumer,
+  nextLeader,
+  pass,
+  pin,
+  produce,
+  progress,
+  subscribed,
+  turn,
+} from '../dispatch/subscribed.ts';
+import { MovingTopic } from '../moves/moving-topic.ts';
+
+const ID = 1 as SubscriptionId;
+const ACTOR = { who: '', why: '' };
+const RETRY = { type: 'retry', headSequence: 0, ...ACTOR } as const;
+const RETENTION = 100_000;
+const MEBIBYTE = 1024 * 1024;
+
+/** Gives each stored message a closed segment, and makes it older than the retention. */
+function outlast(setup: Setup, bytes = 100): void {
+  const lastTimestamp = setup.clock.wall - RETENTION - 1;
+  setup.source.list = Array.from({ length: setup.partition.highWatermark }, (_, offset) => ({
+    lastIndex: offset,
+    nextOffset: offset + 1,
+    lastTimestamp,
+    bytes,
+    closed: true,
+    endOfOlder: (timestamp: number) => (lastTimestamp < timestamp ? offset + 1 : -1),
+  }));
+  setup.settings = { ...setup.settings, retentionMs: RETENTION };
+}
+
+/** The low watermark after the next check. */
+async function checked(setup: Setup, milliseconds = 10_000): Promise<number> {
+  await pass(setup, milliseconds);
+  await turn(setup);
+  return setup.partition.lowWatermark;
+}
+
+async function act(setup: Setup, group: string, action: GroupAction): Promise<void> {
+  const done = setup.partition.administration.act(ID, group, action, setup.clock.time + 1_000);
+  await turn(setup);
+  await done;
+}
+
+function reject(one: FakeConsumer, content: string): void {
+  const message = one.open.find((open) => open.content === content);
+  if (message === undefined) throw new Error(`${content} was not delivered`);
+  one.reject(message);
+}
+
+/** Group b is parked at offset 2. The others are settled, and no consumer is attached. */
+async function parked(settings: Parameters<typeof subscribed>[0] = {}): Promise<Setup> {
+  const setup = await subscribed(settings);
+  setup.letterResult = { type: 'retry' };
+  const one = await consumer(setup, 'one');
+  await produce(setup, 'b1 a1');
+  one.ackAll();
+  await progress(setup);
+  await produce(setup, 'b2 c1 b3');
+  reject(one, 'b:2');
+  one.ackAll();
+  await progress(setup);
+  void one.attachment?.detach('clean');
+  await progress(setup);
+  return setup;
+}
+
+describe('retention by age', () => {
+  it('stops at the head of a parked group, also under a new leader', async () => {
+    const setup = await parked();
+    outlast(setup);
+    expect(await checked(setup)).toBe(2);
+    await nextLeader(setup);
+    expect(await checked(setup, 10 * RETENTION)).toBe(2);
+  });
+
+  it('waits for a dead letter that can not be stored', async () => {
+    const setup = await parked({ poisonPolicy: POISON_POLICY_SKIP, deadLetterTopic: 2 as TopicId });
+    outlast(setup);
+    expect(await checked(setup)).toBe(2);
+  });
+
+  it('gives a resolved group one more retention period, also under a new leader', async () => {
+    const setup = await parked();
+    outlast(setup);
+    await act(setup, 'b', RETRY);
+    await nextLeader(setup);
+    expect(await checked(setup, RETENTION - 5_000)).toBe(2);
+    expect(await checked(setup)).toBe(5);
+  });
+
+  it('counts that period from now if a wrong clock has stamped the action a year ahead', async () => {
+    const setup = await parked();
+    outlast(setup);
+    const year = 365 * 86_400_000;
+    setup.clock.wall += year;
+    await act(setup, 'b', RETRY);
+    setup.clock.wall -= year;
+    expect(await checked(setup)).toBe(2);
+    expect(await checked(setup, RETENTION - 15_000)).toBe(2);
+    expect(await checked(setup, 30_000)).toBe(5);
+  });
+
+  it('gives a subscription one more period after a reset', async () => {
+    const setup = await parked();
+    outlast(setup);
+    expect(await checked(setup)).toBe(2);
+    setup.definitions.change(1, { generation: 2 });
+    setup.definitions.actions.push({
+      time: setup.clock.wall,
+      action: 'reset',
+      group: '',
+      sequence: 0,
+      ...ACTOR,
+    });
+    await pin(setup, 1, 2);
+    expect(await checked(setup, RETENTION - 5_000)).toBe(2);
+    expect(await checked(setup)).toBe(5);
+  });
+
+  it.each([
+    [2 * RETENTION, 4],
+    [10_000, 5],
+  ])('after a dead letter that took %i ms, removes up to offset %i', async (blocked, low) => {
+    const setup = await parked({ poisonPolicy: POISON_POLICY_SKIP, deadLetterTopic: 2 as TopicId });
+    outlast(setup);
+    expect(await checked(setup, blocked)).toBe(2);
+    setup.letterResult = { type: 'stored' };
+    await pass(setup, 250);
+    await progress(setup);
+    await nextLeader(setup);
+    expect(await checked(setup)).toBe(low);
+    expect(await checked(setup, RETENTION)).toBe(5);
+  });
+
+  it('does not take a thousand parks for an action of an operator, and does not lose one among them', () => {
+    const kept = new SubscriptionProgress(1);
+    const note = (action: string, time: number) => kept.note({ time, action, key: 1, sequence: 1, ...ACTOR });
+    note('resume', 7);
+    for (let time = 8; time < 1_500; time++) note('park', time);
+    expect([kept.continuedAt, kept.actions[0]?.action]).toEqual([7, 'park']);
+  });
+
+  it('looks at no group while nothing is due, and once while only waiting messages are', async () => {
+    const setup = await parked();
+    setup.settings = { ...setup.settings, retentionMs: RETENTION };
+    const scans = (['refresh', 'firstOffset'] as const).map((name) =>
+      vi.spyOn(WaitingGroups.prototype, name),
+    );
+    const scansOfCheck = async (): Promise<number> => {
+      for (const scan of scans) scan.mockClear();
+      await checked(setup);
+      return scans.flatMap(({ mock }) => mock.calls as unknown[]).length;
+    };
+    const whileYoung = await scansOfCheck();
+    outlast(setup);
+    setup.source.list = setup.source.list.slice(await checked(setup));
+    const whileWaiting = await scansOfCheck();
+    for (const scan of scans) scan.mockRestore();
+    expect([whileYoung, whileWaiting]).toEqual([0, 1]);
+  });
+
+  it('goes on as soon as a resolved group is settled', async () => {
+    const setup = await parked();
+    outlast(setup);
+    await checked(setup);
+    await act(setup, 'b', RETRY);
+    const two = await consumer(setup, 'two');
+    expect(two.contents()).toEqual(['b:2', 'b:3']);
+    two.ackAll();
+    await progress(setup);
+    expect(await checked(setup)).toBe(5);
+  });
+
+  it('waits for a paused group only when it has messages, even if no consumer has seen them', async () => {
+    const setup = await parked();
+    await act(setup, 'b', { ...RETRY, type: 'discard' });
+    await act(setup, 'a', { type: 'pause', ...ACTOR });
+    outlast(setup);
+    expect(await checked(setup, 2 * RETENTION)).toBe(5);
+    await produce(setup, 'c2 a2 c3');
+    outlast(setup);
+    expect(await checked(setup)).toBe(6);
+  });
+
+  it('waits for a pause that is proposed and not applied', async () => {
+    const setup = await subscribed();
+    await produce(setup, 'a1 b1');
+    outlast(setup);
+    const pause = { type: 'pause', ...ACTOR } as const;
+    const commit = vi.spyOn(setup.shard, 'commit').mockImplementation(() => {});
+    const done = setup.partition.administration.act(ID, 'b', pause, setup.clock.time + 60_000);
+    await turn(setup);
+    await checked(setup);
+    commit.mockRestore();
+    await turn(setup);
+    await done;
+    expect(setup.partition.lowWatermark).toBe(1);
+  });
+
+  it('waits for a paused subscription, and one more period after its resume', async () => {
+    const setup = await subscribed({ paused: true });
+    await produce(setup, 'a1 b1');
+    outlast(setup);
+    expect(await checked(setup, 2 * RETENTION)).toBe(0);
+    setup.definitions.change(1, { paused: false });
+    setup.definitions.actions.push({
+      time: setup.clock.wall,
+      action: 'resume',
+      group: '',
+      sequence: 0,
+      ...ACTOR,
+    });
+    expect(await checked(setup, RETENTION - 5_000)).toBe(0);
+    expect(await checked(setup)).toBe(2);
+  });
+
+  it('waits while the node may have missed a pause, but the size limit does not', async () => {
+    const setup = await subscribed();
+    await produce(setup, 'a1 b1 c1');
+    outlast(setup);
+    setup.isCurrent = false;
+    setup.settings = { ...setup.settings, retentionBytes: 200 };
+    expect(await checked(setup)).toBe(1);
+    setup.isCurrent = true;
+    expect(await checked(setup)).toBe(3);
+  });
+});
+
+describe('messages of a parked group', () => {
+  it('yield to the size limit, after warnings', async () => {
+    const setup = await parked();
+    outlast(setup);
+    const warnings = async (retentionBytes: number) => {
+      setup.settings = { ...setup.settings, retentionBytes };
+      await checked(setup);
+      const [figures] = await setup.partition.dispatch.figures();
+      const findings = [...retentionFindings({ topic: 't', name: 's' }, figures?.kept)];
+      return findings.map(({ critical, problem }) => `${critical}: ${problem.split('. ')[0]}`);
+    };
+    const overdue = 'false: Subscription s of t keeps 3 messages beyond the retention';
+    const near = 'Subscription s of t has waiting messages at';
+    expect(await warnings(1_000)).toEqual([overdue]);
+    expect(await warnings(600)).toEqual([`false: ${near} 50 % of the size limit`, overdue]);
+    expect(await warnings(300)).toEqual([`true: ${near} 100 % of the size limit`, overdue]);
+    expect([...setup.partition.dispatch.standings()]).toMatchObject([{ kept: { overdue: 3, sizeRatio: 1 } }]);
+    expect(setup.partition.lowWatermark).toBe(2);
+    await warnings(100);
+    expect(setup.partition.lowWatermark).toBe(4);
+  });
+
+  it('yield to a disk that stays full, a few files at a time', async () => {
+    const setup = await parked();
+    outlast(setup, 64 * MEBIBYTE);
+    const afterCheck = async (diskHasRoom: boolean): Promise<number> => {
+      setup.diskHasRoom = diskHasRoom;
+      const lowWatermark = await checked(setup);
+      setup.source.list = setup.source.list.filter(({ nextOffset }) => nextOffset > lowWatermark);
+      return lowWatermark;
+    };
+    const lows: number[] = [];
+    for (const isWritable of [false, true, false, false, true]) lows.push(await afterCheck(isWritable));
+    expect(lows).toEqual([2, 2, 2, 3, 4]);
+  });
+
+  it('stay on a full disk if they would free next to nothing', async () => {
+    const setup = await parked();
+    outlast(setup);
+    setup.diskHasRoom = false;
+    await checked(setup);
+    expect(await checked(setup)).toBe(2);
+  });
+});
+
+describe('the later messages of a group that moved', () => {
+  async function moved(parks: boolean) {
+    const topic = await MovingTopic.create(2);
+    await topic.send('g', [':1']);
+    const from = topic.route('g').partition;
+    if (parks) reject(await topic.attach(from, 'old'), 'g:1');
+    await topic.pass(10);
+    await topic.move('g', 1 - from);
+    await topic.send('g', [':2', ':3']);
+    const later = topic.at(1 - from);
+    outlast(later);
+    const low = async (milliseconds = 10_000): Promise<number> => {
+      await topic.pass(milliseconds);
+      await topic.turn();
+      return later.partition.lowWatermark;
+    };
+    return { topic, from, low };
+  }
+
+  it('stay while its earlier part is parked, and one more period', async () => {
+    const { topic, from, low } = await moved(true);
+    await topic.changeLeader(1 - from, true);
+    expect(await low(2 * RETENTION)).toBe(0);
+    await act(topic.at(from), 'g', RETRY);
+    expect(await low(RETENTION - 5_000)).toBe(0);
+    expect(await low()).toBe(2);
+  });
+
+  it('stay if a shorter retention is previewed in the middle of a check', async () => {
+    const { topic, from, low } = await moved(true);
+    await act(topic.at(from), 'g', RETRY);
+    expect(await low(70_000)).toBe(0);
+    const { partition } = topic.at(1 - from);
+    const { refresh } = WaitingGroups.prototype;
+    const change = { retentionMs: 7, retentionBytes: 0, subscription: 0, deleted: false };
+    let previewed = 0;
+    const spy = vi.spyOn(WaitingGroups.prototype, 'refresh');
+    spy.mockImplementationOnce(async function (this: WaitingGroups, since) {
+      const first = await refresh.call(this, since);
+      previewed = (await partition.previewRetention(change)).messages;
+      // Something is due, so the check goes on to its decision.
+      return { ...first, offset: Number.POSITIVE_INFINITY };
+    });
+    await low();
+    await topic.turn();
+    spy.mockRestore();
+    expect([previewed, partition.lowWatermark]).toEqual([2, 0]);
+  });
+
+  it('stay while the earlier partition has no leader, and go if nothing is parked there', async () => {
+    const { topic, from, low } = await moved(false);
+    topic.at(from).shard.lose();
+    expect(await low()).toBe(0);
+    topic.at(from).shard.leadConfirmed();
+    await topic.turn();
+    expect(await low()).toBe(2);
+  });
+});
+
+it('a discard counts the messages that the size limit has removed as lost', async () => {
+  const setup = await parked();
+  await produce(setup, 'b4 b5');
+  outlast(setup);
+  setup.settings = { ...setup.settings, retentionBytes: 200 };
+  expect(await checked(setup)).toBe(5);
+  await act(setup, 'b', { type: 'discard', headSequence: 0, ...ACTOR });
+  expect(setup.partition.state.subscriptions.get(1)).toMatchObject({ done: 7, lost: 2 });
+});
+
+describe('a preview of other limits', () => {
+  const preview = async (setup: Setup, change: object) => {
+    const none = { retentionMs: 0, retentionBytes: 0, subscription: 0, deleted: false };
+    const answer = setup.partition.previewRetention({ ...none, ...change });
+    await turn(setup);
+    const { messages, unsettled } = await answer;
+    return [messages, ...unsettled.map((one) => one.messages)];
+  };
+
+  it('counts what would go and what of it is not settled, and removes nothing', async () => {
+    const setup = await parked();
+    await produce(setup, 'c2 c3');
+    outlast(setup);
+    expect(await preview(setup, { retentionMs: 2 * RETENTION })).toEqual([0, 0]);
+    expect(await preview(setup, { retentionMs: 7 })).toEqual([2, 0]);
+    expect(await preview(setup, { retentionBytes: 100 })).toEqual([6, 3]);
+    expect(await preview(setup, { retentionMs: 7, subscription: 1, deleted: true })).toEqual([7]);
+    expect(setup.partition.lowWatermark).toBe(0);
+  });
+
+  it('counts what only the period after an action keeps', async () => {
+    const setup = await parked();
+    outlast(setup);
+    await act(setup, 'b', RETRY);
+    expect(await preview(setup, { retentionMs: 7 })).toEqual([5, 2]);
+  });
+
+  it('reads the heads of more waiting groups than one check does', async () => {
+    const setup = await subscribed();
+    const groups = [...'abcdefghijklmnopqrst'];
+    await produce(setup, 'z1 z2 z3');
+    await produce(setup, groups.map((group) => `${group}1`).join(' '));
+    for (const group of groups) await act(setup, group, { type: 'pause', ...ACTOR });
+    outlast(setup);
+    expect(await preview(setup, { retentionMs: 7 })).toEqual([3, 3]);
+  });
+
+  it('counts what only retainUnread keeps', async () => {
+    const setup = await subscribed({ retainUnread: true });
+    await produce(setup, 'a1 a2 b1');
+    outlast(setup);
+    expect(await preview(setup, { retentionMs: 7 })).toEqual([0, 0]);
+    expect(await preview(setup, { retentionMs: 7, subscription: 1 })).toEqual([3, 3]);
+  });
+});

@@ -1,0 +1,29 @@
+import { expect, it, vi } from 'vitest';
+import { UnusedRoutes } from '../../../../src/partition/leader/routes/unused-routes.ts';
+import { settle, setUp } from '../../setup.ts';
+
+it('lets other work run while it passes the routes of other partitions', async () => {
+  const { clock, partition } = await setUp();
+  let passed = 0;
+  function* list() {
+    for (; passed < 100; passed++) {
+      clock.time++;
+      yield { group: `g${passed}`, partition: 1, epoch: 0 };
+    }
+  }
+  const changeGroups = vi.fn();
+  const search = new UnusedRoutes({
+    clock,
+    state: partition.state,
+    leader: { changeGroups },
+    routes: { partition: 0, count: () => 1, list },
+    onOldRoutes: () => {},
+  }).search();
+  expect(passed).toBeLessThan(10);
+  for (let turn = 0; turn < 100; turn++) {
+    clock.turn();
+    await settle();
+  }
+  await search;
+  expect([passed, changeGroups.mock.calls]).toEqual([100, []]);
+});

@@ -1,0 +1,100 @@
+import { GROUP_IDLE_MILLISECONDS_MIN, type TopicSettings } from '@seriatim/protocol';
+import { describe, expect, it } from 'vitest';
+import type { Setup } from '../../setup.ts';
+import { awake, IDLE, pass, proposeSleep, sleep, subscribe, TTL, withGroups } from '../../sleep/sleeping.ts';
+import { consumer, pass as jump } from '../dispatch/subscribed.ts';
+
+describe('an idle group', () => {
+  it('sleeps after its time, and only then loses its route', async () => {
+    const setup = await withGroups('a');
+    await pass(setup, TTL - 200);
+    await proposeSleep(setup);
+    await pass(setup, 200, false);
+    expect(setup.removedRoutes).toEqual([]);
+    await pass(setup, 200);
+    expect(setup.removedRoutes.map(({ name, epoch }) => `${Buffer.from(name)}@${epoch}`)).toEqual(['a@1']);
+    expect([setup.partition.groupCount(), setup.partition.sleepingCount()]).toEqual([0, 1]);
+  });
+
+  it.each(['feature level', 'clock'])('stays awake until the %s allows sleep', async (cause) => {
+    let hasLevel = cause !== 'feature level';
+    const setup = await withGroups('a', { canSleep: () => hasLevel });
+    setup.clockTrusted = cause !== 'clock';
+    const { proposed } = setup.shard;
+    await pass(setup, IDLE);
+    expect(setup.shard.proposed).toBe(proposed);
+    hasLevel = true;
+    setup.clockTrusted = true;
+    await sleep(setup);
+  });
+
+  it.each(['parked', 'leased', 'unread'])('stays awake while it is %s', async (state) => {
+    const setup = await withGroups('ab');
+    await subscribe(setup);
+    const reader = await consumer(setup, 'reader', state === 'unread' ? 1 : 2);
+    for (const message of [...reader.open]) {
+      if (message.content === 'a:x') reader.ack(message);
+      else if (state === 'parked') reader.reject(message);
+    }
+    await pass(setup, 2 * IDLE);
+    expect(awake(setup, 'ab')).toBe('b');
+  });
+});
+
+describe('a nearly full topic', () => {
+  const GROUPS = 'abcdefgh';
+
+  /** Group `a` was both the first and the last to get a message. */
+  async function filled(settings: Partial<TopicSettings> = {}): Promise<Setup> {
+    let setup: Setup | undefined;
+    const count = (): number => setup?.partition.groupCount() ?? 0;
+    const services = {
+      routeCount: count,
+      routeEpochOf: () => 1,
+      routes: { partition: 0, count, list: () => [] },
+    };
+    setup = await withGroups(`${GROUPS}a`, services, { groupTtlMs: 86_400_000, groupsMax: 9, ...settings });
+    await pass(setup, IDLE);
+    expect(awake(setup, GROUPS)).toBe(GROUPS);
+    setup.settings = { ...setup.settings, groupsMax: 8 };
+    await pass(setup, IDLE);
+    return setup;
+  }
+
+  it('puts the longest idle groups to sleep early', async () => {
+    expect(awake(await filled(), GROUPS)).toBe('adefgh');
+  });
+
+  it.each([{ retentionMs: 60_000 }, { retentionBytes: 1e9 }])(
+    'keeps young groups awake for retries with %o',
+    async (retention) => {
+      const setup = await filled(retention);
+      expect(awake(setup, GROUPS)).toBe(GROUPS);
+      await jump(setup, GROUP_IDLE_MILLISECONDS_MIN);
+      await pass(setup, IDLE);
+      expect(awake(setup, GROUPS)).toBe('adefgh');
+    },
+  );
+
+  it('delays a shortened retention while young groups sleep', async () => {
+    const setup = await filled();
+    const { appliedIndex: lastIndex, nextOffset } = setup.partition.state;
+    const lastTimestamp = setup.clock.wall;
+    setup.source.list = [
+      {
+        lastIndex,
+        nextOffset,
+        lastTimestamp,
+        bytes: 100,
+        closed: true,
+        endOfOlder: (time) => (time > lastTimestamp ? nextOffset : 0),
+      },
+    ];
+    setup.settings = { ...setup.settings, retentionMs: 1_000 };
+    await pass(setup, 25_000);
+    expect(setup.partition.lowWatermark).toBe(0);
+    await jump(setup, GROUP_IDLE_MILLISECONDS_MIN);
+    await pass(setup, 25_000);
+    expect(setup.partition.lowWatermark).toBe(nextOffset);
+  });
+});

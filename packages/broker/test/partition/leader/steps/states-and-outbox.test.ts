@@ -1,0 +1,294 @@
+import { crc32 } from 'node:zlib';
+import { RefusalError } from '@seriatim/protocol';
+import { describe, expect, it } from 'vitest';
+import { PartitionState } from '../../../../src/partition/state/partition-state.ts';
+import { batch } from '../../batches.ts';
+import { definition } from '../../fake-definitions.ts';
+import { replay, setUp } from '../../setup.ts';
+import { FakeConsumer, groupOf } from '../dispatch/fake-consumer.ts';
+import { nextLeader, pass, pin, produce, progress, turn } from '../dispatch/subscribed.ts';
+
+const ACTOR = { who: 'operator', why: 'test' };
+
+/** Remembers each group's state, as the SDK does. */
+class Stepper extends FakeConsumer {
+  states = new Map();
+  rows = 0;
+
+  deliver(delivery) {
+    super.deliver(delivery);
+    delivery.stateRuns.forEach((run, at) => {
+      const first = this.all.findLast(({ offset }) => offset === delivery.runOffsets[run]);
+      this.states.set(groupOf(first), Buffer.from(delivery.states[at]).toString());
+    });
+  }
+
+  /** Handles the oldest open message. A send is the target group's letter and a value. */
+  step(state, sends = [], problem = '') {
+    const message = this.open.shift();
+    const step = {
+      firstSequence: message.sequence,
+      checksum: crc32(this.states.get(groupOf(message))),
+      stored: Buffer.from(state),
+      sends: sends.map((text) => ({ topic: 2, group: text[0], isTimers: false, bytes: Buffer.from(text) })),
+      problem,
+    };
+    this.states.set(groupOf(message), state);
+    const token = { tokenEpochs: [message.epoch], tokenCounters: [message.counter] };
+    const row = { numbers: [++this.rows], kinds: [0], sequences: [message.sequence], milliseconds: [0] };
+    this.attachment.settle({ rows: 1, ...row, ...token, reasons: [], steps: [step] });
+  }
+}
+
+async function withSteps(config = {}, others = {}) {
+  const runs = [];
+  const setup = await setUp(config, {}, {}, { emit: (sent) => runs.push(...sent.runs), ...others });
+  setup.shard.leadConfirmed();
+  setup.definitions.set(definition(1, { steps: true, retainUnread: true }));
+  await pin(setup);
+  const done = async (promise) => (await Promise.all([promise, turn(setup)]))[0];
+  const call = (method, ...values) =>
+    done(setup.partition.administration[method](...values, setup.clock.time + 1_000));
+  const attach = async () => {
+    const attached = await done(new Stepper('one').attach(setup.partition));
+    await turn(setup);
+    return attached;
+  };
+  const state = async (group) => Buffer.from((await call('storedState', 1, group)).stored).toString();
+  return { setup, runs, done, call, attach, state, one: await attach() };
+}
+
+/** Groups a and b have the states A and B, and a new leader has none of them in memory. */
+async function withColdStates() {
+  const scene = await withSteps();
+  for (const group of 'ab') {
+    await produce(scene.setup, `${group}1`);
+    scene.one.step(group.toUpperCase());
+    await progress(scene.setup);
+  }
+  await nextLeader(scene.setup);
+  return { ...scene, one: await scene.attach() };
+}
+
+const texts = (runs) => runs.map(({ sends }) => sends.map(({ bytes }) => Buffer.from(bytes)).join(' '));
+
+describe('a state', () => {
+  it('reaches the next holder at once, but readers only after its commit', async () => {
+    const { setup, one, state, call } = await withSteps();
+    await produce(setup, 'a1');
+    one.step('A');
+    one.states.clear();
+    await produce(setup, 'a2');
+    expect([one.states.get('a'), await state('a'), (await call('lag', 1, 0)).unsettled]).toEqual([
+      'A',
+      '',
+      2,
+    ]);
+    await progress(setup);
+    expect([await state('a'), (await call('lag', 1, 0)).unsettled]).toEqual(['A', 1]);
+  });
+
+  it('is read from the log, and holds up only its own group while that fails', async () => {
+    const { setup, one } = await withColdStates();
+    setup.source.command = async () => null;
+    await produce(setup, 'a2 c1');
+    expect(one.contents()).toEqual(['c:1']);
+    delete setup.source.command;
+    await pass(setup, 200);
+    expect([one.contents(), one.states.get('a')]).toEqual([['c:1', 'a:2'], 'A']);
+  });
+
+  it('parks its group if no replica has it, until an operator sets it', async () => {
+    const { setup, one, call, state } = await withColdStates();
+    setup.source.command = () => Promise.reject(new RefusalError('RECORDS_DAMAGED', 'lost'));
+    await produce(setup, 'a2');
+    await progress(setup);
+    expect(await call('parked', 1, null)).toMatchObject([{ group: 'a', failures: 0 }]);
+    await expect(state('a')).rejects.toMatchObject({ code: 'RECORDS_DAMAGED' });
+    const action = { ...ACTOR, type: 'set-state', stored: Buffer.from('new'), headSequence: 0 };
+    await expect(call('act', 1, 'b', action)).rejects.toMatchObject({ code: 'GROUP_NOT_PARKED' });
+    await call('act', 1, 'a', action);
+    expect(one.all).toEqual([]);
+    await call('act', 1, 'a', { ...action, type: 'retry' });
+    expect(one.states.get('a')).toBe('new');
+    expect(await call('actions', 1, 'a', 2)).toMatchObject([{}, { action: 'set-state', ...ACTOR }]);
+  });
+
+  it.each([
+    [false, 'A', 'B'],
+    [true, '', ''],
+  ])('follows clearsState: %s in a rewind and a reset', async (clearsState, a, b) => {
+    const { setup, one, call, state } = await withColdStates();
+    await call('act', 1, 'a', { ...ACTOR, type: 'rewind', sequence: 1, clearsState });
+    await turn(setup);
+    expect([one.states.get('a'), await state('a'), await state('b')]).toEqual([a, a, 'B']);
+    await pin(setup, 1, 2, { kind: 0, offset: 0, time: 0, clearsState });
+    expect(await state('b')).toBe(b);
+  });
+
+  it('stays as it is after an invalid step, which counts a failure', async () => {
+    const { setup, one, call, state, runs } = await withColdStates();
+    await produce(setup, 'a2');
+    one.step('wrong', ['x1'], 'too large');
+    await progress(setup);
+    expect([await state('a'), runs]).toEqual(['A', []]);
+    expect(await call('explain', 1, 'a')).toMatchObject({ failures: 1, why: 'invalid step: too large' });
+  });
+
+  it.each([
+    [1_000, true],
+    [100, false],
+  ])('is copied out of an expired segment of %i bytes: %s', async (bytes, isCopied) => {
+    const { setup, state } = await withColdStates();
+    const lastIndex = setup.shard.committed;
+    const segment = { nextOffset: 2, lastTimestamp: 0, bytes, endOfOlder: () => -1 };
+    setup.source.list = [
+      { ...segment, lastIndex, closed: true },
+      { ...segment, lastIndex: 99, closed: false },
+    ];
+    setup.settings = { ...setup.settings, retentionBytes: 1 };
+    await pass(setup, 10_000);
+    expect(setup.partition.state).toMatchObject({ lowWatermark: 2, firstIndex: 0 });
+    await turn(setup);
+    await pass(setup, 10_000);
+    expect(setup.partition.state.firstIndex).toBe(isCopied ? lastIndex + 1 : 0);
+    expect(setup.partition.state.steps.pointer(1, 0).index > lastIndex).toBe(isCopied);
+    expect([await state('a'), await state('b')]).toEqual(['A', 'B']);
+  });
+});
+
+describe('an outbox', () => {
+  it('is sent after the commit, and again by a new leader from the mark on', async () => {
+    const { setup, one, runs, call } = await withSteps();
+    await produce(setup, 'a1');
+    one.step('A', ['x1', 'x2']);
+    await turn(setup);
+    expect(runs).toEqual([]);
+    await progress(setup);
+    await nextLeader(setup);
+    runs[1].done(1);
+    await pass(setup, 50);
+    expect([texts(runs), await call('forwardedTo', 1)]).toEqual([['x1 x2', 'x1 x2', 'x2'], 0]);
+    runs[2].done(2);
+    await pass(setup, 50);
+    expect([await call('forwardedTo', 1), (await call('lag', 1, 0)).unsent]).toEqual([2, 0]);
+  });
+
+  it('stops deliveries at its limit, and names the target that refuses', async () => {
+    const { setup, one, runs, call } = await withSteps({ outboxSendsMax: 2 });
+    await produce(setup, 'a1');
+    one.step('A', ['x1', 'y1', 'y2']);
+    await progress(setup);
+    runs[0].done(1);
+    runs[1].done('NO_LEADER');
+    await produce(setup, 'b1');
+    const target = { topic: 2, group: 'y', messages: 2, code: 'NO_LEADER' };
+    expect(await call('groupOutbox', 1, 'a')).toEqual({ unsent: [target], blockedBy: target });
+    expect(one.open).toEqual([]);
+    await pass(setup, 50);
+    // One unsent message is below the limit, although its entry stays in the outbox.
+    runs[2].done(2);
+    await pass(setup, 50);
+    expect(one.contents()).toEqual(['a:1', 'b:1']);
+  });
+
+  it('reports a send that is refused for long, although later ones arrive', async () => {
+    const { setup, one, runs } = await withSteps();
+    const stuck = async () => (await setup.partition.dispatch.figures())[0].stuckSend;
+    await produce(setup, 'a1');
+    one.step('A', ['x1', 'y1']);
+    await progress(setup);
+    runs[0].done('TOO_MANY_GROUPS');
+    await pass(setup, 14_000);
+    expect(await stuck()).toBeUndefined();
+    runs[1].done(2);
+    await pass(setup, 2_000);
+    expect(await stuck()).toMatchObject({ topic: 2, group: 'x', code: 'TOO_MANY_GROUPS' });
+    runs[2].done(1);
+    await pass(setup, 50);
+    expect(await stuck()).toBeUndefined();
+  });
+
+  it('tries shorter runs while a target has too many timers, and then the whole run again', async () => {
+    const { setup, one, runs } = await withSteps();
+    await produce(setup, 'a1');
+    one.step('A', ['x1', 'x2', 'x3', 'x4', 'x5']);
+    await progress(setup);
+    for (const result of [...Array(5).fill('TOO_MANY_TIMERS'), 3]) {
+      runs.at(-1).done(result);
+      await pass(setup, 50);
+    }
+    expect(runs.map(({ sends }) => sends.length)).toEqual([5, 3, 2, 1, 5, 3, 2]);
+  });
+
+  it('takes steps on a nearly full disk, until the reserve is used', async () => {
+    let hasReserve = true;
+    const { setup, one, call } = await withSteps({}, { diskHasReserve: () => hasReserve });
+    one.creditMessages = 0;
+    await produce(setup, 'a1 b1');
+    setup.diskHasRoom = false;
+    one.grant(1);
+    await turn(setup);
+    hasReserve = false;
+    one.grant(1);
+    expect((await call('groupOutbox', 1, 'b')).blockedBy.code).toBe('DISK_FULL');
+    expect(one.contents()).toEqual(['a:1']);
+  });
+
+  it('does not confirm a step that a reset has made void', async () => {
+    const { setup, one, runs } = await withSteps();
+    await produce(setup, 'a1');
+    one.step('A', ['x1']);
+    await pin(setup, 1, 2, { kind: 1, offset: 0, time: 0 });
+    await progress(setup);
+    expect([runs, one.answered, one.events.at(-1)]).toEqual([[], 0, { type: 'leadership-ended' }]);
+  });
+
+  it('keeps another stay from taking the state while the group has unsent messages', async () => {
+    const { setup, one, runs, call } = await withSteps();
+    await produce(setup, 'a1');
+    one.step('A', ['x1']);
+    await progress(setup);
+    const question = { subscription: 1, name: 'a', afterSends: true };
+    await expect(call('stayState', question)).rejects.toMatchObject({ code: 'NOT_READY' });
+    runs[0].done(1);
+    expect(await call('stayState', question)).toMatchObject({ generation: 1, routeEpoch: 1 });
+  });
+
+  it('is in the image, and outlives its subscription', async () => {
+    const { setup, one, runs, call } = await withSteps();
+    await produce(setup, 'a1');
+    one.step('A', ['x1']);
+    await progress(setup);
+    const restored = new PartitionState({ tailBytesMax: 1 });
+    restored.restore(setup.partition.state.image());
+    expect(restored.hash()).toBe(replay(setup.shard).hash());
+    expect(restored.steps.outboxes.get(1).sends).toBe(1);
+    expect(restored.steps.pointer(1, 0).checksum).toBe(crc32('A'));
+    await call('positionStep', { type: 'drop', operation: 2, subscription: 1, generation: 1, start: {} });
+    await nextLeader(setup);
+    expect([texts(runs), setup.partition.state.steps.keeps(0)]).toEqual([['x1', 'x1'], false]);
+  });
+});
+
+describe('a target', () => {
+  it('refuses a repeat by a run in flight, by a mark, and by the floor after that', async () => {
+    const { setup, done } = await withSteps({}, { forwardedTo: async () => 7 });
+    const send = async (first, last, source = '9/1/1/1') => {
+      const forwarded = { source, first: [first], last: [last] };
+      const run = { ...batch([{ group: 'x', values: [':1'] }]), forwarded };
+      const { errors } = await setup.partition.append(run, setup.clock.time + 1_000);
+      return errors[0]?.currentSequence ?? 'stored';
+    };
+    expect(await done(Promise.all([send(2, 4), send(2, 4)]))).toEqual(['stored', 4]);
+    expect(await done(Promise.all([send(4, 6), send(6, 6), send(2, 2, '9/1/1/2')]))).toEqual([
+      4,
+      'stored',
+      'stored',
+    ]);
+    expect(setup.partition.state.steps.keeps(0)).toBe(true);
+    await pass(setup, 10_000);
+    expect(setup.partition.state.steps.keeps(0)).toBe(false);
+    expect([await done(send(6, 6)), setup.partition.highWatermark]).toEqual([7, 3]);
+  });
+});
