@@ -24,10 +24,11 @@ export {
   openPartition,
 } from './partition/index.ts';
 export { defaultSubscriptionLimits } from './partition/leader/dispatch/limits.ts';
-export { PartitionSubscriptions } from './partition/leader/dispatch/partition-subscriptions.ts';
 export type { SubscriptionDispatcher } from './partition/leader/dispatch/subscription-dispatcher.ts';
 export { explain as explainGroup } from './partition/leader/operator/group-explanation.ts';
 export { subscriptionLag } from './partition/leader/operator/subscription-lag.ts';
+export type { TermPorts } from './partition/leader/term/term.ts';
+export { ReplicaDispatch } from './partition/replica-dispatch.ts';
 export { PartitionState } from './partition/state/partition-state.ts';
 export { FLAG_POSTPONED } from './partition/state/subscription-rows.ts';
 export { callPeer } from './peer/call.ts';

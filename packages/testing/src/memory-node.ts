@@ -113,6 +113,6 @@ function nodeOptions(time: VirtualClock, killed: AbortSignal): broker.NodeOption
 }
 
 function dispatchersOf({ dispatch }: broker.Partition): broker.SubscriptionDispatcher[] {
-  if (!(dispatch instanceof broker.PartitionSubscriptions)) return [];
+  if (!(dispatch instanceof broker.ReplicaDispatch)) return [];
   return [...dispatch.standings()].flatMap(({ subscription }) => dispatch.dispatcher(subscription) ?? []);
 }

@@ -1,6 +1,7 @@
 /** What a node's parts ask of its time, beyond the {@link Clock} port. */
 import type { Clock } from '@seriatim/multiraft';
 import { about } from '@seriatim/protocol/words';
+import type { Time } from '../runtime/time.ts';
 
 /** Clocks that differ by no more than this agree. */
 export const SKEW_MILLISECONDS_MAX = 10_000;
@@ -31,29 +32,29 @@ export interface ClockHealth {
  * Returns a time such that all lower stamps are older than `milliseconds`. Use it for everything
  * that removes by age. It leaves out the jumps of the clock, which a subtraction would count.
  */
-export function timeAgo(clock: Clock | NodeTime, milliseconds: number): number {
+export function timeAgo(clock: Time | NodeTime, milliseconds: number): number {
   return 'ago' in clock ? clock.ago(milliseconds) : clock.wallTime() - milliseconds;
 }
 
 /** The time by which timers fire: both this node and a majority have reached it. Null: none. */
-export function agreedTime(clock: Clock | NodeTime): number | null {
+export function agreedTime(clock: Time | NodeTime): number | null {
   const time = 'majorityTime' in clock ? clock.majorityTime() : clock.wallTime();
   return time === null ? null : Math.min(time, clock.wallTime());
 }
 
 /** The time from which a new timer counts. It errs towards later. Null: clocks disagree. */
-export function timerStart(clock: Clock | NodeTime): number | null {
+export function timerStart(clock: Time | NodeTime): number | null {
   const own = clock.wallTime();
   const time = 'majorityTime' in clock ? clock.majorityTime() : own;
   return time === null || own > time + SKEW_MILLISECONDS_MAX ? null : Math.max(time, own);
 }
 
 /** True if only a wrong clock can have made this stamp. */
-export function isFuture(clock: Clock, stamp: number): boolean {
+export function isFuture(clock: Time, stamp: number): boolean {
   return stamp > clock.wallTime() + SKEW_MILLISECONDS_MAX;
 }
 
-export function canStamp(clock: Clock | NodeTime): boolean {
+export function canStamp(clock: Time | NodeTime): boolean {
   return !('canStamp' in clock) || clock.canStamp;
 }
 

@@ -28,8 +28,6 @@ export interface EmitRun {
   readonly group: string;
   readonly isTimers: boolean;
   readonly sends: readonly { readonly position: number; readonly bytes: Uint8Array }[];
-  /** Called once: with the position up to which the target has all sends, or with an error. */
-  readonly done: (result: number | ErrorCode) => void;
 }
 
 /** Runs of one outbox source to different groups of one topic. */
@@ -37,8 +35,20 @@ export interface EmitBatch {
   readonly source: string;
   readonly topic: TopicId;
   readonly runs: readonly EmitRun[];
+}
+
+/** The outbox that a batch comes from. */
+export interface EmitSender {
   /** Rejects with NOT_LEADER unless the sender still leads its partition. */
-  readonly confirm: () => Promise<void>;
+  confirm(): Promise<void>;
+  /** `result` is the position up to which the target has all sends, or an error. */
+  answer(run: EmitRun, result: number | ErrorCode): void;
+}
+
+/** The way of emits out of their partition, to the leaders of their target groups. */
+export interface EmitWriter {
+  /** Makes one attempt to store the batch, and answers each of its runs once. */
+  write(batch: EmitBatch, sender: EmitSender): void;
 }
 
 export interface StayQuestion {

@@ -6,7 +6,7 @@ import type { DeadLetterWriter } from '../contracts/consume.ts';
 import type { PartitionMoves } from '../contracts/move.ts';
 import type { LocalPartitions, Partition } from '../contracts/partition.ts';
 import type { FoundGroups } from '../contracts/sleep.ts';
-import type { EmitBatch, PartitionSteps } from '../contracts/steps.ts';
+import type { EmitWriter, PartitionSteps } from '../contracts/steps.ts';
 import type { ControlContext } from '../control/context.ts';
 import type { LocalReplica } from '../control/member/placement-watcher.ts';
 import type { MetaService } from '../control/service.ts';
@@ -16,6 +16,7 @@ import {
   type OpenPartition,
   openPartition,
   type PartitionConfig,
+  type PartitionOptions,
   type RecordSource,
   shardPrefix,
 } from '../partition/index.ts';
@@ -41,15 +42,15 @@ export interface PartitionStorage {
   readonly majorityHasRoom: (shard: ShardId) => boolean;
 }
 
-/** Where the index of sleeping groups is kept. */
-export interface IndexOptions {
-  /** Default: in memory. */
+/** What a machine or a simulation can give to all partitions. */
+export interface PartitionPorts extends Pick<PartitionOptions, 'watchTerm'> {
+  /** Where the index of sleeping groups is kept. Default: in memory. */
   readonly indexStore?: IndexStore;
   /** See PartitionConfig. Simulations need small tables. */
   readonly indexTableCommandsMax?: number;
 }
 
-interface Context extends IndexOptions, Pick<ControlContext, 'clock' | 'state' | 'catchUp'> {
+interface Context extends PartitionPorts, Pick<ControlContext, 'clock' | 'state' | 'catchUp'> {
   readonly host: ShardHost;
   readonly log: Pick<Logger, 'warn'>;
   readonly disk: PartitionStorage;
@@ -66,7 +67,7 @@ interface Context extends IndexOptions, Pick<ControlContext, 'clock' | 'state' |
   ) => Promise<FoundGroups>;
   /** Asks another partition, wherever its leader is. */
   readonly movesAt: (shard: ShardId) => PartitionMoves & PartitionSteps;
-  readonly emit: (batch: EmitBatch) => void;
+  readonly emits: EmitWriter;
   readonly deadLetters: DeadLetterWriter;
   /** NodeServices describes it. */
   readonly sessionSilence?: (session: string) => number;
@@ -140,7 +141,8 @@ export class NodePartitions implements LocalPartitions {
       topic: wanted.topic.id,
       definitions: state,
       deadLetters,
-      emit: this.#context.emit,
+      emits: this.#context.emits,
+      watchTerm: this.#context.watchTerm,
       sessionSilence: this.#context.sessionSilence,
       forwardedTo: async (source, subscription, deadline) => {
         if (state.shardOwner(source) === undefined) await catchUp(deadline);

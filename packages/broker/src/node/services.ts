@@ -17,14 +17,14 @@ import type { Logger } from '../runtime/log.ts';
 import { VERSION } from '../runtime/version.ts';
 import type { NodeConfig } from './config/config.ts';
 import { tellLostState } from './disk/lost-state.ts';
-import { type IndexOptions, NodePartitions, type PartitionStorage } from './node-partitions.ts';
+import { NodePartitions, type PartitionPorts, type PartitionStorage } from './node-partitions.ts';
 
 /** What the services get from consensus and storage. */
 interface Foundation
   extends Pick<MetaServiceOptions, 'node' | 'clock' | 'calls' | 'leaders' | 'alive' | 'token' | 'state'>,
     Pick<MetaServiceOptions, 'knownNodes' | 'bootNumber' | 'metaReplica' | 'diskHasRoom' | 'onReplaced'>,
     Pick<ApiContext, 'fitness' | 'health' | 'onProduced'>,
-    IndexOptions,
+    PartitionPorts,
     Partial<Pick<ApiContext, 'admitRelayed'>> {
   readonly config: NodeConfig;
   readonly log: Logger;
@@ -64,7 +64,7 @@ export function openServices(foundation: Foundation): Services {
   const partitions: NodePartitions = new NodePartitions({
     ...foundation,
     deadLetters,
-    emit: (batch) => void writeEmits(context, batch),
+    emits: { write: (batch, sender) => void writeEmits(context, batch, sender) },
     retentionMs: config.retentionCheckMilliseconds,
     timersPerSecondMax: config.timersPerSecondMax,
     removeRoutes: (...removal) => meta.removeRoutes(...removal),

@@ -38,7 +38,7 @@ import { type ClusterPart, takePart } from './joining.ts';
 import { KnownMembers } from './known-members.ts';
 import { trimMetaLog } from './meta-retention.ts';
 import { nodeHealth } from './metrics/node-health.ts';
-import type { IndexOptions } from './node-partitions.ts';
+import type { PartitionPorts } from './node-partitions.ts';
 import { admit, type Links } from './peers.ts';
 import { replicaLinks, serveRecords } from './replica-links.ts';
 import type { Security } from './security.ts';
@@ -57,7 +57,7 @@ export interface NodeOptions {
 }
 
 /** What a node gets from its machine, or from a simulation. */
-export interface Machine extends IndexOptions {
+export interface Machine extends PartitionPorts {
   readonly storage: NodeStorage;
   /** The direct links. Frames go through {@link Base.paths}. */
   readonly links: Links;

@@ -3,7 +3,7 @@
  * appends and delivers messages to consumers.
  */
 
-export { type OpenPartition, openPartition } from './open-partition.ts';
+export { type OpenPartition, openPartition, type PartitionOptions } from './open-partition.ts';
 export type { RecordSource } from './read/record-source.ts';
 export { shardPrefix } from './sleep/index-table.ts';
 export { defaultPartitionConfig, type PartitionConfig } from './state/config.ts';

@@ -1,17 +1,15 @@
-/** Wires a partition's replica: state, leader, reader, retention, around one shard. */
+/** A partition's replica: its state, its reads, and a {@link Leader} while it leads. */
 
-import type { Clock, Leadership, Shard, ShardId, StateMachine } from '@seriatim/multiraft';
+import type { Leadership, Shard, ShardId, StateMachine } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type {
   AppendAnswer,
   AppendBatch,
   Offset,
-  OldRoute,
   TopicId,
   WriterOpening,
   WriterPosition,
 } from '../contracts/cluster.ts';
-import type { PartitionDispatch } from '../contracts/consume.ts';
 import type {
   GroupStatus,
   Partition,
@@ -21,36 +19,25 @@ import type {
   StayStatus,
 } from '../contracts/partition.ts';
 import type { FoundGroups, GroupPage } from '../contracts/sleep.ts';
-import type { SubscriptionId } from '../contracts/subscription.ts';
-import type { TimerFigures } from '../contracts/timers.ts';
-import { PartitionLeader } from './leader/append/partition-leader.ts';
-import { WriterOpener } from './leader/append/writer-opener.ts';
+import type { PartitionAdministration } from '../contracts/subscription.ts';
+import type { PartitionTimers, TimerFigures } from '../contracts/timers.ts';
+import { refusalWithoutLeader } from './leader/append/appender.ts';
 import { defaultSubscriptionLimits, type SubscriptionLimits } from './leader/dispatch/limits.ts';
-import { PartitionSubscriptions } from './leader/dispatch/partition-subscriptions.ts';
-import { GroupExpiry } from './leader/expiry/group-expiry.ts';
-import { GroupAdministration } from './leader/operator/group-administration.ts';
-import { SubscriptionMeter } from './leader/operator/subscription-meter.ts';
-import { RetentionCheck } from './leader/retention/retention-check.ts';
-import { StateCarrier } from './leader/retention/state-carrier.ts';
-import { RouteRemover } from './leader/routes/route-remover.ts';
-import { UnusedRoutes } from './leader/routes/unused-routes.ts';
-import { GroupSleep } from './leader/sleep/group-sleep.ts';
-import { IdleGroups } from './leader/sleep/idle-groups.ts';
-import { Outboxes } from './leader/steps/outboxes.ts';
-import { StepCleaner } from './leader/steps/step-cleaner.ts';
-import { StepEntries } from './leader/steps/step-entries.ts';
-import { notLeading } from './leader/term/proposed.ts';
-import { TimerAdministration } from './leader/timers/timer-administration.ts';
-import { TimerFiring } from './leader/timers/timer-firing.ts';
+import { Leader } from './leader/leader.ts';
+import { AcrossTerms } from './leader/term/across-terms.ts';
+import { confirmBy } from './leader/term/confirm-by.ts';
+import { Lifetime } from './leader/term/lifetime.ts';
+import { notLeading } from './leader/term/refusals.ts';
+import { Term, type TermPorts } from './leader/term/term.ts';
 import { LogReader } from './read/log-reader.ts';
 import { readRange } from './read/range-reader.ts';
 import type { RecordSource } from './read/record-source.ts';
 import { WatermarkWaiters } from './read/watermark-waiters.ts';
+import { ReplicaDispatch } from './replica-dispatch.ts';
 import { findGroups, listGroups } from './sleep/group-directory.ts';
 import { SleepingGroups } from './sleep/sleeping-groups.ts';
-import type { PartitionConfig } from './state/config.ts';
 import { stayOf } from './state/group-move.ts';
-import type { NodeServices, PartitionContext } from './state/partition-context.ts';
+import type { NodeServices } from './state/partition-context.ts';
 import { PartitionState } from './state/partition-state.ts';
 import type { SleepRecord } from './state/sleep-command.ts';
 
@@ -61,6 +48,8 @@ export interface PartitionOptions extends NodeServices {
   /** Opens the shard around the state machine: `spec => host.open(...)`. */
   readonly openShard: (stateMachine: StateMachine) => Promise<Shard>;
   readonly subscriptionLimits?: SubscriptionLimits;
+  /** For simulations: it gets the ports of each new term, and returns those that the term uses. */
+  readonly watchTerm?: ((ports: TermPorts) => TermPorts) | undefined;
 }
 
 /** An open partition. The node that opened it closes it. */
@@ -76,139 +65,96 @@ export interface OpenPartition extends Partition {
 /** Opens a replica; resolves when its shard is open. Rejects with what `openShard` rejects with. */
 export async function openPartition(options: PartitionOptions): Promise<OpenPartition> {
   const partition = new LocalPartition(options);
-  await partition.open(options.openShard);
+  await partition.open();
   return partition;
 }
+
+/** Stands in for the leader's interfaces on a replica that does not lead. */
+const REFUSING = new Proxy({}, { get: () => () => Promise.reject(notLeading()) });
 
 class LocalPartition implements OpenPartition {
   readonly topic: TopicId;
   readonly partition: number;
   readonly state: PartitionState;
-  readonly administration: GroupAdministration;
-  readonly timers: TimerAdministration;
-  readonly #firing: TimerFiring;
-  readonly #subscriptions: PartitionSubscriptions;
-  readonly #clock: Clock;
-  readonly #config: PartitionConfig;
+  readonly dispatch: ReplicaDispatch;
+  readonly #options: PartitionOptions;
+  /** Ends when the partition closes. */
+  readonly #lifetime: Lifetime;
   readonly #waiters: WatermarkWaiters;
   readonly #log: LogReader;
-  readonly #leader: PartitionLeader;
-  readonly #opener: WriterOpener;
-  readonly #expiry: GroupExpiry;
   readonly #sleeping: SleepingGroups;
-  readonly #sleep: GroupSleep;
-  readonly #idleGroups: IdleGroups;
-  readonly #remover: RouteRemover;
-  readonly #routes: NodeServices['routes'];
-  readonly #retention: RetentionCheck;
-  readonly #outboxes: Outboxes;
-  readonly #cleaner: StepCleaner;
+  readonly #acrossTerms: AcrossTerms;
   #shard: Shard | null = null;
+  /** What Raft has told last. */
   #leadership: Leadership | null = null;
-  #cancelRetention: () => void = () => {};
-  #closed = false;
+  /** Null unless a term of this replica lasts. */
+  #leader: Leader | null = null;
+  /** The last term that had a leader here. A second one would give out the same lease tokens. */
+  #lastTerm = 0;
 
   constructor(options: PartitionOptions) {
-    const { clock, config, source, subscriptionLimits: limits = defaultSubscriptionLimits } = options;
+    const { clock, config, source } = options;
     const state = new PartitionState({ tailBytesMax: config.tailBytesMax, now: () => clock.now() });
     this.topic = options.topic;
     this.partition = options.partition;
     this.state = state;
-    this.#clock = clock;
-    this.#config = config;
+    this.#options = options;
+    this.#lifetime = new Lifetime(clock);
     this.#waiters = new WatermarkWaiters(config.waitersMax);
     this.#log = new LogReader(state, source, clock);
-    // The shard is opened with the state machine, so it does not exist yet. Nothing uses it before
-    // this replica leads.
-    const shard: PartitionContext['shard'] = {
-      propose: (data, settle) => this.shard.propose(data, settle),
-      read: (done) => this.shard.read(done),
-      leadsForSure: () => this.shard.leadsForSure(),
-    };
-    const entries = new StepEntries(source);
-    const shared = { ...options, state, shard, shardId: options.shard, limits, log: this.#log, entries };
-    const onTick = (): void => this.#subscriptions.wakeSteps();
-    this.#outboxes = new Outboxes({ ...shared, onTick, confirm: () => this.#subscriptions.confirm() });
-    const context = { ...shared, outboxes: this.#outboxes, carrier: new StateCarrier(shared) };
-
-    const remover = new RouteRemover(context);
-    const onOldRoutes = (routes: readonly OldRoute[]): void => void remover.remove(routes);
-    const leader = new PartitionLeader({ ...context, onOldRoutes });
-    const sleeping = new SleepingGroups(context);
-    const sleep = new GroupSleep({ ...context, leader, sleeping, onWoken: () => this.#idleGroups.check() });
-    const unusedRoutes = new UnusedRoutes({ ...context, leader, onOldRoutes });
-    // A first message by such a route may be in the log behind the producer's fence.
-    const close = (old: readonly OldRoute[]): void => void unusedRoutes.close(old);
-    const meter = new SubscriptionMeter();
-    const subscriptions = new PartitionSubscriptions({
-      ...context,
-      sleep,
-      sleeping,
-      figuresOf: (dispatcher) => meter.figures(dispatcher),
-      keptFor: (subscription) => this.#retention.keptFor(subscription),
-    });
-    const inUse = (group: number): boolean =>
-      subscriptions.uses(group) ||
-      state.timers.has(group) ||
-      leader.timers.isChanging(group) ||
-      state.steps.keeps(group);
-    const goesBack = (): boolean => this.administration.goesBack;
-    this.#leader = leader;
-    this.#subscriptions = subscriptions;
-    this.#opener = new WriterOpener({ ...context, leader, onOldRoutes: close, onMovedRoutes: onOldRoutes });
-    this.#routes = options.routes;
-    this.#remover = remover;
-    this.#sleeping = sleeping;
-    this.#sleep = sleep;
-    this.#idleGroups = new IdleGroups({ ...context, leader, sleep, remover, inUse });
-    this.#expiry = new GroupExpiry({
-      ...context,
-      leader,
-      unusedRoutes,
-      inUse,
-      remover,
-      idleGroups: this.#idleGroups,
-    });
-    this.administration = new GroupAdministration({ ...context, leader, sleep, subscriptions });
-    this.#firing = new TimerFiring({ ...context, leader });
-    const confirm = (deadline: number): Promise<Offset> => this.confirmedHighWatermark(deadline);
-    this.timers = new TimerAdministration({ clock, state, leader, confirm });
-    this.#retention = new RetentionCheck({ ...context, source, subscriptions, goesBack });
-    this.#cleaner = new StepCleaner({ ...context, inUse: (group) => subscriptions.uses(group) });
-    this.#listen(source);
-  }
-
-  #listen(source: RecordSource): void {
-    this.state.listen({
-      advanced: () => {
-        this.#waiters.advanced(this.state.nextOffset);
-        this.#subscriptions.advanced();
-        this.#idleGroups.check();
-      },
-      timersChanged: () => this.#firing.check(),
-      forwarded: () => this.#subscriptions.wakeSteps(),
+    this.#sleeping = new SleepingGroups({ ...options, state, shardId: options.shard });
+    this.#acrossTerms = new AcrossTerms(clock);
+    this.dispatch = new ReplicaDispatch(this.#acrossTerms);
+    state.listen({
+      advanced: () => this.#waiters.advanced(state.nextOffset),
       sealed: () => this.#waiters.wakeAll(),
-      repositioned: (subscription) => this.#subscriptions.repositioned(subscription as SubscriptionId),
-      forgotten: (groups) => this.#subscriptions.forgotten(groups),
-      lettersRestored: (group) => this.#subscriptions.lettersRestored(group),
       removed: (_lowWatermark, firstIndex) => source.removeBefore(firstIndex),
       restored: (firstIndex, nextOffset) => source.expect(firstIndex, nextOffset),
-      prepareTransfer: (ready) => this.#subscriptions.prepareHandOver(ready),
+      prepareTransfer: (ready) => this.#leader?.subscriptions.prepareHandOver(ready),
       leadership: (leadership) => {
         this.#leadership = leadership;
-        this.#leader.onLeadership(leadership);
-        this.#subscriptions.onLeadership(leadership);
-        this.#firing.check();
-        this.#idleGroups.check();
+        this.#followLeadership();
       },
     });
   }
 
-  async open(openShard: PartitionOptions['openShard']): Promise<void> {
+  async open(): Promise<void> {
+    const { config, openShard } = this.#options;
     this.#shard = await openShard(this.state);
-    this.#scheduleRetention();
-    this.#expiry.start();
+    this.#followLeadership();
     this.#sleeping.prepare();
+    this.#lifetime.every(config.retentionIntervalMilliseconds, () => this.#sleeping.prepare());
+  }
+
+  /** Ends, begins or confirms a term, as Raft has told. */
+  #followLeadership(): void {
+    if (this.#shard === null || this.#leadership === null || this.#lifetime.ended) return;
+    const { confirmed, leads, term } = this.#leadership;
+    if (!leads || term !== this.#lastTerm) this.#leader?.term.end();
+    if (leads && term !== this.#lastTerm) this.#leader = this.#elect(this.#shard, term);
+    if (confirmed) this.#leader?.term.becomeConfirmed();
+  }
+
+  #elect(shard: Shard, number: number): Leader {
+    const options = this.#options;
+    const ports = { number, shard, clock: options.clock, state: this.state };
+    const term = new Term(options.watchTerm?.(ports) ?? ports);
+    this.#lastTerm = number;
+    term.onEnd(() => {
+      this.#leader = null;
+    });
+    const leader = new Leader({
+      ...options,
+      term,
+      acrossTerms: this.#acrossTerms,
+      state: this.state,
+      shardId: options.shard,
+      log: this.#log,
+      sleeping: this.#sleeping,
+      limits: options.subscriptionLimits ?? defaultSubscriptionLimits,
+    });
+    this.dispatch.follow(leader);
+    return leader;
   }
 
   get shard(): Shard {
@@ -218,14 +164,19 @@ class LocalPartition implements OpenPartition {
   get leader(): Leadership | null {
     return this.#leadership;
   }
-  get dispatch(): PartitionDispatch {
-    return this.#subscriptions;
+  /** It serves only the present term, so use it at once. */
+  get administration(): PartitionAdministration {
+    return this.#leader?.administration ?? (REFUSING as PartitionAdministration);
+  }
+  /** Like {@link administration}. */
+  get timers(): PartitionTimers {
+    return this.#leader?.timers ?? (REFUSING as PartitionTimers);
   }
   definitionsChanged(): void {
-    this.#subscriptions.definitionsChanged();
+    this.#leader?.subscriptions.definitionsChanged();
   }
   get appendedBytes(): number {
-    return this.#leader.appendedBytes;
+    return this.#acrossTerms.appendedBytes;
   }
   get appliedLoad(): number {
     return this.state.traffic.load;
@@ -238,36 +189,25 @@ class LocalPartition implements OpenPartition {
   }
 
   append(batch: AppendBatch, deadline: number): Promise<AppendAnswer> {
-    return this.#sleep.append(batch, deadline);
+    return (
+      this.#leader?.append(batch, deadline) ??
+      Promise.resolve(refusalWithoutLeader(this.#acrossTerms.answers))
+    );
   }
 
   openWriter(opening: WriterOpening, deadline: number): Promise<readonly WriterPosition[]> {
-    const names = opening.groups.map(({ name }) => name);
-    return this.#sleep.whileAwake(names, () => this.#opener.open(opening, deadline));
+    return this.#leader?.openWriter(opening, deadline) ?? Promise.reject(notLeading());
   }
 
   confirmedHighWatermark(deadline: number): Promise<Offset> {
-    const clock = this.#clock;
-    return new Promise((resolve, reject) => {
-      if (this.#closed || this.#leadership?.leads !== true) {
-        reject(notLeading());
-        return;
-      }
-      const cancel = clock.after(Math.max(0, deadline - clock.now()), () => {
-        reject(new RefusalError('DEADLINE', 'no majority confirmed the leader before the deadline'));
-      });
-      this.shard.read((confirmed) => {
-        cancel();
-        const lost = 'leadership was lost before it was confirmed; ask the new leader';
-        if (confirmed) resolve(this.highWatermark);
-        else reject(new RefusalError('NOT_LEADER', lost));
-      });
-    });
+    if (this.#leader === null) return Promise.reject(notLeading());
+    const context = { acrossTerms: this.#acrossTerms, term: this.#leader.term };
+    return confirmBy(context, deadline, () => this.highWatermark);
   }
 
   read(offset: Offset, bytesMax: number, group: string | null, routeEpoch?: number): Promise<RecordRange> {
     const read = (asleep?: SleepRecord): Promise<RecordRange> =>
-      readRange(this.#log, offset, bytesMax, group, this.#config.scanBytesMax, routeEpoch, asleep);
+      readRange(this.#log, offset, bytesMax, group, this.#options.config.scanBytesMax, routeEpoch, asleep);
     return group === null ? read() : this.#sleeping.byName(group, read);
   }
 
@@ -280,17 +220,17 @@ class LocalPartition implements OpenPartition {
   }
 
   async findGroups(names: readonly Uint8Array[], applied: number): Promise<FoundGroups> {
-    if (this.state.appliedIndex < applied) await this.#subscriptions.confirm();
+    if (this.state.appliedIndex < applied) await this.#confirm();
     return findGroups(this.state, this.#sleeping, names);
   }
 
   async listGroups(from: number, prefix: string, applied: number): Promise<GroupPage> {
-    if (this.state.appliedIndex < applied) await this.#subscriptions.confirm();
+    if (this.state.appliedIndex < applied) await this.#confirm();
     return listGroups(this.state, this.#sleeping, from, prefix);
   }
 
   waitFor(offset: Offset, signal: AbortSignal): Promise<void> {
-    if (this.#closed || this.state.nextOffset > offset) return Promise.resolve();
+    if (this.#lifetime.ended || this.state.nextOffset > offset) return Promise.resolve();
     return this.#waiters.wait(offset, signal);
   }
 
@@ -307,40 +247,29 @@ class LocalPartition implements OpenPartition {
 
   sleepingCount(): number {
     const { count, hasBegun } = this.state.sleep;
-    return hasBegun ? Math.max(0, count + this.groupCount() - this.#routes.count()) : 0;
+    return hasBegun ? Math.max(0, count + this.groupCount() - this.#options.routes.count()) : 0;
   }
 
   timerFigures(): TimerFigures {
-    return this.#firing.figures();
+    const { count: pending, bytes, firstDue } = this.state.timers;
+    const overdueMilliseconds = Math.max(0, this.#options.clock.wallTime() - firstDue);
+    return { pending, bytes, fired: this.#acrossTerms.timersFired, overdueMilliseconds };
   }
 
   previewRetention(change: RetentionChange): Promise<RetentionPreview> {
-    return this.#retention.preview(change);
+    return this.#leader?.retention.preview(change) ?? Promise.reject(notLeading());
   }
 
   close(): void {
-    this.#closed = true;
-    this.#cancelRetention();
-    this.#expiry.stop();
-    this.#firing.stop();
-    this.#outboxes.close();
-    this.#idleGroups.stop();
-    this.#remover.stop();
+    this.#lifetime.end();
+    // First the answers, so that queued appends hear of the shutdown, and not of a step-down.
+    this.#acrossTerms.answers.close();
+    this.#leader?.term.end();
     this.#sleeping.close();
-    this.#subscriptions.close();
-    this.#leader.close();
-    this.#opener.close();
     this.#waiters.wakeAll();
   }
 
-  #scheduleRetention(): void {
-    if (this.#closed) return;
-    this.#cancelRetention = this.#clock.after(this.#config.retentionIntervalMilliseconds, () => {
-      void this.#retention.run();
-      if (this.#subscriptions.leads) void this.#cleaner.round();
-      this.#subscriptions.wakeSteps();
-      this.#sleeping.prepare();
-      this.#scheduleRetention();
-    });
+  #confirm(): Promise<void> {
+    return this.#leader?.term.confirm() ?? Promise.reject(notLeading());
   }
 }

@@ -3,7 +3,7 @@ import type { Clock } from '@seriatim/multiraft';
 
 /** Resolves after `milliseconds`, or earlier when the callback that `wake` receives is called. */
 export function pause(
-  clock: Clock,
+  clock: Pick<Clock, 'after'>,
   milliseconds: number,
   wake?: (resolve: () => void) => void,
 ): Promise<void> {
@@ -75,7 +75,7 @@ export class Waiters {
   }
 
   /** Resolves with the next {@link wake}, after `milliseconds` (or never) at the latest. */
-  wait(clock: Clock, milliseconds: number): Promise<void> {
+  wait(clock: Pick<Clock, 'after'>, milliseconds: number): Promise<void> {
     if (milliseconds === Number.POSITIVE_INFINITY) return new Promise((resolve) => this.add(resolve));
     let woken = (): void => {};
     return pause(clock, milliseconds, (resolve) => {

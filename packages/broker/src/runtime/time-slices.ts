@@ -2,7 +2,7 @@
  * Keeps long walks over many rows from blocking the event loop. All walks of one kind share
  * {@link SLICE_MILLISECONDS} of a turn. Everything else runs between two turns.
  */
-import type { Clock } from '@seriatim/multiraft';
+import type { Time } from './time.ts';
 
 /** Time that all walks of one kind together may use in one turn of the event loop. */
 const SLICE_MILLISECONDS = 5;
@@ -16,12 +16,12 @@ const WALKS_PER_TURN_MAX = 64;
  * Data that it read before the `await` may be out of date afterwards.
  */
 export class TimeSlices {
-  readonly #clock: Clock;
+  readonly #clock: Time;
   readonly #waiting: (() => void)[] = [];
   /** When this turn's slice ends; null if no walk has begun in this turn. */
   #end: number | null = null;
 
-  constructor(clock: Clock) {
+  constructor(clock: Time) {
     this.#clock = clock;
   }
 
@@ -73,10 +73,10 @@ export class TimeSlices {
  */
 type WalkKind = 'lists' | 'records' | 'metrics';
 
-const ofClock = new WeakMap<Clock, Readonly<Record<WalkKind, TimeSlices>>>();
+const ofClock = new WeakMap<Time, Readonly<Record<WalkKind, TimeSlices>>>();
 
 /** The slices of the node that has this clock. */
-export function timeSlices(clock: Clock, kind: WalkKind = 'lists'): TimeSlices {
+export function timeSlices(clock: Time, kind: WalkKind = 'lists'): TimeSlices {
   let slices = ofClock.get(clock);
   if (slices === undefined) {
     slices = {

@@ -61,8 +61,8 @@ describe('the confirmed high watermark', () => {
     store(setup, ['1', '2']);
     setup.shard.confirmReads();
     expect(await asked).toBe(2);
-    // Retention, the search for unused groups, and the sweep of deadlines.
-    expect(setup.clock.timers).toBe(3);
+    // The index of sleeping groups, retention, expiry, and the sweep of deadlines.
+    expect(setup.clock.timers).toBe(4);
   });
 
   it('is refused by a follower, after a lost leadership and at the deadline', async () => {

@@ -146,9 +146,9 @@ export const producerMutants: readonly Mutant[] = [
     name: 'a refused proposal is told to be stored',
     edits: [
       {
-        file: 'broker/src/partition/leader/append/partition-leader.ts',
-        find: "fate.type === 'applied'\n        ? OUTCOME_CONFIRMED\n        : fate.type",
-        replace: "fate.type !== 'unknown'\n        ? OUTCOME_CONFIRMED\n        : fate.type",
+        file: 'broker/src/partition/leader/append/appender.ts',
+        find: 'overwritten: OUTCOME_VOID',
+        replace: 'overwritten: OUTCOME_CONFIRMED',
       },
     ],
   },

@@ -4,7 +4,7 @@ import { ByteReader, crc32 } from '@seriatim/bytes';
 import type { ShardId } from '@seriatim/multiraft';
 import { bytesField, encodeGroupField, RefusalError, WireWriter } from '@seriatim/protocol';
 import type { AppendBatch, RunTimers } from '../../contracts/cluster.ts';
-import type { EmitBatch, EmitRun } from '../../contracts/steps.ts';
+import type { EmitBatch, EmitRun, EmitSender } from '../../contracts/steps.ts';
 import { RUN_TIMERS } from '../../partition-calls/append-codec.ts';
 import { appendToLeader } from '../../partition-calls/partition-appender.ts';
 import type { ApiContext } from '../context.ts';
@@ -18,8 +18,8 @@ interface RoutedRun {
   readonly routeEpoch: number;
 }
 
-/** Makes one attempt, and calls `done` of each run. Groups with a route wait for no other group. */
-export async function writeEmits(context: ApiContext, batch: EmitBatch): Promise<void> {
+/** See EmitWriter.write. Groups with a route wait for no other group. */
+export async function writeEmits(context: ApiContext, batch: EmitBatch, sender: EmitSender): Promise<void> {
   const { assigner, catchUp, clock, state } = context;
   const deadline = clock.now() + ATTEMPT_MILLISECONDS;
   let left = batch.runs;
@@ -28,17 +28,17 @@ export async function writeEmits(context: ApiContext, batch: EmitBatch): Promise
     const name = state.topicById(batch.topic)?.name;
     if (name === undefined) {
       // An operator has deleted the topic with all its messages.
-      for (const run of left) run.done(lastOf(run));
+      for (const run of left) sender.answer(run, lastOf(run));
       return;
     }
-    left = appendRouted(context, batch, left, deadline);
+    left = appendRouted(context, batch, sender, left, deadline);
     if (left.length === 0) return;
     const names = left.map(({ group }) => Buffer.from(group, 'utf8'));
     await assigner.assign(readyTopic(state, name).id, names, deadline);
-    left = appendRouted(context, batch, left, deadline);
-    if (left.length > 0) fail(left, withoutRoute(state, readyTopic(state, name)));
+    left = appendRouted(context, batch, sender, left, deadline);
+    if (left.length > 0) fail(sender, left, withoutRoute(state, readyTopic(state, name)));
   } catch (error) {
-    fail(left, error);
+    fail(sender, left, error);
   }
 }
 
@@ -46,6 +46,7 @@ export async function writeEmits(context: ApiContext, batch: EmitBatch): Promise
 function appendRouted(
   context: ApiContext,
   batch: EmitBatch,
+  sender: EmitSender,
   runs: readonly EmitRun[],
   deadline: number,
 ): EmitRun[] {
@@ -66,12 +67,12 @@ function appendRouted(
     byShard.get(shard)?.push({ run, name, routeEpoch: state.routeEpoch(topic, row) });
   }
   // Confirm after the look-ups. A former leader could otherwise find a route that is newer than the
-  // group's mark, in a partition without the floor that replaced this mark.
+  // group's mark, in a partition without the `forwardedTo` that replaced this mark.
   for (const [shard, routed] of byShard) {
     const some = routed.map(({ run }) => run);
-    batch.confirm().then(
-      () => append(context, buildBatch(shard, batch.source, routed), some, deadline),
-      (error: unknown) => fail(some, error),
+    sender.confirm().then(
+      () => append(context, buildBatch(shard, batch.source, routed), sender, some, deadline),
+      (error: unknown) => fail(sender, some, error),
     );
   }
   return unrouted;
@@ -80,12 +81,13 @@ function appendRouted(
 async function append(
   context: ApiContext,
   batch: AppendBatch,
+  sender: EmitSender,
   runs: readonly EmitRun[],
   deadline: number,
 ): Promise<void> {
   const { answer } = await appendToLeader(context, batch, deadline);
   if (answer.type === 'refusal') {
-    for (const run of runs) run.done(answer.code);
+    for (const run of runs) sender.answer(run, answer.code);
     return;
   }
   const errors = new Map(
@@ -94,7 +96,7 @@ async function append(
       code === 'SEQUENCE_CONFLICT' ? mark : code,
     ]),
   );
-  for (const [at, run] of runs.entries()) run.done(errors.get(at) ?? lastOf(run));
+  for (const [at, run] of runs.entries()) sender.answer(run, errors.get(at) ?? lastOf(run));
 }
 
 function buildBatch(shard: ShardId, source: string, routed: readonly RoutedRun[]): AppendBatch {
@@ -141,6 +143,6 @@ const timersOf = ({ sends }: EmitRun): RunTimers => ({
   changes: sends.flatMap(({ bytes }) => RUN_TIMERS.read(new ByteReader(bytes))?.changes ?? []),
 });
 
-function fail(runs: readonly EmitRun[], error: unknown): void {
-  for (const run of runs) run.done(error instanceof RefusalError ? error.code : 'INTERNAL');
+function fail(sender: EmitSender, runs: readonly EmitRun[], error: unknown): void {
+  for (const run of runs) sender.answer(run, error instanceof RefusalError ? error.code : 'INTERNAL');
 }

@@ -1,11 +1,11 @@
-import type { Clock, Shard, ShardId } from '@seriatim/multiraft';
+import type { Clock, ShardId } from '@seriatim/multiraft';
 import type { TopicSettings } from '@seriatim/protocol';
 import type { IndexStore } from '@seriatim/storage';
 import type { OldRoute, TopicId } from '../../contracts/cluster.ts';
 import type { DeadLetterWriter } from '../../contracts/consume.ts';
 import type { PartitionMoves } from '../../contracts/move.ts';
 import type { FoundGroups } from '../../contracts/sleep.ts';
-import type { EmitBatch, PartitionSteps } from '../../contracts/steps.ts';
+import type { EmitWriter, PartitionSteps } from '../../contracts/steps.ts';
 import type { SubscriptionDefinitions } from '../../contracts/subscription.ts';
 import type { PartitionConfig } from './config.ts';
 import type { PartitionState } from './partition-state.ts';
@@ -21,8 +21,7 @@ export interface NodeServices {
   readonly settings: () => TopicSettings;
   readonly definitions: SubscriptionDefinitions;
   readonly deadLetters: DeadLetterWriter;
-  /** Makes one attempt to store sends of this partition's outboxes. */
-  readonly emit: (batch: EmitBatch) => void;
+  readonly emits: EmitWriter;
   /** Calls PartitionSteps.forwardedTo. A partition that is deleted is done with all positions. */
   readonly forwardedTo: (shard: ShardId, subscription: number, deadline: number) => Promise<number>;
   /** The routes that lead to this partition. */
@@ -82,7 +81,6 @@ export interface NodeServices {
 /** What the parts of a replica share. Each part picks the fields that it uses. */
 export interface PartitionContext extends NodeServices {
   readonly state: PartitionState;
-  readonly shard: Pick<Shard, 'propose' | 'read' | 'leadsForSure'>;
 }
 
 /** The routes that lead to one partition, as this node knows them. */

@@ -130,7 +130,7 @@ export class PartitionState implements StateMachine {
   readonly traffic: TrafficMeter = new TrafficMeter();
   readonly #options: PartitionStateOptions;
   readonly #header = new AppendHeader();
-  readonly #listeners: StateListener[] = [];
+  #listeners: readonly StateListener[] = [];
   #appliedIndex = 0;
   #nextOffset = 0;
   #lowWatermark = 0;
@@ -204,8 +204,11 @@ export class PartitionState implements StateMachine {
     this.records.add(group);
   }
 
-  listen(listener: StateListener): void {
-    this.#listeners.push(listener);
+  listen(listener: StateListener): () => void {
+    this.#listeners = [...this.#listeners, listener];
+    return () => {
+      this.#listeners = this.#listeners.filter((one) => one !== listener);
+    };
   }
 
   /**

@@ -10,7 +10,7 @@ import fc from 'fast-check';
 
 import type { Offset } from '../../../src/contracts/cluster.ts';
 import type { SubscriptionId } from '../../../src/contracts/subscription.ts';
-import type { PartitionSubscriptions } from '../../../src/partition/leader/dispatch/partition-subscriptions.ts';
+import type { ReplicaDispatch } from '../../../src/partition/replica-dispatch.ts';
 import { PartitionState } from '../../../src/partition/state/partition-state.ts';
 import { FLAG_BEHIND } from '../../../src/partition/state/subscription-rows.ts';
 import { batch } from '../batches.ts';
@@ -174,7 +174,7 @@ class World {
     const { partition, shard } = this.setup;
     const applied = partition.state.subscriptions.get(1);
     const dispatcher = shard.leads
-      ? (partition.dispatch as PartitionSubscriptions).dispatcher(SUBSCRIPTION)
+      ? (partition.dispatch as ReplicaDispatch).dispatcher(SUBSCRIPTION)
       : undefined;
     const records = await readAll(this.setup);
     if (applied !== undefined) this.#checkFloor(records, applied.floor, applied.rows, 'applied');
@@ -200,7 +200,7 @@ class World {
     const { shard, partition } = this.setup;
     for (let round = 0; round < 10; round++) await turn(this.setup);
     const dispatcher = shard.leads
-      ? (partition.dispatch as PartitionSubscriptions).dispatcher(SUBSCRIPTION)
+      ? (partition.dispatch as ReplicaDispatch).dispatcher(SUBSCRIPTION)
       : undefined;
     if (dispatcher === undefined) return;
     const known = this.#known(await readAll(this.setup));

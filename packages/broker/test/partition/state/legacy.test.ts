@@ -44,7 +44,7 @@ async function lead(leader: SubscriptionsState, replicas: readonly Subscriptions
     applied: leader.get(1),
     state: { subscriptions: leader },
     tokenEpoch,
-    shard: { propose },
+    term: { propose, onEnd: () => {} },
   };
   const register = new SessionRegister(options as unknown as SessionRegisterOptions);
   if (!register.isKnown('session')) await register.came('session');

@@ -12,8 +12,6 @@ import { RunChecker, VERDICT_DUPLICATE, VERDICT_TAKE } from './run-checker.ts';
  * What an entry added to the planner's overlay. It is removed when the entry's outcome is known.
  */
 export interface PlannedEntry {
-  /** The leadership in which the entry was planned. The next one starts with an empty overlay. */
-  readonly generation: number;
   /** When this entry is applied, all pending runs with an id below this mark are applied too. */
   readonly mark: number;
   /** Keys of the group names that the entry adds. */
@@ -49,7 +47,6 @@ export class EntryPlanner {
   readonly #timers: PendingTimers;
   readonly #checker: RunChecker;
   readonly #builder = new AppendBuilder();
-  #generation = 0;
   #nextOffset = 0;
   /** The lowest number that no group has, applied or in flight. */
   #nextGroup = 0;
@@ -75,7 +72,6 @@ export class EntryPlanner {
    * entry is in flight then.
    */
   start(): void {
-    this.drop();
     this.#nextOffset = this.#state.nextOffset;
     this.#nextGroup = this.#freeNumber(0);
   }
@@ -150,21 +146,6 @@ export class EntryPlanner {
     );
   }
 
-  /**
-   * Clears the overlay, because leadership changed. This replica can't tell any more what becomes
-   * of the entries in flight.
-   */
-  drop(): void {
-    this.#generation++;
-    this.#pending.clear();
-    this.#timers.rollBack(0);
-    this.#fences.clear();
-    this.#checker.sources.clear();
-    this.#checker.closing.clear();
-    this.#checker.closingNames.clear();
-    this.#arriving.clear();
-  }
-
   begin(timestamp: number): void {
     this.#timestamp = timestamp;
     this.#mark = this.#pending.next;
@@ -183,7 +164,7 @@ export class EntryPlanner {
   /** Returns the command, and what it added to the overlay. */
   finish(): { readonly data: Uint8Array; readonly entry: PlannedEntry } {
     const { next: mark } = this.#pending;
-    const entry = { generation: this.#generation, mark, names: this.#names, fence: null };
+    const entry = { mark, names: this.#names, fence: null };
     return { data: this.#builder.finish(), entry };
   }
 
@@ -194,7 +175,7 @@ export class EntryPlanner {
   fence(producerId: number, epoch: number): PlannedEntry {
     this.#fences.raise(producerId, epoch);
     const { next: mark } = this.#pending;
-    return { generation: this.#generation, mark, names: [], fence: { producerId, epoch } };
+    return { mark, names: [], fence: { producerId, epoch } };
   }
 
   /** Undoes everything since {@link begin}. */
@@ -208,15 +189,10 @@ export class EntryPlanner {
 
   /** Removes an applied entry from the overlay, because the state contains it now. */
   applied(entry: PlannedEntry): void {
-    if (!this.isCurrent(entry)) return;
     this.#pending.release(entry.mark);
     this.#timers.release(entry.mark);
     this.#pending.dropNames(entry.names);
     if (entry.fence !== null) this.#fences.release(entry.fence.producerId, entry.fence.epoch);
-  }
-
-  isCurrent(entry: PlannedEntry): boolean {
-    return entry.generation === this.#generation;
   }
 
   /** Routes that were refused since the last call, because their groups ended. */

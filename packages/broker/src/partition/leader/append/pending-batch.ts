@@ -41,8 +41,6 @@ export class PendingBatch {
   readonly batch: AppendBatch;
   /** Monotonic milliseconds. */
   readonly deadline: number;
-  /** Until when it waits for a new leader to be confirmed. Monotonic milliseconds. */
-  readonly confirmBy: number;
   /** About what it adds to an entry. */
   readonly bytes: number;
   readonly charge: number;
@@ -64,15 +62,9 @@ export class PendingBatch {
   #outcome = OUTCOME_CONFIRMED;
   readonly #answer: (answer: AppendAnswer) => void;
 
-  constructor(
-    batch: AppendBatch,
-    deadline: number,
-    confirmBy: number,
-    answer: (answer: AppendAnswer) => void,
-  ) {
+  constructor(batch: AppendBatch, deadline: number, answer: (answer: AppendAnswer) => void) {
     this.batch = batch;
     this.deadline = deadline;
-    this.confirmBy = confirmBy;
     const ofTimers = batch.timers?.reduce((sum, run) => sum + timerBytes(run?.changes ?? []), 0) ?? 0;
     this.bytes = batch.body.length + ofTimers;
     this.charge = BATCH_BYTES + RUN_BYTES * batch.runs + this.bytes;

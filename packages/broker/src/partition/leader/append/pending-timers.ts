@@ -1,8 +1,8 @@
 import { GROUP_TIMER_BYTES_MAX, GROUP_TIMERS_MAX } from '@seriatim/protocol';
 import type { RunError, RunTimers } from '../../../contracts/cluster.ts';
 import { timerStart } from '../../../contracts/node-time.ts';
-import type { PartitionContext } from '../../state/partition-context.ts';
 import { type Timer, timerBytes, withChanges } from '../../state/timers/timer-list.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
 
 /** The weight of the timer lists that runs in flight rewrite. More would block the event loops. */
 const WEIGHT_MAX = 32_768;
@@ -32,7 +32,7 @@ interface Flight {
  * limits against these timers, and fires only these. So a timer never fires behind its cancel.
  */
 export class PendingTimers {
-  readonly #options: Pick<PartitionContext, 'clock' | 'config' | 'state'>;
+  readonly #options: Pick<LeaderContext, 'clock' | 'config' | 'state'>;
   readonly #flights: Flight[] = [];
   readonly #newest = new Map<number, Flight>();
   #start: number | null = null;
@@ -42,7 +42,7 @@ export class PendingTimers {
   #addedCount = 0;
   #addedBytes = 0;
 
-  constructor(options: Pick<PartitionContext, 'clock' | 'config' | 'state'>) {
+  constructor(options: Pick<LeaderContext, 'clock' | 'config' | 'state'>) {
     this.#options = options;
   }
 
@@ -95,7 +95,7 @@ export class PendingTimers {
     if (this.#flights.length > 0) this.#forget(this.#flights.splice(0, this.#countBefore(mark)));
   }
 
-  /** Removes the runs from `mark` on, because Raft refused their entry or leadership changed. */
+  /** Removes the runs from `mark` on, because Raft refused their entry. */
   rollBack(mark: number): void {
     this.#forget(this.#flights.splice(this.#countBefore(mark)));
     for (const flight of this.#flights) this.#newest.set(flight.group, flight);

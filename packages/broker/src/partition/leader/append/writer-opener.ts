@@ -2,15 +2,15 @@ import type { Fate } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { OldRoute, WriterOpening, WriterPosition } from '../../../contracts/cluster.ts';
 import { groupAt } from '../../state/former-groups.ts';
-import type { PartitionContext } from '../../state/partition-context.ts';
 import { WRITER_COUNT, WRITER_SEQUENCE } from '../../state/writer-rows.ts';
-import { notLeading } from '../term/proposed.ts';
-import type { PartitionLeader } from './partition-leader.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
+import { notLeading } from '../term/refusals.ts';
+import type { Appender } from './appender.ts';
 
 /** What opening a producer needs. */
-export interface WriterOpenerOptions extends Pick<PartitionContext, 'clock' | 'state'> {
-  readonly leader: PartitionLeader;
-  /** As in PartitionLeaderOptions. */
+export interface WriterOpenerOptions extends Pick<LeaderContext, 'acrossTerms' | 'state'> {
+  readonly appender: Pick<Appender, 'fence'>;
+  /** As in AppenderOptions. */
   readonly onOldRoutes: (routes: readonly OldRoute[]) => void;
   readonly onMovedRoutes: (routes: readonly OldRoute[]) => void;
 }
@@ -18,14 +18,11 @@ export interface WriterOpenerOptions extends Pick<PartitionContext, 'clock' | 's
 const NOTHING: WriterPosition = { known: true, lastProducerSequence: 0, lastGroupSequence: 0 };
 
 /**
- * Opens instances of named producers while this replica leads. It fences the older instances first,
- * and then reads the producer's positions from the applied state. So the answer covers everything
+ * Opens instances of named producers. It fences the older instances first, and then reads the producer's positions from the applied state. So the answer covers everything
  * that older instances have appended, and they can't append more.
  */
 export class WriterOpener {
   readonly #options: WriterOpenerOptions;
-  /** Callbacks that end the waiting calls when the partition closes. */
-  readonly #waiting = new Set<() => void>();
 
   constructor(options: WriterOpenerOptions) {
     this.#options = options;
@@ -33,36 +30,25 @@ export class WriterOpener {
 
   /** See Partition.openWriter. */
   open(opening: WriterOpening, deadline: number): Promise<readonly WriterPosition[]> {
-    const { clock, leader } = this.#options;
+    const { acrossTerms, appender } = this.#options;
+    const { answers } = acrossTerms;
     return new Promise((resolve, reject) => {
-      let ended = false;
-      const end = (act: () => void): void => {
-        if (ended) return;
-        ended = true;
-        cancel();
-        this.#waiting.delete(giveUp);
-        act();
+      const giveUp = (): void => {
+        answers.remove(write);
+        reject(uncertain('no majority confirmed the fence in time'));
       };
-      const giveUp = (): void => end(() => reject(uncertain('no majority confirmed the fence in time')));
-      const cancel = clock.after(Math.max(0, deadline - clock.now()), giveUp);
-      this.#waiting.add(giveUp);
-      const refusal = leader.fence(opening.producerId, opening.epoch, (fate) =>
-        end(() => {
-          try {
-            resolve(this.#answer(opening, fate));
-          } catch (error) {
-            reject(error);
-          }
-        }),
-      );
-      if (refusal === null) return;
-      end(() => reject(refusal === 'tooMuchUncommitted' ? overloaded() : notLeading()));
+      const write = { deadline, charge: 0, giveUp };
+      const refusal = appender.fence(opening.producerId, opening.epoch, (fate) => {
+        if (!answers.remove(write)) return;
+        try {
+          resolve(this.#answer(opening, fate));
+        } catch (error) {
+          reject(error);
+        }
+      });
+      if (refusal === null) answers.add(write);
+      else reject(refusal === 'tooMuchUncommitted' ? overloaded() : notLeading());
     });
-  }
-
-  /** Answers the waiting calls. The outcome of their fences is unknown. */
-  close(): void {
-    for (const giveUp of [...this.#waiting]) giveUp();
   }
 
   #answer(opening: WriterOpening, fate: Fate): WriterPosition[] {

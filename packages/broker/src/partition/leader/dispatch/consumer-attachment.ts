@@ -1,4 +1,3 @@
-import type { Clock } from '@seriatim/multiraft';
 import { type ErrorCode, hasSettleReason, type RefusalError, SETTLEMENT_KIND_ACK } from '@seriatim/protocol';
 import type {
   Attachment,
@@ -8,6 +7,7 @@ import type {
   LastAnswers,
   SettlementColumns,
 } from '../../../contracts/consume.ts';
+import type { Time } from '../../../runtime/time.ts';
 import { type HolderOptions, LeaseHolder } from './lease-holder.ts';
 import type { Settlement, SettlementResult } from './settlements.ts';
 import type { SubscriptionDispatcher } from './subscription-dispatcher.ts';
@@ -28,7 +28,7 @@ export class ConsumerAttachment extends LeaseHolder implements Attachment {
   /** The number that the consumer gave to the last handled settlement. */
   lastNumber = 0;
   handledCount = 0;
-  readonly #clock: Clock;
+  readonly #clock: Time;
   readonly #unansweredMax: number;
   #answeredNumber = 0;
   #answeredCount = 0;

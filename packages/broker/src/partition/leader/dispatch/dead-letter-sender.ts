@@ -35,7 +35,7 @@ const NOT_WRITTEN: Written = { result: { type: 'retry' }, sequence: 0 };
 export interface DeadLetterSenderOptions
   extends Pick<
     DispatchContext,
-    'applied' | 'clock' | 'deadLetters' | 'partition' | 'settings' | 'shard' | 'state' | 'topic'
+    'applied' | 'clock' | 'deadLetters' | 'partition' | 'settings' | 'term' | 'state' | 'topic'
   > {
   readonly kept: Pick<KeptRuns, 'head'>;
   readonly progress: UncommittedProgress;
@@ -60,11 +60,11 @@ export class DeadLetterSender {
   readonly #options: DeadLetterSenderOptions;
   readonly #queue = new NumberQueue();
   #writing = 0;
-  #ended = false;
   #hindrance: ErrorCode | null = null;
 
   constructor(options: DeadLetterSenderOptions) {
     this.#options = options;
+    options.progress.commandApplied.add(() => this.#writeNext());
     // Continue the letters that the previous leader did not finish.
     const { rows } = options.progress;
     for (let row = 0; row < rows.count; row++) {
@@ -80,17 +80,13 @@ export class DeadLetterSender {
   /** Queues the letter for a group's head. It waits there until the flagged row is applied. */
   add(key: number): void {
     this.#queue.push(key);
-    this.#options.clock.soon(() => this.writeNext());
+    this.#options.term.soon(() => this.#writeNext());
   }
 
-  end(): void {
-    this.#ended = true;
-  }
-
-  /** Starts the letters whose rows are applied. Call it after each applied progress command. */
-  writeNext(): void {
+  /** Starts the letters whose rows are applied. */
+  #writeNext(): void {
     for (let left = this.#queue.length; left > 0 && this.#writing < LETTERS_MAX; left--) {
-      if (this.#ended) return;
+      if (this.#options.term.ended) return;
       const key = this.#queue.shift();
       // Wait until the flagged row is applied, so that a new leader would repeat the same letter.
       if (this.#isApplied(key)) void this.#write(key);
@@ -113,7 +109,7 @@ export class DeadLetterSender {
   }
 
   async #write(key: number): Promise<void> {
-    const { clock } = this.#options;
+    const { term } = this.#options;
     this.#writing++;
     const { rows } = this.#options.applied;
     const row = rows.row(rows.find(key));
@@ -121,14 +117,14 @@ export class DeadLetterSender {
     const isLetter = letter !== null && typeof letter !== 'symbol';
     const written = isLetter ? await this.#attempt(letter) : NOT_WRITTEN;
     this.#writing--;
-    if (this.#ended) return;
+    if (this.#options.term.ended) return;
     if (isLetter) this.#hindrance = written.result.type === 'retry' ? (written.result.code ?? null) : null;
     if (letter === HEAD_GONE) this.#dropHead(key, row);
     else if (letter === POLICY_GONE) this.#park(key, row, rows.details.get(key)?.reason ?? '');
     else if (written.result.type === 'recount') this.#recount(key, row, written.sequence);
     else if (isLetter && written.result.type !== 'retry') this.#finish(key, row, letter, written);
-    else clock.after(RETRY_MILLISECONDS, () => this.#ended || this.add(key));
-    this.writeNext();
+    else term.after(RETRY_MILLISECONDS, () => this.add(key));
+    this.#writeNext();
   }
 
   /** Writes the letter. If the topic expects another sequence, searches for that sequence. */
@@ -171,13 +167,13 @@ export class DeadLetterSender {
 
   async #send(letter: DeadLetter): Promise<DeadLetterResult> {
     const { clock, deadLetters } = this.#options;
-    if (this.#ended) return { type: 'retry' };
+    if (this.#options.term.ended) return { type: 'retry' };
     return deadLetters.write(letter, clock.now() + ATTEMPT_MILLISECONDS);
   }
 
   #leads(): Promise<boolean> {
-    const { shard } = this.#options;
-    return new Promise((resolve) => (this.#ended ? resolve(false) : shard.read(resolve)));
+    const { term } = this.#options;
+    return new Promise((resolve) => term.askQuorum(resolve));
   }
 
   /** Corrects the count of letters in the row, and queues the letter again. */

@@ -1,10 +1,10 @@
 import type { SubscriptionView } from '../../../contracts/subscription.ts';
 import type { LogReader } from '../../read/log-reader.ts';
 import type { SleepingGroups } from '../../sleep/sleeping-groups.ts';
-import type { PartitionContext } from '../../state/partition-context.ts';
 import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
 import type { GroupSleep } from '../sleep/group-sleep.ts';
 import type { StepEntries } from '../steps/step-entries.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
 import type { OffsetWindow } from './collections/offset-window.ts';
 import type { RunPool } from './collections/run-pool.ts';
 import type { SubscriptionLimits } from './limits.ts';
@@ -12,10 +12,10 @@ import type { SubscriptionLimits } from './limits.ts';
 /** What the dispatchers of a partition share. */
 export interface SubscriptionsContext
   extends Pick<
-      PartitionContext,
-      'clock' | 'deadLetters' | 'movesOf' | 'partition' | 'partitionCount' | 'shard' | 'state' | 'topic'
+      LeaderContext,
+      'clock' | 'deadLetters' | 'movesOf' | 'partition' | 'partitionCount' | 'term' | 'state' | 'topic'
     >,
-    Pick<PartitionContext, 'sessionSilence'> {
+    Pick<LeaderContext, 'acrossTerms' | 'sessionSilence'> {
   readonly shardId: number;
   readonly log: LogReader;
   readonly entries: StepEntries;
@@ -24,7 +24,10 @@ export interface SubscriptionsContext
   readonly sleep: Pick<GroupSleep, 'isAwake' | 'wake' | 'whileAwake'>;
 }
 
-/** What is fixed for the life of one dispatcher. Each part picks the fields that it uses. */
+/**
+ * What is fixed for the life of one dispatcher. Each part picks the fields that it uses. `term` is
+ * the portion of the leader's term that ends with the subscription's generation.
+ */
 export interface DispatchContext extends SubscriptionsContext {
   /** The subscription's replicated progress in this generation. Applied commands change it. */
   readonly applied: SubscriptionProgress;
@@ -42,8 +45,6 @@ export interface DispatchContext extends SubscriptionsContext {
   readonly isSealed: () => boolean;
   /** Lets a hand-over check whether the leases have ended, and the answers have left. */
   readonly reviewHandOver: () => void;
-  /** Adds to the count of records that were examined in the search for messages to deliver. */
-  readonly countRead: (records: number) => void;
   readonly window: OffsetWindow;
   readonly pool: RunPool;
 }

@@ -10,8 +10,8 @@ const ASK_MILLISECONDS_MAX = 500;
 const STAYS_AT_ONCE = 1_000;
 
 export interface EarlierPartitionsOptions
-  extends Pick<DispatchContext, 'applied' | 'clock' | 'movesOf' | 'state'> {
-  readonly groups: Pick<GroupQueues, 'offerAgain'>;
+  extends Pick<DispatchContext, 'applied' | 'clock' | 'movesOf' | 'state' | 'term'> {
+  readonly groups: Pick<GroupQueues, 'addGate' | 'offerAgain'>;
   /** Called after stays were reported as settled, so that the dispatcher looks for work. */
   readonly onPassed: () => void;
 }
@@ -37,10 +37,10 @@ export class EarlierPartitions {
   readonly #waiting = new Map<number, readonly Stay[]>();
   /** One queue per partition, so that a slow partition does not delay questions to the others. */
   readonly #queues = new Map<number, Queue>();
-  #ended = false;
 
   constructor(options: EarlierPartitionsOptions) {
     this.#options = options;
+    options.groups.addGate(({ key }) => this.holdsBack(key));
   }
 
   /** True if the group must wait for an earlier partition. Starts asking that partition. */
@@ -52,7 +52,7 @@ export class EarlierPartitions {
     return stays.length > 0;
   }
 
-  /** Like {@link holdsBack}, but only looks at groups that already wait, and asks nothing. */
+  /** True if the group already waits for an earlier partition. It asks nothing. */
   waits(key: number): boolean {
     return this.#waiting.has(key);
   }
@@ -61,11 +61,6 @@ export class EarlierPartitions {
   forget(key: number): void {
     this.#passed.delete(key);
     this.#waiting.delete(key);
-  }
-
-  end(): void {
-    this.#ended = true;
-    for (const queue of this.#queues.values()) queue.cancel();
   }
 
   /** Queues the group for a question to the partition of the first stay in `left`. */
@@ -80,9 +75,9 @@ export class EarlierPartitions {
   }
 
   #askLater(partition: number, queue: Queue): void {
-    if (queue.isAsking || this.#ended) return;
+    if (queue.isAsking) return;
     queue.cancel();
-    queue.cancel = this.#options.clock.after(queue.pause, () => void this.#ask(partition, queue));
+    queue.cancel = this.#options.term.after(queue.pause, () => void this.#ask(partition, queue));
   }
 
   async #ask(partition: number, queue: Queue): Promise<void> {
@@ -101,7 +96,7 @@ export class EarlierPartitions {
     const subscription = { id: applied.id, generation: applied.generation };
     const answers = await askRemainders(this.#options, partition, subscription, routes);
     queue.isAsking = false;
-    if (this.#ended) return;
+    if (this.#options.term.ended) return;
     const settled = new Set(
       asked.filter((_, at) => (answers[at] ?? 'unsettled') !== 'unsettled').map(({ stay }) => stay),
     );

@@ -25,12 +25,6 @@ export interface GroupQueuesOptions
   > {
   readonly progress: UncommittedProgress;
   readonly positions: GroupPositions;
-  /**
-   * True while no consumer can get the group: a holder from an earlier term might resume its lease,
-   * or an earlier partition has unsettled messages of the group. When the wait is over,
-   * `offerAgain` is called for the group.
-   */
-  readonly heldBack: (group: ActiveGroup) => boolean;
 }
 
 /**
@@ -52,9 +46,18 @@ export class GroupQueues {
   readonly deadlines: LeaseDeadlines = new LeaseDeadlines();
   readAheadBytes = 0;
   readonly #options: GroupQueuesOptions;
+  readonly #gates: ((group: ActiveGroup) => boolean)[] = [];
 
   constructor(options: GroupQueuesOptions) {
     this.#options = options;
+  }
+
+  /**
+   * Adds a test that can keep a group from being delivered. The gates are asked in order, until one
+   * says true. That gate must call {@link offerAgain} when the wait is over.
+   */
+  addGate(holdsBack: (group: ActiveGroup) => boolean): void {
+    this.#gates.push(holdsBack);
   }
 
   create(
@@ -142,7 +145,7 @@ export class GroupQueues {
    * its limit of suspects. Then queues the reads of their heads.
    */
   grantSuspects(consumer: LeaseHolder, share: number): void {
-    const { clock, heldBack } = this.#options;
+    const { clock } = this.#options;
     if (this.suspects.length === 0 || clock.now() < consumer.suspectsFrom) return;
     let left = Math.min(share, consumer.sink.creditMessages);
     while (left > 0 && consumer.suspects.size < consumer.suspectsMax) {
@@ -150,7 +153,7 @@ export class GroupQueues {
       if (key < 0) return;
       const group = this.createFromRow(key);
       if (group === null) continue;
-      if (heldBack(group)) {
+      if (this.#isHeldBack(group)) {
         // LeaseRecovery or EarlierPartitions offers the group again when its wait is over.
         this.active.delete(key);
         continue;
@@ -311,8 +314,13 @@ export class GroupQueues {
     return state.lastSequenceOf(key) - settled <= limits.quietMessagesMax;
   }
 
+  #isHeldBack(group: ActiveGroup): boolean {
+    for (const holdsBack of this.#gates) if (holdsBack(group)) return true;
+    return false;
+  }
+
   #queueReady(group: ActiveGroup): void {
-    if (group.queued || this.#options.heldBack(group)) return;
+    if (group.queued || this.#isHeldBack(group)) return;
     group.queued = true;
     this.ready.push(group.key, this.isQuiet(group), group.returned);
   }

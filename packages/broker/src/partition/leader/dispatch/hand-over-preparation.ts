@@ -1,4 +1,4 @@
-import type { Clock } from '@seriatim/multiraft';
+import type { Term } from '../term/term.ts';
 import type { SubscriptionDispatcher } from './subscription-dispatcher.ts';
 
 /** How long holders get to settle their messages. After that, they resume at the new leader. */
@@ -24,15 +24,15 @@ interface Wait {
 
 /** Brings the dispatchers of a partition to rest before a planned change of leader. */
 export class HandOverPreparation {
-  readonly #clock: Clock;
+  readonly #term: Pick<Term, 'after'>;
   readonly #dispatchers: ReadonlyMap<unknown, Dispatcher>;
   #phase: HandOverPhase = 'serving';
   #wait: Wait | null = null;
   #cancelTimer: () => void = () => {};
 
   /** The owner keeps `dispatchers` up to date. */
-  constructor(clock: Clock, dispatchers: ReadonlyMap<unknown, Dispatcher>) {
-    this.#clock = clock;
+  constructor(term: Pick<Term, 'after'>, dispatchers: ReadonlyMap<unknown, Dispatcher>) {
+    this.#term = term;
     this.#dispatchers = dispatchers;
   }
 
@@ -53,7 +53,7 @@ export class HandOverPreparation {
     if (wait === null) return;
     for (const dispatcher of this.#dispatchers.values()) if (!wait.isDone(dispatcher)) return;
     this.#stopWaiting();
-    this.#cancelTimer = this.#clock.after(0, wait.next);
+    this.#cancelTimer = this.#term.after(0, wait.next);
   }
 
   /** Call it when the hand-over is done or given up. The remaining dispatchers continue. */
@@ -72,7 +72,7 @@ export class HandOverPreparation {
   /** Takes the next step when all dispatchers are done, or after `milliseconds`. */
   #waitFor(wait: Wait, milliseconds: number): void {
     this.#wait = wait;
-    this.#cancelTimer = this.#clock.after(milliseconds, () => {
+    this.#cancelTimer = this.#term.after(milliseconds, () => {
       this.#wait = null;
       wait.next();
     });

@@ -28,7 +28,7 @@ export interface KeptRun extends Readonly<RecordRun> {
 }
 
 export interface KeptRunsOptions
-  extends Pick<DispatchContext, 'clock' | 'limits' | 'log' | 'state' | 'window'> {
+  extends Pick<DispatchContext, 'clock' | 'limits' | 'log' | 'state' | 'term' | 'window'> {
   readonly progress: UncommittedProgress;
   /** Called when {@link KeptRuns.mustWait} has become false. */
   readonly onFree: () => void;
@@ -54,10 +54,10 @@ export class KeptRuns {
   /** Set after a read for a head. Heads wait for it, so that the scan can begin the next read. */
   #scanTurn: Promise<void> | null = null;
   #cancelExpiry: () => void = () => {};
-  #ended = false;
 
   constructor(options: KeptRunsOptions) {
     this.#options = options;
+    options.term.onEnd(() => this.#clear());
   }
 
   /** The memory that the runs take. It is at most `keptBytesMax`. */
@@ -68,11 +68,6 @@ export class KeptRuns {
   /** True while a read is in progress that probably brings what the next read would look for. */
   get mustWait(): boolean {
     return this.#reading !== null;
-  }
-
-  end(): void {
-    this.#ended = true;
-    this.#clear();
   }
 
   /** The group's first kept run that ends after `offset`. Earlier messages might not be kept. */
@@ -111,7 +106,7 @@ export class KeptRuns {
     const release = this.#isShared ? this.#holdOthersBack(purpose) : null;
     try {
       const found = await this.#options.log.read(offset, bytesMax, key);
-      if (!this.#ended) this.#keep(key, found.entries);
+      if (!this.#options.term.ended) this.#keep(key, found.entries);
       return found;
     } finally {
       release?.();
@@ -120,7 +115,7 @@ export class KeptRuns {
 
   /** Makes {@link mustWait} true, until the returned function is called or the time is over. */
   #holdOthersBack(purpose: Purpose): () => void {
-    const { clock, onFree } = this.#options;
+    const { onFree, term } = this.#options;
     let resolve: () => void;
     const reading = new Promise<void>((done) => {
       resolve = done;
@@ -134,7 +129,7 @@ export class KeptRuns {
       // long list of heads would keep every group that is behind waiting.
       if (purpose === 'head') this.#scanTurn ??= this.#passTurn();
     };
-    const cancel = clock.after(WAIT_MILLISECONDS, release);
+    const cancel = term.after(WAIT_MILLISECONDS, release);
     this.#reading = reading;
     return release;
   }
@@ -146,14 +141,14 @@ export class KeptRuns {
 
   /** Copies runs from the entries that were read for the group `reader`. */
   #keep(reader: number, entries: readonly Entry[]): void {
-    const { clock, limits } = this.#options;
+    const { limits, term } = this.#options;
     const found = entries.flatMap((entry) => this.#wantedRuns(entry));
     if (found.length > 0) this.#isShared = found.some(({ key }) => key !== reader);
     if (found.length === 0 || !this.#isShared) return;
     for (const run of found) this.#add(run);
     if (this.#bytes > limits.keptBytesMax) this.#evict(reader);
     this.#cancelExpiry();
-    this.#cancelExpiry = clock.after(IDLE_MILLISECONDS, () => this.#clear());
+    this.#cancelExpiry = term.after(IDLE_MILLISECONDS, () => this.#clear());
   }
 
   /** The entry's unsettled runs of groups that are behind, if the scan has passed the entry. */

@@ -21,7 +21,7 @@ import type { UncommittedProgress } from './uncommitted-progress.ts';
 export interface LeaseRecoveryOptions
   extends Pick<
     DispatchContext,
-    'applied' | 'clock' | 'limits' | 'pool' | 'state' | 'sessionSilence' | 'tokenEpoch' | 'window'
+    'applied' | 'clock' | 'limits' | 'pool' | 'state' | 'sessionSilence' | 'term' | 'tokenEpoch' | 'window'
   > {
   readonly groups: GroupQueues;
   readonly positions: GroupPositions;
@@ -60,6 +60,12 @@ export class LeaseRecovery {
 
   constructor(options: LeaseRecoveryOptions) {
     this.#options = options;
+    options.groups.addGate((group) => this.#holdsBack(group));
+    // No lease can be resumed here afterwards.
+    options.term.onEnd(() => {
+      this.#open = false;
+      this.#timers.clear();
+    });
     const { applied, clock, limits, progress, state, tokenEpoch } = options;
     this.#startWatermark = state.nextOffset;
     this.#known = new Set(applied.sessions);
@@ -71,7 +77,7 @@ export class LeaseRecovery {
     for (let row = 0; row < rows.count; row++) this.#meetRow(rows.key(row), row);
     if (!this.#open) this.#finish();
     if (this.#missing.size === 0) return;
-    this.#cancelWindow = clock.after(limits.resumeMilliseconds, () => {
+    this.#cancelWindow = this.#options.term.after(limits.resumeMilliseconds, () => {
       for (const session of this.#missing) options.onGone(session);
       this.#missing.clear();
       this.#finish();
@@ -100,7 +106,7 @@ export class LeaseRecovery {
   }
 
   /** True if a holder from an earlier term might resume the group. It is offered again later. */
-  holdsBack(group: ActiveGroup): boolean {
+  #holdsBack(group: ActiveGroup): boolean {
     if (!this.#open) return false;
     const { pool } = this.#options;
     const { first } = group.readAhead;
@@ -134,7 +140,7 @@ export class LeaseRecovery {
       lease.deadline = clock.now() + limits.resumeMilliseconds;
     }
     this.#timers.get(session)?.();
-    const cancel = clock.after(limits.resumeMilliseconds, () => {
+    const cancel = this.#options.term.after(limits.resumeMilliseconds, () => {
       this.#timers.delete(session);
       this.#release(session, mayHaveDied && !isAttached(session));
       onGone(session);
@@ -148,10 +154,10 @@ export class LeaseRecovery {
    * has begun with the silence. No message is to blame for it.
    */
   #countSilence(session: string): void {
-    const { clock, limits, onGone, sessionSilence = () => 0 } = this.#options;
+    const { limits, onGone, sessionSilence = () => 0 } = this.#options;
     const silence = sessionSilence(session);
     if (silence === 0) return;
-    clock.after(Math.max(0, limits.resumeMilliseconds - silence), () => {
+    this.#options.term.after(Math.max(0, limits.resumeMilliseconds - silence), () => {
       if (!this.awaits(session) || sessionSilence(session) === 0) return;
       this.settled(session);
       onGone(session);
@@ -207,14 +213,6 @@ export class LeaseRecovery {
       groups.tellLost(lease, 'LEASE_TAKEN');
     }
     return this.#grant(group ?? this.#find(key, named), consumer, named);
-  }
-
-  /** Call it when the term or the generation ends. No lease can be resumed here afterwards. */
-  end(): void {
-    this.#open = false;
-    this.#cancelWindow();
-    for (const cancel of this.#timers.values()) cancel();
-    this.#timers.clear();
   }
 
   #finish(): void {

@@ -1,5 +1,5 @@
-import type { Clock } from '@seriatim/multiraft';
 import type { ResumedLease } from '../../../contracts/consume.ts';
+import type { Time } from '../../../runtime/time.ts';
 import type { ActiveGroup } from './active-group.ts';
 import type { LeaseHolder } from './lease-holder.ts';
 
@@ -30,7 +30,7 @@ export class Lease {
   /** What the holder sent to resume the lease. Null if the lease was not resumed. */
   resumed: ResumedLease | null = null;
 
-  constructor(group: ActiveGroup, holder: LeaseHolder, counter: number, clock: Clock) {
+  constructor(group: ActiveGroup, holder: LeaseHolder, counter: number, clock: Time) {
     this.group = group;
     this.holder = holder;
     this.counter = counter;

@@ -1,20 +1,10 @@
-import type { Leadership } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
-import type {
-  Attachment,
-  ConsumerIdentity,
-  ConsumerSink,
-  PartitionDispatch,
-  ResumedLease,
-  SubscriptionStanding,
-} from '../../../contracts/consume.ts';
-import type { KeptMessages, SubscriptionFigures } from '../../../contracts/repair.ts';
+import type { Attachment, ConsumerIdentity, ConsumerSink, ResumedLease } from '../../../contracts/consume.ts';
 import type { SubscriptionId, SubscriptionView } from '../../../contracts/subscription.ts';
-import type { PartitionContext } from '../../state/partition-context.ts';
 import { encodePosition } from '../../state/subscription-command.ts';
 import { hasWork } from '../../state/subscription-state.ts';
 import type { Outboxes } from '../steps/outboxes.ts';
-import { notLeading } from '../term/proposed.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
 import type { ConsumerAttachment } from './consumer-attachment.ts';
 import type { SubscriptionsContext } from './dispatch-context.ts';
 import { HandOverPreparation } from './hand-over-preparation.ts';
@@ -22,69 +12,48 @@ import { SubscriptionDispatcher } from './subscription-dispatcher.ts';
 
 export interface PartitionSubscriptionsOptions
   extends SubscriptionsContext,
-    Pick<PartitionContext, 'definitions' | 'onLateHandOver'> {
+    Pick<LeaderContext, 'definitions' | 'onLateHandOver'> {
   readonly outboxes: Outboxes;
-  readonly figuresOf: (dispatcher: SubscriptionDispatcher) => Promise<SubscriptionFigures>;
-  /** The messages that retention keeps because the subscription waits for an operator. */
-  readonly keptFor: (subscription: number) => KeptMessages | undefined;
 }
 
 /**
- * Serves the subscriptions of a partition while this replica leads. Each subscription has one
+ * Serves the subscriptions of a partition during one term. Each subscription has one
  * dispatcher, which needs the subscription's replicated progress and its definition. Consumers can
  * attach when the progress and the definition have the same generation.
  */
-export class PartitionSubscriptions implements PartitionDispatch {
+export class PartitionSubscriptions {
   readonly #options: PartitionSubscriptionsOptions;
   readonly #dispatchers = new Map<SubscriptionId, SubscriptionDispatcher>();
-  readonly #listeners = new Set<(leads: boolean) => void>();
   readonly #handOver: HandOverPreparation;
-  #term = 0;
-  #leads = false;
+  /** The last counter of a lease token. */
   #counter = 0;
-  #recordsRead = 0;
 
   constructor(options: PartitionSubscriptionsOptions) {
     this.#options = options;
-    this.#handOver = new HandOverPreparation(options.clock, this.#dispatchers);
+    this.#handOver = new HandOverPreparation(options.term, this.#dispatchers);
+    options.term.onEnd(() => this.#endAll());
   }
 
-  /** True while this replica is the confirmed leader. */
-  get leads(): boolean {
-    return this.#leads;
+  /** Call it when the term is confirmed. */
+  start(): void {
+    const { outboxes, state, term } = this.#options;
+    term.listen({
+      advanced: () => this.#wakeAll(),
+      forwarded: () => this.wakeSteps(),
+      repositioned: (id) => this.#repositioned(id as SubscriptionId),
+      forgotten: (groups) => this.#forgotten(groups),
+      lettersRestored: (group) => this.#lettersRestored(group),
+    });
+    outboxes.ticked.add(() => this.wakeSteps());
+    for (const { id } of state.subscriptions.all()) this.#open(id);
   }
 
-  /** The progress of each subscription. Yields nothing unless this replica leads. */
-  *standings(): IterableIterator<SubscriptionStanding> {
-    if (!this.#leads) return;
-    for (const [id, dispatcher] of this.#dispatchers) {
-      const { parked } = dispatcher.progress.rows;
-      const steps = dispatcher.settings().steps ? this.#options.outboxes.figures(id) : undefined;
-      yield { subscription: id, ...dispatcher.totals, parked, steps, kept: this.#options.keptFor(id) };
-    }
+  /** The dispatchers that are open. Empty after the end of the term. */
+  get dispatchers(): ReadonlyMap<SubscriptionId, SubscriptionDispatcher> {
+    return this.#dispatchers;
   }
 
-  async figures(): Promise<readonly SubscriptionFigures[]> {
-    const { figuresOf, keptFor, outboxes } = this.#options;
-    const figures: SubscriptionFigures[] = [];
-    for (const [id, dispatcher] of this.#dispatchers)
-      figures.push({
-        ...(await figuresOf(dispatcher)),
-        kept: keptFor(id),
-        stuckSend: outboxes.stuckSend(id),
-      });
-    return figures;
-  }
-
-  get recordsRead(): number {
-    return this.#recordsRead;
-  }
-
-  onDispatchChange(listener: (leads: boolean) => void): () => void {
-    this.#listeners.add(listener);
-    return () => this.#listeners.delete(listener);
-  }
-
+  /** See PartitionDispatch.attach. */
   async attach(
     identity: ConsumerIdentity,
     sink: ConsumerSink,
@@ -92,7 +61,7 @@ export class PartitionSubscriptions implements PartitionDispatch {
     replaced: (reason: RefusalError) => void,
     isPartial = false,
   ): Promise<Attachment> {
-    await this.confirm();
+    await this.#options.term.confirm();
     const view = this.#options.definitions.subscriptionById(identity.subscription);
     if (view === undefined || view.topic !== this.#options.topic) throw unknown(identity.subscription);
     const dispatcher = view.ready ? this.dispatcher(identity.subscription) : undefined;
@@ -103,16 +72,6 @@ export class PartitionSubscriptions implements PartitionDispatch {
       );
     }
     return dispatcher.attach(identity, sink, resumed, replaced, isPartial);
-  }
-
-  /** Resolves when a quorum has confirmed that this replica leads; rejects with NOT_LEADER. */
-  confirm(): Promise<void> {
-    const { shard } = this.#options;
-    if (!this.#leads) return Promise.reject(notLeading());
-    if (shard.leadsForSure()) return Promise.resolve();
-    return new Promise((resolve, reject) => {
-      shard.read((confirmed) => (confirmed && this.#leads ? resolve() : reject(notLeading())));
-    });
   }
 
   /** True if this node knows the subscription's definition. */
@@ -126,21 +85,6 @@ export class PartitionSubscriptions implements PartitionDispatch {
    */
   dispatcher(id: SubscriptionId): SubscriptionDispatcher | undefined {
     return this.#dispatchers.get(id) ?? this.#open(id);
-  }
-
-  /** Call it for each change of leadership, after all earlier entries have been applied. */
-  onLeadership(leadership: Leadership): void {
-    const leads = leadership.leads && leadership.confirmed;
-    const before = this.#leads;
-    if (leads === before && leadership.term === this.#term) return;
-    this.#endAll();
-    this.#term = leadership.term;
-    this.#leads = leads;
-    if (leads) {
-      this.#counter = 0;
-      for (const { id } of this.#options.state.subscriptions.all()) this.#open(id);
-    }
-    if (before !== leads) for (const listener of this.#listeners) listener(leads);
   }
 
   /** See StateMachine.prepareTransfer. It also covers the dispatchers that open meanwhile. */
@@ -167,8 +111,8 @@ export class PartitionSubscriptions implements PartitionDispatch {
     return false;
   }
 
-  /** Call it when groups have ended or sleep. New groups can get the same numbers. */
-  forgotten(numbers: readonly number[]): void {
+  /** New groups can get the numbers of groups that have ended. */
+  #forgotten(numbers: readonly number[]): void {
     for (const { progress, earlier } of this.#dispatchers.values()) {
       for (const group of numbers) {
         progress.rows.clear(group + 1);
@@ -178,14 +122,13 @@ export class PartitionSubscriptions implements PartitionDispatch {
   }
 
   /** See StateListener.lettersRestored. */
-  lettersRestored(group: number): void {
+  #lettersRestored(group: number): void {
     for (const { applied, progress } of this.#dispatchers.values()) {
       progress.rows.restoreDeadLetters(group + 1, applied.rows.deadLettersOf(group + 1));
     }
   }
 
-  /** Call it when new records can be read. */
-  advanced(): void {
+  #wakeAll(): void {
     for (const dispatcher of this.#dispatchers.values()) dispatcher.wake();
   }
 
@@ -195,7 +138,7 @@ export class PartitionSubscriptions implements PartitionDispatch {
   }
 
   /** Replaces or ends the dispatcher after a command created, reset or deleted a subscription. */
-  repositioned(id: SubscriptionId): void {
+  #repositioned(id: SubscriptionId): void {
     const dispatcher = this.#dispatchers.get(id);
     if (dispatcher === undefined) {
       this.#open(id);
@@ -220,34 +163,29 @@ export class PartitionSubscriptions implements PartitionDispatch {
 
   /** Call it when the definition of one of this topic's subscriptions has changed. */
   definitionsChanged(): void {
-    if (!this.#leads) return;
     for (const { id } of this.#options.state.subscriptions.all()) this.dispatcher(id)?.wake();
   }
 
   /** Drops the progress of deleted subscriptions, which a late creation step can leave here. */
   dropDeleted(): void {
-    const { state, definitions, shard, clock } = this.#options;
+    const { state, definitions, term, clock } = this.#options;
     const none = { operation: 0, floor: 0, done: 0 };
     for (const { id: subscription, generation } of state.subscriptions.all()) {
       if (!definitions.wasDeleted(subscription)) continue;
       const drop = { type: 'drop', time: clock.wallTime(), subscription, generation, ...none } as const;
-      shard.propose(encodePosition(drop), () => {});
+      term.propose(encodePosition(drop));
     }
   }
 
-  close(): void {
-    this.#endAll();
-    this.#leads = false;
-  }
-
   #open(id: SubscriptionId): SubscriptionDispatcher | undefined {
-    const { state, definitions, outboxes } = this.#options;
+    const { state, definitions, outboxes, term } = this.#options;
     const applied = state.subscriptions.get(id);
     const view = definitions.subscriptionById(id);
-    if (!this.#leads || applied === undefined || view === undefined) return undefined;
+    if (!term.isConfirmed || applied === undefined || view === undefined) return undefined;
     let known: SubscriptionView = view;
     const dispatcher = new SubscriptionDispatcher({
       ...this.#options,
+      term: term.portion(),
       applied,
       tokenEpoch: state.subscriptions.tokenEpoch,
       nextCounter: () => ++this.#counter,
@@ -263,9 +201,6 @@ export class PartitionSubscriptions implements PartitionDispatch {
       },
       isSealed: () => this.#handOver.phase === 'sealed',
       reviewHandOver: () => this.#handOver.review(),
-      countRead: (records) => {
-        this.#recordsRead += records;
-      },
     });
     this.#dispatchers.set(id, dispatcher);
     return dispatcher;

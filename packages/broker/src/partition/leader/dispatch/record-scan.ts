@@ -1,8 +1,8 @@
-import { RefusalError } from '@seriatim/protocol';
 import type { Entry } from '@seriatim/raft';
 import { cutBefore, type RecordRun, RunCursor } from '../../read/run-cursor.ts';
 import type { EntriesFound } from '../../state/memory-tail.ts';
 import { FLAG_SUSPECT } from '../../state/subscription-rows.ts';
+import { succeeds } from '../term/refusals.ts';
 import type { ActiveGroup } from './active-group.ts';
 import type { DispatchContext } from './dispatch-context.ts';
 import type { GroupIntake } from './group-intake.ts';
@@ -37,7 +37,7 @@ const LIMIT_PAUSES = 20;
 export interface RecordScanOptions
   extends Pick<
     DispatchContext,
-    'clock' | 'countRead' | 'limits' | 'log' | 'pool' | 'sleep' | 'state' | 'window'
+    'clock' | 'acrossTerms' | 'term' | 'limits' | 'log' | 'pool' | 'sleep' | 'state' | 'window'
   > {
   readonly groups: GroupQueues;
   readonly positions: GroupPositions;
@@ -68,14 +68,9 @@ export class RecordScan {
   #droppedTo = 0;
   #scanReading = false;
   #groupsReading = 0;
-  #ended = false;
 
   constructor(options: RecordScanOptions) {
     this.#options = options;
-  }
-
-  end(): void {
-    this.#ended = true;
   }
 
   /**
@@ -196,7 +191,7 @@ export class RecordScan {
     const lost = await countRemoved(this.#options).catch(() => null);
     if (lost === null) await this.#pause();
     this.#scanReading = false;
-    if (this.#ended) return;
+    if (this.#options.term.ended) return;
     // If retention has removed more meanwhile, the next step counts again.
     if (lost !== null && lowWatermark === state.lowWatermark) {
       if (lost > 0) onLost(window.end, lowWatermark);
@@ -218,13 +213,13 @@ export class RecordScan {
     // If retention has removed these records meanwhile, their groups might have ended, and new
     // groups might have the same keys. So ignore the records: the next step counts them as lost.
     const isStored = (): boolean => offset >= this.#options.state.lowWatermark;
-    while (canGoOn && left[0] !== undefined && !this.#ended && isStored()) {
+    while (canGoOn && left[0] !== undefined && !this.#options.term.ended && isStored()) {
       if (this.#scanEntry(left[0])) left.shift();
       else canGoOn = await this.#wake(left);
     }
     if (!canGoOn) await this.#pause();
     this.#scanReading = false;
-    if (!this.#ended) this.#options.onRead();
+    if (!this.#options.term.ended) this.#options.onRead();
   }
 
   /** Wakes the next sleeping groups in these entries. Returns false if the first still sleeps. */
@@ -248,21 +243,19 @@ export class RecordScan {
       }
     }
     const groups = [...sleepers];
-    await sleep.wake(groups).catch((error: unknown) => {
-      if (!(error instanceof RefusalError)) throw error;
-    });
+    await succeeds(sleep.wake(groups));
     return sleep.isAwake(groups[0] as number);
   }
 
   /** Returns false if it has stopped before the run of a sleeping group. */
   #scanEntry(entry: Entry): boolean {
-    const { intake, countRead, window, sleep, state, pool } = this.#options;
+    const { acrossTerms, intake, window, sleep, state, pool } = this.#options;
     const run = this.#runs;
     pool.passed(entry.data);
     for (run.open(entry); run.next(); ) {
       if (run.offset + run.count <= window.end || run.offset >= state.nextOffset) continue;
       if (run.key > 0 && !sleep.isAwake(run.key - 1)) return false;
-      countRead(run.count);
+      acrossTerms.recordsRead += run.count;
       cutBefore(run, window.end);
       intake.scanned(run, this.#seeksQuiet && this.#isFull);
     }
@@ -270,7 +263,7 @@ export class RecordScan {
   }
 
   #pause(): Promise<void> {
-    return new Promise((resolve) => this.#options.clock.after(RETRY_MILLISECONDS, resolve));
+    return this.#options.term.pause(RETRY_MILLISECONDS);
   }
 
   /** Starts the read of a group from `toRead`. Returns null if the group no longer needs it. */
@@ -309,7 +302,7 @@ export class RecordScan {
       .catch(() => null);
     this.#groupsReading--;
     if (found === null) await this.#pause();
-    if (this.#ended) return;
+    if (this.#options.term.ended) return;
     if (groups.active.get(group.key) === group) {
       if (found !== null && group.readRestarts === readRestarts) {
         this.#take(group, found);
@@ -323,12 +316,12 @@ export class RecordScan {
 
   /** Like `#take`, but with kept runs. Returns false if the group's next run is not kept. */
   #takeKept(group: ActiveGroup): boolean {
-    const { countRead, groups, intake, kept, limits } = this.#options;
+    const { acrossTerms, groups, intake, kept, limits } = this.#options;
     const bytesMax = groups.readAheadBytes + limits.deliveryBytesMax;
     let run = kept.after(group.key, group.readFrom);
     if (run === undefined || !intake.continues(group, run)) return false;
     for (;;) {
-      countRead(run.count);
+      acrossTerms.recordsRead += run.count;
       const whole = intake.readByIndex(group, { ...run }, this.#messagesMax(group));
       if (!whole || groups.readAheadBytes >= bytesMax) {
         this.#readDone(group, group.readFrom, whole);
@@ -369,7 +362,7 @@ export class RecordScan {
    * false if GroupIntake.readByIndex has returned false for `group`.
    */
   #takeOf(group: ActiveGroup, entry: Entry): boolean {
-    const { groups, intake, countRead, window, pool } = this.#options;
+    const { groups, intake, acrossTerms, window, pool } = this.#options;
     const run = this.#runs;
     const sharing = new Set<ActiveGroup>();
     let whole = true;
@@ -377,7 +370,7 @@ export class RecordScan {
     for (run.open(entry); run.next(); ) {
       if (run.offset >= window.end) break;
       if (run.key !== group.key && !groups.toRead.has(run.key)) continue;
-      countRead(run.count);
+      acrossTerms.recordsRead += run.count;
       if (run.key !== group.key) this.#share(run, sharing);
       else whole &&= intake.readByIndex(group, run, this.#messagesMax(group));
     }

@@ -4,12 +4,7 @@ import type { DispatchContext } from './dispatch-context.ts';
 /** Milliseconds before a command that Raft refused is proposed again. */
 const RETRY_MILLISECONDS = 1;
 
-const NOT_LEADER = { type: 'refused', reason: 'notLeader' } as const;
-
-export type SessionRegisterOptions = Pick<
-  DispatchContext,
-  'applied' | 'clock' | 'shard' | 'state' | 'tokenEpoch'
->;
+export type SessionRegisterOptions = Pick<DispatchContext, 'applied' | 'term' | 'state' | 'tokenEpoch'>;
 
 interface Telling {
   readonly data: Uint8Array;
@@ -34,11 +29,12 @@ export class SessionRegister {
    */
   #untoldEpoch: number;
   #pausing = false;
-  #ended = false;
 
   constructor(options: SessionRegisterOptions) {
     this.#options = options;
     this.#untoldEpoch = options.state.subscriptions.hasCountedResets ? options.tokenEpoch : 0;
+    // The commands that wait are refused then, and their callers get their answers.
+    options.term.onEnd(() => this.#resume());
   }
 
   /** True if the session and the token epoch are replicated, and no removal is pending. */
@@ -60,10 +56,6 @@ export class SessionRegister {
     return applied;
   }
 
-  end(): void {
-    this.#ended = true;
-  }
-
   #tell(attached: readonly string[], gone: readonly string[]): Promise<boolean> {
     const { id, generation } = this.#options.applied;
     const data = encodeSessions({
@@ -83,18 +75,20 @@ export class SessionRegister {
     });
   }
 
+  #resume(): void {
+    this.#pausing = false;
+    this.#propose();
+  }
+
   /** Proposes the commands in order, so that a returning session is added after its removal. */
   #propose(): void {
-    const { shard, clock } = this.#options;
+    const { term } = this.#options;
     while (this.#queue.length > 0 && !this.#pausing) {
       const [{ data, told }] = this.#queue as [Telling];
-      const result = this.#ended ? NOT_LEADER : shard.propose(data, (fate) => told(fate.type === 'applied'));
+      const result = term.propose(data, (fate) => told(fate.type === 'applied'));
       if (result.type === 'refused' && result.reason !== 'notLeader') {
         this.#pausing = true;
-        clock.after(RETRY_MILLISECONDS, () => {
-          this.#pausing = false;
-          this.#propose();
-        });
+        term.after(RETRY_MILLISECONDS, () => this.#resume());
         return;
       }
       this.#queue.shift();

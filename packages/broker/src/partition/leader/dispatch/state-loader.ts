@@ -1,9 +1,9 @@
 import { RefusalError } from '@seriatim/protocol';
-import { pause } from '../../../runtime/deadline.ts';
 import { NO_STATE } from '../../state/steps/step-command.ts';
 import { ANSWER_MILLISECONDS } from '../moves/ask-remainders.ts';
 import { committedState, type MovedStatesOptions, mayBeElsewhere } from '../steps/moved-states.ts';
-import { asRefusal, stateIn } from '../steps/step-entries.ts';
+import { stateIn } from '../steps/step-entries.ts';
+import { asRefusal } from '../term/refusals.ts';
 import type { DispatchContext } from './dispatch-context.ts';
 import type { GroupPositions } from './group-positions.ts';
 import type { GroupQueues } from './group-queues.ts';
@@ -16,7 +16,9 @@ const READS_AT_ONCE = 16;
 const FETCHES_AT_ONCE = 32;
 const RETRY_MILLISECONDS = 200;
 
-export interface StateLoaderOptions extends MovedStatesOptions, Pick<DispatchContext, 'applied' | 'clock'> {
+export interface StateLoaderOptions
+  extends MovedStatesOptions,
+    Pick<DispatchContext, 'applied' | 'clock' | 'term'> {
   readonly groups: GroupQueues;
   readonly positions: GroupPositions;
   readonly progress: UncommittedProgress;
@@ -38,7 +40,6 @@ export class StateLoader {
   #fetches = 0;
   /** Keys that wait for another partition or for a retry, which can take long. */
   readonly #delayed = new Set<number>();
-  #ended = false;
 
   constructor(options: StateLoaderOptions) {
     this.#options = options;
@@ -82,10 +83,6 @@ export class StateLoader {
     }
   }
 
-  end(): void {
-    this.#ended = true;
-  }
-
   async #readEntry(index: number, keys: ReadonlySet<number>): Promise<void> {
     const { applied, entries, state } = this.#options;
     this.#reads++;
@@ -121,15 +118,15 @@ export class StateLoader {
   }
 
   async #finish(key: number, failure: RefusalError | null): Promise<void> {
-    const { clock, groups, settlements, wake } = this.#options;
+    const { groups, settlements, term, wake } = this.#options;
     const isLost = failure?.code === 'RECORDS_DAMAGED';
-    if (failure !== null && !isLost && !this.#ended) {
+    if (failure !== null && !isLost) {
       this.#delayed.add(key);
       wake();
-      await pause(clock, RETRY_MILLISECONDS);
+      await term.pause(RETRY_MILLISECONDS);
     }
     this.#delayed.delete(key);
-    if (this.#ended) return;
+    if (term.ended) return;
     const group = groups.active.get(key);
     // The group's turn had come, so it goes ahead of the others.
     if (group?.lease === null) group.returned = true;

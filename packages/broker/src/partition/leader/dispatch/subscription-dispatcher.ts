@@ -1,4 +1,3 @@
-import type { Clock } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type {
   ConsumerEvent,
@@ -8,12 +7,13 @@ import type {
   ResumedLease,
 } from '../../../contracts/consume.ts';
 import type { SubscriptionView } from '../../../contracts/subscription.ts';
+import type { Time } from '../../../runtime/time.ts';
 import type { LogReader } from '../../read/log-reader.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
 import type { Totals } from '../../state/subscription-command.ts';
 import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
 import { FLAG_BEHIND, FLAG_PAUSED, FLAG_REPLACED, type Row } from '../../state/subscription-rows.ts';
-import type { ActiveGroup } from './active-group.ts';
+import type { Term } from '../term/term.ts';
 import { OffsetWindow } from './collections/offset-window.ts';
 import { RunPool } from './collections/run-pool.ts';
 import { ConsumerAttachment } from './consumer-attachment.ts';
@@ -81,7 +81,7 @@ export interface OperatorCommand {
  * - probe: A write of a dead letter that stores nothing, and only tests the letter's sequence.
  */
 export class SubscriptionDispatcher {
-  readonly clock: Clock;
+  readonly clock: Time;
   readonly state: PartitionState;
   readonly log: LogReader;
   readonly sleeping: DispatchContext['sleeping'];
@@ -100,6 +100,7 @@ export class SubscriptionDispatcher {
   readonly settlements: Settlements;
   readonly letters: DeadLetterSender;
   readonly #context: DispatchContext;
+  readonly #term: Term;
   readonly #positions: GroupPositions;
   readonly #scan: RecordScan;
   readonly #turns: Turns;
@@ -113,7 +114,6 @@ export class SubscriptionDispatcher {
   #confirming = false;
   #timerAt = Number.POSITIVE_INFINITY;
   #cancelTimer: () => void = () => {};
-  #ended = false;
 
   constructor(options: Omit<DispatchContext, 'pool' | 'window'>) {
     this.clock = options.clock;
@@ -127,15 +127,10 @@ export class SubscriptionDispatcher {
     // If the floor is below the low watermark, the scan first counts the removed records.
     this.window = new OffsetWindow(options.applied.floor);
     const context = { ...options, pool: this.pool, window: this.window };
-    const onApplied = (): void => {
-      this.letters.writeNext();
-      if (this.#states !== null) this.wake();
-    };
-    const progress = new UncommittedProgress({ ...context, onApplied });
+    const progress = new UncommittedProgress(context);
     const positions = new GroupPositions({ ...context, progress });
-    const heldBack = (group: ActiveGroup) =>
-      this.recovery.holdsBack(group) || this.earlier.holdsBack(group.key);
-    const groups = new GroupQueues({ ...context, progress, positions, heldBack });
+    const groups = new GroupQueues({ ...context, progress, positions });
+    this.#term = options.term;
     this.#context = context;
     this.progress = progress;
     this.#positions = positions;
@@ -152,10 +147,17 @@ export class SubscriptionDispatcher {
     const kept = new KeptRuns({ ...shared, onFree: wake });
     this.kept = kept;
     this.#scan = new RecordScan({ ...shared, kept, intake: new GroupIntake(shared), onRead: wake, onLost });
-    this.settlements = new Settlements({ ...shared, onDeadLetter: (key) => this.letters.add(key) });
-    this.#states = options.settings().steps
-      ? new StateLoader({ ...shared, settlements: this.settlements, wake })
-      : null;
+    const onContinued = (key: number): void => {
+      groups.wake(key);
+      wake();
+    };
+    const letters = new DeadLetterSender({ ...context, kept, progress, onContinued });
+    const settlements = new Settlements({ ...shared, onDeadLetter: (key) => letters.add(key) });
+    this.letters = letters;
+    this.settlements = settlements;
+    this.#states = options.settings().steps ? new StateLoader({ ...shared, settlements, wake }) : null;
+    // The applied effects make room for further steps.
+    if (this.#states !== null) progress.commandApplied.add(wake);
     this.#turns = new Turns({ ...shared, states: this.#states });
     this.#sessions = new SessionRegister(context);
     this.recovery = new LeaseRecovery({
@@ -168,16 +170,11 @@ export class SubscriptionDispatcher {
       onFreed: wake,
     });
     this.earlier = new EarlierPartitions({ ...context, groups, onPassed: wake });
-    const onContinued = (key: number): void => {
-      groups.wake(key);
-      this.wake();
-    };
-    this.letters = new DeadLetterSender({ ...context, kept, progress, onContinued });
   }
 
   /** True after leadership has ended, or a new generation has begun. */
   get ended(): boolean {
-    return this.#ended;
+    return this.#term.ended;
   }
 
   /**
@@ -209,7 +206,7 @@ export class SubscriptionDispatcher {
     replaced: (reason: RefusalError) => void,
     isPartial: boolean,
   ): Promise<ConsumerAttachment> {
-    const { clock, limits, applied } = this.#context;
+    const { limits, applied } = this.#context;
     const { session } = identity;
     this.#replace(session);
     const max = limits.consumersMax;
@@ -224,9 +221,9 @@ export class SubscriptionDispatcher {
     if (resumed !== null && !isPartial) this.recovery.settled(session);
     await this.#register(consumer);
     // Leadership might have ended right after the session's entry was applied.
-    if (this.#ended) throw attachingLost();
+    if (this.#term.ended) throw attachingLost();
     consumer.becomeAttached();
-    clock.soon(() => this.#begin(consumer, named, events));
+    this.#term.soon(() => this.#begin(consumer, named, events));
     return consumer;
   }
 
@@ -240,7 +237,7 @@ export class SubscriptionDispatcher {
   async detach(consumer: ConsumerAttachment, how: Departure): Promise<boolean> {
     const { session } = consumer.identity;
     this.#consumers = this.#consumers.filter((other) => other !== consumer);
-    if (this.#ended) return false;
+    if (this.#term.ended) return false;
     if (how !== 'clean') {
       this.recovery.await(consumer, how === 'broken');
       this.wake();
@@ -256,9 +253,9 @@ export class SubscriptionDispatcher {
 
   /** Schedules a pump, which starts after the pending events have been handled. */
   wake(): void {
-    if (this.#pumpScheduled || this.#ended) return;
+    if (this.#pumpScheduled) return;
     this.#pumpScheduled = true;
-    this.clock.soon(() => {
+    this.#term.soon(() => {
       this.#pumpScheduled = false;
       this.#pump();
     });
@@ -266,16 +263,7 @@ export class SubscriptionDispatcher {
 
   /** Call it when the term or generation ends. The caller must inform the returned consumers. */
   end(): readonly ConsumerAttachment[] {
-    this.#ended = true;
-    this.#cancelTimer();
-    this.#scan.end();
-    this.kept.end();
-    this.recovery.end();
-    this.earlier.end();
-    this.#states?.end();
-    this.progress.end();
-    this.#sessions.end();
-    this.letters.end();
+    this.#term.end();
     for (const consumer of this.#leaving) consumer.forsake();
     return this.#consumers;
   }
@@ -316,10 +304,9 @@ export class SubscriptionDispatcher {
   }
 
   #pump(): void {
-    const { shard, delivers } = this.#context;
-    if (this.#ended) return;
+    const { term, delivers } = this.#context;
     if (this.#consumers.length > 0 && delivers() && this.progress.takesEffects) {
-      if (!shard.leadsForSure()) this.#confirm();
+      if (!term.leadsForSure()) this.#confirm();
       else this.#work();
     } else {
       // Nothing is read now, but a deferred settlement can be refused if its lease has ended.
@@ -333,9 +320,9 @@ export class SubscriptionDispatcher {
   #confirm(): void {
     if (this.#confirming) return;
     this.#confirming = true;
-    this.#context.shard.read((confirmed) => {
+    this.#term.askQuorum((confirmed) => {
       this.#confirming = false;
-      if (!confirmed || this.#ended) return;
+      if (!confirmed || this.#term.ended) return;
       if (this.#context.delivers()) this.#work();
       this.#arm();
     });
@@ -387,7 +374,7 @@ export class SubscriptionDispatcher {
     resumed: readonly ResumedLease[],
     events: readonly ConsumerEvent[],
   ): void {
-    if (this.#ended || !this.#consumers.includes(consumer)) return;
+    if (!this.#consumers.includes(consumer)) return;
     events.forEach((event, at) => {
       const named = resumed[at];
       const taken = event.type === 'held' && this.groups.leases.get(event.tokenCounter)?.holder !== consumer;
@@ -396,7 +383,7 @@ export class SubscriptionDispatcher {
     consumer.activate();
     const wait = admitLater(consumer, this.#context.partition, this.clock.now());
     // When the timer fires, the consumer might belong to the dispatcher of a later generation.
-    if (wait > 0) this.clock.after(wait, () => consumer.dispatcher.wake());
+    if (wait > 0) this.#term.whole.after(wait, () => consumer.dispatcher.wake());
     this.wake();
   }
 
@@ -424,12 +411,12 @@ export class SubscriptionDispatcher {
 
   /** Sets the dispatcher's only timer to the next end of a lease or of a delay. */
   #arm(): void {
-    if (this.#ended || this.isSealed()) return;
+    if (this.isSealed()) return;
     const next = Math.min(this.groups.deadlines.nextDeadline, this.groups.delays.nextTime);
     if (next >= this.#timerAt) return;
     this.#cancelTimer();
     this.#timerAt = next;
-    this.#cancelTimer = this.clock.after(Math.max(0, next - this.clock.now()), () => {
+    this.#cancelTimer = this.#term.after(Math.max(0, next - this.clock.now()), () => {
       this.#timerAt = Number.POSITIVE_INFINITY;
       this.#due();
     });

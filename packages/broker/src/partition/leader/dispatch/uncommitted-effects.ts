@@ -16,9 +16,9 @@ const ITEM_BYTES = 16;
 
 export type UncommittedEffectsOptions = Pick<
   DispatchContext,
-  'applied' | 'clock' | 'shard' | 'shardId' | 'state' | 'tokenEpoch'
+  'applied' | 'clock' | 'term' | 'shardId' | 'state' | 'tokenEpoch'
 >;
-type Proposal = ReturnType<DispatchContext['shard']['propose']>;
+type Proposal = ReturnType<DispatchContext['term']['propose']>;
 
 /** The effects of a group's steps since its last proposed row. */
 interface Unproposed {
@@ -93,7 +93,7 @@ export class UncommittedEffects {
   /** Proposes a progress command in one entry with the effects of its groups. */
   propose(inner: Uint8Array, keys: readonly number[], settle: (fate: Fate) => void): Proposal {
     const all = this.unproposedBytes === 0 ? [] : keys.flatMap((key) => this.#unproposed.get(key) ?? []);
-    if (all.length === 0) return this.#options.shard.propose(inner, settle);
+    if (all.length === 0) return this.#options.term.propose(inner, settle);
     const result = this.#propose(inner, all, settle);
     if (result.type === 'refused') return result;
     for (const key of keys) this.#unproposed.delete(key);
@@ -120,7 +120,7 @@ export class UncommittedEffects {
       bytes += effects.bytes;
     }
     const data = encodeSteps({ subscription, generation, inner, values, source: this.#source }, sends, bytes);
-    return this.#options.shard.propose(data, (fate) => {
+    return this.#options.term.propose(data, (fate) => {
       for (const value of fate.type === 'applied' ? values : [])
         if (this.#values.get(value.group + 1) === value) this.#values.delete(value.group + 1);
       settle(fate);

@@ -1,4 +1,4 @@
-import type { Fate } from '@seriatim/multiraft';
+import { Listeners } from '../../../runtime/listeners.ts';
 import { encodeProgress, type Totals } from '../../state/subscription-command.ts';
 import { FLAG_DEAD_LETTERING, type Row, type SubscriptionRows } from '../../state/subscription-rows.ts';
 import type { DispatchContext } from './dispatch-context.ts';
@@ -9,10 +9,7 @@ const RETRY_MILLISECONDS = 5;
 
 export interface UncommittedProgressOptions
   extends UncommittedEffectsOptions,
-    Pick<DispatchContext, 'limits' | 'window'> {
-  /** Called after each command that was applied. */
-  readonly onApplied: () => void;
-}
+    Pick<DispatchContext, 'limits' | 'window'> {}
 
 /** A consumer whose settlements wait for a progress command. See ConsumerAttachment. */
 export interface Settler {
@@ -37,6 +34,8 @@ interface Answer {
 export class UncommittedProgress {
   readonly rows: SubscriptionRows;
   readonly effects: UncommittedEffects;
+  /** Notified after each command that was applied. */
+  readonly commandApplied: Listeners = new Listeners();
   done: number;
   lost: number;
   readonly #options: UncommittedProgressOptions;
@@ -60,7 +59,6 @@ export class UncommittedProgress {
   #wait: 'rows' | 'retry' | null = null;
   #soon = false;
   #cancelTimer: () => void = () => {};
-  #ended = false;
 
   constructor(options: UncommittedProgressOptions) {
     this.#options = options;
@@ -165,8 +163,7 @@ export class UncommittedProgress {
     const { progressInFlightMax } = this.#options.limits;
     // Effects are split into many small commands. Consumers get no answer before the last one.
     const isAll = this.effects.unproposedBytes > 0 && this.#flights.length < progressInFlightMax;
-    if (!this.#ended && this.#wait !== 'retry')
-      this.#flush(isAll ? Number.POSITIVE_INFINITY : progressInFlightMax);
+    if (this.#wait !== 'retry') this.#flush(isAll ? Number.POSITIVE_INFINITY : progressInFlightMax);
   }
 
   /**
@@ -174,10 +171,12 @@ export class UncommittedProgress {
    * kind of command, because the totals in that command must count only proposed rows.
    */
   flushAll(): void {
-    if (!this.#ended) this.#flush(Number.POSITIVE_INFINITY);
+    this.#flush(Number.POSITIVE_INFINITY);
   }
 
   #flush(inFlightMax: number): void {
+    // After the end of the term or generation, no consumer may hear that its settlements are durable.
+    if (this.#options.term.ended) return;
     // This also cancels the timer for a retry: this flush is the retry.
     this.#cancelTimer();
     this.#wait = null;
@@ -218,7 +217,7 @@ export class UncommittedProgress {
     const header = { time: clock.wallTime(), subscription: applied.id, generation: applied.generation };
     const flight: Answer[] = [];
     const data = encodeProgress(header, totals, this.rows, keys);
-    const result = this.effects.propose(data, keys, (fate) => this.#settled(flight, fate));
+    const result = this.effects.propose(data, keys, () => this.#settled(flight));
     if (result.type === 'refused') {
       if (result.reason !== 'notLeader') this.#flushAfter(RETRY_MILLISECONDS, 'retry');
       return false;
@@ -235,13 +234,6 @@ export class UncommittedProgress {
     this.#totalsTold = totals;
     this.rows.sweepIfDue(totals.floor);
     return true;
-  }
-
-  /** Call it when the term or the generation ends. Nothing is proposed or answered afterwards. */
-  end(): void {
-    this.#ended = true;
-    this.#cancelTimer();
-    this.#unanswered.clear();
   }
 
   /**
@@ -266,7 +258,7 @@ export class UncommittedProgress {
   }
 
   #schedule(): void {
-    if (this.#wait !== null || this.#ended) return;
+    if (this.#wait !== null) return;
     const { clock, limits } = this.#options;
     this.#flushAfter(
       limits.progressMilliseconds - (Math.floor(clock.now()) % limits.progressMilliseconds),
@@ -276,7 +268,7 @@ export class UncommittedProgress {
 
   #flushAfter(milliseconds: number, wait: 'rows' | 'retry'): void {
     this.#wait = wait;
-    this.#cancelTimer = this.#options.clock.after(milliseconds, () => {
+    this.#cancelTimer = this.#options.term.after(milliseconds, () => {
       this.#wait = null;
       this.flush();
     });
@@ -284,9 +276,9 @@ export class UncommittedProgress {
 
   /** Flushes after the current synchronous code, which might change the same rows again. */
   #flushSoon(): void {
-    if (this.#soon || this.#ended) return;
+    if (this.#soon) return;
     this.#soon = true;
-    this.#options.clock.soon(() => {
+    this.#options.term.soon(() => {
       this.#soon = false;
       this.flush();
     });
@@ -307,14 +299,12 @@ export class UncommittedProgress {
     this.#unanswered.clear();
   }
 
-  #settled(flight: Answer[], fate: Fate): void {
-    if (this.#ended) return;
+  #settled(flight: Answer[]): void {
+    // A command that is not applied ends the term. Its outcome is unknown, so nobody is answered.
+    if (this.#options.term.ended) return;
     this.#flights.splice(this.#flights.indexOf(flight), 1);
-    // Any other fate means that leadership is lost, even if this replica has not been told yet. The
-    // outcome of the command is then unknown, so no consumer is answered.
-    if (fate.type !== 'applied') return;
     for (const { consumer, number, count } of flight) consumer.answered(number, count);
-    this.#options.onApplied();
+    this.commandApplied.notify();
     // Changes without a timer have waited because too many commands were in flight.
     if (this.#wait === null && (this.#changed || this.#unanswered.size > 0)) this.flush();
   }

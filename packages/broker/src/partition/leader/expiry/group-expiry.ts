@@ -1,10 +1,10 @@
 /**
  * Ends groups that nobody uses any more. None of their messages is stored, none came for the
  * topic's `groupTtlMs`, and no subscription needs them. Also removes what is left of groups that
- * moved away. Only the partition's leader does this.
+ * moved away.
  */
 
-import { DEFAULT_TOPIC_SETTINGS, GROUP_IDLE_MILLISECONDS_MIN, RefusalError } from '@seriatim/protocol';
+import { DEFAULT_TOPIC_SETTINGS, GROUP_IDLE_MILLISECONDS_MIN } from '@seriatim/protocol';
 import type { OldRoute } from '../../../contracts/cluster.ts';
 import type { GroupRoute } from '../../../contracts/move.ts';
 import { timeSlices } from '../../../runtime/time-slices.ts';
@@ -15,13 +15,13 @@ import {
   encodeForget,
   type GroupEnd,
 } from '../../state/command.ts';
-import type { PartitionContext } from '../../state/partition-context.ts';
-import type { PartitionLeader } from '../append/partition-leader.ts';
+import type { Appender } from '../append/appender.ts';
 import { ANSWER_MILLISECONDS, askRemainders } from '../moves/ask-remainders.ts';
 import type { RouteRemover } from '../routes/route-remover.ts';
 import type { UnusedRoutes } from '../routes/unused-routes.ts';
 import { type IdleGroups, NEARLY_FULL } from '../sleep/idle-groups.ts';
-import { FutureStamps } from '../term/future-stamps.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
+import { succeeds } from '../term/refusals.ts';
 
 /** Groups that one command ends. Applying it takes about 1 ms. */
 const GROUPS_AT_ONCE = 512;
@@ -31,12 +31,20 @@ const LOOK_MILLISECONDS_MAX = 10_000;
 /** Exactness of the time that groups may stay when the topic is nearly full. */
 const IDLE_STEPS = 64;
 
-type Shared = 'clock' | 'clockTrusted' | 'hasSafeguards' | 'onCleanup' | 'settings' | 'shard' | 'state';
+type Shared =
+  | 'acrossTerms'
+  | 'clock'
+  | 'clockTrusted'
+  | 'hasSafeguards'
+  | 'onCleanup'
+  | 'settings'
+  | 'term'
+  | 'state';
 type Routing = 'catchUp' | 'movesOf' | 'routeCount' | 'routeEpochOf';
 
 /** What expiry needs of its partition. */
-export interface GroupExpiryOptions extends Pick<PartitionContext, Shared | Routing> {
-  readonly leader: Pick<PartitionLeader, 'changeGroups' | 'leads'>;
+export interface GroupExpiryOptions extends Pick<LeaderContext, Shared | Routing> {
+  readonly appender: Pick<Appender, 'commitChange'>;
   readonly remover: RouteRemover;
   readonly idleGroups: Pick<IdleGroups, 'check' | 'round'>;
   readonly unusedRoutes: Pick<UnusedRoutes, 'search'>;
@@ -52,42 +60,34 @@ export interface GroupExpiryOptions extends Pick<PartitionContext, Shared | Rout
  */
 export class GroupExpiry {
   readonly #options: GroupExpiryOptions;
-  readonly #futureStamps: FutureStamps;
-  #lastRound = 0;
-  #cancel: () => void = () => {};
-  #stopped = false;
 
   constructor(options: GroupExpiryOptions) {
     this.#options = options;
-    this.#futureStamps = new FutureStamps(options.clock);
   }
 
+  /** Call it when the term is confirmed. */
   start(): void {
-    this.#lastRound = this.#options.clock.now();
+    const { acrossTerms, clock, settings } = this.#options;
+    // The rounds keep their rhythm, so that short terms do not put them off.
+    const now = clock.now();
+    acrossTerms.expiryRoundAt = now - ((now - acrossTerms.expiryRoundAt) % settings().cleanupIntervalMs);
     this.#runLater();
   }
 
-  stop(): void {
-    this.#stopped = true;
-    this.#cancel();
-  }
-
   #runLater(): void {
-    const { clock, settings } = this.#options;
-    if (this.#stopped) return;
-    const left = this.#lastRound + settings().cleanupIntervalMs - clock.now();
-    this.#cancel = clock.after(Math.min(Math.max(left, 1), LOOK_MILLISECONDS_MAX), () => {
-      this.#options.idleGroups.check();
-      const isDue = this.#excess > 0 || clock.now() - this.#lastRound >= settings().cleanupIntervalMs;
+    const { acrossTerms, clock, idleGroups, settings, term } = this.#options;
+    const left = (): number => acrossTerms.expiryRoundAt + settings().cleanupIntervalMs - clock.now();
+    term.after(Math.min(Math.max(left(), 1), LOOK_MILLISECONDS_MAX), () => {
+      idleGroups.check();
+      const isDue = this.#excess > 0 || left() <= 0;
       void (isDue ? this.#round() : Promise.resolve()).then(() => this.#runLater());
     });
   }
 
   async #round(): Promise<void> {
-    const { clock, leader, onCleanup, state } = this.#options;
+    const { acrossTerms, clock, onCleanup, state, term } = this.#options;
     const began = clock.now();
-    this.#lastRound = began;
-    if (!leader.leads) return;
+    acrossTerms.expiryRoundAt = began;
     // Routes that wait for their removal would be found again.
     if (this.#options.remover.isIdle) await this.#options.unusedRoutes.search();
     await this.#dropMovedTimers();
@@ -101,7 +101,7 @@ export class GroupExpiry {
         if (isUnused(group)) unused.push(group);
       },
     );
-    while (unused.length > 0 && !this.#stopped) {
+    while (unused.length > 0 && !term.ended) {
       const groups = await this.#storedNowhere(unused.splice(-GROUPS_AT_ONCE));
       if (state.sleep.hasBegun && !(await this.#knowsRoutes(groups))) break;
       if (!(await this.#end(groups, idle))) break;
@@ -112,13 +112,13 @@ export class GroupExpiry {
 
   /** Frees the timers of groups whose move is over. The next round repeats what gets lost. */
   async #dropMovedTimers(): Promise<void> {
-    const { shard, state } = this.#options;
+    const { term, state } = this.#options;
     const left = state.former.numbers().filter((group) => state.timers.has(group));
     while (left.length > 0) {
       const ends = left.splice(-GROUPS_AT_ONCE).map((group) => ({ group, ...state.records.status(group) }));
-      if (!(await this.#knowsRoutes(ends.map(({ group }) => group))) || this.#stopped) return;
+      if (!(await this.#knowsRoutes(ends.map(({ group }) => group)))) return;
       const moved = ends.filter(({ group }) => state.former.has(group) && this.#hasMoved(group));
-      if (moved.length > 0) shard.propose(encodeForget(moved, COMMAND_DROP_TIMERS), () => {});
+      if (moved.length > 0) term.propose(encodeForget(moved, COMMAND_DROP_TIMERS));
     }
   }
 
@@ -165,9 +165,9 @@ export class GroupExpiry {
 
   /** Whether a group may end now, if nobody has used it for so many milliseconds. */
   #unused(idleMilliseconds: number): (group: number) => boolean {
-    const { clockTrusted, inUse, state } = this.#options;
+    const { acrossTerms, clockTrusted, inUse, state } = this.#options;
     if (!clockTrusted()) return () => false;
-    const isIdle = this.#futureStamps.idleGroups(state, idleMilliseconds);
+    const isIdle = acrossTerms.futureStamps.expiry.idleGroups(state, idleMilliseconds);
     const isNeeded = state.subscriptions.needed(!this.#options.hasSafeguards());
     return (group) =>
       state.names.has(group) &&
@@ -190,13 +190,8 @@ export class GroupExpiry {
   /** A sleeping group gets its route back for a move. `#hasMoved` must not miss that route. */
   async #knowsRoutes(groups: readonly number[]): Promise<boolean> {
     const { catchUp, clock, state } = this.#options;
-    try {
-      if (groups.some((group) => state.former.has(group))) await catchUp(clock.now() + ANSWER_MILLISECONDS);
-      return true;
-    } catch (error) {
-      if (error instanceof RefusalError) return false;
-      throw error;
-    }
+    if (!groups.some((group) => state.former.has(group))) return true;
+    return succeeds(catchUp(clock.now() + ANSWER_MILLISECONDS));
   }
 
   /**
@@ -219,14 +214,14 @@ export class GroupExpiry {
     }
     for (const [partition, asked] of earlier) {
       const answers = await askRemainders(this.#options, partition, null, asked.routes);
-      asked.groups.forEach((group, at) => void (answers[at] !== 'nothing' && stored.add(group)));
+      for (const [at, group] of asked.groups.entries()) if (answers[at] !== 'nothing') stored.add(group);
     }
     return groups.filter((group) => !stored.has(group));
   }
 
   /** Returns false if this replica may not lead any more. */
   async #end(groups: readonly number[], idleMilliseconds: number): Promise<boolean> {
-    const { hasSafeguards, leader, state } = this.#options;
+    const { hasSafeguards, appender, state } = this.#options;
     const { names, records } = state;
     const ends: GroupEnd[] = [];
     const routes: OldRoute[] = [];
@@ -237,14 +232,8 @@ export class GroupExpiry {
     }
     if (ends.length === 0) return true;
     const change = { closing: ends.map(({ group }) => group), closingNames: [], arriving: [] };
-    const isApplied = await new Promise<boolean>((resolve) => {
-      const command = { data: encodeForget(ends, hasSafeguards() ? COMMAND_END : COMMAND_FORGET), change };
-      const result = leader.changeGroups(
-        () => command,
-        (fate) => resolve(fate.type === 'applied'),
-      );
-      if (result.type === 'refused') resolve(false);
-    });
+    const command = encodeForget(ends, hasSafeguards() ? COMMAND_END : COMMAND_FORGET);
+    const isApplied = await succeeds(appender.commitChange(command, change));
     if (isApplied)
       void this.#options.remover.remove(routes.filter(({ name }) => names.find(name, 0, name.length) < 0));
     return isApplied;

@@ -1,13 +1,14 @@
 import { RefusalError } from '@seriatim/protocol';
 import type { StaySize, SubscriptionGeneration } from '../../../contracts/move.ts';
 import type { Actor } from '../../../contracts/subscription.ts';
-import type { PartitionContext } from '../../state/partition-context.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
+import { unlessRefused } from '../term/refusals.ts';
 import { ANSWER_MILLISECONDS } from './ask-remainders.ts';
 
 /** What a partition needs to reach the later stays of its former groups. */
 export type LaterStaysOptions = Pick<
-  PartitionContext,
+  LeaderContext,
   'clock' | 'hasSafeguards' | 'movesOf' | 'partitionOf' | 'state'
 >;
 
@@ -32,20 +33,13 @@ export class LaterStays {
   async messages(keys: readonly number[]): Promise<ReadonlyMap<number, number>> {
     const asked = new Map<number, number[]>();
     for (const key of keys.filter((one) => this.has(one))) {
-      const partition = await this.#partitionOf(key).catch((error: unknown) => {
-        if (error instanceof RefusalError) return -1;
-        throw error;
-      });
+      const partition = await unlessRefused(() => this.#partitionOf(key), -1);
       if (partition >= 0) asked.set(partition, [...(asked.get(partition) ?? []), key]);
     }
     const counts = new Map<number, number>();
     const count = async ([partition, some]: readonly [number, readonly number[]]): Promise<void> => {
-      try {
-        for (const [key, stays] of await this.#ask(partition, some)) {
-          for (const { messages } of stays) counts.set(key, (counts.get(key) ?? 0) + messages);
-        }
-      } catch (error) {
-        if (!(error instanceof RefusalError)) throw error;
+      for (const [key, stays] of await unlessRefused(() => this.#ask(partition, some), [])) {
+        for (const { messages } of stays) counts.set(key, (counts.get(key) ?? 0) + messages);
       }
     };
     await Promise.all([...asked].map(count));

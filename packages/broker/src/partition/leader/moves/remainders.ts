@@ -1,14 +1,14 @@
-import type { Clock } from '@seriatim/multiraft';
 import type { GroupRoute, PartitionMoves, Remainder } from '../../../contracts/move.ts';
 import { isFuture } from '../../../contracts/node-time.ts';
+import type { Time } from '../../../runtime/time.ts';
 import { groupAt } from '../../state/former-groups.ts';
-import type { PartitionContext } from '../../state/partition-context.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
 import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
 import { FLAG_BEHIND, FLAGS_BLOCKING } from '../../state/subscription-rows.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
 
 /** What the answer depends on. */
-export interface RemainderOptions extends Pick<PartitionContext, 'clock' | 'state'> {
+export interface RemainderOptions extends Pick<LeaderContext, 'clock' | 'state'> {
   /** True while a consumer or an operator works on a group. */
   readonly inUse: (group: number) => boolean;
   readonly outboxes: { hasUnsent(subscription: number, group: number): boolean };
@@ -57,7 +57,7 @@ export function isSettled(
  * True if waiting messages could continue at `since` or later. It replaces a stamp from the future
  * with the present, so that retention does not wait until that date.
  */
-export function hasContinued(clock: Clock, noted: { continuedAt: number }, since: number): boolean {
+export function hasContinued(clock: Time, noted: { continuedAt: number }, since: number): boolean {
   if (isFuture(clock, noted.continuedAt)) noted.continuedAt = clock.wallTime();
   return noted.continuedAt >= since;
 }
@@ -67,7 +67,7 @@ export function hasContinued(clock: Clock, noted: { continuedAt: number }, since
  * is -1 if the partition has forgotten it.
  */
 function hasWaited(
-  clock: Clock,
+  clock: Time,
   progress: SubscriptionProgress | undefined,
   group: number,
   since: number,

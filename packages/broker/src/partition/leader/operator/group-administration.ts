@@ -47,7 +47,7 @@ import {
 } from '../../state/group-move.ts';
 import { encodePosition } from '../../state/subscription-command.ts';
 import { FLAG_PARKED, FLAG_PAUSED } from '../../state/subscription-rows.ts';
-import type { PartitionLeader } from '../append/partition-leader.ts';
+import type { Appender } from '../append/appender.ts';
 import type { SubscriptionsContext } from '../dispatch/dispatch-context.ts';
 import { type PartitionSubscriptions, unknown } from '../dispatch/partition-subscriptions.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
@@ -55,7 +55,8 @@ import { LaterStays, type LaterStaysOptions, staysOf } from '../moves/later-stay
 import { remainderOf } from '../moves/remainders.ts';
 import { committedState, type MovedStatesOptions, stayState } from '../steps/moved-states.ts';
 import type { Outboxes } from '../steps/outboxes.ts';
-import { proposed } from '../term/proposed.ts';
+import { committed } from '../term/committed.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
 import { explain } from './group-explanation.ts';
 import { GroupOperator } from './group-operator.ts';
 import { planRepair, repairGroups } from './group-repair.ts';
@@ -68,12 +69,13 @@ const QUICK_RECORDS_MAX = 4_096;
 
 /** What administration needs. */
 export interface GroupAdministrationOptions
-  extends Pick<SubscriptionsContext, 'limits' | 'log' | 'partition' | 'shard' | 'sleep'>,
+  extends Pick<SubscriptionsContext, 'limits' | 'log' | 'partition' | 'term' | 'sleep'>,
+    Pick<LeaderContext, 'acrossTerms'>,
     LaterStaysOptions,
     MovedStatesOptions {
   readonly outboxes: Outboxes;
   readonly subscriptions: PartitionSubscriptions;
-  readonly leader: Pick<PartitionLeader, 'changeGroups'>;
+  readonly appender: Pick<Appender, 'changeGroups'>;
 }
 
 /**
@@ -84,12 +86,10 @@ export class GroupAdministration implements PartitionAdministration {
   readonly #options: GroupAdministrationOptions;
   readonly #operator: GroupOperator;
   readonly #later: LaterStays;
-  readonly #openedAt: number;
   #goingBack = 0;
 
   constructor(options: GroupAdministrationOptions) {
     this.#options = options;
-    this.#openedAt = options.clock.now();
     this.#later = new LaterStays(options);
     this.#operator = new GroupOperator({ ...options, later: this.#later });
   }
@@ -118,7 +118,7 @@ export class GroupAdministration implements PartitionAdministration {
       // What lies before the start counts as done.
       const position = { type, time, subscription, generation, operation, floor, done: floor };
       const command = encodePosition({ ...position, clearsState: step.start.clearsState });
-      await proposed((settle) => this.#options.shard.propose(command, settle));
+      await this.#options.term.commit(command);
       const after = state.subscriptions.get(subscription);
       return pinned(after?.generation ?? generation, after?.start ?? floor);
     });
@@ -251,10 +251,10 @@ export class GroupAdministration implements PartitionAdministration {
   seal(groups: readonly GroupRoute[], deadline: number): Promise<SealedGroups> {
     const leaving = groups.map(({ group }) => group);
     return this.#byAwake(leaving, deadline, async () => {
-      const { leader, partition, state } = this.#options;
+      const { appender, partition, state } = this.#options;
       const names = groups.map(({ group }) => Buffer.from(group, 'utf8'));
-      await proposed((settle) =>
-        leader.changeGroups(
+      await committed((settle) =>
+        appender.changeGroups(
           (planner) => ({ data: encodeSeal(groups), change: planner.leaving(names) }),
           settle,
         ),
@@ -265,9 +265,9 @@ export class GroupAdministration implements PartitionAdministration {
 
   install(routeEpoch: number, sealed: SealedGroups, deadline: number): Promise<void> {
     return this.#by(deadline, async () => {
-      const { leader, state } = this.#options;
-      await proposed((settle) =>
-        leader.changeGroups((planner) => {
+      const { appender, state } = this.#options;
+      await committed((settle) =>
+        appender.changeGroups((planner) => {
           const arriving = planner.takeNumbers(sealed.groups.length);
           const installation = installationOf(state, routeEpoch, sealed, arriving);
           const closingNames = sealed.groups.map((group) => nameKey(Buffer.from(group, 'utf8')));
@@ -338,7 +338,7 @@ export class GroupAdministration implements PartitionAdministration {
   traffic(groupsMax: number, deadline: number): Promise<PartitionTraffic> {
     return this.#by(deadline, async () => {
       const { clock, state } = this.#options;
-      if (clock.now() - this.#openedAt < SETTLED_MILLISECONDS) {
+      if (clock.now() - this.#options.acrossTerms.openedAt < SETTLED_MILLISECONDS) {
         throw new RefusalError('NOT_READY', 'this replica was opened less than 30 s ago; ask again later');
       }
       const { former, names, traffic } = state;
@@ -457,14 +457,10 @@ export class GroupAdministration implements PartitionAdministration {
    * long.
    */
   #by<T>(deadline: number, run: () => Promise<T>): Promise<T> {
-    const { clock, subscriptions } = this.#options;
-    return new Promise((resolve, reject) => {
-      const cancel = clock.after(Math.max(0, deadline - clock.now()), () => {
-        const message = 'the partition did not answer before the deadline; the request may still take effect';
-        reject(new RefusalError('DEADLINE', message, { outcome: 'unknown' }));
-      });
-      subscriptions.confirm().then(run).then(resolve, reject).finally(cancel);
-    });
+    const { acrossTerms, term } = this.#options;
+    const message = 'the partition did not answer before the deadline; the request may still take effect';
+    const late = (): Error => new RefusalError('DEADLINE', message, { outcome: 'unknown' });
+    return acrossTerms.answers.by(deadline, term.confirm().then(run), late);
   }
 }
 

@@ -15,7 +15,7 @@ import {
 import type { SubscriptionsContext } from '../dispatch/dispatch-context.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import type { LaterStays } from '../moves/later-stays.ts';
-import { proposed } from '../term/proposed.ts';
+import { committed } from '../term/committed.ts';
 import {
   discarded,
   isResolution,
@@ -33,7 +33,7 @@ import { look, standingBy } from './group-standing.ts';
 const LOOKS_MAX = 20;
 
 /** What an operator's command needs. */
-export interface GroupOperatorOptions extends Pick<SubscriptionsContext, 'clock' | 'limits' | 'shard'> {
+export interface GroupOperatorOptions extends Pick<SubscriptionsContext, 'clock' | 'limits' | 'term'> {
   readonly later: LaterStays;
 }
 
@@ -221,20 +221,20 @@ export class GroupOperator {
     const number = ACTION_NAMES.findIndex((name) => name === type || name === `resolve-${type}`);
     const about = { time, subscription, generation, headBefore: before.settled + 1 };
     const command = encodeAction({ ...about, action: number, who, why, replacement }, totals, rows, key);
-    const { shard } = this.#options;
+    const { term } = this.#options;
     const cleared = type === 'rewind' && action.clearsState ? NO_STATE : null;
     const stored = type === 'set-state' ? action.stored : cleared;
-    const committed = proposed((settle) =>
+    const whenApplied = committed((settle) =>
       stored !== null
         ? progress.effects.proposeAction(command, key, stored, settle)
-        : shard.propose(command, settle),
+        : term.propose(command, settle),
     );
     // Raft accepted the command. Update the leader's memory now, because later commands follow this
     // one in the log.
     if (!failed && reason === '') progress.rows.details.delete(key);
     else if (!failed) progress.rows.details.set(key, { reason, time });
     dispatcher.takeRow(key, outcome.row, { rewound: type === 'rewind', replacement, totals });
-    return committed;
+    return whenApplied;
   }
 }
 

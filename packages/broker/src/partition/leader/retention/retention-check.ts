@@ -1,11 +1,9 @@
-import { RefusalError } from '@seriatim/protocol';
 import { isFuture, timeAgo } from '../../../contracts/node-time.ts';
 import type { RetentionChange, RetentionPreview } from '../../../contracts/partition.ts';
 import type { KeptMessages } from '../../../contracts/repair.ts';
 import type { SubscriptionDefinitions } from '../../../contracts/subscription.ts';
 import type { RecordSource, SegmentView } from '../../read/record-source.ts';
 import { encodeRemoveBefore } from '../../state/command.ts';
-import type { PartitionContext } from '../../state/partition-context.ts';
 import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
 import { FLAG_BEHIND } from '../../state/subscription-rows.ts';
 import type { SubscriptionsState } from '../../state/subscription-state.ts';
@@ -13,7 +11,8 @@ import type { PartitionSubscriptions } from '../dispatch/partition-subscriptions
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { positionPreview } from '../operator/position-preview.ts';
 import { protectedAge } from '../sleep/idle-groups.ts';
-import { FutureStamps } from '../term/future-stamps.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
+import { succeeds } from '../term/refusals.ts';
 import {
   decideRetention,
   keptMessages,
@@ -30,30 +29,28 @@ const CATCH_UP_MILLISECONDS = 2_000;
 /** Waiting messages yield to disks that have been full for this long, not to a short peak. */
 const FULL_MILLISECONDS_MIN = 5_000;
 
-type Shared = 'catchUp' | 'clock' | 'clockTrusted' | 'majorityHasRoom' | 'settings' | 'shard';
+type Shared = 'acrossTerms' | 'catchUp' | 'clock' | 'clockTrusted' | 'majorityHasRoom' | 'settings' | 'term';
 
 /** What retention works with. */
-export interface RetentionCheckOptions extends Pick<PartitionContext, Shared>, WaitingGroupsOptions {
+export interface RetentionCheckOptions extends Pick<LeaderContext, Shared>, WaitingGroupsOptions {
   readonly source: Pick<RecordSource, 'segments'>;
   readonly subscriptions: PartitionSubscriptions;
   readonly carrier: StateCarrier;
-  /** True while a rewind or a new start is pending. It needs older records. */
-  readonly goesBack: () => boolean;
+  /** `goesBack` is true while a rewind or a new start is pending. It needs older records. */
+  readonly administration: { readonly goesBack: boolean };
 }
 
-/** Applies the topic's retention while this replica leads, and says what other limits would do. */
+/** Applies the topic's retention and says what other limits would do. */
 export class RetentionCheck {
   readonly #options: RetentionCheckOptions;
   readonly #waiting = new WeakMap<SubscriptionDispatcher, WaitingGroups>();
   readonly #kept = new Map<number, KeptMessages>();
-  readonly #futureStamps: FutureStamps;
   #phase: 'idle' | 'asking' | 'proposed' = 'idle';
   /** Monotonic milliseconds since which each check has found the disk full. */
   #fullSince = Number.POSITIVE_INFINITY;
 
   constructor(options: RetentionCheckOptions) {
     this.#options = options;
-    this.#futureStamps = new FutureStamps(options.clock);
   }
 
   /** What the last run kept for a subscription that waits for an operator. */
@@ -63,32 +60,33 @@ export class RetentionCheck {
 
   /** Proposes to remove what retention no longer keeps. If Raft refuses, a later run does. */
   async run(): Promise<void> {
-    const { clock, majorityHasRoom, settings, subscriptions } = this.#options;
-    const isFull = subscriptions.leads && !majorityHasRoom();
+    const { catchUp, clock, majorityHasRoom, settings, subscriptions, term } = this.#options;
+    const isFull = !majorityHasRoom();
     this.#fullSince = isFull ? Math.min(this.#fullSince, clock.now()) : Number.POSITIVE_INFINITY;
     if (this.#phase !== 'idle') return;
-    if (subscriptions.leads) subscriptions.dropDeleted();
+    subscriptions.dropDeleted();
     // Retention and the end of groups go by the stored floor.
     for (const { progress } of this.#staying()) progress.reviewFloor();
     // The warning before a size limit needs the waiting messages before anything is due.
-    if (!subscriptions.leads || (settings().retentionBytes === 0 && !this.#isDue([]))) {
+    if (settings().retentionBytes === 0 && !this.#isDue([])) {
       this.#kept.clear();
       return;
     }
     this.#phase = 'asking';
     const waiting = await this.#refresh();
     const isDue = this.#isDue(waiting.values());
-    const isCurrent = isDue && (await this.#catchUp());
+    // A node that may have missed a pause or a longer retention removes nothing by age.
+    const isCurrent = isDue && (await succeeds(catchUp(clock.now() + CATCH_UP_MILLISECONDS)));
     this.#phase = 'idle';
-    if (!subscriptions.leads) return;
+    if (term.ended) return;
     this.#noteKept(waiting);
     if (isDue) this.#apply(isCurrent);
   }
 
   /** See Partition.previewRetention. */
   async preview(change: RetentionChange): Promise<RetentionPreview> {
-    const { clock, state, subscriptions } = this.#options;
-    await subscriptions.confirm();
+    const { clock, state, term } = this.#options;
+    await term.confirm();
     const waiting = await Promise.all(
       this.#staying(change).map((one) => WaitingGroups.preview(this.#options, one)),
     );
@@ -100,7 +98,7 @@ export class RetentionCheck {
       unsettled.push({ subscription: dispatcher.applied.id, messages: skippedMessages });
     }
     // Another leader may have settled or stored messages meanwhile.
-    await subscriptions.confirm();
+    await term.confirm();
     return { messages, unsettled };
   }
 
@@ -123,7 +121,7 @@ export class RetentionCheck {
 
   /** Decides and proposes in one step, so that no group is parked or paused in between. */
   #apply(isCurrent: boolean): void {
-    const { carrier, clock, clockTrusted, goesBack, settings, shard, source } = this.#options;
+    const { carrier, clock, clockTrusted, administration, settings, term, source } = this.#options;
     const timestamp = clock.wallTime();
     const limits = settings();
     const since = this.#graceStart(limits);
@@ -131,8 +129,8 @@ export class RetentionCheck {
     const due = this.#cut(limits, isCurrent && clockTrusted() ? this.#ageTime() : null, waiting);
     const cut = { ...due, firstIndex: carrier.firstKept(source.segments(), due.firstIndex) };
     if (cut.firstIndex < due.firstIndex) void carrier.carry(source.segments(), due.firstIndex);
-    if (goesBack() || !this.#removes(cut)) return;
-    const result = shard.propose(encodeRemoveBefore({ timestamp, ...cut }), () => {
+    if (administration.goesBack || !this.#removes(cut)) return;
+    const result = term.propose(encodeRemoveBefore({ timestamp, ...cut }), () => {
       this.#phase = 'idle';
     });
     if (result.type === 'accepted') this.#phase = 'proposed';
@@ -144,8 +142,12 @@ export class RetentionCheck {
     waitingFrom: Iterable<number>,
     change?: RetentionChange,
   ): RetentionCut {
-    const { clock, definitions, source, state } = this.#options;
-    const segments = this.#futureStamps.correct(source.segments(), limits.retentionMs, change !== undefined);
+    const { acrossTerms, clock, definitions, source, state } = this.#options;
+    const segments = acrossTerms.futureStamps.retention.correct(
+      source.segments(),
+      limits.retentionMs,
+      change !== undefined,
+    );
     let waiting = Math.min(...waitingFrom);
     if (clock.now() - this.#fullSince >= FULL_MILLISECONDS_MIN)
       waiting = yieldToDisk(segments, limits, wallTime, waiting);
@@ -216,18 +218,6 @@ export class RetentionCheck {
       return [one.applied.id, offset] as const;
     });
     return new Map(await Promise.all(firsts));
-  }
-
-  /** False if this node may have missed a pause or a longer retention. Age does not count then. */
-  async #catchUp(): Promise<boolean> {
-    const { catchUp, clock } = this.#options;
-    try {
-      await catchUp(clock.now() + CATCH_UP_MILLISECONDS);
-      return true;
-    } catch (error) {
-      if (error instanceof RefusalError) return false;
-      throw error;
-    }
   }
 }
 

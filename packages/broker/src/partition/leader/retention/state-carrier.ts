@@ -1,5 +1,4 @@
 import type { SegmentView } from '../../read/record-source.ts';
-import type { PartitionContext } from '../../state/partition-context.ts';
 import type { StateTable } from '../../state/steps/state-table.ts';
 import {
   COMMAND_BYTES,
@@ -7,15 +6,16 @@ import {
   encodeValues,
   type StateValue,
 } from '../../state/steps/step-command.ts';
-import { asRefusal, type StepEntries } from '../steps/step-entries.ts';
-import { proposed } from '../term/proposed.ts';
+import type { StepEntries } from '../steps/step-entries.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
+import { asRefusal } from '../term/refusals.ts';
 
 /** Copying must free this many times the bytes that it writes. Otherwise it would never end. */
 const GAIN_MIN = 2;
 /** More than a state takes in a segment besides its own bytes. */
 const VALUE_BYTES = 32;
 
-export interface StateCarrierOptions extends Pick<PartitionContext, 'diskHasReserve' | 'shard' | 'state'> {
+export interface StateCarrierOptions extends Pick<LeaderContext, 'diskHasReserve' | 'term' | 'state'> {
   readonly entries: StepEntries;
 }
 
@@ -69,7 +69,9 @@ export class StateCarrier {
         live[at] = (live[at] ?? 0) + length + VALUE_BYTES;
       });
     }
-    let [end, copied, freed] = [0, 0, 0];
+    let end = 0;
+    let copied = 0;
+    let freed = 0;
     for (const [at, { bytes, lastIndex }] of segments.entries()) {
       copied += live[at] ?? 0;
       // Segments before the first state go without a copy.
@@ -82,18 +84,19 @@ export class StateCarrier {
 
   /** Copies the oldest states first, so that retention can follow. */
   async #carryTable(subscription: number, table: StateTable, end: number): Promise<void> {
-    const { diskHasReserve, entries, shard, state } = this.#options;
+    const { diskHasReserve, entries, term, state } = this.#options;
     const rowsByIndex = new Map<number, number[]>();
-    table.eachBefore(
-      end,
-      (index, _, row) => void (rowsByIndex.get(index)?.push(row) ?? rowsByIndex.set(index, [row])),
-    );
+    table.eachBefore(end, (index, _length, row) => {
+      const rows = rowsByIndex.get(index) ?? [];
+      rowsByIndex.set(index, rows);
+      rows.push(row);
+    });
     const values: StateValue[] = [];
     let bytes = 0;
     const flush = (): Promise<void> => {
       bytes = 0;
       const command = encodeValues(COMMAND_CARRY_STATES, subscription, values.splice(0));
-      return proposed((settle) => shard.propose(command, settle));
+      return term.commit(command);
     };
     for (const replaces of Float64Array.from(rowsByIndex.keys()).sort()) {
       if (!diskHasReserve()) return;

@@ -1,11 +1,11 @@
 import { RefusalError } from '@seriatim/protocol';
 import { FirstItems } from '../../../runtime/first-items.ts';
-import type { PartitionContext } from '../../state/partition-context.ts';
 import { letsContinue } from '../../state/subscription-progress.ts';
 import { FLAG_BEHIND, FLAGS_BLOCKING, type SubscriptionRows } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { ANSWER_MILLISECONDS } from '../moves/ask-remainders.ts';
 import { hasContinued, isSettled } from '../moves/remainders.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
 
 /** Heads that one refresh reads. Until the others are read, retention keeps more than it must. */
 const HEADS_AT_ONCE = 16;
@@ -14,7 +14,7 @@ const PREVIEW_HEADS_MAX = 1_000;
 const STAYS_AT_ONCE = 1_000;
 
 /** What the search needs of its partition. */
-export type WaitingGroupsOptions = Pick<PartitionContext, 'clock' | 'definitions' | 'movesOf' | 'state'>;
+export type WaitingGroupsOptions = Pick<LeaderContext, 'clock' | 'definitions' | 'movesOf' | 'state'>;
 type Subscription = Pick<SubscriptionDispatcher, 'applied' | 'log' | 'progress' | 'settings'>;
 
 /** A group whose unsettled messages lie at `from` or later. */

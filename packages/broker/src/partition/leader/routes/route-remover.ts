@@ -1,7 +1,5 @@
-import { RefusalError } from '@seriatim/protocol';
 import type { OldRoute } from '../../../contracts/cluster.ts';
-import { pause } from '../../../runtime/deadline.ts';
-import type { PartitionContext } from '../../state/partition-context.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
 
 /** Routes that one command removes. Applying it takes about 2 ms. */
 const ROUTES_AT_ONCE = 4_096;
@@ -10,14 +8,16 @@ const ROUTES_WAITING_MAX = 100_000;
 /** Pause before the next attempt to remove routes, milliseconds. */
 const RETRY_MILLISECONDS = 500;
 
-type RouteRemoverOptions = Pick<PartitionContext, 'clock' | 'removeRoutes' | 'state'>;
+type RouteRemoverOptions = Pick<LeaderContext, 'removeRoutes' | 'state' | 'term'>;
 
-/** Asks the meta shard to remove the routes of groups that have ended or sleep. */
+/**
+ * Asks the meta shard to remove the routes of groups that have ended or sleep. The next leader
+ * finds the routes that are left at the end of the term, see UnusedRoutes.
+ */
 export class RouteRemover {
   readonly #options: RouteRemoverOptions;
   readonly #waiting: OldRoute[] = [];
   #removing: Promise<void> = Promise.resolve();
-  #stopped = false;
 
   constructor(options: RouteRemoverOptions) {
     this.#options = options;
@@ -35,21 +35,16 @@ export class RouteRemover {
     return this.#removing;
   }
 
-  stop(): void {
-    this.#stopped = true;
+  async #run(): Promise<void> {
+    const { term } = this.#options;
+    while (this.#waiting.length > 0 && !term.ended)
+      await term.retry(RETRY_MILLISECONDS, () => this.#removeFirst());
   }
 
-  async #run(): Promise<void> {
-    const { clock, removeRoutes, state } = this.#options;
-    while (this.#waiting.length > 0 && !this.#stopped) {
-      const routes = this.#waiting.slice(0, ROUTES_AT_ONCE);
-      try {
-        await removeRoutes(routes, state.sleep.hasBegun ? state.appliedIndex : 0);
-        this.#waiting.splice(0, routes.length);
-      } catch (error) {
-        if (!(error instanceof RefusalError)) throw error;
-        await pause(clock, RETRY_MILLISECONDS);
-      }
-    }
+  async #removeFirst(): Promise<void> {
+    const { removeRoutes, state } = this.#options;
+    const routes = this.#waiting.slice(0, ROUTES_AT_ONCE);
+    await removeRoutes(routes, state.sleep.hasBegun ? state.appliedIndex : 0);
+    this.#waiting.splice(0, routes.length);
   }
 }

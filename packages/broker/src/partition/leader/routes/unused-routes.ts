@@ -1,20 +1,20 @@
-import { RefusalError } from '@seriatim/protocol';
 import type { OldRoute } from '../../../contracts/cluster.ts';
 import { timeSlices } from '../../../runtime/time-slices.ts';
 import { groupAt, nameKey } from '../../state/former-groups.ts';
 import { encodeSeal } from '../../state/group-move.ts';
-import type { PartitionContext } from '../../state/partition-context.ts';
-import type { PartitionLeader } from '../append/partition-leader.ts';
-import { proposed } from '../term/proposed.ts';
+import type { Appender } from '../append/appender.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
+import { succeeds } from '../term/refusals.ts';
+import type { RouteRemover } from './route-remover.ts';
 
 /** Routes that one command closes. */
 const ROUTES_AT_ONCE = 4_096;
 
 /** What the search for unused routes needs of its partition. */
-export interface UnusedRoutesOptions extends Pick<PartitionContext, 'clock' | 'state' | 'routes'> {
-  readonly leader: Pick<PartitionLeader, 'changeGroups'>;
-  /** Called with routes that the partition refuses for ever. */
-  readonly onOldRoutes: (routes: readonly OldRoute[]) => void;
+export interface UnusedRoutesOptions
+  extends Pick<LeaderContext, 'acrossTerms' | 'clock' | 'state' | 'routes'> {
+  readonly appender: Pick<Appender, 'commitChange'>;
+  readonly remover: Pick<RouteRemover, 'remove'>;
 }
 
 /**
@@ -25,8 +25,6 @@ export interface UnusedRoutesOptions extends Pick<PartitionContext, 'clock' | 's
  */
 export class UnusedRoutes {
   readonly #options: UnusedRoutesOptions;
-  /** Highest epoch of an unused route in the last search. A newer one may be used at any moment. */
-  #seenEpoch = 0;
 
   constructor(options: UnusedRoutesOptions) {
     this.#options = options;
@@ -34,11 +32,11 @@ export class UnusedRoutes {
 
   /** Closes the routes that ended, and those that were unused in the last search too. */
   async search(): Promise<void> {
-    const { clock, routes, state } = this.#options;
+    const { acrossTerms, clock, routes, state } = this.#options;
     // A record without a route can hide a route here. Most leave memory, but not moved ones.
     const routeless = state.former.size + (state.sleep.hasBegun ? state.records.movedCount : 0);
     if (routes.count() <= Math.max(0, state.names.size - routeless)) return;
-    const epochMax = Math.max(this.#seenEpoch, state.highestForgotten);
+    const epochMax = Math.max(acrossTerms.unusedRouteEpoch, state.highestForgotten);
     const slices = timeSlices(clock);
     const unused: OldRoute[] = [];
     for (const { group, partition, epoch } of routes.list()) {
@@ -46,7 +44,7 @@ export class UnusedRoutes {
       if (partition !== routes.partition) continue;
       const route = { name: Buffer.from(group, 'utf8'), epoch };
       if (this.#isUnused(route)) {
-        this.#seenEpoch = Math.max(this.#seenEpoch, epoch);
+        acrossTerms.unusedRouteEpoch = Math.max(acrossTerms.unusedRouteEpoch, epoch);
         if (epoch <= epochMax) unused.push(route);
       }
       if (unused.length === ROUTES_AT_ONCE && !(await this.close(unused.splice(0)))) return;
@@ -59,18 +57,13 @@ export class UnusedRoutes {
    * the log before that. Returns false if this replica may not lead any more.
    */
   async close(routes: readonly OldRoute[]): Promise<boolean> {
-    const { leader, onOldRoutes } = this.#options;
+    const { appender, remover } = this.#options;
     const routeEpoch = routes.reduce((highest, { epoch }) => Math.max(highest, epoch), 0);
     // No group has the empty name. So this seal only refuses unknown groups up to its epoch.
     const data = encodeSeal([{ group: '', routeEpoch }]);
     const change = { closing: [], closingNames: routes.map(({ name }) => nameKey(name)), arriving: [] };
-    try {
-      await proposed((settle) => leader.changeGroups(() => ({ data, change }), settle));
-    } catch (error) {
-      if (error instanceof RefusalError) return false;
-      throw error;
-    }
-    onOldRoutes(routes.filter((route) => this.#isUnused(route)));
+    if (!(await succeeds(appender.commitChange(data, change)))) return false;
+    void remover.remove(routes.filter((route) => this.#isUnused(route)));
     return true;
   }
 

@@ -1,24 +1,25 @@
 import { RefusalError } from '@seriatim/protocol';
 import type { AppendAnswer, AppendBatch } from '../../../contracts/cluster.ts';
-import { before } from '../../../runtime/deadline.ts';
+import { invariant } from '../../../runtime/invariant.ts';
+import { Listeners } from '../../../runtime/listeners.ts';
 import type { Sleepers, SleepingGroups } from '../../sleep/sleeping-groups.ts';
 import { encodeForget } from '../../state/command.ts';
 import { nameKey } from '../../state/former-groups.ts';
-import type { PartitionContext } from '../../state/partition-context.ts';
 import { COMMAND_SLEEP_AGAIN, encodeSleep, encodeWake } from '../../state/sleep-command.ts';
-import type { PartitionLeader } from '../append/partition-leader.ts';
+import type { Appender } from '../append/appender.ts';
 import { appendRefusal } from '../append/pending-batch.ts';
-import { notLeading, proposed } from '../term/proposed.ts';
+import { committed } from '../term/committed.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
+import { notLeading, succeeds } from '../term/refusals.ts';
 
 /** Groups in one command. Applying it takes about 1 ms, and a look-up reads all of it. */
 export const COMMAND_GROUPS_MAX = 512;
 /** A batch waits this long for its sleeping groups. Then its other groups go on without them. */
 const APPEND_WAIT_MILLISECONDS = 2_000;
 
-export interface GroupSleepOptions extends Pick<PartitionContext, 'clock' | 'state'> {
-  readonly leader: Pick<PartitionLeader, 'append' | 'changeGroups' | 'isClosing' | 'leads' | 'term'>;
+export interface GroupSleepOptions extends Pick<LeaderContext, 'acrossTerms' | 'clock' | 'state' | 'term'> {
+  readonly appender: Pick<Appender, 'append' | 'changeGroups' | 'commitChange' | 'isClosing'>;
   readonly sleeping: SleepingGroups;
-  readonly onWoken: () => void;
 }
 
 /**
@@ -27,22 +28,23 @@ export interface GroupSleepOptions extends Pick<PartitionContext, 'clock' | 'sta
  * The methods reject with a RefusalError, for example if this replica does not lead.
  */
 export class GroupSleep {
-  /** The groups that this replica woke, each with its last offset at that time. */
+  /** The groups that this leader woke, each with its last offset at that time. */
   readonly woken: Map<number, number> = new Map();
+  /** Notified when groups have come into memory. */
+  readonly groupsWoke: Listeners = new Listeners();
   readonly #options: GroupSleepOptions;
   /** The names that running calls work on. These groups must not go to sleep. */
   readonly #held = new Set<readonly Uint8Array[]>();
   /** The commands in flight that put groups to sleep. */
   readonly #flights = new Set<Promise<void>>();
-  /** The last sleep command that this replica proposed. */
-  #proposed: { readonly term: number; readonly index: number } = { term: -1, index: 0 };
+  /** The log index of the last sleep command that this leader has proposed; null: none yet. */
+  #proposedIndex: number | null = null;
 
   constructor(options: GroupSleepOptions) {
     this.#options = options;
-    options.state.listen({
+    options.term.listen({
       // The group's writers may have changed without a new offset.
       timersChanged: (group) => void this.woken.delete(group),
-      restored: () => this.woken.clear(),
       forgotten: (groups) => {
         for (const group of groups) this.woken.delete(group);
       },
@@ -54,7 +56,7 @@ export class GroupSleep {
     return this.#noneSleeps || (this.#options.state.names.has(group) && !this.#isLeaving(group));
   }
 
-  /** True if this replica woke the group, and it has got no message since. */
+  /** True if this leader woke the group, and it has got no message since. */
   isUnchanged(group: number): boolean {
     return this.woken.get(group) === this.#options.state.records.lastOffset(group);
   }
@@ -67,29 +69,25 @@ export class GroupSleep {
 
   /** Wakes those of these groups that sleep here, and keeps all of them awake during `run`. */
   whileAwake<T>(names: readonly Uint8Array[], run: () => Promise<T>): Promise<T> {
-    const { leader } = this.#options;
-    const { term } = leader;
     return this.#holding(names, async () => {
       if (!this.#noneSleeps) await this.#wakeHeld(names);
       // Another leader may have put them to sleep again.
-      if (leader.term !== term) throw notLeading();
+      if (this.#options.term.ended) throw notLeading();
       return run();
     });
   }
 
   /** Wakes a batch's groups, and appends it. A run whose group still sleeps gets STALE_ROUTE. */
   append(batch: AppendBatch, deadline: number): Promise<AppendAnswer> {
-    const { clock, leader } = this.#options;
+    const { acrossTerms, appender, clock } = this.#options;
     const names = this.#noneSleeps ? [] : this.#sleepersIn(batch);
-    if (names.length === 0) return leader.append(batch, deadline);
+    if (names.length === 0) return appender.append(batch, deadline);
     return this.#holding(names, async () => {
       const late = (): RefusalError => new RefusalError('DEADLINE', 'sleeping groups did not wake in time');
       const until = clock.now() + Math.min((deadline - clock.now()) / 2, APPEND_WAIT_MILLISECONDS);
-      await before(clock, until, this.#wakeHeld(names), late).catch((error: unknown) => {
-        if (!(error instanceof RefusalError)) throw error;
-      });
+      await succeeds(acrossTerms.answers.by(until, this.#wakeHeld(names), late));
       return clock.now() < deadline
-        ? leader.append(batch, deadline)
+        ? appender.append(batch, deadline)
         : appendRefusal('NOT_READY', late().message);
     });
   }
@@ -99,7 +97,8 @@ export class GroupSleep {
    * dispatcher may use them at this moment. Afterwards `state.sleep.hasBegun` is true.
    */
   async sleep(groups: readonly number[]): Promise<void> {
-    const { leader, state } = this.#options;
+    const { state } = this.#options;
+    invariant(groups.length <= COMMAND_GROUPS_MAX, 'a sleep command has a limited number of groups');
     const held = new Set([...this.#held].flat().map((name) => state.names.find(name, 0, name.length)));
     const free = groups.filter((group) => !held.has(group));
     const isInLog = (group: number): boolean =>
@@ -112,7 +111,7 @@ export class GroupSleep {
       flights.push(this.#proposeSleep(encodeForget(ends, COMMAND_SLEEP_AGAIN), unchanged, false));
     }
     if (changed.length > 0 || !state.sleep.hasBegun) {
-      const previous = this.#proposed.term === leader.term ? this.#proposed.index : state.sleep.lastIndex;
+      const previous = this.#proposedIndex ?? state.sleep.lastIndex;
       flights.push(this.#proposeSleep(encodeSleep(state, previous, changed), changed, true));
     }
     await Promise.all(flights);
@@ -123,7 +122,7 @@ export class GroupSleep {
   }
 
   #isLeaving(group: number): boolean {
-    return this.#flights.size > 0 && this.#options.leader.isClosing(group);
+    return this.#flights.size > 0 && this.#options.appender.isClosing(group);
   }
 
   /** The names of the batch's groups that may sleep. */
@@ -151,8 +150,8 @@ export class GroupSleep {
   }
 
   async #wakeHeld(names: readonly Uint8Array[]): Promise<void> {
-    const { leader, sleeping, state } = this.#options;
-    if (!leader.leads) throw notLeading();
+    const { sleeping, state, term } = this.#options;
+    if (!term.isConfirmed) throw notLeading();
     const numberOf = (name: Uint8Array): number => state.names.find(name, 0, name.length);
     if (names.some((name) => this.#isLeaving(numberOf(name)))) await Promise.all(this.#flights);
     const absent = names.filter((name) => name.length > 0 && numberOf(name) < 0);
@@ -161,24 +160,23 @@ export class GroupSleep {
 
   /** Proposes all commands at once, while the records are the newest ones. */
   async #proposeWake(found: Sleepers): Promise<void> {
-    const { leader } = this.#options;
+    const { appender } = this.#options;
     const left = [...found.values()];
     const commands = Array.from({ length: Math.ceil(left.length / COMMAND_GROUPS_MAX) }, async () => {
       const records = left.splice(0, COMMAND_GROUPS_MAX);
       const closingNames = records.map(({ data, nameStart, nameEnd }) => nameKey(data, nameStart, nameEnd));
-      const command = { data: encodeWake(records), change: { closing: [], closingNames, arriving: [] } };
-      await proposed((settle) => leader.changeGroups(() => command, settle));
+      await appender.commitChange(encodeWake(records), { closing: [], closingNames, arriving: [] });
       for (const { group, lastOffset } of records) this.woken.set(group, lastOffset);
     });
     await Promise.all(commands);
-    this.#options.onWoken();
+    this.groupsWoke.notify();
   }
 
   async #proposeSleep(data: Uint8Array, closing: readonly number[], hasRecords: boolean): Promise<void> {
     const change = { closing, closingNames: [], arriving: [] };
-    const flight = proposed((settle) => {
-      const result = this.#options.leader.changeGroups(() => ({ data, change }), settle);
-      if (hasRecords && result.type === 'accepted') this.#proposed = result;
+    const flight = committed((settle) => {
+      const result = this.#options.appender.changeGroups(() => ({ data, change }), settle);
+      if (hasRecords && result.type === 'accepted') this.#proposedIndex = result.index;
       return result;
     });
     this.#flights.add(flight);

@@ -1,11 +1,10 @@
-import { GROUP_IDLE_MILLISECONDS_MIN, RefusalError, type TopicSettings } from '@seriatim/protocol';
-import { pause } from '../../../runtime/deadline.ts';
+import { GROUP_IDLE_MILLISECONDS_MIN, type TopicSettings } from '@seriatim/protocol';
 import { timeSlices } from '../../../runtime/time-slices.ts';
 import { canLeaveMemory } from '../../state/group-life.ts';
-import type { PartitionContext } from '../../state/partition-context.ts';
-import type { PartitionLeader } from '../append/partition-leader.ts';
+import type { Appender } from '../append/appender.ts';
 import type { RouteRemover } from '../routes/route-remover.ts';
-import { FutureStamps } from '../term/future-stamps.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
+import { succeeds } from '../term/refusals.ts';
 import { COMMAND_GROUPS_MAX, type GroupSleep } from './group-sleep.ts';
 
 /** From this part of the topic's `groupsMax` on, groups sleep or end before their time. */
@@ -26,12 +25,12 @@ const WOKEN_GROUPS_STEP = 8_192;
 /** Woken groups with unread messages can fill this part of a partition's share of `groupsMax`. */
 const WOKEN_PART_MAX = 0.25;
 
-type Shared = 'canSleep' | 'clock' | 'clockTrusted' | 'settings' | 'state';
+type Shared = 'acrossTerms' | 'term' | 'canSleep' | 'clock' | 'clockTrusted' | 'settings' | 'state';
 type Routing = 'partitionCount' | 'routeCount' | 'routeEpochOf' | 'routes';
 type GroupTest = (group: number) => boolean;
 
-export interface IdleGroupsOptions extends Pick<PartitionContext, Shared | Routing> {
-  readonly leader: Pick<PartitionLeader, 'isClosing' | 'leads'>;
+export interface IdleGroupsOptions extends Pick<LeaderContext, Shared | Routing> {
+  readonly appender: Pick<Appender, 'isClosing'>;
   readonly sleep: GroupSleep;
   readonly remover: Pick<RouteRemover, 'remove'>;
   /** True while a consumer or an operator works on a group, or timers or steps keep it. */
@@ -39,23 +38,24 @@ export interface IdleGroupsOptions extends Pick<PartitionContext, Shared | Routi
 }
 
 /**
- * Chooses the groups that go to sleep, at the partition's leader. A group first leaves the memory
- * of the partition, and then loses its route. A group that has moved here only loses its route.
+ * Chooses the groups that go to sleep. A group first leaves the memory of the partition, and then
+ * loses its route. A group that has moved here only loses its route.
  */
 export class IdleGroups {
   readonly #options: IdleGroupsOptions;
-  readonly #futureStamps: FutureStamps;
   #isMakingRoom = false;
   #wokenMax = WOKEN_GROUPS_STEP;
-  #stopped = false;
 
   constructor(options: IdleGroupsOptions) {
     this.#options = options;
-    this.#futureStamps = new FutureStamps(options.clock);
   }
 
-  stop(): void {
-    this.#stopped = true;
+  /** Call it when the term is confirmed. */
+  start(): void {
+    const { sleep, term } = this.#options;
+    term.listen({ advanced: () => this.check() });
+    sleep.groupsWoke.add(() => this.check());
+    this.check();
   }
 
   /** Puts groups to sleep that are unused for `groupTtl`, and that all subscriptions have read. */
@@ -73,7 +73,7 @@ export class IdleGroups {
   }
 
   get #isActive(): boolean {
-    return !this.#stopped && this.#options.leader.leads && this.#options.canSleep();
+    return !this.#options.term.ended && this.#options.canSleep();
   }
 
   get #isNearlyFull(): boolean {
@@ -85,10 +85,10 @@ export class IdleGroups {
   }
 
   async #makeRoom(): Promise<void> {
-    const { clock, sleep } = this.#options;
+    const { sleep, term } = this.#options;
     this.#isMakingRoom = true;
     for (let wait = PAUSE_MILLISECONDS_MIN; this.#needsRoom; ) {
-      await pause(clock, wait);
+      await term.pause(wait);
       const returned = sleep.woken.size >= this.#wokenMax ? await this.#returnWoken() : 0;
       const slept = this.#isActive && this.#isNearlyFull ? await this.#sleepEarly() : 0;
       wait = returned + slept > 0 ? PAUSE_MILLISECONDS_MIN : Math.min(2 * wait, PAUSE_MILLISECONDS_MAX);
@@ -183,24 +183,19 @@ export class IdleGroups {
         name: state.names.view(group).slice(),
         epoch: state.records.routeEpoch(group),
       }));
-    try {
-      await sleep.sleep(groups.filter((group) => canLeaveMemory(state, group)));
-    } catch (error) {
-      if (error instanceof RefusalError) return 0;
-      throw error;
-    }
+    if (!(await succeeds(sleep.sleep(groups.filter((group) => canLeaveMemory(state, group)))))) return 0;
     await remover.remove(routes.filter(({ group }) => !state.names.has(group) || this.#hasMovedHere(group)));
     return groups.length;
   }
 
   /** Whether a group may go to sleep now, apart from its age. */
   #freeTest(): GroupTest {
-    const { inUse, leader, state } = this.#options;
+    const { inUse, appender, state } = this.#options;
     const isNeeded = state.subscriptions.needed(false);
     return (group) =>
       state.names.has(group) &&
       (canLeaveMemory(state, group) || (this.#hasMovedHere(group) && this.#hasRoute(group))) &&
-      !leader.isClosing(group) &&
+      !appender.isClosing(group) &&
       !isNeeded(group) &&
       !inUse(group);
   }
@@ -216,8 +211,8 @@ export class IdleGroups {
   }
 
   #idleTest(milliseconds: number): GroupTest {
-    const { clockTrusted, state } = this.#options;
-    return clockTrusted() ? this.#futureStamps.idleGroups(state, milliseconds) : () => false;
+    const { acrossTerms, clockTrusted, state } = this.#options;
+    return clockTrusted() ? acrossTerms.futureStamps.sleep.idleGroups(state, milliseconds) : () => false;
   }
 
   /** Whether the floors of all subscriptions have passed a group's messages. */

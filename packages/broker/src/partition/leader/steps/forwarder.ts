@@ -1,21 +1,22 @@
 import { type ErrorCode, RefusalError } from '@seriatim/protocol';
 import type { TopicId } from '../../../contracts/cluster.ts';
-import type { EmitBatch, EmitRun, StuckSend, UnsentToGroup } from '../../../contracts/steps.ts';
-import type { PartitionContext } from '../../state/partition-context.ts';
+import type { EmitBatch, EmitRun, EmitSender, StuckSend, UnsentToGroup } from '../../../contracts/steps.ts';
+import { invariant } from '../../../runtime/invariant.ts';
 import { decodeSteps, encodeForwarded, readSend } from '../../state/steps/step-command.ts';
 import type { OutboxEntry } from '../../state/steps/steps-state.ts';
-import { notLeading } from '../term/proposed.ts';
-import { asRefusal, type StepEntries } from './step-entries.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
+import { asRefusal } from '../term/refusals.ts';
+import type { StepEntries } from './step-entries.ts';
 
 /** A batch takes no further send at this size. Each send counts with SEND_BYTES more. */
 const BATCH_BYTES = 512 * 1024;
 const SEND_BYTES = 128;
-/** Lanes that get their answers within this time share their next batches. */
+/** Target queues that get their answers within this time share their next batches. */
 const GATHER_MILLISECONDS = 5;
 /** How often the forwarder repeats what has failed, and commits how far it has come. */
 const TICK_MILLISECONDS = 50;
-/** Failed lanes that one tick tries again. */
-const RETRIED_LANES_MAX = 1_024;
+/** Failed target queues that one tick tries again. */
+const RETRIED_QUEUES_MAX = 1_024;
 /** An outbox keeps confirmed entries behind an open one. It can have this many times the bytes. */
 const LENGTH_TIMES = 32;
 const LISTED_TARGETS_MAX = 100;
@@ -24,12 +25,8 @@ const UNLIMITED = Number.POSITIVE_INFINITY;
 const STUCK_MILLISECONDS = 15_000;
 
 export interface ForwarderOptions
-  extends Pick<
-    PartitionContext,
-    'clock' | 'config' | 'diskHasReserve' | 'emit' | 'shard' | 'state' | 'topic'
-  > {
+  extends Pick<LeaderContext, 'clock' | 'config' | 'diskHasReserve' | 'emits' | 'term' | 'state' | 'topic'> {
   readonly entries: StepEntries;
-  readonly confirm: EmitBatch['confirm'];
   /** Called regularly, because the outbox might not be full any more. */
   readonly onTick: () => void;
 }
@@ -48,8 +45,8 @@ interface Unsent {
   readonly bytes: Uint8Array;
 }
 
-/** The sends to one target group. A lane is ready, has failed, or has one run in flight. */
-interface Lane {
+/** The sends to one target group. A queue is ready, has failed, or has one run in flight. */
+interface TargetQueue {
   readonly id: string;
   readonly topic: TopicId;
   readonly group: string;
@@ -63,16 +60,17 @@ interface Lane {
  * Sends one subscription's committed outbox to its targets, during one term. A new leader sends all
  * of the outbox again, and the marks of the targets refuse what these already have.
  */
-export class Forwarder {
+export class Forwarder implements EmitSender {
   readonly #options: ForwarderOptions;
   readonly #subscription: number;
-  readonly #lanes = new Map<string, Lane>();
-  readonly #ready: Lane[] = [];
-  readonly #failed: Lane[] = [];
-  /** How many sends of each source group are in the lanes. */
+  readonly #queues = new Map<string, TargetQueue>();
+  readonly #ready: TargetQueue[] = [];
+  readonly #failed: TargetQueue[] = [];
+  readonly #inFlight = new Map<EmitRun, TargetQueue>();
+  /** How many sends of each source group are in the queues. */
   readonly #counts = new Map<number, number>();
   readonly #loaded: Loaded[] = [];
-  /** The sends in the lanes, and the bytes of their entries. */
+  /** The sends in the queues, and the bytes of their entries. */
   #openSends = 0;
   #openBytes = 0;
   /** The positions up to which the outbox is loaded, and confirmed by the targets. */
@@ -82,7 +80,6 @@ export class Forwarder {
   /** Why the last entry could not be read. */
   #readCode = '';
   readonly #running = new Set<'load' | 'gather' | 'tick' | 'commit'>();
-  #ended = false;
 
   constructor(options: ForwarderOptions, subscription: number) {
     this.#options = options;
@@ -95,11 +92,49 @@ export class Forwarder {
     if (this.#outbox.length > 0) this.#later('tick', TICK_MILLISECONDS, () => this.#tick());
     if (this.#isLoaded || this.#running.has('load')) return;
     this.#running.add('load');
-    this.#options.clock.soon(() => void this.#load());
+    this.#options.term.soon(() => void this.#load());
   }
 
   end(): void {
-    this.#ended = true;
+    this.#options.term.end();
+  }
+
+  confirm(): Promise<void> {
+    return this.#options.term.confirm();
+  }
+
+  answer(run: EmitRun, result: number | ErrorCode): void {
+    const queue = this.#inFlight.get(run);
+    invariant(queue !== undefined, 'a run of emits is answered once');
+    this.#inFlight.delete(run);
+    const { source } = (queue.sends[0] as Unsent).entry;
+    const sent = run.sends.length;
+    // Halve a run with too many timers. If one send fails too, try all: a cancel may make room.
+    queue.runMax = result === 'TOO_MANY_TIMERS' && sent > 1 ? Math.ceil(sent / 2) : UNLIMITED;
+    if (typeof result === 'string') {
+      queue.code = result;
+      this.#failed.push(queue);
+      return;
+    }
+    queue.code = '';
+    let done = 0;
+    for (const { entry, key, position } of queue.sends) {
+      if (position > result || entry.source !== source) break;
+      const count = (this.#counts.get(key) ?? 0) - 1;
+      if (count > 0) this.#counts.set(key, count);
+      else this.#counts.delete(key);
+      if (--entry.left === 0) this.#openBytes -= entry.bytes;
+      done++;
+    }
+    this.#openSends -= done;
+    invariant(this.#openSends >= 0 && this.#openBytes >= 0, 'a send is confirmed once');
+    if (done === queue.sends.length) {
+      this.#queues.delete(queue.id);
+      return;
+    }
+    queue.sends.splice(0, done);
+    this.#ready.push(queue);
+    this.#later('gather', GATHER_MILLISECONDS, () => this.#send());
   }
 
   get isFull(): boolean {
@@ -119,7 +154,7 @@ export class Forwarder {
   /** The targets that lack sends of these source groups. */
   unsentOf(keys: readonly number[]): UnsentToGroup[] {
     const found: UnsentToGroup[] = [];
-    for (const { topic, group, sends, code } of this.#lanes.values()) {
+    for (const { topic, group, sends, code } of this.#queues.values()) {
       const messages = sends.filter(({ key }) => keys.includes(key)).length;
       if (messages > 0 && found.push({ topic, group, messages, code }) === LISTED_TARGETS_MAX) break;
     }
@@ -129,7 +164,7 @@ export class Forwarder {
   /** The target of the oldest send. If that send is not in memory, the group is empty. */
   oldestTarget(): UnsentToGroup {
     const oldest = this.#loaded.find(({ left }) => left > 0);
-    for (const { topic, group, sends, code } of this.#lanes.values())
+    for (const { topic, group, sends, code } of this.#queues.values())
       if (sends[0]?.entry === oldest) return { topic, group, messages: sends.length, code };
     const messages = this.#outbox[0]?.sends ?? 0;
     return { topic: this.#options.topic, group: '', messages, code: this.#readCode };
@@ -149,22 +184,23 @@ export class Forwarder {
   }
 
   async #load(): Promise<void> {
-    const { config, entries } = this.#options;
+    const { config, entries, term } = this.#options;
     const from = this.#outbox.findLastIndex(({ last }) => last <= this.#loadedTo) + 1;
     for (const entry of this.#outbox.slice(from)) {
-      if (this.#ended || this.#openBytes >= config.outboxBytesMax) break;
+      if (term.ended || this.#openBytes >= config.outboxBytesMax) break;
       const data = entries.cached(entry.index) ?? (await entries.read(entry.index).catch(asRefusal));
       this.#readCode = data instanceof RefusalError ? data.code : '';
       if (data instanceof RefusalError) break;
       this.#take(entry, data);
     }
     this.#running.delete('load');
-    if (!this.#ended) this.#send();
+    if (!term.ended) this.#send();
   }
 
   #take({ index, last, sends, bytes: size }: OutboxEntry, data: Uint8Array): void {
     const { source, rest } = decodeSteps(data);
     const entry = { index, last, sends, bytes: size, source, left: sends };
+    invariant(last > this.#loadedTo, 'the entries of an outbox are loaded in order, and once');
     this.#loaded.push(entry);
     this.#openSends += sends;
     this.#openBytes += size;
@@ -172,88 +208,56 @@ export class Forwarder {
     for (let position = last - sends + 1; position <= last; position++) {
       const { key, topic, group, isTimers, bytes } = readSend(rest);
       const id = `${topic} ${group}`;
-      let lane = this.#lanes.get(id);
-      if (lane === undefined) {
-        lane = { id, topic, group, sends: [], code: '', runMax: UNLIMITED };
-        this.#lanes.set(id, lane);
-        this.#ready.push(lane);
+      let queue = this.#queues.get(id);
+      if (queue === undefined) {
+        queue = { id, topic, group, sends: [], code: '', runMax: UNLIMITED };
+        this.#queues.set(id, queue);
+        this.#ready.push(queue);
       }
-      lane.sends.push({ entry, key, position, isTimers, bytes });
+      queue.sends.push({ entry, key, position, isTimers, bytes });
       this.#counts.set(key, (this.#counts.get(key) ?? 0) + 1);
     }
   }
 
-  /** Sends one run of each ready lane. */
+  /** Sends one run of each ready queue. */
   #send(): void {
-    const confirm = async (): Promise<void> => {
-      await this.#options.confirm();
-      if (this.#ended) throw notLeading();
-    };
     const batches: (EmitBatch & { runs: EmitRun[]; bytes: number })[] = [];
-    for (const lane of this.#ready.splice(0)) {
-      const { topic, group } = lane;
-      const { entry, isTimers } = lane.sends[0] as Unsent;
+    for (const queue of this.#ready.splice(0)) {
+      const { topic, group } = queue;
+      const { entry, isTimers } = queue.sends[0] as Unsent;
       const { source } = entry;
       let batch = batches.findLast((one) => one.topic === topic && one.source === source);
       if (batch === undefined || batch.bytes >= BATCH_BYTES) {
-        batch = { source, topic, confirm, runs: [], bytes: 0 };
+        batch = { source, topic, runs: [], bytes: 0 };
         batches.push(batch);
       }
       const sends: Unsent[] = [];
-      for (const send of lane.sends) {
+      for (const send of queue.sends) {
         if (batch.bytes >= BATCH_BYTES || send.entry.source !== source || send.isTimers !== isTimers) break;
         batch.bytes += send.bytes.length + SEND_BYTES;
-        if (sends.push(send) === lane.runMax) break;
+        if (sends.push(send) === queue.runMax) break;
       }
-      batch.runs.push({
-        group,
-        isTimers,
-        sends,
-        done: (result) => this.#answered(lane, source, sends.length, result),
-      });
+      const run = { group, isTimers, sends };
+      batch.runs.push(run);
+      this.#inFlight.set(run, queue);
     }
-    for (const batch of batches) this.#options.emit(batch);
-  }
-
-  #answered(lane: Lane, source: string, sent: number, result: number | ErrorCode): void {
-    // Halve a run with too many timers. If one send fails too, try all: a cancel may make room.
-    lane.runMax = result === 'TOO_MANY_TIMERS' && sent > 1 ? Math.ceil(sent / 2) : UNLIMITED;
-    if (typeof result === 'string') {
-      lane.code = result;
-      this.#failed.push(lane);
-      return;
-    }
-    lane.code = '';
-    let done = 0;
-    for (const { entry, key, position } of lane.sends) {
-      if (position > result || entry.source !== source) break;
-      const count = (this.#counts.get(key) ?? 0) - 1;
-      if (count > 0) this.#counts.set(key, count);
-      else this.#counts.delete(key);
-      if (--entry.left === 0) this.#openBytes -= entry.bytes;
-      done++;
-    }
-    this.#openSends -= done;
-    if (done === lane.sends.length) {
-      this.#lanes.delete(lane.id);
-      return;
-    }
-    lane.sends.splice(0, done);
-    this.#ready.push(lane);
-    this.#later('gather', GATHER_MILLISECONDS, () => this.#send());
+    for (const batch of batches) this.#options.emits.write(batch, this);
   }
 
   #tick(): void {
-    const { clock, shard, state } = this.#options;
+    const { clock, term, state } = this.#options;
     const open = this.#loaded.findIndex(({ left }) => left > 0);
     const confirmed = this.#loaded.splice(0, open < 0 ? this.#loaded.length : open).at(-1);
-    if (confirmed !== undefined) [this.#confirmedTo, this.#progressAt] = [confirmed.last, clock.now()];
+    if (confirmed !== undefined) {
+      this.#confirmedTo = confirmed.last;
+      this.#progressAt = clock.now();
+    }
     if (this.#confirmedTo > state.steps.forwardedTo(this.#subscription) && !this.#running.has('commit')) {
       const command = encodeForwarded(this.#subscription, this.#confirmedTo);
-      const result = shard.propose(command, () => void this.#running.delete('commit'));
+      const result = term.propose(command, () => void this.#running.delete('commit'));
       if (result.type === 'accepted') this.#running.add('commit');
     }
-    this.#ready.push(...this.#failed.splice(0, RETRIED_LANES_MAX));
+    this.#ready.push(...this.#failed.splice(0, RETRIED_QUEUES_MAX));
     this.#send();
     this.check();
     this.#options.onTick();
@@ -261,11 +265,11 @@ export class Forwarder {
 
   /** Starts a timer, unless it already runs. */
   #later(timer: 'gather' | 'tick', milliseconds: number, run: () => void): void {
-    if (this.#ended || this.#running.has(timer)) return;
+    if (this.#running.has(timer)) return;
     this.#running.add(timer);
-    this.#options.clock.after(milliseconds, () => {
+    this.#options.term.after(milliseconds, () => {
       this.#running.delete(timer);
-      if (!this.#ended) run();
+      run();
     });
   }
 }

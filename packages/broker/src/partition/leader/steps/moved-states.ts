@@ -5,14 +5,14 @@
 import { RefusalError } from '@seriatim/protocol';
 import type { StayQuestion, StayState } from '../../../contracts/steps.ts';
 import { groupNumbers } from '../../state/former-groups.ts';
-import type { PartitionContext } from '../../state/partition-context.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
 import { NO_STATE } from '../../state/steps/step-command.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
 import type { Outboxes } from './outboxes.ts';
 import type { StepEntries } from './step-entries.ts';
 
 export interface MovedStatesOptions
-  extends Pick<PartitionContext, 'movesOf' | 'partition' | 'partitionCount' | 'state'> {
+  extends Pick<LeaderContext, 'movesOf' | 'partition' | 'partitionCount' | 'state'> {
   readonly entries: StepEntries;
 }
 

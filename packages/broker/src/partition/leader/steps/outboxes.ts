@@ -1,28 +1,32 @@
 import type { GroupOutbox, StepFigures, StuckSend } from '../../../contracts/steps.ts';
+import { Listeners } from '../../../runtime/listeners.ts';
 import { groupNumbers } from '../../state/former-groups.ts';
 import { Forwarder, type ForwarderOptions } from './forwarder.ts';
 
-/** Runs a forwarder for each outbox of a partition, while this replica leads. */
-export class Outboxes {
-  readonly #options: ForwarderOptions;
-  readonly #forwarders = new Map<number, Forwarder>();
-  /** 0: this replica does not lead. */
-  #term = 0;
+export type OutboxesOptions = Omit<ForwarderOptions, 'onTick'>;
 
-  constructor(options: ForwarderOptions) {
+/** Runs a forwarder for each outbox of a partition. */
+export class Outboxes {
+  /** Notified regularly while sends are open, because an outbox might have space again. */
+  readonly ticked: Listeners = new Listeners();
+  readonly #options: OutboxesOptions;
+  readonly #forwarders = new Map<number, Forwarder>();
+
+  constructor(options: OutboxesOptions) {
     this.#options = options;
-    options.state.listen({
-      leadership: ({ leads, confirmed, term }) => this.#lead(leads && confirmed ? term : 0),
-      stepped: ({ index, data }) => {
-        if (this.#term > 0) options.entries.add(index, data);
-        this.#check();
-      },
-      forwarded: () => this.#endWhere((id) => !options.state.steps.outboxes.has(id)),
-    });
   }
 
-  close(): void {
-    this.#lead(0);
+  /** Call it when the term is confirmed. */
+  start(): void {
+    const { entries, term } = this.#options;
+    term.listen({
+      stepped: ({ index, data }) => {
+        entries.add(index, data);
+        this.#check();
+      },
+      forwarded: () => this.#endEmptied(),
+    });
+    this.#check();
   }
 
   /** True while the subscription must deliver nothing, because its outbox or the disk is full. */
@@ -30,7 +34,7 @@ export class Outboxes {
     return this.#forwarders.get(subscription)?.isFull === true || !this.#options.diskHasReserve();
   }
 
-  /** True if a target might lack a send of the group. Only the leader can ask. */
+  /** True if a target might lack a send of the group. */
   hasUnsent(subscription: number, group: number): boolean {
     return this.#forwarders.get(subscription)?.hasUnsent(group + 1) === true;
   }
@@ -59,26 +63,26 @@ export class Outboxes {
     return { states, stateBytes, unsent, isBlocked: this.isBlocked(subscription) };
   }
 
-  #lead(term: number): void {
-    if (term === this.#term) return;
-    this.#term = term;
-    this.#endWhere(() => true);
-    this.#options.entries.clear();
-    this.#check();
-  }
-
   #check(): void {
-    if (this.#term === 0) return;
     for (const id of this.#options.state.steps.outboxes.keys()) {
-      const forwarder = this.#forwarders.get(id) ?? new Forwarder(this.#options, id);
-      this.#forwarders.set(id, forwarder);
+      const forwarder = this.#forwarders.get(id) ?? this.#open(id);
       forwarder.check();
     }
   }
 
-  #endWhere(isOver: (subscription: number) => boolean): void {
+  #open(subscription: number): Forwarder {
+    const term = this.#options.term.portion();
+    const forwarder = new Forwarder(
+      { ...this.#options, term, onTick: () => this.ticked.notify() },
+      subscription,
+    );
+    this.#forwarders.set(subscription, forwarder);
+    return forwarder;
+  }
+
+  #endEmptied(): void {
     for (const [id, forwarder] of this.#forwarders) {
-      if (!isOver(id)) continue;
+      if (this.#options.state.steps.outboxes.has(id)) continue;
       forwarder.end();
       this.#forwarders.delete(id);
     }

@@ -1,5 +1,4 @@
 import type { ShardId } from '@seriatim/multiraft';
-import type { PartitionContext } from '../../state/partition-context.ts';
 import { outboxOf } from '../../state/steps/forward-marks.ts';
 import {
   COMMAND_DROP_STATES,
@@ -8,17 +7,18 @@ import {
   NO_STATE,
 } from '../../state/steps/step-command.ts';
 import { ANSWER_MILLISECONDS } from '../moves/ask-remainders.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
+import { asRefusal } from '../term/refusals.ts';
 import { askStays, byVersion, type MovedStatesOptions } from './moved-states.ts';
-import { asRefusal } from './step-entries.ts';
 
 /** Stays that one round asks other partitions about. */
 const STAYS_AT_ONCE = 64;
 
 export interface StepCleanerOptions
   extends MovedStatesOptions,
-    Pick<PartitionContext, 'clock' | 'forwardedTo' | 'shard'> {
-  /** True while a subscription works on the group. */
-  readonly inUse: (group: number) => boolean;
+    Pick<LeaderContext, 'clock' | 'forwardedTo' | 'term'> {
+  /** `uses` is true while a subscription works on the group. */
+  readonly subscriptions: { uses(group: number): boolean };
 }
 
 /** Removes the marks and the states of old stays that only keep their groups in memory. */
@@ -32,7 +32,7 @@ export class StepCleaner {
     this.#options = options;
   }
 
-  /** Call it regularly while this replica leads. A later round repeats what fails. */
+  /** Call it regularly. A later round repeats what fails. */
   async round(): Promise<void> {
     if (this.#isRunning) return;
     this.#isRunning = true;
@@ -41,7 +41,7 @@ export class StepCleaner {
   }
 
   async #releaseMarks(): Promise<void> {
-    const { clock, forwardedTo, shard, state } = this.#options;
+    const { clock, forwardedTo, term, state } = this.#options;
     const floors = new Map<string, number>();
     const ask = async (source: string): Promise<void> => {
       const outbox = outboxOf(source);
@@ -53,7 +53,7 @@ export class StepCleaner {
       if (floor > state.steps.marks.floor(source)) floors.set(source, floor);
     };
     await Promise.all(state.steps.marks.sources().map((source) => ask(source).catch(asRefusal)));
-    if (floors.size > 0) shard.propose(encodeReleaseMarks(floors), () => {});
+    if (floors.size > 0) term.propose(encodeReleaseMarks(floors));
   }
 
   /** Looks only at stays without stored messages, because no other stay could end. */
@@ -71,9 +71,11 @@ export class StepCleaner {
 
   /** Drops a value that a later stay has replaced, or an empty value that hides no other one. */
   async #dropState(subscription: number, group: number): Promise<void> {
-    const { clock, inUse, shard, state } = this.#options;
+    const { clock, state, subscriptions, term } = this.#options;
     const pointer = state.steps.pointer(subscription, group);
-    if (pointer === undefined || inUse(group) || (pointer.length > 0 && !state.former.has(group))) return;
+    if (pointer === undefined || subscriptions.uses(group)) return;
+    const isPresentValue = pointer.length > 0 && !state.former.has(group);
+    if (isPresentValue) return;
     const routeEpoch = state.records.routeEpoch(group);
     const ask = askStays(this.#options, group, { subscription, exceptEpoch: routeEpoch }, 'all');
     const other = await ask(clock.now() + ANSWER_MILLISECONDS);
@@ -82,6 +84,6 @@ export class StepCleaner {
         ? pointer.length === 0
         : other.routeEpoch > routeEpoch && byVersion(other, { ...pointer, routeEpoch }) > 0;
     const value = { group, replaces: pointer.index, stored: NO_STATE };
-    if (isUnused) shard.propose(encodeValues(COMMAND_DROP_STATES, subscription, [value]), () => {});
+    if (isUnused) term.propose(encodeValues(COMMAND_DROP_STATES, subscription, [value]));
   }
 }

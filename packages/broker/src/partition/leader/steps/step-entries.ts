@@ -33,11 +33,6 @@ export class StepEntries {
     }
   }
 
-  clear(): void {
-    this.#cache.clear();
-    this.#bytes = 0;
-  }
-
   /** Rejects with NOT_READY, or with RECORDS_DAMAGED if no replica has the entry. */
   async read(index: number): Promise<Uint8Array> {
     const cached = this.#cache.get(index);
@@ -59,9 +54,3 @@ export class StepEntries {
 
 export const stateIn = (entry: Uint8Array, { start, length }: StatePointer): Uint8Array =>
   entry.subarray(start, start + length);
-
-/** For `catch`: returns a refusal, and throws any other error again. */
-export function asRefusal(error: unknown): RefusalError {
-  if (error instanceof RefusalError) return error;
-  throw error;
-}

@@ -4,15 +4,15 @@ import type { PartitionTimers, TimerPage } from '../../../contracts/timers.ts';
 import { FirstItems } from '../../../runtime/first-items.ts';
 import { timeSlices } from '../../../runtime/time-slices.ts';
 import { groupAt } from '../../state/former-groups.ts';
-import type { PartitionContext } from '../../state/partition-context.ts';
 import { NEVER } from '../../state/timers/due-tree.ts';
-import type { PartitionLeader } from '../append/partition-leader.ts';
+import type { Appender } from '../append/appender.ts';
+import { confirmBy } from '../term/confirm-by.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
 import { timerBatch } from './timer-batch.ts';
 
-export interface TimerAdministrationOptions extends Pick<PartitionContext, 'clock' | 'state'> {
-  readonly leader: Pick<PartitionLeader, 'appendNow' | 'isClosing' | 'timers'>;
-  /** Resolves when a quorum has confirmed that this replica leads. */
-  readonly confirm: (deadline: number) => Promise<unknown>;
+export interface TimerAdministrationOptions
+  extends Pick<LeaderContext, 'acrossTerms' | 'clock' | 'state' | 'term'> {
+  readonly appender: Pick<Appender, 'appendNow' | 'isClosing' | 'timers'>;
 }
 
 /** See {@link PartitionTimers}. */
@@ -24,8 +24,8 @@ export class TimerAdministration implements PartitionTimers {
   }
 
   async list(route: GroupRoute | null, limit: number, deadline: number): Promise<TimerPage> {
-    const { clock, confirm, state } = this.#options;
-    await confirm(deadline);
+    const { clock, state } = this.#options;
+    await confirmBy(this.#options, deadline, () => {});
     if (route !== null) {
       const timers = this.#describe(this.#numberOf(route));
       return { timers: timers.slice(0, limit), total: timers.length };
@@ -42,15 +42,18 @@ export class TimerAdministration implements PartitionTimers {
   }
 
   async cancel(route: GroupRoute, name: string, deadline: number): Promise<boolean> {
-    const { confirm, leader, state } = this.#options;
-    await confirm(deadline);
+    const { appender, state } = this.#options;
+    await confirmBy(this.#options, deadline, () => {});
     const group = this.#numberOf(route);
     const timer = state.timers.of(group).find((one) => one.name === name);
     if (timer === undefined) return false;
-    if (leader.isClosing(group) || !leader.timers.of(group).some((one) => one.name === name)) {
+    if (appender.isClosing(group) || !appender.timers.of(group).some((one) => one.name === name)) {
       throw new RefusalError('NOT_READY', 'the timer fires, moves or is cancelled at this moment; try again');
     }
-    const answer = await leader.appendNow(timerBatch(state, new Map([[group, [timer]]]), 'cancel'), deadline);
+    const answer = await appender.appendNow(
+      timerBatch(state, new Map([[group, [timer]]]), 'cancel'),
+      deadline,
+    );
     const error = answer.type === 'receipt' ? answer.errors[0] : answer;
     if (error === undefined) return true;
     const outcome = answer.type === 'receipt' || answer.notApplied ? 'not-applied' : 'unknown';

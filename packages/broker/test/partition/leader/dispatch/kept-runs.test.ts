@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it, vi } from 'vitest';
 import type { GroupAction, SubscriptionId } from '../../../../src/contracts/subscription.ts';
 import type { SubscriptionLimits } from '../../../../src/partition/leader/dispatch/limits.ts';
-import type { PartitionSubscriptions } from '../../../../src/partition/leader/dispatch/partition-subscriptions.ts';
+import type { ReplicaDispatch } from '../../../../src/partition/replica-dispatch.ts';
 import type { Setup } from '../../setup.ts';
 import { store } from '../append/appending.ts';
 import { type FakeConsumer, groupOf } from './fake-consumer.ts';
@@ -67,7 +67,7 @@ async function expectAll(setup: Setup, one: FakeConsumer): Promise<void> {
 }
 
 const keptBytes = ({ partition }: Setup): number | undefined =>
-  (partition.dispatch as PartitionSubscriptions).dispatcher(ID)?.kept.bytes;
+  (partition.dispatch as ReplicaDispatch).dispatcher(ID)?.kept.bytes;
 
 describe('groups share one pass over the log', () => {
   it('when an operator lists them, and retries one after the other', async () => {

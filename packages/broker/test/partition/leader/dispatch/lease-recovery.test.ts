@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { SubscriptionId } from '../../../../src/contracts/subscription.ts';
-import type { PartitionSubscriptions } from '../../../../src/partition/leader/dispatch/partition-subscriptions.ts';
+import type { ReplicaDispatch } from '../../../../src/partition/replica-dispatch.ts';
 import { type Setup, settle } from '../../setup.ts';
 import { type Delivered, FakeConsumer } from './fake-consumer.ts';
 import { consumer, nextLeader, pass, pin, produce, progress, subscribed, turn } from './subscribed.ts';
@@ -155,7 +155,7 @@ describe('a consumer that is being attached', () => {
     await turn(setup);
     await Promise.all([attaching, pinned.done]);
     const { dispatch } = setup.partition;
-    expect((dispatch as PartitionSubscriptions).dispatcher(1 as SubscriptionId)?.consumers).toEqual([]);
+    expect((dispatch as ReplicaDispatch).dispatcher(1 as SubscriptionId)?.consumers).toEqual([]);
     const two = await consumer(setup, 'two');
     expect(two.contents()).toEqual(['a:1']);
   });

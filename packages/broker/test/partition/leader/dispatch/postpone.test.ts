@@ -24,12 +24,12 @@ const openOf = ({ open }: FakeConsumer): string[] =>
 
 async function setUp() {
   const setup = await subscribed({ maxDeliveries: 2 });
-  const { administration } = setup.partition;
   await produce(setup, 'a1 a2');
   const one = await consumer(setup, 'one');
   const answer = async <T>(asked: Promise<T>): Promise<T> => (await Promise.all([asked, turn(setup)]))[0];
-  const explain = () => answer(administration.explain(ID, 'a', setup.clock.time + 1_000));
-  const act = (action: GroupAction) => answer(administration.act(ID, 'a', action, setup.clock.time + 1_000));
+  const explain = () => answer(setup.partition.administration.explain(ID, 'a', setup.clock.time + 1_000));
+  const act = (action: GroupAction) =>
+    answer(setup.partition.administration.act(ID, 'a', action, setup.clock.time + 1_000));
   const postpone = (reason = 'busy'): Promise<void> => {
     one.postpone(headOf(one), HOUR, reason);
     return progress(setup);

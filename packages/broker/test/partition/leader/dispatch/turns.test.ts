@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { SubscriptionId } from '../../../../src/contracts/subscription.ts';
-import type { PartitionSubscriptions } from '../../../../src/partition/leader/dispatch/partition-subscriptions.ts';
+import type { ReplicaDispatch } from '../../../../src/partition/replica-dispatch.ts';
 import type { Setup } from '../../setup.ts';
 import type { Delivered, FakeConsumer } from './fake-consumer.ts';
 import { consumer, produce, subscribed, turn } from './subscribed.ts';
@@ -18,7 +18,7 @@ const many = (group: string, count: number): string =>
   Array.from({ length: count }, (_, at) => `${group}${at + 1}`).join(' ');
 
 function queuesOf({ partition }: Setup) {
-  return (partition.dispatch as PartitionSubscriptions).dispatcher(1 as SubscriptionId)?.groups;
+  return (partition.dispatch as ReplicaDispatch).dispatcher(1 as SubscriptionId)?.groups;
 }
 
 describe('turns', () => {

@@ -8,7 +8,6 @@ const ID = 1 as SubscriptionId;
 /** Group b is parked at its first message of three, and a repair has planned it. */
 async function planned(type: 'retry' | 'skip' | 'discard') {
   const setup = await subscribed({ maxDeliveries: 1 });
-  const { administration } = setup.partition;
   const deadline = setup.clock.time + 60_000;
   await produce(setup, 'b1 b2 b3');
   const worker = await consumer(setup, 'one');
@@ -17,9 +16,9 @@ async function planned(type: 'retry' | 'skip' | 'discard') {
     await progress(setup);
   };
   await failHead();
-  const { groups } = await administration.plan(ID, 'all', 10, deadline);
+  const { groups } = await setup.partition.administration.plan(ID, 'all', 10, deadline);
   const ask = async (resolution: Resolution | null = { type, who: '', why: '' }) =>
-    (await administration.repair(ID, groups, resolution, deadline))[0]?.type;
+    (await setup.partition.administration.repair(ID, groups, resolution, deadline))[0]?.type;
   const step = async () => (await Promise.all([ask(), turn(setup)]))[0];
   const actions = () => setup.partition.state.subscriptions.get(ID)?.actions.map(({ action }) => action);
   return { setup, worker, failHead, ask, step, actions };
@@ -64,7 +63,6 @@ test('a group succeeds when its messages are settled, and a look changes nothing
 
 test('a message without a group is skipped although other groups lie before it', async () => {
   const setup = await subscribed({ maxDeliveries: 1 });
-  const { administration } = setup.partition;
   const worker = await consumer(setup, 'one');
   for (const [group, value] of [
     ['', 'good'],
@@ -76,8 +74,15 @@ test('a message without a group is skipped although other groups lie before it',
   for (const one of [...worker.open]) one.content === 'bad' ? worker.nack(one, 0, 'poison') : worker.ack(one);
   await progress(setup);
   const deadline = setup.clock.time + 1_000;
-  expect((await administration.plan(ID, 'all', 1, deadline)).groups).toMatchObject([{ goalSequence: 3 }]);
-  const skip = administration.act(ID, '', { type: 'skip', headSequence: 0, who: '', why: '' }, deadline);
+  expect((await setup.partition.administration.plan(ID, 'all', 1, deadline)).groups).toMatchObject([
+    { goalSequence: 3 },
+  ]);
+  const skip = setup.partition.administration.act(
+    ID,
+    '',
+    { type: 'skip', headSequence: 0, who: '', why: '' },
+    deadline,
+  );
   await progress(setup);
   expect([(await skip).settled, worker.open]).toEqual([1, []]);
 });

@@ -11,13 +11,14 @@ it('lets other work run while it passes the routes of other partitions', async (
       yield { group: `g${passed}`, partition: 1, epoch: 0 };
     }
   }
-  const changeGroups = vi.fn();
+  const commitChange = vi.fn();
   const search = new UnusedRoutes({
     clock,
     state: partition.state,
-    leader: { changeGroups },
+    acrossTerms: { unusedRouteEpoch: 0 },
+    appender: { commitChange },
     routes: { partition: 0, count: () => 1, list },
-    onOldRoutes: () => {},
+    remover: { remove: async () => {} },
   }).search();
   expect(passed).toBeLessThan(10);
   for (let turn = 0; turn < 100; turn++) {
@@ -25,5 +26,5 @@ it('lets other work run while it passes the routes of other partitions', async (
     await settle();
   }
   await search;
-  expect([passed, changeGroups.mock.calls]).toEqual([100, []]);
+  expect([passed, commitChange.mock.calls]).toEqual([100, []]);
 });

@@ -42,7 +42,9 @@ class Stepper extends FakeConsumer {
 
 async function withSteps(config = {}, others = {}) {
   const runs = [];
-  const setup = await setUp(config, {}, {}, { emit: (sent) => runs.push(...sent.runs), ...others });
+  const write = (batch, sender) =>
+    runs.push(...batch.runs.map((run) => ({ ...run, done: (result) => sender.answer(run, result) })));
+  const setup = await setUp(config, {}, {}, { emits: { write }, ...others });
   setup.shard.leadConfirmed();
   setup.definitions.set(definition(1, { steps: true, retainUnread: true }));
   await pin(setup);

@@ -11,11 +11,10 @@ async function withTimers() {
     { group: 'b', changes: [set('b', 30)] },
     { group: 'c', changes: [set('c', 10), set('last', 99)] },
   ]);
-  const { timers } = setup.partition;
   const list = (group: string | null, limit = 9) =>
-    done(setup, timers.list(group === null ? null : route(group), limit, deadline(setup)));
+    done(setup, setup.partition.timers.list(group === null ? null : route(group), limit, deadline(setup)));
   const cancel = (group: string, name: string, commits = true) =>
-    done(setup, timers.cancel(route(group), name, deadline(setup)), commits);
+    done(setup, setup.partition.timers.cancel(route(group), name, deadline(setup)), commits);
   return { setup, list, cancel };
 }
 

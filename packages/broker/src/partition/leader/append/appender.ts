@@ -1,10 +1,13 @@
-import type { Clock, Fate, Leadership, Shard } from '@seriatim/multiraft';
-import { NO_REPLICA, type ProposeResult, type Refusal } from '@seriatim/raft';
+import type { Fate } from '@seriatim/multiraft';
+import type { ProposeResult, Refusal } from '@seriatim/raft';
 import type { AppendAnswer, AppendBatch, OldRoute } from '../../../contracts/cluster.ts';
 import { canStamp } from '../../../contracts/node-time.ts';
 import { encodeOpenWriter } from '../../state/command.ts';
 import type { PartitionConfig } from '../../state/config.ts';
-import type { PartitionContext } from '../../state/partition-context.ts';
+import { committed } from '../term/committed.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
+import type { OpenAnswers } from '../term/open-answers.ts';
+import { NOT_LEADER, type Term } from '../term/term.ts';
 import { EntryPlanner, type GroupChange, type PlannedEntry } from './entry-planner.ts';
 import {
   appendRefusal,
@@ -15,12 +18,10 @@ import {
 } from './pending-batch.ts';
 import { PendingTimers } from './pending-timers.ts';
 
-const SWEEP_SLACK_MILLISECONDS = 1;
-const SWEEP_DELAY_MILLISECONDS_MAX = 60_000;
+const OUTCOMES = { applied: OUTCOME_CONFIRMED, overwritten: OUTCOME_VOID, unknown: OUTCOME_UNKNOWN } as const;
 
-/** What the leader needs. */
-export interface PartitionLeaderOptions
-  extends Pick<PartitionContext, 'clock' | 'config' | 'diskHasRoom' | 'shard' | 'state'> {
+export interface AppenderOptions
+  extends Pick<LeaderContext, 'acrossTerms' | 'clock' | 'config' | 'diskHasRoom' | 'term' | 'state'> {
   /** Called with routes that clients still use although their groups ended here. */
   readonly onOldRoutes: (routes: readonly OldRoute[]) => void;
 }
@@ -33,8 +34,8 @@ interface Flight {
 }
 
 /**
- * Handles appends while this replica leads. It queues batches, checks their runs, proposes them as
- * log entries and answers the callers.
+ * Handles the appends of one term. It queues batches, checks their runs, proposes them as log
+ * entries and answers the callers.
  *
  * Checking and proposing are one synchronous step. It uses the applied state and the entries in
  * flight. If Raft refuses the entry, the step is undone.
@@ -44,28 +45,17 @@ interface Flight {
  * - the entries in flight that the check has used
  * - for a refusal that stores nothing: a confirmation that this replica still led
  */
-export class PartitionLeader {
+export class Appender {
   readonly timers: PendingTimers;
-  readonly #shard: Pick<Shard, 'propose' | 'read'>;
-  readonly #clock: Clock;
+  readonly #options: AppenderOptions;
+  readonly #term: Term;
   readonly #config: PartitionConfig;
-  readonly #diskHasRoom: () => boolean;
-  readonly #onOldRoutes: (routes: readonly OldRoute[]) => void;
   readonly #planner: EntryPlanner;
   readonly #queue: PendingBatch[] = [];
   #queueBytes = 0;
-  readonly #unanswered = new Set<PendingBatch>();
-  #unansweredBytes = 0;
-  #appendedBytes = 0;
   readonly #flights = new Set<Flight>();
   #fencesInFlight = 0;
   #lastFlight: Flight | null = null;
-  #leadership: Leadership = {
-    term: 0 as Leadership['term'],
-    leader: NO_REPLICA,
-    leads: false,
-    confirmed: false,
-  };
   #flushScheduled = false;
   /**
    * True after Raft refused an entry with `tooMuchUncommitted`. Nothing is proposed until an entry
@@ -73,38 +63,26 @@ export class PartitionLeader {
    */
   #blocked = false;
   #cancelRetry: () => void = () => {};
-  #sweepAt = Number.POSITIVE_INFINITY;
-  #cancelSweep: () => void = () => {};
-  #closed = false;
 
-  constructor(options: PartitionLeaderOptions) {
-    this.#shard = options.shard;
-    this.#clock = options.clock;
+  constructor(options: AppenderOptions) {
+    this.#options = options;
+    this.#term = options.term;
     this.#config = options.config;
-    this.#diskHasRoom = options.diskHasRoom;
-    this.#onOldRoutes = options.onOldRoutes;
     this.timers = new PendingTimers(options);
     this.#planner = new EntryPlanner(options.state, this.timers);
-    options.state.listen({ freed: (from) => this.#planner.freed(from) });
+    options.term.onEnd(() => this.#refuseFront(this.#queue.length));
   }
 
-  /** It leads, and a quorum has confirmed that. */
-  get leads(): boolean {
-    return this.#leadership.confirmed;
-  }
-
-  get term(): number {
-    return this.#leadership.term;
+  /** Call it when the term is confirmed. Batches wait in the queue until then. */
+  start(): void {
+    this.#term.listen({ freed: (from) => this.#planner.freed(from) });
+    this.#planner.start();
+    this.#scheduleFlush();
   }
 
   /** True while a command is in flight that ends the group, seals it, or puts it to sleep. */
   isClosing(group: number): boolean {
     return this.#planner.isClosing(group);
-  }
-
-  /** Bytes of records that this replica appended as the leader, since it was opened. */
-  get appendedBytes(): number {
-    return this.#appendedBytes;
   }
 
   append(batch: AppendBatch, deadline: number): Promise<AppendAnswer> {
@@ -116,43 +94,48 @@ export class PartitionLeader {
    * the caller has seen in {@link timers}.
    */
   appendNow(batch: AppendBatch, deadline: number): Promise<AppendAnswer> {
-    return this.leads ? this.#accept(batch, deadline, true) : Promise.resolve(notLeader());
+    return this.#term.isConfirmed ? this.#accept(batch, deadline, true) : Promise.resolve(notLeader());
   }
 
   #accept(batch: AppendBatch, deadline: number, atOnce: boolean): Promise<AppendAnswer> {
-    if (this.#closed)
-      return Promise.resolve(appendRefusal('SHUTTING_DOWN', 'this node has closed the partition'));
-    if (!this.#leadership.leads) return Promise.resolve(notLeader());
-    if (!canStamp(this.#clock)) {
+    const { acrossTerms, clock, diskHasRoom } = this.#options;
+    const { answers } = acrossTerms;
+    if (this.#term.ended) return Promise.resolve(refusalWithoutLeader(answers));
+    if (!canStamp(clock)) {
       const message = "the partition's leader does not know the time yet; try again";
       return Promise.resolve(appendRefusal('NOT_READY', message));
     }
-    if (!this.#diskHasRoom()) {
+    if (!diskHasRoom()) {
       const message =
         "the disk of the partition's leader, or of a replica that its majority needs, is nearly full; start the nodes that are down, free space, delete a topic, or shorten a retention";
       return Promise.resolve(appendRefusal('DISK_FULL', message));
     }
     const bytesMax = this.#config.unansweredBytesMax;
-    if (this.#unansweredBytes + batch.body.length > bytesMax && this.#unansweredBytes > 0 && !atOnce) {
-      const message = `${this.#unansweredBytes} bytes wait for this partition, the limit is ${bytesMax}; send later`;
+    if (answers.bytes + batch.body.length > bytesMax && answers.bytes > 0 && !atOnce) {
+      const message = `${answers.bytes} bytes wait for this partition, the limit is ${bytesMax}; send later`;
       return Promise.resolve(appendRefusal('OVERLOADED', message));
     }
-    const confirmBy = this.#clock.now() + this.#config.unconfirmedWaitMilliseconds;
     return new Promise((resolve) => {
-      const pending = new PendingBatch(batch, deadline, confirmBy, (answer) => {
-        this.#unanswered.delete(pending);
-        this.#unansweredBytes -= pending.charge;
+      const pending = new PendingBatch(batch, deadline, (answer) => {
+        answers.remove(pending);
         resolve(answer);
       });
-      this.#unanswered.add(pending);
-      this.#unansweredBytes += pending.charge;
+      answers.add(pending);
       if (atOnce) this.#queue.unshift(pending);
       else this.#queue.push(pending);
       this.#queueBytes += pending.bytes;
-      this.#sweepBy(this.#leadership.confirmed ? deadline : Math.min(deadline, confirmBy));
+      if (!this.#term.isConfirmed) this.#limitWait(pending);
       if (atOnce) this.#proposeOrRefuse(pending);
       else if (this.#queueBytes >= this.#config.entryBytesMax) this.#flush();
       else this.#scheduleFlush();
+    });
+  }
+
+  /** An elected leader that is not confirmed in time probably has no majority. */
+  #limitWait(pending: PendingBatch): void {
+    this.#term.after(this.#config.unconfirmedWaitMilliseconds, () => {
+      // The queue is in order of arrival, so the batches before this one are late too.
+      if (!this.#term.isConfirmed) this.#refuseFront(this.#queue.indexOf(pending) + 1);
     });
   }
 
@@ -169,11 +152,10 @@ export class PartitionLeader {
    * once when the outcome is known or can't be known any more.
    */
   fence(producerId: number, epoch: number, settled: (fate: Fate) => void): Refusal | null {
-    if (this.#closed || !this.#leadership.confirmed) return 'notLeader';
     if (this.#fencesInFlight >= this.#config.openingsInFlightMax) return 'tooMuchUncommitted';
     let flight: Flight | null = null;
-    const data = encodeOpenWriter({ timestamp: this.#clock.wallTime(), producerId, epoch });
-    const result = this.#shard.propose(data, (fate) => {
+    const data = encodeOpenWriter({ timestamp: this.#options.clock.wallTime(), producerId, epoch });
+    const result = this.#term.propose(data, (fate) => {
       this.#fencesInFlight--;
       if (flight !== null) this.#settled(flight, fate);
       settled(fate);
@@ -195,11 +177,9 @@ export class PartitionLeader {
     plan: (planner: EntryPlanner) => { readonly data: Uint8Array; readonly change: GroupChange },
     settled: (fate: Fate) => void,
   ): ProposeResult {
-    if (this.#closed || !this.#leadership.confirmed) {
-      return { type: 'refused', reason: 'notLeader', leader: NO_REPLICA };
-    }
+    if (!this.#term.isConfirmed) return NOT_LEADER;
     const { data, change } = plan(this.#planner);
-    const result = this.#shard.propose(data, (fate) => {
+    const result = this.#term.propose(data, (fate) => {
       if (fate.type === 'applied') this.#planner.changed(change);
       settled(fate);
     });
@@ -208,43 +188,22 @@ export class PartitionLeader {
     return result;
   }
 
-  /** Call it on each change of leadership, after the state has applied all earlier entries. */
-  onLeadership(leadership: Leadership): void {
-    const before = this.#leadership;
-    this.#leadership = leadership;
-    if (leadership.term !== before.term || leadership.leads !== before.leads) this.#dropOverlay();
-    if (!leadership.leads) {
-      for (const pending of this.#takeQueue()) pending.answer(notLeader());
-    } else if (leadership.confirmed && !(before.confirmed && before.term === leadership.term)) {
-      this.#planner.start();
-      this.#scheduleFlush();
-    }
+  /** Like {@link changeGroups} for a finished command. Resolves and rejects like Term.commit. */
+  async commitChange(data: Uint8Array, change: GroupChange): Promise<void> {
+    await committed((settle) => this.changeGroups(() => ({ data, change }), settle));
   }
 
-  /** Answers every batch. The outcome of a proposed batch is unknown. */
-  close(): void {
-    this.#closed = true;
-    this.#cancelSweep();
-    this.#cancelRetry();
-    this.#takeQueue();
-    for (const pending of [...this.#unanswered])
-      pending.giveUp('SHUTTING_DOWN', 'this node closed the partition');
-  }
-
-  #dropOverlay(): void {
-    this.#planner.drop();
-    this.#lastFlight = null;
-  }
-
-  #takeQueue(): PendingBatch[] {
-    this.#queueBytes = 0;
-    return this.#queue.splice(0);
+  /** Answers the first batches of the queue with NOT_LEADER. */
+  #refuseFront(count: number): void {
+    const refused = this.#queue.slice(0, count);
+    this.#removeFront(count);
+    for (const pending of refused) pending.answer(notLeader());
   }
 
   #scheduleFlush(): void {
     if (this.#flushScheduled || this.#blocked || this.#queue.length === 0) return;
     this.#flushScheduled = true;
-    this.#clock.soon(() => {
+    this.#term.soon(() => {
       this.#flushScheduled = false;
       this.#flush();
     });
@@ -253,8 +212,7 @@ export class PartitionLeader {
   #flush(): void {
     while (
       this.#queue.length > 0 &&
-      this.#leadership.confirmed &&
-      !this.#closed &&
+      this.#term.isConfirmed &&
       !this.#blocked &&
       this.#flights.size < this.#config.entriesInFlightMax
     ) {
@@ -265,10 +223,10 @@ export class PartitionLeader {
   /** Plans and proposes one entry from the front of the queue. Returns false if Raft refuses it. */
   #proposeNext(): boolean {
     const planner = this.#planner;
-    planner.begin(this.#clock.wallTime());
+    planner.begin(this.#options.clock.wallTime());
     const batches = this.#planFront();
     const old = planner.takeForgotten();
-    if (old.length > 0) this.#onOldRoutes(old);
+    if (old.length > 0) this.#options.onOldRoutes(old);
     if (planner.empty) {
       this.#removeFront(batches.length);
       this.#settleWithoutEntry(batches);
@@ -276,13 +234,13 @@ export class PartitionLeader {
     }
     const { data, entry } = planner.finish();
     const flight: Flight = { entry, batches };
-    const result = this.#shard.propose(data, (fate) => this.#settled(flight, fate));
+    const result = this.#term.propose(data, (fate) => this.#settled(flight, fate));
     if (result.type === 'refused') {
       planner.rollBack();
       this.#refused(batches, result.reason);
       return false;
     }
-    this.#appendedBytes += data.length;
+    this.#options.acrossTerms.appendedBytes += data.length;
     this.#removeFront(batches.length);
     this.#flights.add(flight);
     this.#lastFlight = flight;
@@ -328,7 +286,7 @@ export class PartitionLeader {
       else pending.settle(OUTCOME_CONFIRMED);
     }
     if (refused.length === 0) return;
-    this.#shard.read((confirmed) => {
+    this.#term.askQuorum((confirmed) => {
       for (const pending of refused) pending.settle(confirmed ? OUTCOME_CONFIRMED : OUTCOME_VOID);
     });
   }
@@ -340,10 +298,10 @@ export class PartitionLeader {
       // commands are uncommitted.
       this.#blocked = true;
       this.#cancelRetry();
-      this.#cancelRetry = this.#clock.after(this.#config.proposeRetryMilliseconds, () => this.#unblock());
+      this.#cancelRetry = this.#term.after(this.#config.proposeRetryMilliseconds, () => this.#unblock());
       return;
     }
-    for (const pending of this.#takeQueue()) pending.answer(notLeader());
+    this.#refuseFront(this.#queue.length);
   }
 
   #unblock(): void {
@@ -355,57 +313,15 @@ export class PartitionLeader {
   #settled(flight: Flight, fate: Fate): void {
     this.#flights.delete(flight);
     if (this.#lastFlight === flight) this.#lastFlight = null;
-    if (fate.type === 'applied') {
-      this.#planner.applied(flight.entry);
-    } else if (this.#planner.isCurrent(flight.entry)) {
-      // Leadership is lost, although this replica was not told yet. New entries must not build on
-      // those in flight.
-      this.#dropOverlay();
-      this.#leadership = { ...this.#leadership, confirmed: false };
-    }
-    const outcome =
-      fate.type === 'applied'
-        ? OUTCOME_CONFIRMED
-        : fate.type === 'overwritten'
-          ? OUTCOME_VOID
-          : OUTCOME_UNKNOWN;
-    for (const pending of flight.batches) if (!pending.answered) pending.settle(outcome);
+    if (fate.type === 'applied') this.#planner.applied(flight.entry);
+    for (const pending of flight.batches) if (!pending.answered) pending.settle(OUTCOMES[fate.type]);
     this.#unblock();
   }
+}
 
-  /**
-   * Makes sure that a sweep runs at `time` or before. One timer serves all batches, because most
-   * never need it.
-   */
-  #sweepBy(time: number): void {
-    if (time >= this.#sweepAt) return;
-    this.#cancelSweep();
-    this.#sweepAt = time;
-    // A timer can't take more than 2^31 milliseconds. If it fires too early, the sweep sets it
-    // again.
-    const delay = Math.min(Math.max(0, time - this.#clock.now()), SWEEP_DELAY_MILLISECONDS_MAX);
-    this.#cancelSweep = this.#clock.after(delay, () => this.#sweep());
-  }
-
-  #sweep(): void {
-    const now = this.#clock.now();
-    this.#sweepAt = Number.POSITIVE_INFINITY;
-    let next = Number.POSITIVE_INFINITY;
-    if (this.#leadership.leads && !this.#leadership.confirmed) {
-      // The queue is in order of arrival, so these are at its front.
-      const late = this.#queue.filter(({ confirmBy }) => confirmBy - now < SWEEP_SLACK_MILLISECONDS);
-      this.#removeFront(late.length);
-      for (const pending of late) pending.answer(notLeader());
-      next = this.#queue[0]?.confirmBy ?? next;
-    }
-    for (const pending of [...this.#unanswered]) {
-      // A timer may fire a fraction of a millisecond early. A batch that is due within this
-      // fraction is due now. Otherwise the next timer would have no delay.
-      if (pending.deadline - now >= SWEEP_SLACK_MILLISECONDS) next = Math.min(next, pending.deadline);
-      else pending.giveUp('NOT_COMMITTED', 'the deadline passed before a majority had stored the entry');
-    }
-    if (next < Number.POSITIVE_INFINITY) this.#sweepBy(next);
-  }
+/** The answer of a replica that does not lead, or is closed. */
+export function refusalWithoutLeader({ isClosed }: Pick<OpenAnswers, 'isClosed'>): AppendAnswer {
+  return isClosed ? appendRefusal('SHUTTING_DOWN', 'this node has closed the partition') : notLeader();
 }
 
 function notLeader(): AppendAnswer {

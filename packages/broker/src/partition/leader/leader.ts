@@ -1,0 +1,127 @@
+import type { ShardId } from '@seriatim/multiraft';
+import type {
+  AppendAnswer,
+  AppendBatch,
+  OldRoute,
+  WriterOpening,
+  WriterPosition,
+} from '../../contracts/cluster.ts';
+import type { LogReader } from '../read/log-reader.ts';
+import type { RecordSource } from '../read/record-source.ts';
+import type { SleepingGroups } from '../sleep/sleeping-groups.ts';
+import { Appender } from './append/appender.ts';
+import { WriterOpener } from './append/writer-opener.ts';
+import type { SubscriptionLimits } from './dispatch/limits.ts';
+import { PartitionSubscriptions } from './dispatch/partition-subscriptions.ts';
+import { GroupExpiry } from './expiry/group-expiry.ts';
+import { GroupAdministration } from './operator/group-administration.ts';
+import { SubscriptionReports } from './operator/subscription-reports.ts';
+import { RetentionCheck } from './retention/retention-check.ts';
+import { StateCarrier } from './retention/state-carrier.ts';
+import { RouteRemover } from './routes/route-remover.ts';
+import { UnusedRoutes } from './routes/unused-routes.ts';
+import { GroupSleep } from './sleep/group-sleep.ts';
+import { IdleGroups } from './sleep/idle-groups.ts';
+import { Outboxes } from './steps/outboxes.ts';
+import { StepCleaner } from './steps/step-cleaner.ts';
+import { StepEntries } from './steps/step-entries.ts';
+import type { LeaderContext } from './term/leader-context.ts';
+import type { Term } from './term/term.ts';
+import { TimerAdministration } from './timers/timer-administration.ts';
+import { TimerFiring } from './timers/timer-firing.ts';
+
+/** What a leader gets from its replica. */
+export interface LeaderOptions extends LeaderContext {
+  readonly shardId: ShardId;
+  readonly source: RecordSource;
+  readonly log: LogReader;
+  readonly sleeping: SleepingGroups;
+  readonly limits: SubscriptionLimits;
+}
+
+/**
+ * Everything that only the leader of a partition does. The replica makes it at an election, and
+ * drops it at the end of the term. Appends can queue at once; all other work starts when the term
+ * is confirmed. Each part knows only the parts that are made before it.
+ */
+export class Leader {
+  readonly term: Term;
+  readonly subscriptions: PartitionSubscriptions;
+  readonly administration: GroupAdministration;
+  readonly timers: TimerAdministration;
+  readonly retention: RetentionCheck;
+  readonly reports: SubscriptionReports;
+  readonly #options: LeaderOptions;
+  readonly #sleep: GroupSleep;
+  readonly #opener: WriterOpener;
+  readonly #cleaner: StepCleaner;
+
+  constructor(options: LeaderOptions) {
+    const { state, term } = options;
+    const base = { ...options, entries: new StepEntries(options.source) };
+    const outboxes = new Outboxes(base);
+    const remover = new RouteRemover(base);
+    const removeRoutes = (routes: readonly OldRoute[]): void => void remover.remove(routes);
+    const appender = new Appender({ ...base, onOldRoutes: removeRoutes });
+    const sleep = new GroupSleep({ ...base, appender });
+    const context = { ...base, appender, outboxes, remover, sleep };
+
+    const unusedRoutes = new UnusedRoutes(context);
+    // A first message by such a route may be in the log behind the producer's fence.
+    const closeRoutes = (routes: readonly OldRoute[]): void => void unusedRoutes.close(routes);
+    this.#opener = new WriterOpener({ ...context, onOldRoutes: closeRoutes, onMovedRoutes: removeRoutes });
+
+    const subscriptions = new PartitionSubscriptions(context);
+    const administration = new GroupAdministration({ ...context, subscriptions });
+    const firing = new TimerFiring(context);
+    this.timers = new TimerAdministration(context);
+
+    const inUse = (group: number): boolean =>
+      subscriptions.uses(group) ||
+      state.timers.has(group) ||
+      appender.timers.isChanging(group) ||
+      state.steps.keeps(group);
+    const idleGroups = new IdleGroups({ ...context, inUse });
+    const expiry = new GroupExpiry({ ...context, idleGroups, inUse, unusedRoutes });
+    const carrier = new StateCarrier(context);
+    const retention = new RetentionCheck({ ...context, administration, carrier, subscriptions });
+    this.#cleaner = new StepCleaner({ ...context, subscriptions });
+    this.reports = new SubscriptionReports({ ...context, retention, subscriptions });
+
+    this.term = term;
+    this.subscriptions = subscriptions;
+    this.administration = administration;
+    this.retention = retention;
+    this.#options = options;
+    this.#sleep = sleep;
+    term.onConfirmed(() => {
+      for (const part of [outboxes, appender, subscriptions, firing, idleGroups, expiry]) part.start();
+      this.#startUpkeep();
+    });
+  }
+
+  /** See Partition.append. */
+  append(batch: AppendBatch, deadline: number): Promise<AppendAnswer> {
+    return this.#sleep.append(batch, deadline);
+  }
+
+  /** See Partition.openWriter. */
+  openWriter(opening: WriterOpening, deadline: number): Promise<readonly WriterPosition[]> {
+    const names = opening.groups.map(({ name }) => name);
+    return this.#sleep.whileAwake(names, () => this.#opener.open(opening, deadline));
+  }
+
+  /** The rhythm counts from the opening of the replica, so that short terms do not put it off. */
+  #startUpkeep(): void {
+    const { acrossTerms, clock, config } = this.#options;
+    const interval = config.retentionIntervalMilliseconds;
+    const first = interval - ((clock.now() - acrossTerms.openedAt) % interval);
+    const upkeep = (): void => {
+      void this.retention.run();
+      void this.#cleaner.round();
+      // The disk might have space again.
+      this.subscriptions.wakeSteps();
+    };
+    this.term.every(interval, upkeep, first);
+  }
+}

@@ -1,0 +1,12 @@
+import type { Time } from '../../../runtime/time.ts';
+import type { PartitionContext } from '../../state/partition-context.ts';
+import type { AcrossTerms } from './across-terms.ts';
+import type { Term } from './term.ts';
+
+/** What the parts of a leader share. Each part picks the fields that it uses. */
+export interface LeaderContext extends Omit<PartitionContext, 'clock'> {
+  /** Timers come from the term. */
+  readonly clock: Time;
+  readonly term: Term;
+  readonly acrossTerms: AcrossTerms;
+}

@@ -1,0 +1,124 @@
+import type { Clock, Fate, Shard } from '@seriatim/multiraft';
+import { NO_REPLICA, type ProposeResult } from '@seriatim/raft';
+import { invariant } from '../../../runtime/invariant.ts';
+import { Listeners } from '../../../runtime/listeners.ts';
+import type { PartitionState, StateListener } from '../../state/partition-state.ts';
+import { committed } from './committed.ts';
+import { Lifetime } from './lifetime.ts';
+import { notLeading } from './refusals.ts';
+
+/** The result of a proposal outside a confirmed term. */
+export const NOT_LEADER: ProposeResult = { type: 'refused', reason: 'notLeader', leader: NO_REPLICA };
+
+/** Everything through which a leader acts on its replica. Only the term uses it. */
+export interface TermPorts {
+  /** Raft's number of the term. */
+  readonly number: number;
+  readonly clock: Pick<Clock, 'after' | 'soon'>;
+  readonly shard: Pick<Shard, 'propose' | 'read' | 'leadsForSure'>;
+  readonly state: Pick<PartitionState, 'listen'>;
+}
+
+/**
+ * The time in which this replica leads its partition, from the election to the step-down. The term
+ * alone holds the leadership: all parts of the leader propose, confirm, listen and wait through it.
+ * So nothing of them runs or reaches the log after its end.
+ *
+ * ```
+ * elected ──▶ confirmed ──▶ ended
+ *    └────────────────────────▲
+ * ```
+ *
+ * An elected leader may lack entries of earlier terms in its state. It is confirmed when it has
+ * applied the first entry of its own term. Only then can it propose.
+ */
+export class Term extends Lifetime {
+  /** The term itself, or the term that this one is a {@link portion} of. */
+  readonly whole: Term;
+  readonly #ports: TermPorts;
+  readonly #confirmListeners = new Listeners();
+  /** Only that of the whole term counts. */
+  #wasConfirmed = false;
+
+  constructor(ports: TermPorts, whole?: Term) {
+    super(ports.clock);
+    this.#ports = ports;
+    this.whole = whole ?? this;
+  }
+
+  get number(): number {
+    return this.#ports.number;
+  }
+
+  /** True from the confirmation to the end. */
+  get isConfirmed(): boolean {
+    return this.whole.#wasConfirmed && !this.whole.ended && !this.ended;
+  }
+
+  /** Call it when the replica has applied the first entry of this term. */
+  becomeConfirmed(): void {
+    invariant(this.whole === this && !this.ended, 'only a whole term that lasts can be confirmed');
+    if (this.#wasConfirmed) return;
+    this.#wasConfirmed = true;
+    this.#confirmListeners.notify();
+  }
+
+  /** Calls `start` at the confirmation. Parts start in the order in which they were made. */
+  onConfirmed(start: () => void): void {
+    invariant(!this.whole.#wasConfirmed, 'a part that starts with the term is made at the election');
+    this.#confirmListeners.add(start);
+  }
+
+  /** A term for a part that can end earlier than its leader, as a subscription can. */
+  portion(): Term {
+    invariant(this.isConfirmed, 'only a confirmed term has portions');
+    const portion = new Term(this.#ports, this.whole);
+    portion.onEnd(this.onEnd(() => portion.end()));
+    return portion;
+  }
+
+  /** Listens to the replica's state until the end. */
+  listen(listener: StateListener): void {
+    invariant(!this.ended, 'a term that has ended takes no listener');
+    this.onEnd(this.#ports.state.listen(listener));
+  }
+
+  /**
+   * Like Shard.propose. `settle` can be called after the end, because a caller might still wait for
+   * the outcome.
+   */
+  propose(data: Uint8Array, settle?: (fate: Fate) => void): ProposeResult {
+    if (!this.isConfirmed) return NOT_LEADER;
+    return this.#ports.shard.propose(data, (fate) => {
+      // The leadership is lost, even if the replica was not told yet. Nothing may build on the
+      // entries in flight.
+      if (fate.type !== 'applied') this.whole.end();
+      settle?.(fate);
+    });
+  }
+
+  /** Proposes a command, and resolves when it is applied. Rejects as {@link committed} says. */
+  async commit(data: Uint8Array): Promise<void> {
+    await committed((settle) => this.propose(data, settle));
+  }
+
+  /** True if no other replica can lead at this moment. It asks nobody. */
+  leadsForSure(): boolean {
+    return this.isConfirmed && this.#ports.shard.leadsForSure();
+  }
+
+  /** Asks a quorum whether this replica still leads. The answer can come after the end. */
+  askQuorum(done: (confirmed: boolean) => void): void {
+    if (this.ended) done(false);
+    else this.#ports.shard.read(done);
+  }
+
+  /** Resolves when it is certain that this term lasts. Rejects with NOT_LEADER. */
+  confirm(): Promise<void> {
+    if (!this.isConfirmed) return Promise.reject(notLeading());
+    if (this.leadsForSure()) return Promise.resolve();
+    return new Promise((resolve, reject) => {
+      this.askQuorum((confirmed) => (confirmed && this.isConfirmed ? resolve() : reject(notLeading())));
+    });
+  }
+}
