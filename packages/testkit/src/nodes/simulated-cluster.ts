@@ -11,6 +11,7 @@ import { SimulatedFileSystem } from '../simulation/simulated-file-system.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';
 import { configOf, type ReachedNode, reach } from './node-addresses.ts';
 import { SimulatedIndex } from './simulated-index.ts';
+import { TermWatch } from './term-watch.ts';
 
 /** A node that has joined its cluster. */
 export interface ServingNode extends broker.OpenNode, ReachedNode {}
@@ -29,6 +30,7 @@ export class SimulatedCluster {
   readonly nodes: Map<NodeId, ServingNode> = new Map();
   /** Errors that no node should have had. */
   readonly faults: string[] = [];
+  readonly terms: TermWatch = new TermWatch((fault) => this.faults.push(fault));
   readonly events: string[] = [];
   /** Like nodes of earlier releases, these send no beacons and pass no frames on. */
   readonly withoutDetours: Set<NodeId> = new Set();
@@ -135,6 +137,7 @@ export class SimulatedCluster {
       storage,
       indexStore: this.index(node).open(process),
       indexTableCommandsMax: 1 + (process.id % 2),
+      watchTerm: (ports) => this.terms.watch(ports),
       links: this.#links(node, process, storage),
       random: () => random.next(),
       token: () => `${random.next()}`,

@@ -19,6 +19,35 @@ const ORDER_OR_FOUND = '(?:order|found)';
 
 export const mutants: readonly OperationMutant[] = [
   {
+    name: 'the timers of a leader outlive its term',
+    rule: 'old term',
+    actions: 'send,cutOff',
+    seed: 1,
+    edits: edit(
+      'broker/src/partition/leader/term/lifetime.ts',
+      'for (const cancel of this.#timers) cancel();',
+      '',
+    ),
+  },
+  {
+    name: 'a part of the leader listens past its term',
+    rule: 'old term',
+    actions: 'send,cutOff',
+    seed: 1,
+    edits: edit(
+      'broker/src/partition/leader/sleep/group-sleep.ts',
+      'options.term.listen',
+      'options.state.listen',
+    ),
+  },
+  {
+    name: 'a former leader still proposes',
+    rule: 'old term',
+    actions: 'send,cutOff',
+    seed: 1,
+    edits: edit('broker/src/partition/leader/term/term.ts', 'if (!this.isConfirmed) return NOT_LEADER;', ''),
+  },
+  {
     name: 'a clock that is ahead removes fresh messages',
     rule: 'too early',
     actions: 'send,clockJump',
@@ -140,9 +169,9 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'poison,deadLetters',
     seed: 1,
     edits: edit(
-      'broker/src/partition/open-partition.ts',
-      'idleGroups: this.#idleGroups,',
-      'idleGroups: this.#idleGroups, hasSafeguards: () => false,',
+      'broker/src/partition/leader/leader.ts',
+      'unusedRoutes });',
+      'unusedRoutes, hasSafeguards: () => false });',
     ),
   },
   {
@@ -163,7 +192,7 @@ export const mutants: readonly OperationMutant[] = [
     seed: 1,
     edits: edit(
       'broker/src/partition/leader/routes/unused-routes.ts',
-      'Math.max(this.#seenEpoch, state.highestForgotten)',
+      'Math.max(acrossTerms.unusedRouteEpoch, state.highestForgotten)',
       'state.highestForgotten',
     ),
   },
@@ -355,7 +384,7 @@ export const mutants: readonly OperationMutant[] = [
     seed: 1,
     edits: edit(
       'broker/src/partition/leader/timers/timer-firing.ts',
-      'leader.timers.of(group)',
+      'appender.timers.of(group)',
       'state.timers.of(group)',
     ),
   },
@@ -424,7 +453,7 @@ export const mutants: readonly OperationMutant[] = [
     seed: 1,
     edits: [
       ...edit(
-        'broker/src/partition/open-partition.ts',
+        'broker/src/partition/leader/leader.ts',
         'state.steps.keeps(group);',
         'state.steps.marks.has(group);',
       ),
@@ -440,11 +469,7 @@ export const mutants: readonly OperationMutant[] = [
     rule: 'left over',
     actions: 'transfer,move',
     seed: 1,
-    edits: edit(
-      'broker/src/partition/leader/steps/step-cleaner.ts',
-      'if (isUnused) shard',
-      'if (false) shard',
-    ),
+    edits: edit('broker/src/partition/leader/steps/step-cleaner.ts', 'if (isUnused) term', 'if (false) term'),
   },
   {
     name: "a partition's image has no states",
