@@ -29,7 +29,7 @@ import { Controller } from './leader/controller.ts';
 import type { GatheringOptions } from './leader/leader-gathering.ts';
 import { NodeBalancer } from './leader/node-balancer.ts';
 import { OperationDriver } from './leader/operation-driver.ts';
-import { OperationSteps } from './leader/operation-steps.ts';
+import { OperationSteps } from './leader/operation-jobs.ts';
 import { driveRepairs } from './leader/repair-driver.ts';
 import { TrafficBalancer } from './leader/traffic-balancer.ts';
 import { campaignFirst } from './member/first-campaign.ts';

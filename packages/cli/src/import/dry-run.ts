@@ -4,7 +4,7 @@ import { note, Progress, percent, type Terminal, write, writeJson } from '../out
 import { safe } from '../output/text.ts';
 import { checkedBatches } from './checked-batches.ts';
 import type { ImportOptions } from './import-result.ts';
-import { longestMark } from './marks.ts';
+import { longestMark } from './tallies.ts';
 
 const CHARACTERS_SHOWN_MAX = 500;
 

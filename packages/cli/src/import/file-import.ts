@@ -9,7 +9,7 @@ import { checkedBatches, type Line, unlessAborted } from './checked-batches.ts';
 import { FailedFile, setAside } from './failed-file.ts';
 import { type ImportOptions, type ImportResult, Interruption } from './import-result.ts';
 import { type Failure, LINES_IN_FLIGHT_MAX, LineSender } from './line-sender.ts';
-import { longestMark } from './marks.ts';
+import { longestMark } from './tallies.ts';
 import { Resumption } from './resumption.ts';
 
 const FAILURES_SHOWN_MAX = 5;

@@ -3,7 +3,7 @@ import { type Cluster, type OrderedProducer, SeriatimError } from '@seriatim/cli
 import { count } from '@seriatim/protocol/words';
 import type { InputRecord } from '../input/records.ts';
 import type { Line } from './checked-batches.ts';
-import { type Mark, markHeaders, searchMarks } from './marks.ts';
+import { type Mark, markHeaders, searchMarks } from './tallies.ts';
 
 /** Maximum number of groups in one call of `positions`. Each call has the whole `--timeout`. */
 const QUESTION_GROUPS_MAX = 1_000;

@@ -4,9 +4,9 @@ import { tooManyMoves } from '../../meta/commands/moves.ts';
 import { MOVES_LEVEL, type Operation } from '../../meta/model.ts';
 import type { MetaState } from '../../meta/state.ts';
 import type { ControlContext } from '../context.ts';
-import type { OperationSteps } from '../leader/operation-steps.ts';
+import type { OperationSteps } from '../leader/operation-jobs.ts';
 import type { RouteAssigner } from '../route-assigner.ts';
-import { laterStep } from './later-step.ts';
+import { laterStep } from './later-stage.ts';
 
 type Context = Pick<ControlContext, 'clock' | 'state' | 'submitChecked' | 'waits' | 'token'> & {
   readonly steps: OperationSteps;

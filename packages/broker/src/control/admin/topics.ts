@@ -19,7 +19,7 @@ import {
 } from '../../meta/model.ts';
 import type { ControlContext } from '../context.ts';
 import { isUnknownQuestion } from '../member/node-agent.ts';
-import { laterStep } from './later-step.ts';
+import { laterStep } from './later-stage.ts';
 
 /** A node that needs longer to apply an entry counts as unfit for new replicas. */
 const FIT_ANSWER_MILLISECONDS = 500;

@@ -1,6 +1,6 @@
 import { RefusalError } from '@seriatim/protocol';
 import { expect, test } from 'vitest';
-import { laterStep } from '../../src/control/admin/later-step.ts';
+import { laterStep } from '../../src/control/admin/later-stage.ts';
 
 test.each([
   ['NO_META_LEADER', 'unknown'],

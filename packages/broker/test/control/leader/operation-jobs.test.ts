@@ -4,7 +4,7 @@ import { beforeEach, expect, test } from 'vitest';
 import { ManualClock, REAL_TURNS } from '../../../../testkit/test/support/manual-clock.ts';
 import type { TopicId } from '../../../src/contracts/cluster.ts';
 import type { PartitionAdministration } from '../../../src/contracts/subscription.ts';
-import { OperationSteps } from '../../../src/control/leader/operation-steps.ts';
+import { OperationSteps } from '../../../src/control/leader/operation-jobs.ts';
 import { groupColumns } from '../../../src/meta/command-codec.ts';
 import type { MetaState } from '../../../src/meta/state.ts';
 import { FakeLeaders, FakeMetaShard, registerNodes, topicCommand, utf8 } from '../../meta/fakes.ts';
