@@ -25,7 +25,7 @@ type group struct {
 	run
 	phase      int
 	unreported int    // Failed messages whose futures are not done. A new send would overtake them.
-	lane       uint32 // Its partition modulo 8.
+	bucket     uint32 // Its partition modulo 8.
 	identity   *pb.InitProducerResponse
 	stored     uint64 // Messages that are stored with this identity.
 	queue      []entry
@@ -158,14 +158,15 @@ func (p *Producer) sendRequests(ctx context.Context) {
 	}
 }
 
-// takeGroups fills one request. Under load it keeps to a lane, since large appends are cheaper.
+// takeGroups fills one request. Under load it keeps to one bucket of partitions, since large
+// appends are cheaper.
 func (p *Producer) takeGroups() (taken []*group) {
 	first, others := p.ready[0], p.ready[:0]
 	messagesMax, bytesMax := int(p.limits.RequestMessagesMax), min(requestBytesTarget, int(p.limits.RequestBytesMax)-256)
 	messages, bytes, full := 0, 0, false
 	for _, g := range p.ready {
 		g.identity = cmp.Or(g.identity, p.identity)
-		nearby := g.topic == first.topic && (g.lane == first.lane || len(p.ready) <= 1000)
+		nearby := g.topic == first.topic && (g.bucket == first.bucket || len(p.ready) <= 1000)
 		shares := !full && nearby && g.identity == first.identity && g.runsMax == first.runsMax
 		if shares && g.length == 0 {
 			g.formRun(messagesMax, bytesMax)
@@ -276,7 +277,7 @@ func (p *Producer) settle(r *request, callErr *Error) {
 			for i := start; i < next; i++ {
 				p.resolve(g, i-start, Receipt{r.reply.Partitions[i], r.reply.Offsets[i], r.reply.Sequences[i], nil})
 			}
-			g.stored, g.lane = g.stored+uint64(g.length), r.reply.Partitions[start]%8
+			g.stored, g.bucket = g.stored+uint64(g.length), r.reply.Partitions[start]%8
 			p.remove(g, 0, g.length)
 		case err.retryable():
 			again, pause = append(again, g), max(pause, backoff(time.Since(g.began), err))

@@ -60,7 +60,7 @@ export class ChaosProducer {
 
   /** Resolves after {@link stop}, when everything under way is settled. */
   async run(): Promise<void> {
-    await Promise.all(Array.from({ length: this.#options.calls }, () => this.#lane()));
+    await Promise.all(Array.from({ length: this.#options.calls }, () => this.#callLoop()));
     await this.#producer.close();
     this.#cluster.close();
   }
@@ -69,7 +69,7 @@ export class ChaosProducer {
     this.#stopped = true;
   }
 
-  async #lane(): Promise<void> {
+  async #callLoop(): Promise<void> {
     const { name, topic, history, random, groups, pauseMilliseconds, ballastBytes = 0 } = this.#options;
     const key = Buffer.alloc(ballastBytes);
     while (!this.#stopped) {

@@ -27,7 +27,7 @@ afterAll(async () => {
   await cluster?.destroy();
 });
 
-/** Starts all nodes anew with this floor of free space. */
+/** Starts all nodes anew with this minimum of free space. */
 async function restartWith(settings: Readonly<Record<string, unknown>>): Promise<void> {
   await Promise.all(cluster.nodes.map((node) => cluster.stop(node)));
   for (const node of cluster.nodes) node.settings = { ...node.settings, ...settings };

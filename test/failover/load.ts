@@ -14,7 +14,7 @@ export class Load {
   readonly failures: string[] = [];
   readonly #producer: OrderedProducer;
   readonly #topic: string;
-  readonly #lanes: Promise<void>[];
+  readonly #senders: Promise<void>[];
   #stopped = false;
 
   /** `messages`: in one send. `restMilliseconds`: between two sends to a group. */
@@ -27,13 +27,13 @@ export class Load {
   ) {
     this.#producer = producer;
     this.#topic = topic;
-    this.#lanes = groups.map((group) => this.#send(group, messages, restMilliseconds));
+    this.#senders = groups.map((group) => this.#send(group, messages, restMilliseconds));
   }
 
   /** Stops and waits for what is under way. */
   async stop(): Promise<void> {
     this.#stopped = true;
-    await Promise.all(this.#lanes);
+    await Promise.all(this.#senders);
   }
 
   get acknowledged(): number {
@@ -94,7 +94,7 @@ export class Load {
         }
         if (restMilliseconds > 0) await pause(restMilliseconds);
       } catch (error) {
-        // The lane ends: what follows a failed message would not be in its order.
+        // The sender ends: what follows a failed message would not be in its order.
         this.failures.push(`${group}: ${error instanceof Error ? error.message : error}`);
         return;
       }

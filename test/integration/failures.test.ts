@@ -70,15 +70,15 @@ describe('a restart of all nodes', () => {
     const producer = new OrderedProducer({ cluster: cluster.cluster });
     const acknowledged: number[] = [];
     let killed = false;
-    const lanes = Array.from({ length: 8 }, async (_, lane) => {
+    const senders = Array.from({ length: 8 }, async (_, sender) => {
       for (let round = 0; round < 400; round++) {
         const { sequence } = await producer.sendSingleOrderedMessage(
           'orders',
-          `lane-${lane}`,
+          `sender-${sender}`,
           undefined,
           String(round),
         );
-        acknowledged[lane] = sequence;
+        acknowledged[sender] = sequence;
         if (killed && round > 100) break;
       }
     });
@@ -86,10 +86,10 @@ describe('a restart of all nodes', () => {
     await cluster.killAll();
     killed = true;
     await cluster.startAll();
-    await Promise.all(lanes);
+    await Promise.all(senders);
     await producer.close();
-    for (const [lane, last] of acknowledged.entries()) {
-      const sequences = await sequencesOf(`lane-${lane}`);
+    for (const [sender, last] of acknowledged.entries()) {
+      const sequences = await sequencesOf(`sender-${sender}`);
       expect(sequences).toEqual(Array.from({ length: last }, (_, index) => index + 1));
     }
   });

@@ -61,7 +61,7 @@ export class ToyCluster {
    */
   async writeFor(milliseconds: number, cut: () => void): Promise<void> {
     let stopped = false;
-    const lane = async (): Promise<void> => {
+    const writeLoop = async (): Promise<void> => {
       while (!stopped) {
         const key = this.#nextKey++;
         const value = `${key}:${'x'.repeat(key % 500)}`;
@@ -70,7 +70,7 @@ export class ToyCluster {
         else await pause(5);
       }
     };
-    const lanes = Array.from({ length: inFlight }, lane);
+    const writeLoops = Array.from({ length: inFlight }, writeLoop);
     await pause(milliseconds);
     const statuses = await Promise.all(this.#clients.map((client) => client.request({ type: 'status' })));
     for (const { reusedFiles = 0 } of statuses) this.reusedFiles += reusedFiles;
@@ -80,7 +80,7 @@ export class ToyCluster {
     await pause(50);
     stopped = true;
     for (const client of this.#clients) client.close();
-    await Promise.all(lanes);
+    await Promise.all(writeLoops);
   }
 
   /**

@@ -69,8 +69,8 @@ function urgency(row: Row): number {
   return row.silentPartitions > 0 ? 100 + magnitude : magnitude;
 }
 
-const Marks = ({ row }: { row: Row }) => (
-  <span class="marks">
+const Badges = ({ row }: { row: Row }) => (
+  <span class="badges">
     {troublesOf(row).map((trouble) => (
       <span class="badge bad">{trouble}</span>
     ))}
@@ -109,7 +109,7 @@ export function SubscriptionsScreen({ overview }: { overview: Overview }) {
               <a href={href('subscriptions', row.topic, row.name)}>
                 {row.topic} / {row.name}
               </a>{' '}
-              <Marks row={row} />
+              <Badges row={row} />
             </>
           ),
           ...FIGURES,
@@ -166,7 +166,7 @@ export function SubscriptionScreen({
   return (
     <>
       <h1>
-        Subscription {topic} / {name} <Marks row={summary} />
+        Subscription {topic} / {name} <Badges row={summary} />
       </h1>
       <section class="card">
         <Facts

@@ -28,8 +28,8 @@ export async function loadImage(
   const chunks: Uint8Array[] = [];
   for await (const chunk of image.chunks) chunks.push(chunk);
   if (!isWanted()) return;
-  const steps = stateMachine.restoreInSteps?.(handedOut(chunks)) ?? [stateMachine.restore(chunks)];
-  for await (const _ of inTurns(steps, clock)) if (!isWanted()) return;
+  const slices = stateMachine.restoreInSteps?.(handedOut(chunks)) ?? [stateMachine.restore(chunks)];
+  for await (const _ of inTurns(slices, clock)) if (!isWanted()) return;
 }
 
 /** Yields all items, and lets other events run in between when they take long. */

@@ -11,7 +11,8 @@ import type { Channel, NodeId, PeerTransport, ShardId } from './ports.ts';
  */
 const FRAME_BYTES = 16 * 1024;
 
-interface Lane {
+/** The frame that is being filled for one channel of one node. */
+interface OpenFrame {
   readonly node: NodeId;
   readonly channel: Channel;
   readonly writer: PartsWriter;
@@ -24,8 +25,8 @@ interface Lane {
 export class Outbox {
   readonly #transport: PeerTransport;
   readonly #flushMilliseconds: () => number;
-  readonly #lanes = new Map<NodeId, Record<Channel, Lane>>();
-  #busy: Lane[] = [];
+  readonly #frames = new Map<NodeId, Record<Channel, OpenFrame>>();
+  #busy: OpenFrame[] = [];
 
   constructor(transport: PeerTransport, flushMilliseconds: () => number) {
     this.#transport = transport;
@@ -33,15 +34,15 @@ export class Outbox {
   }
 
   add(node: NodeId, shard: ShardId, message: Message): void {
-    const lane = this.#lane(node)[channelOf(message)];
-    if (lane.writer.totalBytes === 0) {
-      beginRaftFrame(lane.writer, this.#flushMilliseconds());
-      this.#busy.push(lane);
+    const frame = this.#framesFor(node)[channelOf(message)];
+    if (frame.writer.totalBytes === 0) {
+      beginRaftFrame(frame.writer, this.#flushMilliseconds());
+      this.#busy.push(frame);
     }
-    encodeMessage(lane.writer, shard, message);
-    if (lane.writer.totalBytes >= FRAME_BYTES) {
-      this.#busy.splice(this.#busy.indexOf(lane), 1);
-      this.#transport.send(node, lane.channel, lane.writer.take());
+    encodeMessage(frame.writer, shard, message);
+    if (frame.writer.totalBytes >= FRAME_BYTES) {
+      this.#busy.splice(this.#busy.indexOf(frame), 1);
+      this.#transport.send(node, frame.channel, frame.writer.take());
     }
   }
 
@@ -53,16 +54,16 @@ export class Outbox {
     for (const { node, channel, writer } of busy) this.#transport.send(node, channel, writer.take());
   }
 
-  #lane(node: NodeId): Record<Channel, Lane> {
-    let lanes = this.#lanes.get(node);
-    if (lanes === undefined) {
-      lanes = {
+  #framesFor(node: NodeId): Record<Channel, OpenFrame> {
+    let frames = this.#frames.get(node);
+    if (frames === undefined) {
+      frames = {
         control: { node, channel: 'control', writer: new PartsWriter() },
         bulk: { node, channel: 'bulk', writer: new PartsWriter() },
       };
-      this.#lanes.set(node, lanes);
+      this.#frames.set(node, frames);
     }
-    return lanes;
+    return frames;
   }
 }
 

@@ -126,8 +126,8 @@ function declaration(message) {
   const fields = message.fieldsArray
     .filter((field) => kindOf(field) !== 'stored')
     .map((field) => {
-      const mark = OPTIONAL.has(`${message.name}.${field.name}`) ? '?' : '';
-      return `${comment(field.comment, '  ')}  readonly ${field.name}${mark}: ${typeOf(field)};\n`;
+      const suffix = OPTIONAL.has(`${message.name}.${field.name}`) ? '?' : '';
+      return `${comment(field.comment, '  ')}  readonly ${field.name}${suffix}: ${typeOf(field)};\n`;
     });
   return `${head}export interface ${message.name} {\n${fields.join('')}}\n`;
 }

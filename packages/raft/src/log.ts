@@ -225,9 +225,9 @@ export class RaftLog {
   /** The log store dropped everything below `first`. */
   compactedTo(first: Index): void {
     this.first = higher(this.first, lower(first, shift(this.applied, 1)));
-    const floor = shift(this.first, -1);
-    if (floor > this.#terms.floor && floor <= this.last) {
-      this.#terms.dropBelow(lower(floor, shift(this.#cacheFirst, -1)));
+    const lowest = shift(this.first, -1);
+    if (lowest > this.#terms.lowest && lowest <= this.last) {
+      this.#terms.dropBelow(lower(lowest, shift(this.#cacheFirst, -1)));
     }
   }
 

@@ -8,20 +8,20 @@ interface Run {
 }
 
 /**
- * The term of every index from `floor` to the last one, stored as runs of equal terms. There are
+ * The term of every index from `lowest` to the last one, stored as runs of equal terms. There are
  * only as many runs as there were leaders. So terms stay known after their entries left memory, and
  * the search for a conflict goes by term and not by entry.
  */
 export class TermRuns {
-  /** Ascending by `first`; the first run begins at the floor. Never empty. */
+  /** Ascending by `first`; the first run begins at `lowest`. Never empty. */
   #runs: Run[];
 
-  constructor(floor: Index, term: Term) {
-    this.#runs = [{ first: floor, term }];
+  constructor(lowest: Index, term: Term) {
+    this.#runs = [{ first: lowest, term }];
   }
 
   /** Lowest index whose term is known. */
-  get floor(): Index {
+  get lowest(): Index {
     return this.#at(0).first;
   }
 
@@ -36,13 +36,13 @@ export class TermRuns {
 
   /** Forgets the terms from `index` on. */
   truncateFrom(index: Index): void {
-    invariant(index > this.floor, `truncation at ${index} reaches the floor ${this.floor}`);
+    invariant(index > this.lowest, `truncation at ${index} reaches the lowest index ${this.lowest}`);
     while (this.#at(this.#runs.length - 1).first >= index) {
       this.#runs.pop();
     }
   }
 
-  /** Raises the floor to `index`, whose term stays known. */
+  /** Raises `lowest` to `index`, whose term stays known. */
   dropBelow(index: Index): void {
     let keep = 0;
     while (keep + 1 < this.#runs.length && this.#at(keep + 1).first <= index) {
@@ -56,7 +56,7 @@ export class TermRuns {
     }
   }
 
-  /** Term of an index that is not above the last one. Undefined below the floor. */
+  /** Term of an index that is not above the last one. Undefined below `lowest`. */
   at(index: Index): Term | undefined {
     for (let i = this.#runs.length - 1; i >= 0; i--) {
       const run = this.#at(i);
@@ -69,12 +69,12 @@ export class TermRuns {
 
   /**
    * Largest index at or below `from` whose term may be at most `term`. No entry after it can match
-   * one of that term (fast back-off, paper 5.3). Terms below the floor are not known, so every
+   * one of that term (fast back-off, paper 5.3). Terms below `lowest` are not known, so every
    * index there is possible.
    */
   lastAtMost(from: Index, term: Term): Index {
     let upper = from;
-    for (let i = this.#runs.length - 1; i >= 0 && upper >= this.floor; i--) {
+    for (let i = this.#runs.length - 1; i >= 0 && upper >= this.lowest; i--) {
       const run = this.#at(i);
       if (run.first <= upper && run.term <= term) {
         return upper;

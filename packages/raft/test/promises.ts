@@ -83,10 +83,10 @@ export class Promises {
       this.#checkLeader(replica, status.term);
     }
     for (const outcome of replica.reads.splice(0)) {
-      const floor = this.#reads.get(outcome.id);
-      if (outcome.type === 'confirmed' && floor !== undefined) {
+      const indexMin = this.#reads.get(outcome.id);
+      if (outcome.type === 'confirmed' && indexMin !== undefined) {
         this.#readsConfirmed++;
-        this.#require(outcome.index >= floor, `stale read ${outcome.index} < ${floor}`);
+        this.#require(outcome.index >= indexMin, `stale read ${outcome.index} < ${indexMin}`);
       }
       this.#reads.delete(outcome.id);
     }

@@ -165,8 +165,8 @@ export class ReceiptLog {
   }
 
   async #append(rows: ReceiptRecord['rows']): Promise<string[]> {
-    const { seen, floor } = this.table;
-    const record = { id: randomId(), seen, floor, rows };
+    const { seen, neededFrom } = this.table;
+    const record = { id: randomId(), seen, floor: neededFrom, rows };
     if (this.phase === 'local')
       return this.#apply(record, { offset: seen.offset + 1, timestamp: Date.now() });
     const applied = new Promise<string[]>((resolve) => {
@@ -189,14 +189,14 @@ export class ReceiptLog {
     for await (const message of records) this.#apply(JSON.parse(message.value.toString()), message);
   }
 
-  /** The records that matter. It looks back in growing steps for one that tells the floor. */
+  /** Reads the needed records. It looks back further for one that says where they begin. */
   async #records(untilEnd: boolean): Promise<AsyncIterable<StoredMessage>> {
-    for (let back = 2_000; back < 8 * RECEIPT_MILLISECONDS && this.table.floor === 0; back *= 8) {
+    for (let back = 2_000; back < 8 * RECEIPT_MILLISECONDS && this.table.neededFrom === 0; back *= 8) {
       for await (const { value } of await this.#since(Date.now() - back, true)) {
-        this.table.floor = JSON.parse(value.toString()).floor;
+        this.table.neededFrom = JSON.parse(value.toString()).floor;
       }
     }
-    return this.#since(Math.max(0, this.table.floor - LAG_MILLISECONDS_MAX), untilEnd);
+    return this.#since(Math.max(0, this.table.neededFrom - LAG_MILLISECONDS_MAX), untilEnd);
   }
 
   async #since(timeMs: number, untilEnd: boolean): Promise<AsyncIterable<StoredMessage>> {

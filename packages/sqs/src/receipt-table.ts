@@ -19,7 +19,7 @@ export interface ReceiptRecord {
   readonly id: string;
   /** The last record that the writer had applied. */
   readonly seen: LogPosition;
-  /** No row from before this time stamp is needed any more. */
+  /** The writer's {@link ReceiptTable.neededFrom}. The log stores it under this name. */
   readonly floor: number;
   readonly rows: readonly (readonly [string, GroupReceipts])[];
 }
@@ -31,7 +31,8 @@ export interface ReceiptRecord {
  */
 export class ReceiptTable {
   seen: LogPosition = { offset: -1, timestamp: 0 };
-  floor = 0;
+  /** No row from before this time stamp is needed any more. */
+  neededFrom = 0;
   keysToRewrite: string[] = [];
   /** Oldest first. */
   readonly rows: Map<string, { readonly row: GroupReceipts; readonly timestamp: number }> = new Map();
@@ -50,7 +51,7 @@ export class ReceiptTable {
   /** Applies the next record, and gives the groups whose rows count. */
   apply({ seen, rows }: ReceiptRecord, position: LogPosition): string[] {
     const timestamp = Math.max(position.timestamp, this.seen.timestamp);
-    const isCurrent = timestamp >= this.floor && timestamp - seen.timestamp < LAG_MILLISECONDS_MAX;
+    const isCurrent = timestamp >= this.neededFrom && timestamp - seen.timestamp < LAG_MILLISECONDS_MAX;
     const accepted = rows.filter(
       ([key]) => isCurrent && (this.#writes.get(key)?.offset ?? -1) <= seen.offset,
     );
@@ -81,6 +82,6 @@ export class ReceiptTable {
       else if (now - timestamp > REWRITE_MILLISECONDS) this.keysToRewrite.push(key);
     }
     const [oldest] = this.rows.values();
-    this.floor = Math.max(this.floor, oldest?.timestamp ?? now);
+    this.neededFrom = Math.max(this.neededFrom, oldest?.timestamp ?? now);
   }
 }

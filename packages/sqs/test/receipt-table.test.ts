@@ -34,16 +34,20 @@ it('takes nothing from a writer that is far behind', () => {
   expect(write(new ReceiptTable(10), LAG_MILLISECONDS_MAX + 1, 0)).toBe(false);
 });
 
-it('uses records below the floor only to find conflicts', () => {
+it('uses records before `neededFrom` only to find conflicts', () => {
   const table = new ReceiptTable(10);
-  table.floor = 2;
+  table.neededFrom = 2;
   expect([write(table, 1, 0), write(table, 2, 0), write(table, 3, 2)]).toEqual([false, false, true]);
 });
 
-it('keeps a row in flight beyond its limit, holds the floor for it, and asks to write it again', () => {
+it('keeps a row in flight beyond its limit, holds `neededFrom` back, and asks to write it again', () => {
   const table = new ReceiptTable(1);
   write(table, 1, 0, 'expired', [receipt(0)]);
   write(table, 2, 1, 'hidden', [receipt(Number.MAX_SAFE_INTEGER)]);
   write(table, 600_000, 2);
-  expect([[...table.rows.keys()], table.floor, table.keysToRewrite]).toEqual([['hidden'], 2, ['hidden']]);
+  expect([[...table.rows.keys()], table.neededFrom, table.keysToRewrite]).toEqual([
+    ['hidden'],
+    2,
+    ['hidden'],
+  ]);
 });

@@ -21,7 +21,7 @@ import { DamagedSegments, type DamageStatistics } from './segments/damaged-segme
 import type { InterruptedTransfer } from './segments/incoming-records.ts';
 import { askOthers, type ReplicaLinks } from './segments/other-replicas.ts';
 import { decodeQuestion, encodeAnswer } from './segments/record-exchange.ts';
-import { Scrub, type ScrubStep } from './segments/scrub.ts';
+import { Scrub, type ScrubItem } from './segments/scrub.ts';
 import type { Segment } from './segments/segment.ts';
 import { copyRecords } from './segments/segment-copy.ts';
 import { type SegmentReader, segmentReader } from './segments/segment-reader.ts';
@@ -108,7 +108,7 @@ export class NodeStore implements LogStore {
       (shard) => this.#shards.get(shard)?.canEndNewest,
     );
     for (const { shard, segment } of unsound) this.#damaged.mark(shard, segment);
-    this.#scrub = new Scrub({ ...parts, steps: () => this.#scrubSteps(), onFault: fault });
+    this.#scrub = new Scrub({ ...parts, items: () => this.#scrubItems(), onFault: fault });
   }
 
   /** Begins the journal's new file and the watch over free space. */
@@ -307,7 +307,7 @@ export class NodeStore implements LogStore {
     await this.#parts.unlock();
   }
 
-  #scrubSteps(): ScrubStep[] {
+  #scrubItems(): ScrubItem[] {
     return [...this.#shards].flatMap(([shard, { segments }]) => [
       {
         run: async (pace) => {
@@ -316,7 +316,7 @@ export class NodeStore implements LogStore {
       },
       ...segments.segments
         .filter(({ closed }) => closed)
-        .map((segment): ScrubStep => ({ run: (pace) => this.#damaged.check(shard, segment, pace) })),
+        .map((segment): ScrubItem => ({ run: (pace) => this.#damaged.check(shard, segment, pace) })),
     ]);
   }
 

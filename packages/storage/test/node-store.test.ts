@@ -316,7 +316,7 @@ describe('NodeStore with damage', () => {
     store.committed(SHARD, entries(51, 60, 100), describeEntry);
   }
 
-  test('says below which floor of free space it is, and works on with small journal files', async () => {
+  test('says below which limit of free space it is, and works on with small journal files', async () => {
     const directory = temporaryDirectory();
     const config = {
       ...smallConfig,

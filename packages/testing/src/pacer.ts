@@ -10,12 +10,12 @@ import { delaysOf, groupName, waitingGroup, waitingSend } from './waiting-group.
 
 /** A timer may be late by this fraction of the time since the last delivery. */
 const LATE_FRACTION = 0.05;
-/** Steps grow by this factor before a group's timer or a postponement, which can recur often. */
+/** Jumps grow by this factor before a group's timer or a postponement, which can recur often. */
 const RECURRING_FACTOR = 30;
 /** A timer is never later than this fraction of a lease, so that consumers can extend in time. */
 const LEASE_FRACTION = 0.1;
-/** `drain` lets time pass in such steps while no retry is planned, in milliseconds. */
-const STEP_MILLISECONDS = 250;
+/** `drain` lets time pass in such jumps while no retry is planned, in milliseconds. */
+const JUMP_MILLISECONDS = 250;
 /** `drain` lets at most this much time pass without a settlement or a retry, in milliseconds. */
 const STUCK_MILLISECONDS_MAX = 10_000;
 /** The same for a refused emit. A full topic has room when the targets of earlier emits sleep. */
@@ -61,13 +61,13 @@ export class Pacer {
     const isFiring = () => this.#nextDue() <= end && clock.now() < end + STUCK_MILLISECONDS_MAX;
     for (let deliveredAt = clock.now(); clock.now() < end || isFiring(); ) {
       const delivered = this.#node()?.delivered();
-      // The node ticks many times a second. Without growing steps, a week would take minutes.
-      const step = Math.min(
+      // The node ticks many times a second. Without growing jumps, a week would take minutes.
+      const jump = Math.min(
         (clock.now() - (end - milliseconds)) * LATE_FRACTION,
         (clock.now() - deliveredAt) * (clock.weakLimit() <= end ? RECURRING_FACTOR : LATE_FRACTION),
         this.#shortestLease() * LEASE_FRACTION,
       );
-      const latest = Math.min(clock.now() + Math.floor(step), this.#nextRetry(), this.#nextDue());
+      const latest = Math.min(clock.now() + Math.floor(jump), this.#nextRetry(), this.#nextDue());
       clock.jumpTo(Math.min(Math.max(end, clock.now() + 1), Math.max(clock.nextTime, latest)));
       await this.#awaitHandlers();
       if (this.#node()?.delivered() !== delivered) deliveredAt = clock.now();
@@ -98,7 +98,7 @@ export class Pacer {
       if (waiting === undefined) return;
       const untilRetry = this.#nextEnd('failed') - clock.now();
       const isRetry = Number.isFinite(untilRetry);
-      const step = isRetry ? Math.max(1, untilRetry) : STEP_MILLISECONDS;
+      const jump = isRetry ? Math.max(1, untilRetry) : JUMP_MILLISECONDS;
       const waitMax = unsent === undefined ? STUCK_MILLISECONDS_MAX : UNSENT_MILLISECONDS_MAX;
       const isStuck = !isRetry && clock.now() - moved.virtual >= waitMax;
       if (isStuck && unsent !== undefined)
@@ -109,9 +109,9 @@ export class Pacer {
       if (mayBeBusy && (isStuck || isTimerNear)) await sleep(1);
       else if (isStuck)
         throw new SeriatimError('DEADLINE', `drain: no consumer takes ${waiting}; has the consumer stopped?`);
-      else if (this.#nextDue() <= clock.now() + step)
+      else if (this.#nextDue() <= clock.now() + jump)
         throw invalid(`drain: a timer would fire while ${waiting} waits; use advance to let that time pass`);
-      else await this.advance(step);
+      else await this.advance(jump);
       if (isRetry || unsettled().some((count, at) => count < (before[at] ?? 0))) moved = now();
     }
   }
@@ -120,12 +120,12 @@ export class Pacer {
   async #awaitOutboxes(): Promise<void> {
     const clock = this.#clock;
     const last = clock.now() + EMITTING_MILLISECONDS_MAX;
-    for (let end = clock.now() + STEP_MILLISECONDS; this.#sending().length > 0 && clock.now() <= last; ) {
+    for (let end = clock.now() + JUMP_MILLISECONDS; this.#sending().length > 0 && clock.now() <= last; ) {
       if (clock.nextTime >= Math.min(end, this.#nextDue(), this.#nextRetry())) return;
       const delivered = this.#node()?.delivered();
       clock.jumpTo(clock.nextTime);
       await this.#awaitHandlers();
-      if (this.#node()?.delivered() !== delivered) end = clock.now() + STEP_MILLISECONDS;
+      if (this.#node()?.delivered() !== delivered) end = clock.now() + JUMP_MILLISECONDS;
     }
   }
 

@@ -4,7 +4,7 @@ import type { Testbed } from './testbed.ts';
 import { type Candidate, Trial } from './trial.ts';
 
 /** Scenarios mostly wait, so each candidate plays this many at a time. */
-const LANES = 3;
+const SCENARIOS_AT_ONCE = 3;
 const STEP_MILLISECONDS = 200;
 
 /** How a candidate did in a scenario. */
@@ -97,16 +97,16 @@ class Player {
   }
 
   async playPlain(): Promise<void> {
-    // The lanes share one iterator, so each scenario is played once.
+    // The loops share one iterator, so each scenario is played once.
     const queue = this.scenarios.filter((scenario) => 'play' in scenario).values();
-    const lane = async (): Promise<void> => {
+    const playLoop = async (): Promise<void> => {
       for (const scenario of queue) {
         const attempt = this.attempt(scenario);
         await attempt.run(scenario.play);
         await attempt.end();
       }
     };
-    await Promise.all(Array.from({ length: LANES }, lane));
+    await Promise.all(Array.from({ length: SCENARIOS_AT_ONCE }, playLoop));
   }
 
   killDrivers(): void {

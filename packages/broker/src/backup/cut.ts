@@ -17,7 +17,7 @@ import { PAUSE_MILLISECONDS_MAX, type WritePause } from './write-pause.ts';
 const ANSWER_MILLISECONDS = 2_000;
 
 /** `pause` also pauses the node's writes. `confirm` unpauses them, and asks each shard's quorum. */
-export type CutStep = 'look' | 'pause' | 'confirm';
+export type CutPhase = 'look' | 'pause' | 'confirm';
 
 /** What a cut needs. */
 export interface CutOptions {
@@ -28,7 +28,7 @@ export interface CutOptions {
   /** The cut can do without a shard whose topic was deleted meanwhile. */
   readonly isDeleted: (shard: ShardId) => boolean;
   /** Runs {@link answerCut} on a node. */
-  readonly ask: (node: NodeId, step: CutStep, deadline: number) => Promise<readonly ShardPosition[]>;
+  readonly ask: (node: NodeId, phase: CutPhase, deadline: number) => Promise<readonly ShardPosition[]>;
 }
 
 /**
@@ -70,8 +70,8 @@ async function untilStill(options: CutOptions): Promise<readonly ShardPosition[]
 }
 
 /** Returns the nodes that answered, and for each shard the position with the highest term. */
-async function round({ ask, nodes }: CutOptions, step: CutStep, deadline: number) {
-  const answers = await Promise.all(nodes.map((node) => ask(node, step, deadline).catch(() => null)));
+async function round({ ask, nodes }: CutOptions, phase: CutPhase, deadline: number) {
+  const answers = await Promise.all(nodes.map((node) => ask(node, phase, deadline).catch(() => null)));
   const found = answers.flatMap((answer) => answer ?? []);
   return {
     nodes: nodes.filter((_, at) => answers[at] !== null),
@@ -82,13 +82,13 @@ async function round({ ask, nodes }: CutOptions, step: CutStep, deadline: number
 /** Returns the positions of the shards that this node leads. */
 export async function answerCut(
   { clock, host, pause }: { readonly clock: Clock; readonly host: ShardHost; readonly pause: WritePause },
-  step: CutStep,
+  phase: CutPhase,
   deadline: number,
 ): Promise<readonly ShardPosition[]> {
-  if (step === 'pause') pause.begin();
+  if (phase === 'pause') pause.begin();
   const led = [...host.shards()].filter((shard) => shard.leadsForSure());
   const positions = led.map(positionOf);
-  if (step !== 'confirm') return positions;
+  if (phase !== 'confirm') return positions;
   pause.end();
   const reads = Promise.all(led.map((shard) => new Promise<boolean>((resolve) => shard.read(resolve))));
   const late = () => new RefusalError('DEADLINE', 'no majority confirmed a leader in time');

@@ -15,7 +15,7 @@ interface OpenImage {
   readonly cancel: () => void;
 }
 
-/** Hands out images of running states. A page is a part that marks the last page, then chunks. */
+/** Hands out images of running states. A page has a flag that is 1 on the last one, then chunks. */
 export class ImagePages {
   readonly #clock: Clock;
   readonly #open = new Map<string, OpenImage>();
@@ -56,9 +56,9 @@ export async function collectPages(
 ): Promise<Uint8Array[] | null> {
   const image: Uint8Array[] = [];
   for (let page = 0; ; page++) {
-    const [mark, ...chunks] = splitParts(await read(page));
-    if (mark === undefined) return null;
+    const [lastFlag, ...chunks] = splitParts(await read(page));
+    if (lastFlag === undefined) return null;
     image.push(...chunks);
-    if (mark[0] === 1) return image;
+    if (lastFlag[0] === 1) return image;
   }
 }

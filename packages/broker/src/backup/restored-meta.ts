@@ -46,10 +46,10 @@ export interface RestoredMeta {
  * cluster, this one gets its feature level and its membership when all nodes have registered.
  */
 export function restoredMeta(image: Iterable<Uint8Array>, order: RestoreOrder): RestoredMeta {
-  const steps = readImage(image);
-  let step = steps.next();
-  while (step.done !== true) step = steps.next();
-  const { tables: old, applied } = step.value;
+  const reading = readImage(image);
+  let result = reading.next();
+  while (result.done !== true) result = reading.next();
+  const { tables: old, applied } = result.value;
   const { backup, nodes } = order;
   const tables = new MetaTables();
   const notes: string[] = [];

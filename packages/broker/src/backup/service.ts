@@ -22,7 +22,7 @@ import {
 } from '../partition-calls/leader-call.ts';
 import { CALL_KINDS, callPeer, type PeerCall, servePeer } from '../peer/call.ts';
 import { json, jsonAnswer, opaque } from '../peer/codec.ts';
-import { answerCut, type CutOptions, type CutStep, shardNames, takeCut } from './cut.ts';
+import { answerCut, type CutOptions, type CutPhase, shardNames, takeCut } from './cut.ts';
 import { ImagePages } from './image-pages.ts';
 import type { WritePause } from './write-pause.ts';
 
@@ -49,8 +49,8 @@ export type BackupAnswers = {
   ) => Promise<SmallCalls[Name][1]>;
 };
 
-/** {@link answerCut}, for another node. */
-export const CUT: PeerCall<{ readonly step: CutStep }, readonly ShardPosition[]> = {
+/** {@link answerCut}, for another node. The phase travels in the field `step`. */
+export const CUT: PeerCall<{ readonly step: CutPhase }, readonly ShardPosition[]> = {
   kind: CALL_KINDS.cut,
   request: json('question for a cut'),
   answer: jsonAnswer(),
@@ -125,10 +125,10 @@ export async function isRemovedAtLeader(
 }
 
 function serveCuts({ node, clock, calls, host, storage: { pause } }: BackupPorts): CutOptions['ask'] {
-  const here = (step: CutStep, deadline: number) => answerCut({ clock, host, pause }, step, deadline);
-  servePeer(calls, CUT, ({ step }, deadline) => here(step, deadline));
-  return (to, step, deadline) =>
-    to === node ? here(step, deadline) : callPeer(calls, to, CUT, { step }, deadline);
+  const here = (phase: CutPhase, deadline: number) => answerCut({ clock, host, pause }, phase, deadline);
+  servePeer(calls, CUT, ({ step: phase }, deadline) => here(phase, deadline));
+  return (to, phase, deadline) =>
+    to === node ? here(phase, deadline) : callPeer(calls, to, CUT, { step: phase }, deadline);
 }
 
 /** Passes a client's request to the leader of its shard. Rejects if the shard does not exist. */

@@ -228,8 +228,8 @@ export interface MetaView {
   /** A topic's routes, read lazily. */
   routes(topic: TopicId): Iterable<Pick<Route, 'group' | 'partition' | 'epoch'>>;
   routeCount(topic: TopicId): number;
-  /** Undefined: each group of the topic has a route. Each change gives a new object. */
-  sleepMarks(topic: TopicId): SleepMarks | undefined;
+  /** Is undefined until a group of the topic has slept. Each change gives a new object. */
+  sleepProgress(topic: TopicId): SleepProgress | undefined;
   /** Groups per partition of a topic. */
   loads(topic: TopicId): readonly number[];
   /** The newest instance of a named producer that this replica knows of. */
@@ -239,10 +239,10 @@ export interface MetaView {
 }
 
 /** What the meta shard keeps about the routes that a topic's partitions have given up. */
-export interface SleepMarks {
+export interface SleepProgress {
   /** The highest epoch of these routes. */
   readonly epoch: number;
-  /** For each partition, a log index from which on it knows their groups; 0: it gave up none. */
+  /** For each partition, the log index from which it knows their groups. It is 0 for none. */
   readonly indexes: readonly number[];
 }
 

@@ -1,5 +1,5 @@
 import { RefusalError } from '@seriatim/protocol';
-import type { SleepMarks, TopicId } from '../contracts/cluster.ts';
+import type { SleepProgress, TopicId } from '../contracts/cluster.ts';
 import type { FindSleeping, PlacedGroup } from '../contracts/sleep.ts';
 import { groupColumns } from '../meta/command-codec.ts';
 import { TOGETHER_LEVEL } from '../meta/model.ts';
@@ -70,8 +70,8 @@ export class RouteAssigner {
   readonly #waitingMax: number;
   /** The gathering that each waiting group belongs to, by topic and name. */
   readonly #travelling = new Map<TopicId, Map<string, Gathering>>();
-  /** When a caller first found a topic full. Its marks change when a group goes to sleep. */
-  readonly #fullSince = new WeakMap<SleepMarks, number>();
+  /** When a caller first found a topic full. Each sleep replaces the topic's progress object. */
+  readonly #fullSince = new WeakMap<SleepProgress, number>();
   readonly #queue: Gathering[] = [];
   #waiting = 0;
   #flushing = false;
@@ -97,7 +97,7 @@ export class RouteAssigner {
    * if the topic has no room for them.
    */
   async wake(topic: TopicId, groups: readonly string[], deadline: number): Promise<void> {
-    if (this.#options.state.sleepMarks(topic) === undefined) return;
+    if (this.#options.state.sleepProgress(topic) === undefined) return;
     await this.#route(
       topic,
       groups.map((group) => Buffer.from(group, 'utf8')),
@@ -119,7 +119,7 @@ export class RouteAssigner {
     const giveUpAt = clock.now() + Math.min(ROOM_MILLISECONDS, (deadline - clock.now()) / 2);
     for (let left = groups.filter(hasNoRoute); left.length > 0; left = left.filter(hasNoRoute)) {
       let search =
-        state.sleepMarks(topic) === undefined ? NO_SEARCH : await this.#search(topic, left, deadline);
+        state.sleepProgress(topic) === undefined ? NO_SEARCH : await this.#search(topic, left, deadline);
       if (which === 'sleeping') {
         const found = [...search.found.values()];
         left = found.map(({ at }) => left[at] as Uint8Array);
@@ -130,7 +130,7 @@ export class RouteAssigner {
       if (state.topicById(topic) === undefined)
         throw new RefusalError('UNKNOWN_TOPIC', 'the topic was deleted');
       // Meta ignores a search that is out of date, and sleeping groups make room in a full topic.
-      if (state.sleepMarks(topic) === undefined || !left.some(hasNoRoute)) return;
+      if (state.sleepProgress(topic) === undefined || !left.some(hasNoRoute)) return;
       if (await this.#hasRoomBy(topic, giveUpAt)) continue;
       if (which === 'all') return;
       throw new RefusalError(
@@ -151,10 +151,10 @@ export class RouteAssigner {
   async #hasRoomBy(topic: TopicId, time: number): Promise<boolean> {
     const { clock, state } = this.#options;
     while (state.routeCount(topic) >= (state.topicById(topic)?.groupsMax ?? 0)) {
-      const marks = state.sleepMarks(topic);
-      if (marks === undefined) return false;
-      const since = this.#fullSince.get(marks) ?? clock.now();
-      this.#fullSince.set(marks, since);
+      const progress = state.sleepProgress(topic);
+      if (progress === undefined) return false;
+      const since = this.#fullSince.get(progress) ?? clock.now();
+      this.#fullSince.set(progress, since);
       if (clock.now() >= Math.min(time, since + ROOM_MILLISECONDS)) return false;
       await pause(clock, ROOM_LOOK_MILLISECONDS);
     }

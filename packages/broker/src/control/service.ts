@@ -29,7 +29,7 @@ import { Controller } from './leader/controller.ts';
 import type { GatheringOptions } from './leader/leader-gathering.ts';
 import { NodeBalancer } from './leader/node-balancer.ts';
 import { OperationDriver } from './leader/operation-driver.ts';
-import { OperationSteps } from './leader/operation-jobs.ts';
+import { OperationJobs } from './leader/operation-jobs.ts';
 import { driveRepairs } from './leader/repair-driver.ts';
 import { TrafficBalancer } from './leader/traffic-balancer.ts';
 import { campaignFirst } from './member/first-campaign.ts';
@@ -107,7 +107,7 @@ export class MetaService {
       waits: new MetaWaits(options),
     };
     this.context = context;
-    const steps = new OperationSteps(context);
+    const jobs = new OperationJobs(context);
     this.router = new Router(state);
     this.assigner = new RouteAssigner({
       ...context,
@@ -116,10 +116,10 @@ export class MetaService {
     });
     this.admin = new MetaAdmin(context);
     this.subscriptions = new MetaSubscriptionAdmin(context);
-    this.operations = new OperationAdmin({ ...context, steps, assigner: this.assigner });
+    this.operations = new OperationAdmin({ ...context, jobs, assigner: this.assigner });
     this.access = new MetaAccessAdmin(context);
     this.nodes = new MetaNodeAdmin(context, () => nodes.isSettled());
-    this.driver = new OperationDriver({ ...context, stepsOf: steps.of.bind(steps) });
+    this.driver = new OperationDriver({ ...context, jobsOf: jobs.of.bind(jobs) });
     const traffic = new TrafficBalancer(context);
     const nodes: NodeBalancer = new NodeBalancer(context);
     this.#controller = new Controller({ ...context, traffic, nodes, gathering: options.gathering });

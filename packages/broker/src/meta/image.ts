@@ -79,7 +79,7 @@ export function* readImage(
   for (const topic of tables.topics.values()) {
     const routes = new RouteTable(topic.partitions.length, topic.groupsMax, topic.traffic);
     yield* routes.load(iterator);
-    routes.sleepMarks = content.sleepMarks?.[topic.id];
+    routes.sleepProgress = content.sleepMarks?.[topic.id];
     tables.routes.set(topic.id, routes);
   }
   if (iterator.next().done !== true) throw new MetaFormatError('meta image: chunks behind its end');
@@ -96,8 +96,8 @@ type Document = ReturnType<typeof documentOf>;
 
 function documentOf(tables: MetaTables, applied: Index) {
   const { clusterId, featureLevel, metaReplicas, next, nodes, topics, operations, writers } = tables;
-  const marks = [...tables.routes].flatMap(([id, { sleepMarks }]) =>
-    sleepMarks ? [[id, sleepMarks] as const] : [],
+  const progress = [...tables.routes].flatMap(([id, { sleepProgress }]) =>
+    sleepProgress ? [[id, sleepProgress] as const] : [],
   );
   return {
     applied,
@@ -116,7 +116,8 @@ function documentOf(tables: MetaTables, applied: Index) {
       ...rest,
       holdTimers: holdTimers || undefined,
     })),
-    sleepMarks: marks.length === 0 ? undefined : Object.fromEntries(marks),
+    // Images store the sleep progress under this name.
+    sleepMarks: progress.length === 0 ? undefined : Object.fromEntries(progress),
     operations: [...operations.values()],
     writers: [...writers].map(([name, writer]) => ({ name, ...writer })),
     subscriptions: [...tables.subscriptions.all()].map((record) => ({

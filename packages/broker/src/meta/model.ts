@@ -188,7 +188,7 @@ export interface SubscriptionOperation extends OperationBase {
   readonly topic: TopicId;
   readonly name: string;
   readonly subscription: SubscriptionId;
-  /** The generation that its steps set in each partition. */
+  /** The generation that its jobs set in each partition. */
   readonly generation: number;
 }
 /** Moves groups of a topic to another partition, some at a time. */

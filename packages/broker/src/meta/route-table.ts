@@ -1,6 +1,6 @@
 /** Routes of one topic: group → partition and epoch, in typed arrays. */
 import { GroupTable } from '@seriatim/storage';
-import type { SleepMarks } from '../contracts/cluster.ts';
+import type { SleepProgress } from '../contracts/cluster.ts';
 import { MetaFormatError } from '../runtime/json.ts';
 import { PartitionChooser } from './partition-chooser.ts';
 
@@ -32,8 +32,8 @@ export interface TrafficLoads {
 
 /** One topic's part of the route table, with the loads that follow from it. */
 export class RouteTable {
-  /** See MetaView.sleepMarks. */
-  sleepMarks: SleepMarks | undefined;
+  /** See MetaView.sleepProgress. */
+  sleepProgress: SleepProgress | undefined;
   #groupsMax: number;
   /** Groups per partition. */
   readonly #groups: number[];

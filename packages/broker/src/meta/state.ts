@@ -2,7 +2,7 @@
 
 import type { EntryDescription, Leadership, NodeId, ShardId, StateMachine } from '@seriatim/multiraft';
 import type { Entry, Index, ReplicaId, Term } from '@seriatim/raft';
-import type { MetaView, ReplicaPlacement, SleepMarks, TopicId, WriterView } from '../contracts/cluster.ts';
+import type { MetaView, ReplicaPlacement, SleepProgress, TopicId, WriterView } from '../contracts/cluster.ts';
 import type { ActionRecord, SubscriptionDefinitions, SubscriptionId } from '../contracts/subscription.ts';
 import type { AccessTable } from './access-table.ts';
 import { decodeCommand } from './command-codec.ts';
@@ -309,8 +309,8 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   routeCount(topic: TopicId): number {
     return this.#tables.routes.get(topic)?.count ?? 0;
   }
-  sleepMarks(topic: TopicId): SleepMarks | undefined {
-    return this.#tables.routes.get(topic)?.sleepMarks;
+  sleepProgress(topic: TopicId): SleepProgress | undefined {
+    return this.#tables.routes.get(topic)?.sleepProgress;
   }
   loads(topic: TopicId): readonly number[] {
     return this.#tables.routes.get(topic)?.loads ?? [];

@@ -111,13 +111,13 @@ export function askOtherReplicas(ports: Ports, request: FindRequest): Promise<Fo
   return askAnyReplica(ports, FIND_GROUPS, request, null, ports.clock.now() + ANSWER_MILLISECONDS);
 }
 
-/** A partition's index in SleepMarks. It is 0 too if a recovery has given the partition up. */
+/** A partition's index in SleepProgress. It is 0 too if a recovery has given the partition up. */
 export function sleepIndexOf(
   state: MetaView,
   topic: TopicId,
   { partition, replicas }: PartitionView,
 ): number {
-  return replicas.length === 0 ? 0 : (state.sleepMarks(topic)?.indexes[partition] ?? 0);
+  return replicas.length === 0 ? 0 : (state.sleepProgress(topic)?.indexes[partition] ?? 0);
 }
 
 /**

@@ -1,9 +1,9 @@
 /**
- * What was started, in order; stopping runs it backwards. One step that fails does not keep the
- * others from running.
+ * Lists the parts that were started, and stops them in reverse order. If one fails to stop, the
+ * others still stop.
  */
 export class StopList {
-  readonly #steps: { readonly name: string; readonly stop: () => Promise<unknown> | unknown }[] = [];
+  readonly #parts: { readonly name: string; readonly stop: () => Promise<unknown> | unknown }[] = [];
   readonly #onFailure: (name: string, error: unknown) => void;
   #stopping: Promise<void> | null = null;
 
@@ -13,7 +13,7 @@ export class StopList {
 
   /** To be called when a part was started. */
   add(name: string, stop: () => Promise<unknown> | unknown): void {
-    this.#steps.push({ name, stop });
+    this.#parts.push({ name, stop });
   }
 
   /** Stops what was added and not yet stopped, the last first. */
@@ -23,11 +23,11 @@ export class StopList {
   }
 
   async #run(): Promise<void> {
-    for (let step = this.#steps.pop(); step !== undefined; step = this.#steps.pop()) {
+    for (let part = this.#parts.pop(); part !== undefined; part = this.#parts.pop()) {
       try {
-        await step.stop();
+        await part.stop();
       } catch (error) {
-        this.#onFailure(step.name, error);
+        this.#onFailure(part.name, error);
       }
     }
   }

@@ -397,7 +397,7 @@ export class FakeCluster {
       routeEpoch: (_topic, row) => this.routes[row]?.epoch ?? 0,
       routes: () => this.routes,
       routeCount: () => this.routes.length,
-      sleepMarks: () => undefined,
+      sleepProgress: () => undefined,
       loads: () =>
         this.partitions.map((_, at) => this.routes.filter(({ partition }) => partition === at).length),
       writer: (name) => this.writers.get(name),

@@ -81,7 +81,7 @@ describe('creation', () => {
     expect(cluster.clock.timers).toBeLessThanOrEqual(1);
   });
 
-  test('repeats a step whose answer was lost, with longer and longer pauses where it is refused', async () => {
+  test('repeats a job whose answer was lost, with longer and longer pauses where it is refused', async () => {
     const [lost, refusing] = shards as [ShardId, ShardId];
     cluster.administration.lostAnswers.set(lost, 2);
     cluster.administration.failing.set(refusing, 'OVERLOADED');
@@ -134,7 +134,7 @@ describe('creation', () => {
     expect(view(2)).toMatchObject({ ready: true });
   });
 
-  test('of many partitions keeps a limit of steps under way', async () => {
+  test('of many partitions keeps a limit of jobs under way', async () => {
     const [first] = shards as [ShardId];
     cluster.service(1).admin.deleteTopic('orders', cluster.clock.now() + 1_000);
     await cluster.clock.pass(500);

@@ -24,8 +24,8 @@ export async function compareBuilds(directory: string, options: BenchOptions): P
   const own = new Build(join(clone, PROGRAM), clone, options);
   try {
     while (other.report === null || own.report === null) {
-      await other.step();
-      await own.step();
+      await other.runPhase();
+      await own.runPhase();
     }
     return { this: own.report, other: other.report };
   } finally {
@@ -54,8 +54,8 @@ class Build {
     this.#ended = once(this.#child, 'exit');
   }
 
-  /** Lets the process do its next step, and waits for the end of it. */
-  async step(): Promise<void> {
+  /** Lets the process do its next phase, and waits for the end of it. */
+  async runPhase(): Promise<void> {
     if (this.report !== null) return;
     this.#child.send('go', () => {});
     const said = await Promise.race([once(this.#child, 'message'), this.#ended.then(() => null)]);

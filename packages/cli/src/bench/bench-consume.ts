@@ -61,7 +61,7 @@ export class ConsumeCheck {
   /** Emits `end` when a round ends, and `begin` when the next one begins. */
   readonly #rounds = new EventEmitter().setMaxListeners(0);
   /** Rises with each message that counts as progress. */
-  #steps = 0;
+  #progress = 0;
   #stalled = false;
   /** High watermark of each partition after everything was stored. */
   #ends: readonly number[] = [];
@@ -141,10 +141,10 @@ export class ConsumeCheck {
   #watch(): NodeJS.Timeout {
     const { stallMilliseconds, load, progress } = this.#options;
     const total = load.produced;
-    let last = { steps: this.#steps, at: performance.now() };
+    let last = { progress: this.#progress, at: performance.now() };
     return setInterval(() => {
       progress.bar(this.#order.messages, total, 'messages consumed');
-      if (last.steps !== this.#steps) last = { steps: this.#steps, at: performance.now() };
+      if (last.progress !== this.#progress) last = { progress: this.#progress, at: performance.now() };
       this.#stalled = performance.now() - last.at >= stallMilliseconds;
       if (this.#stalled) this.#rounds.emit('end');
     }, LOOK_MILLISECONDS);
@@ -213,7 +213,8 @@ export class ConsumeCheck {
     // A repeated message is no progress, because it may repeat forever. Other producers' messages
     // are progress as long as messages of this load may follow.
     const isOwn = this.#options.load.owns(message.value);
-    if (isOwn ? this.#takeOwn(message) : message.offset < (this.#ends[message.partition] ?? 0)) this.#steps++;
+    const isProgress = isOwn ? this.#takeOwn(message) : message.offset < (this.#ends[message.partition] ?? 0);
+    if (isProgress) this.#progress++;
     if (this.#order.messages === this.#roundEnd) this.#rounds.emit('end');
   }
 

@@ -183,33 +183,33 @@ export class Load {
     rate: number,
   ): Promise<void> {
     const { topic, followed } = this.shape;
-    const step = 1000 / rate;
+    const interval = 1000 / rate;
     const started = performance.now();
     const calls: Promise<void>[] = [];
     for (let sent = 0; sent < messages; ) {
-      const due = Math.min(messages, Math.floor((performance.now() - started) / step) + 1);
+      const due = Math.min(messages, Math.floor((performance.now() - started) / interval) + 1);
       if (due > sent) {
-        const intended = started + sent * step;
+        const intended = started + sent * interval;
         const made = this.#make(due - sent);
-        if (followed) this.#noteIntended(made, intended, step);
+        if (followed) this.#noteIntended(made, intended, interval);
         const call = producer.sendSettled(topic, made);
-        calls.push(this.#settle(call, intended, step, due - sent));
+        calls.push(this.#settle(call, intended, interval, due - sent));
         sent = due;
       }
       progress.bar(this.#acknowledged, this.shape.messages, 'messages acknowledged');
-      const wait = started + sent * step - performance.now();
+      const wait = started + sent * interval - performance.now();
       await new Promise((resolve) => setTimeout(resolve, Math.max(0, wait)));
     }
     await Promise.all(calls);
   }
 
-  #noteIntended(messages: readonly OrderedMessage[], first: number, step: number): void {
+  #noteIntended(messages: readonly OrderedMessage[], first: number, interval: number): void {
     messages.forEach(({ value }, index) => {
-      if (Buffer.isBuffer(value)) this.#intended.set(value.readDoubleLE(4), first + index * step);
+      if (Buffer.isBuffer(value)) this.#intended.set(value.readDoubleLE(4), first + index * interval);
     });
   }
 
-  async #settle(call: Promise<SendResult>, intended: number, step: number, count: number): Promise<void> {
+  async #settle(call: Promise<SendResult>, intended: number, interval: number, count: number): Promise<void> {
     try {
       const result = await call;
       this.#acknowledged += result.stored;
@@ -219,7 +219,7 @@ export class Load {
     }
     const now = performance.now();
     for (let index = 0; index < count; index++) {
-      this.#latencies[this.#latencyCount++] = now - (intended + index * step);
+      this.#latencies[this.#latencyCount++] = now - (intended + index * interval);
     }
   }
 

@@ -44,7 +44,7 @@ export interface BenchRunOptions {
   readonly terminal: Terminal;
   readonly options: BenchOptions;
   readonly client: ClientLibrary;
-  /** Called before each step. It resolves when no other build uses the machine. */
+  /** Called before each phase. It resolves when no other build uses the machine. */
   readonly awaitTurn: () => Promise<void>;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Measures one clone for `bench --compare`: `bench-build CLONE OPTIONS`. It does one step for each
- * message of its parent, and answers when the step is done. The last answer has the report.
+ * Measures one clone for `bench --compare`: `bench-build CLONE OPTIONS`. It does one phase for each
+ * message of its parent, and answers when the phase is done. The last answer has the report.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';

@@ -4,7 +4,7 @@ import { note, Progress, percent, type Terminal, write, writeJson } from '../out
 import { safe } from '../output/text.ts';
 import { checkedBatches } from './checked-batches.ts';
 import type { ImportOptions } from './import-result.ts';
-import { longestMark } from './tallies.ts';
+import { longestTally } from './tallies.ts';
 
 const CHARACTERS_SHOWN_MAX = 500;
 
@@ -22,7 +22,7 @@ export async function dryRun(terminal: Terminal, options: ImportOptions): Promis
   try {
     for await (const records of checkedBatches(
       input,
-      longestMark(options.resume),
+      longestTally(options.resume),
       new AbortController().signal,
     )) {
       first ??= records[0];

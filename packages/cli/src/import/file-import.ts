@@ -9,8 +9,8 @@ import { checkedBatches, type Line, unlessAborted } from './checked-batches.ts';
 import { FailedFile, setAside } from './failed-file.ts';
 import { type ImportOptions, type ImportResult, Interruption } from './import-result.ts';
 import { type Failure, LINES_IN_FLIGHT_MAX, LineSender } from './line-sender.ts';
-import { longestMark } from './tallies.ts';
 import { Resumption } from './resumption.ts';
+import { longestTally } from './tallies.ts';
 
 const FAILURES_SHOWN_MAX = 5;
 /** Groups that a named producer remembers. It asks the broker again for those that it forgot. */
@@ -162,7 +162,7 @@ export class FileImport {
   }
 
   #batches(): AsyncIterable<readonly InputRecord[]> {
-    return checkedBatches(this.#input, longestMark(this.#options.resume), this.#reading.signal);
+    return checkedBatches(this.#input, longestTally(this.#options.resume), this.#reading.signal);
   }
 
   /** Gives the lines that earlier runs have not stored. */

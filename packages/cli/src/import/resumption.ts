@@ -3,7 +3,7 @@ import { type Cluster, type OrderedProducer, SeriatimError } from '@seriatim/cli
 import { count } from '@seriatim/protocol/words';
 import type { InputRecord } from '../input/records.ts';
 import type { Line } from './checked-batches.ts';
-import { type Mark, markHeaders, searchMarks } from './tallies.ts';
+import { searchTallies, type Tally, tallyHeaders } from './tallies.ts';
 
 /** Maximum number of groups in one call of `positions`. Each call has the whole `--timeout`. */
 const QUESTION_GROUPS_MAX = 1_000;
@@ -28,9 +28,9 @@ interface GroupState {
   /** The group's lines that this pass has read: their number, and their CRC-32. */
   lines: number;
   checksum: number;
-  /** The same two numbers from the newest mark that was found; 0 lines: none. */
-  markLines: number;
-  markChecksum: number;
+  /** The same two numbers from the newest tally that was found. Both are 0 until then. */
+  tallyLines: number;
+  tallyChecksum: number;
 }
 
 /** The input does not have the lines that earlier runs have stored under the same name. */
@@ -38,20 +38,20 @@ export class OtherInputError extends Error {}
 
 /**
  * Finds the lines that earlier runs of an import have not stored. The named producer says how many
- * lines of each group are stored, and fences the earlier runs. The marks of the stored messages say
- * whether these lines are the same as in the input.
+ * lines of each group are stored, and fences the earlier runs. The tallies of the stored messages
+ * say whether these lines are the same as in the input.
  */
 export class Resumption {
   /** Lines of this pass that are stored already. */
   skipped = 0;
-  /** Those of them that could not be compared, because no mark was found. */
+  /** Those of them that could not be compared, because no tally was found. */
   uncompared = 0;
-  /** True if the caller has no right to read the marks. */
+  /** True if the caller has no right to read the tallies. */
   isDenied = false;
   /** A stored group that the input lacks, if the input also has a new group. */
   lostGroup: string | undefined;
   readonly #cluster: Cluster;
-  /** Groups in which the newest messages show a mark of this import. Null until they are read. */
+  /** Groups in which the newest messages show a tally of this import. Null until they are read. */
   #sample: Set<string> | null = null;
   readonly #producer: OrderedProducer;
   readonly #options: ResumptionOptions;
@@ -62,7 +62,7 @@ export class Resumption {
     this.#cluster = cluster;
     this.#producer = producer;
     this.#options = options;
-    this.#search = searchMarks(cluster, options, (mark) => this.#keep(mark));
+    this.#search = searchTallies(cluster, options, (tally) => this.#keep(tally));
   }
 
   /** Notes the groups of `records` for {@link hasBegun}, without a call to the cluster. */
@@ -95,13 +95,13 @@ export class Resumption {
       state.lines++;
       state.checksum = crc32(value, state.checksum);
       if (state.lines > state.stored) {
-        const headers = markHeaders(this.#options.name, state.lines, state.checksum);
+        const headers = tallyHeaders(this.#options.name, state.lines, state.checksum);
         missing.push({ line, group: state.group, value, headers });
         continue;
       }
       this.skipped++;
       if (state.lines < state.stored) continue;
-      if (state.markLines < state.stored) await this.#findMark(state);
+      if (state.tallyLines < state.stored) await this.#findTally(state);
       this.#compare(state, line);
     }
     return missing;
@@ -117,8 +117,8 @@ export class Resumption {
     }
     const states = [...this.#groups.values()];
     if (!states.some(({ stored }) => stored === 0)) return;
-    const marked = [...(this.#sample ?? []), ...this.#groups.keys()];
-    this.lostGroup = marked.find((group) => !this.#groups.get(group)?.lines);
+    const known = [...(this.#sample ?? []), ...this.#groups.keys()];
+    this.lostGroup = known.find((group) => !this.#groups.get(group)?.lines);
   }
 
   /** Prepares another pass over the input. */
@@ -134,7 +134,7 @@ export class Resumption {
   async #readSample(): Promise<Set<string>> {
     const groups = new Set<string>();
     try {
-      await searchMarks(
+      await searchTallies(
         this.#cluster,
         { ...this.#options, timeout: Math.min(this.#options.timeout, SAMPLE_WAIT_MILLISECONDS_MAX) },
         ({ group }) => groups.add(group),
@@ -150,7 +150,7 @@ export class Resumption {
   #stateOf(group: string): GroupState {
     let state = this.#groups.get(group);
     if (state === undefined) {
-      state = { group, stored: NOT_ASKED, lines: 0, checksum: 0, markLines: 0, markChecksum: 0 };
+      state = { group, stored: NOT_ASKED, lines: 0, checksum: 0, tallyLines: 0, tallyChecksum: 0 };
       this.#groups.set(group, state);
     }
     return state;
@@ -174,16 +174,19 @@ export class Resumption {
     }
   }
 
-  #keep({ group, lines, checksum }: Mark): void {
+  #keep({ group, lines, checksum }: Tally): void {
     const state = this.#stateOf(group);
-    if (lines <= state.markLines) return;
-    state.markLines = lines;
-    state.markChecksum = checksum;
+    if (lines <= state.tallyLines) return;
+    state.tallyLines = lines;
+    state.tallyChecksum = checksum;
   }
 
-  async #findMark(state: GroupState): Promise<void> {
+  async #findTally(state: GroupState): Promise<void> {
     try {
-      while (state.markLines < state.stored) if ((await this.#search.next()).done === true) return;
+      while (state.tallyLines < state.stored) {
+        const { done } = await this.#search.next();
+        if (done === true) return;
+      }
     } catch (error) {
       if (!(error instanceof SeriatimError) || error.code !== 'PERMISSION_DENIED') throw error;
       this.isDenied = true;
@@ -191,14 +194,14 @@ export class Resumption {
   }
 
   /** `line` is the last line of the group that counts as stored. */
-  #compare({ group, stored, checksum, markLines, markChecksum }: GroupState, line: number): void {
+  #compare({ group, stored, checksum, tallyLines, tallyChecksum }: GroupState, line: number): void {
     const { name } = this.#options;
-    if (markLines < stored) this.uncompared += stored;
-    else if (markLines > stored) {
+    if (tallyLines < stored) this.uncompared += stored;
+    else if (tallyLines > stored) {
       throw new Error(
         `line ${line}: the topic has more lines of group ${group} from "${name}" than the broker has counted. Does another run use the same name?`,
       );
-    } else if (markChecksum !== checksum) {
+    } else if (tallyChecksum !== checksum) {
       throw new OtherInputError(
         `line ${line}: up to this line, the lines of group ${group} differ from the ${count(stored, 'line')} that "${name}" has stored`,
       );

@@ -1,7 +1,7 @@
 /**
- * With `--resume`, each message has a header, its *mark*: `LINES:CHECKSUM:NAME`. It says how many
+ * With `--resume`, each message has a header, its *tally*: `LINES:CHECKSUM:NAME`. It says how many
  * lines of its group the import has sent up to this one, and gives the CRC-32 of all these lines.
- * So the last mark of a group shows whether a file still begins with the lines that are stored.
+ * So the last tally of a group shows whether a file still begins with the lines that are stored.
  */
 import { Admin, type Cluster, type StoredMessage } from '@seriatim/client';
 import type { Line } from './checked-batches.ts';
@@ -11,32 +11,32 @@ const HEADER = 'seriatim-import';
 const FIRST_RANGE_MESSAGES = 8_192;
 const RANGE_GROWTH = 4;
 
-/** The mark of a stored message. */
-export interface Mark {
+/** The tally of a stored message. */
+export interface Tally {
   readonly group: string;
   readonly lines: number;
   readonly checksum: number;
 }
 
 /** The headers of a message of the import `name`. */
-export function markHeaders(name: string, lines: number, checksum: number): Line['headers'] {
+export function tallyHeaders(name: string, lines: number, checksum: number): Line['headers'] {
   return [{ name: HEADER, value: `${lines}:${checksum.toString(16)}:${name}` }];
 }
 
 /** The longest headers that a message of the import `name` can get. No name, no headers. */
-export function longestMark(name: string | undefined): Line['headers'] {
-  return name === undefined ? undefined : markHeaders(name, Number.MAX_SAFE_INTEGER, 0xffff_ffff);
+export function longestTally(name: string | undefined): Line['headers'] {
+  return name === undefined ? undefined : tallyHeaders(name, Number.MAX_SAFE_INTEGER, 0xffff_ffff);
 }
 
 /**
  * Reads the topic range by range, from its end towards its beginning, and calls `found` with each
- * mark of the import `name`. It pauses after each range, so that the caller can leave the older
+ * tally of the import `name`. It pauses after each range, so that the caller can leave the older
  * messages of a large topic unread.
  */
-export async function* searchMarks(
+export async function* searchTallies(
   cluster: Cluster,
   { topic, name, timeout }: { readonly topic: string; readonly name: string; readonly timeout: number },
-  found: (mark: Mark) => void,
+  found: (tally: Tally) => void,
   firstRangeMessages: number = FIRST_RANGE_MESSAGES,
 ): AsyncGenerator<void, void, void> {
   const call = { timeoutMilliseconds: timeout };
@@ -51,8 +51,8 @@ export async function* searchMarks(
       const from = start > lowWatermark ? start : 'earliest';
       for await (const batch of reader.readBatches({ topic, partition, from, untilEnd: true, ...call })) {
         for (const message of batch) {
-          const mark = markOf(message, name);
-          if (mark !== null) found(mark);
+          const tally = tallyOf(message, name);
+          if (tally !== null) found(tally);
         }
         if ((batch.at(-1)?.offset ?? -1) + 1 >= end) break;
       }
@@ -63,7 +63,7 @@ export async function* searchMarks(
   }
 }
 
-function markOf({ group, headers }: StoredMessage, name: string): Mark | null {
+function tallyOf({ group, headers }: StoredMessage, name: string): Tally | null {
   const text = headers.find((header) => header.name === HEADER)?.value.toString() ?? '';
   const [, lines, checksum = '', owner] = /^(\d+):([\da-f]+):(.*)$/s.exec(text) ?? [];
   return owner === name ? { group, lines: Number(lines), checksum: Number.parseInt(checksum, 16) } : null;

@@ -40,13 +40,13 @@ export async function* unpacked(
     if (next.done === true) break;
     head = Buffer.concat([head, next.value]);
   }
-  const has = (mark: string, at = 0): boolean => head.toString('latin1', at, at + mark.length) === mark;
+  const has = (magic: string, at = 0): boolean => head.toString('latin1', at, at + magic.length) === magic;
   async function* all(): AsyncGenerator<Buffer, void, void> {
     yield head;
     yield* { [Symbol.asyncIterator]: () => chunks };
   }
   if (mayBeGzip && has(GZIP)) return yield* unpacked(gunzipped(all()), false);
-  const other = OTHER_FILES.find(([mark, , at]) => has(mark, at));
+  const other = OTHER_FILES.find(([magic, , at]) => has(magic, at));
   if (other !== undefined) throw new InputError(1, `the input is ${other[1]}`);
   yield* all();
 }

@@ -193,7 +193,7 @@ export class ClusterConnection {
     const { candidates } = this.view;
     const unfit = this.clock.now() < this.#unfit.until ? this.#unfit.address : undefined;
     let best: NodeLink | undefined;
-    for (let step = 0; step < candidates.length; step++) {
+    for (let i = 0; i < candidates.length; i++) {
       const link = this.link(candidates[this.#turn++ % candidates.length] as string);
       if (link.ready && link.address !== avoided && link.address !== unfit) return link;
       if (best === undefined || link.isBetterThan(best) || (link.ready && best.address === avoided))

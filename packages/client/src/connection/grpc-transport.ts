@@ -49,7 +49,7 @@ const SMALL: {
 
 /** A call fails if it has no connection after this time. Its request was then not sent. */
 export const CONNECT_MILLISECONDS = 1000;
-const CONNECT_STEP_MILLISECONDS = 250;
+const CONNECT_POLL_MILLISECONDS = 250;
 /** How long a new stream waits for the node to say which cluster it belongs to. */
 const PREPARE_MILLISECONDS = 10_000;
 /** A read that waits for its partition's leader delays the opening of other reads this long. */
@@ -351,9 +351,9 @@ class GrpcConnection implements BrokerConnection {
         throw new UnreachableError('PEER_UNREACHABLE', `cannot connect to ${this.#address}${this.#reason}`);
       }
       const since = performance.now();
-      await this.#channel.changed(state, Math.min(left, CONNECT_STEP_MILLISECONDS));
-      // Count at most one step, so that the time in which this process was blocked is left out.
-      left -= Math.min(performance.now() - since, CONNECT_STEP_MILLISECONDS);
+      await this.#channel.changed(state, Math.min(left, CONNECT_POLL_MILLISECONDS));
+      // Count at most one poll, so that the time in which this process was blocked is left out.
+      left -= Math.min(performance.now() - since, CONNECT_POLL_MILLISECONDS);
     }
   }
 
@@ -363,7 +363,7 @@ class GrpcConnection implements BrokerConnection {
    * might be over, and the error would then only say that.
    */
   async #failure(): Promise<string> {
-    const deadline = Date.now() + CONNECT_STEP_MILLISECONDS;
+    const deadline = Date.now() + CONNECT_POLL_MILLISECONDS;
     const text = await this.#send(METHODS.GetCapabilities, {}, deadline, undefined).then(() => '', String);
     if (text.includes('Name resolution failed')) return ': the name is not known';
     const [, reason = ''] = /Last error: (?:Error: )?(.*?)(?:\. Resolution note|$)/s.exec(text) ?? [];

@@ -34,10 +34,10 @@ export class ResponseStream<T> implements IncomingStream<T> {
     try {
       this.#responses ??= await this.#start();
       if (this.#responses === null || this.#cancelled) return null;
-      const step = await this.#responses.next().catch((error: unknown) => {
+      const result = await this.#responses.next().catch((error: unknown) => {
         throw this.#options.translate(error);
       });
-      return step.done === true ? null : step.value;
+      return result.done === true ? null : result.value;
     } catch (error) {
       this.#options.onEnd();
       throw error;

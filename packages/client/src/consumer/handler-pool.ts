@@ -41,8 +41,8 @@ const TURN_MILLISECONDS_MAX = 200;
 const LONG_MILLISECONDS = 100;
 /** After handlers have blocked for this long, the next few start one by one, with pauses. */
 const LONG_STALL_MILLISECONDS = 1_000;
-const CAREFUL_STEP_MILLISECONDS = 100;
-const CAREFUL_STEPS = 10;
+const CAREFUL_WAVE_MILLISECONDS = 100;
+const CAREFUL_WAVES = 10;
 /**
  * What the way to a remote worker and back may take. It does not count as the handler's time,
  * because brokers deliver to slow handlers in small parts, and that halves the rate of fast ones.
@@ -56,22 +56,23 @@ const processChannel = tracingChannel('seriatim:process:start');
 const processEndChannel = tracingChannel('seriatim:process:end');
 
 /**
- * The waiting runs of one group. If the group was lost and leased again, the runs of the new lease
- * wait behind the old ones.
+ * A group in the pool, with its waiting runs. If the group was lost and leased again, the runs of
+ * the new lease wait behind the old ones.
  */
-interface Lane {
+interface PooledGroup {
   readonly key: string;
   readonly runs: DeliveredRun[];
-  /** Run of the message that was taken last. */
+  /** The run of the message that was taken last. */
   run: DeliveredRun | null;
-  /** When its turn began, and its current handler; monotonic milliseconds. */
+  /** When its turn began, in monotonic milliseconds. */
   turnAt: number;
+  /** When its current handler began, in monotonic milliseconds. */
   begunAt: number;
-  /** Mean time of its handlers; negative: not known. */
+  /** The mean time of its handlers. It is negative until the first one is measured. */
   milliseconds: number;
   /** True while a handler works on it. */
   busy: boolean;
-  /** Of its current handler; null without steps. */
+  /** The step of its current handler. It is null if the subscription has no steps. */
   step: OpenStep | null;
 }
 
@@ -83,7 +84,7 @@ export interface HandlerPoolOptions {
   readonly handler: (task: Task, step: OpenStep | null) => void | Promise<void>;
   readonly messagesPerTask: number;
   readonly concurrency: number;
-  /** Told what a handler throws. */
+  /** Called with each error that a handler throws. */
   readonly onFailed: (event: FailedEvent) => void;
 }
 
@@ -96,13 +97,13 @@ export class HandlerPool {
   readonly #watch: HandlerWatch;
   readonly #concurrency: number;
   readonly #onFailed: (event: FailedEvent) => void;
-  /** The lanes that wait in one of the two queues, or have their turn. */
-  readonly #lanes = new Map<string, Lane>();
+  /** The groups that wait in one of the two queues, or have their turn. */
+  readonly #groups = new Map<string, PooledGroup>();
   readonly #pace: HandlerPace;
   readonly #ramp: StartRamp;
   /** Suspects and quiet groups. They get the next free handler, and end the turns of others. */
-  readonly #first: Lane[] = [];
-  readonly #ready: Lane[] = [];
+  readonly #first: PooledGroup[] = [];
+  readonly #ready: PooledGroup[] = [];
   #working = 0;
   #pumping = false;
   #resolve: () => void = () => {};
@@ -158,13 +159,13 @@ export class HandlerPool {
         run.take(this.#intake.takenAt);
         continue;
       }
-      const known = this.#lanes.get(key);
+      const known = this.#groups.get(key);
       if (known !== undefined) {
         known.runs.push(run);
         if (known.busy) run.begin();
         continue;
       }
-      const lane = {
+      const group = {
         key,
         runs: [run],
         run: null,
@@ -174,9 +175,9 @@ export class HandlerPool {
         busy: false,
         step: null,
       };
-      this.#lanes.set(key, lane);
-      if (delivery.suspect) this.#first.unshift(lane);
-      else (delivery.first === true ? this.#first : this.#ready).push(lane);
+      this.#groups.set(key, group);
+      if (delivery.suspect) this.#first.unshift(group);
+      else (delivery.first === true ? this.#first : this.#ready).push(group);
     }
   }
 
@@ -198,12 +199,12 @@ export class HandlerPool {
     if (this.#pumping) return;
     this.#pumping = true;
     while (this.#mayStart && this.#intake.open && this.#ramp.take()) {
-      const lane = (this.#first.shift() ?? this.#ready.shift()) as Lane;
+      const group = (this.#first.shift() ?? this.#ready.shift()) as PooledGroup;
       this.#working++;
-      lane.busy = true;
-      for (const run of lane.runs) run.begin();
-      lane.turnAt = this.#intake.touch();
-      this.#work(lane, TURN_TASKS);
+      group.busy = true;
+      for (const run of group.runs) run.begin();
+      group.turnAt = this.#intake.touch();
+      this.#work(group, TURN_TASKS);
     }
     this.#pumping = false;
     if (!this.#mayStart) this.#ramp.rest();
@@ -212,58 +213,58 @@ export class HandlerPool {
   }
 
   /** Handles tasks of one group, up to `turn`. Synchronous handlers cost no promise. */
-  #work(lane: Lane, turn: number): void {
+  #work(group: PooledGroup, turn: number): void {
     for (let left = turn; left > 0 && this.#intake.open; left--) {
       const now = this.#intake.takenAt;
-      const isOver = this.#first.length > 0 || now - lane.turnAt > TURN_MILLISECONDS_MAX;
-      if ((isOver || lane.run?.lease.shed === true) && left < TURN_TASKS) break;
-      const first = next(lane, now);
+      const isOver = this.#first.length > 0 || now - group.turnAt > TURN_MILLISECONDS_MAX;
+      if ((isOver || group.run?.lease.shed === true) && left < TURN_TASKS) break;
+      const first = next(group, now);
       if (first === null) break;
       const taken: Task = [first];
       if (this.#pace.taskMessages > 1 && !this.#isCareful)
-        fillTask(taken, (lane.run as DeliveredRun).lease, lane.runs, this.#pace.taskMessages, now);
-      lane.begunAt = now;
-      this.#pace.began(lane.run?.quiet === true);
+        fillTask(taken, (group.run as DeliveredRun).lease, group.runs, this.#pace.taskMessages, now);
+      group.begunAt = now;
+      this.#pace.began(group.run?.quiet === true);
       let working: Promise<void> | null;
       try {
-        working = this.#start(lane, taken);
+        working = this.#start(group, taken);
       } catch (error) {
-        this.#failed(lane, taken, error);
+        this.#failed(group, taken, error);
         continue;
       }
       if (working === null) {
-        this.#handled(lane, taken);
+        this.#handled(group, taken);
         continue;
       }
-      this.#await(lane, taken, working, left - 1);
+      this.#await(group, taken, working, left - 1);
       return;
     }
-    this.#endTurn(lane);
+    this.#endTurn(group);
   }
 
   /** Goes on with the `rest` of the turn when the handler has ended, or was given up. */
-  #await(lane: Lane, task: Task, working: Promise<void>, rest: number): void {
+  #await(group: PooledGroup, task: Task, working: Promise<void>, rest: number): void {
     const fail = (error: unknown): void => {
       if (!this.#watch.end(running)) return;
-      this.#failed(lane, task, error);
-      this.#work(lane, rest);
+      this.#failed(group, task, error);
+      this.#work(group, rest);
     };
-    const running = this.#watch.begin(task, lane.begunAt, fail);
+    const running = this.#watch.begin(task, group.begunAt, fail);
     working.then(() => {
       if (!this.#watch.end(running)) return;
-      this.#handled(lane, task);
-      this.#work(lane, rest);
+      this.#handled(group, task);
+      this.#work(group, rest);
     }, fail);
   }
 
   /** Returns null if the handler has already ended. */
-  #start(lane: Lane, task: Task): Promise<void> | null {
-    const { steps } = (lane.run as DeliveredRun).lease;
+  #start(group: PooledGroup, task: Task): Promise<void> | null {
+    const { steps } = (group.run as DeliveredRun).lease;
     if (steps !== null) {
-      lane.step = new OpenStep(steps.stored, task[0], lastOf(task).sequence, this.#clock);
-      if (lane.step.isStale) return null;
+      group.step = new OpenStep(steps.stored, task[0], lastOf(task).sequence, this.#clock);
+      if (group.step.isStale) return null;
     }
-    return processChannel.hasSubscribers ? this.#tracedCall(task, lane.step) : this.#call(task, lane.step);
+    return processChannel.hasSubscribers ? this.#tracedCall(task, group.step) : this.#call(task, group.step);
   }
 
   #call(task: Task, step: OpenStep | null): Promise<void> | null {
@@ -300,12 +301,12 @@ export class HandlerPool {
     return null;
   }
 
-  #handled(lane: Lane, task: Task): void {
-    this.#measure(lane, task);
+  #handled(group: PooledGroup, task: Task): void {
+    this.#measure(group, task);
     const last = lastOf(task);
-    const step = lane.step?.finish();
+    const step = group.step?.finish();
     if (step !== undefined && !last.settled) {
-      const { lease } = lane.run as DeliveredRun;
+      const { lease } = group.run as DeliveredRun;
       lease.steps?.add(step);
       if (step.bytes >= COUNTED_STEP_BYTES_MIN)
         lease.watch(last.sequence, this.#intake.countStep(step.bytes));
@@ -313,17 +314,17 @@ export class HandlerPool {
     last.handled();
   }
 
-  #failed(lane: Lane, task: Task, error: unknown): void {
-    lane.step?.end();
-    this.#measure(lane, task);
-    const { ackTo } = (lane.run as DeliveredRun).lease;
+  #failed(group: PooledGroup, task: Task, error: unknown): void {
+    group.step?.end();
+    this.#measure(group, task);
+    const { ackTo } = (group.run as DeliveredRun).lease;
     const message = task.find((one) => one.sequence > ackTo) ?? lastOf(task);
     if (isPostpone(error)) {
       if (!message.settled) message.postpone(error.delayMilliseconds, error);
       return;
     }
-    const { topic, partition, group, sequence, attempt } = message;
-    this.#onFailed({ topic, partition, group, sequence, attempt, error });
+    const { topic, partition, sequence, attempt } = message;
+    this.#onFailed({ topic, partition, group: message.group, sequence, attempt, error });
     task[0].splitTask(lastOf(task));
     // The handler has settled the message itself, or the lease has ended.
     if (message.settled) return;
@@ -333,17 +334,17 @@ export class HandlerPool {
   }
 
   /** A handler has ended. Its time decides how many messages the broker gives at a time. */
-  #measure(lane: Lane, task: Task): void {
+  #measure(group: PooledGroup, task: Task): void {
     this.#intake.demand.finished(task.length);
     const trip = this.#intake.isRemote ? TRIP_MILLISECONDS + this.#working * TRIP_MILLISECONDS_PER_TASK : 0;
-    const milliseconds = Math.max(0, this.#intake.touch() - lane.begunAt - trip);
-    const { lease, messageBytes } = lane.run as DeliveredRun;
+    const milliseconds = Math.max(0, this.#intake.touch() - group.begunAt - trip);
+    const { lease, messageBytes } = group.run as DeliveredRun;
     this.#pace.ended(milliseconds);
     // A pause of all handlers says nothing about this group.
-    if (lane.begunAt > this.#pace.pausedAt || lease.shed) {
-      lane.milliseconds = smoothed(lane.milliseconds, milliseconds);
-      lease.groupMessages = this.#pace.messagesFor(lane.milliseconds, messageBytes, this.#lanes.size);
-      this.#pace.limitGroups(messageBytes, this.#lanes.size);
+    if (group.begunAt > this.#pace.pausedAt || lease.shed) {
+      group.milliseconds = smoothed(group.milliseconds, milliseconds);
+      lease.groupMessages = this.#pace.messagesFor(group.milliseconds, messageBytes, this.#groups.size);
+      this.#pace.limitGroups(messageBytes, this.#groups.size);
     }
     // The broker then has each acknowledgement before the next message can cause a crash.
     if (this.#isCareful) lease.groupMessages = 1;
@@ -356,7 +357,7 @@ export class HandlerPool {
   #shed(now: number): void {
     // Without a free handler, the credit would be of no use to other groups.
     if (this.#working >= this.#concurrency) return;
-    for (const { busy, run, runs, begunAt, milliseconds } of this.#lanes.values()) {
+    for (const { busy, run, runs, begunAt, milliseconds } of this.#groups.values()) {
       // A worker may never answer a lost task. Its group must not wait here for that.
       if (busy && run?.lease.ended === true && this.#intake.isRemote) dropAll(runs, now);
       if (!busy || run === null || !run.takesTurns || run.lease.shed) continue;
@@ -372,30 +373,30 @@ export class HandlerPool {
     }
   }
 
-  #endTurn(lane: Lane): void {
+  #endTurn(group: PooledGroup): void {
     this.#working--;
     this.#ramp.ended(!this.#intake.open);
-    lane.busy = false;
-    const lease = lane.run?.lease;
+    group.busy = false;
+    const lease = group.run?.lease;
     if (this.#intake.over || lease?.shed === true) lease?.release();
-    if (lane.runs.length > 0) this.#ready.push(lane);
-    else this.#lanes.delete(lane.key);
+    if (group.runs.length > 0) this.#ready.push(group);
+    else this.#groups.delete(group.key);
     this.#pump();
   }
 }
 
-function next(lane: Lane, now: number): DeliveredMessage | null {
+function next(group: PooledGroup, now: number): DeliveredMessage | null {
   for (;;) {
-    const run = lane.runs[0];
+    const run = group.runs[0];
     if (run === undefined) return null;
     const message = run.take(now);
     if (run.left === 0) {
       // If messages were dropped, this call returns their credit.
       run.take(now);
-      lane.runs.shift();
+      group.runs.shift();
     }
     if (message === null) continue;
-    lane.run = run;
+    group.run = run;
     return message;
   }
 }
@@ -416,19 +417,20 @@ export function isPromise(result: unknown): result is Promise<void> {
 }
 
 /**
- * Spreads the starts of handlers over turns of the event loop: one, two, four, and so on. A handler
+ * Starts handlers in waves, one for each turn of the event loop: 1, 2, 4, and so on. A handler
  * may await something and then block. If all started at once, they would block back to back, and
  * the consumer could not send anything in between.
  */
 class StartRamp {
   readonly #clock: ClientClock;
   readonly #onMore: () => void;
-  /** How many handlers may start now, and how many the last step allowed. */
+  /** How many handlers may start now. */
   #allowed = 1;
-  #step = 1;
+  /** How many handlers the last wave allowed. */
+  #waveSize = 1;
   #planned = false;
-  /** Steps with a pause that are left. A handler that ends without a stall ends them. */
-  #carefulSteps = 0;
+  /** How many more waves follow a pause. A handler that ends without a stall resets it to 0. */
+  #carefulWaves = 0;
   /** True if a handler has ended in the current stall. */
   #blocked = false;
 
@@ -438,7 +440,7 @@ class StartRamp {
     this.#onMore = onMore;
   }
 
-  /** True if a handler may start now. Otherwise it plans the next step. */
+  /** True if a handler may start now. Otherwise it plans the next wave. */
   take(): boolean {
     if (this.#allowed > 0) {
       this.#allowed--;
@@ -448,12 +450,12 @@ class StartRamp {
     this.#planned = true;
     const next = (): void => {
       this.#planned = false;
-      this.#step = this.#carefulSteps > 0 ? 1 : this.#step * 2;
-      this.#carefulSteps = Math.max(0, this.#carefulSteps - 1);
-      this.#allowed = this.#step;
+      this.#waveSize = this.#carefulWaves > 0 ? 1 : this.#waveSize * 2;
+      this.#carefulWaves = Math.max(0, this.#carefulWaves - 1);
+      this.#allowed = this.#waveSize;
       this.#onMore();
     };
-    if (this.#carefulSteps > 0) this.#clock.schedule(CAREFUL_STEP_MILLISECONDS, next, 'pause');
+    if (this.#carefulWaves > 0) this.#clock.schedule(CAREFUL_WAVE_MILLISECONDS, next, 'pause');
     else this.#clock.soon(next);
     return false;
   }
@@ -463,19 +465,19 @@ class StartRamp {
     this.#blocked = inStall;
     if (inStall) return;
     this.#allowed ||= 1;
-    this.#carefulSteps = 0;
+    this.#carefulWaves = 0;
   }
 
   /** No handler waits for its start. */
   rest(): void {
-    this.#step = 1;
+    this.#waveSize = 1;
     this.#allowed = Math.min(this.#allowed, 1);
   }
 
   stalled(milliseconds: number): void {
-    if (this.#blocked && milliseconds >= LONG_STALL_MILLISECONDS) this.#carefulSteps = CAREFUL_STEPS;
+    if (this.#blocked && milliseconds >= LONG_STALL_MILLISECONDS) this.#carefulWaves = CAREFUL_WAVES;
     this.#blocked = false;
-    this.#step = 1;
+    this.#waveSize = 1;
     this.#allowed = 1;
   }
 }

@@ -8,9 +8,9 @@ const BEAT_MILLISECONDS = 100;
 const LATE_PART = 64;
 const LATE_MILLISECONDS_MIN = 50;
 const LATE_MILLISECONDS_MAX = 500;
-/** Each of the two steps after a stall takes this part of the stall, up to the limit. */
-const STEP_PART = 100;
-const STEP_MILLISECONDS_MAX = 50;
+/** Each of the two pauses after a stall takes this part of the stall, up to the limit. */
+const PAUSE_PART = 100;
+const PAUSE_MILLISECONDS_MAX = 50;
 
 /** The periodic work of a consumer. Times are monotonic milliseconds. */
 export interface PulseListener {
@@ -75,15 +75,15 @@ export class Pulse {
   #recover(): void {
     const clock = this.#clock;
     const stall = clock.now() - this.#dueAt;
-    const step = Math.min(STEP_MILLISECONDS_MAX, Math.ceil(stall / STEP_PART));
+    const pause = Math.min(PAUSE_MILLISECONDS_MAX, Math.ceil(stall / PAUSE_PART));
     const goOn = (): void => {
       this.#next();
       this.#listener?.recovered(clock.now());
     };
     const catchUp = (): void => {
-      this.#cancel = clock.schedule(step, goOn, 'pause');
+      this.#cancel = clock.schedule(pause, goOn, 'pause');
       this.#listener?.stalled(clock.now(), stall);
     };
-    this.#cancel = clock.schedule(step, catchUp, 'pause');
+    this.#cancel = clock.schedule(pause, catchUp, 'pause');
   }
 }

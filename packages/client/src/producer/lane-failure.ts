@@ -149,7 +149,7 @@ function failSegment(segment: Segment, error: SeriatimError): void {
   segment.answered = true;
   const { call, count } = segment;
   let index = segment.head;
-  for (let step = 0; step < count; step++) {
+  for (let i = 0; i < count; i++) {
     const next = call.next(index);
     call.failed(index, error);
     index = next;

@@ -210,7 +210,7 @@ export class Lane {
     }
     const { call, head } = segment;
     let last = head;
-    for (let step = 1; step < count; step++) last = call.next(last);
+    for (let i = 1; i < count; i++) last = call.next(last);
     segment.head = call.next(last);
     segment.count -= count;
     return { call, head, last, count, answered: false, behind: null };

@@ -67,8 +67,8 @@ export class RequestFormer {
       // Each round begins with another partition, so that no partition is always last.
       const queues = [...topic.queues.values()];
       const first = this.#turn++ % Math.max(1, queues.length);
-      for (let step = 0; step < queues.length; step++) {
-        const queue = queues[(first + step) % queues.length] as LaneQueue;
+      for (let i = 0; i < queues.length; i++) {
+        const queue = queues[(first + i) % queues.length] as LaneQueue;
         let request = this.#form(topic, queue, queues);
         for (; request !== null; request = this.#form(topic, queue, queues)) yield request;
       }

@@ -164,7 +164,7 @@ function store(run: Run, response: OrderedProduceResponse, first: number): void 
       continue;
     }
     let index = head;
-    for (let step = 0; step < count; step++, row++) {
+    for (let i = 0; i < count; i++, row++) {
       const offset = response.offsets[row] as number;
       call.stored(index, partition, offset, response.sequences[row] as number, duplicate);
       index = call.next(index);

@@ -13,7 +13,7 @@ export interface BackoffConfig {
 export const DEFAULT_BACKOFF: BackoffConfig = { firstMilliseconds: 20, maxMilliseconds: 200 };
 
 /**
- * Pauses that double after each failure. Each pause is a random time between half of its step and
+ * Pauses that double after each failure. Each pause is a random time between half of its limit and
  * all of it, so that clients do not retry at the same time.
  */
 export class Backoff {
@@ -45,7 +45,7 @@ export class Backoff {
   /** Gives a pause without making the next one longer. */
   pause(): number {
     const { firstMilliseconds, maxMilliseconds } = this.#config;
-    const step = Math.min(maxMilliseconds, firstMilliseconds * 2 ** Math.min(this.#failures, 30));
-    return step * (0.5 + this.#clock.random() / 2);
+    const limit = Math.min(maxMilliseconds, firstMilliseconds * 2 ** Math.min(this.#failures, 30));
+    return limit * (0.5 + this.#clock.random() / 2);
   }
 }

@@ -10,8 +10,8 @@ import type { FileSystem } from '../files/ports.ts';
 import { readSmallFile, writeSmallFile } from '../files/small-file.ts';
 import type { Identity, IdentityKeeper } from './identity.ts';
 
-/** Name of the file that holds a {@link Step} until it is complete. */
-const STEP_FILE = 'moves';
+/** Name of the file that holds a {@link RenamePlan} until it is complete. */
+const PLAN_FILE = 'moves';
 
 /** A directory and its new path, both relative to the data directory. `to` must not exist. */
 export interface Rename {
@@ -20,7 +20,7 @@ export interface Rename {
 }
 
 /** The names of these fields are stored. */
-interface Step {
+interface RenamePlan {
   readonly moves: readonly Rename[];
   readonly change: Partial<Identity>;
 }
@@ -33,24 +33,24 @@ export async function renameTogether(
   renames: readonly Rename[],
   change: Partial<Identity>,
 ): Promise<void> {
-  const step: Step = { moves: renames, change };
-  await writeSmallFile(files, join(directory, STEP_FILE), JSON.stringify(step));
+  const plan: RenamePlan = { moves: renames, change };
+  await writeSmallFile(files, join(directory, PLAN_FILE), JSON.stringify(plan));
   await completeRenames(files, directory, keeper);
 }
 
-/** Completes a step that a crash interrupted, if any. `keeper` is null if the identity is lost. */
+/** Completes a plan that a crash interrupted, if any. `keeper` is null if the identity is lost. */
 export async function completeRenames(
   files: FileSystem,
   directory: string,
   keeper: IdentityKeeper | null,
 ): Promise<void> {
-  const path = join(directory, STEP_FILE);
+  const path = join(directory, PLAN_FILE);
   const read = await readSmallFile(files, path);
   if (read.type === 'missing') return;
   if (read.type === 'found') {
-    const step = JSON.parse(read.text) as Step;
-    for (const { from, to } of step.moves) await rename(files, join(directory, from), join(directory, to));
-    await keeper?.update(step.change);
+    const plan = JSON.parse(read.text) as RenamePlan;
+    for (const { from, to } of plan.moves) await rename(files, join(directory, from), join(directory, to));
+    await keeper?.update(plan.change);
   }
   // A damaged list can't be used. The start that follows checks which data is where.
   await unlinkIfThere(files, path);

@@ -1,7 +1,7 @@
 /**
  * The group index of a closed segment: the positions of each group's entries, in an order that can
  * be searched. Building it takes tens of milliseconds for a full segment, so it is done in small
- * steps between which other events run.
+ * slices between which other events run.
  */
 
 import { crc32 } from '@seriatim/bytes';
@@ -9,10 +9,10 @@ import { crc32 } from '@seriatim/bytes';
 /** Lets the event loop run the events that are ready, then resolves. */
 export type Pause = () => Promise<void>;
 
-/** Postings that one step handles: about a millisecond's work on a slow machine. */
-export const STEP_POSTINGS = 16_384;
-/** Bytes that one step adds to a checksum. */
-const STEP_BYTES = 1024 * 1024;
+/** Postings that one slice handles: about a millisecond's work on a slow machine. */
+export const SLICE_POSTINGS = 16_384;
+/** Bytes that one slice adds to a checksum. */
+const SLICE_BYTES = 1024 * 1024;
 const DIGITS = 2 ** 16;
 
 /** Pairs of group and position, in the order of the entries. */
@@ -26,14 +26,14 @@ export async function encodeGroups(postings: Postings, pause: Pause): Promise<Ui
   const sorted = await sortByGroup(postings, pause);
   const count = sorted.length / 2;
   let distinct = 0;
-  await inSteps(count, pause, (from, to) => {
+  await inSlices(count, pause, (from, to) => {
     for (let i = from; i < to; i++) if (i === 0 || sorted[i * 2] !== sorted[i * 2 - 2]) distinct++;
   });
   const view = new DataView(new ArrayBuffer(4 + distinct * 8 + count * 4));
   const positionsFrom = 4 + distinct * 8;
   view.setUint32(0, distinct, true);
   let head = 0;
-  await inSteps(count, pause, (from, to) => {
+  await inSlices(count, pause, (from, to) => {
     for (let i = from; i < to; i++) {
       const group = sorted[i * 2] as number;
       view.setUint32(positionsFrom + i * 4, sorted[i * 2 + 1] as number, true);
@@ -47,10 +47,10 @@ export async function encodeGroups(postings: Postings, pause: Pause): Promise<Ui
 }
 
 /** CRC-32 of many bytes. */
-export async function checksumInSteps(bytes: Uint8Array, pause: Pause): Promise<number> {
+export async function checksumInSlices(bytes: Uint8Array, pause: Pause): Promise<number> {
   let checksum = 0;
-  for (let from = 0; from < bytes.length; from += STEP_BYTES) {
-    checksum = crc32(bytes.subarray(from, from + STEP_BYTES), checksum);
+  for (let from = 0; from < bytes.length; from += SLICE_BYTES) {
+    checksum = crc32(bytes.subarray(from, from + SLICE_BYTES), checksum);
     await pause();
   }
   return checksum;
@@ -83,7 +83,7 @@ async function sortByGroup(postings: Postings, pause: Pause): Promise<Postings> 
   const count = postings.length / 2;
   const lower = new Uint32Array(DIGITS);
   const upper = new Uint32Array(DIGITS);
-  await inSteps(count, pause, (from, to) => {
+  await inSlices(count, pause, (from, to) => {
     for (let i = from; i < to; i++) {
       const group = postings[i * 2] as number;
       lower[group & 0xffff] = (lower[group & 0xffff] as number) + 1;
@@ -108,7 +108,7 @@ async function sortByDigit(
     next += count;
   }
   const sorted = new Uint32Array(postings.length);
-  await inSteps(postings.length / 2, pause, (from, to) => {
+  await inSlices(postings.length / 2, pause, (from, to) => {
     for (let i = from; i < to; i++) {
       const digit = ((postings[i * 2] as number) >>> shift) & 0xffff;
       const place = counts[digit] as number;
@@ -120,9 +120,13 @@ async function sortByDigit(
   return sorted;
 }
 
-async function inSteps(count: number, pause: Pause, step: (from: number, to: number) => void): Promise<void> {
-  for (let from = 0; from < count; from += STEP_POSTINGS) {
-    step(from, Math.min(count, from + STEP_POSTINGS));
+async function inSlices(
+  count: number,
+  pause: Pause,
+  work: (from: number, to: number) => void,
+): Promise<void> {
+  for (let from = 0; from < count; from += SLICE_POSTINGS) {
+    work(from, Math.min(count, from + SLICE_POSTINGS));
     await pause();
   }
 }

@@ -125,7 +125,7 @@ export class IncomingRecords {
   async discard(): Promise<void> {
     const segments = this.#segments;
     this.#segments = null;
-    // Remove the mark first, so that a partly removed directory never counts as complete.
+    // Remove `whole` first, so that a partly removed directory never counts as complete.
     await this.#serial.run(() => unmark(this.#options.files, this.#options.directory));
     await segments?.remove();
   }
@@ -225,7 +225,7 @@ export async function currentDirectory(
 
 /**
  * Chooses from `names` the directory of a transfer that a stop interrupted: its image is beyond
- * `image`. Removes its mark, or a later image of the replica itself would make it current.
+ * `image`. Removes `whole`, or a later image of the replica itself would make it current.
  */
 export async function interruptedDirectory(
   files: FileSystem,

@@ -2,7 +2,7 @@ import type { Clock } from '@seriatim/multiraft';
 import type { StorageConfig } from '../runtime/config.ts';
 
 /** One thing to be read: a segment with its index, or an image. */
-export interface ScrubStep {
+export interface ScrubItem {
   /**
    * Reads all of it, and has it restored if it is damaged. Calls `pace` after each piece with the
    * number of bytes read.
@@ -16,17 +16,17 @@ export interface ScrubOptions {
   readonly random: () => number;
   readonly config: StorageConfig;
   /** Everything there is to be read now. */
-  readonly steps: () => ScrubStep[];
+  readonly items: () => ScrubItem[];
   readonly onFault: (error: Error) => void;
 }
 
 /**
  * Slowly reads files that are complete, to find damage while another replica still has a good copy.
- * Between two steps only a timer runs.
+ * Between two items only a timer runs.
  */
 export class Scrub {
   readonly #options: ScrubOptions;
-  #left: ScrubStep[] = [];
+  #left: ScrubItem[] = [];
   #pauseMilliseconds = 0;
   #cancelTimer: () => void = () => {};
   #running: Promise<void> = Promise.resolve();
@@ -37,7 +37,7 @@ export class Scrub {
     this.#options = options;
   }
 
-  /** Begins; the first step comes after a pause. */
+  /** Begins; the first item comes after a pause. */
   start(): void {
     this.#plan();
   }
@@ -51,21 +51,21 @@ export class Scrub {
   }
 
   /**
-   * Plans the next step. Each interval has its steps in random order, so that a node that often
+   * Plans the next item. Each interval has its items in random order, so that a node that often
    * restarts still reaches all of them.
    */
   #plan(): void {
-    const { config, steps, random } = this.#options;
+    const { config, items, random } = this.#options;
     if (this.#left.length === 0) {
-      this.#left = steps()
-        .map((step) => ({ step, at: random() }))
+      this.#left = items()
+        .map((item) => ({ item, at: random() }))
         .sort((a, b) => a.at - b.at)
-        .map(({ step }) => step);
+        .map(({ item }) => item);
       this.#pauseMilliseconds = config.scrubIntervalMilliseconds / Math.max(1, this.#left.length);
     }
     this.#cancelTimer = this.#options.clock.after(this.#pauseMilliseconds, () => {
-      const step = this.#left.pop();
-      this.#running = (step?.run((bytes) => this.#pace(bytes)) ?? Promise.resolve()).then(
+      const item = this.#left.pop();
+      this.#running = (item?.run((bytes) => this.#pace(bytes)) ?? Promise.resolve()).then(
         () => {
           if (!this.#closed) this.#plan();
         },

@@ -1,7 +1,7 @@
 import { ByteReader, ByteWriter, crc32, DecodeError } from '@seriatim/bytes';
 import type { ShardId } from '@seriatim/multiraft';
 import type { Index, Term } from '@seriatim/raft';
-import { checksumInSteps, encodeGroups, type Pause, searchGroups } from './group-index.ts';
+import { checksumInSlices, encodeGroups, type Pause, searchGroups } from './group-index.ts';
 import { SEGMENT_HEAD_BYTES, type SegmentHead, type SegmentRecord } from './segment-format.ts';
 
 const INDEX_MAGIC = 0x58444e49; // "INDX"
@@ -9,12 +9,12 @@ const INDEX_VERSION = 1;
 const POSTINGS_MIN = 256;
 
 /** A position where reading can begin, and what is known about the entries before it. */
-interface Mark {
+interface SeekPoint {
   readonly index: number;
   readonly position: number;
-  /** Offset of the next record, -1 when none is known yet. */
+  /** The offset of the next record, or -1 if none is known yet. */
   readonly offset: number;
-  /** Highest time stamp before it in the segment, -1: none. */
+  /** The highest time stamp before this position in the segment, or -1 if there is none. */
   readonly timestamp: number;
 }
 
@@ -27,17 +27,17 @@ interface Mark {
 export class SegmentIndex {
   readonly head: SegmentHead;
   readonly #stride: number;
-  readonly #marks: Mark[] = [];
+  readonly #seekPoints: SeekPoint[] = [];
   #postings = new Uint32Array(POSTINGS_MIN);
   #postingCount = 0;
-  /** Last index, first - 1 when empty. */
+  /** The index of the last entry. In an empty segment, it is the first index minus 1. */
   last: Index;
   lastTerm: Term;
   /** Length of the segment in bytes, its head included. */
   bytes: number = SEGMENT_HEAD_BYTES;
-  /** First offset in it, -1: none. */
+  /** The offset of its first record, or -1 if it has no records. */
   firstOffset = -1;
-  /** Offset after its last record, -1: none. */
+  /** The offset after its last record, or -1 if it has no records. */
   endOffset = -1;
   firstTimestamp = -1;
   /** Highest time stamp in it. */
@@ -75,10 +75,10 @@ export class SegmentIndex {
 
   /** Takes the next record, which ends at `end`. */
   add(record: SegmentRecord, end: number): void {
-    const before = this.#marks[this.#marks.length - 1];
+    const before = this.#seekPoints[this.#seekPoints.length - 1];
     if (before === undefined || this.bytes - before.position >= this.#stride) {
       const { endOffset: offset, lastTimestamp: timestamp, bytes: position } = this;
-      this.#marks.push({ index: record.entry.index, position, offset, timestamp });
+      this.#seekPoints.push({ index: record.entry.index, position, offset, timestamp });
     }
     const { description } = record;
     if (description !== null) {
@@ -97,26 +97,26 @@ export class SegmentIndex {
 
   /** Position of an entry at or before `index`. */
   positionOfIndex(index: Index): number {
-    return positionOf(this.#last((mark) => mark.index <= index));
+    return positionOf(this.#last((point) => point.index <= index));
   }
 
   /** Reading from this position finds the record with `offset`. */
   positionOfOffset(offset: number): number {
-    return positionOf(this.#last((mark) => mark.offset <= offset));
+    return positionOf(this.#last((point) => point.offset <= offset));
   }
 
   /** Reading from this position finds the first record at or after `timestamp`. */
   positionOfTime(timestamp: number): number {
-    return positionOf(this.#last((mark) => mark.timestamp < timestamp));
+    return positionOf(this.#last((point) => point.timestamp < timestamp));
   }
 
   /**
-   * Returns an offset below which every record of the segment is older than `timestamp`; -1: there
-   * is none. Up to one stride of older records may follow.
+   * Returns an offset below which every record of the segment is older than `timestamp`, or -1 if
+   * there is none. Up to one stride of older records may follow.
    */
   endOfOlder(timestamp: number): number {
     if (this.lastTimestamp < timestamp) return this.endOffset;
-    return this.#last((mark) => mark.timestamp < timestamp)?.offset ?? -1;
+    return this.#last((point) => point.timestamp < timestamp)?.offset ?? -1;
   }
 
   /** Positions of the entries with records of a group, rising. */
@@ -129,13 +129,13 @@ export class SegmentIndex {
   }
 
   /**
-   * Encodes the index file of a closed segment, in parts: bounds and marks, then the group index.
+   * Encodes the index file of a closed segment, in parts: bounds, seek points and group index.
    * It works in small steps and lets other events run in between. No record may be added meanwhile.
    */
   async encode(pause: Pause): Promise<readonly Uint8Array[]> {
     const groups = await encodeGroups(this.#postings.subarray(0, this.#postingCount * 2), pause);
-    const groupsChecksum = await checksumInSteps(groups, pause);
-    const writer = new ByteWriter(256 + this.#marks.length * 32);
+    const groupsChecksum = await checksumInSlices(groups, pause);
+    const writer = new ByteWriter(256 + this.#seekPoints.length * 32);
     writer
       .u32(INDEX_MAGIC)
       .u32(INDEX_VERSION)
@@ -143,8 +143,8 @@ export class SegmentIndex {
       .f64(this.head.first)
       .f64(this.head.previousTerm);
     writer.f64(this.last).f64(this.lastTerm).f64(this.bytes).f64(this.firstOffset).f64(this.endOffset);
-    writer.f64(this.firstTimestamp).f64(this.lastTimestamp).u32(this.#marks.length).u32(groups.length);
-    for (const { index, position, offset, timestamp } of this.#marks) {
+    writer.f64(this.firstTimestamp).f64(this.lastTimestamp).u32(this.#seekPoints.length).u32(groups.length);
+    for (const { index, position, offset, timestamp } of this.#seekPoints) {
       writer.f64(index).f64(position).f64(offset).f64(timestamp);
     }
     writer.u32(crc32(writer.view()));
@@ -168,20 +168,20 @@ export class SegmentIndex {
     this.#postingCount = 0;
   }
 
-  #last(holds: (mark: Mark) => boolean): Mark | undefined {
+  #last(holds: (point: SeekPoint) => boolean): SeekPoint | undefined {
     let low = 0;
-    let high = this.#marks.length;
+    let high = this.#seekPoints.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (holds(this.#marks[middle] as Mark)) low = middle + 1;
+      if (holds(this.#seekPoints[middle] as SeekPoint)) low = middle + 1;
       else high = middle;
     }
-    return this.#marks[low - 1];
+    return this.#seekPoints[low - 1];
   }
 
   /**
-   * Reads bounds and marks of an index file (not its groups); null when it is damaged or not this
-   * version's.
+   * Reads the bounds and seek points of an index file, but not its groups. Returns null if the
+   * file is damaged or has another version.
    */
   static decode(bytes: Uint8Array, shard: ShardId, strideBytes: number): SegmentIndex | null {
     try {
@@ -197,18 +197,18 @@ export class SegmentIndex {
       index.endOffset = reader.f64();
       index.firstTimestamp = reader.f64();
       index.lastTimestamp = reader.f64();
-      const marks = reader.u32();
+      const pointCount = reader.u32();
       reader.advance(4);
-      const checked = reader.position + marks * 32;
+      const checked = reader.position + pointCount * 32;
       if (new ByteReader(bytes.subarray(checked)).u32() !== crc32(bytes.subarray(0, checked))) return null;
-      for (let i = 0; i < marks; i++) {
-        const mark = {
+      for (let i = 0; i < pointCount; i++) {
+        const point = {
           index: reader.f64(),
           position: reader.f64(),
           offset: reader.f64(),
           timestamp: reader.f64(),
         };
-        index.#marks.push(mark);
+        index.#seekPoints.push(point);
       }
       return index;
     } catch (error) {
@@ -218,9 +218,9 @@ export class SegmentIndex {
   }
 }
 
-const positionOf = (mark: Mark | undefined): number => mark?.position ?? SEGMENT_HEAD_BYTES;
+const positionOf = (point: SeekPoint | undefined): number => point?.position ?? SEGMENT_HEAD_BYTES;
 
-/** Length of the bounds, which {@link SegmentIndex.encode} writes before the marks. */
+/** Length of the bounds, which {@link SegmentIndex.encode} writes before the seek points. */
 const BOUNDS_BYTES = 4 * 3 + 8 * 9 + 4 * 2;
 
 /**
@@ -231,9 +231,9 @@ export function groupPositionsIn(file: Uint8Array, head: SegmentHead, group: num
   if (file.length < BOUNDS_BYTES) return null;
   const view = new DataView(file.buffer, file.byteOffset, file.byteLength);
   if (view.getUint32(8, true) !== head.shard || view.getFloat64(12, true) !== head.first) return null;
-  const marks = view.getUint32(BOUNDS_BYTES - 8, true);
+  const pointCount = view.getUint32(BOUNDS_BYTES - 8, true);
   const length = view.getUint32(BOUNDS_BYTES - 4, true);
-  const from = BOUNDS_BYTES + marks * 32 + 4;
+  const from = BOUNDS_BYTES + pointCount * 32 + 4;
   const groups = file.subarray(from, from + length);
   if (groups.length < length || file.length < from + length + 4) return null;
   if (view.getUint32(from + length, true) !== crc32(groups)) return null;

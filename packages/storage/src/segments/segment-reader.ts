@@ -69,7 +69,7 @@ export interface SegmentReader {
    * Removes closed segments that lie completely below `index`. Segments that the shard's image does
    * not cover are removed after the next image, which is then due. May be called again with the
    * same or a lower index. If the entry at `index` is still to be appended, it begins a new
-   * segment. The newest segment stays, unless the disk is below its lower floor.
+   * segment. The newest segment stays, unless the disk is below its lower limit.
    */
   removeBefore(shard: ShardId, index: Index): void;
   /**

@@ -264,7 +264,7 @@ describe('records of an interrupted transfer', () => {
     expect(await store.receiveImage(SHARD, OTHER, meta(91)).lastRecord()).toBeNull();
   });
 
-  test('lose the mark that a crash just before their image left', async () => {
+  test('lose the file `whole` that a crash just before their image left', async () => {
     const { root } = await interrupted((records) => writeFileSync(join(records, 'whole'), ''));
     expect(readdirSync(join(root, `${SHARD}.91`))).not.toContain('whole');
   });

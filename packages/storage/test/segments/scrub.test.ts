@@ -23,7 +23,7 @@ describe('the scrub', () => {
   test('comes to everything once an interval, reads no faster than it may, and waits in between', async () => {
     const clock = new ManualClock(REAL_TURNS);
     const read: string[] = [];
-    const step = (name: string) => ({
+    const item = (name: string) => ({
       run: async (pace: (bytes: number) => Promise<void>) => {
         read.push(`${name} begins`);
         await pace(scrubBytesPerSecondMax);
@@ -34,7 +34,7 @@ describe('the scrub', () => {
       clock,
       random: () => 0,
       config: defaultStorageConfig,
-      steps: () => [step('b'), step('a')],
+      items: () => [item('b'), item('a')],
       onFault: (error) => {
         throw error;
       },

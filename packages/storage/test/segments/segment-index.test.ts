@@ -1,7 +1,7 @@
 import type { EntryDescription } from '@seriatim/multiraft';
 import type { Index, Term } from '@seriatim/raft';
 import { describe, expect, it } from 'vitest';
-import { STEP_POSTINGS } from '../../src/segments/group-index.ts';
+import { SLICE_POSTINGS } from '../../src/segments/group-index.ts';
 import { groupPositionsIn, SegmentIndex } from '../../src/segments/segment-index.ts';
 import { entry, SHARD } from '../support/fixture.ts';
 
@@ -52,7 +52,7 @@ describe('the group index of a closed segment', () => {
   });
 
   it('is built in steps of a bounded size, with a pause behind each', async () => {
-    const rows = STEP_POSTINGS * 3 + 1;
+    const rows = SLICE_POSTINGS * 3 + 1;
     const index = indexOf(Array.from({ length: rows }, (_, number) => [number * 99_991]));
     let pauses = 0;
     await fileOf(index, async () => {

@@ -15,7 +15,7 @@ import { SimulatedProcess } from '../simulation/simulated-process.ts';
 import { addressOf, type ReachedNode } from './node-addresses.ts';
 
 const WAY = [0.2, 3] as const;
-const STEP = 0.001;
+const DELAY_MIN = 0.001;
 
 /** How often something happens to a call, each from 0 to 1. */
 export interface Cuts {
@@ -41,9 +41,9 @@ export function clientClock(process: SimulatedProcess, random: Random): ClientCl
   return {
     now: () => process.clock.now(),
     random: () => random.next(),
-    // A process's time is finer than the world's: a step that the world does not notice would be
+    // A process's time is finer than the world's: a delay that the world does not notice would be
     // one in circles.
-    schedule: (milliseconds, task) => process.clock.after(milliseconds + STEP, task),
+    schedule: (milliseconds, task) => process.clock.after(milliseconds + DELAY_MIN, task),
     soon: (task) => process.clock.soon(task),
   };
 }

@@ -21,12 +21,12 @@ export async function readMessages(replica: OpenPartition, from: number): Promis
   if (range.runLengths.length === 0) throw new Error(`offset ${from} can't be read`);
   const body = new ByteReader(Buffer.concat(range.body));
   return range.runLengths.flatMap((length, run) =>
-    Array.from({ length }, (_, step) => {
+    Array.from({ length }, (_, inRun) => {
       if (body.u8() !== MESSAGE_TAG) throw new Error(`no message before byte ${body.position}`);
       const bytes = Buffer.from(body.delimited());
       const { group, value, headers } = decodeMessage(bytes, 0, bytes.length);
-      const offset = (range.runOffsets[run] ?? 0) + step;
-      const sequence = (range.runSequences[run] ?? 0) + step;
+      const offset = (range.runOffsets[run] ?? 0) + inRun;
+      const sequence = (range.runSequences[run] ?? 0) + inRun;
       return { partition: replica.partition, offset, group, sequence, value: `${value}`, headers };
     }),
   );

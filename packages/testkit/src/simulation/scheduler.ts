@@ -126,7 +126,7 @@ export class Scheduler {
       let over = false;
       let planned = 0;
       let trip = 4;
-      const step = (): void => {
+      const turn = (): void => {
         planned -= 1;
         if (over) return;
         if (this.#frozen !== null) {
@@ -134,7 +134,7 @@ export class Scheduler {
           return;
         }
         try {
-          if (this.#stopped || !this.#step(until)) {
+          if (this.#stopped || !this.#runNext(until)) {
             over = true;
             resolve();
             return;
@@ -149,7 +149,7 @@ export class Scheduler {
       const plan = (): void => {
         // Many runs have only a few events.
         trip = Math.min(2 * trip, EVENTS_PER_TRIP);
-        for (planned = 0; planned < trip; planned += 1) setImmediate(step);
+        for (planned = 0; planned < trip; planned += 1) setImmediate(turn);
       };
       plan();
     });
@@ -176,7 +176,7 @@ export class Scheduler {
     return new Promise((resolve) => void this.after(milliseconds, 'world', null, resolve));
   }
 
-  #step(until: number): boolean {
+  #runNext(until: number): boolean {
     for (;;) {
       const event = this.#next(until);
       if (event === null) {

@@ -9,11 +9,11 @@ import {
   type Term,
 } from '@seriatim/raft';
 import { ReplicaMirror } from './replica-mirror.ts';
-import { entryChecksum, entryMark, writeIdOf } from './toy-state-machine.ts';
+import { entryChecksum, entryDigest, writeIdOf } from './toy-state-machine.ts';
 import { Violation } from './violation.ts';
 
 interface KnownEntry {
-  readonly mark: number;
+  readonly digest: number;
   readonly previousTerm: number | undefined;
 }
 
@@ -227,10 +227,10 @@ export class ShardObserver {
   /** The same index and term mean the same entry and the same log before it (paper 5.3). */
   #know(replica: ReplicaId, entry: Entry, previousTerm: number | undefined): void {
     const key = entry.index * TERMS_MAX + entry.term;
-    const mark = entryMark(entry);
+    const digest = entryDigest(entry);
     const known = this.#entries.get(key);
     if (known === undefined) {
-      this.#entries.set(key, { mark, previousTerm });
+      this.#entries.set(key, { digest, previousTerm });
       if (entry.type === 'configuration') {
         this.#configurations.push({ index: entry.index, configuration: decodeConfiguration(entry.data) });
       }
@@ -238,7 +238,7 @@ export class ShardObserver {
     }
     const otherPrevious =
       previousTerm !== undefined && known.previousTerm !== undefined && known.previousTerm !== previousTerm;
-    if (known.mark !== mark || otherPrevious) {
+    if (known.digest !== digest || otherPrevious) {
       this.#fail(
         'log matching',
         `replica ${replica} has another entry ${entry.index} of term ${entry.term}, or another one before it`,

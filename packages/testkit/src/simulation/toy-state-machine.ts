@@ -111,7 +111,7 @@ export function entryChecksum(entry: Entry): number {
 }
 
 /** Tells entries apart at a fraction of the cost: a command's filling follows from its id. */
-export function entryMark(entry: Entry): number {
+export function entryDigest(entry: Entry): number {
   return entry.type === 'command' ? writeIdOf(entry.data) * 16_384 + entry.data.length : entryChecksum(entry);
 }
 

@@ -1,4 +1,4 @@
-/** In the simulation, the upper floor is 2 MiB of free space, and the lower one 1 MiB. */
+/** In the simulation, the upper limit is 2 MiB of free space, and the lower one 1 MiB. */
 import type { OpenPartition } from '@seriatim/broker/internal';
 import { OrderedProducer, type SeriatimError } from '@seriatim/client';
 import type { NodeId } from '@seriatim/multiraft';
@@ -104,7 +104,7 @@ test('waiting messages yield to a majority of short replicas, but not to a node 
     await simulation.until('retention removes', () => replicaOn(three).lowWatermark > 0);
   }));
 
-test.each(['a shorter retention', 'a deletion'])('nodes below the lower floor start, and take %s', (cure) =>
+test.each(['a shorter retention', 'a deletion'])('nodes below the lower limit start, and take %s', (cure) =>
   simulate(async ({ leaveFree, restart, retain, send, statuses, simulation, world }) => {
     await send(100);
     for (const node of NODES) leaveFree(node, 900 * KIB);

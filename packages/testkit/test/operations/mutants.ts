@@ -353,7 +353,7 @@ export const mutants: readonly OperationMutant[] = [
     rule: ORDER_OR_FOUND,
     actions: 'send,idle,powerCut,getRoute',
     seed: 1,
-    edits: edit('broker/src/meta/image.ts', 'routes.sleepMarks = content.sleepMarks?.[topic.id];', ''),
+    edits: edit('broker/src/meta/image.ts', 'routes.sleepProgress = content.sleepMarks?.[topic.id];', ''),
   },
   {
     name: 'a group that has moved here sleeps without its earlier stays',

@@ -100,8 +100,8 @@ async function newerRoute(
   const newer = async (): Promise<GroupStay | null> => {
     const { id } = requireTopic(state, request.topic);
     // A search can find something new only after more groups have gone to sleep.
-    if (routeOf(state, id, request.group) === undefined && state.sleepMarks(id) === searched) return null;
-    searched = state.sleepMarks(id);
+    if (routeOf(state, id, request.group) === undefined && state.sleepProgress(id) === searched) return null;
+    searched = state.sleepProgress(id);
     const route = await presentStay(context, request);
     return route !== null && route.routeEpoch > after ? route : null;
   };

@@ -4,12 +4,12 @@ import { tooManyMoves } from '../../meta/commands/moves.ts';
 import { MOVES_LEVEL, type Operation } from '../../meta/model.ts';
 import type { MetaState } from '../../meta/state.ts';
 import type { ControlContext } from '../context.ts';
-import type { OperationSteps } from '../leader/operation-jobs.ts';
+import type { OperationJobs } from '../leader/operation-jobs.ts';
 import type { RouteAssigner } from '../route-assigner.ts';
-import { laterStep } from './later-stage.ts';
+import { laterStage } from './later-stage.ts';
 
 type Context = Pick<ControlContext, 'clock' | 'state' | 'submitChecked' | 'waits' | 'token'> & {
-  readonly steps: OperationSteps;
+  readonly jobs: OperationJobs;
   readonly assigner: Pick<RouteAssigner, 'wake'>;
 };
 
@@ -23,7 +23,7 @@ export class OperationAdmin {
 
   /** The newest first. */
   list(): readonly OperationInfo[] {
-    const { state, steps } = this.#context;
+    const { state, jobs } = this.#context;
     return state
       .operations()
       .map((operation) => ({
@@ -33,7 +33,7 @@ export class OperationAdmin {
         startedMs: operation.startedAt,
         endedMs: operation.endedAt,
         ...progressOf(operation),
-        waitsFor: operation.state === 'running' ? steps.hindrances(operation) : [],
+        waitsFor: operation.state === 'running' ? jobs.hindrances(operation) : [],
       }))
       .reverse();
   }
@@ -51,11 +51,11 @@ export class OperationAdmin {
     for (let left = groups; left.length > 0; ) {
       const isFirstRound = left === groups;
       const moving = this.#move(topic, left, to, deadline);
-      await (isFirstRound ? moving : laterStep(moving));
+      await (isFirstRound ? moving : laterStage(moving));
       // These may have gone to sleep before the move began, or after it.
       const asleep = left.filter((group) => placeOf(group) === undefined);
       moved += left.filter((group) => placeOf(group) === to).length;
-      await laterStep(assigner.wake(topic, asleep, deadline));
+      await laterStage(assigner.wake(topic, asleep, deadline));
       moved += asleep.filter((group) => placeOf(group) === to).length;
       left = asleep.filter((group) => (placeOf(group) ?? to) !== to);
     }
@@ -95,14 +95,14 @@ export class OperationAdmin {
     await waits.untilEveryNodeKnows('groups that are pinned', MOVES_LEVEL, deadline);
     await submitChecked({ type: 'pinGroup', topic, group, partition }, deadline);
     if (partition === null) return;
-    await laterStep(this.#context.assigner.wake(topic, [group], deadline));
+    await laterStage(this.#context.assigner.wake(topic, [group], deadline));
     const isWanted = (): boolean => {
       const record = state.topicById(topic);
       return record !== undefined && pinOf(record, group) === partition;
     };
     // An earlier move may still take it elsewhere. A later pin may take the place of this one.
     while (isWanted() && (routeOf(state, topic, group)?.partition ?? partition) !== partition) {
-      await laterStep(this.moveGroups(topic, [group], partition, deadline));
+      await laterStage(this.moveGroups(topic, [group], partition, deadline));
     }
   }
 }

@@ -19,7 +19,7 @@ import {
 } from '../../meta/model.ts';
 import type { ControlContext } from '../context.ts';
 import { isUnknownQuestion } from '../member/node-agent.ts';
-import { laterStep } from './later-stage.ts';
+import { laterStage } from './later-stage.ts';
 
 /** A node that needs longer to apply an entry counts as unfit for new replicas. */
 const FIT_ANSWER_MILLISECONDS = 500;
@@ -114,7 +114,7 @@ export class MetaAdmin {
       await submitChecked({ type: 'growTopic', name, partitions, ...placing }, deadline);
     }
     const altering = submitChecked({ type: 'alterTopic', name, settings }, deadline);
-    await (partitions === 0 ? altering : laterStep(altering));
+    await (partitions === 0 ? altering : laterStage(altering));
     const look = (): TopicView | undefined => {
       const topic = state.topic(name);
       if (topic === undefined) throw new RefusalError('UNKNOWN_TOPIC', `topic "${name}" was deleted`);

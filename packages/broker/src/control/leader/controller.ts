@@ -33,7 +33,7 @@ const SETTLED_MILLISECONDS = 1_000;
  */
 const PAUSE_MILLISECONDS_MIN = 20;
 /** Time that one question or command of a round may take. */
-const STEP_MILLISECONDS = 5_000;
+const CALL_MILLISECONDS = 5_000;
 
 /**
  * What the meta leader does on its own, besides driving operations. It records the cluster's id and
@@ -100,7 +100,7 @@ export class Controller {
       transfers.map(async ({ shard, replica, from, to }) => {
         if (!(await this.#unsteady.mayLead(to))) return;
         const question = { type: 'transfer', shard, to: replica } as const;
-        const { reason } = await ask(from, question, clock.now() + STEP_MILLISECONDS);
+        const { reason } = await ask(from, question, clock.now() + CALL_MILLISECONDS);
         onEvent(`leader of shard ${shard} from node ${from} to ${to}: ${reason}`);
       }),
     );
@@ -130,7 +130,7 @@ export class Controller {
 
   async #submit(command: MetaCommand): Promise<void> {
     const { clock, onEvent, submit } = this.#context;
-    const answer = await submit(command, clock.now() + STEP_MILLISECONDS);
+    const answer = await submit(command, clock.now() + CALL_MILLISECONDS);
     if (answer.type === 'refused') onEvent(`meta controller: ${command.type} was refused: ${answer.message}`);
   }
 }

@@ -3,13 +3,13 @@ import type { MetaCommand } from '../../meta/execute.ts';
 import { hasMembers, isSameSet, type Membership, wantedMembers } from '../../meta/membership.ts';
 import type { ControlContext } from '../context.ts';
 import { fillingNodes } from './filling.ts';
-import { chooseVoters, nextStep, type PlannedNode, type PlanStep } from './plan.ts';
+import { chooseVoters, nextChange, type PlannedChange, type PlannedNode } from './plan.ts';
 
 /** A node gets replicas after it has been up for this long. */
 const UP_MILLISECONDS = 2_000;
 /** A moving partition gives up a replica whose node has been down for this long. */
 const DOWN_MILLISECONDS = 60_000;
-const STEP_MILLISECONDS = 5_000;
+const CALL_MILLISECONDS = 5_000;
 
 /** Spreads replicas and meta voters over the active nodes, and removes the nodes that leave. */
 export class NodeBalancer {
@@ -29,15 +29,15 @@ export class NodeBalancer {
     context.state.onLeadershipChange(() => this.#seen.clear());
   }
 
-  /** Takes the next steps. Only the meta leader calls this. */
+  /** Makes the next changes. Only the meta leader calls this. */
   async round(): Promise<void> {
     const { clock, state, token } = this.#context;
     const { membership } = state;
     if (membership === null) return;
     const nodes = this.#nodes((id) => this.#health(id));
-    const step = this.#nextStep(nodes);
+    const change = this.#nextChange(nodes);
     const stamp = { token: token(), time: clock.wallTime() };
-    if (step !== undefined) await this.#submit({ ...step, ...stamp });
+    if (change !== undefined) await this.#submit({ ...change, ...stamp });
     this.#watchDisks();
     await this.#arrangeMeta(membership, nodes);
   }
@@ -51,7 +51,7 @@ export class NodeBalancer {
     const voters = this.#voters();
     return (
       state.replicaMoves().length === 0 &&
-      this.#nextStep(nodes) === undefined &&
+      this.#nextChange(nodes) === undefined &&
       this.#hasWantedMembers() &&
       isSameSet(voters, chooseVoters(nodes, voters, state.topics()))
     );
@@ -61,7 +61,7 @@ export class NodeBalancer {
   #watchDisks(): void {
     const { ask, clock, state } = this.#context;
     for (const node of new Set([...this.#full, ...state.replicaMoves().map(({ to }) => to)])) {
-      ask(node, { type: 'room' }, clock.now() + STEP_MILLISECONDS).then(
+      ask(node, { type: 'room' }, clock.now() + CALL_MILLISECONDS).then(
         ({ done }) => (done ? this.#full.delete(node) : this.#full.add(node)),
         () => this.#full.delete(node),
       );
@@ -78,22 +78,22 @@ export class NodeBalancer {
     const wanted = wantedMembers(state, META_SHARD);
     if (wanted === null || (empty === undefined && this.#hasWantedMembers())) return;
     const question = { type: 'converge', shard: META_SHARD, ...wanted } as const;
-    const { done } = await ask(node, question, clock.now() + STEP_MILLISECONDS);
+    const { done } = await ask(node, question, clock.now() + CALL_MILLISECONDS);
     if (done && empty !== undefined) await this.#submit({ type: 'forgetNode', version, node: empty.id });
   }
 
-  #nextStep(nodes: readonly PlannedNode[]): PlanStep | undefined {
+  #nextChange(nodes: readonly PlannedNode[]): PlannedChange | undefined {
     const { leaders, state } = this.#context;
     const key = JSON.stringify(nodes);
     if (key === this.#idleWith) return undefined;
-    const step = nextStep({
+    const change = nextChange({
       nodes,
       topics: state.topics(),
       moving: new Map(state.replicaMoves().map(({ shard, to }) => [shard, to])),
       isLed: (shard) => leaders.leader(shard) !== undefined,
     });
-    if (step === undefined) this.#idleWith = key;
-    return step;
+    if (change === undefined) this.#idleWith = key;
+    return change;
   }
 
   #hasWantedMembers(): boolean {
@@ -141,7 +141,7 @@ export class NodeBalancer {
 
   async #submit(command: MetaCommand): Promise<void> {
     const { clock, onEvent, submit } = this.#context;
-    await submit(command, clock.now() + STEP_MILLISECONDS);
+    await submit(command, clock.now() + CALL_MILLISECONDS);
     onEvent(`placement changes: ${JSON.stringify({ ...command, token: undefined, time: undefined })}`);
   }
 }

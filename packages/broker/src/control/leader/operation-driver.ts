@@ -4,25 +4,25 @@ import type { Operation } from '../../meta/model.ts';
 import { Waiters } from '../../runtime/deadline.ts';
 import type { ControlContext } from '../context.ts';
 
-/** Most steps of all operations that are under way. More wait until one is answered. */
-const STEPS_MAX = 64;
+/** Maximum number of jobs under way, in all operations together. Further jobs wait. */
+const JOBS_MAX = 64;
 /**
- * Pause before a step that failed is tried again; doubles with each failure up to the longest.
- * Another leader is asked at once.
+ * The pause before a failed job runs again. It doubles with each failure, up to the maximum. If
+ * the job has a new leader to ask, it runs at once.
  */
 const BACKOFF_MILLISECONDS = 50;
 const BACKOFF_MILLISECONDS_MAX = 2_000;
-/** Pause before a step that has more to do runs again. */
+/** Pause before a job that has more to do runs again. */
 const AGAIN_MILLISECONDS = 200;
-/** Time that a step may take. */
-const STEP_MILLISECONDS = 5_000;
+/** Time that a job may take. */
+const JOB_MILLISECONDS = 5_000;
 
 /** One of the things that an operation waits for. It may be repeated with the same effect. */
-export interface OperationStep {
-  /** What it is about: a shard's id, or a node's. No two steps of an operation share it. */
+export interface OperationJob {
+  /** The id of the shard or node that it is about. No two jobs of an operation share it. */
   readonly id: number;
   /**
-   * The node that the step would ask now; undefined if none is known. When this changes, the step
+   * The node that the job would ask now; undefined if none is known. When this changes, the job
    * runs again at once.
    */
   readonly asks: NodeId | undefined;
@@ -31,27 +31,27 @@ export interface OperationStep {
 }
 
 type Context = Pick<ControlContext, 'clock' | 'state' | 'leaders' | 'submit' | 'onEvent'> & {
-  readonly stepsOf: (operation: Operation) => readonly OperationStep[];
+  readonly jobsOf: (operation: Operation) => readonly OperationJob[];
 };
 
-/** The state of a step. */
+/** The state of a job. */
 interface Attempts {
   state: 'waiting' | 'underWay' | 'done';
   pause: number;
   notBefore: number;
-  /** Who was asked last. */
+  /** The node that the job asked last. */
   asked: NodeId | undefined;
 }
 
 /**
- * Drives operations forward on the node that leads meta. All steps of all operations run in
+ * Drives operations forward on the node that leads meta. All jobs of all operations run in
  * parallel, each until it is done. Then the operation ends. A new meta leader begins again with all
- * steps, since each may be repeated.
+ * jobs, since each may be repeated.
  */
 export class OperationDriver {
   readonly #context: Context;
   readonly #changes = new Waiters();
-  /** By the id of a running operation, then by the id of its step. */
+  /** By the id of a running operation, then by the id of its job. */
   readonly #attempts = new Map<number, Map<number, Attempts>>();
   #underWay = 0;
 
@@ -73,7 +73,7 @@ export class OperationDriver {
     }
   }
 
-  /** Begins all steps that are due. Returns when the next one will be. */
+  /** Begins all jobs that are due. Returns when the next one will be. */
   #look(): number {
     const running = this.#context.state.operations().filter(({ state }) => state === 'running');
     const ids = new Set(running.map(({ id }) => id));
@@ -84,26 +84,26 @@ export class OperationDriver {
   #drive(operation: Operation): number {
     const attempts = this.#attempts.get(operation.id) ?? new Map<number, Attempts>();
     this.#attempts.set(operation.id, attempts);
-    const steps = this.#context.stepsOf(operation);
-    const isOver = steps.every(({ id }) => attempts.get(id)?.state === 'done');
+    const jobs = this.#context.jobsOf(operation);
+    const isOver = jobs.every(({ id }) => attempts.get(id)?.state === 'done');
     let next = Number.POSITIVE_INFINITY;
-    for (const step of isOver ? [this.#endOf(operation)] : steps) {
-      const attempt = attempts.get(step.id) ?? {
+    for (const job of isOver ? [this.#endOf(operation)] : jobs) {
+      const attempt = attempts.get(job.id) ?? {
         state: 'waiting',
         pause: BACKOFF_MILLISECONDS,
         notBefore: 0,
         asked: undefined,
       };
-      attempts.set(step.id, attempt);
+      attempts.set(job.id, attempt);
       if (attempt.state !== 'waiting') continue;
-      const isOther = step.asks !== undefined && step.asks !== attempt.asked;
+      const isOther = job.asks !== undefined && job.asks !== attempt.asked;
       if (!isOther && attempt.notBefore > this.#context.clock.now()) next = Math.min(next, attempt.notBefore);
-      else if (this.#underWay < STEPS_MAX) void this.#attempt(operation, step, attempt);
+      else if (this.#underWay < JOBS_MAX) void this.#attempt(operation, job, attempt);
     }
     return next;
   }
 
-  #endOf({ id: operation }: Operation): OperationStep {
+  #endOf({ id: operation }: Operation): OperationJob {
     const { clock, submit } = this.#context;
     const run = async (deadline: number): Promise<true> => {
       await submit({ type: 'endOperation', operation, time: clock.wallTime() }, deadline);
@@ -113,16 +113,16 @@ export class OperationDriver {
   }
 
   /**
-   * Runs a step once. Any error may be temporary and must not end the node, so the step is tried
+   * Runs a job once. Any error may be temporary and must not end the node, so the job is tried
    * again after a pause.
    */
-  async #attempt({ kind }: Operation, step: OperationStep, attempt: Attempts): Promise<void> {
+  async #attempt({ kind }: Operation, job: OperationJob, attempt: Attempts): Promise<void> {
     const { clock, onEvent } = this.#context;
     attempt.state = 'underWay';
-    attempt.asked = step.asks;
+    attempt.asked = job.asks;
     this.#underWay += 1;
     try {
-      const isDone = await step.run(clock.now() + STEP_MILLISECONDS);
+      const isDone = await job.run(clock.now() + JOB_MILLISECONDS);
       attempt.state = isDone ? 'done' : 'waiting';
       attempt.notBefore = clock.now() + AGAIN_MILLISECONDS;
     } catch (error) {
@@ -131,7 +131,7 @@ export class OperationDriver {
       attempt.pause = Math.min(attempt.pause * 2, BACKOFF_MILLISECONDS_MAX);
       const isRefusal = error instanceof RefusalError;
       const reason = isRefusal ? `${error.code} ${error.message}` : String(error);
-      if (!isRefusal || error.code !== 'NO_LEADER') onEvent(`${kind}: step ${step.id}: ${reason}`);
+      if (!isRefusal || error.code !== 'NO_LEADER') onEvent(`${kind}: step ${job.id}: ${reason}`);
     }
     this.#underWay -= 1;
     this.#changes.wake();

@@ -1,6 +1,6 @@
 /**
  * What each kind of operation waits for. To add a kind, write its record in model.ts, a command
- * that begins it, its steps here, and in `endOperation` what changes at its end.
+ * that begins it, its jobs here, and in `endOperation` what changes at its end.
  */
 
 import { META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
@@ -18,7 +18,7 @@ import {
 } from '../../meta/model.ts';
 import type { ControlContext } from '../context.ts';
 import type { AgentQuestion } from '../member/node-agent.ts';
-import type { OperationStep } from './operation-driver.ts';
+import type { OperationJob } from './operation-driver.ts';
 
 type Context = Pick<
   ControlContext,
@@ -34,16 +34,16 @@ const MOVED_AT_ONCE = 50;
 /** The beginning of a partition. A `drop` ignores its start and names this one. */
 const BEGINNING: StartPosition = { kind: SUBSCRIPTION_START_EARLIEST, offset: 0, time: 0 };
 
-/** Steps of operations; an operation ends when all of its steps are done. */
-export class OperationSteps {
+/** Lists the jobs of operations. An operation ends when all of its jobs are done. */
+export class OperationJobs {
   readonly #context: Context;
 
   constructor(context: Context) {
     this.#context = context;
   }
 
-  /** All steps of a running operation. */
-  of(operation: Operation): readonly OperationStep[] {
+  /** All jobs of a running operation. */
+  of(operation: Operation): readonly OperationJob[] {
     const { leaders } = this.#context;
     switch (operation.kind) {
       case 'createTopic':
@@ -87,9 +87,9 @@ export class OperationSteps {
 
   /** Says what keeps a running operation from going on, a sentence each. */
   hindrances(operation: Operation): readonly string[] {
-    const asked: Pick<OperationStep, 'id' | 'asks'>[] = [...this.of(operation)];
+    const asked: Pick<OperationJob, 'id' | 'asks'>[] = [...this.of(operation)];
     if (operation.kind === 'moveGroups') {
-      // The step of a move also asks the partitions that the groups leave.
+      // The job of a move also asks the partitions that the groups leave.
       for (const shard of this.#routesOf(operation.topic, operation.groups).keys())
         if (shard !== undefined) asked.push({ id: shard, asks: this.#context.leaders.leader(shard)?.node });
     }
@@ -110,14 +110,14 @@ export class OperationSteps {
     return `partition ${owner.partition.partition} of topic "${owner.topic.name}"`;
   }
 
-  #ofShard(shard: ShardId, run: OperationStep['run']): OperationStep {
+  #ofShard(shard: ShardId, run: OperationJob['run']): OperationJob {
     return { id: shard, asks: this.#context.leaders.leader(shard)?.node, run };
   }
 
   #ofPartitions(
     topic: TopicId,
     run: (shard: ShardId, deadline: number) => Promise<boolean>,
-  ): readonly OperationStep[] {
+  ): readonly OperationJob[] {
     const known = this.#context.state.topicById(topic);
     const partitions = known === undefined ? [] : placedPartitions(known);
     return partitions.map(({ shard }) => this.#ofShard(shard, (deadline) => run(shard, deadline)));

@@ -35,15 +35,15 @@ interface Move {
 }
 
 /** One change of the placement. */
-export type PlanStep =
+export type PlannedChange =
   | Move
   | { readonly type: 'preferLeader'; readonly shard: ShardId; readonly node: NodeId };
 
 /** The cost of a move that improves nothing. See {@link movesOf}. */
 const NO_GAIN = [0, 0, 0, 0, 0];
 
-/** The most useful step; undefined: none is useful or allowed now. */
-export function nextStep(facts: PlanFacts): PlanStep | undefined {
+/** Returns the most useful change, or undefined if none is useful and allowed now. */
+export function nextChange(facts: PlanFacts): PlannedChange | undefined {
   const { topics, moving, isLed } = facts;
   const nodes = new Map(facts.nodes.map((node) => [node.id, node]));
   const partitions = topics.flatMap(placedPartitions);
@@ -122,7 +122,7 @@ function urgencyOf(from: PlannedNode | undefined, target: NodeId | undefined): n
 function nextLeader(
   nodes: ReadonlyMap<NodeId, PlannedNode>,
   partitions: readonly PartitionRecord[],
-): PlanStep | undefined {
+): PlannedChange | undefined {
   const led = countReplicas(partitions.map(({ replicas }) => ({ replicas: replicas.slice(0, 1) })));
   for (const { shard, replicas } of partitions) {
     const [own = 0] = replicas.map(({ node }) => led.get(node) ?? 0);

@@ -15,7 +15,7 @@ import type { ControlContext } from '../context.ts';
 /** Pause after a round that changed something, and after one that did not. */
 const ROUND_MILLISECONDS = 100;
 const IDLE_MILLISECONDS = 250;
-const STEP_MILLISECONDS = 2_000;
+const CALL_MILLISECONDS = 2_000;
 /** After a delay, a repair makes up for at most this much time. */
 const BURST_SECONDS = 0.5;
 
@@ -61,7 +61,7 @@ async function drive(context: Context, id: number, signal: AbortSignal): Promise
     const hasChanged = !isDeepStrictEqual(progress, repair.progress);
     try {
       if (hasChanged)
-        await submit({ type: 'advanceRepair', id, version, progress }, clock.now() + STEP_MILLISECONDS);
+        await submit({ type: 'advanceRepair', id, version, progress }, clock.now() + CALL_MILLISECONDS);
     } catch (error) {
       if (!(error instanceof RefusalError)) throw error;
     }
@@ -91,7 +91,7 @@ async function round(
     const groups = places.map((place) => plan[place] as PlannedGroup);
     const answers = await administration
       .at(shard)
-      .repair(subscriptionId, groups, resolution, clock.now() + STEP_MILLISECONDS)
+      .repair(subscriptionId, groups, resolution, clock.now() + CALL_MILLISECONDS)
       .catch((error: Error) => groups.map((): GroupResult => ({ type: 'pending', reason: error.message })));
     for (const [at, answer] of answers.entries()) results.set(places[at] as number, answer);
   };

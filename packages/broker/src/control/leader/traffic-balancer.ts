@@ -8,7 +8,7 @@ import type { ControlContext } from '../context.ts';
 /** Pause between two looks at the traffic. */
 const PAUSE_MILLISECONDS = 10_000;
 /** Time that one question or command may take. */
-const STEP_MILLISECONDS = 1_000;
+const CALL_MILLISECONDS = 1_000;
 /** Most groups that move between two looks. */
 const MOVES_MAX = 100;
 /** Below this mean load of a partition, chance decides which one has more. */
@@ -56,7 +56,7 @@ export class TrafficBalancer {
       return one.state === 'running' || (one.endedAt > settledSince && !isFuture(clock, one.endedAt));
     });
     if (isMoving) return;
-    const deadline = (): number => clock.now() + STEP_MILLISECONDS;
+    const deadline = (): number => clock.now() + CALL_MILLISECONDS;
     const groupsMax = groupsToAsk(topic.partitions.length);
     const traffic = await Promise.all(
       topic.partitions.map(({ shard }) => administration.at(shard).traffic(groupsMax, deadline())),

@@ -164,12 +164,12 @@ export class PlacementWatcher {
 
   #place(): ReadonlyMap<ShardId, LocalReplica> {
     const { metaReplica, node, state } = this.#options;
-    const floor = metaReplica >= FIRST_REPLICA ? metaReplica : 0;
+    const replicaMin = metaReplica >= FIRST_REPLICA ? metaReplica : 0;
     const wanted = new Map<ShardId, LocalReplica>();
     for (const topic of state.topics()) {
       for (const partition of placedPartitions(topic)) {
         const placed = heldReplicas(partition).find((candidate) => candidate.node === node);
-        if (placed === undefined || placed.replica < floor) continue;
+        if (placed === undefined || placed.replica < replicaMin) continue;
         const founder = partition.founders.includes(placed.replica);
         wanted.set(partition.shard, {
           topic,
@@ -188,9 +188,9 @@ export class PlacementWatcher {
     return wanted;
   }
 
-  #begin(shard: ShardId, step: () => Promise<void>): void {
+  #begin(shard: ShardId, work: () => Promise<void>): void {
     this.#busy.add(shard);
-    step()
+    work()
       .catch((error: unknown) => {
         this.#failed.add(shard);
         this.#options.onFailure(shard, error);

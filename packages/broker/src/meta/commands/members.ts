@@ -72,7 +72,7 @@ export function setMetaVoters(
   return DONE;
 }
 
-/** Last step of a removal. Does nothing if the node has a replica, or `version` is not current. */
+/** Last stage of a removal. Does nothing if the node has a replica, or `version` is not current. */
 export function forgetNode(
   tables: MetaTables,
   { version, node }: { readonly version: number; readonly node: NodeId },

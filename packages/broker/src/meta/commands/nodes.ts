@@ -118,7 +118,7 @@ interface NewMetaReplica {
 }
 
 /**
- * First step of bringing back a node that lost its disk. Each of its replicas gets a new id and
+ * First stage of bringing back a node that lost its disk. Each of its replicas gets a new id and
  * begins as a learner. An earlier operation that still runs for the node ends. Its unfinished
  * replicas are lost as well, so this one replaces them again.
  */

@@ -31,7 +31,7 @@ export function assignRoutes(
     const search = searches?.[at];
     if (table === undefined) continue;
     // The search may have missed a group that began or moved after it, and sleeps by now.
-    if ((table.sleepMarks?.epoch ?? 0) > (search?.since ?? 0)) continue;
+    if ((table.sleepProgress?.epoch ?? 0) > (search?.since ?? 0)) continue;
     const record = tables.topics.get(topic);
     const shared = together ? table.partitionForAll(ends.length) : undefined;
     let start = 0;
@@ -143,8 +143,8 @@ export function sleepRoutes(
     table.remove(row);
   }
   if (highest === 0) return DONE;
-  const { epoch = 0, indexes = [] } = table.sleepMarks ?? {};
-  table.sleepMarks = {
+  const { epoch = 0, indexes = [] } = table.sleepProgress ?? {};
+  table.sleepProgress = {
     epoch: Math.max(epoch, highest),
     indexes: table.loads.map((_, at) => Math.max(indexes[at] ?? 0, at === partition ? sleepIndex : 0)),
   };

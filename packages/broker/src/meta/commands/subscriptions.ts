@@ -1,4 +1,4 @@
-/** Commands on subscriptions, and the last step of their operations. */
+/** Commands on subscriptions, and the last stage of their operations. */
 
 import { isDeepStrictEqual } from 'node:util';
 import type { TopicId } from '../../contracts/cluster.ts';
@@ -31,7 +31,7 @@ interface Started {
 }
 
 /**
- * First step of creating a subscription. Assigns its id and its dead-letter producer, and begins
+ * First stage of creating a subscription. Assigns its id and its dead-letter producer, and begins
  * the operation that pins its start. If a subscription was created with the same name and start,
  * returns that one as it is, even if it was altered or reset since.
  */
@@ -138,7 +138,7 @@ export function resetSubscription(
 }
 
 /**
- * First step of deleting a subscription. Nobody consumes from here on. The name is free once every
+ * First stage of deleting a subscription. Nobody consumes from here on. The name is free once every
  * partition has forgotten the subscription.
  */
 export function deleteSubscription(
@@ -175,7 +175,7 @@ export function pauseSubscription(
 }
 
 /**
- * Last step of an operation: every partition has answered, so the subscription is ready, or gone.
+ * Last stage of an operation: every partition has answered, so the subscription is ready, or gone.
  */
 export function endSubscriptionOperation(tables: MetaTables, operation: SubscriptionOperation): void {
   const known = tables.subscriptions.get(operation.subscription);

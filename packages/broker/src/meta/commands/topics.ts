@@ -1,4 +1,4 @@
-/** Creating, changing and deleting topics, and the last step of every operation. */
+/** Creating, changing and deleting topics, and the last stage of every operation. */
 
 import type { NodeId, ShardId } from '@seriatim/multiraft';
 import { DEFAULT_TOPIC_SETTINGS, type TopicSettings, topicSettings } from '@seriatim/protocol';
@@ -30,9 +30,9 @@ interface NewTopic extends TopicSettings, Stamp {
 }
 
 /**
- * First step of creating a topic: ids and placement are fixed and the nodes begin to open replicas.
- * The topic takes no messages before {@link endOperation}. Returns the topic of that name, if there
- * is one with as many replicas.
+ * First stage of creating a topic: it fixes the ids and the placement, and the nodes begin to open
+ * replicas. The topic takes no messages before {@link endOperation}. Returns the topic of that
+ * name, if there is one with as many replicas.
  */
 export function createTopic(
   tables: MetaTables,
@@ -114,7 +114,7 @@ function newPartition(tables: MetaTables, nodes: readonly NodeId[], partition: n
 }
 
 /**
- * First step of deleting a topic. It is gone for clients and its name is free. The nodes begin to
+ * First stage of deleting a topic. It is gone for clients and its name is free. The nodes begin to
  * remove its files.
  */
 export function deleteTopic(tables: MetaTables, command: { readonly name: string } & Stamp): Done | Refused {
@@ -166,8 +166,8 @@ export function alterTopic(
 }
 
 /**
- * First step of adding partitions to a topic. The nodes begin to open their replicas. Clients don't
- * see the partitions before {@link endOperation}.
+ * First stage of adding partitions to a topic. The nodes begin to open their replicas. Clients
+ * don't see the partitions before {@link endOperation}.
  */
 export function growTopic(
   tables: MetaTables,
@@ -214,7 +214,7 @@ function openPartitions(tables: MetaTables, id: TopicId, end: number): void {
 }
 
 /**
- * Last step of an operation. From here on, a created topic takes messages, a grown one has its new
+ * Last stage of an operation. From here on, a created topic takes messages, a grown one has its new
  * partitions, and a subscription takes consumers. A deleted subscription is gone.
  */
 export function endOperation(

@@ -19,24 +19,24 @@ export function machineNodes({ processes, ...first }: NodeConfig): readonly Node
   if (existsSync(join(dataDirectory, 'identity'))) {
     throw new ConfigError('processes', `${dataDirectory} holds a single node; give another dataDirectory`);
   }
-  const steps = Array.from({ length: processes }, (_, step) => step);
+  const distances = Array.from({ length: processes }, (_, distance) => distance);
   const peers = first.peers.flatMap(({ id, address }) =>
-    steps.map((step) => ({ id: id + step, address: raisePort(address, step) })),
+    distances.map((distance) => ({ id: id + distance, address: raisePort(address, distance) })),
   );
   requireDistinct(
     'peers',
     peers.map(({ id }) => `the id ${id}`),
     `name only the first node of each machine, with ids at least ${processes} apart`,
   );
-  const nodes = steps.map((step) => {
-    const nodeId = first.nodeId + step;
+  const nodes = distances.map((distance) => {
+    const nodeId = first.nodeId + distance;
     return validate({
       ...first,
       nodeId,
       peers,
       dataDirectory: join(dataDirectory, `node-${nodeId}`),
-      listen: mapValues(first.listen, (address) => raisePort(address, step)),
-      advertise: mapValues(first.advertise, (address) => raisePort(address, step)),
+      listen: mapValues(first.listen, (address) => raisePort(address, distance)),
+      advertise: mapValues(first.advertise, (address) => raisePort(address, distance)),
       tls: tls && mapValues(tls, (file) => file.replaceAll('{id}', String(nodeId))),
       clusterSecretFile: first.clusterSecretFile ?? join(dataDirectory, SECRET_FILE),
       machine: first.machine ?? hostname(),
@@ -52,8 +52,8 @@ function requireDistinct(setting: string, values: readonly string[], remedy: str
   if (twice !== undefined) throw new ConfigError(setting, `two nodes would have ${twice}; ${remedy}`);
 }
 
-const raisePort = (address: string, step: number): string =>
-  address.replace(/\d+$/, String(splitAddress(address).port + step));
+const raisePort = (address: string, distance: number): string =>
+  address.replace(/\d+$/, String(splitAddress(address).port + distance));
 
 const mapValues = (texts: Readonly<Record<string, string>>, change: (text: string) => string): object =>
   Object.fromEntries(Object.entries(texts).map(([name, text]) => [name, change(text)]));

@@ -65,7 +65,7 @@ class Node {
         routeEpoch: () => route().epoch,
         shardOwner: () => 1,
         topicById: () => ({ partitions }),
-        sleepMarks: () => undefined,
+        sleepProgress: () => undefined,
       },
       catchUp: async () => this.catchUp(),
       leaders: {

@@ -4,7 +4,7 @@ import { beforeEach, expect, test } from 'vitest';
 import { ManualClock, REAL_TURNS } from '../../../../testkit/test/support/manual-clock.ts';
 import type { TopicId } from '../../../src/contracts/cluster.ts';
 import type { PartitionAdministration } from '../../../src/contracts/subscription.ts';
-import { OperationSteps } from '../../../src/control/leader/operation-jobs.ts';
+import { OperationJobs } from '../../../src/control/leader/operation-jobs.ts';
 import { groupColumns } from '../../../src/meta/command-codec.ts';
 import type { MetaState } from '../../../src/meta/state.ts';
 import { FakeLeaders, FakeMetaShard, registerNodes, topicCommand, utf8 } from '../../meta/fakes.ts';
@@ -48,11 +48,11 @@ function administrationOf(shard: ShardId): PartitionAdministration {
   } as Partial<PartitionAdministration> as PartitionAdministration;
 }
 
-/** Runs the step of an operation that moves all groups to a partition. */
+/** Runs the job of an operation that moves all groups to a partition. */
 async function move(to: number, before = (): void => {}): Promise<boolean> {
   meta.run({ type: 'moveGroups', topic: TOPIC, groups: GROUPS, to, token: 'one', time: 1 });
   const clock: Clock = new ManualClock(REAL_TURNS);
-  const steps = new OperationSteps({
+  const jobs = new OperationJobs({
     clock,
     state,
     leaders: new FakeLeaders(),
@@ -62,10 +62,10 @@ async function move(to: number, before = (): void => {}): Promise<boolean> {
     alive: () => true,
   });
   const operation = state.operations().find(({ kind }) => kind === 'moveGroups');
-  const step = operation === undefined ? undefined : steps.of(operation)[0];
-  if (step === undefined) throw new Error('there is no step');
+  const job = operation === undefined ? undefined : jobs.of(operation)[0];
+  if (job === undefined) throw new Error('there is no job');
   before();
-  return step.run(clock.now() + 5_000);
+  return job.run(clock.now() + 5_000);
 }
 
 test('groups of a partition that answers move, although another one does not', async () => {

@@ -1,7 +1,12 @@
 import type { NodeId } from '@seriatim/multiraft';
 import { expect, test } from 'vitest';
 import { Random } from '../../../../testkit/src/simulation/random.ts';
-import { chooseVoters, countReplicas, nextStep, type PlannedNode } from '../../../src/control/leader/plan.ts';
+import {
+  chooseVoters,
+  countReplicas,
+  nextChange,
+  type PlannedNode,
+} from '../../../src/control/leader/plan.ts';
 import { NODES_LEVEL } from '../../../src/meta/model.ts';
 import { FakeMetaShard, ids, topicCommand } from '../../meta/fakes.ts';
 
@@ -19,21 +24,21 @@ function crowded(nodes: readonly PlannedNode[], partitions: number) {
     if (id === 3) for (const name of ['a', 'b']) meta.apply(topicCommand(name, partitions, 3));
   }
   meta.apply({ type: 'raiseFeatureLevel', level: NODES_LEVEL });
-  const step = (now = nodes) => {
+  const change = (now = nodes) => {
     const moving = new Map(state.replicaMoves().map(({ shard, to }) => [shard, to]));
-    const next = nextStep({ nodes: now, topics: state.topics(), moving, isLed: () => true });
+    const next = nextChange({ nodes: now, topics: state.topics(), moving, isLed: () => true });
     const stamp = { token: `${state.appliedIndex}`, time: 1 };
     if (next !== undefined) meta.apply({ ...next, ...stamp });
     return next;
   };
   const settle = () => {
-    for (let steps = 0; step() !== undefined; steps++) {
-      expect(steps).toBeLessThan(10 * partitions);
+    for (let changes = 0; change() !== undefined; changes++) {
+      expect(changes).toBeLessThan(10 * partitions);
       for (const { id } of state.replicaMoves()) meta.apply({ type: 'endOperation', operation: id, time: 2 });
     }
     return state.topics().flatMap((topic) => topic.partitions);
   };
-  return { state, step, settle };
+  return { state, change, settle };
 }
 
 test.each(['machine', 'zone'])('no two replicas share a %s while another one is free', (label) => {
@@ -58,22 +63,22 @@ test('each topic spreads evenly to new nodes', () => {
 
 test('moves to a full node do not block other moves, and it gets no more', () => {
   const nodes = nodesWith('machine', 'abcde');
-  const { step } = crowded(nodes, 8);
+  const { change } = crowded(nodes, 8);
   const early = nodes.slice(0, 4);
-  expect([step(early), step(early), step()]).toMatchObject([{ to: 4 }, { to: 4 }, undefined]);
+  expect([change(early), change(early), change()]).toMatchObject([{ to: 4 }, { to: 4 }, undefined]);
   const later = nodes.map((node) => ({ ...node, isFull: node.id === 4 }));
-  expect([step(later), step(later), step(later)]).toMatchObject([{ to: 5 }, { to: 5 }, undefined]);
+  expect([change(later), change(later), change(later)]).toMatchObject([{ to: 5 }, { to: 5 }, undefined]);
 });
 
 test('two replicas move at a time, and they come back if their target stays down', () => {
   const nodes = nodesWith('machine', 'abcd');
-  const { state, step } = crowded(nodes, 8);
+  const { state, change } = crowded(nodes, 8);
   const placement = () =>
     state.topics().flatMap(({ partitions }) => partitions.map(({ replicas }) => replicas));
   const before = placement();
-  expect([step(), step(), step()]).toMatchObject([{ to: 4 }, { to: 4 }, undefined]);
+  expect([change(), change(), change()]).toMatchObject([{ to: 4 }, { to: 4 }, undefined]);
   const later = nodes.map((node): PlannedNode => (node.id === 4 ? { ...node, health: 'down' } : node));
-  expect([step(later), step(later), step(later)]).toMatchObject([{ from: 4 }, { from: 4 }, undefined]);
+  expect([change(later), change(later), change(later)]).toMatchObject([{ from: 4 }, { from: 4 }, undefined]);
   expect(placement()).toEqual(before);
 });
 

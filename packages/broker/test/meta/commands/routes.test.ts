@@ -31,11 +31,11 @@ beforeEach(() => {
 });
 
 describe('the routes of sleeping groups', () => {
-  test('leave marks that only rise', () => {
+  test('leave a sleep progress that only rises', () => {
     const epoch = epochOf('c');
     for (const command of [sleep('c', 0, 9), sleep('b', 1, 4), sleep('a', 0, 7)]) meta.run(command);
     expect(meta.state(1).routeCount(topic)).toBe(0);
-    expect(meta.state(1).sleepMarks(topic)).toEqual({ epoch, indexes: [9, 4] });
+    expect(meta.state(1).sleepProgress(topic)).toEqual({ epoch, indexes: [9, 4] });
   });
 
   test('stay if the group is moving or has a newer epoch', () => {
@@ -79,12 +79,12 @@ describe('the routes of sleeping groups', () => {
     }
   });
 
-  test('have marks in the image from the first sleep on', () => {
+  test('have their sleep progress in the image from the first sleep on', () => {
     const [state, copy] = [meta.state(1), new FakeMetaShard(1).state(1)];
     expect(imageBytes(state).includes('sleepMarks')).toBe(false);
     meta.run(sleep('a'));
     copy.restore([...state.image()]);
-    expect(copy.sleepMarks(topic)?.indexes).toEqual([9, 0]);
+    expect(copy.sleepProgress(topic)?.indexes).toEqual([9, 0]);
     expect(imageBytes(copy)).toEqual(imageBytes(state));
   });
 });

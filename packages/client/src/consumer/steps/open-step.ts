@@ -31,7 +31,7 @@ import type { DeliveredMessage } from '../delivery.ts';
 import { type FinishedStep, NO_STATE } from './lease-steps.ts';
 import { withTimer } from './live-timers.ts';
 import type { Step } from './step.ts';
-import { encoded, settingStep, traced, unmarked } from './step-message.ts';
+import { encoded, settingStep, traced, withoutStepHeader } from './step-message.ts';
 
 /** More than an emit or a timer change needs in a request besides its message. */
 const FRAMING_BYTES = 160;
@@ -114,7 +114,7 @@ export class OpenStep implements Step {
     const group = encodeGroupField(input.group as string);
     const fields = timestamp.length === 0 ? group : Buffer.concat([group, timestamp]);
     const room = Math.min(messageBytesMax, STEP_BYTES_MAX - this.#bytes) - fields.length;
-    this.emitEncoded(topic, encoded(traced(unmarked(input), room, headersMax), fields));
+    this.emitEncoded(topic, encoded(traced(withoutStepHeader(input), room, headersMax), fields));
   }
 
   /** Keeps `message` without a copy. The leader checks its content. */
@@ -133,12 +133,12 @@ export class OpenStep implements Step {
   ): void {
     this.#checkGroup();
     const input = readNamedTimer(name, timer, contentReader(convert));
-    const content = unmarked(input.content ?? { value: '' });
-    const mark = { name: STEP_HEADER, value: `${this.#first.subscription}:${this.#lastSequence}` };
-    const marked = { ...content, headers: [...(content.headers ?? []), mark] };
-    checkLimit('INVALID_MESSAGE', marked.headers.length - 1, 'headers in a timer', TIMER_HEADERS_MAX - 1);
+    const content = withoutStepHeader(input.content ?? { value: '' });
+    const stepHeader = { name: STEP_HEADER, value: `${this.#first.subscription}:${this.#lastSequence}` };
+    const withHeader = { ...content, headers: [...(content.headers ?? []), stepHeader] };
+    checkLimit('INVALID_MESSAGE', withHeader.headers.length - 1, 'headers in a timer', TIMER_HEADERS_MAX - 1);
     const room = STEP_TIMER_BYTES_MAX - timestampField.length;
-    const message = encoded(traced(marked, room, TIMER_HEADERS_MAX), timestampField);
+    const message = encoded(traced(withHeader, room, TIMER_HEADERS_MAX), timestampField);
     checkLimit('MESSAGE_TOO_LARGE', message.length, "bytes in a step's timer", STEP_TIMER_BYTES_MAX);
     const { sequence, timestamp } = this.#first;
     const now = Math.max(Math.ceil(this.#clock.wallTime?.() ?? 0), timestamp);

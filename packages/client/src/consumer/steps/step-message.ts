@@ -20,14 +20,15 @@ const emitChannel = tracingChannel('seriatim:emit');
  */
 export function settingStep(message: DeliveredMessage): number | null {
   const { headers, subscription } = message;
-  const mark = headers.at(-3);
-  if (mark?.name !== STEP_HEADER || headers.at(-2)?.name !== TIMER_HEADER || !message.timer) return null;
-  const [, name, sequence] = /^(.+):(\d+)$/.exec(mark.value.toString()) ?? [];
+  const stepHeader = headers.at(-3);
+  if (stepHeader?.name !== STEP_HEADER) return null;
+  if (headers.at(-2)?.name !== TIMER_HEADER || !message.timer) return null;
+  const [, name, sequence] = /^(.+):(\d+)$/.exec(stepHeader.value.toString()) ?? [];
   return name === subscription ? Number(sequence) : null;
 }
 
-/** With the copied headers of a timer, a new message would look like a stale timer. */
-export function unmarked(content: MessageContent): MessageContent {
+/** Drops a step header that was copied from a timer, or the message looks like a stale one. */
+export function withoutStepHeader(content: MessageContent): MessageContent {
   const headers = content.headers?.filter(({ name }) => name !== STEP_HEADER);
   return headers === undefined ? content : { ...content, headers };
 }
@@ -51,7 +52,7 @@ export function traced(content: MessageContent, bytesMax: number, headersMax: nu
   return result;
 }
 
-/** A Message without the tag and length before it. */
+/** Encodes a Message, without the tag and length before it. */
 export function encoded(content: MessageContent, groupField: Uint8Array): Buffer {
   const size = messageSize(content, groupField.length);
   const writer = new WireWriter(size + 16);

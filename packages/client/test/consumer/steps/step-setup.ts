@@ -111,10 +111,10 @@ export const sentBy = ({ effects }: Step) =>
     return { group, value: `${value}`, headers: headers.map(({ name, value }) => `${name}=${value}`) };
   });
 
-export const fired = (name: string, mark: string) => ({
-  value: `${name} ${mark}`,
+export const fired = (name: string, setBy: string) => ({
+  value: `${name} ${setBy}`,
   headers: [
-    { name: 'seriatim-step', value: mark },
+    { name: 'seriatim-step', value: setBy },
     { name: 'seriatim-timer', value: name },
     { name: TIMER_DUE_HEADER, value: '5' },
   ],

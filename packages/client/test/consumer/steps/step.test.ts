@@ -189,7 +189,7 @@ it('reports a parked group once if a failure follows the refused step', async ()
 it.each([
   [1, 's:3'],
   [3, 's:2'],
-])('a replay with %i messages per task accepts the timer %s', async (messagesPerTask, mark) => {
+])('a replay with %i messages per task accepts the timer %s', async (messagesPerTask, setBy) => {
   const { consumer, deliver } = setUpSteps();
   const seen: number[] = [];
   void consumer().run(
@@ -199,7 +199,7 @@ it.each([
     },
     { messagesPerTask },
   );
-  await deliver(stored(), ['a', 'b', 'c', fired('a', mark)]);
+  await deliver(stored(), ['a', 'b', 'c', fired('a', setBy)]);
   expect(seen).toEqual([1, 2, 3, 4]);
 });
 
