@@ -83,14 +83,13 @@ async function allHealthy(compose, env) {
  * @returns {Promise<string[]>} what is wrong
  */
 async function killUnderLoad(cluster, compose, env) {
-  const { Admin } = await import('@seriatim/client');
   const { orderEvents, problems, produceEvents, readBack } = await import('./lib/order-events.mjs');
   const { everyShardLed } = await import('./lib/cluster-status.mjs');
-  const admin = new Admin({ cluster });
-  await admin.createTopic({ name: topic, partitions: 8, replicas: 3 });
+  const { admin } = cluster;
+  await admin.topics.create({ name: topic, partitions: 8, replicas: 3 });
   const calm = orderEvents('calm', { users: 100, orders: 4 });
   const first = await produceEvents(cluster, topic, calm);
-  const { partitions } = await admin.describeTopic(topic);
+  const { partitions } = await admin.topics.get(topic);
   const victim = `seriatim-${partitions[0]?.leader}`;
   const container = await containerOf(compose, victim);
   const storm = orderEvents('storm', { users: 200, orders: 100 });
@@ -115,7 +114,7 @@ async function killUnderLoad(cluster, compose, env) {
     ...problems(await readBack(cluster, topic, 'storm', storm), second.failures),
   ];
   await until('the return of the killed node', 30_000, async () => {
-    const { partitions: now } = await admin.describeTopic(topic);
+    const { partitions: now } = await admin.topics.get(topic);
     return now.every((partition) => partition.replicaStates.every((replica) => replica.behind === 0));
   });
   return wrong;

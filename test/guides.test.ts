@@ -107,7 +107,7 @@ describe('a page', () => {
 describe('the guides', () => {
   it('and the examples get all their clients from a Cluster', () => {
     const files = [...GUIDES, ...sourceFiles('examples', ['.mjs', '.ts']).map(({ path }) => path)];
-    const oldForm = /new (\w*Admin|RepairDesk|OrderedProducer|PartitionProducer|Reader|Consumer)\(/;
+    const oldForm = /new (OrderedProducer|PartitionProducer|Reader|Consumer)\(/;
     expect(files.filter((path) => oldForm.test(page(path)))).toEqual([]);
   });
 

@@ -1,11 +1,10 @@
 /** Waiting until a cluster is whole. */
-import { Admin } from '@seriatim/client';
 import { until } from './node-process.mjs';
 
 /** A cold start forms the cluster and elects; the slowest machines get this long. */
 const startMilliseconds = 60_000;
 
-/** @typedef {Awaited<ReturnType<Admin['describeCluster']>>} ClusterDescription */
+/** @typedef {import('@seriatim/client').DescribeClusterResponse} ClusterDescription */
 
 /**
  * What a cluster still lacks, in words; empty when every node lives and every shard is led.
@@ -30,13 +29,13 @@ export function whatIsMissing({ nodes, meta, partitions }, count) {
  * @returns {Promise<ClusterDescription>}
  */
 export async function everyShardLed(cluster, nodes, options = {}) {
-  const admin = new Admin({ cluster });
+  const { admin } = cluster;
   /** @type {ClusterDescription | undefined} */
   let description;
   await until('a leader for every shard', options.milliseconds ?? startMilliseconds, async () => {
     const reason = options.giveUp?.();
     if (reason !== undefined) return true;
-    description = await admin.describeCluster({ timeoutMilliseconds: 2_000 });
+    description = await admin.cluster.get({ timeoutMilliseconds: 2_000 });
     const missing = whatIsMissing(description, nodes);
     if (missing !== '') throw new Error(missing);
     return true;

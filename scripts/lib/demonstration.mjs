@@ -2,7 +2,6 @@
  * What `npm start` shows: order events of many users go in, come back, and are in order for each
  * user.
  */
-import { Admin } from '@seriatim/client';
 import { orderEvents, problems, produceEvents, readBack } from './order-events.mjs';
 
 const topic = 'demo-orders';
@@ -30,9 +29,9 @@ const perSecond = (count, seconds) => Math.round(count / seconds).toLocaleString
  * @returns {Promise<boolean>} whether all of it held
  */
 export async function demonstrate(cluster) {
-  const admin = new Admin({ cluster });
+  const { admin } = cluster;
   // A topic from an earlier start is found and kept.
-  await admin.createTopic({ name: topic, partitions: 8, replicas: 3 });
+  await admin.topics.create({ name: topic, partitions: 8, replicas: 3 });
   const run = new Date().toISOString();
   const messages = orderEvents(run, size);
   console.log(`Producing ${messages.length} order events of ${size.users} users ...`);
@@ -43,7 +42,7 @@ export async function demonstrate(cluster) {
   console.log(
     `Read back ${found.messages} messages${before}: ${perSecond(found.messages, found.seconds)} messages/s.\n`,
   );
-  const { partitions } = await admin.describeTopic(topic);
+  const { partitions } = await admin.topics.get(topic);
   printTable([
     ['partition', 'leader', 'users', 'messages', 'high watermark'],
     ...partitions.map((partition) => [

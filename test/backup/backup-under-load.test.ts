@@ -23,8 +23,8 @@ let sent: ReadonlyMap<string, readonly string[]>;
 beforeAll(async () => {
   origin = await ProcessCluster.start();
   backup = join(origin.directory, 'backup');
-  await origin.admin.createTopic({ name: TOPIC, partitions: 4 });
-  for (const name of RELAY) await origin.admin.createTopic({ name, partitions: 1 });
+  await origin.admin.topics.create({ name: TOPIC, partitions: 4 });
+  for (const name of RELAY) await origin.admin.topics.create({ name, partitions: 1 });
 });
 afterAll(() => origin?.destroy());
 
@@ -54,7 +54,7 @@ it('shows one moment in each backup, under load, with moves and a killed leader'
     for (let turn = 0; !isOver; turn++) await step(turn);
   };
   const work = Promise.all([
-    repeat((turn) => origin.admin.moveGroups(TOPIC, load.groups, turn % 4)),
+    repeat((turn) => origin.admin.routes.move(TOPIC, load.groups, turn % 4)),
     repeat((turn) =>
       producer.sendSingleOrderedMessage(RELAY[turn % 3] ?? '', 'g', undefined, 'x').then(() => relayed++),
     ),
@@ -102,7 +102,7 @@ it('ends the move after a restore, and keeps each group dense and in order', asy
       groups.map((group) => ({ group, value })),
     );
   await send('restored');
-  await admin.moveGroups(TOPIC, groups, 2);
+  await admin.routes.move(TOPIC, groups, 2);
   await send('moved');
   await producer.close();
   const handled: Pick<StoredMessage, 'group' | 'sequence'>[] = [];

@@ -11,14 +11,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { createBackup, verifyBackup } from '@seriatim/broker';
-import {
-  AccessAdmin,
-  type Cluster,
-  type ConsumedMessage,
-  OrderedProducer,
-  RejectMessage,
-  SubscriptionAdmin,
-} from '@seriatim/client';
+import { type Cluster, type ConsumedMessage, OrderedProducer, RejectMessage } from '@seriatim/client';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { BackupDirectory, type PartitionCopy } from '../../packages/broker/src/backup/backup-directory.ts';
 import { until } from '../../scripts/lib/node-process.mjs';
@@ -58,7 +51,7 @@ async function consume(
   subscription: 'parks' | 'skips',
   count: number,
 ): Promise<ConsumedMessage[]> {
-  const subscriptions = new SubscriptionAdmin({ cluster });
+  const { subscriptions } = cluster.admin;
   const consumer = cluster.consumer({ topic: 'orders', subscription });
   consumer.events.on('failed', () => {});
   const handled: ConsumedMessage[] = [];
@@ -73,7 +66,7 @@ async function consume(
     // A leader also counts settlements that are not durable yet.
     const flushed = deliveries;
     await consumer.flush();
-    const { partitions, groups } = await subscriptions.describe('orders', subscription);
+    const { partitions, groups } = await subscriptions.get('orders', subscription);
     if (deliveries > flushed) return false;
     expect(groups).toMatchObject(subscription === 'parks' ? [{ group: 'g0', state: 'parked' }] : []);
     const unsettled = partitions.reduce((sum, partition) => sum + partition.unsettled, 0);
@@ -138,10 +131,10 @@ beforeAll(async () => {
   origin = await ProcessCluster.start({ security, settings });
   backup = join(origin.directory, 'backup');
   const { admin, cluster } = origin;
-  await admin.createTopic({ name: 'orders', partitions: 3 });
+  await admin.topics.create({ name: 'orders', partitions: 3 });
   for (const name of ['letters', 'empty', 'short', 'doomed'])
-    await admin.createTopic({ name, partitions: 1 });
-  const subscriptions = new SubscriptionAdmin({ cluster });
+    await admin.topics.create({ name, partitions: 1 });
+  const { subscriptions } = cluster.admin;
   await subscriptions.create({ topic: 'orders', name: 'parks' });
   await subscriptions.create({
     topic: 'orders',
@@ -149,9 +142,9 @@ beforeAll(async () => {
     poisonPolicy: 'skip',
     deadLetterTopic: 'letters',
   });
-  await new AccessAdmin({ cluster }).createToken({ name: 'shop', allow: ['produce:orders'] });
+  await cluster.admin.identities.create({ name: 'shop', allow: ['produce:orders'] });
   await send(cluster, 'orders', 20);
-  await admin.moveGroups('orders', GROUPS.slice(10), 1);
+  await admin.routes.move('orders', GROUPS.slice(10), 1);
   await consume(cluster, 'parks', 19 * 20 + 1);
   await consume(cluster, 'skips', 20 * 20);
   expect(await messagesOf(cluster, 'letters')).toHaveLength(20);
@@ -160,7 +153,7 @@ beforeAll(async () => {
   origin.node(3).wipe();
   await origin.startAll();
   await until('new replicas', 30_000, async () =>
-    (await admin.listOperations()).every(({ endedMs }) => endedMs > 0),
+    (await admin.operations.list()).every(({ endedMs }) => endedMs > 0),
   );
 });
 afterAll(async () => {
@@ -190,11 +183,11 @@ it('takes another cut when retention and a deletion overtake the copy', async ()
   let cuts = 0;
   const source = sourceOf(cluster, async (name) => {
     if (last === 'TakeCut' && ++cuts === 1) {
-      await admin.deleteTopic('doomed');
-      await admin.alterTopic('short', { retentionBytes: SMALL });
+      await admin.topics.delete('doomed');
+      await admin.topics.alter('short', { retentionBytes: SMALL });
       await send(cluster, 'short', 30);
       await until('retention', 20_000, async () => (await messagesOf(cluster, 'short')).length < 200);
-      await admin.alterTopic('short', { retentionBytes: 0 });
+      await admin.topics.alter('short', { retentionBytes: 0 });
     }
     last = name;
   });
@@ -259,15 +252,14 @@ it('restores equal topics and subscriptions on four other nodes, one of them for
   const { admin, cluster, start } = await newCluster([11, 12, 13, 14]);
   await start([backup], [11, 12, 13]);
   await until('new replicas', 30_000, async () =>
-    (await admin.listOperations()).every(({ endedMs }) => endedMs > 0),
+    (await admin.operations.list()).every(({ endedMs }) => endedMs > 0),
   );
   expect(await checksums(cluster)).toEqual(await checksums(origin.cluster));
-  expect(await admin.listTopics()).toEqual(await origin.admin.listTopics());
-  const subscriptions = new SubscriptionAdmin({ cluster });
-  expect(await subscriptions.list()).toEqual(await new SubscriptionAdmin({ cluster: origin.cluster }).list());
-  expect(await subscriptions.explainGroup('orders', 'parks', 'g0')).toMatchObject({ state: 'parked' });
-  expect(await new AccessAdmin({ cluster }).list()).toMatchObject([{ name: 'shop' }]);
-  expect(await admin.capabilities()).toEqual(await origin.admin.capabilities());
+  expect(await admin.topics.list()).toEqual(await origin.admin.topics.list());
+  expect(await admin.subscriptions.list()).toEqual(await origin.cluster.admin.subscriptions.list());
+  expect(await admin.groups.get('orders', 'parks', 'g0')).toMatchObject({ state: 'parked' });
+  expect(await cluster.admin.identities.list()).toMatchObject([{ name: 'shop' }]);
+  expect(await admin.cluster.capabilities()).toEqual(await origin.admin.cluster.capabilities());
   // The old cluster goes on, with new leaders.
   await origin.killAll();
   await origin.startAll();

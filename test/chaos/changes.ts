@@ -26,9 +26,9 @@ async function moveThereAndBack(context: ChaosContext): Promise<void> {
   const { admin } = context.cluster;
   const { name, groups } = oneOf(TOPICS, context.random);
   const group = someGroup(groups, context.random);
-  const { partition } = await admin.getRoute(name, group);
+  const { partition } = await admin.routes.get(name, group);
   for (const to of [await somePartition(context, name), partition]) {
-    count(context, 'groups moved', await admin.moveGroups(name, [group], to));
+    count(context, 'groups moved', await admin.routes.move(name, [group], to));
   }
 }
 
@@ -36,44 +36,44 @@ async function moveHalf(context: ChaosContext): Promise<void> {
   const { cluster, random } = context;
   const { name } = oneOf(TOPICS, random);
   const groups: string[] = [];
-  for await (const { group } of cluster.admin.listRoutes({ topic: name })) {
+  for await (const { group } of cluster.admin.routes.list({ topic: name })) {
     if (random() < 0.5) groups.push(group);
   }
   const to = await somePartition(context, name);
-  count(context, 'groups moved', await cluster.admin.moveGroups(name, groups, to));
+  count(context, 'groups moved', await cluster.admin.routes.move(name, groups, to));
 }
 
 async function addPartitions({ cluster, random }: ChaosContext): Promise<void> {
   const { name } = oneOf(TOPICS, random);
-  const { partitions } = await cluster.admin.describeTopic(name);
+  const { partitions } = await cluster.admin.topics.get(name);
   if (partitions.length >= PARTITIONS_MAX) throw new Error(`${name} has all its partitions`);
-  await cluster.admin.alterTopic(name, { partitions: partitions.length + 2 });
+  await cluster.admin.topics.alter(name, { partitions: partitions.length + 2 });
 }
 
 async function rewindGroup(context: ChaosContext): Promise<void> {
-  const { cluster, subscriptions, repetitions, random } = context;
+  const { cluster, repetitions, random } = context;
   const group = someGroup(LASTING.groups, random);
-  const { lastSequence } = await cluster.admin.getRoute(LASTING.name, group);
+  const { lastSequence } = await cluster.admin.routes.get(LASTING.name, group);
   const sequence = Math.max(1, lastSequence - Math.floor(random() * REWOUND_MAX));
   const at = Date.now();
-  await subscriptions.rewindGroup(LASTING.name, LASTING.name, group, sequence);
+  await cluster.admin.groups.rewind(LASTING.name, LASTING.name, group, sequence);
   repetitions.push({ at, group, sequence });
 }
 
-async function resetSubscription({ subscriptions, repetitions }: ChaosContext): Promise<void> {
+async function resetSubscription({ cluster, repetitions }: ChaosContext): Promise<void> {
   const at = Date.now();
-  await subscriptions.reset(LASTING.name, LASTING.name, 'earliest');
+  await cluster.admin.subscriptions.reset(LASTING.name, LASTING.name, 'earliest');
   repetitions.push({ at, group: null, sequence: 1 });
 }
 
 /** For longer than unused groups live: those with unread messages must stay. */
-async function leaveUnread({ subscriptions }: ChaosContext): Promise<void> {
-  await subscriptions.pause(ENDING.name, ENDING.name);
+async function leaveUnread({ cluster }: ChaosContext): Promise<void> {
+  await cluster.admin.subscriptions.pause(ENDING.name, ENDING.name);
   await pause(GROUP_TTL_MILLISECONDS * 1.2);
-  await subscriptions.resume(ENDING.name, ENDING.name, { timeoutMilliseconds: 60_000 });
+  await cluster.admin.subscriptions.resume(ENDING.name, ENDING.name, { timeoutMilliseconds: 60_000 });
 }
 
 async function somePartition({ cluster, random }: ChaosContext, topic: string): Promise<number> {
-  const { partitions } = await cluster.admin.describeTopic(topic);
+  const { partitions } = await cluster.admin.topics.get(topic);
   return oneOf(partitions, random).partition;
 }

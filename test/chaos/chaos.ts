@@ -1,4 +1,4 @@
-import { OrderedProducer, SubscriptionAdmin } from '@seriatim/client';
+import { OrderedProducer } from '@seriatim/client';
 import { checkHandled, type HandledReport, History, type Verdict } from '@seriatim/testkit';
 import { until } from '../../scripts/lib/node-process.mjs';
 import { ConsumerFleet } from '../support/consumer-fleet.ts';
@@ -62,10 +62,9 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
   try {
     for (const topic of TOPICS) fleets.push(await prepare(cluster, topic));
     const { seed, log } = options;
-    const subscriptions = new SubscriptionAdmin({ cluster: cluster.cluster });
     const notes = { repetitions: [], counts: new Map<string, number>() };
     const random = seededRandom(seed);
-    return await torment({ cluster, subscriptions, fleets, hearing, random, ...notes, log }, options);
+    return await torment({ cluster, fleets, hearing, random, ...notes, log }, options);
   } finally {
     await Promise.all(fleets.map((fleet) => fleet.killAll()));
     await cluster.destroy();
@@ -77,7 +76,7 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
 async function prepare(cluster: ProcessCluster, topic: ChaosTopic): Promise<ConsumerFleet> {
   const { endpoints } = cluster;
   const { name, consumers } = topic;
-  await cluster.admin.createTopic(topic);
+  await cluster.admin.topics.create(topic);
   // Whoever is killed or frozen counts a failure for what it held: none is to be parked.
   const settings = { maxDeliveries: 1_000, leaseMs: LEASE_MILLISECONDS, retainUnread: true };
   await subscribe(endpoints[0] ?? '', name, name, settings);
@@ -179,14 +178,14 @@ async function provesAlive(nodes: ProcessCluster): Promise<void> {
   const { admin, cluster } = nodes;
   for (const node of nodes.nodes) if (!node.running) nodes.launch(node);
   await nodes.ready(HEAL_MILLISECONDS);
-  await admin.createTopic({ name: 'after', partitions: 2, replicas: 3 });
+  await admin.topics.create({ name: 'after', partitions: 2, replicas: 3 });
   const producer = new OrderedProducer({ cluster });
   await producer.sendSingleOrderedMessage('after', 'fresh', undefined, 'alive', {
     timeoutMilliseconds: 10_000,
   });
   await producer.close();
   await until('the end of all operations', HEAL_MILLISECONDS, async () => {
-    const running = (await admin.listOperations()).filter(({ endedMs }) => endedMs === 0);
+    const running = (await admin.operations.list()).filter(({ endedMs }) => endedMs === 0);
     if (running.length > 0) throw new Error(JSON.stringify(running));
     return true;
   });

@@ -1,4 +1,3 @@
-import type { SubscriptionAdmin } from '@seriatim/client';
 import type { Repetition } from '@seriatim/testkit';
 import { pause } from '../../scripts/lib/node-process.mjs';
 import type { ConsumerFleet } from '../support/consumer-fleet.ts';
@@ -8,7 +7,6 @@ import type { TcpProxy } from '../support/tcp-proxy.ts';
 /** What a run disturbs, and what it notes meanwhile. */
 export interface ChaosContext {
   readonly cluster: ProcessCluster;
-  readonly subscriptions: SubscriptionAdmin;
   readonly fleets: readonly ConsumerFleet[];
   /** What the last node hears of the others comes through this. */
   readonly hearing: TcpProxy;

@@ -30,7 +30,7 @@ const between = (random: () => number, low: number, high: number): number => low
 
 async function killPartitionLeader({ cluster, random }: ChaosContext): Promise<void> {
   const { name } = oneOf(TOPICS, random);
-  const { partitions } = await cluster.admin.describeTopic(name);
+  const { partitions } = await cluster.admin.topics.get(name);
   const node = await cluster.leaderOf(name, oneOf(partitions, random).partition);
   await cluster.kill(node);
   await pause(between(random, 300, 3_000));

@@ -1,4 +1,4 @@
-import { AccessAdmin, OrderedProducer, SubscriptionAdmin } from '@seriatim/client';
+import { OrderedProducer } from '@seriatim/client';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { pause } from '../../scripts/lib/node-process.mjs';
@@ -192,7 +192,7 @@ describe('the console', () => {
   });
 
   test('sends a message, and finds messages by group, offset and time', async () => {
-    await nodes.admin.createTopic({ name: 'notes', partitions: 1 });
+    await nodes.admin.topics.create({ name: 'notes', partitions: 1 });
     const producer = new OrderedProducer({ cluster: nodes.cluster });
     await producer.send(
       'notes',
@@ -226,7 +226,7 @@ describe('the console', () => {
   });
 
   test('shows hostile names, values and reasons as text, also on a phone', async () => {
-    await new SubscriptionAdmin({ cluster: nodes.cluster }).create({
+    await nodes.cluster.admin.subscriptions.create({
       topic: 'notes',
       name: 'x',
       start: 'latest',
@@ -263,8 +263,8 @@ describe('the console', () => {
 
   test('shows the newest messages of all partitions, and subscriptions in trouble first', async () => {
     // With one replica, a dead node takes some partitions of this topic with it.
-    await nodes.admin.createTopic({ name: 'single', partitions: 6, replicas: 1 });
-    const subscriptions = new SubscriptionAdmin({ cluster: nodes.cluster });
+    await nodes.admin.topics.create({ name: 'single', partitions: 6, replicas: 1 });
+    const { subscriptions } = nodes.cluster.admin;
     await subscriptions.create({ topic: 'single', name: 'unread' });
     const producer = new OrderedProducer({ cluster: nodes.cluster });
     const values = Array.from({ length: 60 }, (_, at) => `value ${at}`);
@@ -326,7 +326,7 @@ describe('the console', () => {
   });
 
   test('shows unknown, and one banner, on every screen until the quorum is back', async () => {
-    await nodes.admin.deleteTopic('single');
+    await nodes.admin.topics.delete('single');
     await open('subscriptions', 3);
     await shows('The other nodes do the work', banner());
     await nodes.kill(nodes.node(2));
@@ -367,9 +367,9 @@ describe('the console', () => {
     const own = await Incident.start(secured, 'orders', 10);
     onTestFinished(() => own.close());
     own.isFixed = () => true;
-    const access = new AccessAdmin({ cluster: secured.cluster });
+    const access = secured.cluster.admin.identities;
     await page.goto(`https://127.0.0.1:${secured.ports[0]?.http}/`);
-    const valid = await access.createToken({ name: 'ann', allow: ['resolve:orders'] });
+    const valid = await access.create({ name: 'ann', allow: ['resolve:orders'] });
     for (const [token, text] of [
       ['wrong', 'The token is not known'],
       [valid, '10 parked groups'],
@@ -389,7 +389,7 @@ describe('the console', () => {
       {},
     );
     expect([text.includes('orders'), text.includes('secrets')]).toEqual([true, false]);
-    await access.revoke('ann');
+    await access.delete('ann');
     await shows('The token was revoked');
   });
 });

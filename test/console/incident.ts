@@ -1,11 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import {
-  type ConsumedMessage,
-  type Consumer,
-  OrderedProducer,
-  RepairDesk,
-  SubscriptionAdmin,
-} from '@seriatim/client';
+import { type ClusterAdmin, type ConsumedMessage, type Consumer, OrderedProducer } from '@seriatim/client';
 import type { Cause } from '@seriatim/protocol';
 import { pause, until } from '../../scripts/lib/node-process.mjs';
 import type { ProcessCluster } from '../support/process-cluster.ts';
@@ -29,12 +23,12 @@ export class Incident {
   /** The events that the consumer has handled, by group. */
   readonly handled = new Map<string, string[]>();
   isFixed: (order: number) => boolean = () => false;
-  readonly #repairs: RepairDesk;
+  readonly #admin: ClusterAdmin;
   readonly #consumer: Consumer;
 
   private constructor(nodes: ProcessCluster, topic: string) {
     this.topic = topic;
-    this.#repairs = new RepairDesk({ cluster: nodes.cluster });
+    this.#admin = nodes.cluster.admin;
     this.#consumer = nodes.cluster.consumer({ topic, subscription: this.subscription, name: 'billing-1' });
     this.#consumer.events.on('parked', () => {});
     void this.#consumer.run((message) => this.#bill(message));
@@ -42,8 +36,8 @@ export class Incident {
 
   /** Resolves when all orders are parked. */
   static async start(nodes: ProcessCluster, topic: string, orders: number): Promise<Incident> {
-    await nodes.admin.createTopic({ name: topic });
-    await new SubscriptionAdmin({ cluster: nodes.cluster }).create({ topic, name: 'billing' });
+    await nodes.admin.topics.create({ name: topic });
+    await nodes.cluster.admin.subscriptions.create({ topic, name: 'billing' });
     const incident = new Incident(nodes, topic);
     const producer = new OrderedProducer({ cluster: nodes.cluster });
     for (const event of ['created', 'paid', 'packed', 'shipped']) {
@@ -67,7 +61,7 @@ export class Incident {
 
   async causes(): Promise<readonly Cause[]> {
     const { topic, subscription } = this;
-    return (await this.#repairs.overview({ topic, subscription })).causes;
+    return (await this.#admin.cluster.overview({ topic, subscription })).causes;
   }
 
   close(): Promise<void> {
@@ -103,8 +97,8 @@ const PROBLEMS = [
  */
 export async function parkWithFiftyCauses(nodes: ProcessCluster): Promise<Consumer> {
   const place = { topic: 'orders', subscription: 'billing' };
-  await nodes.admin.createTopic({ name: 'orders' });
-  await new SubscriptionAdmin({ cluster: nodes.cluster }).create({ topic: 'orders', name: 'billing' });
+  await nodes.admin.topics.create({ name: 'orders' });
+  await nodes.cluster.admin.subscriptions.create({ topic: 'orders', name: 'billing' });
   const consumer = nodes.cluster.consumer(place);
   consumer.events.on('parked', () => {});
   void consumer.run((message) => {
@@ -128,8 +122,7 @@ export async function parkWithFiftyCauses(nodes: ProcessCluster): Promise<Consum
     ),
   );
   await producer.close();
-  const desk = new RepairDesk({ cluster: nodes.cluster });
-  const parked = async () => (await desk.overview(place)).subscriptions[0]?.groupsParked;
+  const parked = async () => (await nodes.admin.cluster.overview(place)).subscriptions[0]?.groupsParked;
   await until('all orders are parked', 60_000, async () => (await parked()) === orders.length);
   return consumer;
 }

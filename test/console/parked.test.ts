@@ -1,4 +1,4 @@
-import { OrderedProducer, RepairDesk, SubscriptionAdmin } from '@seriatim/client';
+import { OrderedProducer } from '@seriatim/client';
 import type { Overview } from '@seriatim/protocol';
 import type { Browser, Locator, Page, Route } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
@@ -149,8 +149,8 @@ describe('the screens of parked groups', () => {
     await open('group/orders/billing/order-100');
     await shows('Failed message');
     expect(await page.getByText('replaced').count()).toBe(0);
-    const subscriptions = new SubscriptionAdmin({ cluster: nodes.cluster });
-    await subscriptions.resolveGroup('orders', 'billing', 'order-100', {
+    const subscriptions = nodes.cluster.admin.groups;
+    await subscriptions.resolve('orders', 'billing', 'order-100', {
       type: 'replace',
       value: '\ufeff{}',
     });
@@ -172,7 +172,7 @@ describe('the screens of parked groups', () => {
    * `change` throws, it gets a later overview.
    */
   async function openWith(screen: string, change = (overview: Overview) => overview): Promise<void> {
-    const desk = new RepairDesk({ cluster: nodes.cluster });
+    const desk = nodes.cluster.admin.cluster;
     // Each node shares its reports for a moment, so any answer can have a cause of an earlier test.
     const overview = await vi.waitFor(async () => {
       const answer = await desk.overview();
@@ -234,7 +234,7 @@ describe('the screens of parked groups', () => {
       await texts(cell).toEqual(['Request failed: card is stolen']);
       expect((await page.locator(cell).boundingBox())?.width).toBeGreaterThan(300);
     }
-    await new SubscriptionAdmin({ cluster: nodes.cluster }).resolveGroup('orders', 'billing', group, {
+    await nodes.cluster.admin.groups.resolve('orders', 'billing', group, {
       type: 'skip',
     });
   });
@@ -247,7 +247,7 @@ describe('the screens of parked groups', () => {
       cause: 'all',
       resolution: { type: 'retry' },
     } as const;
-    await new RepairDesk({ cluster: nodes.cluster }).start(repair);
+    await nodes.cluster.admin.repairs.create(repair);
     await openWith('parked', (overview) => {
       expect(overview.repairs).toMatchObject([{ state: 'running' }]);
       return overview;

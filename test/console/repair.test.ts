@@ -1,4 +1,4 @@
-import { type NewRepair, RepairDesk, SubscriptionAdmin } from '@seriatim/client';
+import type { ClusterAdmin, NewRepair } from '@seriatim/client';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { seriatim } from '../support/command.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
@@ -6,13 +6,13 @@ import { faultOf, Incident } from './incident.ts';
 
 const SOON = { timeout: 30_000 };
 let nodes: ProcessCluster;
-let repairs: RepairDesk;
-let subscriptions: SubscriptionAdmin;
+let repairs: ClusterAdmin['repairs'];
+let subscriptions: ClusterAdmin['subscriptions'];
 
 beforeAll(async () => {
   nodes = await ProcessCluster.start();
-  repairs = new RepairDesk({ cluster: nodes.cluster });
-  subscriptions = new SubscriptionAdmin({ cluster: nodes.cluster });
+  repairs = nodes.cluster.admin.repairs;
+  subscriptions = nodes.cluster.admin.subscriptions;
 });
 afterAll(() => nodes.destroy());
 
@@ -22,7 +22,7 @@ async function incidentOn(topic: string, orders: number): Promise<Incident> {
   return incident;
 }
 const run = (line: string) => seriatim(nodes.endpoints, ...line.split(' '));
-const newest = async () => (await repairs.repairs())[0];
+const newest = async () => (await repairs.list())[0];
 const retryAll = (topic: string): NewRepair => ({
   topic,
   subscription: 'billing',
@@ -40,7 +40,7 @@ test('a repair stops when many groups are parked again, and resolves none of the
   incident.isFixed = () => successes-- > 0;
   const { code, stdout } = await run('group resolve relapse billing --cause all --retry --rate 20/s');
   expect([code, stdout]).toEqual([1, expect.stringContaining('Too many groups were parked again')]);
-  const actions = await subscriptions.actions('relapse', 'billing', { limit: 1_000 });
+  const actions = await subscriptions.listActions('relapse', 'billing', { limit: 1_000 });
   const retried = actions.filter(({ action }) => action === 'resolve-retry').map(({ group }) => group);
   expect(retried.length).toBeLessThanOrEqual(10 + 5 + 40);
   expect(new Set(retried).size).toBe(retried.length);
@@ -48,12 +48,12 @@ test('a repair stops when many groups are parked again, and resolves none of the
 
 test('a repair waits for a consumer, excludes a second one, and ends with a reset', async () => {
   await (await incidentOn('idle', 20)).close();
-  const { id } = await repairs.start(retryAll('idle'));
+  const { id } = await repairs.create(retryAll('idle'));
   await expect
     .poll(newest, SOON)
     .toMatchObject({ id, pending: 1, note: expect.stringContaining('no consumer') });
-  await expect(repairs.start(retryAll('idle'))).rejects.toMatchObject({ code: 'REPAIR_CONFLICT' });
-  await expect(repairs.control({ topic: 'relapse', id }, 'cancelled')).rejects.toMatchObject({
+  await expect(repairs.create(retryAll('idle'))).rejects.toMatchObject({ code: 'REPAIR_CONFLICT' });
+  await expect(repairs.alter({ topic: 'relapse', id }, 'cancelled')).rejects.toMatchObject({
     code: 'UNKNOWN_REPAIR',
   });
   expect((await run(`repair pause ${id}`)).code).toBe(0);
@@ -64,7 +64,7 @@ test('a repair waits for a consumer, excludes a second one, and ends with a rese
     .toContain(`${id}\tidle billing\tall\tpaused\t20`);
   await subscriptions.reset('idle', 'billing', 'latest');
   await expect.poll(newest, SOON).toMatchObject({ id, state: 'cancelled' });
-  await expect(repairs.start(retryAll('idle'))).rejects.toMatchObject({ code: 'GROUP_NOT_PARKED' });
+  await expect(repairs.create(retryAll('idle'))).rejects.toMatchObject({ code: 'GROUP_NOT_PARKED' });
 });
 
 test('one of three causes is repaired at 200 groups a second while the leader is killed', async () => {
@@ -93,7 +93,7 @@ test('one of three causes is repaired at 200 groups a second while the leader is
   let repeated = 0;
   const checkOrder = async (order: number): Promise<void> => {
     const group = `order-${order}`;
-    const actions = (await subscriptions.actions('orders', 'billing', { group })).filter(
+    const actions = (await subscriptions.listActions('orders', 'billing', { group })).filter(
       ({ action }) => action !== 'park',
     );
     const handled = incident.handled.get(group) ?? [];

@@ -2,7 +2,7 @@
  * `npm run bench -- console`: the console with 1,000,000 groups, 200 subscriptions, 5,000 parked.
  */
 
-import { OrderedProducer, SubscriptionAdmin } from '@seriatim/client';
+import { OrderedProducer } from '@seriatim/client';
 import { pause } from '../../scripts/lib/node-process.mjs';
 import { usedBy } from '../costs/cost.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
@@ -64,7 +64,7 @@ try {
     );
   }
   for (let at = 1; at < 200; at++)
-    await new SubscriptionAdmin({ cluster: nodes.cluster }).create({ topic: 'orders', name: `other-${at}` });
+    await nodes.cluster.admin.subscriptions.create({ topic: 'orders', name: `other-${at}` });
   incident.isFixed = () => true;
   console.log(`CPU of the nodes without a page: ${await cpuPercents()}`);
   const address = `http://127.0.0.1:${nodes.ports[0]?.http}/`;

@@ -92,7 +92,7 @@ export class MovingLeaders {
   /** Counts only the hand-overs after which another node answers as the leader. */
   async #watchLeaders(): Promise<void> {
     for (; this.#isLoading; await sleep(200)) {
-      const { partitions } = await this.#nodes.admin.describeTopic(this.#topic);
+      const { partitions } = await this.#nodes.admin.topics.get(this.#topic);
       for (const { partition, leader, silent } of partitions) {
         if (silent || leader === 0) continue;
         if ((this.#leaders.get(partition) ?? leader) !== leader) this.#figures.handOvers++;

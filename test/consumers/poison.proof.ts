@@ -6,11 +6,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
+  type ClusterAdmin,
   type ConsumedMessage,
   type Consumer,
   OrderedProducer,
   Reader,
-  SubscriptionAdmin,
 } from '@seriatim/client';
 import { isLower } from '@seriatim/testkit';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -22,15 +22,15 @@ import { unsettled, untilSettled } from '../support/subscriptions.ts';
 const TOPIC = 'payments';
 let cluster: ProcessCluster;
 let producer: OrderedProducer;
-let subscriptions: SubscriptionAdmin;
+let admin: ClusterAdmin;
 let directory: string;
 
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), 'seriatim-poison-'));
   cluster = await ProcessCluster.start();
-  await cluster.admin.createTopic({ name: TOPIC, partitions: 4, replicas: 3 });
+  await cluster.admin.topics.create({ name: TOPIC, partitions: 4, replicas: 3 });
   producer = new OrderedProducer({ cluster: cluster.cluster });
-  subscriptions = new SubscriptionAdmin({ cluster: cluster.cluster });
+  admin = cluster.admin;
 });
 
 afterAll(async () => {
@@ -97,7 +97,12 @@ describe('a group whose head fails for good', () => {
     ['discard', ['--discard'], ['newest'], false],
   ])('is parked, survives its leader, and %s takes it up in order', async (name, flags, expected, heals) => {
     const subscription = `by-${name}`;
-    await subscriptions.create({ topic: TOPIC, name: subscription, start: 'latest', backoffMilliseconds: 1 });
+    await admin.subscriptions.create({
+      topic: TOPIC,
+      name: subscription,
+      start: 'latest',
+      backoffMilliseconds: 1,
+    });
     const group = `account-${name}`;
     const broken = { value: true };
     const { consumer, of } = handling(subscription, (value) => value === 'bad' && broken.value);
@@ -111,7 +116,7 @@ describe('a group whose head fails for good', () => {
     await until('other groups flow', () => of(`other-${name}`).length === 2);
 
     // A leader's death changes nothing.
-    const { partition } = await cluster.admin.getRoute(TOPIC, group);
+    const { partition } = await cluster.admin.routes.get(TOPIC, group);
     const node = await cluster.leaderOf(TOPIC, partition);
     await cluster.kill(node);
     cluster.launch(node);
@@ -146,14 +151,14 @@ describe('a group whose head fails for good', () => {
     await send(group, 'newest');
     await until('the backlog is delivered', () => of(group).at(-1) === 'newest');
     expect(of(group)).toEqual(['first', ...expected]);
-    const actions = await subscriptions.actions(TOPIC, subscription, { group });
+    const actions = await admin.subscriptions.listActions(TOPIC, subscription, { group });
     expect(actions.map(({ action }) => action)).toEqual([`resolve-${name}`, 'park']);
     expect(actions[0]).toMatchObject({ why: 'a test', sequence: 2 });
     await consumer.close();
   });
 
   it('can send its head to a dead-letter topic once, and goes on', async () => {
-    await cluster.admin.createTopic({ name: 'dead', partitions: 2, replicas: 3 });
+    await cluster.admin.topics.create({ name: 'dead', partitions: 2, replicas: 3 });
     const made = await seriatim(
       cluster.endpoints,
       ...['subscription', 'create', TOPIC, 'skipping', '--from', 'latest', '--max-deliveries', '2'],
@@ -189,35 +194,35 @@ describe('a group whose head fails for good', () => {
 
 describe('operators', () => {
   it('pause one group or all, rewind one, and reset the whole with a dry run first', async () => {
-    await subscriptions.create({ topic: TOPIC, name: 'operated', start: 'latest' });
+    await admin.subscriptions.create({ topic: TOPIC, name: 'operated', start: 'latest' });
     const { consumer, of } = handling('operated', () => false);
     await send('p', '1', '2', '3');
     await until('handled', () => of('p').length === 3);
-    await subscriptions.pause(TOPIC, 'operated', { group: 'p', why: 'look' });
+    await admin.subscriptions.pause(TOPIC, 'operated', { group: 'p', why: 'look' });
     await send('p', '4');
     await send('q', '1');
     await until('the other group flows', () => of('q').length === 1);
     expect(of('p')).toEqual(['1', '2', '3']);
-    expect((await subscriptions.explainGroup(TOPIC, 'operated', 'p')).state).toBe('paused');
-    await subscriptions.resume(TOPIC, 'operated', { group: 'p' });
+    expect((await admin.groups.get(TOPIC, 'operated', 'p')).state).toBe('paused');
+    await admin.subscriptions.resume(TOPIC, 'operated', { group: 'p' });
     await until('it goes on', () => of('p').length === 4);
 
-    expect(await subscriptions.rewindGroup(TOPIC, 'operated', 'p', 3)).toBe(2);
+    expect(await admin.groups.rewind(TOPIC, 'operated', 'p', 3)).toBe(2);
     await until('delivered again', () => of('p').length === 6);
     expect(of('p')).toEqual(['1', '2', '3', '4', '3', '4']);
 
-    await subscriptions.pause(TOPIC, 'operated');
-    const dry = await subscriptions.reset(TOPIC, 'operated', 'earliest', { dryRun: true });
+    await admin.subscriptions.pause(TOPIC, 'operated');
+    const dry = await admin.subscriptions.reset(TOPIC, 'operated', 'earliest', { dryRun: true });
     expect(dry.generation).toBe(1);
     expect(of('p')).toHaveLength(6);
-    const reset = await subscriptions.reset(TOPIC, 'operated', 'earliest');
+    const reset = await admin.subscriptions.reset(TOPIC, 'operated', 'earliest');
     expect(reset).toEqual({ ...dry, generation: 2 });
-    await subscriptions.resume(TOPIC, 'operated');
+    await admin.subscriptions.resume(TOPIC, 'operated');
     await until('all again', () => of('p').length === 10);
     expect(of('p').slice(6)).toEqual(['1', '2', '3', '4']);
     await consumer.close();
-    await subscriptions.delete(TOPIC, 'operated');
-    await expect(subscriptions.describe(TOPIC, 'operated')).rejects.toMatchObject({
+    await admin.subscriptions.delete(TOPIC, 'operated');
+    await expect(admin.subscriptions.get(TOPIC, 'operated')).rejects.toMatchObject({
       code: 'UNKNOWN_SUBSCRIPTION',
     });
   });
@@ -233,8 +238,8 @@ describe('a message that kills its process', () => {
     async (groups, _name, concurrency) => {
       const subscription = `deadly-${concurrency}`;
       const topic = subscription;
-      await cluster.admin.createTopic({ name: topic, partitions: 4, replicas: 3 });
-      await subscriptions.create({
+      await cluster.admin.topics.create({ name: topic, partitions: 4, replicas: 3 });
+      await admin.subscriptions.create({
         topic,
         name: subscription,
         start: 'latest',
@@ -253,7 +258,7 @@ describe('a message that kills its process', () => {
           fleet.start();
           await until('it dies', () => fleet.names.length === 0, 60_000);
           await until('the wait for it to resume ends', async () => {
-            const { state } = await subscriptions.explainGroup(topic, subscription, `${subscription}-killer`);
+            const { state } = await admin.groups.get(topic, subscription, `${subscription}-killer`);
             return state !== 'held' && state !== 'waiting-for-holder';
           });
         }
@@ -283,7 +288,12 @@ describe('a message that kills its process', () => {
 
 describe('a consumer that is frozen for longer than its lease', () => {
   it('is refused when it wakes, and another has handled its messages with a higher token', async () => {
-    await subscriptions.create({ topic: TOPIC, name: 'frozen', start: 'latest', leaseMilliseconds: 1_000 });
+    await admin.subscriptions.create({
+      topic: TOPIC,
+      name: 'frozen',
+      start: 'latest',
+      leaseMilliseconds: 1_000,
+    });
     const fleet = new ConsumerFleet({
       endpoints: cluster.endpoints,
       topic: TOPIC,

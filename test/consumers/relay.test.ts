@@ -1,5 +1,5 @@
 /** Consumers' streams through the relay, between secured nodes in real processes. */
-import { AccessAdmin, Cluster, type NewIdentity, OrderedProducer, SubscriptionAdmin } from '@seriatim/client';
+import { Cluster, type ClusterAdmin, type NewIdentity, OrderedProducer } from '@seriatim/client';
 import * as protocol from '@seriatim/protocol';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { ProcessCluster } from '../support/process-cluster.ts';
@@ -7,7 +7,7 @@ import { TestSecurity } from '../support/test-security.ts';
 
 let security: TestSecurity;
 let nodes: ProcessCluster;
-let access: AccessAdmin;
+let admin: ClusterAdmin;
 /** The node that has the only replica, and the two other nodes. */
 let [target, relay, third] = [0, 0, 0];
 let sessions = 0;
@@ -16,9 +16,9 @@ beforeAll(async () => {
   security = await TestSecurity.create();
   nodes = await ProcessCluster.start({ security });
   const { cluster } = nodes;
-  access = new AccessAdmin({ cluster });
-  await nodes.admin.createTopic({ name: 't', partitions: 1, replicas: 1 });
-  await new SubscriptionAdmin({ cluster }).create({ topic: 't', name: 's' });
+  admin = cluster.admin;
+  await nodes.admin.topics.create({ name: 't', partitions: 1, replicas: 1 });
+  await cluster.admin.subscriptions.create({ topic: 't', name: 's' });
   await new OrderedProducer({ cluster }).send('t', [{ group: 'g', value: Buffer.alloc(900_000, 7) }]);
   target = (await nodes.leaderOf('t', 0)).id;
   [relay = 0, third = 0] = [1, 2, 3].filter((id) => id !== target);
@@ -52,7 +52,7 @@ function consume(via: number, token: string, creditMessages = 0) {
 
 /** Creates an identity, and waits until the target knows it. */
 async function createToken(identity: NewIdentity): Promise<string> {
-  const token = await access.createToken(identity);
+  const token = await admin.identities.create(identity);
   const { connection } = nodes.cluster.link(nodes.endpoints[target - 1] ?? '');
   const names = async () =>
     (await connection.call('ListIdentities', {}, 5_000)).identities.map(({ name }) => name);
@@ -64,7 +64,7 @@ test('the serving node checks the rights of the caller, and audits a refusal', a
   const token = await createToken({ name: 'writer', allow: ['produce:t'] });
   expect(await consume(relay, token).ended).toMatchObject({ code: 'PERMISSION_DENIED' });
   const event = { node: target, action: 'Consume', code: 'PERMISSION_DENIED', address: '127.0.0.1' };
-  await expect.poll(() => access.audit({ who: 'writer' })).toContainEqual(expect.objectContaining(event));
+  await expect.poll(() => admin.audit.list({ who: 'writer' })).toContainEqual(expect.objectContaining(event));
 });
 
 test('a relayed stream counts against the limit on the serving node, and a revocation ends it', async () => {
@@ -75,7 +75,7 @@ test('a relayed stream counts against the limit on the serving node, and a revoc
     code: 'LIMIT_EXCEEDED',
     reached: { name: 'streams' },
   });
-  await access.revoke('one');
+  await admin.identities.delete('one');
   expect(await first.ended).not.toBeNull();
 });
 

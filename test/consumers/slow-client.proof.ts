@@ -1,4 +1,4 @@
-import { Admin, Cluster, OrderedProducer, SubscriptionAdmin } from '@seriatim/client';
+import { Cluster, OrderedProducer } from '@seriatim/client';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { TcpProxy } from '../support/tcp-proxy.ts';
@@ -23,8 +23,8 @@ afterAll(async () => {
 async function setUp(endpoint: string, topic: string) {
   const cluster = new Cluster({ endpoints: [endpoint] });
   onTestFinished(() => cluster.close());
-  await new Admin({ cluster }).createTopic({ name: topic, partitions: 2 });
-  await new SubscriptionAdmin({ cluster }).create({ topic, name: 's' });
+  await cluster.admin.topics.create({ name: topic, partitions: 2 });
+  await cluster.admin.subscriptions.create({ topic, name: 's' });
   const producer = new OrderedProducer({ cluster });
   const worker = cluster.consumer({ topic, subscription: 's' });
   const troubles: unknown[] = [];
@@ -63,6 +63,6 @@ it('runs handlers that block for 1.5 s, 5 s and 20 s once, under a lease of 30 s
     if (handled.push(Number(value)) === times.length) worker.stop();
   });
   expect({ handled: handled.sort((a, b) => a - b), troubles }).toEqual({ handled: times, troubles: [] });
-  const { partitions } = await new SubscriptionAdmin({ cluster: nodes.cluster }).describe('blocking', 's');
+  const { partitions } = await nodes.cluster.admin.subscriptions.get('blocking', 's');
   expect(partitions.map(({ unsettled }) => unsettled)).toEqual([0, 0]);
 });

@@ -6,7 +6,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { OrderedProducer, SubscriptionAdmin } from '@seriatim/client';
+import { OrderedProducer } from '@seriatim/client';
 import { checkHandled, type HandledEntry, type HandledReport } from '@seriatim/testkit';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { pause } from '../../scripts/lib/node-process.mjs';
@@ -34,7 +34,7 @@ let directory: string;
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), 'seriatim-consumers-'));
   cluster = await ProcessCluster.start();
-  await cluster.admin.createTopic({ name: TOPIC, partitions: 8, replicas: 3 });
+  await cluster.admin.topics.create({ name: TOPIC, partitions: 8, replicas: 3 });
   const producer = new OrderedProducer({ cluster: cluster.cluster });
   for (let from = 0; from < changes.length; from += 2_000) {
     const part = changes.slice(from, from + 2_000);
@@ -136,7 +136,7 @@ describe('a history consumed group by group', { timeout: 300_000 }, () => {
   );
 
   it('stays so while leaders are killed, once all nodes, and come back', async () => {
-    const subscriptions = new SubscriptionAdmin({ cluster: cluster.cluster });
+    const { subscriptions } = cluster.cluster.admin;
     const [held = ''] = input.keys();
     let turn = 0;
     const storm = async (fleet: ConsumerFleet, progress: Progress): Promise<void> => {

@@ -4,7 +4,7 @@
  * mixes whose name contains it.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Cluster, SubscriptionAdmin } from '@seriatim/client';
+import { Cluster } from '@seriatim/client';
 import { backlog, FairnessLoad, type Mix, placesLate, quietP99 } from '@seriatim/testkit';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { random } from '../support/random.mjs';
@@ -55,8 +55,8 @@ try {
   for (const [number, [name, mix]] of Object.entries(MIXES).entries()) {
     if (!name.includes(chosen)) continue;
     const names = { topic: `mix-${number}`, subscription: 'all' };
-    await nodes.admin.createTopic({ name: names.topic, partitions: Number(partitions) });
-    await new SubscriptionAdmin({ cluster: nodes.cluster }).create({
+    await nodes.admin.topics.create({ name: names.topic, partitions: Number(partitions) });
+    await nodes.cluster.admin.subscriptions.create({
       topic: names.topic,
       name: names.subscription,
       start: 'earliest',

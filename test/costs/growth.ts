@@ -5,7 +5,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { OrderedProducer, RejectMessage, SubscriptionAdmin } from '@seriatim/client';
+import { OrderedProducer, RejectMessage } from '@seriatim/client';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { peakBytesOf, readBy } from './cost.ts';
 import { ImageWatch, logBytes, megabytes } from './image-watch.ts';
@@ -48,7 +48,7 @@ for (const [name, { measure, ...topic }] of Object.entries(CASES)) {
     ...(program === undefined ? {} : { program }),
   });
   try {
-    await nodes.admin.createTopic({ name: TOPIC, groupsMax: 2_000_000, ...topic });
+    await nodes.admin.topics.create({ name: TOPIC, groupsMax: 2_000_000, ...topic });
     await measure(nodes);
   } finally {
     await nodes.destroy();
@@ -64,7 +64,7 @@ async function images(nodes: ProcessCluster, groups: number): Promise<void> {
   const nameOf = (number: number): string => String(number).padStart(36, 'group-');
   const sendUntil = (isDone: () => boolean): Promise<void> =>
     fill(nodes, isDone, KIB, (number) => nameOf((number * STRIDE) % 10_000));
-  const { partitions } = await nodes.admin.describeTopic(TOPIC);
+  const { partitions } = await nodes.admin.topics.get(TOPIC);
   const watch = new ImageWatch(nodes.node(1));
   const cycle = (): Promise<void> => {
     const written = watch.countShards();
@@ -95,8 +95,8 @@ async function images(nodes: ProcessCluster, groups: number): Promise<void> {
 
 /** Parks every tenth group, and then retries these one by one, as `group resolve --all` does. */
 async function retry(nodes: ProcessCluster, parked: number, messagesEach: number): Promise<void> {
-  const admin = new SubscriptionAdmin({ cluster: nodes.cluster });
-  await admin.create({ topic: TOPIC, name: SUBSCRIPTION });
+  const { admin } = nodes.cluster;
+  await admin.subscriptions.create({ topic: TOPIC, name: SUBSCRIPTION });
   const groups = 10 * parked;
   await fill(
     nodes,
@@ -110,8 +110,8 @@ async function retry(nodes: ProcessCluster, parked: number, messagesEach: number
   const [before, start] = [readBy(pids), performance.now()];
   const retryAll = async (): Promise<void> => {
     const names: string[] = [];
-    for await (const { group } of admin.parkedGroups(TOPIC, SUBSCRIPTION)) names.push(group);
-    for (const name of names) await admin.resolveGroup(TOPIC, SUBSCRIPTION, name, { type: 'retry' });
+    for await (const { group } of admin.groups.listParked(TOPIC, SUBSCRIPTION)) names.push(group);
+    for (const name of names) await admin.groups.resolve(TOPIC, SUBSCRIPTION, name, { type: 'retry' });
   };
   await Promise.all([consume(nodes, parked * messagesEach, () => false), retryAll()]);
   const [read, log, seconds] = [

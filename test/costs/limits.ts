@@ -4,7 +4,7 @@
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
-import { AccessAdmin, OrderedProducer } from '@seriatim/client';
+import { OrderedProducer } from '@seriatim/client';
 import { percentiles } from '../../packages/cli/src/bench/bench-report.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { SteadyLoad } from '../support/steady-load.ts';
@@ -34,9 +34,9 @@ const cases = (
 const security = await TestSecurity.create();
 const nodes = await ProcessCluster.start({ security });
 try {
-  for (const name of ['others', 'hasty']) await nodes.admin.createTopic({ name });
+  for (const name of ['others', 'hasty']) await nodes.admin.topics.create({ name });
   const limits = { messagesPerSecond: LIMIT_PER_SECOND };
-  const token = await new AccessAdmin({ cluster: nodes.cluster }).createToken({
+  const token = await nodes.cluster.admin.identities.create({
     name: 'hasty',
     allow: ['produce:hasty'],
     limits,

@@ -39,7 +39,7 @@ const median = (values: readonly number[]): number =>
   values.toSorted((a, b) => a - b)[values.length >> 1] ?? 0;
 
 async function fill(nodes: ProcessCluster, { topic, messages, groups, bytes }: Backlog): Promise<void> {
-  await nodes.admin.createTopic({ name: topic, partitions: 8 });
+  await nodes.admin.topics.create({ name: topic, partitions: 8 });
   const producer = nodes.cluster.producer();
   const value = Buffer.alloc(bytes);
   for (let sent = 0; sent < messages; sent += 1_000) {
@@ -129,7 +129,7 @@ async function pauseOfKill(nodes: ProcessCluster): Promise<number> {
   let victim: number | undefined;
   while (victim === undefined) {
     await sleep(500);
-    const { partitions } = await nodes.admin.describeTopic('small');
+    const { partitions } = await nodes.admin.topics.get('small');
     victim = partitions.find(({ leader }) => leader > 1)?.leader;
   }
   const producer = nodes.cluster.producer();
@@ -145,7 +145,7 @@ async function pauseOfKill(nodes: ProcessCluster): Promise<number> {
 }
 
 async function measureUnread(nodes: ProcessCluster): Promise<void> {
-  await nodes.admin.createTopic({ name: 'small', partitions: 8 });
+  await nodes.admin.topics.create({ name: 'small', partitions: 8 });
   await fill(nodes, LARGE);
   const cases = [
     { name: 'no streams', open: null },

@@ -98,14 +98,14 @@ async function measureLateness(): Promise<void> {
 
 async function measureBurst(): Promise<void> {
   const due = Date.now();
-  await nodes.admin.alterTopic(TOPIC, { holdTimers: 1 });
+  await nodes.admin.topics.alter(TOPIC, { holdTimers: 1 });
   await send(count, 'unpaid', () => due);
   await sendBeside(sleep(QUIET_MILLISECONDS));
   console.log(`another topic before: ${await sendBeside(sleep(QUIET_MILLISECONDS))}`);
   const stored = await nodes.storedMessages(TOPIC);
   const start = Date.now();
   const fire = async (): Promise<void> => {
-    await nodes.admin.alterTopic(TOPIC, { holdTimers: 0 });
+    await nodes.admin.topics.alter(TOPIC, { holdTimers: 0 });
     while ((await admin.timers.list(TOPIC, { limit: 1 })).total > 0) await sleep(500);
     console.log(`${(await nodes.storedMessages(TOPIC)) - stored} timers fired in ${secondsSince(start)}`);
   };

@@ -49,8 +49,8 @@ export async function besideCrowd(
 ): Promise<{ readonly alone: Sight; readonly beside: Sight; readonly ended: readonly string[] }> {
   const cluster = await ProcessCluster.start();
   try {
-    await cluster.admin.createTopic({ name: 'good', partitions: 4, replicas: 3 });
-    await cluster.admin.createTopic({ name: 'bait', partitions: 1, replicas: 3 });
+    await cluster.admin.topics.create({ name: 'good', partitions: 4, replicas: 3 });
+    await cluster.admin.topics.create({ name: 'bait', partitions: 1, replicas: 3 });
     const producer = new OrderedProducer({ cluster: cluster.cluster });
     const value = Buffer.alloc(MEBIBYTE / 4);
     const bait = Array.from({ length: STORED_BYTES / value.length }, (_, index) => ({

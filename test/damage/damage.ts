@@ -54,7 +54,7 @@ export interface DamageReport {
 export async function runDamage(options: DamageOptions): Promise<DamageReport> {
   const cluster = await ProcessCluster.start({ settings });
   try {
-    await cluster.admin.createTopic({ name: topic, partitions, replicas: 3 });
+    await cluster.admin.topics.create({ name: topic, partitions, replicas: 3 });
     return await inflictAll(cluster, options);
   } finally {
     await cluster.destroy();
@@ -161,7 +161,7 @@ class Damages {
     await until(`node ${id} whole again`, wholeMilliseconds, async () => {
       const ended = this.#cluster.unexpectedEnds[0];
       if (ended !== undefined) throw new Error(ended);
-      const described = await admin.describeTopic(topic);
+      const described = await admin.topics.get(topic);
       for (const { partition, replicaStates } of described.partitions) {
         if (replicaStates.length !== 3)
           throw new Error(`partition ${partition} has ${replicaStates.length} replicas`);

@@ -1,5 +1,5 @@
 /** See scripts/demo.mjs. */
-import { OrderedProducer, RepairDesk, SubscriptionAdmin } from '@seriatim/client';
+import { OrderedProducer } from '@seriatim/client';
 import { count } from '@seriatim/protocol/words';
 import { pause, until } from '../../scripts/lib/node-process.mjs';
 import { seriatim } from '../support/command.ts';
@@ -49,8 +49,8 @@ async function command(line: string): Promise<void> {
 }
 
 try {
-  await nodes.admin.createTopic({ name: 'orders' });
-  await new SubscriptionAdmin({ cluster: nodes.cluster }).create({ topic: 'orders', name: 'billing' });
+  await nodes.admin.topics.create({ name: 'orders' });
+  await nodes.cluster.admin.subscriptions.create({ topic: 'orders', name: 'billing' });
   const victim = await nodes.metaLeader();
   const address = `http://127.0.0.1:${nodes.ports[victim.id % 3]?.http}/`;
   consumer.events.on('parked', () => {});
@@ -76,7 +76,7 @@ try {
   await Promise.all([flow('packed', ORDERS - 1), pause(500).then(() => nodes.kill(victim))]);
   await flow('shipped', ORDERS - 1);
   console.log(`\n4. The console explains what is wrong: ${address}`);
-  const { causes, findings } = await new RepairDesk({ cluster: nodes.cluster }).overview();
+  const { causes, findings } = await nodes.cluster.admin.cluster.overview();
   for (const { problem } of findings) console.log(`   ${problem}`);
   for (const { id, text } of causes) console.log(`   Cause ${id}: ${text}`);
   await pause(READING_MILLISECONDS);

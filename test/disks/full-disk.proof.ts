@@ -2,13 +2,7 @@
  * Consumers on nodes whose disks are too full for messages: what is stored flows and is settled, a
  * dead letter waits.
  */
-import {
-  type ConsumedMessage,
-  OrderedProducer,
-  Reader,
-  SeriatimError,
-  SubscriptionAdmin,
-} from '@seriatim/client';
+import { type ConsumedMessage, OrderedProducer, Reader, SeriatimError } from '@seriatim/client';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { until } from '../../scripts/lib/node-process.mjs';
 import { ProcessCluster } from '../support/process-cluster.ts';
@@ -36,7 +30,7 @@ async function restartWith(settings: Readonly<Record<string, unknown>>): Promise
 
 describe('a full disk', () => {
   it('of one node stops nobody: the others lead', async () => {
-    await cluster.admin.createTopic({ name: 'flows', partitions: 8, replicas: 3 });
+    await cluster.admin.topics.create({ name: 'flows', partitions: 8, replicas: 3 });
     const [first] = cluster.nodes;
     if (first === undefined) throw new Error('no node');
     const before = first.settings;
@@ -64,9 +58,8 @@ describe('a full disk', () => {
   it('takes no message and no dead letter, but settles what is there, and goes on when there is space', async () => {
     const { admin, endpoints } = cluster;
     const [endpoint = ''] = endpoints;
-    const subscriptions = new SubscriptionAdmin({ cluster: cluster.cluster });
-    for (const name of [TOPIC, 'dead']) await admin.createTopic({ name, partitions: 2, replicas: 3 });
-    await subscriptions.create({
+    for (const name of [TOPIC, 'dead']) await admin.topics.create({ name, partitions: 2, replicas: 3 });
+    await admin.subscriptions.create({
       topic: TOPIC,
       name: 's',
       maxDeliveries: 2,
@@ -102,7 +95,7 @@ describe('a full disk', () => {
       WAIT_MILLISECONDS,
       async () => (await unsettled(endpoint, TOPIC, 's')) === 2,
     );
-    const explain = () => subscriptions.explainGroup(TOPIC, 's', 'poisoned');
+    const explain = () => admin.groups.get(TOPIC, 's', 'poisoned');
     await until('an attempt at the letter is refused', WAIT_MILLISECONDS, async () =>
       (await explain()).next.includes('DISK_FULL'),
     );

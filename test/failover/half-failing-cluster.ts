@@ -153,7 +153,7 @@ export class HalfFailingCluster {
   }
 
   async #leaders({ topic }: MixedLoad): Promise<number[]> {
-    return (await this.nodes.admin.describeTopic(topic)).partitions.map(({ leader }) => leader);
+    return (await this.nodes.admin.topics.get(topic)).partitions.map(({ leader }) => leader);
   }
 
   /** Like the workers of our clients, it goes to the next node when its stream ends. */

@@ -51,7 +51,7 @@ async function onStage(
   let own: Cluster | undefined;
   try {
     cluster = await starting;
-    await cluster.admin.createTopic({ name: TOPIC, partitions, replicas });
+    await cluster.admin.topics.create({ name: TOPIC, partitions, replicas });
     const endpoints = proxied ? proxies.map(({ port }) => `127.0.0.1:${port}`) : cluster.endpoints;
     own = new Cluster({ endpoints });
     const producer = new OrderedProducer({ cluster: own });
@@ -75,7 +75,7 @@ export function leaderless(seconds: number): Promise<Outcome> {
     await Promise.all([pause(4_000), load.progress([0, 1, 2, 3], 0)]);
     const before = performance.now();
     await pause(seconds * 1_000);
-    const { partitions } = await cluster.admin.describeTopic(TOPIC);
+    const { partitions } = await cluster.admin.topics.get(TOPIC);
     const meta = await cluster.metaLeader();
     const dead = partitions.find(({ leader }) => leader !== meta.id)?.partition ?? 0;
     const others = partitions.map(({ partition }) => partition).filter((partition) => partition !== dead);
@@ -166,7 +166,7 @@ export function pauses(kills: number): Promise<Outcome> {
       longest.push(Math.round(load.longestPause(at)));
       await cluster.startAll();
       await until('all replicas are in sync', 30_000, async () => {
-        const { partitions } = await cluster.admin.describeTopic(TOPIC);
+        const { partitions } = await cluster.admin.topics.get(TOPIC);
         return partitions.every(
           ({ replicaStates }) => replicaStates.filter(({ reason }) => reason === '').length === 3,
         );

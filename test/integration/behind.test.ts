@@ -27,7 +27,7 @@ it('a node that was frozen while a topic was created knows it from its first ans
     await client.unary('GetCapabilities', new Uint8Array(0));
     frozen.signal('SIGSTOP');
     try {
-      await cluster.admin.createTopic({ name: `topic-${round}`, partitions: 3, replicas: 3 });
+      await cluster.admin.topics.create({ name: `topic-${round}`, partitions: 3, replicas: 3 });
       const calls = Array.from({ length: CALLS }, () => client.unary('DescribeTopic', topic));
       setTimeout(() => frozen.signal('SIGCONT'), 50);
       for (const { status, code } of await Promise.all(calls)) answers.push(`${status} ${code}`);

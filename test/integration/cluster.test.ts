@@ -14,8 +14,8 @@ afterAll(async () => {
 
 describe('topics', () => {
   it('a topic is answered when every partition has a leader, and leaders are spread over the nodes', async () => {
-    await cluster.admin.createTopic({ name: 'spread', partitions: 9, replicas: 3 });
-    const { partitions } = await cluster.admin.describeTopic('spread');
+    await cluster.admin.topics.create({ name: 'spread', partitions: 9, replicas: 3 });
+    const { partitions } = await cluster.admin.topics.get('spread');
     expect(partitions).toHaveLength(9);
     const leaders = partitions.map((partition) => partition.leader);
     expect(leaders.every((leader) => leader !== 0)).toBe(true);

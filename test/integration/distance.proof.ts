@@ -26,7 +26,7 @@ beforeAll(async () => {
       target = port ?? 0;
     },
   });
-  await cluster.admin.createTopic({ name: 'far', partitions: 1, replicas: 1 });
+  await cluster.admin.topics.create({ name: 'far', partitions: 1, replicas: 1 });
 });
 afterAll(async () => {
   await cluster?.destroy();

@@ -8,7 +8,7 @@ let cluster: ProcessCluster;
 
 beforeAll(async () => {
   cluster = await ProcessCluster.start();
-  await cluster.admin.createTopic({ name: 'orders', partitions: 4, replicas: 3 });
+  await cluster.admin.topics.create({ name: 'orders', partitions: 4, replicas: 3 });
 });
 
 afterAll(async () => {
@@ -41,7 +41,7 @@ describe('without a majority', () => {
     expect(waited).toBeLessThan(20_000);
     expect(error).toBeInstanceOf(SeriatimError);
     expect((error as SeriatimError).retryable).toBe(true);
-    const route = await cluster.admin.getRoute('orders', 'known', { timeoutMilliseconds: 5_000 });
+    const route = await cluster.admin.routes.get('orders', 'known', { timeoutMilliseconds: 5_000 });
     expect(route.group).toBe('known');
     await cluster.startAll();
     await producer.close();

@@ -23,7 +23,7 @@ beforeAll(async () => {
       peerPorts = peer;
     },
   });
-  await cluster.admin.createTopic({ name: 'orders', partitions: 1, replicas: 3 });
+  await cluster.admin.topics.create({ name: 'orders', partitions: 1, replicas: 3 });
 });
 
 afterAll(async () => {
@@ -43,7 +43,7 @@ it.each(['old', 'empty'])('a node with an %s disk is ready only when it has what
   cluster.launch(node);
   onTestFailed(() => console.error(cluster.nodes.map((one) => one.logTail()).join('\n\n')));
   await expect.poll(() => probe(3, '/readyz'), PATIENCE).toBe(200);
-  const { partitions } = await cluster.admin.describeTopic('orders');
+  const { partitions } = await cluster.admin.topics.get('orders');
   const replica = partitions[0]?.replicaStates.find((one) => one.node === 3);
   expect(replica?.reason).toBe('');
   // A change of the leader may have added an entry since.

@@ -16,7 +16,7 @@ beforeAll(async () => {
       peerPorts = peer;
     },
   });
-  await cluster.admin.createTopic({ name: 'orders', partitions: 1, replicas: 3 });
+  await cluster.admin.topics.create({ name: 'orders', partitions: 1, replicas: 3 });
 });
 
 afterAll(async () => {

@@ -7,9 +7,9 @@ import { SteadyLoad } from '../support/steady-load.ts';
 it('gather on one node, then on another after its death, and spread under a heavy load', async () => {
   const cluster = await ProcessCluster.start();
   onTestFinished(() => cluster.destroy());
-  await cluster.admin.createTopic({ name: 'light', partitions: 6 });
+  await cluster.admin.topics.create({ name: 'light', partitions: 6 });
   const leaders = async () => {
-    const { partitions } = await cluster.admin.describeTopic('light');
+    const { partitions } = await cluster.admin.topics.get('light');
     return [...new Set(partitions.map(({ leader }) => leader))];
   };
   const gathered = async (not: number) => {
@@ -34,7 +34,7 @@ it('gather on one node, then on another after its death, and spread under a heav
   for (const [index, group] of groups.entries()) {
     await producer.send('light', { group, value: 'x' });
     const listed: string[] = [];
-    for await (const route of cluster.admin.listRoutes({ topic: 'light', prefix: 'new-' }))
+    for await (const route of cluster.admin.routes.list({ topic: 'light', prefix: 'new-' }))
       listed.push(route.group);
     expect(listed.sort()).toEqual(groups.slice(0, index + 1));
   }

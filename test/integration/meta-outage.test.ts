@@ -16,7 +16,7 @@ afterAll(async () => {
 
 it('serves known groups without a meta leader, and new ones once it is back', async () => {
   // With one replica a partition works on while the majority of the nodes is dead.
-  await cluster.admin.createTopic({ name: topic, partitions: 3, replicas: 1 });
+  await cluster.admin.topics.create({ name: topic, partitions: 3, replicas: 1 });
   const producer = new OrderedProducer({ cluster: cluster.cluster });
   const send = (group: string, timeoutMilliseconds: number) =>
     producer.sendSingleOrderedMessage(topic, group, undefined, 'x', { timeoutMilliseconds });

@@ -14,7 +14,7 @@ let cluster: ProcessCluster;
 
 beforeAll(async () => {
   cluster = await ProcessCluster.start();
-  await cluster.admin.createTopic({ name: TOPIC, partitions: PARTITIONS, replicas: 3 });
+  await cluster.admin.topics.create({ name: TOPIC, partitions: PARTITIONS, replicas: 3 });
 });
 afterAll(async () => {
   await cluster?.destroy();
@@ -40,10 +40,10 @@ it('moves groups to each partition and back under load while nodes are killed', 
   try {
     for (const partition of [0, 1, 2, 0, 3]) {
       const victim = await cluster.metaLeader();
-      const moved = cluster.admin.moveGroups(TOPIC, groups, partition);
+      const moved = cluster.admin.routes.move(TOPIC, groups, partition);
       await cluster.kill(victim);
       expect(await moved).toBe(groups.length);
-      expect(await cluster.admin.getRoute(TOPIC, group)).toMatchObject({ partition });
+      expect(await cluster.admin.routes.get(TOPIC, group)).toMatchObject({ partition });
       await load.pass(10);
       cluster.launch(victim);
       await cluster.ready();
@@ -62,7 +62,7 @@ it('moves groups to each partition and back under load while nodes are killed', 
     leaving.abort();
     await Promise.all([following, load.destroy()]);
   }
-  const operations = await cluster.admin.listOperations();
+  const operations = await cluster.admin.operations.list();
   const moves = operations.filter(({ kind }) => kind === 'moveGroups');
   expect(moves.length).toBeGreaterThanOrEqual(5);
   expect(moves).toMatchObject(moves.map(() => ({ about: expect.stringContaining(TOPIC), waitsFor: [] })));

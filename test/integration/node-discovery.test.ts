@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { Admin, Cluster } from '@seriatim/client';
+import { Cluster } from '@seriatim/client';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { repository } from '../support/source-files.ts';
@@ -15,7 +15,7 @@ afterAll(() => nodes?.destroy());
 it('a node leaves the partitions out on request, and says how new its answer is', async () => {
   const { connection } = nodes.cluster.pick();
   const before = await connection.call('DescribeCluster', { nodesOnly: true }, 5_000);
-  await nodes.admin.createTopic({ name: 'orders', partitions: 1, replicas: 3 });
+  await nodes.admin.topics.create({ name: 'orders', partitions: 1, replicas: 3 });
   await connection.call('DescribeTopic', { name: 'orders' }, 5_000);
   const after = await connection.call('DescribeCluster', { nodesOnly: true }, 5_000);
   expect(after).toMatchObject({ nodes: { length: 3 }, partitions: [] });
@@ -41,5 +41,5 @@ it('a client that has never made a call outlives its only endpoint', async () =>
   onTestFinished(() => cluster.close());
   await expect.poll(() => cluster.view.candidates, { timeout: 20_000 }).toEqual(nodes.endpoints);
   await nodes.kill(nodes.node(1));
-  expect((await new Admin({ cluster }).describeCluster()).nodes).toHaveLength(3);
+  expect((await cluster.admin.cluster.get()).nodes).toHaveLength(3);
 });

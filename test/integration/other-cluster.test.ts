@@ -1,13 +1,13 @@
 import { Client, credentials, Metadata } from '@grpc/grpc-js';
-import { Admin, Cluster, OrderedProducer, Reader, SubscriptionAdmin } from '@seriatim/client';
+import { Cluster, OrderedProducer, Reader } from '@seriatim/client';
 import { CLUSTER_HEADER, fromServiceError, METHODS } from '@seriatim/protocol';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { TcpProxy } from '../support/tcp-proxy.ts';
 
 async function setUp({ cluster }: { cluster: Cluster }, topic: string): Promise<void> {
-  await new Admin({ cluster }).createTopic({ name: topic, partitions: 1 });
-  await new SubscriptionAdmin({ cluster }).create({ topic, name: 's' });
+  await cluster.admin.topics.create({ name: topic, partitions: 1 });
+  await cluster.admin.subscriptions.create({ topic, name: 's' });
 }
 
 async function stored({ cluster }: { cluster: Cluster }, topic: string): Promise<string[]> {
@@ -67,12 +67,12 @@ describe('another cluster at an advertised address', () => {
     worker.abort();
     expect(await stored({ cluster }, 'a')).toEqual(values);
 
-    await new Admin({ cluster }).deleteTopic('a');
+    await cluster.admin.topics.delete('a');
     expect(await stored(local, 'a')).toEqual(['local']);
   });
 
   it('refuses a call of any client that names a cluster which is not its own', async () => {
-    const [own, other] = await Promise.all([local, remote].map(({ admin }) => admin.describeCluster()));
+    const [own, other] = await Promise.all([local, remote].map(({ admin }) => admin.cluster.get()));
     const client = new Client(local.endpoints[0] as string, credentials.createInsecure());
     onTestFinished(() => client.close());
     const { path, requestSerialize, responseDeserialize } = METHODS.ListTopics;
@@ -162,7 +162,7 @@ describe('a new cluster at the endpoint', () => {
       for (const value of ['same', 'next']) await other.send('t', { group: 'g', value });
       proxy.mode = 'open';
       proxy.reset();
-      await new Admin({ cluster }).listTopics().catch(() => {});
+      await cluster.admin.topics.list().catch(() => {});
 
       expect(await producer.send('t', { group: 'g', value: 'next' })).toMatchObject({
         sequence: 3,

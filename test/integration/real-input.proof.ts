@@ -68,13 +68,13 @@ async function expectAllThere(topic: string): Promise<void> {
 }
 
 it('comes back complete, once, in order per group, with the sequence of the input', async () => {
-  await cluster.admin.createTopic({ name: 'calm', partitions: 8, replicas: 3 });
+  await cluster.admin.topics.create({ name: 'calm', partitions: 8, replicas: 3 });
   await produceAll('calm', null);
   await expectAllThere('calm');
 });
 
 it('does so as well while the leader of a partition is killed and started again three times', async () => {
-  await cluster.admin.createTopic({ name: 'storm', partitions: 8, replicas: 3 });
+  await cluster.admin.topics.create({ name: 'storm', partitions: 8, replicas: 3 });
   let turn = 0;
   await produceAll('storm', async () => {
     const node = await cluster.leaderOf('storm', turn++);

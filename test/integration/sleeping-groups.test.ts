@@ -13,7 +13,12 @@ let partitions: number[];
 beforeAll(async () => {
   // With so few groups, only a node that starts from an image stores its index.
   nodes = await ProcessCluster.start({ settings: { storage: { imageAfterBytes: 65_536 } } });
-  await nodes.admin.createTopic({ name: TOPIC, partitions: 2, groupTtlMs: 3_000, cleanupIntervalMs: 1_000 });
+  await nodes.admin.topics.create({
+    name: TOPIC,
+    partitions: 2,
+    groupTtlMs: 3_000,
+    cleanupIntervalMs: 1_000,
+  });
 });
 afterAll(() => nodes.destroy());
 
@@ -38,10 +43,10 @@ it('takes all routes out of memory, and still shows each group', async () => {
   partitions = (await producer().send(TOPIC, MESSAGES)).map(({ partition }) => partition);
   await untilAllSleep();
   const listed = [];
-  for await (const { group, asleep } of nodes.admin.listRoutes({ topic: TOPIC }))
+  for await (const { group, asleep } of nodes.admin.routes.list({ topic: TOPIC }))
     if (asleep) listed.push(group);
   expect(listed.sort()).toEqual(GROUPS.toSorted());
-  expect(await nodes.admin.getRoute(TOPIC, 'order-7')).toMatchObject({
+  expect(await nodes.admin.routes.get(TOPIC, 'order-7')).toMatchObject({
     asleep: true,
     lastSequence: 1,
     partition: partitions[7],
@@ -59,7 +64,7 @@ it('continues each group in its partition, after all nodes were killed', async (
 
 it('moves a sleeping group, and reads it from both partitions', async () => {
   const partition = 1 - (partitions[7] ?? 0);
-  await nodes.admin.moveGroups(TOPIC, ['order-7'], partition);
+  await nodes.admin.routes.move(TOPIC, ['order-7'], partition);
   await untilAllSleep();
   expect(await producer().send(TOPIC, { group: 'order-7', value: 'x' })).toMatchObject({
     partition,

@@ -16,7 +16,7 @@ let producer: OrderedProducer;
 
 beforeAll(async () => {
   cluster = await ProcessCluster.start();
-  await cluster.admin.createTopic({ name: 'orders', partitions: 4, replicas: 3 });
+  await cluster.admin.topics.create({ name: 'orders', partitions: 4, replicas: 3 });
   producer = new OrderedProducer({ cluster: cluster.cluster });
 });
 
@@ -67,7 +67,7 @@ describe('the peer ports', () => {
     for (const value of ['1', '2', '3']) {
       await producer.sendSingleOrderedMessage('orders', 'known', undefined, value);
     }
-    const { clusterId } = await cluster.admin.describeCluster();
+    const { clusterId } = await cluster.admin.cluster.get();
     await forgeStarts(clusterId);
     await cluster.killAll();
     // The next test needs nodes that can open few files.

@@ -20,11 +20,11 @@ afterAll(async () => {
 });
 
 it('grows from 3 to 12 partitions under load while a node is killed', async () => {
-  await cluster.admin.createTopic({ name: TOPIC, partitions: BEFORE, replicas: 3 });
+  await cluster.admin.topics.create({ name: TOPIC, partitions: BEFORE, replicas: 3 });
   const load = await TopicLoad.start(cluster, TOPIC);
   try {
     const victim = await cluster.metaLeader();
-    const growth = cluster.admin.alterTopic(TOPIC, { partitions: AFTER });
+    const growth = cluster.admin.topics.alter(TOPIC, { partitions: AFTER });
     await cluster.kill(victim);
     expect(await growth).toMatchObject({ partitions: AFTER });
     await load.pass(50);
@@ -40,9 +40,9 @@ it('grows from 3 to 12 partitions under load while a node is killed', async () =
     stored.set(group, [...(stored.get(group) ?? []), value.toString()]);
   }
   expect(stored).toEqual(load.sent);
-  const { partitions } = await cluster.admin.describeTopic(TOPIC);
+  const { partitions } = await cluster.admin.topics.get(TOPIC);
   expect(partitions.map(({ groups }) => groups > 0)).toEqual(Array.from({ length: AFTER }, () => true));
-  await expect(cluster.admin.alterTopic(TOPIC, { partitions: BEFORE })).rejects.toMatchObject({
+  await expect(cluster.admin.topics.alter(TOPIC, { partitions: BEFORE })).rejects.toMatchObject({
     code: 'INVALID_PARTITION_COUNT',
   });
 });

@@ -16,7 +16,7 @@ let raw: RawClient;
 
 beforeAll(async () => {
   cluster = await ProcessCluster.start();
-  await cluster.admin.createTopic({ name: topic, partitions: 4, replicas: 3 });
+  await cluster.admin.topics.create({ name: topic, partitions: 4, replicas: 3 });
   raw = new RawClient(cluster.endpoints[0] ?? '');
 });
 
@@ -207,11 +207,13 @@ describe('a wrong request', () => {
 
   it('keeps the whole request out, good messages included', async () => {
     await raw.unary('OrderedProduce', ordered(message(value, bytesField(3, 'innocent')), message(value)));
-    await expect(cluster.admin.getRoute(topic, 'innocent')).rejects.toMatchObject({ code: 'UNKNOWN_GROUP' });
+    await expect(cluster.admin.routes.get(topic, 'innocent')).rejects.toMatchObject({
+      code: 'UNKNOWN_GROUP',
+    });
   });
 
   it('leaves nothing behind in the topic', async () => {
-    const { partitions } = await cluster.admin.describeTopic(topic);
+    const { partitions } = await cluster.admin.topics.get(topic);
     expect(partitions.map((partition) => partition.highWatermark)).toEqual([0, 0, 0, 0]);
   });
 });

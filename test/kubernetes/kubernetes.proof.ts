@@ -3,7 +3,7 @@ import { exec } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { Admin, Cluster, OrderedProducer } from '@seriatim/client';
+import { Cluster, OrderedProducer } from '@seriatim/client';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { seriatim } from '../support/command.ts';
 import { findProgram, TOOLS_PATH } from '../support/tools.ts';
@@ -131,7 +131,7 @@ describe('the Helm chart', () => {
     await plane.run('helm install seriatim cluster/helm');
     for (const pod of await startPods(...NAMES)) await pod.reportReady();
     const cluster = connect();
-    await new Admin({ cluster }).createTopic({ name: 'orders', partitions: 3, replicas: 3 });
+    await cluster.admin.topics.create({ name: 'orders', partitions: 3, replicas: 3 });
     const producer = new OrderedProducer({ cluster });
     await vi.waitFor(() => tryEviction('seriatim-1'), PATIENCE);
 

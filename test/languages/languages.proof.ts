@@ -34,10 +34,10 @@ let security: TestSecurity;
 
 beforeAll(async () => {
   cluster = await ProcessCluster.start();
-  await cluster.admin.createTopic({ name: TOPIC, partitions: 4, replicas: 3 });
+  await cluster.admin.topics.create({ name: TOPIC, partitions: 4, replicas: 3 });
   security = await TestSecurity.create();
   secured = await ProcessCluster.start({ security });
-  await secured.admin.createTopic({ name: TOPIC, partitions: 4, replicas: 3 });
+  await secured.admin.topics.create({ name: TOPIC, partitions: 4, replicas: 3 });
 });
 afterAll(async () => {
   await Promise.all([cluster?.destroy(), secured?.destroy()]);

@@ -5,7 +5,7 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { AccessAdmin, SubscriptionAdmin } from '@seriatim/client';
+import type { ClusterAdmin } from '@seriatim/client';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { until } from '../../scripts/lib/node-process.mjs';
 import { callHttp } from '../security/probe.ts';
@@ -91,15 +91,15 @@ it.each([
 describe('on a secured cluster', () => {
   let security: TestSecurity;
   let cluster: ProcessCluster;
-  let access: AccessAdmin;
+  let access: ClusterAdmin['identities'];
 
   beforeAll(async () => {
     security = await TestSecurity.create();
     cluster = await ProcessCluster.start({ security });
-    access = new AccessAdmin({ cluster: cluster.cluster });
+    access = cluster.cluster.admin.identities;
     for (const name of ['payments', 'large'])
-      await cluster.admin.createTopic({ name, partitions: 3, replicas: 3 });
-    await new SubscriptionAdmin({ cluster: cluster.cluster }).create({ topic: 'payments', name: 'ledger' });
+      await cluster.admin.topics.create({ name, partitions: 3, replicas: 3 });
+    await cluster.cluster.admin.subscriptions.create({ topic: 'payments', name: 'ledger' });
   });
   afterAll(async () => {
     await cluster?.destroy();
@@ -121,12 +121,8 @@ describe('on a secured cluster', () => {
   }
 
   it('books in order with a token, and stops when the token is revoked', async () => {
-    await run(await access.createToken({ name: 'shop', allow: ['produce:payments'] }), program, 'send');
-    const worker = run(
-      await access.createToken({ name: 'ledger', allow: ['consume:payments'] }),
-      program,
-      'work',
-    );
+    await run(await access.create({ name: 'shop', allow: ['produce:payments'] }), program, 'send');
+    const worker = run(await access.create({ name: 'ledger', allow: ['consume:payments'] }), program, 'work');
     onTestFinished(() => void worker.child.kill('SIGKILL'));
     const ended = worker.catch((error: unknown) => error);
     let output = '';
@@ -135,7 +131,7 @@ describe('on a secured cluster', () => {
     });
     const lines = () => [...new Set(output.split('\n'))];
     await until('100 bookings', 20_000, () => lines().length > 100);
-    await access.revoke('ledger');
+    await access.delete('ledger');
     expect(await ended).toMatchObject({
       code: 1,
       stderr: expect.stringContaining('UNAUTHENTICATED: the token was revoked'),
@@ -154,7 +150,7 @@ describe('on a secured cluster', () => {
       code: 1,
       stderr: expect.stringMatching(/^UNAUTHENTICATED: .*\nSet SERIATIM_TOKEN/m),
     });
-    const token = await access.createToken({ name: command, allow: [`${right}:other`] });
+    const token = await access.create({ name: command, allow: [`${right}:other`] });
     await expect(run(token, program, command)).rejects.toMatchObject({
       code: 1,
       stderr: expect.stringMatching(`PERMISSION_DENIED: .*${right}:payments`),
@@ -168,7 +164,7 @@ describe('on a secured cluster', () => {
         allow: ['produce:large'],
         limits: { bytesPerSecond },
       };
-      return run(await access.createToken(identity), '-c', SEND_TWICE, cluster.endpoints[0] ?? '');
+      return run(await access.create(identity), '-c', SEND_TWICE, cluster.endpoints[0] ?? '');
     };
     expect((await send(1_000)).stdout).toBe('[1, 2]\n');
     const { text } = await callHttp(cluster.ports[0]?.http ?? 0, security.admin, '/metrics');

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { OrderedProducer, SubscriptionAdmin } from '@seriatim/client';
+import { OrderedProducer } from '@seriatim/client';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { callHttp } from '../security/probe.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
@@ -93,8 +93,8 @@ describe('the metrics of a node', () => {
     // Only a node with TLS reports on its certificate.
     security = await TestSecurity.create();
     cluster = await ProcessCluster.start({ nodes: 1, security });
-    await cluster.admin.createTopic({ name: 'orders', partitions: 1, replicas: 1 });
-    await new SubscriptionAdmin({ cluster: cluster.cluster }).create({ topic: 'orders', name: 'billing' });
+    await cluster.admin.topics.create({ name: 'orders', partitions: 1, replicas: 1 });
+    await cluster.cluster.admin.subscriptions.create({ topic: 'orders', name: 'billing' });
     const producer = new OrderedProducer({ cluster: cluster.cluster });
     await producer.sendSingleOrderedMessage('orders', 'customer-17', undefined, 'x');
     await producer.close();

@@ -1,4 +1,4 @@
-import { Cluster, type Consumer, OrderedProducer, Reader, SubscriptionAdmin } from '@seriatim/client';
+import { Cluster, type Consumer, OrderedProducer, Reader } from '@seriatim/client';
 import { pause, until } from '../../scripts/lib/node-process.mjs';
 import type { ProcessCluster } from '../support/process-cluster.ts';
 
@@ -43,8 +43,8 @@ export class CheckedLoad {
   #redelivered = 0;
 
   static async start(nodes: ProcessCluster, perSecond: number): Promise<CheckedLoad> {
-    await nodes.admin.createTopic({ name: TOPIC });
-    await new SubscriptionAdmin({ cluster: nodes.cluster }).create({ topic: TOPIC, name: 'check' });
+    await nodes.admin.topics.create({ name: TOPIC });
+    await nodes.cluster.admin.subscriptions.create({ topic: TOPIC, name: 'check' });
     const load = new CheckedLoad(nodes.endpoints, perSecond);
     await Promise.all([pause(3_000), load.progress()]);
     // The first messages wait for their routes, and for code that is not compiled yet.

@@ -17,7 +17,7 @@ test('the meta log stays small, and a node without its state gets that from the 
   const storage = { segmentBytes: SEGMENT_BYTES, imageAfterBytes: SEGMENT_BYTES };
   const nodes = await ProcessCluster.start({ settings: { storage, retentionCheckMilliseconds: 200 } });
   onTestFinished(() => nodes.destroy());
-  await nodes.admin.createTopic({ name: 'orders' });
+  await nodes.admin.topics.create({ name: 'orders' });
   const producer = new OrderedProducer({ cluster: nodes.cluster });
   // The names of these groups fill 30 segments.
   for (let round = 0; round < 100; round++) {

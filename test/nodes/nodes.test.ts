@@ -8,7 +8,7 @@ import { attempt, command } from './operator.ts';
 async function start(options: ProcessClusterOptions = {}): Promise<ProcessCluster> {
   const cluster = await ProcessCluster.start(options);
   onTestFinished(() => cluster.destroy());
-  await cluster.admin.createTopic({ name: 'orders' });
+  await cluster.admin.topics.create({ name: 'orders' });
   return cluster;
 }
 
@@ -66,7 +66,7 @@ test('one survivor recovers the cluster, also after its own restart', async () =
   await command(cluster, `node add 5 --peer ${await cluster.launchNew()} --wait`);
   await command(cluster, 'node list --wait');
   expect((await attempt(cluster, 'doctor')).stdout).toContain('peers of node 1 names no other node');
-  await cluster.admin.describeCluster();
+  await cluster.admin.cluster.get();
   await cluster.kill(cluster.node(1));
   expect(await check(cluster, 'orders', [before, after])).toEqual([]);
 });
@@ -77,7 +77,7 @@ test.each([
 ])('on machines $machines, $surviving of 8 partitions survive machine a', async ({ machines, surviving }) => {
   const cluster = await start({ nodes: 4, settingsOf: (id) => ({ machine: machines[id - 1] }) });
   await command(cluster, 'node list --wait');
-  const { partitions } = await cluster.admin.describeTopic('orders');
+  const { partitions } = await cluster.admin.topics.get('orders');
   for (const { replicas } of partitions)
     expect(new Set(replicas.map((id) => machines[id - 1]))).toEqual(new Set(machines));
   const safe = partitions.filter(({ replicas }) => replicas.includes(3) && replicas.includes(4));
@@ -85,7 +85,7 @@ test.each([
   for (const id of [1, 2]) await cluster.kill(cluster.node(id));
   const producer = new PartitionProducer({ cluster: cluster.cluster });
   await until('the survivors lead', 30_000, async () => {
-    const now = (await cluster.admin.describeTopic('orders')).partitions;
+    const now = (await cluster.admin.topics.get('orders')).partitions;
     return safe.every(({ partition }) => (now[partition]?.leader ?? 0) > 2);
   });
   for (const { partition } of safe) await producer.send('orders', partition, [{ value: 'x' }]);

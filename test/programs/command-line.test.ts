@@ -217,7 +217,7 @@ describe('seriatim-node', () => {
       });
       await cluster.ready();
       await until('the return of every replica', 20_000, async () => {
-        const { partitions } = await cluster.admin.describeTopic('changes');
+        const { partitions } = await cluster.admin.topics.get('changes');
         return partitions.every((one) => one.replicaStates.every((replica) => replica.behind === 0));
       });
       expect(Number(readFileSync(join(node.directory, 'node.pid'), 'utf8'))).toBe(again.pid);

@@ -185,7 +185,7 @@ it('installs the client without the broker, to be imported and type-checked', SL
   const installed = readdirSync(join(project, 'node_modules'), { recursive: true, encoding: 'utf8' });
   expect(installed.filter((path) => /@seriatim.broker|^level$/.test(path))).toEqual([]);
   const source = `
-    import { Admin, Cluster, OrderedProducer, Reader, SeriatimError, type Receipt } from '@seriatim/client';
+    import { Cluster, OrderedProducer, Reader, SeriatimError, type Receipt } from '@seriatim/client';
     const cluster = new Cluster({ endpoints: ['127.0.0.1:1'] });
     const producer = new OrderedProducer({ cluster, timeoutMilliseconds: 5_000 });
     const sent: Promise<Receipt> = producer.send('topic', { group: 'group', value: 'value' });
@@ -196,9 +196,9 @@ it('installs the client without the broker, to be imported and type-checked', SL
     }
     await producer.close();
     cluster.close();
-    console.log([Admin, Reader].map(({ name }) => name).join(' '));
+    console.log([Cluster, Reader].map(({ name }) => name).join(' '));
   `;
-  expect(await compileAndRun(project, source)).toBe('PEER_UNREACHABLE not-applied true\nAdmin Reader\n');
+  expect(await compileAndRun(project, source)).toBe('PEER_UNREACHABLE not-applied true\nCluster Reader\n');
 });
 
 describe('all packages in one project', () => {

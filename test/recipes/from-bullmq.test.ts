@@ -1,5 +1,5 @@
 import { setTimeout } from 'node:timers/promises';
-import { OrderedProducer, SubscriptionAdmin } from '@seriatim/client';
+import { OrderedProducer } from '@seriatim/client';
 import { Queue } from 'bullmq';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
@@ -25,8 +25,8 @@ afterAll(async () => {
 /** One instance of the application after step 1, with its own connections. */
 async function startInstance(name: string, handler: Handler): Promise<Migration> {
   const { cluster } = nodes;
-  await nodes.admin.createTopic({ name, partitions: 2 });
-  await new SubscriptionAdmin({ cluster }).create({ topic: name, name: 'billing' });
+  await nodes.admin.topics.create({ name, partitions: 2 });
+  await cluster.admin.subscriptions.create({ topic: name, name: 'billing' });
   const redis = new Redis(server.url, { maxRetriesPerRequest: null });
   const queue = new Queue(name, { connection: redis });
   // Without groups, BullMQ keeps an order only with one job at a time.

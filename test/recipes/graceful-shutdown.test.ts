@@ -1,6 +1,5 @@
 import { once } from 'node:events';
 import { request } from 'node:http';
-import { SubscriptionAdmin } from '@seriatim/client';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { freePorts } from '../support/free-ports.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
@@ -11,7 +10,7 @@ let nodes: ProcessCluster;
 
 beforeAll(async () => {
   nodes = await ProcessCluster.start();
-  await nodes.admin.createTopic({ name: 'orders', partitions: 2 });
+  await nodes.admin.topics.create({ name: 'orders', partitions: 2 });
 });
 
 afterAll(() => nodes?.destroy());
@@ -36,7 +35,7 @@ it('ends with exit code 1 if the worker can not run', async () => {
 });
 
 it('handles each accepted request once and in order, over three SIGTERMs under load', async () => {
-  await new SubscriptionAdmin({ cluster: nodes.cluster }).create({ topic: 'orders', name: 'billing' });
+  await nodes.cluster.admin.subscriptions.create({ topic: 'orders', name: 'billing' });
   const accepted: History = {};
   const handled: History = {};
   const stop = async (server: Program): Promise<void> => {
@@ -70,7 +69,7 @@ it('handles each accepted request once and in order, over three SIGTERMs under l
 });
 
 it('refuses a body that is too large and a group that is too long, and goes on', async () => {
-  await new SubscriptionAdmin({ cluster: nodes.cluster }).create({ topic: 'orders', name: 'billing' });
+  await nodes.cluster.admin.subscriptions.create({ topic: 'orders', name: 'billing' });
   const { url } = await startServer();
   const post = async (group: string, body: string): Promise<number> =>
     (await fetch(`${url}/${group}`, { method: 'POST', body })).status;

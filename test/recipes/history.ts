@@ -1,4 +1,4 @@
-import { type Cluster, Reader, SubscriptionAdmin } from '@seriatim/client';
+import { type Cluster, Reader } from '@seriatim/client';
 import { until } from '../../scripts/lib/node-process.mjs';
 import { WAIT_MILLISECONDS } from './program.ts';
 
@@ -25,7 +25,7 @@ export async function storedIn(cluster: Cluster, topic: string): Promise<History
 /** Waits until a subscription has settled every message. */
 export function settled(cluster: Cluster, topic: string, subscription: string): Promise<void> {
   return eventually(`the end of ${subscription}`, async () => {
-    const { partitions } = await new SubscriptionAdmin({ cluster }).describe(topic, subscription);
+    const { partitions } = await cluster.admin.subscriptions.get(topic, subscription);
     return partitions.every(({ code, unsettled }) => code === '' && unsettled === 0);
   });
 }

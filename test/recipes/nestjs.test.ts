@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { OrderedProducer, SubscriptionAdmin } from '@seriatim/client';
+import { OrderedProducer } from '@seriatim/client';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { repository } from '../support/source-files.ts';
@@ -14,7 +14,7 @@ beforeAll(async () => {
   const compiler = new Program(join(repository, 'node_modules/.bin/tsc'), ['-p', RECIPE], {});
   expect({ code: await compiler.ended, errors: compiler.stdout }).toEqual({ code: 0, errors: '' });
   nodes = await ProcessCluster.start();
-  for (const name of ['orders', 'invoices']) await nodes.admin.createTopic({ name, partitions: 2 });
+  for (const name of ['orders', 'invoices']) await nodes.admin.topics.create({ name, partitions: 2 });
 });
 
 afterAll(() => nodes?.destroy());
@@ -34,7 +34,7 @@ it('ends with exit code 1 if the worker can not run', async () => {
 
 it('lets running handlers send at shutdown, and repeats no message after a restart', async () => {
   const { cluster } = nodes;
-  await new SubscriptionAdmin({ cluster }).create({ topic: 'orders', name: 'billing' });
+  await cluster.admin.subscriptions.create({ topic: 'orders', name: 'billing' });
   const producer = new OrderedProducer({ cluster });
   const invoices = async (): Promise<number> => sizeOf(await storedIn(cluster, 'invoices'));
   let sent = 0;

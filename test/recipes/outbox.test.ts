@@ -44,7 +44,7 @@ afterAll(async () => {
 
 beforeEach(async () => {
   topic = `orders-${++topics}`;
-  await nodes.admin.createTopic({ name: topic, partitions: 2, cleanupIntervalMs: 100 });
+  await nodes.admin.topics.create({ name: topic, partitions: 2, cleanupIntervalMs: 100 });
   database = await connect();
   const schema = readFileSync(join(repository, 'examples/recipes/outbox/outbox.sql'), 'utf8');
   await database.query(`drop table if exists outbox; ${schema} ${TRIGGERS}`);
@@ -93,14 +93,14 @@ const drained = (): Promise<void> =>
   });
 
 async function expireAllGroups(): Promise<void> {
-  await nodes.admin.alterTopic(topic, { retentionMs: 100, groupTtlMs: 100 });
+  await nodes.admin.topics.alter(topic, { retentionMs: 100, groupTtlMs: 100 });
   await eventually('the expiry', async () =>
-    (await nodes.admin.describeTopic(topic)).partitions.every(
+    (await nodes.admin.topics.get(topic)).partitions.every(
       ({ groups, silent, highWatermark, lowWatermark }) =>
         groups === 0 && !silent && lowWatermark === highWatermark,
     ),
   );
-  await nodes.admin.alterTopic(topic, { retentionMs: 3_600_000, groupTtlMs: 3_600_000 });
+  await nodes.admin.topics.alter(topic, { retentionMs: 3_600_000, groupTtlMs: 3_600_000 });
 }
 
 it('sends a row that commits after higher ids, keeps its group in order, and skips rollbacks', async () => {

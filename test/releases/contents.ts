@@ -3,7 +3,7 @@
  * the same ones. So this names its fields, and uses no call that the recorded release lacks.
  */
 import { createHash } from 'node:crypto';
-import { AccessAdmin, Admin, type Cluster, SubscriptionAdmin } from '@seriatim/client';
+import type { Cluster, ClusterAdmin } from '@seriatim/client';
 import { until } from '../../scripts/lib/node-process.mjs';
 import { ledgerContents } from './ledger-scenario.ts';
 import { GROUPS, LEVEL_WITH_EXTRAS, LEVEL_WITH_STEPS, messagesOf, TOPICS } from './scenario.ts';
@@ -14,17 +14,17 @@ export type Contents = Record<string, string>;
 
 /** The contents of a cluster whose data comes from a release with feature level `level`. */
 export async function contentsOf(cluster: Cluster, level: number): Promise<Contents> {
-  const admin = new Admin({ cluster });
+  const { admin } = cluster;
   const contents: Contents = {};
   if (level >= LEVEL_WITH_STEPS) {
     // This comes first, so that the checksums below show an emit that a new leader stored twice.
     for (const topic of TOPICS)
       Object.assign(contents, await ledgerContents(cluster, topic), await sleepContents(cluster, topic));
   }
-  for (const topic of await admin.listTopics()) {
+  for (const topic of await admin.topics.list()) {
     const { name } = topic;
     const partitions = await whenAllAnswer(
-      () => admin.describeTopic(name),
+      () => admin.topics.get(name),
       ({ leader, silent }) => leader !== 0 && !silent,
     );
     contents[name] = line(topic, 'id', 'partitions', 'retentionMs', 'retentionBytes');
@@ -33,26 +33,26 @@ export async function contentsOf(cluster: Cluster, level: number): Promise<Conte
     const stored = lines(messages, 'partition', 'offset', 'group', 'sequence', 'routeEpoch', 'timestamp');
     const sent = lines(messages, 'key', 'value', 'headers', 'producerTimestamp');
     contents[`${name} messages`] = `${messages.length}, ${checksum(stored + sent)}`;
-    const routes = await all(admin.listRoutes({ topic: name }));
+    const routes = await all(admin.routes.list({ topic: name }));
     const sorted = routes.map((route) => line(route, 'group', 'partition', 'epoch', 'pinned')).sort();
     contents[`${name} routes`] = `${routes.length}, ${checksum(sorted.join())}`;
     if (level < LEVEL_WITH_EXTRAS) continue;
     contents[`${name} settings`] = line(topic, 'groupsMax', 'groupTtlMs', 'cleanupIntervalMs');
   }
   if (level >= LEVEL_WITH_EXTRAS) {
-    const identities = await new AccessAdmin({ cluster }).list();
+    const identities = await cluster.admin.identities.list();
     contents['identities'] = lines(identities, 'name', 'grants', 'certificate', 'createdMs');
   }
-  return { ...contents, ...(await subscriptionContents(new SubscriptionAdmin({ cluster }))) };
+  return { ...contents, ...(await subscriptionContents(cluster.admin)) };
 }
 
-async function subscriptionContents(admin: SubscriptionAdmin): Promise<Contents> {
+async function subscriptionContents(admin: ClusterAdmin): Promise<Contents> {
   const contents: Contents = {};
-  for (const subscription of await admin.list()) {
+  for (const subscription of await admin.subscriptions.list()) {
     const { topic, name } = subscription;
     const about = `${topic}/${name}`;
     const partitions = await whenAllAnswer(
-      () => admin.describe(topic, name),
+      () => admin.subscriptions.get(topic, name),
       ({ code }) => code === '',
     );
     contents[about] = line(subscription, 'id', 'generation', 'start', 'paused', 'ready', 'retainUnread');
@@ -62,16 +62,16 @@ async function subscriptionContents(admin: SubscriptionAdmin): Promise<Contents>
     contents[`${about} progress`] = lines(partitions, 'unsettled', 'groupsParked', 'lost');
     // Other topics have other groups, and an explanation would wake those that sleep.
     if (!TOPICS.includes(topic)) continue;
-    const groups = await Promise.all(GROUPS.map((group) => admin.explainGroup(topic, name, group)));
+    const groups = await Promise.all(GROUPS.map((group) => admin.groups.get(topic, name, group)));
     contents[`${about} settled`] = groups.map(({ settledSequence }) => settledSequence).join(' ');
     contents[`${about} failures`] = groups.map(({ failures }) => failures).join(' ');
     const paused = groups.filter(({ state }) => state === 'paused');
     contents[`${about} paused`] = paused.map(({ group }) => group).join(' ');
-    for (const parked of await all(admin.parkedGroups(topic, name))) {
+    for (const parked of await all(admin.groups.listParked(topic, name))) {
       const fields = ['headSequence', 'headOffset', 'failures', 'reason', 'sinceMs'] as const;
       contents[`${about} parked ${parked.group}`] = line(parked, ...fields);
     }
-    const actions = (await admin.actions(topic, name))
+    const actions = (await admin.subscriptions.listActions(topic, name))
       .map((action) => line(action, 'timeMs', 'action', 'group', 'sequence', 'who', 'why'))
       .sort();
     contents[`${about} actions`] = `${actions.length}, ${checksum(actions.join())}`;

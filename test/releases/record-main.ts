@@ -1,7 +1,7 @@
 /** Records the data of this commit: see README.md in this folder. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { AccessAdmin, Admin, OrderedProducer, PartitionProducer } from '@seriatim/client';
+import { OrderedProducer, PartitionProducer } from '@seriatim/client';
 import { FEATURE_LEVEL } from '../../packages/broker/src/meta/model.ts';
 import { pause } from '../../scripts/lib/node-process.mjs';
 import { seriatim } from '../support/command.ts';
@@ -24,25 +24,25 @@ const release = new ReleaseCluster({
   storage: { segmentBytes: SMALL, imageAfterBytes: SMALL },
 });
 const { cluster, directory, nodes } = release;
-const admin = new Admin({ cluster });
+const { admin } = cluster;
 
 async function use(topic: string): Promise<void> {
   await fill(cluster, topic);
   await addExtras(cluster, topic);
   await Promise.all([fillLedger(cluster, topic), fillSleepers(cluster, topic)]);
-  await new AccessAdmin({ cluster }).createToken({ name: topic, allow: [`consume:${topic}`, 'produce:a-*'] });
+  await cluster.admin.identities.create({ name: topic, allow: [`consume:${topic}`, 'produce:a-*'] });
 }
 
 /** Writes enough for images of all shards so far, and for retention to remove a segment. */
 async function forceImages(): Promise<void> {
-  await admin.createTopic({ name: 'trimmed', partitions: 1, replicas: 3, retentionBytes: 2 * SMALL });
-  await admin.createTopic({ name: 'many', partitions: 2, replicas: 3 });
+  await admin.topics.create({ name: 'trimmed', partitions: 1, replicas: 3, retentionBytes: 2 * SMALL });
+  await admin.topics.create({ name: 'many', partitions: 2, replicas: 3 });
   const producer = new OrderedProducer({ cluster });
   const value = 'x'.repeat(SMALL);
   for (let count = 0; count < 5; count++) await producer.send('trimmed', { group: 'only', value });
   for (const group of ['healthy', 'paused', 'rewound', 'parked'])
     await producer.send('imaged', { group, value });
-  for (const { name, partitions } of await admin.listTopics()) {
+  for (const { name, partitions } of await admin.topics.list()) {
     if (!/^imaged-(accounts|receipts|sleepers)$/.test(name)) continue;
     for (let partition = 0; partition < partitions; partition++)
       await new PartitionProducer({ cluster }).send(name, partition, [{ value }]);
@@ -57,11 +57,11 @@ try {
   await release.start();
   await use('imaged');
   await release.wipe(nodes[1]);
-  await admin.createTopic({ name: 'deleted', partitions: 1, replicas: 3 });
+  await admin.topics.create({ name: 'deleted', partitions: 1, replicas: 3 });
   await forceImages();
   // Node 3 stays behind, so the deletion still runs when the cluster stops.
   await nodes[2].kill();
-  await admin.deleteTopic('deleted');
+  await admin.topics.delete('deleted');
   await use('logged');
   const contents = await contentsOf(cluster, FEATURE_LEVEL);
   const backup = await seriatim(release.endpoints, 'backup', 'create', join(directory, 'backup'));

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Admin, Cluster } from '@seriatim/client';
+import { Cluster } from '@seriatim/client';
 import { everyShardLed } from '../../scripts/lib/cluster-status.mjs';
 import {
   clientEndpoints,
@@ -33,7 +33,7 @@ export class ReleaseCluster {
     const giveUp = (): string | undefined => this.nodes.find((node) => !node.running)?.logTail();
     await everyShardLed(this.cluster, this.nodes.length, { giveUp });
     await until('all replicas catching up', 60_000, async () => {
-      const { partitions } = await new Admin({ cluster: this.cluster }).describeCluster();
+      const { partitions } = await this.cluster.admin.cluster.get();
       const ready = await Promise.all(PORTS.map(({ http }) => fetch(`http://127.0.0.1:${http}/readyz`)));
       const replicas = partitions.flatMap(({ replicaStates }) => replicaStates);
       return ready.every(({ ok }) => ok) && replicas.every(({ behind, reason }) => behind === 0 && !reason);

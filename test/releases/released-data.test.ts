@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { Admin, Cluster, NodeAdmin } from '@seriatim/client';
+import { Cluster } from '@seriatim/client';
 import { expect, onTestFinished, test } from 'vitest';
 import { FEATURE_LEVEL } from '../../packages/broker/src/meta/model.ts';
 import { until } from '../../scripts/lib/node-process.mjs';
@@ -33,10 +33,10 @@ test.each(RELEASES)('the data of $commit opens whole, and its cluster goes on', 
   const release = new ReleaseCluster({});
   onTestFinished(() => release.destroy());
   const { cluster, directory, endpoints, nodes } = release;
-  const admin = new Admin({ cluster });
+  const { admin } = cluster;
   const operationsEnd = (): Promise<void> =>
     until('the end of all operations', 60_000, async () =>
-      (await admin.listOperations()).every(({ endedMs }) => endedMs > 0),
+      (await admin.operations.list()).every(({ endedMs }) => endedMs > 0),
     );
   unpack(data, directory);
 
@@ -44,8 +44,8 @@ test.each(RELEASES)('the data of $commit opens whole, and its cluster goes on', 
   await release.start();
   expect(await contentsOf(cluster, level)).toEqual(contents);
   await operationsEnd();
-  expect((await new NodeAdmin({ cluster }).listNodes()).featureLevel).toBe(level);
-  expect(await new NodeAdmin({ cluster }).finishUpgrade()).toBe(FEATURE_LEVEL);
+  expect((await cluster.admin.nodes.list()).featureLevel).toBe(level);
+  expect(await cluster.admin.cluster.finishUpgrade()).toBe(FEATURE_LEVEL);
 
   // New replicas apply the old commands from the beginning.
   await release.wipe(nodes[0]);
@@ -56,7 +56,7 @@ test.each(RELEASES)('the data of $commit opens whole, and its cluster goes on', 
   expect(await contentsOf(refilled, level)).toEqual(contents);
   if (level < LEVEL_WITH_EXTRAS) {
     // That release never ended a group.
-    const topics = await new Admin({ cluster: refilled }).listTopics();
+    const topics = await refilled.admin.topics.list();
     expect([...new Set(topics.map(({ groupTtlMs }) => groupTtlMs))]).toEqual([THOUSAND_YEARS]);
   }
   expect(await goOn(refilled, level)).toEqual(afterwards);

@@ -1,13 +1,11 @@
 /** What applications and operators do before an upgrade, and how they go on after it. */
 import {
-  Admin,
   type Cluster,
   type ConsumedMessage,
   OrderedProducer,
   PartitionProducer,
   Reader,
   type StoredMessage,
-  SubscriptionAdmin,
 } from '@seriatim/client';
 import { until } from '../../scripts/lib/node-process.mjs';
 import { watchRepeats } from '../support/repeats.ts';
@@ -28,24 +26,29 @@ const ACTOR = { who: 'ann', why: 'ticket 7' };
 
 /** Creates a topic and uses it. */
 export async function fill(cluster: Cluster, topic: string): Promise<void> {
-  const admin = new Admin({ cluster });
-  const subscriptions = new SubscriptionAdmin({ cluster });
+  const { admin } = cluster;
   const deadLetterTopic = `${topic}-dead`;
-  await admin.createTopic({ name: topic, partitions: 2, replicas: 3, retentionMs: THOUSAND_YEARS });
-  await admin.createTopic({ name: deadLetterTopic, partitions: 1, replicas: 3, retentionBytes: 2 ** 30 });
+  await admin.topics.create({ name: topic, partitions: 2, replicas: 3, retentionMs: THOUSAND_YEARS });
+  await admin.topics.create({ name: deadLetterTopic, partitions: 1, replicas: 3, retentionBytes: 2 ** 30 });
   for (const producerName of [null, topic, topic, null]) await send(cluster, topic, producerName, GROUPS);
   await new PartitionProducer({ cluster }).send(topic, 1, [{ value: 'without' }, { value: 'a group' }]);
 
   const times = { leaseMilliseconds: 70_000, backoffMilliseconds: 11, backoffMaxMilliseconds: 22_222 };
-  await subscriptions.create({ topic, name: 'billing', maxDeliveries: 3, retainUnread: true, ...times });
-  await subscriptions.create({ topic, name: 'letters', poisonPolicy: 'skip', deadLetterTopic });
-  await subscriptions.create({ topic, name: 'retries' });
-  await subscriptions.create({ topic, name: 'reset', start: 'latest' });
-  await subscriptions.create({ topic, name: 'deleted' });
-  await subscriptions.delete(topic, 'deleted');
-  await subscriptions.reset(topic, 'reset', { offset: 3 }, ACTOR);
-  await subscriptions.pause(topic, 'reset', ACTOR);
-  await subscriptions.pause(topic, 'billing', { group: 'paused', ...ACTOR });
+  await admin.subscriptions.create({
+    topic,
+    name: 'billing',
+    maxDeliveries: 3,
+    retainUnread: true,
+    ...times,
+  });
+  await admin.subscriptions.create({ topic, name: 'letters', poisonPolicy: 'skip', deadLetterTopic });
+  await admin.subscriptions.create({ topic, name: 'retries' });
+  await admin.subscriptions.create({ topic, name: 'reset', start: 'latest' });
+  await admin.subscriptions.create({ topic, name: 'deleted' });
+  await admin.subscriptions.delete(topic, 'deleted');
+  await admin.subscriptions.reset(topic, 'reset', { offset: 3 }, ACTOR);
+  await admin.subscriptions.pause(topic, 'reset', ACTOR);
+  await admin.subscriptions.pause(topic, 'billing', { group: 'paused', ...ACTOR });
 
   const fail = (message: ConsumedMessage): void => {
     if (message.sequence === 2 && FAILING.includes(message.group)) message.reject('no such account');
@@ -56,25 +59,25 @@ export async function fill(cluster: Cluster, topic: string): Promise<void> {
   await consume(cluster, topic, 'billing', fail, 4 + 3 * FAILING.length);
   await consume(cluster, topic, 'letters', fail);
   await consume(cluster, topic, 'retries', delay, 4);
-  await subscriptions.resolveGroup(topic, 'billing', 'replaced', { type: 'replace', value: 'fixed' }, ACTOR);
-  await subscriptions.resolveGroup(topic, 'billing', 'skipped', { type: 'skip' }, ACTOR);
-  await subscriptions.resolveGroup(topic, 'billing', 'discarded', { type: 'discard' }, ACTOR);
-  await subscriptions.rewindGroup(topic, 'billing', 'rewound', 3, ACTOR);
+  await admin.groups.resolve(topic, 'billing', 'replaced', { type: 'replace', value: 'fixed' }, ACTOR);
+  await admin.groups.resolve(topic, 'billing', 'skipped', { type: 'skip' }, ACTOR);
+  await admin.groups.resolve(topic, 'billing', 'discarded', { type: 'discard' }, ACTOR);
+  await admin.groups.rewind(topic, 'billing', 'rewound', 3, ACTOR);
 }
 
 /** Uses what came with {@link LEVEL_WITH_EXTRAS}. */
 export async function addExtras(cluster: Cluster, topic: string): Promise<void> {
-  const admin = new Admin({ cluster });
-  await admin.alterTopic(topic, { partitions: 3, groupsMax: 5_000, groupTtlMs: THOUSAND_YEARS });
-  await admin.moveGroups(topic, ['healthy', 'parked'], 2);
-  await admin.pinGroup(topic, 'healthy', 2);
+  const { admin } = cluster;
+  await admin.topics.alter(topic, { partitions: 3, groupsMax: 5_000, groupTtlMs: THOUSAND_YEARS });
+  await admin.routes.move(topic, ['healthy', 'parked'], 2);
+  await admin.routes.pin(topic, 'healthy', 2);
   await send(cluster, topic, topic, ['healthy', 'parked']);
-  await new SubscriptionAdmin({ cluster }).alter(topic, 'billing', { maxDeliveries: 4 }, ACTOR);
+  await cluster.admin.subscriptions.alter(topic, 'billing', { maxDeliveries: 4 }, ACTOR);
 }
 
 /** Produces, releases all groups and consumes the rest. Returns what the applications saw. */
 export async function goOnWith(cluster: Cluster, topic: string): Promise<Record<string, string>> {
-  const subscriptions = new SubscriptionAdmin({ cluster });
+  const { admin } = cluster;
   const seen: Record<string, string> = {};
   const producer = new OrderedProducer({ cluster, producerName: topic });
   for (const position of await producer.positions(topic, GROUPS)) {
@@ -85,9 +88,9 @@ export async function goOnWith(cluster: Cluster, topic: string): Promise<Record<
   seen[`${topic} named receipts`] = await send(cluster, topic, topic, ['healthy', 'parked', 'new']);
   seen[`${topic} other receipts`] = await send(cluster, topic, null, ['healthy', 'parked']);
 
-  await subscriptions.resolveGroup(topic, 'billing', 'parked', { type: 'retry' });
-  await subscriptions.resume(topic, 'billing', { group: 'paused' });
-  await subscriptions.resume(topic, 'reset');
+  await admin.groups.resolve(topic, 'billing', 'parked', { type: 'retry' });
+  await admin.subscriptions.resume(topic, 'billing', { group: 'paused' });
+  await admin.subscriptions.resume(topic, 'reset');
   for (const name of ['billing', 'letters', 'reset']) {
     const handled = await consume(cluster, topic, name, (message) => {
       if (name === 'letters' && message.group === 'parked') message.reject('still no account');
@@ -144,7 +147,7 @@ export async function consume(
   });
   try {
     await until(`${topic}/${subscription} reaching ${left} unsettled messages`, 60_000, async () => {
-      const { partitions } = await new SubscriptionAdmin({ cluster }).describe(topic, subscription);
+      const { partitions } = await cluster.admin.subscriptions.get(topic, subscription);
       const unsettled = partitions.reduce((sum, partition) => sum + partition.unsettled, 0);
       return unsettled === left && partitions.every(({ code }) => code === '');
     });

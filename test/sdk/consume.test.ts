@@ -2,7 +2,7 @@
  * Consumers get every message in the order of its group, also when a leader is killed
  * meanwhile.
  */
-import { type Consumer, OrderedProducer, SubscriptionAdmin } from '@seriatim/client';
+import { type Consumer, OrderedProducer } from '@seriatim/client';
 import { expect, it } from 'vitest';
 import { onEachTarget, type SdkTarget } from '../support/sdk-target.ts';
 
@@ -11,8 +11,8 @@ const GROUPS = 40;
 
 /** Creates a topic of this name, with a subscription `s` from its beginning. */
 async function subscribe(target: SdkTarget, topic: string): Promise<void> {
-  await target.admin.createTopic({ name: topic, partitions: PARTITIONS, replicas: 3 });
-  await new SubscriptionAdmin({ cluster: target.cluster }).create({ topic, name: 's' });
+  await target.admin.topics.create({ name: topic, partitions: PARTITIONS, replicas: 3 });
+  await target.cluster.admin.subscriptions.create({ topic, name: 's' });
 }
 
 async function produce(target: SdkTarget, topic: string, count: number): Promise<void> {

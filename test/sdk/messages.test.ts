@@ -18,12 +18,12 @@ async function readAll(
 
 onEachTarget((target) => {
   it('a deleted topic is gone on every node, and its name can be used again', async () => {
-    await target.admin.createTopic({ name: 'short-lived', partitions: 2, replicas: 3 });
+    await target.admin.topics.create({ name: 'short-lived', partitions: 2, replicas: 3 });
     const producer = new OrderedProducer({ cluster: target.cluster });
     await producer.sendSingleOrderedMessage('short-lived', 'g', undefined, 'old');
-    await target.admin.deleteTopic('short-lived');
-    await expect(target.admin.describeTopic('short-lived')).rejects.toMatchObject({ code: 'UNKNOWN_TOPIC' });
-    await target.admin.createTopic({ name: 'short-lived', partitions: 3, replicas: 3 });
+    await target.admin.topics.delete('short-lived');
+    await expect(target.admin.topics.get('short-lived')).rejects.toMatchObject({ code: 'UNKNOWN_TOPIC' });
+    await target.admin.topics.create({ name: 'short-lived', partitions: 3, replicas: 3 });
     expect(await readAll(target, 'short-lived')).toEqual([]);
     const receipt = await producer.sendSingleOrderedMessage('short-lived', 'g', undefined, 'new');
     expect(receipt.sequence).toBe(1);
@@ -32,7 +32,7 @@ onEachTarget((target) => {
 
   describe('messages', () => {
     beforeAll(async () => {
-      await target.admin.createTopic({ name: 'orders', partitions: 8, replicas: 3 });
+      await target.admin.topics.create({ name: 'orders', partitions: 8, replicas: 3 });
     });
 
     it('come back in order per group with dense sequences, whatever calls overlapped', async () => {
@@ -58,10 +58,10 @@ onEachTarget((target) => {
     it('of one group can be read alone, and its route says where it lives and how far it is', async () => {
       const found = await readAll(target, 'orders', 'group-7');
       expect(found.map((message) => message.group)).toEqual(new Array(25).fill('group-7'));
-      const route = await target.admin.getRoute('orders', 'group-7');
+      const route = await target.admin.routes.get('orders', 'group-7');
       expect(route.lastSequence).toBe(25);
       const listed: string[] = [];
-      for await (const entry of target.admin.listRoutes({ topic: 'orders', prefix: 'group-3' })) {
+      for await (const entry of target.admin.routes.list({ topic: 'orders', prefix: 'group-3' })) {
         listed.push(entry.group);
       }
       expect(listed.sort()).toEqual([

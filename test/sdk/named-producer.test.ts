@@ -4,7 +4,7 @@ import { onEachTarget } from '../support/sdk-target.ts';
 
 onEachTarget((target) => {
   beforeAll(async () => {
-    await target.admin.createTopic({ name: 'bills', partitions: 3, replicas: 3 });
+    await target.admin.topics.create({ name: 'bills', partitions: 3, replicas: 3 });
   });
 
   const open = (): OrderedProducer =>

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { AccessAdmin } from '@seriatim/client';
+import type { ClusterAdmin } from '@seriatim/client';
 import { drawToken, hashToken, type MethodName } from '@seriatim/protocol';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ProcessCluster } from '../support/process-cluster.ts';
@@ -19,14 +19,14 @@ const RULES = readFileSync(join(repository, 'docs/operating/rights.md'), 'utf8')
 
 let security: TestSecurity;
 let cluster: ProcessCluster;
-let access: AccessAdmin;
+let admin: ClusterAdmin;
 const tokens: string[] = [];
 
 beforeAll(async () => {
   security = await TestSecurity.create();
   cluster = await ProcessCluster.start({ security });
-  access = new AccessAdmin({ cluster: cluster.cluster });
-  await access.allowCertificate({ name: 'root', allow: ['admin:*'] });
+  admin = cluster.admin;
+  await admin.identities.createForCertificate({ name: 'root', allow: ['admin:*'] });
 });
 afterAll(async () => {
   await cluster?.destroy();
@@ -34,7 +34,7 @@ afterAll(async () => {
 });
 
 async function withToken(name: string, ...allow: string[]): Promise<Shown> {
-  const token = await access.createToken({ name, allow });
+  const token = await admin.identities.create({ name, allow });
   tokens.push(token);
   return { token, tls: security.tls };
 }
@@ -149,7 +149,7 @@ test.each(['produce:orders', 'consume:ord*', 'resolve:*', 'admin:order', 'admin:
 test('no log and no listing holds a token, its hash or a key', async () => {
   const texts = [
     ...cluster.nodes.map(({ logFile }) => readFileSync(logFile, 'utf8')),
-    JSON.stringify(await access.audit({ limit: 4_000 })),
+    JSON.stringify(await admin.audit.list({ limit: 4_000 })),
     (await http(1, security.admin, '/api/ListIdentities', {})).text,
   ].join();
   expect(texts).toContain('CreateIdentity');

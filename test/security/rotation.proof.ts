@@ -31,7 +31,7 @@ test('certificates are replaced under 20,000 messages a second without an error'
   onTestFinished(() => security.destroy());
   const nodes = await ProcessCluster.start({ security });
   onTestFinished(() => nodes.destroy());
-  await nodes.admin.createTopic({ name: 'orders' });
+  await nodes.admin.topics.create({ name: 'orders' });
   const linkChanges = () =>
     nodes.nodes.map(({ logFile }) => readFileSync(logFile, 'utf8').split('peer state').length);
   const producer = new OrderedProducer({ cluster: nodes.cluster });

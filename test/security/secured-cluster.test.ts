@@ -3,15 +3,13 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { connect as connectTcp } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import {
-  AccessAdmin,
-  Admin,
   Cluster,
+  type ClusterAdmin,
   type NewIdentity,
   OrderedProducer,
   Reader,
   RejectMessage,
   type SecurityOptions,
-  SubscriptionAdmin,
 } from '@seriatim/client';
 import { drawToken } from '@seriatim/protocol';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
@@ -24,17 +22,17 @@ import { callGrpc, callHttp, type Shown } from './probe.ts';
 const SOON = { timeout: 30_000 };
 let security: TestSecurity;
 let nodes: ProcessCluster;
-let access: AccessAdmin;
-let subscriptions: SubscriptionAdmin;
+let access: ClusterAdmin;
+let subscriptions: ClusterAdmin['subscriptions'];
 const clients: Cluster[] = [];
 
 beforeAll(async () => {
   security = await TestSecurity.create();
   nodes = await ProcessCluster.start({ security });
-  access = new AccessAdmin({ cluster: nodes.cluster });
-  subscriptions = new SubscriptionAdmin({ cluster: nodes.cluster });
+  access = nodes.admin;
+  subscriptions = nodes.cluster.admin.subscriptions;
   for (const name of ['orders', 'secrets']) {
-    await nodes.admin.createTopic({ name, partitions: 1 });
+    await nodes.admin.topics.create({ name, partitions: 1 });
     await subscriptions.create({ topic: name, name: 'billing' });
   }
 });
@@ -52,7 +50,7 @@ function connect(options: SecurityOptions): { readonly cluster: Cluster } {
   clients.push(cluster);
   return { cluster };
 }
-const as = async (identity: NewIdentity) => connect({ token: await access.createToken(identity) });
+const as = async (identity: NewIdentity) => connect({ token: await access.identities.create(identity) });
 const logOf = (node: number): string => readFileSync(nodes.node(node).logFile, 'utf8');
 const whoami = (node: number, token: string): Promise<string> =>
   callGrpc(nodes.endpoints[node - 1] ?? '', { token, tls: security.tls }, 'DescribeCaller', {});
@@ -65,7 +63,7 @@ function isListening(port: number): Promise<boolean> {
 }
 
 test('a producer, a consumer and an operator each work with one right', async () => {
-  await access.allowCertificate({ name: 'shop', allow: ['produce:orders'] });
+  await access.identities.createForCertificate({ name: 'shop', allow: ['produce:orders'] });
   const producer = new OrderedProducer(connect({ tls: await security.client('shop') }));
   await producer.send('orders', [
     { group: 'a', value: 'bad' },
@@ -82,15 +80,15 @@ test('a producer, a consumer and an operator each work with one right', async ()
     if (String(value) === 'bad') throw new RejectMessage('bad');
     handled.push(String(value));
   });
-  const operator = new SubscriptionAdmin(await as({ name: 'ann', allow: ['resolve:orders'] }));
+  const operator = (await as({ name: 'ann', allow: ['resolve:orders'] })).cluster.admin;
   await expect
-    .poll(async () => (await operator.explainGroup('orders', 'billing', 'a')).state, SOON)
+    .poll(async () => (await operator.groups.get('orders', 'billing', 'a')).state, SOON)
     .toBe('parked');
-  await operator.resolveGroup('orders', 'billing', 'a', { type: 'skip' }, { who: 'bob' });
+  await operator.groups.resolve('orders', 'billing', 'a', { type: 'skip' }, { who: 'bob' });
   await expect.poll(() => handled, SOON).toEqual(['good']);
-  expect((await operator.actions('orders', 'billing'))[0]?.who).toBe('ann (bob)');
+  expect((await operator.subscriptions.listActions('orders', 'billing'))[0]?.who).toBe('ann (bob)');
   await expect
-    .poll(() => access.audit({ who: 'ann' }), SOON)
+    .poll(() => access.audit.list({ who: 'ann' }), SOON)
     .toMatchObject([
       {
         action: 'ResolveGroup',
@@ -100,29 +98,35 @@ test('a producer, a consumer and an operator each work with one right', async ()
       },
     ]);
   const ended = expect(running).rejects.toMatchObject({ code: 'UNAUTHENTICATED' });
-  await access.revoke('worker');
+  await access.identities.delete('worker');
   await ended;
 });
 
 test('a revocation ends a stream that is being read', async () => {
   const messages = new Reader(await as({ name: 'reader', allow: ['consume:*'] })).read({ topic: 'orders' });
   const reading = async (): Promise<void> => {
-    for await (const { offset } of messages) if (offset === 0) await access.revoke('reader');
+    for await (const { offset } of messages) if (offset === 0) await access.identities.delete('reader');
   };
   await expect(reading()).rejects.toMatchObject({ code: 'UNAUTHENTICATED' });
 });
 
 test('an identity neither sees nor reaches the topics of others', async () => {
   const tenant = await as({ name: 'tenant', allow: ['admin:orders'] });
-  const [admin, own] = [new Admin(tenant), new SubscriptionAdmin(tenant)];
-  for (const listing of [await admin.listTopics(), await admin.describeCluster(), await own.list()]) {
+  const { admin } = tenant.cluster;
+  for (const listing of [
+    await admin.topics.list(),
+    await admin.cluster.get(),
+    await admin.subscriptions.list(),
+  ]) {
     expect(JSON.stringify(listing)).toContain('orders');
     expect(JSON.stringify(listing)).not.toContain('secrets');
   }
   const denied = { code: 'PERMISSION_DENIED' };
   const letters = { poisonPolicy: 'skip', deadLetterTopic: 'secrets' } as const;
-  await expect(own.create({ topic: 'orders', name: 'x', ...letters })).rejects.toMatchObject(denied);
-  await expect(own.alter('orders', 'billing', letters)).rejects.toMatchObject(denied);
+  await expect(admin.subscriptions.create({ topic: 'orders', name: 'x', ...letters })).rejects.toMatchObject(
+    denied,
+  );
+  await expect(admin.subscriptions.alter('orders', 'billing', letters)).rejects.toMatchObject(denied);
   const owner = new OrderedProducer({ cluster: nodes.cluster, producerName: 'outbox' });
   await owner.send('secrets', { group: 'a', value: '' });
   const thief = new OrderedProducer({ ...tenant, producerName: 'outbox' });
@@ -149,14 +153,14 @@ test('a producer beyond its rate learns the limit and when to retry', async () =
 });
 
 test('a refusal that quotes half a character does not end the node', async () => {
-  const admin = new Admin(await as({ name: 'nobody', allow: [] }));
-  await expect(admin.describeTopic(`${'a'.repeat(127)}😀`)).rejects.toMatchObject({
+  const admin = (await as({ name: 'nobody', allow: [] })).cluster.admin;
+  await expect(admin.topics.get(`${'a'.repeat(127)}😀`)).rejects.toMatchObject({
     code: 'PERMISSION_DENIED',
   });
 });
 
 test('long grants hide neither the name nor a grant from the audit', async () => {
-  await access.createToken({
+  await access.identities.create({
     name: 'sly',
     allow: [...Array(5).fill(`consume:${'a'.repeat(128)}`), 'admin:*'],
   });
@@ -259,8 +263,8 @@ test('a ping that comes with the first call does not end the node', async () => 
 });
 
 test('a client says why it does not trust a node', async () => {
-  const admin = new Admin(connect({ ...security.admin, tls: true }));
-  await expect(admin.listTopics({ timeoutMilliseconds: 1_500 })).rejects.toMatchObject({
+  const admin = connect({ ...security.admin, tls: true }).cluster.admin;
+  await expect(admin.topics.list({ timeoutMilliseconds: 1_500 })).rejects.toMatchObject({
     code: 'PEER_UNREACHABLE',
     message: expect.stringContaining('certificate'),
   });
@@ -296,11 +300,11 @@ test('the command line creates, lists and revokes a token', async () => {
 });
 
 test('a node that was down never accepts a revoked token, and never denies a new one', async () => {
-  const old = await access.createToken({ name: 'old', allow: [] });
+  const old = await access.identities.create({ name: 'old', allow: [] });
   expect(await whoami(3, old)).toBe('OK');
   await nodes.kill(nodes.node(3));
-  await access.revoke('old');
-  const fresh = await access.createToken({ name: 'fresh', allow: [] });
+  await access.identities.delete('old');
+  const fresh = await access.identities.create({ name: 'fresh', allow: [] });
   nodes.launch(nodes.node(3));
   // A gRPC client that found the port closed connects once more, even after `close`. Hundreds of
   // them would be a flood. So the calls begin only when the port is open.

@@ -1,7 +1,6 @@
 /** One connection carries the calls of several callers, as that of a proxy does. */
 import { once } from 'node:events';
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from 'node:http2';
-import { AccessAdmin } from '@seriatim/client';
 import { CODE_TRAILER } from '@seriatim/protocol';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { ProcessCluster } from '../support/process-cluster.ts';
@@ -14,7 +13,7 @@ let good: string;
 beforeAll(async () => {
   security = await TestSecurity.create();
   nodes = await ProcessCluster.start({ nodes: 1, security });
-  await nodes.admin.createTopic({ name: 't', partitions: 1, replicas: 1 });
+  await nodes.admin.topics.create({ name: 't', partitions: 1, replicas: 1 });
   good = security.admin.token;
 });
 afterAll(async () => {
@@ -107,11 +106,11 @@ test('hundreds of refused calls leave the connection to its good callers', async
 });
 
 test('a revocation ends only the calls of its token', async () => {
-  const access = new AccessAdmin({ cluster: nodes.cluster });
-  const token = await access.createToken({ name: 'leaver', allow: ['consume:t'] });
+  const access = nodes.cluster.admin.identities;
+  const token = await access.create({ name: 'leaver', allow: ['consume:t'] });
   const session = open();
   const [kept, revoked] = [await follow(session, good), await follow(session, token)];
-  await access.revoke('leaver');
+  await access.delete('leaver');
   await expect.poll(() => revoked.closed, { timeout: 10_000 }).toBe(true);
   expect([await ask(session, token), await ask(session, good), kept.closed]).toEqual([
     'UNAUTHENTICATED',

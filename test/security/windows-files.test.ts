@@ -1,7 +1,7 @@
 /** Credentials in the encodings and with the line ends that Windows gives them. */
 import { rmSync, writeFileSync } from 'node:fs';
 import { loadConfig, openLog, RealClock, startNode } from '@seriatim/broker';
-import { Admin } from '@seriatim/client';
+import { Cluster } from '@seriatim/client';
 import { expect, it, onTestFinished } from 'vitest';
 import { freePortRange } from '../support/free-ports.ts';
 import { TestSecurity } from '../support/test-security.ts';
@@ -55,9 +55,9 @@ it.each([
   save('authority.pem', 'authority.key');
   await security.renew();
   save('node-1.pem', 'node-1.key', 'admin-token', 'cluster-secret');
-  const admin = new Admin({ endpoints: [await start(security)], token, tls });
-  onTestFinished(() => admin.close());
-  expect(await admin.listTopics()).toEqual([]);
+  const cluster = new Cluster({ endpoints: [await start(security)], token, tls });
+  onTestFinished(() => cluster.close());
+  expect(await cluster.admin.topics.list()).toEqual([]);
 });
 
 it('a node says which of its PEM files is wrong', async () => {

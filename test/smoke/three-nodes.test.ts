@@ -1,5 +1,5 @@
 /** The compiled nodes, the SDK and the command line together, on real sockets and real files. */
-import { OrderedProducer, SubscriptionAdmin } from '@seriatim/client';
+import { OrderedProducer } from '@seriatim/client';
 import { expect, it, onTestFinished } from 'vitest';
 import { seriatim } from '../support/command.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
@@ -11,8 +11,8 @@ it('three nodes keep each group whole and in order when a leader is killed, and 
   const nodes = await ProcessCluster.start();
   onTestFinished(() => nodes.destroy());
   const { cluster } = nodes;
-  await nodes.admin.createTopic({ name: 'orders', partitions: 3, replicas: 3 });
-  await new SubscriptionAdmin({ cluster }).create({ topic: 'orders', name: 'billing' });
+  await nodes.admin.topics.create({ name: 'orders', partitions: 3, replicas: 3 });
+  await cluster.admin.subscriptions.create({ topic: 'orders', name: 'billing' });
   const producer = new OrderedProducer({ cluster, timeoutMilliseconds: 60_000 });
   const send = (value: string) =>
     producer.send(

@@ -1,7 +1,7 @@
 /** The unmodified AWS client sends and receives through the endpoint and real nodes. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { OverLimit, type SQS } from '@aws-sdk/client-sqs';
-import { OrderedProducer, SubscriptionAdmin } from '@seriatim/client';
+import { type ClusterAdmin, OrderedProducer } from '@seriatim/client';
 import { type SqsEndpoint, type SqsLimits, startSqsEndpoint } from '@seriatim/sqs';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { sharedCluster } from '../support/shared-cluster.ts';
@@ -11,12 +11,12 @@ const PATIENCE = { timeout: 30_000 };
 const nodes = sharedCluster();
 let endpoint: SqsEndpoint;
 let sqs: SQS;
-let subscriptions: SubscriptionAdmin;
+let admin: ClusterAdmin;
 
 beforeAll(async () => {
   endpoint = await startSqsEndpoint({ cluster: nodes.cluster, port: 0 });
   sqs = sqsClient(endpoint.url, { maxAttempts: 1 });
-  subscriptions = new SubscriptionAdmin({ cluster: nodes.cluster });
+  admin = nodes.admin;
 });
 
 afterAll(async () => {
@@ -189,11 +189,10 @@ describe('receiving', () => {
     await queue.send('g', 'poison', 'next');
     for (const _ of [1, 2])
       await queue.changeVisibility((await queue.receive({ MaxNumberOfMessages: 1 }))[0], 0);
-    const state = async (): Promise<string> =>
-      (await subscriptions.explainGroup(queue.name, 'sqs', 'g')).state;
+    const state = async (): Promise<string> => (await admin.groups.get(queue.name, 'sqs', 'g')).state;
     await expect.poll(state, PATIENCE).toBe('parked');
     expect(await queue.counts()).toEqual([0, 0]);
-    await subscriptions.resolveGroup(queue.name, 'sqs', 'g', { type: 'skip' });
+    await admin.groups.resolve(queue.name, 'sqs', 'g', { type: 'skip' });
     expect(bodies(await queue.receive())).toEqual(['next']);
   });
 
@@ -328,7 +327,7 @@ describe('a receipt', () => {
 
 it('delays the messages of a queue in their order, and counts no failure', async () => {
   const queue = await TestQueue.create(sqs, { DelaySeconds: '2' });
-  await subscriptions.alter(queue.name, 'sqs', { maxDeliveries: 1 });
+  await admin.subscriptions.alter(queue.name, 'sqs', { maxDeliveries: 1 });
   await queue.send('g', 'a');
   await sleep(500);
   await queue.send('g', 'b');

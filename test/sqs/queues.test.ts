@@ -4,7 +4,7 @@ import { request } from 'node:http';
 import { Agent } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Message, QueueDoesNotExist, QueueNameExists, type SQS } from '@aws-sdk/client-sqs';
-import { OrderedProducer, SubscriptionAdmin } from '@seriatim/client';
+import { OrderedProducer } from '@seriatim/client';
 import { type SqsEndpoint, startSqsEndpoint } from '@seriatim/sqs';
 import { Consumer } from 'sqs-consumer';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -77,16 +77,16 @@ describe('a queue', () => {
     onTestFinished(() => other.close());
     const found = await sqsClient(other.url).getQueueAttributes({ QueueUrl, AttributeNames: ['All'] });
     expect(found.Attributes).toMatchObject({ ...Attributes, ContentBasedDeduplication: 'true' });
-    const settings = await new SubscriptionAdmin({ cluster: nodes.cluster }).list(name);
+    const settings = await nodes.cluster.admin.subscriptions.list(name);
     expect(settings).toMatchObject([{ leaseMilliseconds: 90_000, maxDeliveries: 7, poisonPolicy: 'park' }]);
-    expect((await nodes.admin.describeTopic(name)).topic?.retentionMs).toBe(600_000);
+    expect((await nodes.admin.topics.get(name)).topic?.retentionMs).toBe(600_000);
   });
 
   it('works with attributes that only an earlier release accepted', async () => {
     const queue = await TestQueue.create(sqs);
     const { QueueUrl, name } = queue;
     const stored = { RedrivePolicy: '{"maxReceiveCount": "3"}', FifoThroughputLimit: 'perMessageGroupId' };
-    const group = String((await nodes.admin.describeTopic(name)).topic?.id);
+    const group = String((await nodes.admin.topics.get(name)).topic?.id);
     const producer = nodes.cluster.producer();
     await producer.send('sqs-attributes', { group, value: JSON.stringify(stored) });
     await producer.close();
@@ -128,7 +128,7 @@ describe('a queue', () => {
   it('is never a topic that others use', async () => {
     const QueueName = 'native.fifo';
     const QueueUrl = `${endpoint.url}/000000000000/${QueueName}`;
-    await nodes.admin.createTopic({ name: QueueName, partitions: 1 });
+    await nodes.admin.topics.create({ name: QueueName, partitions: 1 });
     const producer = new OrderedProducer({ cluster: nodes.cluster });
     await producer.send(QueueName, { group: 'g', value: 'a' });
     await producer.close();
@@ -136,7 +136,7 @@ describe('a queue', () => {
     await expect(sqs.purgeQueue({ QueueUrl })).rejects.toBeInstanceOf(QueueDoesNotExist);
     await expect(sqs.deleteQueue({ QueueUrl })).rejects.toBeInstanceOf(QueueDoesNotExist);
     expect((await sqs.listQueues({ QueueNamePrefix: 'native' })).QueueUrls).toBeUndefined();
-    expect((await nodes.admin.describeTopic(QueueName)).topic).toMatchObject({ retentionMs: 0 });
+    expect((await nodes.admin.topics.get(QueueName)).topic).toMatchObject({ retentionMs: 0 });
   });
 });
 

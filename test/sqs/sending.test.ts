@@ -54,8 +54,8 @@ it('gives rising numbers across moves, and the same ones to a repeat and a recei
   const [one, other] = await queueAtBoth();
   const numbers = [await numberOf(one, 'g', 'first')];
   for (const [at, partition] of [2, 1, 0, 2].entries()) {
-    await nodes.admin.moveGroups(one.name, ['g'], partition);
-    const route = () => nodes.admin.getRoute(one.name, 'g');
+    await nodes.admin.routes.move(one.name, ['g'], partition);
+    const route = () => nodes.admin.routes.get(one.name, 'g');
     await expect.poll(route, { timeout: 30_000 }).toMatchObject({ partition });
     numbers.push(await numberOf(one, 'g', `${at}`));
   }

@@ -58,7 +58,7 @@ export function ledger(transfers: number, report: (line: string) => void = () =>
     }
     await steps.drained(TOPIC);
     await until('the end of the moves', PATIENCE_MILLISECONDS, async () =>
-      (await nodes.admin.listOperations()).every(({ endedMs }) => endedMs > 0),
+      (await nodes.admin.operations.list()).every(({ endedMs }) => endedMs > 0),
     );
     return { ...(await readBooks(steps)), kills, killsDuringWork };
   });
@@ -72,7 +72,7 @@ function messageOf(id: number): { group: string; value: string } {
 function move({ nodes }: StepCluster): Promise<void> {
   return until('a move', PATIENCE_MILLISECONDS, async () => {
     const groups = new Set(Array.from({ length: GROUPS_PER_MOVE }, () => nameOf(randomBelow(ACCOUNTS))));
-    await nodes.admin.moveGroups(TOPIC, [...groups], randomBelow(PARTITIONS));
+    await nodes.admin.routes.move(TOPIC, [...groups], randomBelow(PARTITIONS));
     return true;
   });
 }

@@ -124,7 +124,7 @@ test('doctor and explain name an emit that holds up a moved group', { timeout: 1
   onTestFinished(() => Promise.all([consumer.close(), running]));
   const explain = () => groups.get('source', 's', 'a');
   await expect.poll(explain, patiently).toMatchObject({ steps: { unsent: [{ code: 'TOO_MANY_GROUPS' }] } });
-  await nodes.admin.moveGroups('source', ['a'], 1 - (await explain()).partition);
+  await nodes.admin.routes.move('source', ['a'], 1 - (await explain()).partition);
   await producer.send('source', { group: 'a', value: '2' });
   await expect
     .poll(explain, patiently)
@@ -132,6 +132,6 @@ test('doctor and explain name an emit that holds up a moved group', { timeout: 1
   await expect
     .poll(() => run('doctor'), { ...patiently, interval: 5_000 })
     .toMatch(/s of source has tried for .+ to group "other" of full \(TOO_MANY_GROUPS\)/);
-  await nodes.admin.alterTopic('full', { groupsMax: 2 });
+  await nodes.admin.topics.alter('full', { groupsMax: 2 });
   await expect.poll(() => nodes.storedMessages('full'), patiently).toBe(3);
 });

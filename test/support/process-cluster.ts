@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Admin, Cluster, type SecurityOptions } from '@seriatim/client';
+import { Cluster, type ClusterAdmin, type SecurityOptions } from '@seriatim/client';
 import { everyShardLed } from '../../scripts/lib/cluster-status.mjs';
 import { clientEndpoints, localNodes, type NodePorts } from '../../scripts/lib/local-cluster.mjs';
 import { type NodeProcess, until } from '../../scripts/lib/node-process.mjs';
@@ -37,7 +37,7 @@ export class ProcessCluster {
   readonly endpoints: string[];
   /** A connection for the test's own questions. */
   readonly cluster: Cluster;
-  readonly admin: Admin;
+  readonly admin: ClusterAdmin;
   /** Nodes that ended without being asked to, with the end of their log. */
   readonly unexpectedEnds: string[] = [];
   readonly #settingsOf: (node: number) => object;
@@ -56,7 +56,7 @@ export class ProcessCluster {
     for (const node of this.nodes) node.program = options.program ?? node.program;
     this.endpoints = clientEndpoints(ports);
     this.cluster = new Cluster({ endpoints: this.endpoints, ...options.security?.admin });
-    this.admin = new Admin({ cluster: this.cluster });
+    this.admin = this.cluster.admin;
   }
 
   /** Starts a cluster and waits until every shard has a leader. */
@@ -153,7 +153,7 @@ export class ProcessCluster {
   async leaderOf(topic: string, partition: number): Promise<NodeProcess> {
     let leader = 0;
     await until(`an answer of the leader of ${topic}/${partition}`, 30_000, async () => {
-      const { partitions } = await this.admin.describeTopic(topic);
+      const { partitions } = await this.admin.topics.get(topic);
       leader = partitions.find((one) => one.partition === partition && !one.silent)?.leader ?? 0;
       return leader !== 0;
     });
@@ -164,7 +164,7 @@ export class ProcessCluster {
   async storedMessages(topic: string): Promise<number> {
     let stored = 0;
     await until(`an answer of all leaders of ${topic}`, 30_000, async () => {
-      const { partitions } = await this.admin.describeTopic(topic);
+      const { partitions } = await this.admin.topics.get(topic);
       stored = partitions.reduce((sum, { highWatermark }) => sum + highWatermark, 0);
       return partitions.every(({ silent }) => !silent);
     });
@@ -175,7 +175,7 @@ export class ProcessCluster {
   async metaLeader(): Promise<NodeProcess> {
     let leader = 0;
     await until('the election of a meta leader', 30_000, async () => {
-      leader = (await this.admin.describeCluster()).meta?.leader ?? 0;
+      leader = (await this.admin.cluster.get()).meta?.leader ?? 0;
       return leader !== 0;
     });
     return this.node(leader);

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { BackupSource } from '@seriatim/broker';
-import { Admin, Cluster, Reader, type StoredMessage } from '@seriatim/client';
+import { Cluster, Reader, type StoredMessage } from '@seriatim/client';
 import { CLUSTER_HEADER } from '@seriatim/protocol';
 import { expect, onTestFinished } from 'vitest';
 import { everyShardLed } from '../../scripts/lib/cluster-status.mjs';
@@ -49,7 +49,7 @@ export async function newCluster(ids: readonly number[]) {
     const url = `http://${addresses[0]}/api/ListTopics`;
     return (await fetch(url, { method: 'POST', headers, body: '{}' })).text();
   };
-  return { cluster, admin: new Admin({ cluster }), endpoints, nodes, restore, start, answerToStranger };
+  return { cluster, admin: cluster.admin, endpoints, nodes, restore, start, answerToStranger };
 }
 
 /** A source for a backup in the test's own process. `before` runs before each call. */
@@ -75,7 +75,7 @@ export async function messagesOf(cluster: Cluster, topic: string): Promise<Store
 /** For each topic, a checksum of all fields of all messages. */
 export async function checksums(cluster: Cluster): Promise<Record<string, string>> {
   const sums: Record<string, string> = {};
-  for (const { name } of await new Admin({ cluster }).listTopics()) {
+  for (const { name } of await cluster.admin.topics.list()) {
     const hash = createHash('sha256');
     const messages = await messagesOf(cluster, name);
     for (const { value, ...fields } of messages) hash.update(JSON.stringify(fields)).update(value);

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Admin, type Cluster, type ClusterOptions } from '@seriatim/client';
+import type { Cluster, ClusterAdmin, ClusterOptions } from '@seriatim/client';
 import { TestBroker } from '@seriatim/testing';
 import { afterAll, beforeAll, describe } from 'vitest';
 import { until } from '../../scripts/lib/node-process.mjs';
@@ -8,7 +8,7 @@ import { ProcessCluster } from './process-cluster.ts';
 /** The brokers that a test of the SDK talks to. */
 export interface SdkTarget {
   readonly cluster: Cluster;
-  readonly admin: Admin;
+  readonly admin: ClusterAdmin;
   /** For a client with its own connection. */
   readonly clientOptions: ClusterOptions;
   /** Kills the leader of a partition. {@link startAll} brings it back. */
@@ -60,7 +60,7 @@ async function startTestBroker(): Promise<SdkTarget> {
   const { cluster, clientOptions } = broker;
   return {
     cluster,
-    admin: new Admin({ cluster }),
+    admin: cluster.admin,
     clientOptions,
     killLeader: () => broker.restart(),
     killAll: () => broker.restart(),

@@ -1,4 +1,4 @@
-import { Admin, Cluster } from '@seriatim/client';
+import { Cluster, type ClusterAdmin } from '@seriatim/client';
 import { afterAll, inject } from 'vitest';
 
 declare module 'vitest' {
@@ -11,7 +11,7 @@ declare module 'vitest' {
 export interface SharedCluster {
   readonly endpoints: readonly string[];
   readonly cluster: Cluster;
-  readonly admin: Admin;
+  readonly admin: ClusterAdmin;
 }
 
 /**
@@ -23,5 +23,5 @@ export function sharedCluster(): SharedCluster {
   if (endpoints === undefined) throw new Error('Add this file to SHARED_CLUSTER in vitest.config.ts.');
   const cluster = new Cluster({ endpoints });
   afterAll(() => cluster.close());
-  return { endpoints, cluster, admin: new Admin({ cluster }) };
+  return { endpoints, cluster, admin: cluster.admin };
 }

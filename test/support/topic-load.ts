@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { OrderedProducer, SubscriptionAdmin } from '@seriatim/client';
+import { OrderedProducer } from '@seriatim/client';
 import { checkHandled } from '@seriatim/testkit';
 import { expect } from 'vitest';
 import { pause, until } from '../../scripts/lib/node-process.mjs';
@@ -40,7 +40,7 @@ export class TopicLoad {
 
   /** Resolves when messages flow through all consumers. The topic must exist, without messages. */
   static async start(cluster: ProcessCluster, topic: string): Promise<TopicLoad> {
-    await new SubscriptionAdmin({ cluster: cluster.cluster }).create({ topic, name: 'all' });
+    await cluster.cluster.admin.subscriptions.create({ topic, name: 'all' });
     const load = new TopicLoad(cluster, topic);
     for (let count = 0; count < CONSUMERS; count++) load.#fleet.start();
     load.#running = load.#run();

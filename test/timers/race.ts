@@ -64,7 +64,7 @@ export async function race(nodes: ProcessCluster, orders: number): Promise<RaceR
       const groups = [...waiting].slice(0, 50);
       if (groups.length === 0) return;
       await until('a move', PATIENCE_MILLISECONDS, () =>
-        nodes.admin.moveGroups(TOPIC, groups, randomBelow(PARTITIONS)).then(() => true),
+        nodes.admin.routes.move(TOPIC, groups, randomBelow(PARTITIONS)).then(() => true),
       );
       moved += groups.length;
     }),
@@ -73,7 +73,7 @@ export async function race(nodes: ProcessCluster, orders: number): Promise<RaceR
     throw error;
   });
   await until('the end of the moves', PATIENCE_MILLISECONDS, async () =>
-    (await nodes.admin.listOperations()).every(({ endedMs }) => endedMs > 0),
+    (await nodes.admin.operations.list()).every(({ endedMs }) => endedMs > 0),
   );
   await until(
     'the last timeout',

@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { SpanKind } from '@opentelemetry/api';
 import * as conventions from '@opentelemetry/semantic-conventions/incubating';
-import { SubscriptionAdmin } from '@seriatim/client';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { repository } from '../support/source-files.ts';
@@ -17,8 +16,8 @@ let consumer: Report;
 
 /** Runs the producer, and then the consumer. */
 async function exchange(topic: string, ...args: readonly string[]): Promise<[Report, Report]> {
-  await cluster.admin.createTopic({ name: topic, partitions: 1, replicas: 3 });
-  await new SubscriptionAdmin({ cluster: cluster.cluster }).create({ topic, name: 'billing' });
+  await cluster.admin.topics.create({ name: topic, partitions: 1, replicas: 3 });
+  await cluster.cluster.admin.subscriptions.create({ topic, name: 'billing' });
   const run = async (role: string): Promise<Report> => {
     const program = ['--import', 'tsx', join(repository, 'test', 'tracing', 'traced-main.ts')];
     const { stdout } = await promisify(execFile)(

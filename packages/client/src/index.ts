@@ -22,37 +22,15 @@ export type {
   SubscriptionAction,
   TopicInfo,
 } from '@seriatim/protocol';
-export {
-  /** @deprecated Use `cluster.admin.identities`. */
-  AccessAdmin,
-  type NewIdentity,
-} from './admin/access-admin.ts';
-export {
-  /** @deprecated Use `cluster.admin`. */
-  Admin,
-  type NewTopic,
-  type RouteFilter,
-  type TimerListOptions,
-  type TopicChanges,
-} from './admin/admin.ts';
+export type { ActorOptions, ResolveOptions, RewindOptions } from './admin/action-options.ts';
 export type { ClusterAdmin } from './admin/cluster-admin.ts';
+export type { ParkedGroupsOptions } from './admin/group-calls.ts';
 export type { GroupResolution } from './admin/group-resolution.ts';
-export {
-  type NewRepair,
-  /** @deprecated Use `cluster.admin.repairs`. */
-  RepairDesk,
-  type RetentionChange,
-} from './admin/repair-desk.ts';
-export {
-  type ActorOptions,
-  type ParkedGroupsOptions,
-  type ResolveOptions,
-  type RewindOptions,
-  /** @deprecated Use `cluster.admin.subscriptions`. */
-  SubscriptionAdmin,
-  type SubscriptionDescription,
-  type SubscriptionReset,
-} from './admin/subscription-admin.ts';
+export type { NewIdentity } from './admin/identity-calls.ts';
+export { AccessAdmin, Admin, NodeAdmin, RepairDesk, SubscriptionAdmin } from './admin/legacy.ts';
+export type { NewRepair } from './admin/repair-calls.ts';
+export type { RouteFilter } from './admin/route-calls.ts';
+export type { SubscriptionDescription, SubscriptionReset } from './admin/subscription-calls.ts';
 export type {
   GroupExplanation,
   GroupState,
@@ -62,6 +40,8 @@ export type {
   SubscriptionChanges,
   SubscriptionStart,
 } from './admin/subscription-info.ts';
+export type { TimerListOptions } from './admin/timer-calls.ts';
+export type { NewTopic, RetentionChange, TopicChanges } from './admin/topic-calls.ts';
 export { Cluster } from './cluster.ts';
 export type { CreateOptions } from './connection/cluster-client.ts';
 export {
@@ -138,12 +118,8 @@ export type { TypedOrderedMessage, TypedProducer } from './typed/typed-producer.
 export type { TypedStep } from './typed/typed-step.ts';
 export type { TypedStoredMessage, TypedTopic } from './typed/typed-topic.ts';
 
-// For the other packages of this repository. `./internal` has these names too, except `NodeAdmin`.
+// For the other packages of this repository. `./internal` has these names too.
 
-export {
-  /** @deprecated Use `cluster.admin.nodes`. */
-  NodeAdmin,
-} from './admin/node-admin.ts';
 export {
   argumentChecks,
   type BrokerConnection,

@@ -1,13 +1,13 @@
-import { Admin, OrderedProducer, Reader, type ReadOptions } from '@seriatim/client';
+import { OrderedProducer, Reader, type ReadOptions } from '@seriatim/client';
 import { describe, expect, it } from 'vitest';
 import { TestBroker } from '../src/index.ts';
 
 /** A topic with one partition, and one message of the group `g` in it. */
 async function setUp(broker: TestBroker) {
   const { cluster } = broker;
-  const admin = new Admin({ cluster });
+  const { admin } = cluster;
   const producer = new OrderedProducer({ cluster });
-  await admin.createTopic({ name: 't', partitions: 1 });
+  await admin.topics.create({ name: 't', partitions: 1 });
   await producer.send('t', { group: 'g', value: 'old' });
   const read = (options: Partial<ReadOptions>) => new Reader({ cluster }).read({ topic: 't', ...options });
   return {
@@ -15,8 +15,8 @@ async function setUp(broker: TestBroker) {
     read,
     /** Adds this partition, moves the group there, and sends a message. */
     grow: async (partition: number): Promise<void> => {
-      await admin.alterTopic('t', { partitions: partition + 1 });
-      await admin.moveGroups('t', ['g'], partition);
+      await admin.topics.alter('t', { partitions: partition + 1 });
+      await admin.routes.move('t', ['g'], partition);
       await producer.send('t', { group: 'g', value: `in ${partition}` });
     },
     follow: async (options: Partial<ReadOptions>) => {
@@ -73,7 +73,7 @@ describe('a Reader while partitions are added', () => {
     await using broker = await TestBroker.start();
     const { admin, follow } = await setUp(broker);
     const { ended } = await follow({});
-    await admin.deleteTopic('t');
+    await admin.topics.delete('t');
     await broker.advance('12s');
     expect(await ended).toMatchObject({ code: 'UNKNOWN_TOPIC' });
   });
@@ -85,6 +85,6 @@ describe('a Reader while partitions are added', () => {
     broker.failNext('INTERNAL', { call: 'DescribeTopic' });
     await broker.advance('12s');
     // The fault is still there, so the reader has made no call.
-    await expect(admin.describeTopic('t')).rejects.toMatchObject({ code: 'INTERNAL' });
+    await expect(admin.topics.get('t')).rejects.toMatchObject({ code: 'INTERNAL' });
   });
 });

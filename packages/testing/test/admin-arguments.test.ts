@@ -1,18 +1,18 @@
-import { Admin, Reader, SubscriptionAdmin } from '@seriatim/client';
+import { type ClusterAdmin, Reader } from '@seriatim/client';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { TestBroker } from '../src/index.ts';
 
 let broker: TestBroker;
-let admin: Admin;
-let subscriptions: SubscriptionAdmin;
+let admin: ClusterAdmin;
+let subscriptions: ClusterAdmin['subscriptions'];
 let warnings: unknown[][];
 
 beforeEach(async () => {
   warnings = vi.spyOn(process, 'emitWarning').mockImplementation(() => {}).mock.calls;
   broker = await TestBroker.start();
-  admin = new Admin({ cluster: broker.cluster });
-  subscriptions = new SubscriptionAdmin({ cluster: broker.cluster });
-  await admin.createTopic({ name: 't', partitions: 1, retentionMs: 60_000 });
+  admin = broker.cluster.admin;
+  subscriptions = broker.cluster.admin.subscriptions;
+  await admin.topics.create({ name: 't', partitions: 1, retentionMs: 60_000 });
   await subscriptions.create({ topic: 't', name: 's', maxDeliveries: 9 });
 });
 
@@ -23,7 +23,7 @@ afterEach(async () => {
 
 /** What a program without types may pass. */
 const untyped = (value: unknown): never => value as never;
-const topic = (fields: object) => admin.createTopic({ name: 'new', partitions: 1, ...fields });
+const topic = (fields: object) => admin.topics.create({ name: 'new', partitions: 1, ...fields });
 const subscription = (fields: object) => subscriptions.create({ topic: 't', name: 'new', ...fields });
 
 describe('wrong arguments of administrative calls', () => {
@@ -31,19 +31,19 @@ describe('wrong arguments of administrative calls', () => {
     ['name', 'INVALID_ARGUMENT', () => topic({ name: 4.2 })],
     ['retentionMs', 'INVALID_ARGUMENT', () => topic({ retentionMs: '7d' })],
     ['retentionMs', 'INVALID_ARGUMENT', () => topic({ retentionMs: 0.5 })],
-    ['retentionMs', 'INVALID_ARGUMENT', () => admin.alterTopic('t', { retentionMs: Number.NaN })],
+    ['retentionMs', 'INVALID_ARGUMENT', () => admin.topics.alter('t', { retentionMs: Number.NaN })],
     ['retainUnread', 'INVALID_ARGUMENT', () => subscription({ retainUnread: 'false' })],
     ['start.time', 'INVALID_ARGUMENT', () => subscription({ start: { time: null } })],
-    ['partition', 'INVALID_ARGUMENT', () => admin.pinGroup('t', 'g', untyped(undefined))],
+    ['partition', 'INVALID_ARGUMENT', () => admin.routes.pin('t', 'g', untyped(undefined))],
     ['options', 'INVALID_ARGUMENT', () => subscriptions.pause('t', 's', untyped('one-group'))],
     ['from', 'INVALID_ARGUMENT', () => new Reader(broker).read({ topic: 't', from: untyped('last') }).next()],
     ['partitions', 'INVALID_PARTITION_COUNT', () => topic({ partitions: -1 })],
     ['partitions', 'INVALID_PARTITION_COUNT', () => topic({ partitions: 2 ** 32 + 2 })],
     ['maxDeliveries', 'INVALID_SUBSCRIPTION', () => subscription({ maxDeliveries: -1 })],
-    ['toPartition', 'UNKNOWN_PARTITION', () => admin.moveGroups('t', ['g'], -1)],
+    ['toPartition', 'UNKNOWN_PARTITION', () => admin.routes.move('t', ['g'], -1)],
     ['poisonPolicy', 'INVALID_REQUEST', () => subscription({ poisonPolicy: 'drop' })],
-    ['group', 'INVALID_REQUEST', () => admin.getRoute('t', `${'x'.repeat(50)}\ud800`)],
-    ['replicas', 'INVALID_REQUEST', () => admin.alterTopic('t', untyped({ replicas: 1 }))],
+    ['group', 'INVALID_REQUEST', () => admin.routes.get('t', `${'x'.repeat(50)}\ud800`)],
+    ['replicas', 'INVALID_REQUEST', () => admin.topics.alter('t', untyped({ replicas: 1 }))],
     ['leaseMs', 'INVALID_REQUEST', () => subscriptions.alter('t', 's', untyped({ leaseMs: 5000 }))],
   ])('names %s with %s (%#)', async (field, code, call) => {
     await expect(call()).rejects.toMatchObject({ code, outcome: 'not-applied', details: { field } });
@@ -79,7 +79,7 @@ describe('wrong arguments of the test broker', () => {
 
 describe('loose arguments whose meaning is clear', () => {
   it('creates a described topic and subscription again, without a warning', async () => {
-    const [described] = await admin.listTopics();
+    const [described] = await admin.topics.list();
     expect(await topic({ ...described, name: 'copy' })).toMatchObject({ retentionMs: 60_000 });
     const [listed] = await subscriptions.list('t');
     expect(await subscription({ ...listed, topic: 'copy' })).toMatchObject({ maxDeliveries: 9 });
@@ -106,7 +106,7 @@ describe('loose arguments whose meaning is clear', () => {
 
   it('leaves an undefined setting as it is, and sets a null one to its default', async () => {
     const retention = async (retentionMs: unknown) =>
-      (await admin.alterTopic('t', untyped({ retentionMs, groupsMax: 5 }))).retentionMs;
+      (await admin.topics.alter('t', untyped({ retentionMs, groupsMax: 5 }))).retentionMs;
     expect([await retention(undefined), await retention(null)]).toEqual([60_000, 0]);
     const deliveries = async (maxDeliveries: unknown) =>
       (await subscriptions.alter('t', 's', untyped({ maxDeliveries, retainUnread: true }))).maxDeliveries;

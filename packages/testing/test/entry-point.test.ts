@@ -3,13 +3,6 @@ import * as client from '@seriatim/client';
 import { afterEach, describe, expect, expectTypeOf, it, vi } from 'vitest';
 import { TestBroker } from '../src/index.ts';
 
-const ADMIN_CLASSES = [
-  client.Admin,
-  client.SubscriptionAdmin,
-  client.AccessAdmin,
-  client.NodeAdmin,
-  client.RepairDesk,
-];
 const DAY = 86_400_000;
 const billing = { topic: 'orders', subscription: 'billing' };
 
@@ -23,26 +16,6 @@ async function start(): Promise<TestBroker> {
 }
 
 describe('a cluster', () => {
-  it('offers each method of the administrative classes exactly once', async () => {
-    await using broker = await TestBroker.start();
-    const methods = ADMIN_CLASSES.flatMap(({ name: owner, prototype }) =>
-      Object.getOwnPropertyNames(prototype)
-        .filter((name) => name !== 'constructor' && name !== 'call')
-        .map((name) => {
-          vi.spyOn(prototype as unknown as Record<string, () => string>, name).mockReturnValue(
-            `${owner}.${name}`,
-          );
-          return `${owner}.${name}`;
-        }),
-    );
-    const cluster = new client.Cluster(broker.clientOptions);
-    const calls = Object.values(cluster.admin).flatMap(
-      (subject) => Object.values(subject) as (() => unknown)[],
-    );
-    cluster.close();
-    expect(calls.map((call) => call()).sort()).toEqual(methods.sort());
-  });
-
   it('sends, parks, resolves and reads, also through destructured calls', async () => {
     await using broker = await start();
     const { cluster } = broker;
@@ -258,14 +231,14 @@ describe('a short name without a unit', () => {
     await using broker = await start();
     const { cluster } = broker;
     const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-    const admin = new client.Admin({ cluster });
+    const { admin } = cluster;
     const config = { name: 'a', retention: 7 };
     const wanted: client.NewTopic = { ...config, retentionMs: config.retention * DAY };
     const topics = [
-      await admin.createTopic({ ...config, retentionMs: config.retention * DAY }),
-      await admin.createTopic({ ...config, name: 'b', retentionMilliseconds: config.retention * DAY }),
-      await admin.createTopic({ ...wanted, name: 'c', retention: '7 days' }),
-      await admin.alterTopic('orders', { retention: '7', retentionMs: 7 * DAY }),
+      await admin.topics.create({ ...config, retentionMs: config.retention * DAY }),
+      await admin.topics.create({ ...config, name: 'b', retentionMilliseconds: config.retention * DAY }),
+      await admin.topics.create({ ...wanted, name: 'c', retention: '7 days' }),
+      await admin.topics.alter('orders', { retention: '7', retentionMs: 7 * DAY }),
     ];
     expect(topics.map(({ retentionMs }) => retentionMs)).toEqual(new Array(4).fill(7 * DAY));
     expect(warn.mock.calls).toEqual([

@@ -1,11 +1,5 @@
 /** Groups of a whole node from their first route to their end, with moves and operators between. */
-import {
-  Admin,
-  type MessageHandler,
-  OrderedProducer,
-  RejectMessage,
-  SubscriptionAdmin,
-} from '@seriatim/client';
+import { type MessageHandler, OrderedProducer, RejectMessage } from '@seriatim/client';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { TestBroker } from '../src/index.ts';
 
@@ -17,13 +11,12 @@ async function setUp(poisonPolicy: 'park' | 'skip' = 'park') {
   const broker = await TestBroker.start();
   onTestFinished(() => broker.close());
   const { cluster } = broker;
-  const admin = new Admin({ cluster });
-  const subscriptions = new SubscriptionAdmin({ cluster });
+  const { admin } = cluster;
   const producer = new OrderedProducer({ cluster });
-  await admin.createTopic({ name: 't', partitions: 3 });
-  await admin.createTopic({ name: 'dead', partitions: 1 });
+  await admin.topics.create({ name: 't', partitions: 3 });
+  await admin.topics.create({ name: 'dead', partitions: 1 });
   const letters = poisonPolicy === 'skip' ? { poisonPolicy, deadLetterTopic: 'dead' } : {};
-  await subscriptions.create({ topic: 't', name: 's', ...letters });
+  await admin.subscriptions.create({ topic: 't', name: 's', ...letters });
   const handled: string[] = [];
   const handler: MessageHandler = ({ value }) => {
     if (`${value}`.startsWith('bad')) throw new RejectMessage('bad');
@@ -36,7 +29,6 @@ async function setUp(poisonPolicy: 'park' | 'skip' = 'park') {
   return {
     broker,
     admin,
-    subscriptions,
     producer,
     handled,
     send: async (...values: string[]): Promise<void> => {
@@ -48,16 +40,16 @@ async function setUp(poisonPolicy: 'park' | 'skip' = 'park') {
     },
     /** Moves the group to the next partition. */
     move: async (): Promise<void> => {
-      const { partition } = await admin.getRoute('t', 'g');
-      await admin.moveGroups('t', ['g'], (partition + 1) % 3);
+      const { partition } = await admin.routes.get('t', 'g');
+      await admin.routes.move('t', ['g'], (partition + 1) % 3);
     },
     routes: async (topic = 't'): Promise<string[]> => {
       const groups: string[] = [];
-      for await (const { group } of admin.listRoutes({ topic })) groups.push(group);
+      for await (const { group } of admin.routes.list({ topic })) groups.push(group);
       return groups;
     },
     actions: async (): Promise<string[]> =>
-      (await subscriptions.actions('t', 's', { group: 'g' })).map(({ action }) => action).reverse(),
+      (await admin.subscriptions.listActions('t', 's', { group: 'g' })).map(({ action }) => action).reverse(),
   };
 }
 
@@ -67,7 +59,7 @@ describe('a group ends', () => {
     await send('bad 1', 'bad 2', 'bad 3');
     await move();
     await send('bad 4');
-    await admin.alterTopic('t', SHORT);
+    await admin.topics.alter('t', SHORT);
     await broker.advance(LONG_ENOUGH);
     expect(await routes()).toEqual([]);
     await broker.restart();
@@ -84,7 +76,7 @@ describe('a group ends', () => {
     await expect(refused).rejects.toMatchObject({ code: 'SEQUENCE_CONFLICT' });
     await producer.send('t', { group: 'used', value: 'x' });
     expect(await routes()).toEqual(['g', 'used']);
-    await admin.alterTopic('t', { cleanupIntervalMs: 5_000 });
+    await admin.topics.alter('t', { cleanupIntervalMs: 5_000 });
     await broker.advance('30s');
     expect(await routes()).toEqual(['used']);
     expect(await producer.send('t', { group: 'used', value: 'x' })).toMatchObject({ sequence: 2 });
@@ -93,58 +85,58 @@ describe('a group ends', () => {
 
 describe('a group that moves', () => {
   it('stays paused where it has no messages, through moves and retention, until it is resumed', async () => {
-    const { broker, admin, subscriptions, send, move, handled, routes, actions } = await setUp();
+    const { broker, admin, send, move, handled, routes, actions } = await setUp();
     await send('1');
     await move();
-    await subscriptions.pause('t', 's', { group: 'g', why: 'fraud check' });
-    await admin.alterTopic('t', SHORT);
+    await admin.subscriptions.pause('t', 's', { group: 'g', why: 'fraud check' });
+    await admin.topics.alter('t', SHORT);
     await move();
     await broker.advance(LONG_ENOUGH);
-    await admin.alterTopic('t', { retentionMs: 0 });
+    await admin.topics.alter('t', { retentionMs: 0 });
     await move();
     await move();
     await send('2');
     expect(handled).toEqual(['1']);
-    const explanation = await subscriptions.explainGroup('t', 's', 'g');
+    const explanation = await admin.groups.get('t', 's', 'g');
     expect(explanation).toMatchObject({ state: 'paused', why: 'fraud check', lastSequence: 2 });
-    await subscriptions.resume('t', 's', { group: 'g' });
+    await admin.subscriptions.resume('t', 's', { group: 'g' });
     await broker.advance('2s');
     expect(handled).toEqual(['1', '2']);
-    await subscriptions.pause('t', 's', { group: 'g' });
-    await subscriptions.resume('t', 's', { group: 'g' });
+    await admin.subscriptions.pause('t', 's', { group: 'g' });
+    await admin.subscriptions.resume('t', 's', { group: 'g' });
     expect((await actions()).sort()).toEqual(['pause', 'pause', 'resume', 'resume']);
-    await admin.alterTopic('t', SHORT);
+    await admin.topics.alter('t', SHORT);
     await broker.advance(LONG_ENOUGH);
     expect(await routes()).toEqual([]);
   });
 
   it('is counted and discarded in all of its partitions', async () => {
-    const { broker, admin, subscriptions, send, move, handled, routes } = await setUp();
+    const { broker, admin, send, move, handled, routes } = await setUp();
     await send('bad', '2');
     for (const values of [['3', '4'], ['5'], ['6', '7']]) {
       await move();
       await send(...values);
     }
     expect(await broker.parked()).toMatchObject([{ group: 'g', waiting: 7 }]);
-    const wrongHead = subscriptions.resolveGroup('t', 's', 'g', { type: 'discard' }, { headSequence: 2 });
+    const wrongHead = admin.groups.resolve('t', 's', 'g', { type: 'discard' }, { headSequence: 2 });
     await expect(wrongHead).rejects.toMatchObject({ code: 'HEAD_CHANGED' });
-    const result = await subscriptions.resolveGroup('t', 's', 'g', { type: 'discard' });
+    const result = await admin.groups.resolve('t', 's', 'g', { type: 'discard' });
     expect(result).toMatchObject({ settled: 7, waiting: 0 });
     await send('8');
     expect(handled).toEqual(['8']);
-    const { partitions } = await subscriptions.describe('t', 's');
+    const { partitions } = await admin.subscriptions.get('t', 's');
     expect(partitions.map(({ unsettled, lost }) => unsettled + lost)).toEqual([0, 0, 0]);
-    await admin.alterTopic('t', SHORT);
+    await admin.topics.alter('t', SHORT);
     await broker.advance(LONG_ENOUGH);
     expect(await routes()).toEqual([]);
   });
 
   it('says after a skip how many messages wait in all of its partitions', async () => {
-    const { broker, subscriptions, send, move, handled } = await setUp();
+    const { broker, admin, send, move, handled } = await setUp();
     await send('bad', '2');
     await move();
     await send('3');
-    const result = await subscriptions.resolveGroup('t', 's', 'g', { type: 'skip' });
+    const result = await admin.groups.resolve('t', 's', 'g', { type: 'skip' });
     expect(result).toMatchObject({ settled: 1, waiting: 2 });
     await broker.advance('2s');
     expect(handled).toEqual(['2', '3']);

@@ -1,4 +1,4 @@
-import { Admin, OrderedProducer, RejectMessage, RepairDesk, SubscriptionAdmin } from '@seriatim/client';
+import { OrderedProducer, RejectMessage } from '@seriatim/client';
 import { expect, it, onTestFinished } from 'vitest';
 import { TestBroker } from '../src/index.ts';
 
@@ -9,18 +9,17 @@ async function setUp() {
   const broker = await TestBroker.start();
   onTestFinished(() => broker.close());
   const { cluster } = broker;
-  const admin = new Admin({ cluster });
-  const subscriptions = new SubscriptionAdmin({ cluster });
-  await admin.createTopic({ name: 't', partitions: 2, retentionMs: WEEK });
-  await subscriptions.create({ topic: 't', name: 's' });
+  const { admin } = cluster;
+  await admin.topics.create({ name: 't', partitions: 2, retentionMs: WEEK });
+  await admin.subscriptions.create({ topic: 't', name: 's' });
   const producer = new OrderedProducer({ cluster });
   const send = (group: string, value: string) => producer.send('t', { group, value });
   const stored = async () => (await broker.messages('t')).map(({ value }) => `${value}`).sort();
-  return { broker, admin, subscriptions, repairs: new RepairDesk({ cluster }), send, stored };
+  return { broker, admin, send, stored };
 }
 
 it('keeps a parked group that moved for a month, says so, and delivers it after a retry', async () => {
-  const { broker, admin, subscriptions, repairs, send, stored } = await setUp();
+  const { broker, admin, send, stored } = await setUp();
   const handled: string[] = [];
   let isFixed = false;
   const consumer = broker.cluster.consumer({ topic: 't', subscription: 's' });
@@ -31,24 +30,24 @@ it('keeps a parked group that moved for a month, says so, and delivers it after 
   });
   const { partition } = await send('g', 'created');
   await broker.drain();
-  await admin.moveGroups('t', ['g'], 1 - partition);
+  await admin.routes.move('t', ['g'], 1 - partition);
   await send('g', 'paid');
   await broker.advance('30d');
   expect(await stored()).toEqual(['created', 'paid']);
-  const { findings } = await repairs.overview();
+  const { findings } = await admin.cluster.overview();
   expect(findings.map(({ problem }) => problem).join()).toContain('keeps 2 messages beyond the retention');
   isFixed = true;
-  await subscriptions.resolveGroup('t', 's', 'g', { type: 'retry' });
+  await admin.groups.resolve('t', 's', 'g', { type: 'retry' });
   await broker.advance('1m');
   expect([handled, await stored()]).toEqual([['created', 'paid'], []]);
 });
 
 it('keeps the messages of a paused subscription until a week after its resume', async () => {
-  const { broker, subscriptions, send, stored } = await setUp();
-  await subscriptions.pause('t', 's');
+  const { broker, admin, send, stored } = await setUp();
+  await admin.subscriptions.pause('t', 's');
   await send('g', 'created');
   await broker.advance('30d');
-  await subscriptions.resume('t', 's');
+  await admin.subscriptions.resume('t', 's');
   await broker.advance('6d');
   expect(await stored()).toEqual(['created']);
   await broker.advance('2d');
@@ -56,12 +55,12 @@ it('keeps the messages of a paused subscription until a week after its resume', 
 });
 
 it('counts in all partitions what a shorter retention then removes', async () => {
-  const { broker, admin, subscriptions, repairs, send, stored } = await setUp();
+  const { broker, admin, send, stored } = await setUp();
   for (const group of 'abc') await send(group, group);
-  await subscriptions.create({ topic: 't', name: 'late', start: 'latest' });
+  await admin.subscriptions.create({ topic: 't', name: 'late', start: 'latest' });
   await send('d', 'd');
   await broker.advance('1h');
-  expect(await repairs.previewRetention({ topic: 't', retentionMs: 7, retentionBytes: 0 })).toEqual({
+  expect(await admin.topics.previewRetention({ topic: 't', retentionMs: 7, retentionBytes: 0 })).toEqual({
     messages: 4,
     unsettled: expect.arrayContaining([
       { subscription: 's', messages: 4 },
@@ -69,7 +68,7 @@ it('counts in all partitions what a shorter retention then removes', async () =>
     ]),
   });
   expect(await stored()).toHaveLength(4);
-  await admin.alterTopic('t', { retentionMs: 7 });
+  await admin.topics.alter('t', { retentionMs: 7 });
   await broker.advance('1m');
   expect(await stored()).toEqual([]);
 });

@@ -1,16 +1,16 @@
-import { Admin, OrderedProducer, RepairDesk, SubscriptionAdmin } from '@seriatim/client';
+import { OrderedProducer } from '@seriatim/client';
 import { expect, it } from 'vitest';
 import { TestBroker } from '../src/index.ts';
 
 it('is a finding when a handler has kept its group for a minute', async () => {
   await using broker = await TestBroker.start({ handlerMillisecondsMax: 20 });
   const { cluster } = broker;
-  await new Admin({ cluster }).createTopic({ name: 't', partitions: 2 });
-  await new SubscriptionAdmin({ cluster }).create({ topic: 't', name: 's' });
+  await cluster.admin.topics.create({ name: 't', partitions: 2 });
+  await cluster.admin.subscriptions.create({ topic: 't', name: 's' });
   const producer = new OrderedProducer({ cluster });
   const send = (group: string) => producer.send('t', { group, value: '' });
   const problems = async () => {
-    const { findings } = await new RepairDesk({ cluster }).overview({ topic: 't', subscription: 's' });
+    const { findings } = await cluster.admin.cluster.overview({ topic: 't', subscription: 's' });
     return findings.map(({ problem }) => problem).filter((problem) => problem.includes('stuck'));
   };
   const releases: (() => void)[] = [];

@@ -1,6 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
-  Admin,
   Cluster,
   type Consumer,
   type MessageHandler,
@@ -8,7 +7,6 @@ import {
   OrderedProducer,
   PartitionProducer,
   RejectMessage,
-  SubscriptionAdmin,
 } from '@seriatim/client';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { TestBroker, type TestBrokerOptions } from '../src/index.ts';
@@ -18,9 +16,9 @@ async function setUp(settings: Partial<NewSubscription> = {}, options: TestBroke
   const broker = await TestBroker.start(options);
   onTestFinished(() => broker.close());
   const { cluster } = broker;
-  await new Admin({ cluster }).createTopic({ name: 'orders', replicas: 3 });
-  const subscriptions = new SubscriptionAdmin({ cluster });
-  await subscriptions.create({ topic: 'orders', name: 'billing', ...settings });
+  await cluster.admin.topics.create({ name: 'orders', replicas: 3 });
+  const { admin } = cluster;
+  await admin.subscriptions.create({ topic: 'orders', name: 'billing', ...settings });
   const producer = new OrderedProducer({ cluster });
   /** `a1` is the value 1 in group a. */
   const send = (...values: string[]) =>
@@ -40,7 +38,7 @@ async function setUp(settings: Partial<NewSubscription> = {}, options: TestBroke
   };
   const stored = async (group?: string) =>
     (await broker.messages('orders', group)).map(({ value }) => `${value}`);
-  return { broker, subscriptions, producer, send, work, seen, stored };
+  return { broker, admin, producer, send, work, seen, stored };
 }
 
 const failing =
@@ -112,7 +110,7 @@ describe('the clock', () => {
 
   it('lets a week pass, so that retention removes messages and the consumer goes on', async () => {
     const { broker, send, work, seen, stored } = await setUp();
-    await new Admin({ cluster: broker.cluster }).alterTopic('orders', { retentionMs: 6 * 86_400_000 });
+    await broker.cluster.admin.topics.alter('orders', { retentionMs: 6 * 86_400_000 });
     work();
     await send('a1');
     await broker.advance('5d');
@@ -141,20 +139,20 @@ describe('the clock', () => {
 
 describe('drain', () => {
   it('parks a failing group after its retries, and continues it after a resolve', async () => {
-    const { broker, subscriptions, send, work, seen } = await setUp({ backoffMilliseconds: 30_000 });
+    const { broker, admin, send, work, seen } = await setUp({ backoffMilliseconds: 30_000 });
     await send('a1', 'a2', 'b1');
     work(failing('a1'));
     await broker.drain();
     expect(seen.splice(0).sort()).toEqual(['a1', 'a1', 'a1', 'a1', 'a1', 'b1']);
-    await subscriptions.resolveGroup('orders', 'billing', 'a', { type: 'skip' });
+    await admin.groups.resolve('orders', 'billing', 'a', { type: 'skip' });
     await broker.drain();
     expect([seen, await broker.parked()]).toEqual([['a2'], []]);
   });
 
   it('waits for dead letters', async () => {
-    const { broker, subscriptions, send, work, seen } = await setUp();
-    await new Admin({ cluster: broker.cluster }).createTopic({ name: 'dead' });
-    await subscriptions.alter('orders', 'billing', { poisonPolicy: 'skip', deadLetterTopic: 'dead' });
+    const { broker, admin, send, work, seen } = await setUp();
+    await broker.cluster.admin.topics.create({ name: 'dead' });
+    await admin.subscriptions.alter('orders', 'billing', { poisonPolicy: 'skip', deadLetterTopic: 'dead' });
     await send('a1', 'a2');
     work(({ sequence }) => (sequence === 1 ? Promise.reject(new RejectMessage('bad')) : undefined));
     await broker.drain();
@@ -166,7 +164,7 @@ describe('drain', () => {
     const { broker, send, work, seen } = await setUp();
     work();
     await broker.advance('1s');
-    await new Admin({ cluster: broker.cluster }).alterTopic('orders', { partitions: 16 });
+    await broker.cluster.admin.topics.alter('orders', { partitions: 16 });
     await send(...[...'abcdefghijklmnop'].map((group) => `${group}1`));
     await broker.drain();
     expect(seen).toHaveLength(16);
@@ -185,7 +183,7 @@ describe('drain', () => {
     const [{ partition } = { partition: 0 }] = await send('a1');
     work(failing('a1'));
     await broker.drain();
-    await new Admin({ cluster: broker.cluster }).moveGroups('orders', ['a'], (partition + 1) % 8);
+    await broker.cluster.admin.routes.move('orders', ['a'], (partition + 1) % 8);
     await send('a2');
     await broker.drain();
     expect(await broker.parked()).toHaveLength(1);
@@ -238,10 +236,10 @@ describe('failNext', () => {
   });
 
   it('affects only the named call, and not the questions of the test', async () => {
-    const { broker, subscriptions, send } = await setUp();
+    const { broker, admin, send } = await setUp();
     broker.failNext('INTERNAL', { call: 'ListSubscriptions' });
     await Promise.all([send('a1'), broker.parked()]);
-    await expect(subscriptions.list()).rejects.toMatchObject({ code: 'INTERNAL' });
+    await expect(admin.subscriptions.list()).rejects.toMatchObject({ code: 'INTERNAL' });
   });
 
   it('refuses wrong arguments', async () => {

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { ClientLibrary } from '../../../packages/cli/src/bench/bench-consume.ts';
+import { benchAdmin } from '../../../packages/cli/src/bench/legacy.ts';
 import type { CreateTopic } from './topic.ts';
 
 const HANDLERS = 256;
@@ -11,11 +12,10 @@ export async function seriatimTopics(endpoints: readonly string[], clone: string
     pathToFileURL(join(clone, 'packages/client/dist/index.js')).href
   );
   const cluster = new library.Cluster({ endpoints });
-  const admin = new library.Admin({ cluster });
-  const subscriptions = new library.SubscriptionAdmin({ cluster });
+  const admin = benchAdmin(library, cluster);
 
   return async (topic, partitions) => {
-    await admin.createTopic({ name: topic, partitions });
+    await admin.topics.create({ name: topic, partitions });
     const producer = new library.OrderedProducer({ cluster });
     let subscribed = 0;
     return {
@@ -25,8 +25,8 @@ export async function seriatimTopics(endpoints: readonly string[], clone: string
         if (failure !== undefined) throw failure.error;
       },
       async subscribe() {
-        if (subscribed > 0) await subscriptions.delete(topic, `worker-${subscribed}`);
-        await subscriptions.create({ topic, name: `worker-${++subscribed}` });
+        if (subscribed > 0) await admin.subscriptions.delete(topic, `worker-${subscribed}`);
+        await admin.subscriptions.create({ topic, name: `worker-${++subscribed}` });
       },
       async consume(messages) {
         const consumer = cluster.consumer({ topic, subscription: `worker-${subscribed}` });
@@ -39,12 +39,12 @@ export async function seriatimTopics(endpoints: readonly string[], clone: string
         if (handled !== messages) throw new Error(`the consumer handled ${handled} of ${messages} messages`);
       },
       async leaders() {
-        const description = await admin.describeTopic(topic);
+        const description = await admin.topics.get(topic);
         return new Set(description.partitions.map(({ leader }) => leader).filter((id) => id !== 0)).size;
       },
       async delete() {
         await producer.close();
-        await admin.deleteTopic(topic);
+        await admin.topics.delete(topic);
       },
     };
   };

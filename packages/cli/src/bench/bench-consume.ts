@@ -1,9 +1,10 @@
 import { EventEmitter, once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Cluster, ConsumedMessage, Consumer, SubscriptionAdmin } from '@seriatim/client';
+import type { Cluster, ConsumedMessage, Consumer } from '@seriatim/client';
 import type { Progress } from '../output/terminal.ts';
 import { DeliveredOrder } from './bench-check.ts';
 import type { Load } from './bench-load.ts';
+import { type BenchAdmin, benchAdmin } from './legacy.ts';
 
 /** The client library of the build that is measured. */
 export type ClientLibrary = typeof import('@seriatim/client');
@@ -52,7 +53,7 @@ export class ConsumeCheck {
   /** Name of the subscription, which only this run uses. */
   readonly subscription: string;
   readonly #options: ConsumeCheckOptions;
-  readonly #admin: SubscriptionAdmin;
+  readonly #admin: BenchAdmin;
   readonly #consumer: Consumer;
   readonly #order: DeliveredOrder;
   readonly #latencies: number[] = [];
@@ -73,7 +74,7 @@ export class ConsumeCheck {
     const { topic, groups } = load.shape;
     this.subscription = `bench-${load.runId.toString(36)}`;
     this.#options = options;
-    this.#admin = new options.client.SubscriptionAdmin({ cluster });
+    this.#admin = benchAdmin(options.client, cluster);
     this.#consumer = cluster.consumer({ topic, subscription: this.subscription });
     this.#order =
       start === 'latest'
@@ -90,7 +91,10 @@ export class ConsumeCheck {
   async begin(): Promise<void> {
     const { load, start, timeoutMilliseconds } = this.#options;
     const { topic } = load.shape;
-    await this.#admin.create({ topic, name: this.subscription, start }, { timeoutMilliseconds });
+    await this.#admin.subscriptions.create(
+      { topic, name: this.subscription, start },
+      { timeoutMilliseconds },
+    );
     if (start === 'earliest') this.#roundEnd = 0;
     this.#taken = this.#options.how === 'run' ? this.#run() : this.#batches();
     // `finish` awaits this promise, but it may fail before that.
@@ -108,9 +112,8 @@ export class ConsumeCheck {
    * to the delivery of each message, if the load has a fixed rate.
    */
   async takeUpTo(messages: number): Promise<Float64Array> {
-    const { client, load, cluster, timeoutMilliseconds, stallMilliseconds } = this.#options;
-    const admin = new client.Admin({ cluster });
-    const { partitions } = await admin.describeTopic(load.shape.topic, { timeoutMilliseconds });
+    const { load, timeoutMilliseconds, stallMilliseconds } = this.#options;
+    const { partitions } = await this.#admin.topics.get(load.shape.topic, { timeoutMilliseconds });
     this.#ends = partitions.map(({ highWatermark }) => highWatermark);
     if (this.#order.messages < messages && !this.#stalled) {
       const watch = this.#watch();
@@ -176,7 +179,7 @@ export class ConsumeCheck {
     await this.#close().catch(() => {});
     const { topic } = this.#options.load.shape;
     try {
-      await this.#admin.delete(topic, this.subscription, { timeoutMilliseconds: 5000 });
+      await this.#admin.subscriptions.delete(topic, this.subscription, { timeoutMilliseconds: 5000 });
     } catch (error) {
       // The subscription was never created.
       if (!(error instanceof this.#options.client.SeriatimError && error.code === 'UNKNOWN_SUBSCRIPTION'))

@@ -1,4 +1,4 @@
-import type { Admin, Cluster, OrderedProducer } from '@seriatim/client';
+import type { Cluster, OrderedProducer } from '@seriatim/client';
 import type { NodeInfo } from '@seriatim/protocol';
 import { count } from '@seriatim/protocol/words';
 import { clusterOf } from '../options/clients.ts';
@@ -15,6 +15,7 @@ import {
   type Round,
   rounded,
 } from './bench-report.ts';
+import { type BenchAdmin, benchAdmin } from './legacy.ts';
 import { cpuSecondsBetween, usageOf } from './node-usage.ts';
 
 /** Options of `bench`. */
@@ -56,7 +57,7 @@ const WARM_UP_SHARE = 1 / 4;
 export class BenchRun {
   readonly #run: BenchRunOptions;
   readonly #cluster: Cluster;
-  readonly #admin: Admin;
+  readonly #admin: BenchAdmin;
   readonly #producer: OrderedProducer;
   readonly #progress: Progress;
   readonly #load: Load;
@@ -72,7 +73,7 @@ export class BenchRun {
     const cluster = new client.Cluster(clusterOf(options));
     this.#run = run;
     this.#cluster = cluster;
-    this.#admin = new client.Admin({ cluster });
+    this.#admin = benchAdmin(client, cluster);
     this.#producer = new client.OrderedProducer({ cluster, timeoutMilliseconds: options.timeout });
     this.#progress = new Progress(terminal);
     this.#load = new Load({ ...options, topic, rate, followed: consume === true && rate !== undefined });
@@ -115,15 +116,15 @@ export class BenchRun {
     const { partitions, replicas, timeout: timeoutMilliseconds } = options;
     const { topic: name, followed } = this.#load.shape;
     try {
-      await this.#admin.createTopic(
+      await this.#admin.topics.create(
         { name, partitions, replicas },
         { timeoutMilliseconds, onHint: () => {} },
       );
     } catch (error) {
       if (!(error instanceof client.SeriatimError && error.code === 'TOPIC_EXISTS')) throw error;
     }
-    this.#nodes = (await this.#admin.describeCluster({ timeoutMilliseconds })).nodes;
-    const { topic, partitions: found } = await this.#admin.describeTopic(name, { timeoutMilliseconds });
+    this.#nodes = (await this.#admin.cluster.get({ timeoutMilliseconds })).nodes;
+    const { topic, partitions: found } = await this.#admin.topics.get(name, { timeoutMilliseconds });
     const rate = Math.round(await this.#load.createGroups(this.#producer, this.#progress));
     this.#note(
       `${count(found.length, 'partition')}, ${count(topic?.replicas ?? 0, 'replica')}; new groups, one message each: ${rate}/s`,
@@ -214,7 +215,7 @@ export class BenchRun {
       ?.end()
       .catch(() => this.#note(`subscription ${check.subscription} of ${topic} could not be deleted`));
     if (this.#run.options.topic === undefined) {
-      const deleted = this.#admin.deleteTopic(topic, { timeoutMilliseconds: 5000 });
+      const deleted = this.#admin.topics.delete(topic, { timeoutMilliseconds: 5000 });
       await deleted.catch(({ code }) => {
         if (code !== 'UNKNOWN_TOPIC') this.#note(`topic ${topic} could not be deleted, if it exists`);
       });

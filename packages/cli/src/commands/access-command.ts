@@ -1,4 +1,4 @@
-import { AccessAdmin, type NewIdentity } from '@seriatim/client';
+import type { NewIdentity } from '@seriatim/client';
 import {
   type AuditEvent,
   type IdentityInfo,
@@ -7,13 +7,12 @@ import {
   protoName,
 } from '@seriatim/protocol';
 import { fromNow } from '@seriatim/protocol/words';
-import { say, withClient } from '../options/clients.ts';
+import { say, withAdmin } from '../options/clients.ts';
 import type { CommonOptions } from '../options/usage.ts';
 import { type Columns, prose, writeFields, writeTable } from '../output/table.ts';
 import { note, type Terminal, write, writeJson } from '../output/terminal.ts';
 import { noneText, reading, unknownField } from './outage.ts';
 
-const withAccess = withClient(AccessAdmin);
 const NOT_SECURED = 'This node is not secured: it asks for no credentials, and everybody may do everything.';
 
 type NameOptions = CommonOptions & { readonly name: string };
@@ -57,9 +56,9 @@ const EVENTS: Columns<AuditEvent> = {
 /** `token create` */
 export async function createToken(terminal: Terminal, options: RightsOptions): Promise<void> {
   const { name } = options;
-  const token = await withAccess(options, async (admin, call) => {
-    if ((await admin.caller(call)).name === '') note(terminal, NOT_SECURED);
-    return admin.createToken(identityOf(options), call);
+  const token = await withAdmin(options, async (admin, call) => {
+    if ((await admin.identities.caller(call)).name === '') note(terminal, NOT_SECURED);
+    return admin.identities.create(identityOf(options), call);
   });
   if (options.json) return writeJson(terminal, { name, token });
   await write(terminal.stdout, `${token}\n`);
@@ -69,14 +68,14 @@ export async function createToken(terminal: Terminal, options: RightsOptions): P
 /** `certificates allow` */
 export async function allowCertificate(terminal: Terminal, options: RightsOptions): Promise<void> {
   const { name } = options;
-  await withAccess(options, (admin, call) => admin.allowCertificate(identityOf(options), call));
+  await withAdmin(options, (admin, call) => admin.identities.createForCertificate(identityOf(options), call));
   await say(terminal, options, { name }, `Certificates with the name "${name}" have these rights now.`);
 }
 
 /** `token list` */
 export async function listIdentities(terminal: Terminal, options: CommonOptions): Promise<void> {
-  await reading(AccessAdmin, terminal, options, async (admin, call, outage) => {
-    const identities = await admin.list(call);
+  await reading(terminal, options, async (admin, call, outage) => {
+    const identities = await admin.identities.list(call);
     if (options.json) return writeJson(terminal, { identities, ...unknownField(outage) });
     const empty = noneText(outage, 'identities', 'No identities. `seriatim token create` adds one.');
     await writeTable(terminal, identities, IDENTITIES, empty);
@@ -86,13 +85,13 @@ export async function listIdentities(terminal: Terminal, options: CommonOptions)
 /** `token revoke` */
 export async function revokeIdentity(terminal: Terminal, options: NameOptions): Promise<void> {
   const { name } = options;
-  await withAccess(options, (admin, call) => admin.revoke(name, call));
+  await withAdmin(options, (admin, call) => admin.identities.delete(name, call));
   await say(terminal, options, { name }, `Revoked "${name}".`);
 }
 
 /** `whoami` */
 export async function describeCaller(terminal: Terminal, options: CommonOptions): Promise<void> {
-  const caller = await withAccess(options, (admin, call) => admin.caller(call));
+  const caller = await withAdmin(options, (admin, call) => admin.identities.caller(call));
   if (options.json || caller.name === '') await say(terminal, options, caller, NOT_SECURED);
   else await writeFields(terminal, { Name: caller.name, Allowed: prose(caller.grants.join(' ')) });
 }
@@ -101,8 +100,8 @@ export async function describeCaller(terminal: Terminal, options: CommonOptions)
 export async function listAuditEvents(terminal: Terminal, options: AuditOptions): Promise<void> {
   const { limit, who = '', actions = false, refused = false } = options;
   const filter = { limit, who, withoutActions: refused && !actions, withoutRefusals: actions && !refused };
-  await reading(AccessAdmin, terminal, options, async (admin, call, outage) => {
-    const events = await admin.audit(filter, call);
+  await reading(terminal, options, async (admin, call, outage) => {
+    const events = await admin.audit.list(filter, call);
     if (options.json) await writeJson(terminal, { events, ...unknownField(outage) });
     else await writeTable(terminal, events, EVENTS, noneText(outage, 'such events', 'No events.'));
   });

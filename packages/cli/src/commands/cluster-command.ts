@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { type Admin, SeriatimError } from '@seriatim/client';
+import { type ClusterAdmin, SeriatimError } from '@seriatim/client';
 import type {
   DescribeClusterResponse,
   DescribeTopicResponse,
@@ -7,7 +7,7 @@ import type {
   PartitionInfo,
 } from '@seriatim/protocol';
 import { count } from '@seriatim/protocol/words';
-import { callOf, withAdmin, withSubscriptions } from '../options/clients.ts';
+import { callOf, withAdmin } from '../options/clients.ts';
 import type { CommonOptions } from '../options/usage.ts';
 import { sumText, UNKNOWN } from '../output/figures.ts';
 import { type Columns, prose, writeSummary, writeTable } from '../output/table.ts';
@@ -59,7 +59,7 @@ export function clusterStatus(terminal: Terminal, options: StatusOptions): Promi
   return withAdmin(options, async (admin, call) => {
     const awaited = options.wait === true ? await whenHealthy(admin, options) : undefined;
     if (options.json) {
-      const cluster = awaited ?? (await admin.describeCluster(call));
+      const cluster = awaited ?? (await admin.cluster.get(call));
       await writeJson(terminal, forScripts(cluster, noteOutage(terminal, cluster)));
       return awaited?.isHealthy ?? true;
     }
@@ -80,10 +80,12 @@ export function clusterStatus(terminal: Terminal, options: StatusOptions): Promi
 /** Parked groups are no fault of the cluster, but somebody has to look at them. */
 function noteParked(terminal: Terminal, options: CommonOptions): Promise<void> {
   const call = { timeoutMilliseconds: ANSWER_MILLISECONDS };
-  return withSubscriptions(options, async (admin) => {
+  return withAdmin(options, async (admin) => {
     let unknown = 0;
-    for (const { topic, name } of await admin.list(undefined, call)) {
-      const { groupsParked, isComplete } = totalsOf((await admin.describe(topic, name, call)).partitions);
+    for (const { topic, name } of await admin.subscriptions.list(undefined, call)) {
+      const { groupsParked, isComplete } = totalsOf(
+        (await admin.subscriptions.get(topic, name, call)).partitions,
+      );
       const parked = sumText(groupsParked, 'group', isComplete);
       if (groupsParked > 0) note(terminal, `${parked} parked: ${commandText('group parked', [topic, name])}`);
       else if (!isComplete) unknown++;
@@ -94,7 +96,7 @@ function noteParked(terminal: Terminal, options: CommonOptions): Promise<void> {
 }
 
 /** Gives the first healthy status, or the last one before the timeout. */
-async function whenHealthy(admin: Admin, options: CommonOptions): Promise<Status> {
+async function whenHealthy(admin: ClusterAdmin, options: CommonOptions): Promise<Status> {
   const end = performance.now() + options.timeout;
   for (;;) {
     const timeout = Math.max(ANSWER_MILLISECONDS, Math.ceil(end - performance.now()));
@@ -104,8 +106,8 @@ async function whenHealthy(admin: Admin, options: CommonOptions): Promise<Status
   }
 }
 
-async function statusOf(admin: Admin, options: CommonOptions): Promise<Status> {
-  const cluster = await admin.describeCluster(callOf(options));
+async function statusOf(admin: ClusterAdmin, options: CommonOptions): Promise<Status> {
+  const cluster = await admin.cluster.get(callOf(options));
   // Only the description of a topic says how far its replicas are.
   const names = [...new Set(cluster.partitions.map(({ topic }) => topic))];
   const described = await Promise.all(names.map((name) => describeIfExists(admin, name, options)));
@@ -127,11 +129,11 @@ async function statusOf(admin: Admin, options: CommonOptions): Promise<Status> {
 
 /** Undefined: the topic was deleted after the cluster had listed it. */
 function describeIfExists(
-  admin: Admin,
+  admin: ClusterAdmin,
   name: string,
   options: CommonOptions,
 ): Promise<DescribeTopicResponse | undefined> {
-  return admin.describeTopic(name, callOf(options)).catch((error: unknown) => {
+  return admin.topics.get(name, callOf(options)).catch((error: unknown) => {
     if (error instanceof SeriatimError && error.code === 'UNKNOWN_TOPIC') return undefined;
     throw error;
   });

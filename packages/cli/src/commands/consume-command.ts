@@ -1,4 +1,4 @@
-import { Cluster, type Consumer, SeriatimError, SubscriptionAdmin } from '@seriatim/client';
+import { Cluster, type Consumer, SeriatimError } from '@seriatim/client';
 import { withClient } from '../options/clients.ts';
 import type { TopicOptions } from '../options/usage.ts';
 import { lineOf } from '../output/message-line.ts';
@@ -125,8 +125,11 @@ class Idleness {
   async #ask(timeoutMilliseconds: number): Promise<string | null> {
     const { topic, subscription } = this.#consumer;
     try {
-      const admin = new SubscriptionAdmin({ cluster: this.#cluster });
-      const { partitions } = await admin.describe(topic, subscription, { timeoutMilliseconds, topGroups: 0 });
+      const { admin } = this.#cluster;
+      const { partitions } = await admin.subscriptions.get(topic, subscription, {
+        timeoutMilliseconds,
+        topGroups: 0,
+      });
       this.#unsettled = partitions.reduce((sum, partition) => sum + partition.unsettled, 0);
       const silent = partitions.find(({ code, consumers }) => code !== '' || consumers === 0);
       if (silent === undefined) return null;

@@ -4,17 +4,10 @@ import {
   type GroupResolution,
   type RewindOptions,
   SeriatimError,
-  SubscriptionAdmin,
 } from '@seriatim/client';
 import type { GroupSteps, ParkedGroup } from '@seriatim/protocol';
 import { about, count, fromNow } from '@seriatim/protocol/words';
-import {
-  type ActorCommandOptions,
-  actorOf,
-  detailCallOf,
-  say,
-  withSubscriptions,
-} from '../options/clients.ts';
+import { type ActorCommandOptions, actorOf, detailCallOf, say, withAdmin } from '../options/clients.ts';
 import { type TopicOptions, UsageError } from '../options/usage.ts';
 import { sumText, UNKNOWN } from '../output/figures.ts';
 import { type Cell, type Columns, groupCell, prose, writeFields, writeTable } from '../output/table.ts';
@@ -70,8 +63,8 @@ function forScripts<T extends { readonly routeEpoch: number }>({ routeEpoch, ...
 
 /** `group explain` */
 export async function explainGroup(terminal: Terminal, options: GroupOptions): Promise<void> {
-  const { headValue, steps, ...found } = await reading(SubscriptionAdmin, terminal, options, (admin, call) =>
-    admin.explainGroup(options.topic, options.subscription, options.group, call),
+  const { headValue, steps, ...found } = await reading(terminal, options, (admin, call) =>
+    admin.groups.get(options.topic, options.subscription, options.group, call),
   );
   const ofSteps = steps && { steps: { ...steps, state: undefined, ...stateJson(steps.state) } };
   if (options.json) return writeJson(terminal, { ...forScripts(found), ...ofSteps });
@@ -121,8 +114,8 @@ function stateJson(state: Uint8Array): { readonly state: string | null } | { rea
 /** `group state`. A file or a pipe gets the exact bytes, so that `set-state` can take them back. */
 export async function showState(terminal: Terminal, options: GroupOptions): Promise<void> {
   const { topic, subscription, group } = options;
-  const state = await withSubscriptions(options, (admin, call) =>
-    admin.state(topic, subscription, group, call),
+  const state = await withAdmin(options, (admin, call) =>
+    admin.subscriptions.state(topic, subscription, group, call),
   );
   if (options.json) return writeJson(terminal, { group, ...stateJson(state ?? Buffer.alloc(0)) });
   if (state === undefined) return note(terminal, `Group ${quoted(group)} has no state.`);
@@ -139,7 +132,7 @@ export async function setState(
   if ((file === undefined) === (clear === undefined)) throw new UsageError('give either --file or --clear');
   const state = file === undefined ? null : await readReplacement(terminal, file, options, '--file');
   const how = { ...actorOf(terminal, options), headSequence: options.head };
-  await withSubscriptions(options, (admin) => admin.setState(topic, subscription, group, state, how));
+  await withAdmin(options, (admin) => admin.subscriptions.setState(topic, subscription, group, state, how));
   const retry = commandText('group resolve', [topic, subscription, group], { retry: true });
   const text = `the state is ${clear ? 'removed' : 'set'}, and the group stays parked. To go on: ${retry}`;
   await say(terminal, options, { group, stateBytes: state?.length ?? 0 }, text);
@@ -148,8 +141,8 @@ export async function setState(
 /** The broker counts lost messages for each subscription, but not for each group. */
 async function lossText(options: GroupOptions): Promise<string> {
   const call = { topGroups: 0, ...detailCallOf(options) };
-  const { lost, isComplete } = await withSubscriptions(options, (admin) =>
-    admin.describe(options.topic, options.subscription, call),
+  const { lost, isComplete } = await withAdmin(options, (admin) =>
+    admin.subscriptions.get(options.topic, options.subscription, call),
   ).then(
     ({ partitions }) => totalsOf(partitions),
     () => ({ lost: 0, isComplete: false }),
@@ -218,8 +211,8 @@ interface ParkedOptions extends GroupsOptions {
 /** `group parked`: the oldest first; with `--json` as they arrive. */
 export async function parkedGroups(terminal: Terminal, options: ParkedOptions): Promise<void> {
   const { topic, subscription, cause, prefix } = options;
-  await reading(SubscriptionAdmin, terminal, options, async (admin, call) => {
-    const groups = admin.parkedGroups(topic, subscription, { ...call, cause, prefix });
+  await reading(terminal, options, async (admin, call) => {
+    const groups = admin.groups.listParked(topic, subscription, { ...call, cause, prefix });
     if (options.json) {
       for await (const one of groups) await writeJson(terminal, forScripts(one));
       return;
@@ -288,8 +281,8 @@ export async function rewindGroup(
   options: GroupOptions & Pick<RewindOptions, 'state'> & { readonly sequence: number },
 ): Promise<void> {
   const { topic, subscription, group, sequence, state } = options;
-  const repeated = await withSubscriptions(options, (admin) =>
-    admin.rewindGroup(topic, subscription, group, sequence, { ...actorOf(terminal, options), state }),
+  const repeated = await withAdmin(options, (admin) =>
+    admin.groups.rewind(topic, subscription, group, sequence, { ...actorOf(terminal, options), state }),
   );
   await say(
     terminal,
@@ -306,8 +299,8 @@ export async function resolveGroup(
 ): Promise<void> {
   const { topic, subscription, group } = options;
   const resolution = await resolutionOf(terminal, options);
-  const result = await withSubscriptions(options, (admin) =>
-    admin.resolveGroup(topic, subscription, group, resolution, {
+  const result = await withAdmin(options, (admin) =>
+    admin.groups.resolve(topic, subscription, group, resolution, {
       ...actorOf(terminal, options),
       headSequence: options.head,
     }),
@@ -332,12 +325,12 @@ export async function retryAllGroups(terminal: Terminal, options: ResolveCommand
   if (resolution.type !== 'retry' || options.head !== undefined)
     throw new UsageError('--all works only with --retry, and without --head');
   let retried = 0;
-  await withSubscriptions(options, async (admin, call) => {
+  await withAdmin(options, async (admin, call) => {
     const groups = new Set<string>();
-    for await (const { group } of admin.parkedGroups(topic, subscription, call)) groups.add(group);
+    for await (const { group } of admin.groups.listParked(topic, subscription, call)) groups.add(group);
     for (const group of groups) {
       try {
-        await admin.resolveGroup(topic, subscription, group, resolution, actorOf(terminal, options));
+        await admin.groups.resolve(topic, subscription, group, resolution, actorOf(terminal, options));
         retried++;
       } catch (error) {
         if (!(error instanceof SeriatimError)) throw error;

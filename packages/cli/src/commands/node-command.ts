@@ -1,8 +1,8 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { NodeAdmin } from '@seriatim/client';
+import type { ClusterAdmin } from '@seriatim/client';
 import type { ListNodesResponse, NodeDetails, RecoveredShardInfo } from '@seriatim/protocol';
 import { about, count } from '@seriatim/protocol/words';
-import { callOf, say, withClient } from '../options/clients.ts';
+import { callOf, say, withAdmin } from '../options/clients.ts';
 import { type CommonOptions, UsageError } from '../options/usage.ts';
 import { UNKNOWN } from '../output/figures.ts';
 import { type Columns, prose, writeSummary, writeTable } from '../output/table.ts';
@@ -11,8 +11,6 @@ import { type Outage, reading, unknownField } from './outage.ts';
 
 /** Pause between two looks of `--wait`. */
 const LOOK_MILLISECONDS = 500;
-
-const withNodes = withClient(NodeAdmin);
 
 interface NodeOptions extends CommonOptions {
   readonly wait?: boolean;
@@ -55,10 +53,10 @@ export async function listNodes(terminal: Terminal, options: NodeOptions): Promi
     await writeSummary(terminal, [...workOf(list), upgradeOf(list)].join('\n'));
   };
   if (options.wait)
-    await show(await withNodes(options, (admin) => whenDone(terminal, admin, () => true, options)));
+    await show(await withAdmin(options, (admin) => whenDone(terminal, admin, () => true, options)));
   else
-    await reading(NodeAdmin, terminal, options, async (admin, call, outage) =>
-      show(await admin.listNodes(call), outage),
+    await reading(terminal, options, async (admin, call, outage) =>
+      show(await admin.nodes.list(call), outage),
     );
 }
 
@@ -69,10 +67,10 @@ export function changeNodes(
 ): Promise<void> {
   const { change } = options;
   const { add, drain, keep, remove } = change;
-  return withNodes(options, async (admin, call) => {
+  return withAdmin(options, async (admin, call) => {
     if (add !== undefined && remove !== undefined) {
       if (add === remove) throw new UsageError('the new node needs another id than the old one');
-      const { nodes } = await admin.listNodes(call);
+      const { nodes } = await admin.nodes.list(call);
       if (nodes.every(({ id }) => id !== remove)) throw new UsageError(`the cluster has no node ${remove}`);
     }
     const begin = async (id: number | undefined, run: (id: number) => Promise<void>, text: string) => {
@@ -82,14 +80,14 @@ export function changeNodes(
     };
     await begin(
       add,
-      (id) => admin.addNode(id, options.peer ?? '', call),
+      (id) => admin.nodes.add(id, options.peer ?? '', call),
       'is added. Start it if it does not run yet.',
     );
-    await begin(keep, (id) => admin.cancelDrain(id, call), 'is active again.');
-    await begin(drain, (id) => admin.drainNode(id, call), 'gives its replicas away.');
+    await begin(keep, (id) => admin.nodes.cancelDrain(id, call), 'is active again.');
+    await begin(drain, (id) => admin.nodes.drain(id, call), 'gives its replicas away.');
     await begin(
       remove,
-      (id) => admin.removeNode(id, call),
+      (id) => admin.nodes.remove(id, call),
       'leaves as soon as other nodes have its replicas.',
     );
     if (options.wait) await whenDone(terminal, admin, (id) => Object.values(change).includes(id), options);
@@ -108,9 +106,9 @@ export function upgradeCluster(
   options: CommonOptions & { readonly finish?: boolean },
 ): Promise<void> {
   if (!options.finish) return listNodes(terminal, options);
-  return withNodes(options, async (admin, call) => {
-    const { nodes } = await admin.listNodes(call);
-    const featureLevel = await admin.finishUpgrade(call);
+  return withAdmin(options, async (admin, call) => {
+    const { nodes } = await admin.nodes.list(call);
+    const featureLevel = await admin.cluster.finishUpgrade(call);
     // A node of an earlier version knows no higher level, so it finds nothing to do.
     const earlier = nodes.find((node) => node.featureLevel === featureLevel);
     if (earlier !== undefined && nodes.some((node) => node.featureLevel > featureLevel))
@@ -130,8 +128,8 @@ export function recoverCluster(
   options: CommonOptions & { readonly lost?: readonly number[]; readonly acceptDataLoss?: boolean },
 ): Promise<boolean> {
   const { lost: lostNodes = [], acceptDataLoss = false } = options;
-  return withNodes(options, async (admin, call) => {
-    const shards = await admin.recover({ lostNodes, acceptDataLoss }, call);
+  return withAdmin(options, async (admin, call) => {
+    const shards = await admin.cluster.recover({ lostNodes, acceptDataLoss }, call);
     if (options.json) await writeJson(terminal, { applied: acceptDataLoss, shards });
     else await writeTable(terminal, shards, SHARDS, 'Every shard has a majority. Nothing is lost.');
     if (shards.length === 0) return true;
@@ -147,7 +145,7 @@ export function recoverCluster(
 
 async function whenDone(
   terminal: Terminal,
-  admin: NodeAdmin,
+  admin: ClusterAdmin,
   isAwaited: (id: number) => boolean,
   options: CommonOptions,
 ): Promise<ListNodesResponse> {
@@ -156,7 +154,7 @@ async function whenDone(
     !isAwaited(id) || state === 'drained' || (state === 'active' && alive);
   try {
     for (;;) {
-      const list = await admin.listNodes(callOf(options));
+      const list = await admin.nodes.list(callOf(options));
       if (list.settled && list.nodes.every(isDone)) return list;
       progress.show(() => workOf(list).join(' '));
       await pause(LOOK_MILLISECONDS);

@@ -1,4 +1,3 @@
-import { Admin } from '@seriatim/client';
 import type { OperationInfo } from '@seriatim/protocol';
 import { about, count, fromNow } from '@seriatim/protocol/words';
 import type { CommonOptions } from '../options/usage.ts';
@@ -23,8 +22,8 @@ const OPERATIONS: Columns<OperationInfo> = {
 
 /** `operation list` */
 export function listOperations(terminal: Terminal, options: CommonOptions): Promise<void> {
-  return reading(Admin, terminal, options, async (admin, call, outage) => {
-    const operations = await admin.listOperations(call);
+  return reading(terminal, options, async (admin, call, outage) => {
+    const operations = await admin.operations.list(call);
     if (options.json) return writeJson(terminal, { operations, ...unknownField(outage) });
     const empty = noneText(outage, 'operations', 'No operation runs, and none has ended lately.');
     await writeTable(terminal, operations, OPERATIONS, empty);

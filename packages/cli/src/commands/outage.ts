@@ -1,5 +1,5 @@
 /** Says what a command can't know, because nodes or leaders do not answer. */
-import { Cluster } from '@seriatim/client';
+import { Cluster, type ClusterAdmin } from '@seriatim/client';
 import { describeNodes } from '@seriatim/client/internal';
 import type { DescribeClusterResponse } from '@seriatim/protocol';
 import { count } from '@seriatim/protocol/words';
@@ -34,17 +34,25 @@ class OneNodeFirst extends Cluster {
 }
 
 /** Runs the task of a command that only reads. Before that, it names the dead nodes on stderr. */
-export function reading<Client, T>(
-  Kind: new (options: { readonly cluster: Cluster }) => Client,
+export function reading<T>(
   terminal: Terminal,
   options: CommonOptions,
-  task: (client: Client, call: Call, outage: Outage) => Promise<T>,
+  task: (admin: ClusterAdmin, call: Call, outage: Outage) => Promise<T>,
+): Promise<T> {
+  return readingCluster(terminal, options, (cluster, call, outage) => task(cluster.admin, call, outage));
+}
+
+/** Like {@link reading}, for a command that needs more of the cluster than `cluster.admin`. */
+export function readingCluster<T>(
+  terminal: Terminal,
+  options: CommonOptions,
+  task: (cluster: Cluster, call: Call, outage: Outage) => Promise<T>,
 ): Promise<T> {
   return withClient(OneNodeFirst)(options, async (cluster, call) => {
     const described = await cluster.retrying('DescribeCluster', call, ({ connection, timeoutMilliseconds }) =>
       describeNodes(connection, timeoutMilliseconds),
     );
-    return task(new Kind({ cluster }), call, noteOutage(terminal, described));
+    return task(cluster, call, noteOutage(terminal, described));
   });
 }
 

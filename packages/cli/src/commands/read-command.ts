@@ -1,8 +1,8 @@
-import { Reader, type SubscriptionStart } from '@seriatim/client';
+import type { SubscriptionStart } from '@seriatim/client';
 import { type TopicOptions, UsageError } from '../options/usage.ts';
 import { lineOf } from '../output/message-line.ts';
 import { note, type Terminal, write } from '../output/terminal.ts';
-import { reading } from './outage.ts';
+import { readingCluster } from './outage.ts';
 
 /** Options of `read`. */
 export interface ReadCommandOptions extends TopicOptions {
@@ -21,7 +21,8 @@ export async function read(terminal: Terminal, options: ReadCommandOptions): Pro
   }
   const since = typeof place === 'object' && 'time' in place ? Number(place.time) : 0;
   const from = typeof place === 'string' ? place : 'offset' in place ? place.offset : 'earliest';
-  await reading(Reader, terminal, options, async (reader, call) => {
+  await readingCluster(terminal, options, async (cluster, call) => {
+    const reader = cluster.reader();
     const batches = reader.readBatches({ topic, partition, group, from, untilEnd, ...call });
     let left = limit;
     let isEmpty = true;

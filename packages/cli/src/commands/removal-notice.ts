@@ -1,8 +1,8 @@
 /** Says what a change would let retention remove at once, and asks before that happens. */
-import { RepairDesk, type RetentionChange, SeriatimError } from '@seriatim/client';
+import { type RetentionChange, SeriatimError } from '@seriatim/client';
 import type { DescribeTopicResponse, PreviewRetentionResponse } from '@seriatim/protocol';
 import { count } from '@seriatim/protocol/words';
-import { withAdmin, withClient, withSubscriptions } from '../options/clients.ts';
+import { withAdmin } from '../options/clients.ts';
 import type { CommonOptions } from '../options/usage.ts';
 import { sumText } from '../output/figures.ts';
 import { type ConfirmOptions, confirm, mayAsk, note, type Terminal } from '../output/terminal.ts';
@@ -49,15 +49,15 @@ async function removalOf(change: Change, options: CommonOptions): Promise<Remova
   const call = { timeoutMilliseconds: Math.min(options.timeout, COUNT_MILLISECONDS_MAX) };
   let described: DescribeTopicResponse | undefined;
   try {
-    described = await withAdmin(options, (admin) => admin.describeTopic(change.topic, call));
+    described = await withAdmin(options, (admin) => admin.topics.get(change.topic, call));
     const { retentionMs: msBefore = 0, retentionBytes: bytesBefore = 0 } = described.topic ?? {};
     const { retentionMs = msBefore, retentionBytes = bytesBefore, subscription } = change;
     const tightens = isTighter(retentionMs, msBefore) || isTighter(retentionBytes, bytesBefore);
     const releases = subscription !== undefined && retentionMs + retentionBytes > 0;
     if (!tightens && !releases) return null;
     const previewOf = (about: Change): Promise<PreviewRetentionResponse> =>
-      withClient(RepairDesk)(options, (admin) =>
-        admin.previewRetention({ ...about, retentionMs, retentionBytes }, call),
+      withAdmin(options, (admin) =>
+        admin.topics.previewRetention({ ...about, retentionMs, retentionBytes }, call),
       );
     const preview = await previewOf(change);
     const text = previewText(change.topic, preview);
@@ -70,7 +70,7 @@ async function removalOf(change: Change, options: CommonOptions): Promise<Remova
       return preview.messages > anyway.messages ? { text, asks: true } : null;
     }
     // In a topic without subscriptions, nobody has settled anything.
-    const subscriptions = await withSubscriptions(options, (admin) => admin.list(change.topic, call));
+    const subscriptions = await withAdmin(options, (admin) => admin.subscriptions.list(change.topic, call));
     return { text, asks: subscriptions.length === 0 };
   } catch (error) {
     if (!(error instanceof SeriatimError)) throw error;

@@ -1,8 +1,8 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { RepairDesk } from '@seriatim/client';
+import type { ClusterAdmin } from '@seriatim/client';
 import type { Cause, RepairInfo } from '@seriatim/protocol';
 import { count, fromNow } from '@seriatim/protocol/words';
-import { type ActorCommandOptions, actorOf, say, withClient } from '../options/clients.ts';
+import { type ActorCommandOptions, actorOf, say, withAdmin } from '../options/clients.ts';
 import { type CommonOptions, UsageError } from '../options/usage.ts';
 import { sumCell } from '../output/figures.ts';
 import { type Columns, prose, writeFields, writeLines, writeTable } from '../output/table.ts';
@@ -11,7 +11,6 @@ import { commandText, withoutStack } from '../output/text.ts';
 import { type GroupsOptions, type ResolveCommandOptions, resolutionOf } from './group-command.ts';
 import { noneText, noteSilent, reading, unknownField } from './outage.ts';
 
-const withRepairs = withClient(RepairDesk);
 const LOOK_MILLISECONDS = 250;
 /** Columns that the progress bar and its figures need at most. */
 const BAR_COLUMNS = 49;
@@ -48,8 +47,8 @@ const REPAIRS: Columns<RepairInfo> = {
 
 /** `doctor`. Returns true if nothing is wrong. */
 export function doctor(terminal: Terminal, options: CommonOptions): Promise<boolean> {
-  return reading(RepairDesk, terminal, options, async (admin, call, outage) => {
-    const { findings, nodes, topics, subscriptions } = await admin.overview(undefined, call);
+  return reading(terminal, options, async (admin, call, outage) => {
+    const { findings, nodes, topics, subscriptions } = await admin.cluster.overview(undefined, call);
     const silent = topics.reduce((sum, topic) => sum + topic.silentPartitions, 0);
     if (options.json) await writeJson(terminal, { findings, ...unknownField(outage, silent) });
     else {
@@ -76,8 +75,8 @@ export function doctor(terminal: Terminal, options: CommonOptions): Promise<bool
 /** `group causes` */
 export function listCauses(terminal: Terminal, options: GroupsOptions): Promise<void> {
   const { topic, subscription } = options;
-  return reading(RepairDesk, terminal, options, async (admin, call, outage) => {
-    const { causes, topics } = await admin.overview({ topic, subscription }, call);
+  return reading(terminal, options, async (admin, call, outage) => {
+    const { causes, topics } = await admin.cluster.overview({ topic, subscription }, call);
     const silent = noteSilent(terminal, topics[0]?.silentPartitions ?? 0, topics[0]?.partitions ?? 0);
     if (options.json) return writeJson(terminal, { causes, ...unknownField(outage, silent) });
     const empty = noneText(outage, 'parked groups', 'No group waits for an operator.', silent);
@@ -97,8 +96,8 @@ export async function repairCause(terminal: Terminal, options: RepairOptions): P
   const { topic, subscription, cause, trial, rate: groupsPerSecond, detach = false } = options;
   const resolution = await resolutionOf(terminal, options);
   const order = { topic, subscription, cause, trial, groupsPerSecond, resolution };
-  return withRepairs(options, async (admin, call) => {
-    let repair = await admin.start(order, actorOf(terminal, options));
+  return withAdmin(options, async (admin, call) => {
+    let repair = await admin.repairs.create(order, actorOf(terminal, options));
     const { id, groups } = repair;
     note(
       terminal,
@@ -107,7 +106,7 @@ export async function repairCause(terminal: Terminal, options: RepairOptions): P
     const progress = new Progress(terminal);
     while (!detach && repair.state === 'running') {
       await pause(LOOK_MILLISECONDS);
-      repair = (await admin.repairs(call)).find((one) => one.id === id) ?? repair;
+      repair = (await admin.repairs.list(call)).find((one) => one.id === id) ?? repair;
       // A line that is wider than the terminal can't be rewritten.
       const room = Math.max(0, (terminal.stderr.columns || Number.POSITIVE_INFINITY) - BAR_COLUMNS);
       progress.bar(
@@ -132,8 +131,8 @@ export async function repairCause(terminal: Terminal, options: RepairOptions): P
 
 /** `repair list` */
 export function listRepairs(terminal: Terminal, options: CommonOptions): Promise<void> {
-  return reading(RepairDesk, terminal, options, async (admin, call, outage) => {
-    const repairs = await admin.repairs(call);
+  return reading(terminal, options, async (admin, call, outage) => {
+    const repairs = await admin.repairs.list(call);
     if (options.json) return writeJson(terminal, { repairs, ...unknownField(outage) });
     await writeTable(
       terminal,
@@ -149,15 +148,15 @@ export function controlRepair(
   terminal: Terminal,
   options: ActorCommandOptions & {
     readonly id: number;
-    readonly state: Parameters<RepairDesk['control']>[1];
+    readonly state: Parameters<ClusterAdmin['repairs']['alter']>[1];
   },
 ): Promise<void> {
   const { id, state } = options;
-  return withRepairs(options, async (admin, call) => {
-    const repair = (await admin.repairs(call)).find((one) => one.id === id);
+  return withAdmin(options, async (admin, call) => {
+    const repair = (await admin.repairs.list(call)).find((one) => one.id === id);
     if (repair === undefined)
       throw new Error(`this node knows no repair ${id}; see \`npx seriatim repair list\``);
-    await admin.control(repair, state, actorOf(terminal, options));
+    await admin.repairs.alter(repair, state, actorOf(terminal, options));
     await say(terminal, options, { id, state }, `Repair ${id} is ${state}.`);
   });
 }

@@ -1,4 +1,4 @@
-import { Admin, type RouteFilter } from '@seriatim/client';
+import type { ClusterAdmin, RouteFilter } from '@seriatim/client';
 import type {
   DescribeTrafficResponse,
   GroupTraffic,
@@ -59,8 +59,8 @@ export async function getRoute(
   terminal: Terminal,
   options: TopicOptions & { readonly group: string },
 ): Promise<void> {
-  await reading(Admin, terminal, options, async (admin, call, outage) => {
-    const route = await admin.getRoute(options.topic, options.group, call);
+  await reading(terminal, options, async (admin, call, outage) => {
+    const route = await admin.routes.get(options.topic, options.group, call);
     if (options.json) await writeJson(terminal, routeLine(route, outage));
     else await writeTable(terminal, [route], ROUTES);
   });
@@ -72,8 +72,8 @@ export async function listRoutes(
   options: TopicOptions & Omit<RouteFilter, 'awakeOnly'> & { readonly awake?: boolean },
 ): Promise<void> {
   const { topic, partition, prefix, awake } = options;
-  await reading(Admin, terminal, options, async (admin, _call, outage) => {
-    const routes = admin.listRoutes({ topic, partition, prefix, awakeOnly: awake });
+  await reading(terminal, options, async (admin, _call, outage) => {
+    const routes = admin.routes.list({ topic, partition, prefix, awakeOnly: awake });
     if (options.json) for await (const route of routes) await writeJson(terminal, routeLine(route, outage));
     else
       await writeTable(
@@ -101,7 +101,7 @@ export async function moveGroups(terminal: Terminal, options: MoveOptions): Prom
   if (!isOne && !areSome) throw new UsageError('name either a group, or both --from and --count');
   await withAdmin(options, async (admin, call) => {
     const groups = group === undefined ? await firstGroups(admin, topic, from, wanted) : [group];
-    const moved = await admin.moveGroups(topic, groups, to, call);
+    const moved = await admin.routes.move(topic, groups, to, call);
     const text = `${count(moved, 'group')} now in partition ${to}`;
     await say(terminal, options, { topic, partition: to, moved }, text);
   });
@@ -114,8 +114,8 @@ export async function pinGroup(
 ): Promise<void> {
   const { topic, group } = options;
   const partition = await withAdmin(options, async (admin, call) => {
-    const to = options.to === undefined ? (await admin.getRoute(topic, group, call)).partition : options.to;
-    await admin.pinGroup(topic, group, to, call);
+    const to = options.to === undefined ? (await admin.routes.get(topic, group, call)).partition : options.to;
+    await admin.routes.pin(topic, group, to, call);
     return to;
   });
   const text = partition === null ? 'the group may move again' : `pinned to partition ${partition}`;
@@ -128,15 +128,10 @@ export async function showTraffic(
   options: TopicOptions & { readonly top: number },
 ): Promise<void> {
   const { topic, top } = options;
-  const { partitions, groups, outage } = await reading(
-    Admin,
-    terminal,
-    options,
-    async (admin, call, outage) => ({
-      ...(await admin.describeTraffic(topic, top, call)),
-      outage,
-    }),
-  );
+  const { partitions, groups, outage } = await reading(terminal, options, async (admin, call, outage) => ({
+    ...(await admin.topics.traffic(topic, top, call)),
+    outage,
+  }));
   const codes = partitions.flatMap(({ code }) => (code === '' || code === NOT_MEASURED ? [] : code));
   const silent = noteSilent(terminal, codes.length, partitions.length, codes);
   if (options.json)
@@ -171,7 +166,7 @@ export async function rebalance(
 ): Promise<void> {
   const { topic } = options;
   await withAdmin(options, async (admin, call) => {
-    const { partitions, moves } = await admin.describeTraffic(topic, 0, call);
+    const { partitions, moves } = await admin.topics.traffic(topic, 0, call);
     const unknown = partitions.filter(({ code }) => code !== '');
     for (const { partition, code } of unknown) {
       note(terminal, `partition ${partition}: ${code === NOT_MEASURED ? 'no figures yet' : code}`);
@@ -182,7 +177,7 @@ export async function rebalance(
     else await writeTable(terminal, moves, MOVES);
     if (options.dryRun) return;
     for (const [to, groups] of groupsByTarget(moves)) {
-      const moved = await admin.moveGroups(topic, groups, to, call);
+      const moved = await admin.routes.move(topic, groups, to, call);
       note(terminal, `${count(moved, 'group')} moved to partition ${to}`);
     }
   });
@@ -200,14 +195,14 @@ function groupsByTarget(moves: DescribeTrafficResponse['moves']): ReadonlyMap<nu
 
 /** Takes sleeping groups only if too few are awake, because moving them shifts no load. */
 async function firstGroups(
-  admin: Admin,
+  admin: ClusterAdmin,
   topic: string,
   partition: number | undefined,
   wanted = 0,
 ): Promise<readonly string[]> {
   const groups = new Set<string>();
   for (const awakeOnly of [true, false]) {
-    for await (const { group, pinned } of admin.listRoutes({ topic, partition, awakeOnly })) {
+    for await (const { group, pinned } of admin.routes.list({ topic, partition, awakeOnly })) {
       if (!pinned) groups.add(group);
       if (groups.size === wanted) return [...groups];
     }

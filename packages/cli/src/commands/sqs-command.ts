@@ -1,6 +1,6 @@
 /** `seriatim sqs`: the SQS endpoint as its own process. */
 import { readFileSync, statSync } from 'node:fs';
-import { Admin, Cluster, SeriatimError } from '@seriatim/client';
+import { Cluster, SeriatimError } from '@seriatim/client';
 import { decodePem } from '@seriatim/protocol';
 import { readTextFile } from '@seriatim/protocol/text';
 import { type SqsEndpointOptions, type SqsLimits, startSqsEndpoint } from '@seriatim/sqs';
@@ -46,7 +46,7 @@ export async function runSqsEndpoint(terminal: Terminal, options: SqsOptions): P
     ];
     try {
       // Wrong endpoints or credentials should end the command, not fail each request.
-      await new Admin({ cluster }).listTopics(callOf(options));
+      await cluster.admin.topics.list(callOf(options));
       const interrupted = new Promise<void>((resolve) => terminal.onInterrupt?.(resolve));
       const { url } = endpoint;
       await say(terminal, options, { url }, `Ready: SQS clients connect to ${url}. Ctrl-C ends it.`);

@@ -1,24 +1,14 @@
-import {
-  type LaggingGroup,
-  RepairDesk,
-  type RewindOptions,
-  type Subscription,
-  SubscriptionAdmin,
-  type SubscriptionChanges,
-  type SubscriptionDescription,
-  type SubscriptionStart,
+import type {
+  LaggingGroup,
+  RewindOptions,
+  Subscription,
+  SubscriptionChanges,
+  SubscriptionDescription,
+  SubscriptionStart,
 } from '@seriatim/client';
 import type { PartitionLag, PartitionReset, SubscriptionAction } from '@seriatim/protocol';
 import { about, count, fromNow, size, span } from '@seriatim/protocol/words';
-import {
-  type ActorCommandOptions,
-  actorOf,
-  detailCallOf,
-  say,
-  withAdmin,
-  withClient,
-  withSubscriptions,
-} from '../options/clients.ts';
+import { type ActorCommandOptions, actorOf, detailCallOf, say, withAdmin } from '../options/clients.ts';
 import { type CommonOptions, type TopicOptions, UsageError } from '../options/usage.ts';
 import { sumCell, sumText, UNKNOWN } from '../output/figures.ts';
 import {
@@ -129,8 +119,8 @@ export async function createSubscription(
 ): Promise<void> {
   const { topic, name, from: start, steps, settings } = options;
   const onHint = (hint: string): void => note(terminal, hint);
-  const made = await withSubscriptions(options, (admin, call) =>
-    admin.create({ topic, name, start, steps, ...settings }, { ...call, onHint }),
+  const made = await withAdmin(options, (admin, call) =>
+    admin.subscriptions.create({ topic, name, start, steps, ...settings }, { ...call, onHint }),
   );
   if (options.json) await writeJson(terminal, forScripts(made));
   else await writeTable(terminal, [made], SUBSCRIPTIONS);
@@ -144,8 +134,8 @@ export async function alterSubscription(
   const { topic, name, changes } = options;
   if (Object.keys(changes).length === 0) throw new UsageError('name at least one thing to change');
   if (changes.retainUnread === false) await confirmRemoval(terminal, { topic, subscription: name }, options);
-  const altered = await withSubscriptions(options, (admin) =>
-    admin.alter(topic, name, changes, actorOf(terminal, options)),
+  const altered = await withAdmin(options, (admin) =>
+    admin.subscriptions.alter(topic, name, changes, actorOf(terminal, options)),
   );
   if (options.json) await writeJson(terminal, forScripts(altered));
   else await writeSettings(terminal, options, altered);
@@ -157,15 +147,15 @@ export function listSubscriptions(
   options: CommonOptions & { readonly topic?: string },
 ): Promise<void> {
   const { topic } = options;
-  return reading(SubscriptionAdmin, terminal, options, async (admin, call, outage) => {
-    const subscriptions = await admin.list(topic, call);
+  return reading(terminal, options, async (admin, call, outage) => {
+    const subscriptions = await admin.subscriptions.list(topic, call);
     if (options.json)
       return writeJson(terminal, { subscriptions: subscriptions.map(forScripts), ...unknownField(outage) });
     const create = commandText('subscription create', [topic ?? 'orders', 'billing']);
     const empty = `There are no subscriptions${topic === undefined ? '' : ` of ${topic}`}. To create one: ${create}`;
     const rows = [];
     for (const one of subscriptions) {
-      const { partitions } = await admin.describe(one.topic, one.name, call);
+      const { partitions } = await admin.subscriptions.get(one.topic, one.name, call);
       const row = { ...one, ...totalsOf(partitions) };
       rows.push({ ...row, lacksConsumer: await lacksConsumer(options, row) });
     }
@@ -179,9 +169,9 @@ export function listSubscriptions(
 async function lacksConsumer(options: CommonOptions, row: Subscription & Totals): Promise<boolean> {
   if (row.unsettled === 0 || row.consumers > 0 || !row.knowsConsumers) return false;
   if (row.groupsParked === 0) return true;
-  const overview = await withClient(RepairDesk)(
+  const overview = await withAdmin(
     options,
-    (desk) => desk.overview({ topic: row.topic, subscription: row.name }, detailCallOf(options)),
+    (admin) => admin.cluster.overview({ topic: row.topic, subscription: row.name }, detailCallOf(options)),
     // The list is useful without this detail, and the parked groups mark the row already.
   ).catch(() => undefined);
   const summary = overview?.subscriptions.find(({ topic, name }) => topic === row.topic && name === row.name);
@@ -268,7 +258,7 @@ export async function listConsumers(terminal: Terminal, options: SubscriptionOpt
 export async function deleteSubscription(terminal: Terminal, options: SubscriptionOptions): Promise<void> {
   const { topic, name } = options;
   await confirmRemoval(terminal, { topic, subscription: name, deleted: true }, options);
-  await withSubscriptions(options, (admin, call) => admin.delete(topic, name, call));
+  await withAdmin(options, (admin, call) => admin.subscriptions.delete(topic, name, call));
   await say(terminal, options, { deleted: name }, `subscription ${name} of ${topic} deleted`);
 }
 
@@ -281,8 +271,8 @@ export async function resetSubscription(
     Pick<RewindOptions, 'state'> & { readonly from: SubscriptionStart; readonly dryRun: boolean },
 ): Promise<void> {
   const { topic, name, from, dryRun, state } = options;
-  const reset = await withSubscriptions(options, (admin) =>
-    admin.reset(topic, name, from, { ...actorOf(terminal, options), dryRun, state }),
+  const reset = await withAdmin(options, (admin) =>
+    admin.subscriptions.reset(topic, name, from, { ...actorOf(terminal, options), dryRun, state }),
   );
   if (options.json) return writeJson(terminal, { ...reset, dryRun });
   await writeTable(terminal, reset.partitions, RESET);
@@ -305,8 +295,8 @@ export async function pauseSubscription(
 ): Promise<void> {
   const { topic, name, paused, group } = options;
   const how = { ...actorOf(terminal, options), group };
-  await withSubscriptions(options, (admin) =>
-    paused ? admin.pause(topic, name, how) : admin.resume(topic, name, how),
+  await withAdmin(options, (admin) =>
+    paused ? admin.subscriptions.pause(topic, name, how) : admin.subscriptions.resume(topic, name, how),
   );
   const what = group === undefined ? `subscription ${name} of ${topic}` : `group ${JSON.stringify(group)}`;
   await say(
@@ -323,8 +313,8 @@ export async function subscriptionActions(
   options: SubscriptionOptions & { readonly group?: string; readonly limit: number },
 ): Promise<void> {
   const { topic, name, group, limit } = options;
-  await reading(SubscriptionAdmin, terminal, options, async (admin, call, outage) => {
-    const actions = await admin.actions(topic, name, { ...call, group, limit });
+  await reading(terminal, options, async (admin, call, outage) => {
+    const actions = await admin.subscriptions.listActions(topic, name, { ...call, group, limit });
     if (options.json) await writeJson(terminal, { actions, ...unknownField(outage) });
     else await writeTable(terminal, actions, ACTIONS, 'Nobody has done anything to this group.');
   });
@@ -335,8 +325,11 @@ function describe(
   terminal: Terminal,
   options: TopOptions,
 ): Promise<SubscriptionDescription & { readonly outage: Outage; readonly silent: number }> {
-  return reading(SubscriptionAdmin, terminal, options, async (admin, call, outage) => {
-    const described = await admin.describe(options.topic, options.name, { ...call, topGroups: options.top });
+  return reading(terminal, options, async (admin, call, outage) => {
+    const described = await admin.subscriptions.get(options.topic, options.name, {
+      ...call,
+      topGroups: options.top,
+    });
     return { ...described, outage, silent: noteRefused(terminal, described.partitions) };
   });
 }
@@ -367,7 +360,9 @@ async function writeSettings(
 
 async function retentionText(options: TopicOptions): Promise<string> {
   // A failure here must not hide the other settings, or make a change look as if it had failed.
-  const topics = await withAdmin(options, (admin) => admin.listTopics(detailCallOf(options))).catch(() => []);
+  const topics = await withAdmin(options, (admin) => admin.topics.list(detailCallOf(options))).catch(
+    () => [],
+  );
   const topic = topics.find(({ name }) => name === options.topic);
   if (topic === undefined) return `as the topic's: ${UNKNOWN}`;
   const limits = [

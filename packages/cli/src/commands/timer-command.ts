@@ -1,4 +1,4 @@
-import { Admin, type PendingTimer, type TimerListOptions } from '@seriatim/client';
+import type { PendingTimer, TimerListOptions } from '@seriatim/client';
 import { count, fromNow } from '@seriatim/protocol/words';
 import { say, withAdmin } from '../options/clients.ts';
 import type { TopicOptions } from '../options/usage.ts';
@@ -21,8 +21,8 @@ export async function listTimers(
   options: TopicOptions & TimerListOptions,
 ): Promise<void> {
   const { topic, group, limit } = options;
-  const found = await reading(Admin, terminal, options, (admin, call) =>
-    admin.listTimers(topic, { ...call, group, limit }),
+  const found = await reading(terminal, options, (admin, call) =>
+    admin.timers.list(topic, { ...call, group, limit }),
   );
   if (options.json) return writeJson(terminal, found);
   const { timers, total, held } = found;
@@ -38,7 +38,7 @@ export async function cancelTimer(
   options: TopicOptions & Pick<PendingTimer, 'group' | 'name'>,
 ): Promise<boolean> {
   const { topic, group, name } = options;
-  const cancelled = await withAdmin(options, (admin, call) => admin.cancelTimer(topic, group, name, call));
+  const cancelled = await withAdmin(options, (admin, call) => admin.timers.cancel(topic, group, name, call));
   const result = cancelled ? 'cancelled' : 'is not pending: it has fired, was cancelled, or was never set';
   const text = `timer ${quoted(name)} of ${quoted(group)} ${result}`;
   await say(terminal, options, { group, name, cancelled }, text);

@@ -1,7 +1,7 @@
-import { Admin, type NewTopic, type TopicChanges } from '@seriatim/client';
+import type { NewTopic, TopicChanges } from '@seriatim/client';
 import type { PartitionInfo, TopicInfo } from '@seriatim/protocol';
 import { count, size, span } from '@seriatim/protocol/words';
-import { say, withAdmin, withSubscriptions } from '../options/clients.ts';
+import { say, withAdmin } from '../options/clients.ts';
 import { type CommonOptions, type TopicOptions, UsageError } from '../options/usage.ts';
 import { sumCell, UNKNOWN } from '../output/figures.ts';
 import { type Columns, prose, writeLines, writeSummary, writeTable } from '../output/table.ts';
@@ -41,7 +41,7 @@ export async function createTopic(
 ): Promise<void> {
   const onHint = (hint: string): void => note(terminal, hint);
   const made = await withAdmin(options, (admin, call) =>
-    admin.createTopic(options.wanted, { ...call, onHint }),
+    admin.topics.create(options.wanted, { ...call, onHint }),
   );
   if (made.replicas === 2) note(terminal, TWO_REPLICAS);
   if (options.json) await writeJson(terminal, made);
@@ -58,7 +58,7 @@ export async function alterTopic(
   const { retentionMs, retentionBytes } = changes;
   if (retentionMs || retentionBytes)
     await confirmRemoval(terminal, { topic: name, retentionMs, retentionBytes }, options);
-  const altered = await withAdmin(options, (admin, call) => admin.alterTopic(name, changes, call));
+  const altered = await withAdmin(options, (admin, call) => admin.topics.alter(name, changes, call));
   if (options.json) await writeJson(terminal, altered);
   else await writeTable(terminal, [altered], TOPICS);
   if (altered.holdTimers) note(terminal, heldText(name));
@@ -66,8 +66,8 @@ export async function alterTopic(
 
 /** `topic list` */
 export function listTopics(terminal: Terminal, options: CommonOptions): Promise<void> {
-  return reading(Admin, terminal, options, async (admin, call, outage) => {
-    const topics = await admin.listTopics(call);
+  return reading(terminal, options, async (admin, call, outage) => {
+    const topics = await admin.topics.list(call);
     const empty = 'There are no topics. To create one: npx seriatim topic create orders';
     if (options.json) await writeJson(terminal, { topics, ...unknownField(outage) });
     else await writeTable(terminal, topics, TOPICS, noneText(outage, 'topics', empty));
@@ -76,8 +76,8 @@ export function listTopics(terminal: Terminal, options: CommonOptions): Promise<
 
 /** `topic describe`: each partition, and which replica is behind, by how much and why. */
 export function describeTopic(terminal: Terminal, options: TopicOptions): Promise<void> {
-  return reading(Admin, terminal, options, async (admin, call, outage) => {
-    const { topic, partitions } = await admin.describeTopic(options.topic, call);
+  return reading(terminal, options, async (admin, call, outage) => {
+    const { topic, partitions } = await admin.topics.get(options.topic, call);
     const silent = noteSilent(terminal, partitions.filter(isSilent).length, partitions.length);
     if (options.json)
       return writeJson(terminal, {
@@ -100,12 +100,12 @@ export function describeTopic(terminal: Terminal, options: TopicOptions): Promis
 export async function deleteTopic(terminal: Terminal, options: TopicOptions & ConfirmOptions): Promise<void> {
   const name = options.topic;
   await confirm(terminal, options, async () => {
-    const described = await withAdmin(options, (admin, call) => admin.describeTopic(name, call));
-    const subscriptions = await withSubscriptions(options, (admin, call) => admin.list(name, call));
+    const described = await withAdmin(options, (admin, call) => admin.topics.get(name, call));
+    const subscriptions = await withAdmin(options, (admin, call) => admin.subscriptions.list(name, call));
     const hasSteps = subscriptions.some(({ steps }) => steps);
     return `This deletes topic ${name} with ${storedText(described)} and all its subscriptions.${hasSteps ? ' Their states and unsent emits are lost too.' : ''}`;
   });
-  await withAdmin(options, (admin, call) => admin.deleteTopic(name, call));
+  await withAdmin(options, (admin, call) => admin.topics.delete(name, call));
   await say(terminal, options, { deleted: name }, `topic ${name} deleted`);
 }
 

@@ -3,7 +3,7 @@
  * lines of its group the import has sent up to this one, and gives the CRC-32 of all these lines.
  * So the last tally of a group shows whether a file still begins with the lines that are stored.
  */
-import { Admin, type Cluster, type StoredMessage } from '@seriatim/client';
+import type { Cluster, StoredMessage } from '@seriatim/client';
 import type { Line } from './checked-batches.ts';
 
 const HEADER = 'seriatim-import';
@@ -41,7 +41,7 @@ export async function* searchTallies(
 ): AsyncGenerator<void, void, void> {
   const call = { timeoutMilliseconds: timeout };
   const reader = cluster.reader();
-  const { partitions } = await new Admin({ cluster }).describeTopic(topic, call);
+  const { partitions } = await cluster.admin.topics.get(topic, call);
   // The first range has no end, because the description can be a little old.
   let unread = partitions.map((one) => ({ ...one, end: Number.POSITIVE_INFINITY }));
   for (let length = firstRangeMessages; unread.length > 0; length *= RANGE_GROWTH) {

@@ -1,6 +1,6 @@
 /** What commands need to call the cluster. */
 import { userInfo } from 'node:os';
-import { Admin, type ClusterOptions, SubscriptionAdmin } from '@seriatim/client';
+import { Cluster, type ClusterAdmin, type ClusterOptions } from '@seriatim/client';
 import { note, type Terminal, writeJson } from '../output/terminal.ts';
 import { type CommonOptions, usesTls } from './usage.ts';
 
@@ -27,8 +27,9 @@ export function withClient<Client extends { close(): void }>(
   };
 }
 
-export const withAdmin: WithClient<Admin> = withClient(Admin);
-export const withSubscriptions: WithClient<SubscriptionAdmin> = withClient(SubscriptionAdmin);
+/** Runs `task` with the administrative calls of a new cluster connection. */
+export const withAdmin: WithClient<ClusterAdmin> = (options, task) =>
+  withClient(Cluster)(options, (cluster, call) => task(cluster.admin, call));
 
 /** Options of a connection. The program itself says when no node answers. */
 export function clusterOf(options: CommonOptions): ClusterOptions {

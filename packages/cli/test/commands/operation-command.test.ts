@@ -1,16 +1,16 @@
-import { Admin } from '@seriatim/client';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { run } from '../../src/program.ts';
 import { Sink } from '../sink.ts';
+import { giveView } from './given-view.ts';
 import { serveSubscriptions } from './subscription-server.ts';
 
 it('operation list names what runs, how much of it, and what it is about', async () => {
   const operation = { id: 1, startedMs: Date.now(), endedMs: 0, done: 2, total: 5, waitsFor: [] };
-  const list = vi.spyOn(Admin.prototype, 'listOperations').mockResolvedValue([
+  const operations = [
     { ...operation, kind: 'moveGroups', about: 'orders, to partition 3' },
     { ...operation, kind: 'createSubscription', about: 'billing of orders', done: 0, total: 0 },
-  ]);
-  onTestFinished(() => list.mockRestore());
+  ];
+  giveView('ListOperations', { operations });
   const { server, endpoint } = await serveSubscriptions();
   onTestFinished(() => server.forceShutdown());
   const stdout = new Sink();

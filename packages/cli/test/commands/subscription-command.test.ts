@@ -2,11 +2,11 @@ import { Buffer } from 'node:buffer';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
-import { Admin, RepairDesk, SubscriptionAdmin } from '@seriatim/client';
 import { RefusalError } from '@seriatim/protocol';
-import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { run } from '../../src/program.ts';
 import { Sink } from '../sink.ts';
+import { giveView } from './given-view.ts';
 import {
   DESCRIBED,
   DONE_BY,
@@ -173,10 +173,10 @@ describe('seriatim subscription', () => {
 
   it('lists those in trouble first', async () => {
     const well = { ...LAG, groupsParked: 0, lost: 0 };
-    const describe = vi.spyOn(SubscriptionAdmin.prototype, 'describe');
-    onTestFinished(() => describe.mockRestore());
-    for (const lag of [well, { ...well, consumers: 0 }])
-      describe.mockResolvedValueOnce({ partitions: [lag] } as never);
+    const lags = [well, { ...well, consumers: 0 }];
+    vi.spyOn(broker.answers, 'get').mockImplementation((name) =>
+      name === 'DescribeSubscription' ? { ...DESCRIBED, partitions: lags.splice(0, 1) } : undefined,
+    );
     const { out } = await seriatim('subscription', 'list');
     expect(out).toMatch(/\nt\tsecond\tpaused\t7\t0\t0\tno consumer\nt\ts\tready\t7\t0\t5\t\n$/);
   });
@@ -196,9 +196,7 @@ describe('seriatim subscription', () => {
     async (parkedMessages, text) => {
       const partitions = [{ ...LAG, consumers: 0, lost: 0 }];
       broker.answers.set('DescribeSubscription', { ...DESCRIBED, partitions });
-      const overview = vi.spyOn(RepairDesk.prototype, 'overview');
-      onTestFinished(() => overview.mockRestore());
-      overview.mockResolvedValue({ subscriptions: [{ ...PLACE, unsettled: 7, parkedMessages }] } as never);
+      giveView('GetOverview', { overview: { subscriptions: [{ ...PLACE, unsettled: 7, parkedMessages }] } });
       const { out } = await seriatim('subscription', 'list');
       expect(out).toContain(`t\ts\tready\t7\t2\t0\t${text}`);
     },
@@ -211,9 +209,7 @@ describe('seriatim subscription', () => {
   ])(
     'describes a retention of %i ms and %i bytes, and its losses',
     async (retentionMs, retentionBytes, text) => {
-      const topics = vi.spyOn(Admin.prototype, 'listTopics');
-      onTestFinished(() => topics.mockRestore());
-      topics.mockResolvedValue([{ name: 't', retentionMs, retentionBytes }] as never);
+      giveView('ListTopics', { topics: [{ name: 't', retentionMs, retentionBytes }] });
       const { out, err } = await seriatim('subscription', 'describe', 't', 's');
       expect(out).toContain(`Retention\tas the topic's: ${text}`);
       expect(err).toContain('5 consumers, at least 6 messages lost to retention\n');

@@ -1,5 +1,6 @@
-import { beginNow, CALL_OPTIONS, ClusterClient, refreshWithin } from '../connection/cluster-client.ts';
+import { beginNow, CALL_OPTIONS, ClusterClient } from '../connection/cluster-client.ts';
 import { DEFAULT_TIMEOUT_MILLISECONDS } from '../connection/cluster-connection.ts';
+import { refreshWithin } from '../connection/request-sender.ts';
 import {
   accepting,
   type Durations,

@@ -1,7 +1,7 @@
 import type { TopicInfo } from '@seriatim/protocol';
-import { Admin, type NewTopic, type TopicChanges } from '../admin/admin.ts';
-import { SubscriptionAdmin } from '../admin/subscription-admin.ts';
+import type { ClusterAdmin } from '../admin/cluster-admin.ts';
 import type { NewSubscription, Subscription } from '../admin/subscription-info.ts';
+import type { NewTopic, TopicChanges } from '../admin/topic-calls.ts';
 import { beginNow } from '../connection/cluster-client.ts';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import type { Consumer } from '../consumer/consumer.ts';
@@ -24,7 +24,10 @@ export interface TypedStoredMessage<Value> extends Omit<StoredMessage, 'value'> 
 }
 
 /** What a topic uses of its `Cluster`. */
-type Cluster = ClusterConnection & { consumer(options: ConsumerOptions): Consumer };
+type Cluster = ClusterConnection & {
+  readonly admin: ClusterAdmin;
+  consumer(options: ConsumerOptions): Consumer;
+};
 
 const ANY_JSON: StandardSchema = { '~standard': { version: 1, validate: (value) => ({ value }) } };
 
@@ -46,21 +49,21 @@ export class TypedTopic<Input, Output = Input> {
     this.#schema = schema;
   }
 
-  /** Creates the topic unless it exists. See {@link Admin.createTopic}. */
+  /** Creates the topic unless it exists. See `cluster.admin.topics.create`. */
   async create(
     settings: Omit<NewTopic, 'name'> | Omit<NewTopic & TopicChanges, 'name'> = {},
   ): Promise<TopicInfo> {
     object(settings ?? {}, 'settings');
-    return new Admin({ cluster: this.#cluster }).createTopic({ ...settings, name: this.name });
+    return this.#cluster.admin.topics.create({ ...settings, name: this.name });
   }
 
-  /** Creates a subscription unless it exists. See {@link SubscriptionAdmin.create}. */
+  /** Creates a subscription unless it exists. See `cluster.admin.subscriptions.create`. */
   async createSubscription(
     name: string,
     settings: Omit<NewSubscription, 'topic' | 'name'> = {},
   ): Promise<Subscription> {
     object(settings ?? {}, 'settings');
-    return new SubscriptionAdmin({ cluster: this.#cluster }).create({ ...settings, topic: this.name, name });
+    return this.#cluster.admin.subscriptions.create({ ...settings, topic: this.name, name });
   }
 
   /** Creates a producer. Keep it and use it for all messages: order holds within one producer. */
@@ -98,11 +101,7 @@ export class TypedTopic<Input, Output = Input> {
     schema: StandardSchema<unknown, State> = ANY_JSON as StandardSchema<unknown, State>,
   ): Promise<State | undefined> {
     checkSchema(schema, 'schema');
-    const stored = await new SubscriptionAdmin({ cluster: this.#cluster }).state(
-      this.name,
-      subscription,
-      group,
-    );
+    const stored = await this.#cluster.admin.subscriptions.state(this.name, subscription, group);
     return stored && fitting(await readValue(schema, stored), `the state of group "${group}"`);
   }
 

@@ -1,7 +1,6 @@
 import type { SmallCalls } from '@seriatim/protocol';
 import { brokerService, RefusalError } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
-import { Admin } from '../../src/admin/admin.ts';
 import { Cluster } from '../../src/cluster.ts';
 import { UnreachableError } from '../../src/contracts/error.ts';
 import type { BrokerTransport } from '../../src/contracts/ports.ts';
@@ -28,7 +27,7 @@ function setUp() {
       };
     },
   };
-  const admin = new Admin({ cluster: new Cluster({ endpoints: ['n:1', 'n:2'], transport: hooked, clock }) });
+  const admin = new Cluster({ endpoints: ['n:1', 'n:2'], transport: hooked, clock }).admin;
   return { clock, broker, transport, hooks, admin };
 }
 
@@ -38,22 +37,22 @@ const failure = (promise: Promise<unknown>): Promise<unknown> =>
     (error: unknown) => error,
   );
 
-describe('Admin', () => {
+describe('cluster.admin', () => {
   it('makes, lists, describes and deletes topics', async () => {
     const { clock, admin } = setUp();
-    const made = await clock.until(admin.createTopic({ name: 't', partitions: 2, replicas: 1 }));
+    const made = await clock.until(admin.topics.create({ name: 't', partitions: 2, replicas: 1 }));
     expect(made).toMatchObject({ name: 't', partitions: 2 });
-    expect((await clock.until(admin.listTopics())).map(({ name }) => name)).toEqual(['t']);
-    expect((await clock.until(admin.describeTopic('t'))).partitions).toHaveLength(2);
+    expect((await clock.until(admin.topics.list())).map(({ name }) => name)).toEqual(['t']);
+    expect((await clock.until(admin.topics.get('t'))).partitions).toHaveLength(2);
     expect(
-      await clock.until(failure(admin.createTopic({ name: 't', partitions: 2, replicas: 3 }))),
+      await clock.until(failure(admin.topics.create({ name: 't', partitions: 2, replicas: 3 }))),
     ).toMatchObject({
       code: 'TOPIC_EXISTS',
       outcome: 'not-applied',
       retryable: false,
     });
-    await clock.until(admin.deleteTopic('t'));
-    expect(await clock.until(failure(admin.deleteTopic('t')))).toMatchObject({ code: 'UNKNOWN_TOPIC' });
+    await clock.until(admin.topics.delete('t'));
+    expect(await clock.until(failure(admin.topics.delete('t')))).toMatchObject({ code: 'UNKNOWN_TOPIC' });
   });
 
   it('takes a topic for made when the answer was lost and the retry finds it', async () => {
@@ -64,11 +63,11 @@ describe('Admin', () => {
         throw new UnreachableError('PEER_UNREACHABLE', 'broken', { outcome: 'unknown' });
       }
     };
-    expect(await clock.until(admin.createTopic({ name: 't', partitions: 2, replicas: 1 }))).toMatchObject({
+    expect(await clock.until(admin.topics.create({ name: 't', partitions: 2, replicas: 1 }))).toMatchObject({
       name: 't',
     });
     lost = 0;
-    await clock.until(admin.deleteTopic('t'));
+    await clock.until(admin.topics.delete('t'));
     expect(lost).toBe(1);
   });
 
@@ -77,7 +76,7 @@ describe('Admin', () => {
     const hints: string[] = [];
     const create = (partitions: number) =>
       clock.until(
-        admin.createTopic({ name: 't', partitions, replicas: 1 }, { onHint: (hint) => hints.push(hint) }),
+        admin.topics.create({ name: 't', partitions, replicas: 1 }, { onHint: (hint) => hints.push(hint) }),
       );
     const made = await create(2);
     expect([await create(2), await create(3)]).toEqual([made, made]);
@@ -90,10 +89,10 @@ describe('Admin', () => {
     hooks.after = () => {
       if (refusals-- > 0) throw new RefusalError('NO_META_LEADER', 'no leader', { leaderAddress: 'n:2' });
     };
-    expect(await clock.until(admin.listTopics())).toEqual([]);
+    expect(await clock.until(admin.topics.list())).toEqual([]);
     refusals = Number.POSITIVE_INFINITY;
     const started = clock.now();
-    const error = await clock.until(failure(admin.listTopics({ timeoutMilliseconds: 1000 })));
+    const error = await clock.until(failure(admin.topics.list({ timeoutMilliseconds: 1000 })));
     expect(error).toMatchObject({ code: 'NO_META_LEADER', retryable: true, outcome: 'not-applied' });
     expect(clock.now() - started).toBeLessThanOrEqual(1000);
   });
@@ -105,7 +104,7 @@ describe('Admin', () => {
       if (asked.length < 4) throw new RefusalError('NO_META_LEADER', 'elsewhere', { leaderAddress: 'n:2' });
     };
     transport.onCall = (address) => asked.push(address);
-    await clock.until(admin.capabilities());
+    await clock.until(admin.cluster.capabilities());
     expect(asked.slice(1)).toEqual(['n:2', 'n:2', 'n:2']);
   });
 
@@ -118,7 +117,7 @@ describe('Admin', () => {
       const elsewhere = asked.at(-1)?.address === 'n:1' ? 'n:2' : 'n:1';
       throw new RefusalError('NO_META_LEADER', 'elsewhere', { leaderAddress: elsewhere });
     };
-    await clock.until(admin.capabilities());
+    await clock.until(admin.cluster.capabilities());
     const waits = asked.slice(1).map(({ at }, index) => at - (asked[index]?.at ?? 0) - 1);
     expect(asked).toHaveLength(5);
     // A call takes 1 ms; only the third hint in a row is waited for.
@@ -131,21 +130,21 @@ describe('Admin', () => {
   it('asks again while the node asked may not know every topic', async () => {
     const { clock, admin, broker } = setUp();
     broker.behind = true;
-    const found = admin.describeTopic('new');
+    const found = admin.topics.get('new');
     clock.schedule(15, () => broker.createTopic('new', 2));
     expect((await clock.until(found)).partitions).toHaveLength(2);
   });
 
   it('tells brokers with ordered messages from those without', async () => {
     const { broker, clock, admin } = setUp();
-    expect(await clock.until(admin.supports('ORDERED_PRODUCE'))).toBe(true);
+    expect(await clock.until(admin.cluster.supports('ORDERED_PRODUCE'))).toBe(true);
     broker.requestTypes = [1, 2, 3, 11];
-    expect(await clock.until(admin.supports('ORDERED_PRODUCE'))).toBe(false);
+    expect(await clock.until(admin.cluster.supports('ORDERED_PRODUCE'))).toBe(false);
   });
 
   it('refuses endpoints that are none', () => {
-    expect(() => new Admin({ endpoints: [] })).toThrow(/endpoints: none/);
-    expect(() => new Admin({ endpoints: ['nonsense'] })).toThrow(/"nonsense" is not host:port/);
+    expect(() => new Cluster({ endpoints: [] })).toThrow(/endpoints: none/);
+    expect(() => new Cluster({ endpoints: ['nonsense'] })).toThrow(/"nonsense" is not host:port/);
   });
 });
 

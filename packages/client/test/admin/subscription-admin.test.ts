@@ -1,7 +1,6 @@
 import type { SmallCalls } from '@seriatim/protocol';
 import { RefusalError } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
-import { SubscriptionAdmin } from '../../src/admin/subscription-admin.ts';
 import { Cluster } from '../../src/cluster.ts';
 import { UnreachableError } from '../../src/contracts/error.ts';
 import type { BrokerConnection } from '../../src/contracts/ports.ts';
@@ -50,7 +49,7 @@ function setUp(answers: Answers, pages: readonly (readonly string[])[] = []) {
     },
   } as unknown as BrokerConnection;
   const cluster = new Cluster({ endpoints: ['n:1'], transport: { connect: () => connection }, clock });
-  return { clock, asked, admin: new SubscriptionAdmin({ cluster }) };
+  return { clock, asked, admin: cluster.admin };
 }
 
 const failure = (work: Promise<unknown>): Promise<unknown> =>
@@ -71,10 +70,12 @@ function failing<T>(times: number, error: RefusalError, answer: T): () => T {
 const LOST = new UnreachableError('PEER_UNREACHABLE', 'the answer was lost', { outcome: 'unknown' });
 const BUSY = new RefusalError('NO_LEADER', 'no leader', { outcome: 'not-applied' });
 
-describe('SubscriptionAdmin', () => {
+describe('the calls for subscriptions and groups', () => {
   it('says words where the wire has numbers, and 0 where nothing is chosen', async () => {
     const { clock, asked, admin } = setUp({ CreateSubscription: () => ({ subscription: INFO, hint: '' }) });
-    const made = await clock.until(admin.create({ topic: 't', name: 's', start: { offset: 9 } }));
+    const made = await clock.until(
+      admin.subscriptions.create({ topic: 't', name: 's', start: { offset: 9 } }),
+    );
     expect(asked[0]?.request).toEqual({
       topic: 't',
       name: 's',
@@ -108,7 +109,9 @@ describe('SubscriptionAdmin', () => {
       ready: false,
     });
     expect(
-      await failure(clock.until(admin.create({ topic: 't', name: 's', start: { offset: -1 } }))),
+      await failure(
+        clock.until(admin.subscriptions.create({ topic: 't', name: 's', start: { offset: -1 } })),
+      ),
     ).toMatchObject({
       code: 'INVALID_ARGUMENT',
     });
@@ -120,7 +123,7 @@ describe('SubscriptionAdmin', () => {
     [{ time: new Date(5_000) }, { start: 3, startOffset: 0, startTimeMs: 5_000 }],
   ] as const)('sends the start %j', async (start, fields) => {
     const { clock, asked, admin } = setUp({ ResetSubscription: () => ({ generation: 3, partitions: [] }) });
-    await clock.until(admin.reset('t', 's', start, { dryRun: true, who: 'me' }));
+    await clock.until(admin.subscriptions.reset('t', 's', start, { dryRun: true, who: 'me' }));
     expect(asked[0]?.request).toEqual({
       topic: 't',
       name: 's',
@@ -136,26 +139,29 @@ describe('SubscriptionAdmin', () => {
     const resolved = { settledMessages: 1, waitingMessages: 2 };
     const retry = { type: 'retry' } as const;
     const busy = setUp({ ResolveGroup: failing(2, BUSY, resolved) });
-    expect(await busy.clock.until(busy.admin.resolveGroup('t', 's', 'g', retry))).toEqual({
+    expect(await busy.clock.until(busy.admin.groups.resolve('t', 's', 'g', retry))).toEqual({
       settled: 1,
       waiting: 2,
     });
     expect(busy.asked).toHaveLength(3);
 
     const lost = setUp({ ResolveGroup: failing(1, LOST, resolved) });
-    expect(await failure(lost.clock.until(lost.admin.resolveGroup('t', 's', 'g', retry)))).toMatchObject({
+    expect(await failure(lost.clock.until(lost.admin.groups.resolve('t', 's', 'g', retry)))).toMatchObject({
       outcome: 'unknown',
     });
     expect(lost.asked).toHaveLength(1);
 
     const paused = setUp({ PauseSubscription: failing(1, LOST, {}) });
-    await paused.clock.until(paused.admin.pause('t', 's', { group: 'g', why: 'look' }));
+    await paused.clock.until(paused.admin.subscriptions.pause('t', 's', { group: 'g', why: 'look' }));
     expect(paused.asked.at(-1)?.request).toEqual({ topic: 't', name: 's', group: 'g', who: '', why: 'look' });
   });
 
   it('does not pause everything when a group is named that is empty', async () => {
     const { clock, asked, admin } = setUp({ PauseSubscription: () => ({}), ResumeSubscription: () => ({}) });
-    for (const work of [admin.pause('t', 's', { group: '' }), admin.resume('t', 's', { group: '' })]) {
+    for (const work of [
+      admin.subscriptions.pause('t', 's', { group: '' }),
+      admin.subscriptions.resume('t', 's', { group: '' }),
+    ]) {
       expect(await failure(clock.until(work))).toMatchObject({ code: 'INVALID_ARGUMENT' });
     }
     expect(asked).toEqual([]);
@@ -169,8 +175,8 @@ describe('SubscriptionAdmin', () => {
         throw answers.shift() ?? gone;
       },
     });
-    await clock.until(admin.delete('t', 's'));
-    expect(await failure(clock.until(admin.delete('t', 's')))).toMatchObject({
+    await clock.until(admin.subscriptions.delete('t', 's'));
+    expect(await failure(clock.until(admin.subscriptions.delete('t', 's')))).toMatchObject({
       code: 'UNKNOWN_SUBSCRIPTION',
     });
   });
@@ -180,8 +186,8 @@ describe('SubscriptionAdmin', () => {
       ResolveGroup: () => ({ settledMessages: 0, waitingMessages: 3 }),
     });
     const replacement = { type: 'replace', value: 'new', headers: [{ name: 'h', value: 'v' }] } as const;
-    await clock.until(admin.resolveGroup('t', 's', 'g', replacement, { headSequence: 4 }));
-    await clock.until(admin.resolveGroup('t', 's', 'g', { type: 'discard' }));
+    await clock.until(admin.groups.resolve('t', 's', 'g', replacement, { headSequence: 4 }));
+    await clock.until(admin.groups.resolve('t', 's', 'g', { type: 'discard' }));
     expect(asked.map(({ request }) => request)).toMatchObject([
       {
         resolution: 3,
@@ -205,10 +211,10 @@ describe('SubscriptionAdmin', () => {
     );
     const found: string[] = [];
     const walked = (async () => {
-      for await (const { group } of admin.parkedGroups('t', 's')) found.push(group);
+      for await (const { group } of admin.groups.listParked('t', 's')) found.push(group);
     })();
     await clock.until(walked);
     expect(found).toEqual(['a', 'b', 'c']);
-    expect((await clock.until(admin.explainGroup('t', 's', 'g'))).state).toBe('parked');
+    expect((await clock.until(admin.groups.get('t', 's', 'g'))).state).toBe('parked');
   });
 });

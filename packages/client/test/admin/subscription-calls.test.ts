@@ -1,6 +1,6 @@
 import { type ParkedGroup, RefusalError } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
-import type { SubscriptionAdmin } from '../../src/admin/subscription-admin.ts';
+import type { ClusterAdmin } from '../../src/admin/cluster-admin.ts';
 import type { NewSubscription, SubscriptionStart } from '../../src/admin/subscription-info.ts';
 import { UnreachableError } from '../../src/contracts/error.ts';
 import { answerLost, failure, INFO, type Name, setUp } from './subscription-setup.ts';
@@ -19,7 +19,7 @@ const parkedGroup = (group: string): ParkedGroup => ({
   sinceMs: 9,
 });
 
-describe('calls of SubscriptionAdmin', () => {
+describe('requests for subscriptions and groups', () => {
   it('says all that is chosen, and shows it in words', async () => {
     const { clock, admin, requests } = setUp({
       CreateSubscription: (request) => ({ subscription: { ...INFO, ...request }, hint: '' }),
@@ -36,7 +36,7 @@ describe('calls of SubscriptionAdmin', () => {
       backoffMilliseconds: 5,
       backoffMaxMilliseconds: 50,
     };
-    expect(await clock.until(admin.create(chosen))).toMatchObject(chosen);
+    expect(await clock.until(admin.subscriptions.create(chosen))).toMatchObject(chosen);
     expect(requests('CreateSubscription')).toMatchObject([
       { start: 3, startTimeMs: 1_700_000_000_000, poisonPolicy: 1, deadLetterTopic: 'dead', leaseMs: 1_000 },
     ]);
@@ -45,7 +45,9 @@ describe('calls of SubscriptionAdmin', () => {
   it('changes the settings that are given, also back to their defaults', async () => {
     const { clock, admin, requests } = setUp({ AlterSubscription: () => ({ subscription: INFO }) });
     const changes = { leaseMilliseconds: 5_000, maxDeliveries: 0, retainUnread: undefined };
-    expect(await clock.until(admin.alter('t', 's', changes, { who: 'ada' }))).toMatchObject({ name: 's' });
+    expect(await clock.until(admin.subscriptions.alter('t', 's', changes, { who: 'ada' }))).toMatchObject({
+      name: 's',
+    });
     expect(requests('AlterSubscription')).toMatchObject([
       {
         subscription: { topic: 't', name: 's', leaseMs: 5_000, maxDeliveries: 0 },
@@ -59,7 +61,7 @@ describe('calls of SubscriptionAdmin', () => {
     'asks nobody to begin at %j',
     async (start) => {
       const { clock, admin, asked } = setUp();
-      const error = await clock.until(failure(admin.create({ topic: 't', name: 's', start })));
+      const error = await clock.until(failure(admin.subscriptions.create({ topic: 't', name: 's', start })));
       expect(error).toMatchObject({ code: 'INVALID_ARGUMENT', outcome: 'not-applied' });
       expect(asked).toEqual([]);
     },
@@ -67,8 +69,8 @@ describe('calls of SubscriptionAdmin', () => {
 
   it('lists those of a topic or of all', async () => {
     const { clock, admin, requests } = setUp({ ListSubscriptions: () => ({ subscriptions: [INFO] }) });
-    expect((await clock.until(admin.list())).map(({ name }) => name)).toEqual(['s']);
-    await clock.until(admin.list('t'));
+    expect((await clock.until(admin.subscriptions.list())).map(({ name }) => name)).toEqual(['s']);
+    await clock.until(admin.subscriptions.list('t'));
     expect(requests('ListSubscriptions')).toEqual([{ topic: '' }, { topic: 't' }]);
   });
 
@@ -97,10 +99,10 @@ describe('calls of SubscriptionAdmin', () => {
         ],
       }),
     });
-    const described = await clock.until(admin.describe('t', 's'));
+    const described = await clock.until(admin.subscriptions.get('t', 's'));
     expect(described.partitions).toEqual([partition]);
     expect(described.groups.map(({ state }) => state)).toEqual(['parked', 'waiting-for-holder']);
-    await clock.until(admin.describe('t', 's', { topGroups: 0 }));
+    await clock.until(admin.subscriptions.get('t', 's', { topGroups: 0 }));
     expect(requests('DescribeSubscription')).toMatchObject([{ topGroups: 10 }, { topGroups: 0 }]);
   });
 
@@ -131,15 +133,15 @@ describe('calls of SubscriptionAdmin', () => {
       ExplainGroup: () => explained,
       ListSubscriptionActions: () => ({ actions: [action] }),
     });
-    await clock.until(admin.pause('t', 's', { group: 'g', ...ACTOR }));
-    await clock.until(admin.resume('t', 's'));
-    expect(await clock.until(admin.explainGroup('t', 's', 'g'))).toEqual({
+    await clock.until(admin.subscriptions.pause('t', 's', { group: 'g', ...ACTOR }));
+    await clock.until(admin.subscriptions.resume('t', 's'));
+    expect(await clock.until(admin.groups.get('t', 's', 'g'))).toEqual({
       ...explained,
       state: 'held',
       life: explained.routeEpoch,
     });
-    expect(await clock.until(admin.actions('t', 's'))).toEqual([action]);
-    await clock.until(admin.actions('t', 's', { group: 'g', limit: 3 }));
+    expect(await clock.until(admin.subscriptions.listActions('t', 's'))).toEqual([action]);
+    await clock.until(admin.subscriptions.listActions('t', 's', { group: 'g', limit: 3 }));
     const place = { topic: 't', name: 's' };
     expect(asked.map(({ name, request }) => [name, request])).toEqual([
       ['PauseSubscription', { ...place, group: 'g', ...ACTOR }],
@@ -155,14 +157,14 @@ describe('calls of SubscriptionAdmin', () => {
       ResolveGroup: () => ({ settledMessages: 1, waitingMessages: 4 }),
     });
     for (const type of ['retry', 'skip', 'discard'] as const) {
-      expect(await clock.until(admin.resolveGroup('t', 's', 'g', { type }))).toEqual({
+      expect(await clock.until(admin.groups.resolve('t', 's', 'g', { type }))).toEqual({
         settled: 1,
         waiting: 4,
       });
     }
     const headers = [{ name: 'h', value: 'v' }];
     const replacement = { type: 'replace', value: 'ü', headers } as const;
-    await clock.until(admin.resolveGroup('t', 's', 'g', replacement, { ...ACTOR, headSequence: 8 }));
+    await clock.until(admin.groups.resolve('t', 's', 'g', replacement, { ...ACTOR, headSequence: 8 }));
     const common = {
       topic: 't',
       name: 's',
@@ -206,15 +208,17 @@ describe('calls on their way to a node', () => {
       const refusal = refusals.shift();
       if (refusal !== undefined) throw refusal;
     };
-    expect(await clock.until(admin.reset('t', 's', 'earliest'))).toMatchObject({ generation: 2 });
+    expect(await clock.until(admin.subscriptions.reset('t', 's', 'earliest'))).toMatchObject({
+      generation: 2,
+    });
     expect(asked).toHaveLength(3);
     expect(asked[1]?.address).toBe('n:2');
   });
 
-  it.each<[Name, (admin: SubscriptionAdmin) => Promise<unknown>]>([
-    ['ResetSubscription', (admin) => admin.reset('t', 's', 'earliest')],
-    ['RewindGroup', (admin) => admin.rewindGroup('t', 's', 'g', 3)],
-    ['ResolveGroup', (admin) => admin.resolveGroup('t', 's', 'g', { type: 'skip' })],
+  it.each<[Name, (admin: ClusterAdmin) => Promise<unknown>]>([
+    ['ResetSubscription', (admin) => admin.subscriptions.reset('t', 's', 'earliest')],
+    ['RewindGroup', (admin) => admin.groups.rewind('t', 's', 'g', 3)],
+    ['ResolveGroup', (admin) => admin.groups.resolve('t', 's', 'g', { type: 'skip' })],
   ])(
     'does not repeat %s when its answer was lost: it would undo or settle more than was meant',
     async (name, call) => {
@@ -244,9 +248,9 @@ describe('calls on their way to a node', () => {
       lost.add(name);
       answerLost();
     };
-    await clock.until(admin.reset('t', 's', 'earliest', { dryRun: true }));
-    await clock.until(admin.pause('t', 's'));
-    await clock.until(admin.create({ topic: 't', name: 's' }));
+    await clock.until(admin.subscriptions.reset('t', 's', 'earliest', { dryRun: true }));
+    await clock.until(admin.subscriptions.pause('t', 's'));
+    await clock.until(admin.subscriptions.create({ topic: 't', name: 's' }));
     expect(asked).toHaveLength(6);
   });
 
@@ -257,7 +261,7 @@ describe('calls on their way to a node', () => {
       },
     });
     expect(
-      await clock.until(failure(admin.resolveGroup('t', 's', 'g', { type: 'retry' }, { headSequence: 7 }))),
+      await clock.until(failure(admin.groups.resolve('t', 's', 'g', { type: 'retry' }, { headSequence: 7 }))),
     ).toMatchObject({ name: 'SeriatimError', code: 'HEAD_CHANGED', outcome: 'not-applied' });
     expect(asked).toHaveLength(1);
   });
@@ -280,7 +284,7 @@ describe('parked groups', () => {
       { filtered: false, groups: [parkedGroup('a'), parkedGroup('b')] },
       { filtered: false, groups: [parkedGroup('c')] },
     ];
-    expect(await clock.until(collect(admin.parkedGroups('t', 's')))).toEqual(['a', 'b', 'c']);
+    expect(await clock.until(collect(admin.groups.listParked('t', 's')))).toEqual(['a', 'b', 'c']);
     expect(world).toMatchObject({ streams: 2, cancelled: 2 });
   });
 
@@ -292,10 +296,10 @@ describe('parked groups', () => {
     });
     const broken = new RefusalError('NO_LEADER', 'shard 11 has no leader');
     world.pages = [page('a'), broken, page('a'), broken, page('a', 'b'), page('c')];
-    expect(await clock.until(collect(admin.parkedGroups('t', 's')))).toEqual(['a', 'b', 'c']);
+    expect(await clock.until(collect(admin.groups.listParked('t', 's')))).toEqual(['a', 'b', 'c']);
 
     world.pages = Array.from({ length: 1_000 }, () => [page('a'), broken]).flat();
-    const listing = collect(admin.parkedGroups('t', 's', { timeoutMilliseconds: 1_000 }));
+    const listing = collect(admin.groups.listParked('t', 's', { timeoutMilliseconds: 1_000 }));
     expect(await clock.until(failure(listing))).toMatchObject({ code: 'NO_LEADER' });
   });
 
@@ -305,12 +309,12 @@ describe('parked groups', () => {
       { filtered: false, groups: [parkedGroup('a')] },
       new RefusalError('UNKNOWN_SUBSCRIPTION', 'it was deleted'),
     ];
-    expect(await clock.until(failure(collect(admin.parkedGroups('t', 's'))))).toMatchObject({
+    expect(await clock.until(failure(collect(admin.groups.listParked('t', 's'))))).toMatchObject({
       name: 'SeriatimError',
       code: 'UNKNOWN_SUBSCRIPTION',
     });
     world.pages = [{ filtered: false, groups: [parkedGroup('a'), parkedGroup('b')] }];
-    expect(await clock.until(collect(admin.parkedGroups('t', 's'), 1))).toEqual(['a']);
+    expect(await clock.until(collect(admin.groups.listParked('t', 's'), 1))).toEqual(['a']);
     expect(world.cancelled).toBe(2);
   });
 
@@ -318,7 +322,7 @@ describe('parked groups', () => {
     'are refused if the node has ignored %j',
     async (filter) => {
       const { clock, admin, world } = setUp();
-      const list = () => collect(admin.parkedGroups('t', 's', filter));
+      const list = () => collect(admin.groups.listParked('t', 's', filter));
       world.pages = [{ filtered: true, groups: [parkedGroup('a')] }];
       expect(await clock.until(list())).toEqual(['a']);
       world.pages = [{ filtered: false, groups: [parkedGroup('b')] }];
@@ -331,18 +335,10 @@ describe('parked groups', () => {
     world.pages = Array.from({ length: 10_000 }, () => new RefusalError('NO_META_LEADER', 'none'));
     const started = clock.now();
     const error = await clock.until(
-      failure(collect(admin.parkedGroups('t', 's', { timeoutMilliseconds: 1_000 }))),
+      failure(collect(admin.groups.listParked('t', 's', { timeoutMilliseconds: 1_000 }))),
     );
     expect(error).toMatchObject({ code: 'NO_META_LEADER' });
     expect(clock.now() - started).toBeLessThanOrEqual(1_000);
-  });
-});
-
-describe('closing', () => {
-  it('leaves a cluster that was given to it open', () => {
-    const { admin, cluster } = setUp();
-    admin.close();
-    expect(cluster.closed).toBe(false);
   });
 });
 
@@ -355,7 +351,9 @@ describe('steps', () => {
       GetCapabilities: () => ({ featureLevel, requestTypes: [] }) as never,
       CreateSubscription: () => ({ subscription: INFO, hint: '' }),
     });
-    const refusal = await clock.until(failure(admin.create({ topic: 't', name: 's', steps: true })));
+    const refusal = await clock.until(
+      failure(admin.subscriptions.create({ topic: 't', name: 's', steps: true })),
+    );
     expect(refusal).toMatchObject({ code: 'UNSUPPORTED' });
     expect(requests('CreateSubscription')).toHaveLength(creations);
   });
@@ -366,11 +364,11 @@ describe('steps', () => {
     world.after = () => {
       if (refusals.length > 0) throw refusals.pop();
     };
-    expect(await clock.until(admin.state('t', 's', 'g'))).toEqual(Buffer.from('7'));
+    expect(await clock.until(admin.subscriptions.state('t', 's', 'g'))).toEqual(Buffer.from('7'));
   });
 
   it('does not take a missing value for the removal of the state', async () => {
-    const refusal = await failure(setUp().admin.setState('t', 's', 'g', undefined as never));
+    const refusal = await failure(setUp().admin.subscriptions.setState('t', 's', 'g', undefined as never));
     expect(refusal).toMatchObject({ code: 'INVALID_ARGUMENT' });
   });
 });

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { SubscriptionAdmin } from '../../src/admin/subscription-admin.ts';
 import { START } from '../../src/admin/subscription-info.ts';
+import { Cluster } from '../../src/cluster.ts';
 
 const WRONG = [{ offset: -1 }, { offset: 0.5 }, { time: -1 }, { time: new Date('no time') }];
 
@@ -9,11 +9,11 @@ it.each(WRONG)('says that %j is no start', (start) => {
 });
 
 it.each(WRONG)('rejects a reset to %j instead of throwing at once', async (start) => {
-  const admin = new SubscriptionAdmin({ endpoints: ['127.0.0.1:1'] });
+  const cluster = new Cluster({ endpoints: ['127.0.0.1:1'] });
   let reset: Promise<unknown> | null = null;
   expect(() => {
-    reset = admin.reset('t', 's', start);
+    reset = cluster.admin.subscriptions.reset('t', 's', start);
   }).not.toThrow();
   await expect(reset).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' });
-  admin.close();
+  cluster.close();
 });

@@ -1,7 +1,6 @@
-/** SubscriptionAdmin on two nodes in virtual time that answer what a test says. */
+/** `cluster.admin` on two nodes in virtual time that answer what a test says. */
 import type { SmallCalls } from '@seriatim/protocol';
 import { type ListParkedGroupsResponse, RefusalError, type SubscriptionInfo } from '@seriatim/protocol';
-import { SubscriptionAdmin } from '../../src/admin/subscription-admin.ts';
 import { Cluster } from '../../src/cluster.ts';
 import { UnreachableError } from '../../src/contracts/error.ts';
 import type { BrokerTransport } from '../../src/contracts/ports.ts';
@@ -73,7 +72,7 @@ export function setUp(answers: Answers = {}) {
     }),
   };
   const cluster = new Cluster({ endpoints: ['n:1', 'n:2'], transport, clock });
-  const admin = new SubscriptionAdmin({ cluster });
+  const { admin } = cluster;
   /** The requests of that name, in order. */
   const requests = (name: Name): unknown[] =>
     asked.filter((one) => one.name === name).map(({ request }) => request);

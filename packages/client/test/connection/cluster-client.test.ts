@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Admin } from '../../src/admin/admin.ts';
+import { Cluster } from '../../src/cluster.ts';
 import type { BrokerConnection } from '../../src/contracts/ports.ts';
 import { FakeBroker } from '../support/fake-broker.ts';
 import { FakeTransport } from '../support/fake-transport.ts';
@@ -20,14 +20,14 @@ function setUp() {
       return { ...description, nodes } as never;
     },
   });
-  return { clock, admin: new Admin({ endpoints: ['n:1'], transport: { connect }, clock }) };
+  return { clock, admin: new Cluster({ endpoints: ['n:1'], transport: { connect }, clock }).admin };
 }
 
 describe('a call that looks for the view of a majority', () => {
   it('gives the view that it has when its time is over', async () => {
     const { admin, clock } = setUp();
     const began = clock.now();
-    const { nodes } = await clock.until(admin.describeCluster({ timeoutMilliseconds: 200 }));
+    const { nodes } = await clock.until(admin.cluster.get({ timeoutMilliseconds: 200 }));
     expect(nodes.map(({ alive }) => alive)).toEqual([true, false, false]);
     expect(clock.now() - began).toBe(200);
   });
@@ -37,7 +37,7 @@ describe('a call that looks for the view of a majority', () => {
     const began = clock.now();
     const stop = new AbortController();
     clock.schedule(100, () => stop.abort());
-    const asked = clock.until(admin.describeCluster({ signal: stop.signal }));
+    const asked = clock.until(admin.cluster.get({ signal: stop.signal }));
     await expect(asked).rejects.toMatchObject({ code: 'CANCELLED' });
     expect(clock.now() - began).toBe(100);
   });
@@ -46,7 +46,7 @@ describe('a call that looks for the view of a majority', () => {
     const { admin, clock } = setUp();
     const stop = new AbortController();
     clock.schedule(1_500, () => stop.abort());
-    const asked = clock.until(admin.describeCluster({ signal: stop.signal }));
+    const asked = clock.until(admin.cluster.get({ signal: stop.signal }));
     await expect(asked).rejects.toMatchObject({ code: 'CANCELLED' });
   });
 });

@@ -1,5 +1,4 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { Admin } from '../../src/admin/admin.ts';
 import { Cluster } from '../../src/cluster.ts';
 import { UnreachableError } from '../../src/contracts/error.ts';
 import type { BrokerConnection, ExpectedCluster } from '../../src/contracts/ports.ts';
@@ -34,7 +33,7 @@ async function setUp(endpoints: string[], own: string[]) {
   const cluster = new Cluster({ endpoints, clock, transport: { connect }, quiet: true });
   await clock.until(cluster.refresh());
   const remove = (timeoutMilliseconds: number): Promise<unknown> =>
-    clock.until(new Admin({ cluster }).deleteTopic('t', { timeoutMilliseconds })).catch((error) => error);
+    clock.until(cluster.admin.topics.delete('t', { timeoutMilliseconds })).catch((error) => error);
   return { cluster, running, deleted, warnings, hooks, remove };
 }
 

@@ -3,7 +3,6 @@ import { type AddressInfo, connect, createServer, type Server as NetServer } fro
 import type { Server, ServerOptions } from '@grpc/grpc-js';
 import { FETCH_FROM_EARLIEST } from '@seriatim/protocol';
 import { afterEach, describe, expect, it } from 'vitest';
-import { Admin } from '../../src/admin/admin.ts';
 import { Cluster } from '../../src/cluster.ts';
 import { grpcTransport } from '../../src/connection/grpc-transport.ts';
 import { UnreachableError } from '../../src/contracts/error.ts';
@@ -33,9 +32,9 @@ describe('the client over gRPC', () => {
   it('makes a topic, produces, reads back and looks at routes', async () => {
     const broker = await start(2);
     const cluster = new Cluster({ endpoints: [broker.addresses[0] as string] });
-    const admin = new Admin({ cluster });
-    await admin.createTopic({ name: 't', partitions: 4, replicas: 2 });
-    expect(await admin.supports('ORDERED_PRODUCE')).toBe(true);
+    const { admin } = cluster;
+    await admin.topics.create({ name: 't', partitions: 4, replicas: 2 });
+    expect(await admin.cluster.supports('ORDERED_PRODUCE')).toBe(true);
     const producer = new OrderedProducer({ cluster });
     const messages = Array.from({ length: 1000 }, (_, index) => ({
       group: `größe-${index % 10}`,
@@ -50,9 +49,9 @@ describe('the client over gRPC', () => {
       read.push(Number(message.value.toString()));
     }
     expect(read.sort((a, b) => a - b)).toEqual(messages.map((_, index) => index));
-    expect(await admin.getRoute('t', 'größe-3')).toMatchObject({ lastSequence: 100 });
+    expect(await admin.routes.get('t', 'größe-3')).toMatchObject({ lastSequence: 100 });
     let routes = 0;
-    for await (const route of admin.listRoutes({ topic: 't', prefix: 'größe-' }))
+    for await (const route of admin.routes.list({ topic: 't', prefix: 'größe-' }))
       routes += route.group === '' ? 0 : 1;
     expect(routes).toBe(10);
     await producer.close();

@@ -6,6 +6,7 @@ import { inspect } from 'node:util';
 import * as client from '@seriatim/client';
 import fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
+import { LEGACY_EXPORTS, LEGACY_SUBJECTS } from './legacy-calls.ts';
 import { type Arguments, EXPORTS, type PublicCall, SUBJECTS, type Subject } from './public-calls.ts';
 import { content, Scene } from './scene.ts';
 import { DOUBTFUL, type Path, pathsIn, replaced, spoil, wrongAt } from './wrong-values.ts';
@@ -37,6 +38,9 @@ const INTERNAL = [
   'handled',
 ];
 
+const ALL_EXPORTS = { ...EXPORTS, ...LEGACY_EXPORTS };
+const ALL_SUBJECTS = { ...SUBJECTS, ...LEGACY_SUBJECTS };
+
 interface Case extends PublicCall {
   readonly title: string;
   readonly method: string;
@@ -44,8 +48,8 @@ interface Case extends PublicCall {
 }
 
 const CASES: readonly Case[] = Object.entries({
-  export: { make: () => client, calls: EXPORTS },
-  ...SUBJECTS,
+  export: { make: () => client, calls: ALL_EXPORTS },
+  ...ALL_SUBJECTS,
 }).flatMap(([subject, { make, calls }]) =>
   Object.entries(calls).map(([name, call]) => ({
     title: `${subject}: ${name}`,
@@ -62,12 +66,14 @@ it('knows every export and every public method', async () => {
   const functions = Object.entries(client).filter(
     ([, value]) => typeof value === 'function' && !(value.prototype instanceof Error),
   );
-  expect(Object.keys(EXPORTS).sort()).toEqual(functions.map(([name]) => name).sort());
-  const classes = Object.keys(EXPORTS).filter(isClass);
-  expect(Object.keys(SUBJECTS)).toEqual(expect.arrayContaining(classes));
+  expect(Object.keys(ALL_EXPORTS).sort()).toEqual(functions.map(([name]) => name).sort());
+  const classes = Object.keys(ALL_EXPORTS).filter(isClass);
+  expect(Object.keys(ALL_SUBJECTS)).toEqual(expect.arrayContaining(classes));
 
   await using scene = await Scene.start();
-  for (const [subject, { make }] of Object.entries(SUBJECTS)) {
+  const adminSubjects = Object.keys(scene.cluster.admin).map((subject) => `admin.${subject}`);
+  expect(Object.keys(SUBJECTS)).toEqual(expect.arrayContaining(adminSubjects));
+  for (const [subject, { make }] of Object.entries(ALL_SUBJECTS)) {
     const covered = CASES.filter(({ title }) => firstWord(title) === firstWord(subject));
     const known = [...INTERNAL, ...covered.map(({ method }) => method)];
     const missing = methodsOf(await make(scene)).filter((name) => !known.includes(name));
@@ -84,7 +90,9 @@ describe('a value of a wrong type fails its call alone, and the error names the 
     // `send` takes one message or a list.
     const alsoRight = (path: Path) =>
       one.method === 'send' && /^messages?$/.test(path.join()) ? (['array', 'object', 'bytes'] as const) : [];
-    const takesIds = /^(\w*Admin|RepairDesk|Reader|TypedTopic: (create|read|state))/.test(one.title);
+    const takesIds =
+      firstWord(one.title) in LEGACY_SUBJECTS ||
+      /^(admin|Reader|TypedTopic: (create|read|state))/.test(one.title);
     const values = fc.tuple(
       ...paths.map((path) => wrongAt(one.given(scene), path, alsoRight(path), takesIds)),
     );
@@ -128,7 +136,7 @@ describe('a call takes its arguments at once', () => {
     // `spoil` fills buffers with the byte 0x23.
     expect(inspect(scene.requests, { depth: null })).not.toMatch(/Buffer 23 23/);
     expect(warnings.filter(([text]) => `${text}`.includes('unknown option'))).toEqual([]);
-    if (one.method === 'deleteTopic') return;
+    if (one.method === 'deleteTopic' || one.title === 'admin.topics: delete') return;
     const { key, value, headers, producerTimestamp } = content();
     const stored = await scene.broker.messages('t');
     const whole =
@@ -156,7 +164,7 @@ describe('an absent or extreme value gives a result or a typed error', () => {
       }
     }
     expect(untyped.join('\n')).toBe('');
-    expect(await new client.Admin({ cluster: scene.cluster }).supports('FETCH')).toBe(true);
+    expect(await scene.cluster.admin.cluster.supports('FETCH')).toBe(true);
   });
 });
 

@@ -19,7 +19,7 @@ export interface Subject {
   readonly calls: Readonly<Record<string, PublicCall | PublicCall['given']>>;
 }
 
-const none = (): Arguments => ({});
+export const none = (): Arguments => ({});
 const now = (given: PublicCall['given']): PublicCall => ({ given, throws: true });
 const refused = (refusal: string, given: PublicCall['given']): PublicCall => ({ given, refusal });
 
@@ -96,18 +96,13 @@ const connecting = ({ clientOptions: { endpoints, clock, transport } }: Scene) =
   clock: Object.create(clock as object),
   transport: Object.create(transport as object),
 });
-const sharing = now(({ cluster }) => ({ options: { cluster } }));
-const owning = now((scene) => ({ options: connecting(scene) }));
+export const sharing = now(({ cluster }) => ({ options: { cluster } }));
+export const owning = now((scene) => ({ options: connecting(scene) }));
 
 /** The functions and constructors that the package exports. */
 export const EXPORTS: Subject['calls'] = {
   Cluster: owning,
-  Admin: owning,
   Reader: owning,
-  AccessAdmin: sharing,
-  NodeAdmin: sharing,
-  RepairDesk: sharing,
-  SubscriptionAdmin: sharing,
   PartitionProducer: sharing,
   OrderedProducer: now(({ cluster }) => ({ options: { cluster, ...producerConfig() } })),
   Consumer: now(({ cluster }) => ({ cluster, options: { topic, ...consuming() } })),
@@ -199,113 +194,138 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
       close: none,
     },
   },
-  Admin: {
-    make: ({ cluster }) => new client.Admin({ cluster }),
+  'admin.topics': {
+    make: ({ cluster }) => cluster.admin.topics,
     calls: {
-      createTopic: () => ({
+      create: () => ({
         topic: { name: 'new', replicas: 1, ...topicSettings() },
         options: { ...call(), onHint: () => {} },
       }),
-      listTopics: onlyOptions,
-      describeTopic: () => ({ name: topic, options: call() }),
-      alterTopic: () => ({ name: topic, changes: topicSettings(), options: call() }),
-      deleteTopic: () => ({ name: topic, options: call() }),
-      getRoute: () => ({ topic, group: 'g', options: call() }),
-      listRoutes: () => ({ filter: { topic, partition: 0, prefix: 'g' } }),
-      moveGroups: () => ({ topic, groups: ['g'], toPartition: 0, options: call() }),
-      describeTraffic: () => ({ topic, topGroups: 5, options: call() }),
-      pinGroup: () => ({ topic, group: 'g', partition: 0, options: call() }),
-      listTimers: () => ({ topic, options: { ...call(), group: 'g', limit: 1 } }),
-      cancelTimer: () => ({ topic, group: 'g', name: 'n', options: call() }),
-      listOperations: onlyOptions,
-      describeCluster: onlyOptions,
-      capabilities: onlyOptions,
-      supports: () => ({ request: 'FETCH', options: call() }),
-      close: none,
+      get: () => ({ name: topic, options: call() }),
+      list: onlyOptions,
+      alter: () => ({ name: topic, changes: topicSettings(), options: call() }),
+      delete: () => ({ name: topic, options: call() }),
+      traffic: () => ({ topic, topGroups: 5, options: call() }),
+      previewRetention: () => ({
+        change: { topic, retentionMs: 1, retentionBytes: 1, subscription: 's', deleted: false },
+        options: call(),
+      }),
     },
   },
-  SubscriptionAdmin: {
-    make: ({ cluster }) => new client.SubscriptionAdmin({ cluster }),
+  'admin.subscriptions': {
+    make: ({ cluster }) => cluster.admin.subscriptions,
     calls: {
       create: () => ({
         subscription: { topic, name: 'new', start: { offset: 0 }, ...subscriptionSettings() },
         options: { ...call(), onHint: () => {} },
       }),
-      alter: () => ({ ...place, changes: subscriptionSettings(), options: actor() }),
+      get: () => ({ ...place, options: { ...call(), topGroups: 5 } }),
       list: () => ({ topic, options: call() }),
-      describe: () => ({ ...place, options: { ...call(), topGroups: 5 } }),
+      alter: () => ({ ...place, changes: subscriptionSettings(), options: actor() }),
       delete: () => ({ ...place, options: call() }),
       reset: () => ({ ...place, start: { time: 5 }, options: { ...actor(), dryRun: false } }),
       pause: () => ({ ...place, options: { ...actor(), group: 'g' } }),
       resume: () => ({ ...place, options: { ...actor(), group: 'g' } }),
-      rewindGroup: () => ({ ...group, sequence: 1, options: actor() }),
+      listActions: () => ({ ...place, options: { ...call(), group: 'g', limit: 5 } }),
       state: refused('INVALID_SUBSCRIPTION', () => ({ ...group, options: call() })),
       setState: refused('INVALID_SUBSCRIPTION', () => ({
         ...group,
         value: content().value,
         options: actor(),
       })),
-      explainGroup: () => ({ ...group, options: call() }),
-      parkedGroups: () => ({ ...place, options: limit() }),
-      resolveGroup: refused('GROUP_NOT_PARKED', () => ({
+    },
+  },
+  'admin.groups': {
+    make: ({ cluster }) => cluster.admin.groups,
+    calls: {
+      get: () => ({ ...group, options: call() }),
+      listParked: () => ({ ...place, options: limit() }),
+      resolve: refused('GROUP_NOT_PARKED', () => ({
         ...group,
         resolution: replacement(),
         options: { ...actor(), headSequence: 1 },
       })),
-      actions: () => ({ ...place, options: { ...call(), group: 'g', limit: 5 } }),
-      close: none,
+      rewind: () => ({ ...group, sequence: 1, options: actor() }),
     },
   },
-  AccessAdmin: {
-    make: ({ cluster }) => new client.AccessAdmin({ cluster }),
+  'admin.routes': {
+    make: ({ cluster }) => cluster.admin.routes,
     calls: {
-      createToken: identity,
-      allowCertificate: identity,
-      list: onlyOptions,
-      revoke: refused('UNKNOWN_IDENTITY', () => ({ name: 'app', options: call() })),
-      caller: onlyOptions,
-      audit: () => ({
-        filter: { limit: 5, who: 'app', withoutActions: true, withoutRefusals: false },
-        options: call(),
-      }),
-      close: none,
+      get: () => ({ topic, group: 'g', options: call() }),
+      list: () => ({ filter: { topic, partition: 0, prefix: 'g' } }),
+      move: () => ({ topic, groups: ['g'], toPartition: 0, options: call() }),
+      pin: () => ({ topic, group: 'g', partition: 0, options: call() }),
     },
   },
-  NodeAdmin: {
-    make: ({ cluster }) => new client.NodeAdmin({ cluster }),
+  'admin.timers': {
+    make: ({ cluster }) => cluster.admin.timers,
     calls: {
-      listNodes: onlyOptions,
-      addNode: refused('INVALID_REQUEST', () => ({ id: 9, peerAddress: 'no port', options: call() })),
-      drainNode: refused('UNKNOWN_NODE', node),
-      cancelDrain: refused('UNKNOWN_NODE', node),
-      removeNode: refused('UNKNOWN_NODE', node),
-      finishUpgrade: onlyOptions,
-      recover: () => ({ request: { lostNodes: [9], acceptDataLoss: false }, options: call() }),
-      close: none,
+      list: () => ({ topic, options: { ...call(), group: 'g', limit: 1 } }),
+      cancel: () => ({ topic, group: 'g', name: 'n', options: call() }),
     },
   },
-  RepairDesk: {
-    make: ({ cluster }) => new client.RepairDesk({ cluster }),
+  'admin.repairs': {
+    make: ({ cluster }) => cluster.admin.repairs,
     calls: {
-      overview: () => ({ only: { topic, subscription: 's' }, options: call() }),
-      start: refused('GROUP_NOT_PARKED', () => ({
+      create: refused('GROUP_NOT_PARKED', () => ({
         repair: {
           ...{ topic, subscription: 's', cause: 'all', resolution: replacement() },
           ...{ trial: 1, groupsPerSecond: 5, groupsMax: 5 },
         },
         options: actor(),
       })),
-      control: refused('UNKNOWN_REPAIR', () => ({
+      list: onlyOptions,
+      alter: refused('UNKNOWN_REPAIR', () => ({
         repair: { topic, id: 1 },
         state: 'paused',
         options: actor(),
       })),
-      previewRetention: () => ({
-        change: { topic, retentionMs: 1, retentionBytes: 1, subscription: 's', deleted: false },
+    },
+  },
+  'admin.nodes': {
+    make: ({ cluster }) => cluster.admin.nodes,
+    calls: {
+      list: onlyOptions,
+      add: refused('INVALID_REQUEST', () => ({ id: 9, peerAddress: 'no port', options: call() })),
+      remove: refused('UNKNOWN_NODE', node),
+      drain: refused('UNKNOWN_NODE', node),
+      cancelDrain: refused('UNKNOWN_NODE', node),
+    },
+  },
+  'admin.identities': {
+    make: ({ cluster }) => cluster.admin.identities,
+    calls: {
+      create: identity,
+      createForCertificate: identity,
+      list: onlyOptions,
+      delete: refused('UNKNOWN_IDENTITY', () => ({ name: 'app', options: call() })),
+      caller: onlyOptions,
+    },
+  },
+  'admin.audit': {
+    make: ({ cluster }) => cluster.admin.audit,
+    calls: {
+      list: () => ({
+        filter: { limit: 5, who: 'app', withoutActions: true, withoutRefusals: false },
         options: call(),
       }),
-      repairs: onlyOptions,
-      close: none,
+    },
+  },
+  'admin.operations': {
+    make: ({ cluster }) => cluster.admin.operations,
+    calls: {
+      list: onlyOptions,
+    },
+  },
+  'admin.cluster': {
+    make: ({ cluster }) => cluster.admin.cluster,
+    calls: {
+      get: onlyOptions,
+      overview: () => ({ only: { topic, subscription: 's' }, options: call() }),
+      capabilities: onlyOptions,
+      supports: () => ({ request: 'FETCH', options: call() }),
+      finishUpgrade: onlyOptions,
+      recover: () => ({ request: { lostNodes: [9], acceptDataLoss: false }, options: call() }),
     },
   },
 };

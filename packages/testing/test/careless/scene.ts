@@ -1,6 +1,5 @@
 import { Buffer } from 'node:buffer';
 import {
-  Admin,
   type BrokerConnection,
   Cluster,
   type ClusterOptions,
@@ -9,7 +8,6 @@ import {
   type Consumer,
   OrderedProducer,
   type StandardSchema,
-  SubscriptionAdmin,
 } from '@seriatim/client';
 import { TestBroker } from '../../src/index.ts';
 
@@ -59,8 +57,8 @@ export class Scene {
   static async start(): Promise<Scene> {
     const scene = new Scene(await TestBroker.start({ handlerMillisecondsMax: 0 }));
     const { cluster, producer } = scene;
-    await new Admin({ cluster }).createTopic({ name: 't', partitions: 1 });
-    await new SubscriptionAdmin({ cluster }).create({ topic: 't', name: 's' });
+    await cluster.admin.topics.create({ name: 't', partitions: 1 });
+    await cluster.admin.subscriptions.create({ topic: 't', name: 's' });
     await producer.send('t', { group: 'g', ...content() });
     return scene;
   }
@@ -115,7 +113,7 @@ export class Scene {
 
   async #newSubscription(): Promise<string> {
     const name = `s${this.#consumers.length}`;
-    await new SubscriptionAdmin({ cluster: this.cluster }).create({ topic: 't', name });
+    await this.cluster.admin.subscriptions.create({ topic: 't', name });
     return name;
   }
 

@@ -1,4 +1,4 @@
-import { Admin, Cluster, SubscriptionAdmin } from '@seriatim/client';
+import { Cluster } from '@seriatim/client';
 import { META_SHARD, type NodeId, type Shard, type ShardId } from '@seriatim/multiraft';
 import { defaultStorageConfig } from '@seriatim/storage';
 import type { Random } from '../simulation/random.ts';
@@ -113,8 +113,8 @@ export class TopicCluster {
     const states = () => this.ids.map((node) => this.world.nodes.get(node)?.state);
     await this.until('the cluster forms', () => states().every((state) => (state?.featureLevel ?? 0) > 0));
     const cluster = new Cluster({ ...this.clientPorts(this.random.fork('operator')), quiet: true });
-    await new Admin({ cluster }).createTopic({ name: TOPIC, partitions: PARTITIONS });
-    await new SubscriptionAdmin({ cluster }).create({
+    await cluster.admin.topics.create({ name: TOPIC, partitions: PARTITIONS });
+    await cluster.admin.subscriptions.create({
       topic: TOPIC,
       name: SUBSCRIPTION,
       ...SUBSCRIPTION_SETTINGS,

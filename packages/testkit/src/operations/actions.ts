@@ -24,57 +24,57 @@ export const ACTIONS: Readonly<Record<string, Action>> = {
   wait: (scene) => scene.sleep(scene.random.between(1_000, 3_000)),
 
   move: async (scene, group) =>
-    scene.begin(scene.clients.admin.moveGroups(ORDERS, [group], await anyPartition(scene))),
+    scene.begin(scene.clients.admin.routes.move(ORDERS, [group], await anyPartition(scene))),
   pin: async (scene, group) =>
     scene.begin(
-      scene.clients.admin.pinGroup(
+      scene.clients.admin.routes.pin(
         ORDERS,
         group,
         scene.random.chance(0.6) ? await anyPartition(scene) : null,
       ),
     ),
   rebalance: async ({ clients: { admin } }) => {
-    await admin.alterTopic(ORDERS, { autoBalance: 1 });
-    for (const { group, toPartition } of (await admin.describeTraffic(ORDERS, 10)).moves)
-      await admin.moveGroups(ORDERS, [group], toPartition);
+    await admin.topics.alter(ORDERS, { autoBalance: 1 });
+    for (const { group, toPartition } of (await admin.topics.traffic(ORDERS, 10)).moves)
+      await admin.routes.move(ORDERS, [group], toPartition);
   },
   addPartition: async ({ clients: { admin } }) => {
-    const { length } = (await admin.describeTopic(ORDERS)).partitions;
-    await admin.alterTopic(ORDERS, { partitions: Math.min(length + 1, PARTITIONS_MAX) });
+    const { length } = (await admin.topics.get(ORDERS)).partitions;
+    await admin.topics.alter(ORDERS, { partitions: Math.min(length + 1, PARTITIONS_MAX) });
   },
 
   retentionByAge: (scene) => retain(scene, ORDERS, scene.random.pick([500, 2_000, 3_600_000])),
   retentionBySize: (scene) => retain(scene, ORDERS, 0, scene.random.pick([0, 1, 8_000])),
   letterRetention: (scene) => retain(scene, DEAD_LETTERS, scene.random.pick([500, 2_000, 3_600_000])),
   groupExpiry: ({ clients, random }) =>
-    clients.admin.alterTopic(random.pick([ORDERS, DEAD_LETTERS]), {
+    clients.admin.topics.alter(random.pick([ORDERS, DEAD_LETTERS]), {
       ...QUICK_EXPIRY,
       groupsMax: random.pick([0, 0, 4]),
     }),
   idle: async (scene) => {
-    await scene.clients.admin.alterTopic(ORDERS, QUICK_EXPIRY);
+    await scene.clients.admin.topics.alter(ORDERS, QUICK_EXPIRY);
     await scene.sleep(scene.random.between(500, 1_500));
   },
   getRoute: (scene, group) => scene.begin(checkRoute(scene, group)),
   readGroup: (scene, group) => scene.begin(checkRead(scene, group)),
   alterSubscription: ({ clients, random }) =>
-    clients.subscriptions.alter(...WORK, {
+    clients.admin.subscriptions.alter(...WORK, {
       maxDeliveries: random.pick([1, 2, 5]),
       leaseMilliseconds: random.pick([1_000, 30_000]),
       retainUnread: random.chance(0.3),
     }),
   deadLetters: (scene) =>
     scene.command({ type: 'policy', group: null }, () =>
-      scene.clients.subscriptions.alter(
+      scene.clients.admin.subscriptions.alter(
         ...WORK,
         scene.random.chance(0.7) ? SKIP_POLICY : { poisonPolicy: 'park' },
       ),
     ),
 
   pause: async (scene, group) => {
-    const { state } = await scene.clients.subscriptions.explainGroup(...WORK, group);
+    const { state } = await scene.clients.admin.groups.get(...WORK, group);
     const asked = scene.now;
-    const pause = (why: string) => scene.clients.subscriptions.pause(...WORK, { group, why });
+    const pause = (why: string) => scene.clients.admin.subscriptions.pause(...WORK, { group, why });
     // Only these states show that the group is not paused yet, so that the pause gets an entry.
     await (['drained', 'ready', 'held'].includes(state) ? listed(scene, group, pause) : pause(''));
     scene.checker.waits('paused', group, asked);
@@ -82,7 +82,7 @@ export const ACTIONS: Readonly<Record<string, Action>> = {
   resume: (scene, group) => resume(scene, group),
   pauseAll: async (scene) => {
     const asked = scene.now;
-    await scene.clients.subscriptions.pause(...WORK);
+    await scene.clients.admin.subscriptions.pause(...WORK);
     scene.checker.waits('paused', null, asked);
   },
   resumeAll: (scene) => resume(scene, null),
@@ -95,15 +95,15 @@ export const ACTIONS: Readonly<Record<string, Action>> = {
   rewind: (scene, group) => {
     const sequence = Math.max(1, (scene.ledger.of(group).at(-1)?.sequence ?? 0) - scene.random.below(4));
     return scene.command({ type: 'rewind', group }, () =>
-      listed(scene, group, (why) =>
-        scene.clients.subscriptions.rewindGroup(...WORK, group, sequence, { why }),
-      ),
+      listed(scene, group, (why) => scene.clients.admin.groups.rewind(...WORK, group, sequence, { why })),
     );
   },
   reset: (scene) => {
     const start = scene.random.pick(['earliest', 'earliest', 'latest'] as const);
     const type = start === 'latest' ? 'resetToLatest' : 'reset';
-    return scene.command({ type, group: null }, () => scene.clients.subscriptions.reset(...WORK, start));
+    return scene.command({ type, group: null }, () =>
+      scene.clients.admin.subscriptions.reset(...WORK, start),
+    );
   },
   listActions: (scene, group) => checkActionList(scene, group),
   backup: (scene) => backUp(scene),
@@ -123,13 +123,15 @@ export async function retain(
   const earlier = retentions.filter((one) => one.topic === topic);
   const call = { from: scene.now, until: Number.POSITIVE_INFINITY };
   retentions.push({ ...call, topic, retentionMs, retentionBytes });
-  await scene.within(call, scene.clients.admin.alterTopic(topic, { retentionMs, retentionBytes }));
+  await scene.within(call, scene.clients.admin.topics.alter(topic, { retentionMs, retentionBytes }));
   for (const one of earlier) one.until = Math.min(one.until, call.until);
 }
 
 export function resume(scene: Scene, group: string | null): Promise<void> {
   const options = { group: group ?? undefined };
-  return scene.command({ type: 'resume', group }, () => scene.clients.subscriptions.resume(...WORK, options));
+  return scene.command({ type: 'resume', group }, () =>
+    scene.clients.admin.subscriptions.resume(...WORK, options),
+  );
 }
 
 export async function resolve(scene: Scene, group: string, type: Resolution): Promise<void> {
@@ -139,7 +141,7 @@ export async function resolve(scene: Scene, group: string, type: Resolution): Pr
   const asked = scene.now;
   await scene.command({ type, group, head }, () =>
     listed(scene, group, (why) =>
-      scene.clients.subscriptions.resolveGroup(...WORK, group, resolutionOf(type), {
+      scene.clients.admin.groups.resolve(...WORK, group, resolutionOf(type), {
         why,
         headSequence: head.sequence,
       }),
@@ -151,7 +153,7 @@ export async function resolve(scene: Scene, group: string, type: Resolution): Pr
 
 /** A group's list has each action, while the last message before that action is stored. */
 export async function checkActionList(scene: Scene, group: string): Promise<void> {
-  const actions = await scene.clients.subscriptions.actions(...WORK, { group });
+  const actions = await scene.clients.admin.subscriptions.listActions(...WORK, { group });
   for (const { why, message } of scene.listed) {
     if (message.group === group && !isRemoved(message) && !actions.some((action) => action.why === why))
       scene.world.faults.push(`action list: "${why}" is missing for ${group}`);
@@ -160,7 +162,7 @@ export async function checkActionList(scene: Scene, group: string): Promise<void
 
 async function parkedHead(scene: Scene, group: string): Promise<Stored | undefined> {
   const asked = scene.now;
-  const explanation = await scene.clients.subscriptions.explainGroup(...WORK, group);
+  const explanation = await scene.clients.admin.groups.get(...WORK, group);
   scene.world.note(`${group} is ${explanation.state} behind #${explanation.settledSequence}`);
   const head = scene.checker.explained(explanation);
   if (explanation.state !== 'parked') return undefined;
@@ -169,12 +171,12 @@ async function parkedHead(scene: Scene, group: string): Promise<Stored | undefin
 }
 
 async function repair(scene: Scene, type: Resolution): Promise<void> {
-  const { desk } = scene.clients;
+  const { admin } = scene.clients;
   // A repair whose start has no answer may run until the end.
   const command: Command = { type, group: null, from: scene.now, until: Number.POSITIVE_INFINITY };
   scene.checker.commands.push(command);
   const request = { topic: ORDERS, subscription: SUBSCRIPTION, cause: 'all', resolution: resolutionOf(type) };
-  const started = await desk.start({ ...request, trial: scene.random.below(2) }).catch((error) => {
+  const started = await admin.repairs.create({ ...request, trial: scene.random.below(2) }).catch((error) => {
     if (error.outcome !== 'unknown')
       scene.checker.commands.splice(scene.checker.commands.indexOf(command), 1);
     throw error;
@@ -182,7 +184,7 @@ async function repair(scene: Scene, type: Resolution): Promise<void> {
   const control = async (): Promise<void> => {
     for (const state of ['paused', 'running', 'cancelled'] as const) {
       await scene.sleep(scene.random.exponential(700));
-      await desk.control(started, state).catch(unlessRefused);
+      await admin.repairs.alter(started, state).catch(unlessRefused);
     }
   };
   scene.begin(control());
@@ -196,7 +198,7 @@ async function listed(scene: Scene, group: string, act: (why: string) => Promise
 }
 
 async function anyPartition({ clients, random }: Scene): Promise<number> {
-  return random.pick((await clients.admin.describeTopic(ORDERS)).partitions).partition;
+  return random.pick((await clients.admin.topics.get(ORDERS)).partitions).partition;
 }
 
 const resolutionOf = (type: Resolution) => (type === 'replace' ? { type, value: REPLACEMENT } : { type });

@@ -1,12 +1,9 @@
 import {
-  Admin,
   Cluster,
+  type ClusterAdmin,
   type ConsumedMessage,
-  NodeAdmin,
   OrderedProducer,
-  RepairDesk,
   SeriatimError,
-  SubscriptionAdmin,
 } from '@seriatim/client';
 import { type CutTransport, clientPorts } from '../nodes/cut-transport.ts';
 import type { SimulatedCluster } from '../nodes/simulated-cluster.ts';
@@ -32,10 +29,7 @@ export class Clients {
   readonly transport: CutTransport;
   readonly cluster: Cluster;
   readonly producer: OrderedProducer;
-  readonly admin: Admin;
-  readonly subscriptions: SubscriptionAdmin;
-  readonly nodes: NodeAdmin;
-  readonly desk: RepairDesk;
+  readonly admin: ClusterAdmin;
   readonly #world: SimulatedCluster;
 
   constructor(world: SimulatedCluster, random: Random) {
@@ -46,10 +40,7 @@ export class Clients {
     const cluster = new Cluster({ ...ports, quiet: true });
     this.cluster = cluster;
     this.producer = new OrderedProducer({ cluster });
-    this.admin = new Admin({ cluster });
-    this.subscriptions = new SubscriptionAdmin({ cluster });
-    this.nodes = new NodeAdmin({ cluster });
-    this.desk = new RepairDesk({ cluster });
+    this.admin = cluster.admin;
   }
 
   /** Consumes the subscription until the process is killed. */

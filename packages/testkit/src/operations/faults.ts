@@ -94,7 +94,7 @@ export const FAULTS: Readonly<Record<string, Action>> = {
     if (scene.founders.length < 3 || scene.active.has('removed')) return;
     await addNode(scene);
     scene.active.add('removed');
-    await scene.clients.nodes.removeNode(anyNode(scene));
+    await scene.clients.admin.nodes.remove(anyNode(scene));
     scene.count('nodesReplaced');
   },
 };
@@ -102,7 +102,7 @@ export const FAULTS: Readonly<Record<string, Action>> = {
 async function addNode(scene: Scene): Promise<void> {
   if (scene.founders.length < 3 || scene.active.has('added')) return;
   scene.active.add('added');
-  await scene.clients.nodes.addNode(ADDED_NODE, peerAddressOf(ADDED_NODE));
+  await scene.clients.admin.nodes.add(ADDED_NODE, peerAddressOf(ADDED_NODE));
 }
 
 /** Kills the node that applies the next such change first, before it can tell anybody. */

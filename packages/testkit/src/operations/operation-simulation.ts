@@ -111,13 +111,13 @@ export async function formCluster(scene: Scene): Promise<void> {
   for (const node of scene.founders) scene.start(node);
   scene.supervise();
   await scene.until('start', async () =>
-    (await clients.nodes.listNodes()).featureLevel > 0 ? undefined : 'no cluster',
+    (await clients.admin.nodes.list()).featureLevel > 0 ? undefined : 'no cluster',
   );
   for (const [name, partitions] of [
     [ORDERS, 2],
     [DEAD_LETTERS, 1],
   ] as const)
-    await clients.admin.createTopic({ name, partitions, ...(random.chance(0.5) ? QUICK_EXPIRY : {}) });
+    await clients.admin.topics.create({ name, partitions, ...(random.chance(0.5) ? QUICK_EXPIRY : {}) });
   for (const topic of [ORDERS, DEAD_LETTERS]) await retain(scene, topic, 3_600_000);
 }
 
@@ -125,7 +125,7 @@ async function form(scene: Scene, bank: Bank | undefined): Promise<void> {
   const { random, clients } = scene;
   await formCluster(scene);
   const policy = random.chance(0.3) ? SKIP_POLICY : {};
-  await clients.subscriptions.create({
+  await clients.admin.subscriptions.create({
     topic: ORDERS,
     name: SUBSCRIPTION,
     backoffMilliseconds: 50,
@@ -181,7 +181,7 @@ async function settle(scene: Scene, bank: Bank | undefined): Promise<void> {
   scene.handlersFail = false;
   if (bank !== undefined) await closeBank(bank);
   await scene.until('no loss', async () => {
-    const { subscription, partitions } = await clients.subscriptions.describe(ORDERS, SUBSCRIPTION);
+    const { subscription, partitions } = await clients.admin.subscriptions.get(ORDERS, SUBSCRIPTION);
     if (subscription.paused) await resume(scene, null);
     for (const group of groups) {
       await resume(scene, group).catch(unlessRefused);
@@ -201,7 +201,7 @@ async function expire(scene: Scene, bank: Bank | undefined): Promise<void> {
   await scene.until('expiry', async () => {
     for (const topic of [ORDERS, DEAD_LETTERS]) {
       await retain(scene, topic, 500);
-      await clients.admin.alterTopic(topic, QUICK_EXPIRY);
+      await clients.admin.topics.alter(topic, QUICK_EXPIRY);
     }
     // A timer that was set by a wrong clock may be due in a year.
     if (scene.timers.isTimeLost && (scene.timers.calls.length > 0 || bank !== undefined))
@@ -211,7 +211,7 @@ async function expire(scene: Scene, bank: Bank | undefined): Promise<void> {
   });
   await scene.until('left over', () => [...scene.world.nodes.values()].flatMap(leftovers)[0]);
   await scene.until('nodes', async () =>
-    (await clients.nodes.listNodes()).settled ? undefined : 'replicas still move',
+    (await clients.admin.nodes.list()).settled ? undefined : 'replicas still move',
   );
 }
 
@@ -249,7 +249,7 @@ async function checkRestore(scene: Scene, bank: Bank | undefined): Promise<boole
   const { clients } = scene;
   bank?.rollBack(backedUpAt);
   bank?.work(clients);
-  const { subscriptions, producer } = clients;
+  const { admin, producer } = clients;
   const waiting = new Set(groups);
   clients.consume((message) => {
     const { group, token, value } = message;
@@ -262,16 +262,16 @@ async function checkRestore(scene: Scene, bank: Bank | undefined): Promise<boole
     message.ack();
   });
   await retain(scene, ORDERS, 0);
-  await clients.admin.alterTopic(ORDERS, { groupsMax: 0 });
+  await clients.admin.topics.alter(ORDERS, { groupsMax: 0 });
   await producer.send(
     ORDERS,
     groups.map((group) => ({ group, value: 'last' })),
   );
   await scene.until('restore', async () => {
-    await subscriptions.resume(ORDERS, SUBSCRIPTION);
+    await admin.subscriptions.resume(ORDERS, SUBSCRIPTION);
     for (const group of groups) {
-      await subscriptions.resume(ORDERS, SUBSCRIPTION, { group }).catch(unlessRefused);
-      await subscriptions.resolveGroup(ORDERS, SUBSCRIPTION, group, { type: 'retry' }).catch(unlessRefused);
+      await admin.subscriptions.resume(ORDERS, SUBSCRIPTION, { group }).catch(unlessRefused);
+      await admin.groups.resolve(ORDERS, SUBSCRIPTION, group, { type: 'retry' }).catch(unlessRefused);
     }
     return waiting.size > 0 ? `${[...waiting]} get no messages` : undefined;
   });

@@ -23,7 +23,7 @@ export const STEP_ACTIONS: Readonly<Record<string, BankAction>> = {
 export async function moveAccount(bank: Bank, group: string): Promise<void> {
   const { clients, ledger } = bank.scene;
   await bank.transfer(group);
-  await clients.admin.moveGroups(ORDERS, [group], ledger.of(group).at(-1)?.partition === 0 ? 1 : 0);
+  await clients.admin.routes.move(ORDERS, [group], ledger.of(group).at(-1)?.partition === 0 ? 1 : 0);
   await bank.transfer(group);
 }
 
@@ -34,7 +34,7 @@ export async function moveAccount(bank: Bank, group: string): Promise<void> {
 export async function wakeAccount(bank: Bank, payer: string): Promise<void> {
   const { scene } = bank;
   const { clients, ledger, random } = scene;
-  for (const topic of [ORDERS, RECEIPTS]) await clients.admin.alterTopic(topic, QUICK_EXPIRY);
+  for (const topic of [ORDERS, RECEIPTS]) await clients.admin.topics.alter(topic, QUICK_EXPIRY);
   await bank.close(QUIET);
   const end = scene.now + SLEEP_MILLISECONDS_MAX;
   while (scene.now < end && !ledger.of(QUIET).at(-1)?.sleptAfter) await scene.sleep(100);
@@ -46,7 +46,7 @@ export async function closeBank(bank: Bank): Promise<void> {
   const { scene } = bank;
   // An emit to a new group waits for ever in a topic that is at its limit.
   await scene.until('no loss', async () => {
-    for (const topic of [ORDERS, RECEIPTS]) await scene.clients.admin.alterTopic(topic, { groupsMax: 0 });
+    for (const topic of [ORDERS, RECEIPTS]) await scene.clients.admin.topics.alter(topic, { groupsMax: 0 });
     return undefined;
   });
   let open = await audit(bank);

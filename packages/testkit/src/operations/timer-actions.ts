@@ -27,7 +27,7 @@ async function follow(scene: Scene, group: string, way: Way, ending: Ending): Pr
   const { due, value } = first.timer;
   const nearDue = (): Promise<void> => scene.sleep(Math.max(0, due - scene.now + random.between(-50, 50)));
   if (random.chance(0.2))
-    scene.begin(nearDue().then(() => clients.admin.moveGroups(ORDERS, [group], random.below(2))));
+    scene.begin(nearDue().then(() => clients.admin.routes.move(ORDERS, [group], random.below(2))));
   if (ending === 'fire') return;
   await nearDue();
   if (ending === 'replace') await change(scene, { group, name }, anyWay(scene), delay(), first);

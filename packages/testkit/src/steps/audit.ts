@@ -32,16 +32,16 @@ export async function audit(bank: Bank): Promise<string[]> {
 async function drain(bank: Bank): Promise<Map<string, Run>> {
   const { scene, subscription } = bank;
   const { ledger, timers } = scene;
-  const { subscriptions } = scene.clients;
+  const { admin } = scene.clients;
   const ends = new Map<string, Run>();
   scene.handlersFail = false;
   await scene.until('no loss', async () => {
     const changes = ledger.changes.length;
-    const { partitions } = await subscriptions.describe(ORDERS, subscription);
+    const { partitions } = await admin.subscriptions.get(ORDERS, subscription);
     const busy = partitions.find(({ code, unsettled, unsent }) => code !== '' || unsettled > 0 || unsent);
     for (const group of busy ? ledger.groups(ORDERS) : []) {
-      await subscriptions.resume(ORDERS, subscription, { group }).catch(unlessRefused);
-      await subscriptions.resolveGroup(ORDERS, subscription, group, { type: 'retry' }).catch(unlessRefused);
+      await admin.subscriptions.resume(ORDERS, subscription, { group }).catch(unlessRefused);
+      await admin.groups.resolve(ORDERS, subscription, group, { type: 'retry' }).catch(unlessRefused);
     }
     if (busy) return `the subscription with steps is not done: ${JSON.stringify(busy)}`;
     for (const group of ledger.groups(ORDERS)) {

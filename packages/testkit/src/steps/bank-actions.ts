@@ -18,16 +18,16 @@ export const BANK_ACTIONS: Readonly<Record<string, BankAction>> = {
 
 async function repair(bank: Bank, group: string, type: 'retry' | 'skip' | 'setState'): Promise<unknown> {
   const { scene } = bank;
-  const { subscriptions } = scene.clients;
+  const { admin } = scene.clients;
   await bank.transfer(group, { isPoison: true }).then(() => scene.sleep(scene.random.exponential(100)));
-  const { state, settledSequence } = await subscriptions.explainGroup(ORDERS, bank.subscription, group);
+  const { state, settledSequence } = await admin.groups.get(ORDERS, bank.subscription, group);
   const options = { headSequence: settledSequence + 1 };
   const head = scene.ledger.of(group).findLast(({ sequence }) => sequence === options.headSequence);
   if (state !== 'parked' || head === undefined || entryOf(head).type !== 'transfer') return false;
   if (type === 'skip')
     return bank.intervene(
       { type, head, state: 'keep' },
-      subscriptions.resolveGroup(ORDERS, bank.subscription, group, { type }, options),
+      admin.groups.resolve(ORDERS, bank.subscription, group, { type }, options),
     );
   if (type === 'setState') {
     const account = await bank.account(group);
@@ -41,10 +41,10 @@ async function repair(bank: Bank, group: string, type: 'retry' | 'skip' | 'setSt
     const state = { ...account, cents: scene.random.below(999), hash: `${scene.now}` };
     await bank.intervene(
       { type, head, state },
-      subscriptions.setState(ORDERS, bank.subscription, group, JSON.stringify(state), options),
+      admin.subscriptions.setState(ORDERS, bank.subscription, group, JSON.stringify(state), options),
     );
   }
-  return subscriptions.resolveGroup(ORDERS, bank.subscription, group, { type: 'retry' }, options);
+  return admin.groups.resolve(ORDERS, bank.subscription, group, { type: 'retry' }, options);
 }
 
 function rewind(bank: Bank, group: string, state: 'keep' | 'clear'): unknown {
@@ -54,13 +54,13 @@ function rewind(bank: Bank, group: string, state: 'keep' | 'clear'): unknown {
   const current = messages.slice(messages.findLastIndex(({ sequence }) => sequence === 1));
   const head = current.at(-1 - random.below(4));
   if (head === undefined) return false;
-  const call = bank.scene.clients.subscriptions.rewindGroup(ORDERS, bank.subscription, group, head.sequence, {
+  const call = bank.scene.clients.admin.groups.rewind(ORDERS, bank.subscription, group, head.sequence, {
     state,
   });
   return bank.intervene({ type: 'rewind', head, state }, call);
 }
 
 function reset(bank: Bank, state: 'keep' | 'clear'): unknown {
-  const call = bank.scene.clients.subscriptions.reset(ORDERS, bank.subscription, 'earliest', { state });
+  const call = bank.scene.clients.admin.subscriptions.reset(ORDERS, bank.subscription, 'earliest', { state });
   return bank.intervene({ type: 'reset', state }, call);
 }

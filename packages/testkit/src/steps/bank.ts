@@ -31,7 +31,7 @@ export class Bank {
 
   /** Creates the subscription. The consumer processes that start later work on it. */
   async open(): Promise<void> {
-    await this.scene.clients.subscriptions.create({
+    await this.scene.clients.admin.subscriptions.create({
       topic: ORDERS,
       name: this.subscription,
       steps: true,
@@ -105,7 +105,7 @@ export class Bank {
   }
 
   async account(group: string): Promise<Account | undefined> {
-    return accountOf(await this.scene.clients.subscriptions.state(ORDERS, this.subscription, group));
+    return accountOf(await this.scene.clients.admin.subscriptions.state(ORDERS, this.subscription, group));
   }
 
   /** The group's committed runs, in the order of their receipts. */

@@ -16,7 +16,7 @@ export const ROUND_ACTIONS: Readonly<Record<string, BankAction>> = {
   killLeader: ({ scene }) => killLeader(scene),
   // A new leader sends its outbox again, to targets that have moved since the first time.
   moveAndKill: async ({ scene, accounts }) => {
-    scene.begin(scene.clients.admin.moveGroups(ORDERS, accounts, scene.random.below(2)));
+    scene.begin(scene.clients.admin.routes.move(ORDERS, accounts, scene.random.below(2)));
     await scene.sleep(scene.random.exponential(20));
     return killLeader(scene);
   },
@@ -25,7 +25,8 @@ export const ROUND_ACTIONS: Readonly<Record<string, BankAction>> = {
   breakStream: ({ scene: { consumers, random } }) =>
     consumers.length > 0 && random.pick(consumers).transport.breakStream(random),
   retention: ({ scene }) => retain(scene, ORDERS, 500).then(() => scene.sleep(1_000)),
-  idle: ({ scene }) => scene.clients.admin.alterTopic(RECEIPTS, QUICK_EXPIRY).then(() => scene.sleep(2_000)),
+  idle: ({ scene }) =>
+    scene.clients.admin.topics.alter(RECEIPTS, QUICK_EXPIRY).then(() => scene.sleep(2_000)),
 };
 
 function killLeader(scene: Scene): unknown {

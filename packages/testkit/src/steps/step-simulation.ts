@@ -64,7 +64,7 @@ async function run(bank: Bank, names: readonly string[]): Promise<void> {
   await Promise.all(scene.pending);
   if (scene.active.has('removed'))
     await scene.until('nodes', async () =>
-      (await scene.clients.nodes.listNodes()).settled ? undefined : 'replicas still move',
+      (await scene.clients.admin.nodes.list()).settled ? undefined : 'replicas still move',
     );
   await audit(bank);
   countMeetings(bank);

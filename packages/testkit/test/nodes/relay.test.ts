@@ -1,5 +1,5 @@
 /** Consumers' streams through the relay, on whole nodes in virtual time. */
-import { Admin, Cluster, OrderedProducer } from '@seriatim/client';
+import { Cluster, OrderedProducer } from '@seriatim/client';
 import type { NodeId } from '@seriatim/multiraft';
 import * as protocol from '@seriatim/protocol';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
@@ -31,7 +31,7 @@ beforeEach(async () => {
   for (const id of IDS) world.start(id, IDS);
   await pass(5_000);
   cluster = new Cluster({ ...clientPorts(world, IDS, random.fork('client')), quiet: true });
-  await finish(new Admin({ cluster }).createTopic({ name: TOPIC, partitions: 1, replicas: 3 }));
+  await finish(cluster.admin.topics.create({ name: TOPIC, partitions: 1, replicas: 3 }));
   await subscribe('s');
   await pass(3_000);
   const leads = ({ partitions }: ServingNode) => Number([...partitions.all()][0]?.dispatch.leads);

@@ -38,7 +38,7 @@ export function simulateBalance(messagesPerSecond: number): Promise<Deviations> 
     return deviation(loads);
   };
   return cluster.run(async () => {
-    await cluster.admin.createTopic({ name: TOPIC, partitions: PARTITIONS, replicas: 3, autoBalance: 1 });
+    await cluster.admin.topics.create({ name: TOPIC, partitions: PARTITIONS, replicas: 3, autoBalance: 1 });
     const warm = cluster.now + WARM_UP_MILLISECONDS;
     const first = await sendWindow();
     while (cluster.now < warm) await sendWindow();

@@ -18,9 +18,9 @@ const START_MILLISECONDS = 1_500;
 export function leaderless(seed: number): Promise<number> {
   const cluster = new TimedCluster(seed, 4);
   return cluster.run(async () => {
-    await cluster.admin.createTopic({ name: TOPIC, partitions: 4, replicas: 1 });
+    await cluster.admin.topics.create({ name: TOPIC, partitions: 4, replicas: 1 });
     const load = await Load.start(cluster, { groups: 10_000, valueBytes: 10, restMilliseconds: 1_000 });
-    const { partitions } = await cluster.admin.describeTopic(TOPIC);
+    const { partitions } = await cluster.admin.topics.get(TOPIC);
     const meta = await metaLeader(cluster);
     const victim = partitions.find(({ leader }) => leader !== meta)?.leader as NodeId;
     const others = partitions.filter(({ leader }) => leader !== victim).map(({ partition }) => partition);
@@ -89,34 +89,34 @@ export function oneDiskFull(seed: number): Promise<number> {
  */
 export function replaceNodes(seed: number): Promise<number> {
   const cluster = new TimedCluster(seed);
-  const { admin, nodeAdmin, world } = cluster;
+  const { admin, world } = cluster;
   const add = (node: number): Promise<unknown> => {
     cluster.start(node);
-    return nodeAdmin.addNode(node, peerAddressOf(node));
+    return admin.nodes.add(node, peerAddressOf(node));
   };
   const phase = async (victim: number, goal: string): Promise<void> => {
     await cluster.until('a replica is relocated', async () =>
-      (await admin.listOperations()).some(({ kind, endedMs }) => kind === 'moveReplica' && endedMs === 0),
+      (await admin.operations.list()).some(({ kind, endedMs }) => kind === 'moveReplica' && endedMs === 0),
     );
     world.kill(victim as NodeId);
     await cluster.sleep(START_MILLISECONDS);
     cluster.start(victim);
     await cluster.until(`the nodes are ${goal}`, async () => {
-      const { nodes, settled } = await nodeAdmin.listNodes();
+      const { nodes, settled } = await admin.nodes.list();
       return (
         settled && nodes.every(({ replicas }) => replicas >= 4) && nodes.map(({ id }) => id).join() === goal
       );
     });
   };
   return cluster.run(async () => {
-    await admin.createTopic({ name: TOPIC });
+    await admin.topics.create({ name: TOPIC });
     const load = await Load.start(cluster, { groups: 100, valueBytes: 1_000, restMilliseconds: 50 });
     for (const node of [4, 5]) await add(node);
     await phase(await metaLeader(cluster), '1,2,3,4,5');
-    for (const node of [1, 2]) await nodeAdmin.removeNode(node);
+    for (const node of [1, 2]) await admin.nodes.remove(node);
     await phase(4, '3,4,5');
     await add(6);
-    await nodeAdmin.removeNode(3);
+    await admin.nodes.remove(3);
     await phase(5, '4,5,6');
     await cluster.until('the removed nodes end', () => world.processes.size === 3);
     return load.stop();
@@ -124,17 +124,17 @@ export function replaceNodes(seed: number): Promise<number> {
 }
 
 async function threePartitions(cluster: TimedCluster): Promise<{ load: Load; leader: NodeId }> {
-  await cluster.admin.createTopic({ name: TOPIC, partitions: 3, replicas: 3 });
+  await cluster.admin.topics.create({ name: TOPIC, partitions: 3, replicas: 3 });
   const load = await Load.start(cluster, { groups: 60, valueBytes: 10, restMilliseconds: 50 });
   await cluster.sleep(cluster.random.between(0, 1_000));
   return { load, leader: await firstLeader(cluster) };
 }
 
 const firstLeader = async ({ admin }: TimedCluster): Promise<NodeId> =>
-  (await admin.describeTopic(TOPIC)).partitions[0]?.leader as NodeId;
+  (await admin.topics.get(TOPIC)).partitions[0]?.leader as NodeId;
 
 const metaLeader = async ({ admin }: TimedCluster): Promise<number> =>
-  (await admin.describeCluster()).meta?.leader ?? 0;
+  (await admin.cluster.get()).meta?.leader ?? 0;
 
 interface LoadShape {
   readonly groups: number;

@@ -1,4 +1,4 @@
-import { Admin, Cluster, NodeAdmin, OrderedProducer } from '@seriatim/client';
+import { Cluster, type ClusterAdmin, OrderedProducer } from '@seriatim/client';
 import type { NodeId } from '@seriatim/multiraft';
 import { defaultStorageConfig } from '@seriatim/storage';
 import { clientClock } from '../../src/nodes/cut-transport.ts';
@@ -22,8 +22,7 @@ export class TimedCluster {
   readonly random: Random;
   readonly transport: WatchedTransport;
   readonly producer: OrderedProducer;
-  readonly admin: Admin;
-  readonly nodeAdmin: NodeAdmin;
+  readonly admin: ClusterAdmin;
   readonly #founders: readonly number[];
 
   constructor(seed: number, nodes = 3) {
@@ -39,8 +38,7 @@ export class TimedCluster {
       quiet: true,
     });
     this.producer = new OrderedProducer({ cluster });
-    this.admin = new Admin({ cluster });
-    this.nodeAdmin = new NodeAdmin({ cluster });
+    this.admin = cluster.admin;
   }
 
   get now(): number {
@@ -50,7 +48,7 @@ export class TimedCluster {
   /** Forms the cluster and runs the scenario. Rejects if a node had an error. */
   async run<Figures>(scenario: () => Promise<Figures>): Promise<Figures> {
     for (const node of this.#founders) this.start(node);
-    const formed = this.until('the cluster forms', async () => (await this.nodeAdmin.listNodes()).settled);
+    const formed = this.until('the cluster forms', async () => (await this.admin.nodes.list()).settled);
     const work = formed.then(scenario);
     await this.world.scheduler.finish(work, SCENARIO_MILLISECONDS_MAX);
     if (this.world.faults.length > 0) throw new Error(this.world.faults.join('\n'));

@@ -1,0 +1,44 @@
+/** The options of the calls that the broker records as actions. */
+
+import { STATE_CHOICE_CLEAR, STATE_CHOICE_KEEP } from '@seriatim/protocol';
+import { CALL_OPTIONS, optionsReader } from '../connection/cluster-client.ts';
+import type { CallOptions } from '../connection/cluster-connection.ts';
+import { type Checks, choice, optional } from '../contracts/arguments.ts';
+import { remark, uint64 } from '../contracts/request-checks.ts';
+
+/**
+ * Who asks and why, each up to 256 bytes. The broker stores them with the action. Default: empty.
+ */
+export interface ActorOptions extends CallOptions {
+  readonly who?: string | undefined;
+  readonly why?: string | undefined;
+}
+
+/** Options of a rewind or a reset. Messages that are handled again also emit again. */
+export interface RewindOptions extends ActorOptions {
+  /** What happens to the state. A subscription with steps requires it, except for a dry run. */
+  readonly state?: 'keep' | 'clear' | undefined;
+}
+
+/** Options of `groups.resolve` and `subscriptions.setState`. */
+export interface ResolveOptions extends ActorOptions {
+  /**
+   * The head that the caller saw. If the group has another head by now, the call fails with
+   * HEAD_CHANGED.
+   */
+  readonly headSequence?: number | undefined;
+}
+
+/** The numbers of {@link RewindOptions.state} in a request. */
+export const STATE_CHOICES: Readonly<Record<'keep' | 'clear' | 'unspecified', number>> = {
+  keep: STATE_CHOICE_KEEP,
+  clear: STATE_CHOICE_CLEAR,
+  unspecified: 0,
+};
+export const ACTOR: Checks<ActorOptions> = { ...CALL_OPTIONS, who: optional(remark), why: optional(remark) };
+export const actorOptions: (given: unknown) => ActorOptions = optionsReader<ActorOptions>(ACTOR);
+export const REWIND: Checks<RewindOptions> = { ...ACTOR, state: optional(choice('keep', 'clear')) };
+export const resolveOptions: (given: unknown) => ResolveOptions = optionsReader<ResolveOptions>({
+  ...ACTOR,
+  headSequence: optional(uint64('HEAD_CHANGED')),
+});

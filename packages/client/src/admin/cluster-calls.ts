@@ -1,0 +1,116 @@
+import {
+  type DescribeClusterResponse,
+  type GetCapabilitiesResponse,
+  type Overview,
+  REQUEST_TYPES,
+  type RecoverClusterRequest,
+  type RecoveredShardInfo,
+} from '@seriatim/protocol';
+import { callOptions, present } from '../connection/cluster-client.ts';
+import type { CallOptions } from '../connection/cluster-connection.ts';
+import type { RequestSender } from '../connection/request-sender.ts';
+import { fields, flag, list, optional, options as optionsOf, text } from '../contracts/arguments.ts';
+import { SeriatimError } from '../contracts/error.ts';
+import { nameText } from '../contracts/request-checks.ts';
+import { knownNode } from './node-calls.ts';
+import type { NewRepair } from './repair-calls.ts';
+
+/** Describes, upgrades and recovers the cluster as a whole. */
+export interface ClusterCalls {
+  /** Gives the nodes and the partitions, with their leaders. */
+  get(options?: CallOptions): Promise<DescribeClusterResponse>;
+
+  /** Findings, nodes, topics, subscriptions and causes, as they were up to a few seconds ago. */
+  overview(only?: Pick<NewRepair, 'topic' | 'subscription'>, options?: CallOptions): Promise<Overview>;
+
+  /** Gives the cluster's feature level, and the request types that it supports. */
+  capabilities(options?: CallOptions): Promise<GetCapabilitiesResponse>;
+
+  /**
+   * Tells whether the server supports a request type. Brokers with ordered messages support
+   * ORDERED_PRODUCE; older ones do not.
+   */
+  supports(request: keyof typeof REQUEST_TYPES, options?: CallOptions): Promise<boolean>;
+
+  /**
+   * Raises the feature level and returns it. After this, no node can be downgraded. Check the
+   * result: a node of an earlier version raises nothing, and returns its own level.
+   */
+  finishUpgrade(options?: CallOptions): Promise<number>;
+
+  /**
+   * Lists the shards that have no majority without the lost nodes. With `acceptDataLoss` it also
+   * recovers them, **which can lose acknowledged messages**.
+   */
+  recover(request: RecoverClusterRequest, options?: CallOptions): Promise<readonly RecoveredShardInfo[]>;
+}
+
+const RECOVERY = fields<RecoverClusterRequest>({
+  lostNodes: list(knownNode),
+  acceptDataLoss: (value, field) => flag(value ?? false, field),
+});
+const ONLY = optionsOf<Partial<Pick<NewRepair, 'topic' | 'subscription'>>>(
+  { topic: optional(nameText), subscription: optional(nameText) },
+  ['cause', 'resolution', 'trial', 'groupsPerSecond', 'groupsMax'],
+);
+
+/** Makes the calls of `cluster.admin.cluster`. */
+export function clusterCalls(sender: RequestSender, upgradeSender: RequestSender): ClusterCalls {
+  const capabilities: ClusterCalls['capabilities'] = async (options = {}) =>
+    sender.call('GetCapabilities', {}, callOptions(options));
+
+  return {
+    async get(options = {}) {
+      const description = await sender.majorityView(
+        'DescribeCluster',
+        { nodesOnly: false },
+        callOptions(options),
+        ({ nodes }) => nodes.map(({ alive }) => alive),
+      );
+      sender.cluster.learn(description);
+      return description;
+    },
+
+    async overview(only, options = {}) {
+      const { topic = '', subscription: name = '' } = ONLY(only, 'only');
+      const answer = await sender.majorityView(
+        'GetOverview',
+        { topic, name },
+        callOptions(options),
+        ({ overview }) => overview?.nodes.map(({ answers }) => answers) ?? [],
+      );
+      return present(answer.overview, 'the overview');
+    },
+
+    capabilities,
+
+    supports: (request, options = {}) => supportsRequest(request, () => capabilities(options)),
+
+    async finishUpgrade(options = {}) {
+      return (await upgradeSender.call('FinishUpgrade', {}, callOptions(options))).featureLevel;
+    },
+
+    async recover(request, options = {}) {
+      const recovery = RECOVERY(request, 'request');
+      // A retry would not list the shards that the first attempt has recovered.
+      const asked = recovery.acceptDataLoss
+        ? upgradeSender.once('RecoverCluster', recovery, callOptions(options))
+        : upgradeSender.call('RecoverCluster', recovery, callOptions(options));
+      return (await asked).shards;
+    },
+  };
+}
+
+/** Looks a request type up in the capabilities. A node that cannot list them supports none. */
+export async function supportsRequest(
+  request: keyof typeof REQUEST_TYPES,
+  capabilities: () => Promise<GetCapabilitiesResponse>,
+): Promise<boolean> {
+  text(request, 'request');
+  try {
+    return (await capabilities()).requestTypes.includes(REQUEST_TYPES[request]);
+  } catch (error) {
+    if (error instanceof SeriatimError && error.code === 'UNSUPPORTED') return false;
+    throw error;
+  }
+}

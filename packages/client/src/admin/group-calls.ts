@@ -1,0 +1,152 @@
+import type { ParkedGroup } from '@seriatim/protocol';
+import { beginNow, CALL_OPTIONS, callOptions, optionsReader } from '../connection/cluster-client.ts';
+import type { CallOptions } from '../connection/cluster-connection.ts';
+import type { RequestSender } from '../connection/request-sender.ts';
+import { optional } from '../contracts/arguments.ts';
+import { SeriatimError } from '../contracts/error.ts';
+import { type LegacyRouteEpoch, withLife } from '../contracts/legacy.ts';
+import { nameText, uint32, uint64 } from '../contracts/request-checks.ts';
+import {
+  REWIND,
+  type ResolveOptions,
+  type RewindOptions,
+  resolveOptions,
+  STATE_CHOICES,
+} from './action-options.ts';
+import { type GroupResolution, RESOLUTION, resolutionFields } from './group-resolution.ts';
+import { groupIn, placeOf } from './places.ts';
+import { type GroupExplanation, stateName } from './subscription-info.ts';
+
+/**
+ * The groups of one subscription. Each call may throw UNKNOWN_TOPIC and UNKNOWN_SUBSCRIPTION.
+ * {@link rewind} and {@link resolve} do not retry after an attempt with unknown outcome.
+ */
+export interface GroupCalls {
+  /** Explains the state of one group, and what happens next. Throws UNKNOWN_GROUP. */
+  get(topic: string, name: string, group: string, options?: CallOptions): Promise<GroupExplanation>;
+
+  /**
+   * Gives the parked groups one by one. If the stream breaks, it asks again, and gives no group
+   * twice. The timeout applies to each such retry. Throws UNSUPPORTED if the node that answers is
+   * too old for `cause`, `prefix`, `limit` or `after`.
+   */
+  listParked(
+    topic: string,
+    name: string,
+    options?: ParkedGroupsOptions,
+  ): AsyncGenerator<ParkedGroup & LegacyRouteEpoch, void, void>;
+
+  /**
+   * Lets a parked group continue. Resolves with the number of messages that were settled without
+   * delivery, and the number that wait now. Throws UNKNOWN_GROUP, GROUP_NOT_PARKED or HEAD_CHANGED,
+   * and for a replacement also INVALID_MESSAGE, MESSAGE_TOO_LARGE or OVERLOADED.
+   */
+  resolve(
+    topic: string,
+    name: string,
+    group: string,
+    resolution: GroupResolution,
+    options?: ResolveOptions,
+  ): Promise<{ readonly settled: number; readonly waiting: number }>;
+
+  /**
+   * Makes `sequence` the head of a group again. Resolves with the number of messages that are
+   * delivered again. Throws UNKNOWN_GROUP, SEQUENCE_OUT_OF_RANGE or GROUP_PARKED.
+   */
+  rewind(
+    topic: string,
+    name: string,
+    group: string,
+    sequence: number,
+    options?: RewindOptions,
+  ): Promise<number>;
+}
+
+/** Options of `groups.listParked`. A group must match all that are given. */
+export interface ParkedGroupsOptions extends Omit<CallOptions, 'signal'> {
+  /** Only groups with this cause: the id of a cause, or `all`. */
+  readonly cause?: string | undefined;
+  /** Only groups whose names begin with this text. */
+  readonly prefix?: string | undefined;
+  /**
+   * Only this many groups, the first by name, and sorted; up to 1,000. Default: all groups, in no
+   * particular order. The groups with the empty name come first, and do not count.
+   */
+  readonly limit?: number | undefined;
+  /**
+   * Only groups whose names sort after this one: the last name of the previous page. A page with
+   * fewer than `limit` named groups is the last one.
+   */
+  readonly after?: string | undefined;
+}
+
+const rewindOptions = optionsReader<RewindOptions>(REWIND);
+const parkedOptions = optionsReader<ParkedGroupsOptions & CallOptions>({
+  ...CALL_OPTIONS,
+  cause: optional(nameText),
+  prefix: optional(nameText),
+  after: optional(nameText),
+  limit: optional(uint32()),
+});
+
+/** Each partition can have a group without a name. */
+const parkedKey = ({ group, partition }: ParkedGroup): string =>
+  group === '' ? `${partition}` : `/${group}`;
+
+/** Makes the calls of `cluster.admin.groups`. */
+export function groupCalls(sender: RequestSender): GroupCalls {
+  return {
+    async get(topic, name, group, options = {}) {
+      const answer = await sender.call('ExplainGroup', groupIn(topic, name, group), callOptions(options));
+      return withLife({ ...answer, state: stateName(answer.state) });
+    },
+
+    listParked(topic, name, options = {}) {
+      return beginNow(() => {
+        const { cause = '', prefix = '', after = '', limit = 0, ...call } = parkedOptions(options);
+        const request = { ...placeOf(topic, name), cause, prefix, after, limit };
+        const hasFilter = limit > 0 || cause + prefix + after !== '';
+        return sender.items(
+          'ListParkedGroups',
+          topic,
+          call,
+          (node) => node.listParkedGroups(request),
+          ({ groups, filtered }) => {
+            if (filtered || !hasFilter) return groups.map(withLife);
+            const message =
+              'the node has an earlier release, which cannot filter parked groups; upgrade it, or list all parked groups';
+            throw new SeriatimError('UNSUPPORTED', message);
+          },
+          // A second attempt could exceed `limit`, and such a list has only one page anyway.
+          limit > 0 ? undefined : parkedKey,
+        );
+      });
+    },
+
+    async resolve(topic, name, group, resolution, options = {}) {
+      const { who = '', why = '', headSequence = 0, ...call } = resolveOptions(options);
+      const request = {
+        ...groupIn(topic, name, group),
+        headSequence,
+        who,
+        why,
+        ...resolutionFields(group, RESOLUTION(resolution, 'resolution')),
+      };
+      const { settledMessages, waitingMessages } = await sender.once('ResolveGroup', request, call);
+      return { settled: settledMessages, waiting: waitingMessages };
+    },
+
+    async rewind(topic, name, group, sequence, options = {}) {
+      const { state = 'unspecified', who = '', why = '', ...call } = rewindOptions(options);
+      const head = uint64('SEQUENCE_OUT_OF_RANGE')(sequence, 'sequence');
+      const request = {
+        ...groupIn(topic, name, group),
+        sequence: head,
+        state: STATE_CHOICES[state],
+        who,
+        why,
+      };
+      return (await sender.once('RewindGroup', request, call)).repeatedMessages;
+    },
+  };
+}

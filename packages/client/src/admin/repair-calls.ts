@@ -1,0 +1,88 @@
+import type { RepairInfo } from '@seriatim/protocol';
+import { callOptions, present } from '../connection/cluster-client.ts';
+import type { CallOptions } from '../connection/cluster-connection.ts';
+import type { RequestSender } from '../connection/request-sender.ts';
+import { choice, fields, object, optional } from '../contracts/arguments.ts';
+import { nameText, rounded, uint32, uint64, word } from '../contracts/request-checks.ts';
+import { type ActorOptions, actorOptions } from './action-options.ts';
+import { type GroupResolution, RESOLUTION, resolutionFields } from './group-resolution.ts';
+
+/** A repair resolves the parked groups of one cause. */
+export interface RepairCalls {
+  /**
+   * Starts a repair, which the cluster then runs. After outcome unknown, look for it with
+   * {@link list}. Throws GROUP_NOT_PARKED or REPAIR_CONFLICT.
+   */
+  create(repair: NewRepair, options?: ActorOptions): Promise<RepairInfo>;
+
+  /** The open repairs and the last ones that ended, newest first. */
+  list(options?: CallOptions): Promise<readonly RepairInfo[]>;
+
+  /** Pauses, continues or cancels a repair. Throws UNKNOWN_REPAIR or REPAIR_CONFLICT. */
+  alter(
+    repair: Pick<RepairInfo, 'topic' | 'id'>,
+    state: 'running' | 'paused' | 'cancelled',
+    options?: ActorOptions,
+  ): Promise<void>;
+}
+
+/** Which parked groups to resolve, and how. */
+export interface NewRepair {
+  readonly topic: string;
+  readonly subscription: string;
+  /** The id of a cause in the overview, or `all`. */
+  readonly cause: string;
+  readonly resolution: GroupResolution;
+  /** Groups that must succeed before the others are resolved, 0 to 100. Default: 1. */
+  readonly trial?: number | undefined;
+  /** Up to 1,000. Default: 50. */
+  readonly groupsPerSecond?: number | undefined;
+  /** Default and limit: 10,000. */
+  readonly groupsMax?: number | undefined;
+}
+
+const count = optional(uint32());
+const NEW_REPAIR = fields<NewRepair>({
+  topic: nameText,
+  subscription: nameText,
+  cause: nameText,
+  resolution: RESOLUTION,
+  trial: count,
+  groupsPerSecond: optional(rounded(uint32())),
+  groupsMax: (value, field) => count(value === Number.POSITIVE_INFINITY ? 0 : value, field),
+});
+const STATE = word(choice('running', 'paused', 'cancelled'));
+
+/** Makes the calls of `cluster.admin.repairs`. */
+export function repairCalls(sender: RequestSender): RepairCalls {
+  return {
+    async create(repair, options = {}) {
+      const given = NEW_REPAIR(repair, 'repair');
+      const { topic, subscription: name, cause, trial = 1, groupsPerSecond = 0, groupsMax = 0 } = given;
+      const { who = '', why = '', ...call } = actorOptions(options);
+      const request = {
+        topic,
+        name,
+        cause,
+        trial,
+        groupsPerSecond,
+        groupsMax,
+        who,
+        why,
+        ...resolutionFields('', given.resolution),
+      };
+      return present((await sender.once('StartRepair', request, call)).repair, 'the repair');
+    },
+
+    async list(options = {}) {
+      return (await sender.majorityView('ListRepairs', {}, callOptions(options))).repairs;
+    },
+
+    async alter(repair, state, options = {}) {
+      const { who = '', why = '', ...call } = actorOptions(options);
+      const { topic, id } = object(repair, 'repair');
+      const which = { topic: nameText(topic, 'topic'), id: uint64('UNKNOWN_REPAIR')(id, 'id') };
+      await sender.call('ControlRepair', { ...which, state: STATE(state, 'state'), who, why }, call);
+    },
+  };
+}

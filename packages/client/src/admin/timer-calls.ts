@@ -1,0 +1,66 @@
+import type { ListTimersResponse } from '@seriatim/protocol';
+import { CALL_OPTIONS, callOptions, optionsReader } from '../connection/cluster-client.ts';
+import type { CallOptions } from '../connection/cluster-connection.ts';
+import type { RequestSender } from '../connection/request-sender.ts';
+import { optional } from '../contracts/arguments.ts';
+import { SeriatimError } from '../contracts/error.ts';
+import { nameText, uint32 } from '../contracts/request-checks.ts';
+import { topicGroup } from './places.ts';
+
+/** Lists and cancels the pending timers of a topic. */
+export interface TimerCalls {
+  /** Gives the pending timers, the earliest first. Throws UNKNOWN_TOPIC or UNSUPPORTED. */
+  list(topic: string, options?: TimerListOptions): Promise<ListTimersResponse>;
+
+  /**
+   * Cancels a timer, and says whether it was pending. It has no order with a producer's sends.
+   * Throws NOT_COMMITTED, outcome unknown, if an answer was lost and the retry finds no timer. That
+   * retry also cancels a timer that was set again meanwhile.
+   */
+  cancel(topic: string, group: string, name: string, options?: CallOptions): Promise<boolean>;
+}
+
+/** Which timers to list. */
+export interface TimerListOptions extends CallOptions {
+  /** Default: all groups. */
+  readonly group?: string | undefined;
+  /** Up to 1,000. Default: 256, the most that a group can have. */
+  readonly limit?: number | undefined;
+}
+
+const timerListOptions = optionsReader<TimerListOptions>({
+  ...CALL_OPTIONS,
+  group: optional(nameText),
+  limit: optional(uint32()),
+});
+
+/** Makes the calls of `cluster.admin.timers`. */
+export function timerCalls(sender: RequestSender): TimerCalls {
+  return {
+    async list(topic, options = {}) {
+      const { group = '', limit = 0, ...call } = timerListOptions(options);
+      return sender.call('ListTimers', { ...topicGroup(topic, group), limit }, call);
+    },
+
+    async cancel(topic, group, name, options = {}) {
+      const request = { ...topicGroup(topic, group), name: nameText(name, 'name') };
+      const call = callOptions(options);
+      const { cancelled, earlierUnknown } = await sender.cluster.retrying(
+        'CancelTimer',
+        call,
+        async (attempt) => ({
+          ...(await attempt.connection.call(
+            'CancelTimer',
+            request,
+            attempt.timeoutMilliseconds,
+            call.signal,
+          )),
+          earlierUnknown: attempt.earlierUnknown,
+        }),
+      );
+      if (cancelled || !earlierUnknown) return cancelled;
+      const message = `timer "${name}" is not pending now, but an answer was lost: this call may have cancelled it, or it may have fired`;
+      throw new SeriatimError('NOT_COMMITTED', message, { outcome: 'unknown', details: { topic, group } });
+    },
+  };
+}

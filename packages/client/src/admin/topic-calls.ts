@@ -1,0 +1,200 @@
+import {
+  type CreateTopicRequest,
+  type DescribeTopicResponse,
+  type DescribeTrafficResponse,
+  type PreviewRetentionResponse,
+  protoName,
+  type TopicInfo,
+  type TopicSettings,
+  topicSettingNamed,
+  topicSettings,
+} from '@seriatim/protocol';
+import {
+  type CreateOptions,
+  callOptions,
+  createOptions,
+  present,
+  tellHint,
+} from '../connection/cluster-client.ts';
+import type { CallOptions } from '../connection/cluster-connection.ts';
+import type { RequestSender } from '../connection/request-sender.ts';
+import { type Checks, fields, flag, object, optional, withLongNames } from '../contracts/arguments.ts';
+import { toSeriatimError } from '../contracts/error.ts';
+import type { LegacyRetentionOption } from '../contracts/legacy.ts';
+import { nameText, rounded, uint32, uint64 } from '../contracts/request-checks.ts';
+
+/** Creates, describes and changes topics. */
+export interface TopicCalls {
+  /**
+   * Creates a topic; resolves when each partition has a leader. A program may do it at each start:
+   * a topic that exists stays as it is, see {@link CreateOptions.onHint}. Throws TOPIC_EXISTS if it
+   * has another number of replicas; INVALID_TOPIC_NAME, INVALID_PARTITION_COUNT,
+   * INVALID_REPLICA_COUNT.
+   */
+  create(topic: NewTopic | (NewTopic & TopicChanges), options?: CreateOptions): Promise<TopicInfo>;
+
+  /** Gives the settings of a topic, and the state of its partitions. Throws UNKNOWN_TOPIC. */
+  get(name: string, options?: CallOptions): Promise<DescribeTopicResponse>;
+
+  /** Lists the topics with their settings. */
+  list(options?: CallOptions): Promise<readonly TopicInfo[]>;
+
+  /**
+   * Changes some settings of a topic, or adds partitions. Resolves when new groups go to these.
+   * `undefined` leaves a setting as it is. Throws UNKNOWN_TOPIC or INVALID_PARTITION_COUNT, and
+   * INVALID_REQUEST for an unknown setting.
+   */
+  alter(name: string, changes: TopicChanges, options?: CallOptions): Promise<TopicInfo>;
+
+  /** Deletes a topic with all its messages. Throws UNKNOWN_TOPIC. */
+  delete(name: string, options?: CallOptions): Promise<void>;
+
+  /**
+   * Says what the partitions of a topic receive, which groups send most (up to 1,000), and which
+   * moves would balance the load. Throws UNKNOWN_TOPIC.
+   */
+  traffic(topic: string, topGroups: number, options?: CallOptions): Promise<DescribeTrafficResponse>;
+
+  /**
+   * Counts the messages that retention would remove at once after a change, and changes nothing.
+   * Throws UNSUPPORTED below feature level 8.
+   */
+  previewRetention(
+    change: RetentionChange | (Omit<RetentionChange, 'retentionMs'> & { readonly retention: string | 0 }),
+    options?: CallOptions,
+  ): Promise<PreviewRetentionResponse>;
+}
+
+/**
+ * A topic to create. The broker uses its default for what is left out or 0: 8 partitions, and 3
+ * replicas, or fewer if the cluster has fewer nodes.
+ */
+export type NewTopic = Partial<CreateTopicRequest> & Pick<CreateTopicRequest, 'name'> & LegacyRetentionOption;
+
+/** What to change of a topic; 0 stands for the default of a setting. */
+export interface TopicChanges extends Partial<TopicSettings> {
+  /** A text with a unit, such as `'7d'`. 0 or -1: no limit. Milliseconds go in `retentionMs`. */
+  readonly retention?: string | 0 | -1 | undefined;
+  /** `groupTtlMs` as a text with a unit. */
+  readonly groupTtl?: string | 0 | undefined;
+  /** `cleanupIntervalMs` as a text with a unit. */
+  readonly cleanupInterval?: string | 0 | undefined;
+  /** How many partitions it shall have: not fewer than now. Groups stay in their partition. */
+  readonly partitions?: number | undefined;
+}
+
+/** A topic's retention after a change. */
+export interface RetentionChange {
+  readonly topic: string;
+  /** Both limits as they would be; 0: none. */
+  readonly retentionMs: number;
+  readonly retentionBytes: number;
+  /** A subscription that gives up `retainUnread` with the change. */
+  readonly subscription?: string | undefined;
+  /** The change deletes that subscription. */
+  readonly deleted?: boolean | undefined;
+}
+
+const amount = optional(rounded(uint64()));
+
+/** Other brokers write "no limit" as -1. */
+const retention: typeof amount = (value, field) => amount(value === -1 ? 0 : value, field);
+const partitionCount = optional(uint32('INVALID_PARTITION_COUNT'));
+const SETTINGS: Checks<Partial<TopicSettings>> = {
+  retentionMs: retention,
+  retentionBytes: retention,
+  groupsMax: optional(uint64()),
+  groupTtlMs: amount,
+  cleanupIntervalMs: amount,
+  autoBalance: optional(uint64()),
+  holdTimers: optional(uint64()),
+};
+
+/** A described topic has an `id`, and may be passed back. */
+const NEW_TOPIC = fields<Omit<NewTopic, keyof LegacyRetentionOption>>(
+  {
+    name: nameText,
+    partitions: partitionCount,
+    replicas: optional(uint32('INVALID_REPLICA_COUNT')),
+    ...SETTINGS,
+  },
+  ['id'],
+  { retentionMs: 'retentionMilliseconds' },
+  { retention: Number.MAX_SAFE_INTEGER },
+);
+const RETENTION_CHANGE = fields<RetentionChange>({
+  topic: nameText,
+  retentionMs: uint64(),
+  retentionBytes: uint64(),
+  subscription: optional(nameText),
+  deleted: optional(flag),
+});
+
+/** Makes the calls of `cluster.admin.topics`. */
+export function topicCalls(sender: RequestSender): TopicCalls {
+  return {
+    async create(topic, options = {}) {
+      const given = NEW_TOPIC(topic, 'topic');
+      const call = createOptions(options);
+      const { name, partitions = 0, replicas = 0 } = given;
+      const settings = topicSettings((setting) => given[setting] ?? 0);
+      const answer = await sender.call('CreateTopic', { name, partitions, replicas, ...settings }, call);
+      tellHint(answer.hint, call);
+      return present(answer.topic, name);
+    },
+
+    async get(name, options = {}) {
+      return sender.call('DescribeTopic', { name: nameText(name, 'name') }, callOptions(options));
+    },
+
+    async list(options = {}) {
+      return (await sender.majorityView('ListTopics', {}, callOptions(options))).topics;
+    },
+
+    async alter(name, changes, options = {}) {
+      const { partitions, ...settings } = object(changes, 'changes');
+      const request = {
+        name: nameText(name, 'name'),
+        partitions: partitionCount(partitions, 'partitions') ?? 0,
+        settings: Object.entries(withLongNames(settings, SETTINGS))
+          .filter(([, value]) => value !== undefined)
+          .map(([key, value]) => ({
+            name: protoName(key),
+            value: SETTINGS[settingNamed(key)](value, key) ?? 0,
+          })),
+      };
+      const { topic } = await sender.call('AlterTopic', request, callOptions(options));
+      return present(topic, name);
+    },
+
+    async delete(name, options = {}) {
+      await sender.remove(
+        'DeleteTopic',
+        { name: nameText(name, 'name') },
+        callOptions(options),
+        'UNKNOWN_TOPIC',
+      );
+    },
+
+    async traffic(topic, topGroups, options = {}) {
+      const request = {
+        topic: nameText(topic, 'topic'),
+        topGroups: optional(uint32())(topGroups, 'topGroups') ?? 0,
+      };
+      return sender.call('DescribeTraffic', request, callOptions(options));
+    },
+
+    async previewRetention(change, options = {}) {
+      const { subscription = '', deleted = false, ...limits } = RETENTION_CHANGE(change, 'change');
+      return sender.call('PreviewRetention', { ...limits, subscription, deleted }, callOptions(options));
+    },
+  };
+}
+
+function settingNamed(field: string): keyof TopicSettings {
+  try {
+    return topicSettingNamed(protoName(field));
+  } catch (error) {
+    throw toSeriatimError(error, { field });
+  }
+}

@@ -1,0 +1,20 @@
+/** The product and its tests use `cluster.admin`, and not the five classes that it replaces. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { repository, sourceFiles } from './support/source-files.ts';
+
+const CLASSES = /\b(?:(?:Subscription|Node|Access)?Admin|RepairDesk)\b/;
+const LEGACY_FILE = /(?:^|\/)legacy[\w.-]*$|^test\/compatibility\//;
+/** The export of the classes, and the pages that say what replaces them. */
+const OTHERS = ['packages/client/src/index.ts', 'docs/glossary.md', 'docs/reference/client.md'];
+
+it('only legacy files and their tests name the deprecated administrative classes', () => {
+  const naming = ['packages', 'scripts', 'examples', 'test', 'docs']
+    .flatMap((directory) => sourceFiles(directory, ['.ts', '.tsx', '.js', '.mjs', '.md']))
+    .filter(({ text }) => CLASSES.test(text))
+    .map(({ path }) => path);
+  expect(naming).toContain('packages/client/src/admin/legacy.ts');
+  expect(naming.filter((path) => !LEGACY_FILE.test(path) && !OTHERS.includes(path))).toEqual([]);
+  expect(readFileSync(join(repository, 'README.md'), 'utf8')).not.toMatch(CLASSES);
+});
