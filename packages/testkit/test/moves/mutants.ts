@@ -113,8 +113,8 @@ export const moveMutants: readonly Mutant[] = [
     name: 'an ended group may go on with its old route',
     edits: [
       {
-        file: 'broker/src/partition/state/partition-state.ts',
-        find: 'this.#highestForgotten = Math.max(this.#highestForgotten, this.records.routeEpoch(group));',
+        file: 'broker/src/partition/state/group-life.ts',
+        find: 'state.highestForgotten = Math.max(state.highestForgotten, state.records.routeEpoch(group));',
         replace: '',
       },
     ],
@@ -124,8 +124,8 @@ export const moveMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'broker/src/partition/state/partition-state.ts',
-        find: 'this.former = former;',
-        replace: 'void former; this.former = new FormerGroups();',
+        find: 'Object.assign(this, numbers, tables);',
+        replace: 'Object.assign(this, numbers, tables); this.former = new FormerGroups();',
       },
     ],
   },

@@ -212,7 +212,7 @@ export const mutants: readonly OperationMutant[] = [
     rule: 'paused',
     actions: 'send,move,move,pause,resume',
     seed: 1,
-    edits: edit('broker/src/partition/state/group-move.ts', 'record, isPaused(number))', 'record, false)'),
+    edits: edit('broker/src/partition/state/group-move.ts', 'number >= 0 && isPaused(number)', 'false'),
   },
   {
     name: 'a discard drops only a part of a moved group',
@@ -361,7 +361,7 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'send,idle,move,reset',
     seed: 1,
     edits: edit(
-      'broker/src/partition/state/group-life.ts',
+      'broker/src/partition/state/keep-reasons.ts',
       'former.has(group) || records.stays(group).length > 0',
       'former.has(group)',
     ),
@@ -412,8 +412,8 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'leaveTimer,move',
     seed: 1,
     edits: edit(
-      'broker/src/partition/state/group-move.ts',
-      'writeTimers(record, state.timers.of(number))',
+      'broker/src/partition/state/group-parts.ts',
+      'writeTimers(record, timers.of(group))',
       'writeTimers(record, [])',
     ),
   },
@@ -422,7 +422,7 @@ export const mutants: readonly OperationMutant[] = [
     rule: '(?:timer lost|restore)',
     actions: 'leaveTimer,powerCut,backup',
     seed: 1,
-    edits: edit('broker/src/partition/state/partition-state.ts', 'this.timers.image(),', 'null,'),
+    edits: edit('broker/src/partition/state/image-sections.ts', 'write = timers.image();', 'write = null;'),
   },
   {
     name: "firing removes only the first of a group's due timers",
@@ -457,11 +457,7 @@ export const mutants: readonly OperationMutant[] = [
         'state.steps.keeps(group);',
         'state.steps.marks.has(group);',
       ),
-      ...edit(
-        'broker/src/partition/state/group-life.ts',
-        'steps.keeps(end.group)',
-        'steps.marks.has(end.group)',
-      ),
+      ...edit('broker/src/partition/state/group-parts.ts', 'state.steps.hasState(group)', 'false'),
     ],
   },
   {

@@ -37,7 +37,7 @@ export const producerMutants: readonly Mutant[] = [
         replace: '',
       },
       {
-        file: 'broker/src/partition/state/partition-state.ts',
+        file: 'broker/src/partition/state/apply-append.ts',
         find: 'if (fence > 0 && (header.epoch[run] as number) < fence) {',
         replace: 'if (fence < 0) {',
       },
@@ -48,8 +48,8 @@ export const producerMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'broker/src/partition/state/partition-state.ts',
-        find: 'this.fences = fences;',
-        replace: 'this.fences = new WriterFences();',
+        find: 'Object.assign(this, numbers, tables);',
+        replace: 'Object.assign(this, numbers, tables); this.fences = new WriterFences();',
       },
     ],
   },

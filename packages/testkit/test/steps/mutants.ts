@@ -8,9 +8,9 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'moveAndKill',
     seed: 1,
     edits: edit(
-      'broker/src/partition/state/group-move.ts',
-      'state.steps.marks.writeGroup(number, record);',
-      '',
+      'broker/src/partition/state/group-parts.ts',
+      'steps.marks.writeGroup(group, record)',
+      'undefined',
     ),
   },
   {

@@ -1,7 +1,6 @@
 import { type Clock, type Intake, META_SHARD, type Shard, type ShardId } from '@seriatim/multiraft';
-import type { AppendRequest, Entry } from '@seriatim/raft';
-import { COMMAND_APPEND } from '../../partition/state/command.ts';
-import { COMMAND_CARRY_STATES, COMMAND_STEPS } from '../../partition/state/steps/step-command.ts';
+import type { AppendRequest } from '@seriatim/raft';
+import { hasRecords } from '../../partition/state/command-table.ts';
 
 /** After it has dropped records, a replica ignores all appends for this long. */
 const PAUSE_MILLISECONDS = 500;
@@ -44,8 +43,3 @@ export class RecordGate implements Intake {
     return shard === META_SHARD || bytes <= SMALL_PIECE_BYTES || !this.#isFull();
   }
 }
-
-/** The second byte of a command is its kind. */
-const hasRecords = ({ type, data }: Entry): boolean =>
-  type === 'command' &&
-  (data[1] === COMMAND_APPEND || data[1] === COMMAND_STEPS || data[1] === COMMAND_CARRY_STATES);

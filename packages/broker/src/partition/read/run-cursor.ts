@@ -19,8 +19,8 @@ export interface RecordRun {
 }
 
 /**
- * Steps through the runs of an entry: `for (runs.open(entry); runs.next(); ) …`. The cursor is also
- * the current run, so that a run needs no object. The next step overwrites it.
+ * Walks the runs of an entry: `for (runs.open(entry); runs.next(); ) …`. The cursor is also
+ * the current run, so that a run needs no object. The next run overwrites it.
  */
 export class RunCursor implements RecordRun {
   key = 0;

@@ -6,18 +6,11 @@
  * kind that its node does not know. `v` is a varint (LEB128, at most 2^53 - 1), `u32` is little
  * endian, `bytes` is a length v and that many bytes.
  *
- * | Kind | Layout after version and kind |
- * |---|---|
- * | 1 append | see below |
- * | 2 removeBefore | v timestamp, v low watermark (offset), v first index kept |
- * | 3 openWriter | v timestamp, v producer id, v epoch |
- * | 4 forget | v groups, each (v group number, v route epoch, v last sequence) |
- * | 5 seal, 6 install | see group-move.ts |
- * | 7 to 10 | see subscription-command.ts |
- * | 11 end | as forget; since feature level 8 |
- * | 12 to 14 | see sleep-command.ts |
- * | 15 dropTimers | as forget; since feature level 8 |
- * | 16 to 20 | see steps/step-command.ts |
+ * command-table.ts lists all kinds. Those of this file have these bytes after version and kind:
+ * - append: see below
+ * - removeBefore: v timestamp, v low watermark (offset), v first index kept
+ * - openWriter: v timestamp, v producer id, v epoch
+ * - forget, end, dropTimers: v groups, each (v group number, v route epoch, v last sequence)
  *
  * After an openWriter command, the log has no append of this producer with a lower epoch. A forget
  * command removes a group only if its epoch and last sequence are still the same, and no

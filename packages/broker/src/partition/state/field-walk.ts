@@ -1,4 +1,4 @@
-/** Steps over field-15 messages in a body, by tag and length; message bytes are not looked at. */
+/** Skips field-15 messages in a body, by tag and length; message bytes are not looked at. */
 import { ByteReader, DecodeError } from '@seriatim/bytes';
 
 /** Tag of field 15 with wire type 2. */

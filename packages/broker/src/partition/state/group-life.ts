@@ -1,56 +1,46 @@
 /** Applies the commands that end groups, put them to sleep, and wake them. */
 import type { GroupEnd } from './command.ts';
+import type { CommandTarget } from './command-target.ts';
 import { nameKey } from './former-groups.ts';
-import type { PartitionState } from './partition-state.ts';
-import { detailsIn, type SleepRecord } from './sleep-command.ts';
+import { GROUP_PARTS, type Leaving } from './group-parts.ts';
+import { keepReasons, sleepObstacle } from './keep-reasons.ts';
+import { mustHold } from './shard-fault.ts';
+import { detailsIn, type SleepCommand, type SleepRecord } from './sleep-command.ts';
 
-/**
- * A group with a higher number stays in memory. Sleeping groups keep their numbers, and a number
- * must fit into 31 bits.
- */
-const SLEEPING_NUMBER_MAX = 1_000_000_000;
-
-/** The groups of an end command that can still end. `byPast`: see SubscriptionsState.needed. */
-export function ending(state: PartitionState, ends: readonly GroupEnd[], byPast: boolean): number[] {
-  const isNeeded = state.subscriptions.needed(byPast);
-  const due = ends.filter(
-    (end) =>
-      isUnchanged(state, end) &&
-      !isNeeded(end.group) &&
-      !state.timers.has(end.group) &&
-      !state.steps.keeps(end.group),
-  );
-  return [...new Set(due.map(({ group }) => group))];
+/** Applies an end or forget command. */
+export function applyEnd(state: CommandTarget, ends: readonly GroupEnd[], leaving: 'end' | 'forget'): void {
+  removeGroups(state, stillFree(state, ends, leaving));
 }
 
-/** Notes and returns the groups of a sleep command that can still sleep. */
-export function fallingAsleep(state: PartitionState, ends: readonly GroupEnd[]): number[] {
+/** Applies a sleep command. */
+export function applySleep(state: CommandTarget, command: SleepCommand): void {
+  const { index, previous, records } = command;
+  mustHold(previous === state.sleep.lastIndex, `entry ${index} names ${previous} as the last sleep command`);
+  state.sleep.lastIndex = index;
+  applySleepAgain(state, records);
+  state.listeners.notify((listener) => listener.slept?.(command));
+}
+
+/** Puts groups to sleep whose records are in a sleep command. */
+export function applySleepAgain(state: CommandTarget, ends: readonly GroupEnd[]): void {
   const { records, sleep } = state;
-  const groups = ending(state, ends, false).filter((group) => canLeaveMemory(state, group));
+  const groups = stillFree(state, ends, 'sleep');
   for (const group of groups) sleep.add(group, records.lastOffset(group), records.lastTimestamp(group));
-  return groups;
+  removeGroups(state, groups);
 }
 
-/**
- * True if a sleep command can keep the group's record. Retention removes that command soon after
- * the group's last message here. So a group stays in memory if it has no stored message here, or
- * if it has moved: its records then keep its order across partitions.
- */
-export function canLeaveMemory({ former, lowWatermark, records }: PartitionState, group: number): boolean {
-  const hasMoved = former.has(group) || records.stays(group).length > 0;
-  return !hasMoved && records.lastOffset(group) >= lowWatermark && group <= SLEEPING_NUMBER_MAX;
+/** True if a sleep command can keep the group's record. */
+export function canLeaveMemory(state: CommandTarget, group: number): boolean {
+  return sleepObstacle(state, group) === null;
 }
 
 /** True if the group of a newest record sleeps: it is not in memory, and has not ended. */
-export function isAsleep({ lowWatermark, names }: PartitionState, record: SleepRecord): boolean {
+export function isAsleep({ lowWatermark, names }: CommandTarget, record: SleepRecord): boolean {
   return record.lastOffset >= lowWatermark && !names.has(record.group);
 }
 
-/**
- * Applies a wake command. It may come twice, or after retention has ended a group. Returns the
- * groups that have got their counts of dead letters back.
- */
-export function applyWake(state: PartitionState, woken: readonly SleepRecord[]): number[] {
+/** Applies a wake command. It may come twice, or after retention has ended a group. */
+export function applyWake(state: CommandTarget, { records: woken }: SleepCommand): void {
   const withLetters: number[] = [];
   const { former, names, records } = state;
   for (const record of woken) {
@@ -61,20 +51,39 @@ export function applyWake(state: PartitionState, woken: readonly SleepRecord[]):
     records.beginEpoch(group, record.routeEpoch);
     records.advance(group, record.lastSequence, record.lastOffset, record.lastTimestamp);
     const details = detailsIn(record);
-    records.readWriters(group, details);
-    if (!details.done) withLetters.push(group);
-    state.subscriptions.readLetters(group, details);
+    for (const { sleep } of GROUP_PARTS) sleep?.read(state, group, details);
+    if (state.subscriptions.hasLetters(group)) withLetters.push(group);
     state.sleep.remove(record.lastOffset);
     if (!isTaken) continue;
     // A recovery has lost a part of meta's log, and the group has begun again since.
     names.unlist(group);
     former.add(group, nameKey(data, nameStart, nameEnd));
   }
-  return withLetters;
+  for (const group of withLetters) state.listeners.notify((listener) => listener.lettersRestored?.(group));
+}
+
+/** The groups of a command that can still leave. Others have changed since it was proposed. */
+function stillFree(state: CommandTarget, ends: readonly GroupEnd[], leaving: Leaving): number[] {
+  const reasonOf = keepReasons(state, leaving);
+  const free = ends.filter((end) => isUnchanged(state, end) && reasonOf(end.group) === null);
+  return [...new Set(free.map(({ group }) => group))];
+}
+
+/** Takes groups out of memory. No append can begin them again with their route epochs. */
+function removeGroups(state: CommandTarget, groups: readonly number[]): void {
+  for (const group of groups) {
+    state.highestForgotten = Math.max(state.highestForgotten, state.records.routeEpoch(group));
+  }
+  for (const { drop } of GROUP_PARTS) drop?.(state, groups);
+  for (const group of groups) {
+    state.names.remove(group);
+    state.former.remove(group);
+  }
+  state.listeners.notify((listener) => listener.forgotten?.(groups));
 }
 
 function isUnchanged(
-  { names, records }: PartitionState,
+  { names, records }: CommandTarget,
   { group, routeEpoch, lastSequence }: GroupEnd,
 ): boolean {
   return (

@@ -17,10 +17,9 @@ import { RefusalError } from '@seriatim/protocol';
 import type { GroupRoute, SealedGroups } from '../../contracts/move.ts';
 import type { StayStatus } from '../../contracts/partition.ts';
 import { beginCommand, type GroupEnd } from './command.ts';
+import type { CommandTarget } from './command-target.ts';
 import { groupAt, nameKey } from './former-groups.ts';
-import type { PartitionState } from './partition-state.ts';
-import { readTimers, writeTimers } from './timers/timer-list.ts';
-import { PHASE_ARRIVED, PHASE_LEFT } from './timers/timer-table.ts';
+import { GROUP_PARTS } from './group-parts.ts';
 
 /** Kind: groups leave, see above. */
 export const COMMAND_SEAL = 5;
@@ -86,37 +85,33 @@ export function decodeInstall(data: Uint8Array): Installation {
   return { routeEpoch, fences, groups };
 }
 
-/**
- * Applies a seal command. Returns the highest route epoch of groups that have no record here: no
- * append may begin such a group any more. 0: there are none.
- */
-export function applySeal(state: PartitionState, routes: readonly GroupRoute[]): number {
+/** Applies a seal command. If a group has no record here, no append may begin it any more. */
+export function applySeal(state: CommandTarget, routes: readonly GroupRoute[]): void {
   const { names, records, former } = state;
-  let highest = 0;
   for (const { group, routeEpoch } of routes) {
     const name = Buffer.from(group, 'utf8');
     const known = names.find(name, 0, name.length);
     if (known >= 0 && records.routeEpoch(known) <= routeEpoch) {
       former.add(known, nameKey(name));
       names.unlist(known);
-      state.timers.set(known, state.timers.of(known), PHASE_LEFT);
+      for (const { move } of GROUP_PARTS) move?.seal?.(state, known);
     }
-    if (groupAt(state, name, routeEpoch) < 0) highest = Math.max(highest, routeEpoch);
+    if (groupAt(state, name, routeEpoch) < 0) {
+      state.highestForgotten = Math.max(state.highestForgotten, routeEpoch);
+    }
   }
-  return highest;
+  state.listeners.notify((listener) => listener.sealed?.());
 }
 
 /**
  * Applies an install command. Leaves out groups whose route epoch is not valid here any more: the
- * command may come late, when they have moved on or ended. Returns the groups that got timers.
+ * command may come late, when they have moved on or ended.
  */
-export function applyInstall(state: PartitionState, { routeEpoch, fences, groups }: Installation): number[] {
+export function applyInstall(state: CommandTarget, { routeEpoch, fences, groups }: Installation): void {
   const { former, names, records, timers } = state;
   const withTimers: number[] = [];
   const read = (group: number, reader: ByteReader): void => {
-    records.read(group, routeEpoch, reader);
-    timers.set(group, reader.done ? [] : readTimers(reader), PHASE_ARRIVED);
-    state.steps.marks.readGroup(group, reader);
+    for (const { move } of GROUP_PARTS) move?.read(state, group, reader, routeEpoch);
     if (timers.has(group)) withTimers.push(group);
   };
   for (const [producerId, epoch] of fences) state.fences.raise(producerId, epoch);
@@ -133,14 +128,11 @@ export function applyInstall(state: PartitionState, { routeEpoch, fences, groups
       read(group, new ByteReader(record));
     }
   }
-  return withTimers;
+  for (const group of withTimers) state.timersChanged(group);
 }
 
 /** Applies a dropTimers command. */
-export function applyDropTimers(
-  { former, records, timers }: PartitionState,
-  ends: readonly GroupEnd[],
-): void {
+export function applyDropTimers({ former, records, timers }: CommandTarget, ends: readonly GroupEnd[]): void {
   for (const { group, routeEpoch } of ends) {
     if (former.has(group) && records.routeEpoch(group) === routeEpoch) timers.take(group);
   }
@@ -148,7 +140,7 @@ export function applyDropTimers(
 
 /** What the new partition needs to know of sealed groups. */
 export function sealedRecords(
-  state: PartitionState,
+  state: CommandTarget,
   partition: number,
   routes: readonly GroupRoute[],
   isPaused: (group: number) => boolean,
@@ -158,10 +150,9 @@ export function sealedRecords(
   for (const { group, routeEpoch } of routes) {
     const number = groupAt(state, Buffer.from(group, 'utf8'), routeEpoch);
     const record = new ByteWriter(256);
-    if (number >= 0) state.records.write(number, partition, record, isPaused(number));
-    if (state.timers.has(number) || state.steps.marks.has(number))
-      writeTimers(record, state.timers.of(number));
-    state.steps.marks.writeGroup(number, record);
+    const departure = { partition, isPaused: number >= 0 && isPaused(number) };
+    const last = GROUP_PARTS.findLastIndex(({ move }) => move?.has(state, number));
+    for (const { move } of GROUP_PARTS.slice(0, last + 1)) move?.write(state, number, record, departure);
     writer.delimited(record.view());
   }
   return { groups: routes.map(({ group }) => group), records: writer.copy() };
@@ -169,7 +160,7 @@ export function sealedRecords(
 
 /** The install command for groups that another partition has sealed. `numbers`: one for each. */
 export function installationOf(
-  state: PartitionState,
+  state: CommandTarget,
   routeEpoch: number,
   { groups, records }: SealedGroups,
   numbers: readonly number[],
@@ -189,7 +180,7 @@ export function installationOf(
 
 /** Throws if a group could not be installed, because its route epoch is too low here. */
 export function requireInstalled(
-  { names, records }: PartitionState,
+  { names, records }: CommandTarget,
   routeEpoch: number,
   groups: readonly string[],
 ): void {
@@ -203,7 +194,7 @@ export function requireInstalled(
 }
 
 /** What this replica knows of a group in one epoch of its route. See {@link StayStatus}. */
-export function stayOf(state: PartitionState, group: string, routeEpoch: number): StayStatus {
+export function stayOf(state: CommandTarget, group: string, routeEpoch: number): StayStatus {
   const { former, names, records } = state;
   const name = Buffer.from(group, 'utf8');
   const newest = names.find(name, 0, name.length);

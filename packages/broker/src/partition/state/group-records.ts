@@ -322,7 +322,7 @@ export class GroupRecords {
 
   /**
    * Reads `count` groups that {@link rowBytes} and {@link writeExtras} wrote. Yields after each
-   * step.
+   * page or group.
    */
   static *read(reader: ByteReader, count: number, rows: GroupNames): Generator<void, GroupRecords> {
     const records = new GroupRecords(rows);

@@ -22,24 +22,24 @@
  */
 import { ByteReader, ByteWriter } from '@seriatim/bytes';
 import { FormerGroups, nameKey } from './former-groups.ts';
-import type { GroupNames, NamesSnapshot } from './group-names.ts';
+import type { GroupNames } from './group-names.ts';
+import { GROUP_PARTS } from './group-parts.ts';
 import { GroupRecords } from './group-records.ts';
+import { FENCES_SECTION, SLEEP_SECTION, type StateTables } from './image-sections.ts';
 import { mustHold } from './shard-fault.ts';
 import { SleepSummary } from './sleep-summary.ts';
 import { StepsState } from './steps/steps-state.ts';
-import { ENDED_NAMES_SINCE } from './subscription-progress.ts';
 import { SubscriptionsState } from './subscription-state.ts';
-import { type TimerImage, TimerTable } from './timers/timer-table.ts';
+import { TimerTable } from './timers/timer-table.ts';
 import { WriterFences } from './writer-fences.ts';
 
-const IMAGE_VERSION = 9;
-/** The first image version that has the part. In an older image the part is empty. */
-const FENCES_SINCE = 2;
-const SUBSCRIPTIONS_SINCE = 3;
+/** The partition's own sections, and those of its groups' parts, in the order of an image. */
+const SECTIONS = [...new Set([FENCES_SECTION, SLEEP_SECTION, ...GROUP_PARTS.map(({ image }) => image)])].sort(
+  (a, b) => a.since - b.since,
+);
+const IMAGE_VERSION = Math.max(...SECTIONS.map(({ since }) => since));
+/** The first image version that lists the groups that moved away. No older one is written. */
 const FORMER_GROUPS_SINCE = 5;
-const SLEEP_SINCE = 7;
-const TIMERS_SINCE = 8;
-const STEPS_SINCE = 9;
 /** Largest chunk that the log store accepts. */
 export const IMAGE_CHUNK_BYTES_MAX: number = 64 * 1024;
 /** A chunk ends at this size, so that one more group with all its writers still fits. */
@@ -58,57 +58,47 @@ export interface StateNumbers {
   readonly lastTimestamp: number;
 }
 
-/**
- * Writes an image. The arguments must be copies, because nothing may change while the caller takes
- * the chunks.
- */
-export function* writeImage(
-  numbers: StateNumbers,
-  names: NamesSnapshot,
-  former: readonly number[],
-  records: GroupRecords,
-  fences: WriterFences,
-  subscriptions: SubscriptionsState,
-  sleep: SleepSummary,
-  timers: TimerImage | null,
-  steps: ReturnType<StepsState['image']>,
-): Generator<Uint8Array> {
-  const writer = new ByteWriter(IMAGE_CHUNK_BYTES_MAX);
+/** Writes an image of the state as it is now. The state may change while the caller takes it. */
+export function writeImage(state: StateNumbers & StateTables): Iterable<Uint8Array> {
+  const { appliedIndex, nextOffset, lowWatermark, firstIndex, highestForgotten, lastTimestamp } = state;
+  const numbers = [appliedIndex, nextOffset, lowWatermark, firstIndex, highestForgotten, lastTimestamp];
+  const rows = state.records.end;
+  const names = state.names.snapshot();
+  const former = state.former.numbers();
+  const sections = SECTIONS.map((section) => ({ since: section.since, copy: section.copy(state) }));
   // The lowest version that can hold the state. Until feature level 8, that is one which a program
   // of level 7 can read.
-  const awake = subscriptions.hasEndedNames ? ENDED_NAMES_SINCE : FORMER_GROUPS_SINCE;
-  const withoutSteps = timers !== null ? TIMERS_SINCE : sleep.hasBegun ? SLEEP_SINCE : awake;
-  const version = steps === null ? withoutSteps : STEPS_SINCE;
-  writer.u8(version);
-  writer.varint(numbers.appliedIndex);
-  writer.varint(numbers.nextOffset);
-  writer.varint(numbers.lowWatermark);
-  writer.varint(numbers.firstIndex);
-  writer.varint(numbers.highestForgotten);
-  writer.varint(numbers.lastTimestamp);
-  writer.varint(records.end);
-  writer.varint(former.length);
-  for (const group of former) {
-    writer.varint(group);
-    if (writer.length >= CUT_BYTES) yield* cut(writer);
+  const version = Math.max(FORMER_GROUPS_SINCE, ...sections.map(({ copy }) => copy.versionMin));
+
+  function* chunks(): Generator<Uint8Array> {
+    const writer = new ByteWriter(IMAGE_CHUNK_BYTES_MAX).u8(version);
+    for (const number of numbers) writer.varint(number);
+    writer.varint(rows).varint(former.length);
+    for (const group of former) {
+      writer.varint(group);
+      if (writer.length >= CUT_BYTES) yield* cut(writer);
+    }
+    for (let row = 0; row < rows; row++) {
+      const isUsed = names.keys.has(row);
+      writer.delimited(isUsed ? names.keys.view(row) : NO_NAME);
+      if (version >= SLEEP_SECTION.since && isUsed) writer.varint(names.numbers.get(row) - 1);
+      if (writer.length >= CUT_BYTES) yield* cut(writer);
+    }
+    yield* cut(writer);
+    for (const { since, copy } of sections) {
+      if (version < since) break;
+      for (const chunk of copy.write(writer, version)) {
+        if (chunk instanceof Uint8Array) {
+          yield* cut(writer);
+          yield chunk;
+        } else if (writer.length >= CUT_BYTES) {
+          yield* cut(writer);
+        }
+      }
+    }
+    yield* cut(writer);
   }
-  for (let row = 0; row < records.end; row++) {
-    const isUsed = names.keys.has(row);
-    writer.delimited(isUsed ? names.keys.view(row) : NO_NAME);
-    if (version >= SLEEP_SINCE && isUsed) writer.varint(names.numbers.get(row) - 1);
-    if (writer.length >= CUT_BYTES) yield* cut(writer);
-  }
-  yield* cut(writer);
-  yield* records.rowBytes();
-  for (const _ of records.writeExtras(writer)) if (writer.length >= CUT_BYTES) yield* cut(writer);
-  for (const _ of fences.write(writer)) if (writer.length >= CUT_BYTES) yield* cut(writer);
-  for (const _ of subscriptions.write(writer, version)) if (writer.length >= CUT_BYTES) yield* cut(writer);
-  if (version >= SLEEP_SINCE)
-    for (const _ of sleep.write(writer)) if (writer.length >= CUT_BYTES) yield* cut(writer);
-  for (const _ of timers?.(writer) ?? []) if (writer.length >= CUT_BYTES) yield* cut(writer);
-  if (steps !== null && timers === null) writer.varint(0);
-  for (const _ of steps?.(writer) ?? []) if (writer.length >= CUT_BYTES) yield* cut(writer);
-  yield* cut(writer);
+  return chunks();
 }
 
 /** Yields the written bytes as chunks and resets the writer. */
@@ -151,16 +141,10 @@ class ChunkReader extends ByteReader {
   }
 }
 
-/** What an image contains, except the names. */
+/** What an image contains. */
 export interface ImageContent {
   readonly numbers: StateNumbers;
-  readonly former: FormerGroups;
-  readonly records: GroupRecords;
-  readonly fences: WriterFences;
-  readonly subscriptions: SubscriptionsState;
-  readonly sleep: SleepSummary;
-  readonly timers: TimerTable;
-  readonly steps: StepsState;
+  readonly tables: StateTables;
 }
 
 /**
@@ -206,7 +190,7 @@ function* readItems(reader: ChunkReader, names: GroupNames): Generator<void, Ima
     const length = reader.varint();
     const start = reader.advance(length);
     const { bytes } = reader;
-    const group = version >= SLEEP_SINCE && length > 0 ? reader.varint() : row;
+    const group = version >= SLEEP_SECTION.since && length > 0 ? reader.varint() : row;
     const hasMoved = length > 0 && left.has(group);
     mustHold(
       length === 0 || hasMoved || names.find(bytes, start, start + length) < 0,
@@ -224,17 +208,21 @@ function* readItems(reader: ChunkReader, names: GroupNames): Generator<void, Ima
     former.add(group, keys.get(group) ?? '');
     yield;
   }
-  const records = yield* GroupRecords.read(reader, count, names);
-  const fences = version < FENCES_SINCE ? new WriterFences() : yield* WriterFences.read(reader);
-  const subscriptions =
-    version < SUBSCRIPTIONS_SINCE
-      ? new SubscriptionsState()
-      : yield* SubscriptionsState.read(reader, version);
-  const sleep = version < SLEEP_SINCE ? new SleepSummary() : yield* SleepSummary.read(reader);
-  const timers = new TimerTable(names);
-  if (version >= TIMERS_SINCE) yield* timers.read(reader);
-  const steps = new StepsState({ former, names, records });
-  if (version >= STEPS_SINCE) yield* steps.read(reader);
+  // A table stays empty if the image is older than its section.
+  const withoutSteps = {
+    names,
+    former,
+    records: new GroupRecords(names),
+    fences: new WriterFences(),
+    subscriptions: new SubscriptionsState(),
+    sleep: new SleepSummary(),
+    timers: new TimerTable(names),
+  };
+  // StepsState must see the records that a section puts there, so both use the same object.
+  const tables = Object.assign(withoutSteps, { steps: new StepsState(withoutSteps) });
+  for (const section of SECTIONS) {
+    if (version >= section.since) yield* section.read(tables, reader, { version, rows: count });
+  }
   mustHold(reader.atEnd, 'partition image: unexpected bytes after its end');
-  return { numbers, former, records, fences, subscriptions, sleep, timers, steps };
+  return { numbers, tables };
 }

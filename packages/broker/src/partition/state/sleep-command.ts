@@ -6,13 +6,13 @@
  * - 14 sleepAgain: like forget. The groups are unchanged since their last sleep command.
  *
  * A record is: v group number, v route epoch, v last sequence, v last offset, v last time stamp,
- * bytes name, bytes details (GroupRecords.writeWriters, then SubscriptionsState.writeLetters).
+ * bytes name, bytes details (the parts of GROUP_PARTS that go into a sleep record).
  */
 import { ByteReader, ByteWriter } from '@seriatim/bytes';
 import type { GroupStatus } from '../../contracts/partition.ts';
 import { beginCommand, type GroupEnd } from './command.ts';
-import type { GroupTables } from './former-groups.ts';
-import type { SubscriptionsState } from './subscription-state.ts';
+import { GROUP_PARTS } from './group-parts.ts';
+import type { StateTables } from './image-sections.ts';
 
 /** Kind: groups leave memory, and the command keeps their records. */
 export const COMMAND_SLEEP = 12;
@@ -41,19 +41,15 @@ export interface SleepCommand {
   readonly records: readonly SleepRecord[];
 }
 
-export function encodeSleep(
-  { names, records, subscriptions }: GroupTables & { readonly subscriptions: SubscriptionsState },
-  previous: number,
-  groups: readonly number[],
-): Uint8Array {
+export function encodeSleep(state: StateTables, previous: number, groups: readonly number[]): Uint8Array {
   const writer = beginCommand(COMMAND_SLEEP, 16 + groups.length * 96).varint(previous);
+  const { names, records } = state;
   const details = new ByteWriter(256);
   for (const group of groups) {
     writer.varint(group).varint(records.routeEpoch(group)).varint(records.lastSequence(group));
     writer.varint(records.lastOffset(group)).varint(records.lastTimestamp(group));
     details.reset();
-    records.writeWriters(group, details);
-    subscriptions.writeLetters(group, details);
+    for (const { sleep } of GROUP_PARTS) sleep?.write(state, group, details);
     writer.delimited(names.view(group)).varint(details.length).raw(details.bytes, 0, details.length);
   }
   return writer.copy();

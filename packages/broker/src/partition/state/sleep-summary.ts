@@ -1,4 +1,5 @@
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
+import { invariant } from '../../runtime/invariant.ts';
 
 /** Numbers are reserved, and groups are counted, in ranges of this size. */
 const RANGE = 1_024;
@@ -29,6 +30,7 @@ export class SleepSummary {
   }
 
   add(group: number, lastOffset: number, lastTimestamp: number): void {
+    invariant(lastOffset >= 0, 'a sleeping group has a stored message, with which it ends');
     this.newestTimestamp = Math.max(this.newestTimestamp, lastTimestamp);
     this.numbersEnd = Math.max(this.numbersEnd, group + 1);
     raise(this.#reserved, rangeOf(group), lastOffset);

@@ -17,8 +17,8 @@
  */
 import { ByteReader, type ByteWriter } from '@seriatim/bytes';
 import { ownBytes } from '@seriatim/multiraft';
-import { beginCommand } from './command.ts';
-import { ShardFault } from './shard-fault.ts';
+import { beginCommand, commandKind } from './command.ts';
+import { mustHold, ShardFault } from './shard-fault.ts';
 import type { SubscriptionRows } from './subscription-rows.ts';
 
 /** Kind: creates, resets or deletes a subscription in this partition. */
@@ -196,12 +196,34 @@ export function decodeSessions(data: Uint8Array): Sessions {
   return { subscription, generation, attached, gone, tokenEpoch: reader.done ? 0 : reader.varint() };
 }
 
-export function readHead(reader: ByteReader): CommandHead {
+/** What a progress or group action command says. */
+export interface Standing {
+  readonly head: CommandHead;
+  /** Null in a progress command. */
+  readonly action: ActionHead | null;
+  readonly totals: Totals;
+  /** A reader at the number of rows. Rows are applied as they are read, so they need no objects. */
+  readonly rows: ByteReader;
+}
+
+export function decodeStanding(data: Uint8Array): Standing {
+  const kind = commandKind(data);
+  mustHold(
+    kind === COMMAND_PROGRESS || kind === COMMAND_GROUP_ACTION,
+    `command kind ${kind} has no standing`,
+  );
+  const reader = new ByteReader(data, 2);
+  const head = readHead(reader);
+  const action = kind === COMMAND_GROUP_ACTION ? readAction(reader, head) : null;
+  return { head, action, totals: readTotals(reader), rows: reader };
+}
+
+function readHead(reader: ByteReader): CommandHead {
   return { time: reader.varint(), subscription: reader.varint(), generation: reader.varint() };
 }
 
 /** Reads the part of command 9 between its head and its standing. */
-export function readAction(reader: ByteReader, head: CommandHead): ActionHead {
+function readAction(reader: ByteReader, head: CommandHead): ActionHead {
   const action = reader.u8();
   if (ACTION_NAMES[action] === undefined) throw new ShardFault(`group action ${action} is not known here`);
   return {
@@ -214,7 +236,7 @@ export function readAction(reader: ByteReader, head: CommandHead): ActionHead {
   };
 }
 
-export function readTotals(reader: ByteReader): Totals {
+function readTotals(reader: ByteReader): Totals {
   return { floor: reader.varint(), done: reader.varint(), lost: reader.varint() };
 }
 

@@ -77,7 +77,7 @@ export function letsContinue({ action }: Pick<ActionRecord, 'action'>): boolean 
   return /^(reset|resume|rewind|resolve-)/.test(action);
 }
 
-/** Writes a subscription into an image of this version, in steps. */
+/** Writes a subscription into an image of this version, and yields between its items. */
 export function* writeSubscription(
   writer: ByteWriter,
   subscription: SubscriptionProgress,
@@ -105,7 +105,7 @@ export function* writeSubscription(
   }
 }
 
-/** Reads what {@link writeSubscription} wrote, in steps. */
+/** Reads what {@link writeSubscription} wrote, and yields between its items. */
 export function* readSubscription(
   reader: ByteReader,
   version: number,

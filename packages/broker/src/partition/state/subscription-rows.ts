@@ -335,7 +335,7 @@ export class SubscriptionRows {
     }
   }
 
-  /** Reads what {@link write} wrote, in steps. */
+  /** Reads what {@link write} wrote, and yields between its items. */
   static *read(reader: ByteReader): Generator<void, SubscriptionRows> {
     const rows = new SubscriptionRows();
     const sweepAt = reader.varint();

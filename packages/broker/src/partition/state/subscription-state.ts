@@ -1,18 +1,11 @@
-import { ByteReader, type ByteWriter } from '@seriatim/bytes';
+import type { ByteReader, ByteWriter } from '@seriatim/bytes';
 import { mustHold } from './shard-fault.ts';
 import {
   ACTION_NAMES,
-  COMMAND_GROUP_ACTION,
-  COMMAND_POSITION,
-  COMMAND_PROGRESS,
-  COMMAND_SESSIONS,
   type CommandHead,
-  decodePosition,
-  decodeSessions,
   type Position,
-  readAction,
-  readHead,
-  readTotals,
+  type Sessions,
+  type Standing,
 } from './subscription-command.ts';
 import {
   ENDED,
@@ -45,7 +38,6 @@ export class SubscriptionsState {
   /** Added to the term. Each reset raises it, so that older leases have a lower token epoch. */
   #epochBase = 0;
   #lastTerm = 0;
-  readonly #reader: ByteReader = new ByteReader(new Uint8Array(0));
 
   /** Epoch of the next dispatcher's tokens. It rises with each term and each reset. */
   get tokenEpoch(): number {
@@ -70,27 +62,6 @@ export class SubscriptionsState {
   }
 
   /**
-   * Applies command 7, 8, 9 or 10. Returns the subscription whose position changed, or 0. Throws
-   * like PartitionState.apply. `now` is in monotonic milliseconds, see
-   * {@link SubscriptionRows.delayedAt}.
-   */
-  apply(kind: number, data: Uint8Array, now: number, hasGroup: (group: number) => boolean): number {
-    switch (kind) {
-      case COMMAND_POSITION:
-        return this.#applyPosition(decodePosition(data));
-      case COMMAND_PROGRESS:
-      case COMMAND_GROUP_ACTION:
-        this.#applyStanding(kind, data, now, hasGroup);
-        return 0;
-      case COMMAND_SESSIONS:
-        this.#applySessions(data);
-        return 0;
-      default:
-        throw new Error(`command ${kind} is not a subscription command`);
-    }
-  }
-
-  /**
    * Returns a function that is true for each group that must stay, because a subscription has work
    * left with it. With `byPast`, a count of dead letters or a kept action keeps a group too.
    */
@@ -101,7 +72,11 @@ export class SubscriptionsState {
     );
     return (group) => {
       const key = group + 1;
-      return acted.has(key) || subscriptions.some((subscription) => isInUse(subscription, key, byPast));
+      // A scan calls this for millions of groups, so it makes no closure.
+      for (const subscription of subscriptions) {
+        if (isInUse(subscription, key, byPast)) return true;
+      }
+      return acted.has(key);
     };
   }
 
@@ -134,7 +109,8 @@ export class SubscriptionsState {
   /** Reads what {@link writeLetters} wrote, up to the reader's end. */
   readLetters(group: number, reader: ByteReader): void {
     while (!reader.done) {
-      const [subscription, letters] = [this.get(reader.varint()), reader.varint()];
+      const subscription = this.get(reader.varint());
+      const letters = reader.varint();
       subscription?.rows.restoreDeadLetters(group + 1, letters);
     }
   }
@@ -163,7 +139,7 @@ export class SubscriptionsState {
     }
   }
 
-  /** Reads what {@link write} wrote, in steps. `version`: of the image. */
+  /** Reads what {@link write} wrote, and yields between its items. `version`: of the image. */
   static *read(reader: ByteReader, version: number): Generator<void, SubscriptionsState> {
     const state = new SubscriptionsState();
     state.#epochBase = reader.varint();
@@ -177,13 +153,14 @@ export class SubscriptionsState {
     return state;
   }
 
-  #applyPosition(position: Position): number {
+  /** Creates, resets or deletes a subscription. Returns false if the command changes nothing. */
+  applyPosition(position: Position): boolean {
     const { subscription: id, generation } = position;
     const before = this.#subscriptions.get(id);
     if (position.type === 'drop') {
-      return before !== undefined && this.#subscriptions.delete(id) ? id : 0;
+      return this.#subscriptions.delete(id);
     }
-    if (before !== undefined && before.generation >= generation) return 0;
+    if (before !== undefined && before.generation >= generation) return false;
     const subscription = new SubscriptionProgress(id);
     subscription.generation = generation;
     subscription.start = position.floor;
@@ -195,15 +172,12 @@ export class SubscriptionsState {
     }
     subscription.tokenEpochMin = this.tokenEpoch;
     this.#subscriptions.set(id, subscription);
-    return id;
+    return true;
   }
 
-  #applyStanding(kind: number, data: Uint8Array, now: number, hasGroup: (group: number) => boolean): void {
-    const reader = this.#reader;
-    reader.open(data, 2);
-    const head = readHead(reader);
-    const action = kind === COMMAND_GROUP_ACTION ? readAction(reader, head) : null;
-    const totals = readTotals(reader);
+  /** `now` is in monotonic milliseconds, see {@link SubscriptionRows.delayedAt}. */
+  applyStanding(standing: Standing, now: number, hasGroup: (group: number) => boolean): void {
+    const { head, action, totals, rows: reader } = standing;
     const subscription = this.#subscriptions.get(head.subscription);
     if (subscription === undefined || subscription.generation !== head.generation) return;
     for (let left = reader.varint(); left > 0; left--) {
@@ -232,8 +206,7 @@ export class SubscriptionsState {
     subscription.rows.sweepIfDue(subscription.floor);
   }
 
-  #applySessions(data: Uint8Array): void {
-    const command = decodeSessions(data);
+  applySessions(command: Sessions): void {
     this.#epochBase = Math.max(this.#epochBase, command.tokenEpoch - this.#lastTerm);
     const subscription = this.#subscriptions.get(command.subscription);
     // After a reset the leader waits anew for each session, which may have come back already.

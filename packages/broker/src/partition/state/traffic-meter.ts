@@ -8,7 +8,7 @@ const SAMPLES_MAX = 2_048;
 const SAMPLES_PER_SECOND = 100;
 /** Smallest load between two samples. */
 const SAMPLE_LOAD_MIN = 1_024;
-/** Varies the distance between samples, so that they don't keep step with a regular producer. */
+/** Varies the distance between samples, so that they don't coincide with a regular producer. */
 const GOLDEN_RATIO = 0.618_033_988_749_895;
 
 /**

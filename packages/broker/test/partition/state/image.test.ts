@@ -5,7 +5,6 @@ import { FormerGroups } from '../../../src/partition/state/former-groups.ts';
 import { applySeal } from '../../../src/partition/state/group-move.ts';
 import type { GroupRecords } from '../../../src/partition/state/group-records.ts';
 import { PartitionState } from '../../../src/partition/state/partition-state.ts';
-import { COMMAND_POSITION, encodePosition } from '../../../src/partition/state/subscription-command.ts';
 import type { SubscriptionRows } from '../../../src/partition/state/subscription-rows.ts';
 
 const GROUPS = 3_000;
@@ -69,7 +68,7 @@ describe("the image of a partition's state", () => {
           floor: 0,
           done: 0,
         } as const;
-        state.subscriptions.apply(COMMAND_POSITION, encodePosition(pin), 0, () => true);
+        state.subscriptions.applyPosition(pin);
         const subscription = state.subscriptions.get(1);
         if (subscription === undefined) throw new Error('it was pinned');
         for (let choice = 0; choice < GROUPS; choice++) {

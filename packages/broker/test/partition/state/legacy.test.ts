@@ -5,8 +5,8 @@ import {
   type SessionRegisterOptions,
 } from '../../../src/partition/leader/dispatch/session-register.ts';
 import {
-  COMMAND_POSITION,
-  COMMAND_SESSIONS,
+  decodePosition,
+  decodeSessions,
   encodePosition,
 } from '../../../src/partition/state/subscription-command.ts';
 import { SubscriptionsState } from '../../../src/partition/state/subscription-state.ts';
@@ -20,7 +20,7 @@ function fromLog(...steps: (readonly ['pin' | 'drop', subscription: number, gene
   state.noteTerm(TERM);
   for (const [type, subscription, generation] of steps) {
     const data = encodePosition({ type, time: 0, subscription, generation, operation: 0, floor: 0, done: 0 });
-    state.apply(COMMAND_POSITION, data, 0, () => true);
+    state.applyPosition(decodePosition(data));
   }
   return state;
 }
@@ -36,7 +36,7 @@ async function lead(leader: SubscriptionsState, replicas: readonly Subscriptions
   for (const replica of replicas) replica.noteTerm(term);
   const { tokenEpoch } = leader;
   const propose = (data: Uint8Array, settle: (fate: { type: 'applied' }) => void) => {
-    for (const replica of replicas) replica.apply(COMMAND_SESSIONS, data, 0, () => true);
+    for (const replica of replicas) replica.applySessions(decodeSessions(data));
     settle({ type: 'applied' });
     return { type: 'proposed' };
   };

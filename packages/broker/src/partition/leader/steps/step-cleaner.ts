@@ -50,7 +50,7 @@ export class StepCleaner {
         outbox.subscription,
         clock.now() + ANSWER_MILLISECONDS,
       );
-      if (floor > state.steps.marks.floor(source)) floors.set(source, floor);
+      if (floor > state.steps.marks.forwardedTo(source)) floors.set(source, floor);
     };
     await Promise.all(state.steps.marks.sources().map((source) => ask(source).catch(asRefusal)));
     if (floors.size > 0) term.propose(encodeReleaseMarks(floors));

@@ -1,7 +1,7 @@
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
 
-/** Floors that a partition keeps. At this limit it forgets the one that was idle longest. */
-const FLOORS_MAX = 4_096;
+/** Most sources with a `forwardedTo`. Beyond that, the one that was idle longest is forgotten. */
+const SOURCES_MAX = 4_096;
 
 /**
  * Names the sends that one dispatcher commits. A recovery can use positions and terms a second
@@ -18,15 +18,15 @@ export function outboxOf(source: string): { readonly shard: number; readonly sub
 /**
  * Keeps a target partition from storing a send twice. A group's *mark* is the position of the last
  * send that it has from a source. When the source has committed that it is done up to a position,
- * one *floor* replaces all marks up to there. The floor stops requests that arrive very late.
+ * that position (`forwardedTo`) replaces all marks up to there. It stops very late requests.
  */
 export class ForwardMarks {
   /** By source and group number. No inner map is empty. */
   readonly #marks = new Map<string, Map<number, number>>();
-  readonly #floors = new Map<string, number>();
+  readonly #forwardedTo = new Map<string, number>();
 
   get isEmpty(): boolean {
-    return this.#marks.size + this.#floors.size === 0;
+    return this.#marks.size + this.#forwardedTo.size === 0;
   }
 
   /** The sources that have marks. */
@@ -35,17 +35,18 @@ export class ForwardMarks {
   }
 
   has(group: number): boolean {
+    if (this.#marks.size === 0) return false;
     for (const marks of this.#marks.values()) if (marks.has(group)) return true;
     return false;
   }
 
   /** The position up to which the group has all sends of the source. */
   of(source: string, group: number): number {
-    return this.#marks.get(source)?.get(group) ?? this.floor(source);
+    return this.#marks.get(source)?.get(group) ?? this.forwardedTo(source);
   }
 
-  floor(source: string): number {
-    return this.#floors.get(source) ?? 0;
+  forwardedTo(source: string): number {
+    return this.#forwardedTo.get(source) ?? 0;
   }
 
   raise(source: string, group: number, position: number): void {
@@ -55,14 +56,14 @@ export class ForwardMarks {
     else marks.set(group, position);
   }
 
-  release(source: string, floor: number): void {
-    if (floor <= this.floor(source)) return;
-    this.#floors.delete(source);
-    this.#floors.set(source, floor);
-    const [oldest = ''] = this.#floors.keys();
-    if (this.#floors.size > FLOORS_MAX) this.#floors.delete(oldest);
+  release(source: string, forwardedTo: number): void {
+    if (forwardedTo <= this.forwardedTo(source)) return;
+    this.#forwardedTo.delete(source);
+    this.#forwardedTo.set(source, forwardedTo);
+    const [oldest = ''] = this.#forwardedTo.keys();
+    if (this.#forwardedTo.size > SOURCES_MAX) this.#forwardedTo.delete(oldest);
     const marks = this.#marks.get(source) ?? new Map<number, number>();
-    for (const [group, position] of marks) if (position <= floor) marks.delete(group);
+    for (const [group, position] of marks) if (position <= forwardedTo) marks.delete(group);
     if (marks.size === 0) this.#marks.delete(source);
   }
 
@@ -77,10 +78,13 @@ export class ForwardMarks {
     while (!reader.done) this.raise(reader.string(), group, reader.varint());
   }
 
-  /** v floors, each (text source, v position); v sources, each (text, v marks, each (v, v)). */
+  /**
+   * v sources, each (text source, v forwardedTo). Then v sources with marks, each (text source,
+   * v marks, each (v group, v position)).
+   */
   write(writer: ByteWriter): void {
-    writer.varint(this.#floors.size);
-    for (const [source, floor] of this.#floors) writer.string(source).varint(floor);
+    writer.varint(this.#forwardedTo.size);
+    for (const [source, forwardedTo] of this.#forwardedTo) writer.string(source).varint(forwardedTo);
     writer.varint(this.#marks.size);
     for (const [source, marks] of this.#marks) {
       writer.string(source).varint(marks.size);
@@ -89,7 +93,8 @@ export class ForwardMarks {
   }
 
   read(reader: ByteReader): void {
-    for (let left = reader.varint(); left > 0; left--) this.#floors.set(reader.string(), reader.varint());
+    for (let left = reader.varint(); left > 0; left--)
+      this.#forwardedTo.set(reader.string(), reader.varint());
     for (let sources = reader.varint(); sources > 0; sources--) {
       const source = reader.string();
       for (let left = reader.varint(); left > 0; left--) this.raise(source, reader.varint(), reader.varint());

@@ -1,5 +1,6 @@
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
 import { Column } from '@seriatim/storage';
+import { invariant } from '../../../runtime/invariant.ts';
 
 /** Where a group's encoded StoredState lies in the log. */
 export interface StatePointer {
@@ -44,6 +45,7 @@ export class StateTable {
   set(row: number, { index, start, length, checksum, generation }: StatePointer): void {
     const fields = this.#fields;
     const at = row * STRIDE;
+    invariant(row >= 0, 'only a group in memory can have a state');
     this.delete(row);
     this.#end = Math.max(this.#end, row + 1);
     this.#indexes.reserve(row + 1);

@@ -50,6 +50,18 @@ export interface StepsCommand {
   readonly source: string;
 }
 
+export interface DecodedSteps extends StepsCommand {
+  /** How many sends follow in `rest`. */
+  readonly sends: number;
+  readonly rest: ByteReader;
+}
+
+/** What a carryStates or dropStates command says. */
+export interface ValuesCommand {
+  readonly subscription: number;
+  readonly values: readonly StateValue[];
+}
+
 export function encodeSteps(command: StepsCommand, sends: readonly GroupSend[], bytes: number): Uint8Array {
   const writer = beginCommand(COMMAND_STEPS, 128 + command.inner.length + bytes);
   writer.varint(command.subscription).varint(command.generation).delimited(command.inner);
@@ -60,7 +72,7 @@ export function encodeSteps(command: StepsCommand, sends: readonly GroupSend[], 
 }
 
 /** All bytes are views of `data`. The reader `rest` is at the first send. */
-export function decodeSteps(data: Uint8Array): StepsCommand & { sends: number; rest: ByteReader } {
+export function decodeSteps(data: Uint8Array): DecodedSteps {
   const rest = new ByteReader(Buffer.from(data.buffer, data.byteOffset, data.length), 2);
   return {
     subscription: rest.varint(),
@@ -88,13 +100,30 @@ export const encodeValues = (kind: number, subscription: number, values: readonl
 export const encodeForwarded = (subscription: number, position: number): Uint8Array =>
   beginCommand(COMMAND_FORWARDED).varint(subscription).varint(position).copy();
 
-export function encodeReleaseMarks(floors: ReadonlyMap<string, number>): Uint8Array {
+export function encodeReleaseMarks(forwardedTo: ReadonlyMap<string, number>): Uint8Array {
   const writer = beginCommand(COMMAND_RELEASE_MARKS);
-  for (const [source, position] of floors) writer.string(source).varint(position);
+  for (const [source, position] of forwardedTo) writer.string(source).varint(position);
   return writer.copy();
 }
 
-export function readValues(reader: ByteReader): StateValue[] {
+export function decodeValues(data: Uint8Array): ValuesCommand {
+  const reader = new ByteReader(data, 2);
+  return { subscription: reader.varint(), values: readValues(reader) };
+}
+
+export function decodeForwarded(data: Uint8Array): { subscription: number; position: number } {
+  const reader = new ByteReader(data, 2);
+  return { subscription: reader.varint(), position: reader.varint() };
+}
+
+export function decodeReleaseMarks(data: Uint8Array): { source: string; forwardedTo: number }[] {
+  const reader = new ByteReader(data, 2);
+  const releases = [];
+  while (!reader.done) releases.push({ source: reader.string(), forwardedTo: reader.varint() });
+  return releases;
+}
+
+function readValues(reader: ByteReader): StateValue[] {
   const values: StateValue[] = [];
   for (let left = reader.count(); left > 0; left--)
     values.push({ group: reader.varint(), replaces: reader.varint(), stored: reader.delimited() });

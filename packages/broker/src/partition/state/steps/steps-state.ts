@@ -1,15 +1,11 @@
-import { ByteReader, ByteWriter, crc32 } from '@seriatim/bytes';
+import { type ByteReader, ByteWriter, crc32 } from '@seriatim/bytes';
 import type { Entry } from '@seriatim/raft';
+import { invariant } from '../../../runtime/invariant.ts';
 import type { GroupTables } from '../former-groups.ts';
+import { mustHold } from '../shard-fault.ts';
 import { ForwardMarks } from './forward-marks.ts';
 import { type StatePointer, StateTable } from './state-table.ts';
-import {
-  COMMAND_CARRY_STATES,
-  COMMAND_FORWARDED,
-  COMMAND_RELEASE_MARKS,
-  type decodeSteps,
-  readValues,
-} from './step-command.ts';
+import type { DecodedSteps, ValuesCommand } from './step-command.ts';
 
 /** A steps command whose sends are not known to be stored at their targets. */
 export interface OutboxEntry {
@@ -29,8 +25,9 @@ interface Outbox {
 
 /** What a partition replicates for steps. The states and the sends themselves stay in the log. */
 export class StepsState {
-  /** Both by subscription. An outbox outlives its subscription, and goes when it is empty. */
+  /** The states, by subscription. */
   readonly tables: Map<number, StateTable> = new Map();
+  /** By subscription. An outbox outlives its subscription, and is removed when it is empty. */
   readonly outboxes: Map<number, Outbox> = new Map();
   readonly marks: ForwardMarks = new ForwardMarks();
   readonly #groups: GroupTables;
@@ -50,8 +47,17 @@ export class StepsState {
 
   /** True if the group has a state or a mark. It must then neither sleep nor end. */
   keeps(group: number): boolean {
-    for (const table of this.tables.values()) if (table.has(this.#groups.names.rowOf(group))) return true;
-    return this.marks.has(group);
+    return this.hasState(group) || this.marks.has(group);
+  }
+
+  /** True if any subscription has a state of the group. */
+  hasState(group: number): boolean {
+    if (this.tables.size === 0) return false;
+    const row = this.#groups.names.rowOf(group);
+    for (const table of this.tables.values()) {
+      if (table.has(row)) return true;
+    }
+    return false;
   }
 
   /** See PartitionSteps.forwardedTo. */
@@ -61,7 +67,7 @@ export class StepsState {
   }
 
   /** Applies the effects of a steps command of the current generation. */
-  applyEffects({ data, index }: Entry, command: ReturnType<typeof decodeSteps>): void {
+  applyEffects({ data, index }: Entry, command: DecodedSteps): void {
     const { former, names, records } = this.#groups;
     const { subscription, generation, sends } = command;
     const table = this.#table(subscription);
@@ -78,23 +84,25 @@ export class StepsState {
     if (sends > 0) this.#push(subscription, { index, last: this.#lastPosition, sends, bytes: data.length });
   }
 
-  /** Applies one of the commands 17 to 20. */
-  applyUpkeep(kind: number, { data, index }: Entry): void {
-    const reader = new ByteReader(data, 2);
-    if (kind === COMMAND_RELEASE_MARKS) {
-      while (!reader.done) this.marks.release(reader.string(), reader.varint());
-    } else if (kind === COMMAND_FORWARDED) {
-      this.#forwarded(reader.varint(), reader.varint());
-    } else {
-      const table = this.tables.get(reader.varint());
-      for (const { group, replaces, stored } of readValues(reader)) {
-        const row = this.#groups.names.rowOf(group);
-        const before = table?.get(row);
-        if (before?.index !== replaces) continue;
-        const start = stored.byteOffset - data.byteOffset;
-        if (kind === COMMAND_CARRY_STATES) table?.set(row, { ...before, index, start });
-        else table?.delete(row);
-      }
+  /** Points states at their copies in this entry. Skips a state that has changed meanwhile. */
+  carryStates({ subscription, values }: ValuesCommand, { data, index }: Entry): void {
+    const table = this.tables.get(subscription);
+    if (table === undefined) return;
+    for (const { group, replaces, stored } of values) {
+      const row = this.#groups.names.rowOf(group);
+      const before = table.get(row);
+      if (before?.index !== replaces) continue;
+      table.set(row, { ...before, index, start: stored.byteOffset - data.byteOffset });
+    }
+  }
+
+  /** Removes states. Skips a state that has changed meanwhile. */
+  dropStates({ subscription, values }: ValuesCommand): void {
+    const table = this.tables.get(subscription);
+    if (table === undefined) return;
+    for (const { group, replaces } of values) {
+      const row = this.#groups.names.rowOf(group);
+      if (table.get(row)?.index === replaces) table.delete(row);
     }
   }
 
@@ -138,12 +146,18 @@ export class StepsState {
   #push(subscription: number, entry: OutboxEntry): void {
     const outbox = this.outboxes.get(subscription) ?? { entries: [], sends: 0, bytes: 0 };
     this.outboxes.set(subscription, outbox);
+    const before = outbox.entries.at(-1)?.last ?? 0;
+    mustHold(
+      before < entry.last && entry.last <= this.#lastPosition,
+      'the positions of an outbox are out of order',
+    );
     outbox.entries.push(entry);
     outbox.sends += entry.sends;
     outbox.bytes += entry.bytes;
   }
 
-  #forwarded(subscription: number, position: number): void {
+  /** Drops the outbox entries whose sends are all stored, up to a position. */
+  forwarded(subscription: number, position: number): void {
     const outbox = this.outboxes.get(subscription);
     if (outbox === undefined) return;
     const done = outbox.entries.findLastIndex(({ last }) => last <= position) + 1;
@@ -151,6 +165,10 @@ export class StepsState {
       outbox.sends -= sends;
       outbox.bytes -= bytes;
     }
+    invariant(
+      (outbox.sends === 0) === (outbox.entries.length === 0),
+      'an outbox counts the sends of its entries',
+    );
     if (outbox.sends === 0) this.outboxes.delete(subscription);
   }
 }

@@ -1,6 +1,8 @@
 import { ByteReader, ByteWriter } from '@seriatim/bytes';
 import { KEY_BYTES_MAX, KeySlab, PagedMap } from '@seriatim/storage';
+import { invariant } from '../../../runtime/invariant.ts';
 import type { GroupNames } from '../group-names.ts';
+import { mustHold } from '../shard-fault.ts';
 import { DueTree, NEVER } from './due-tree.ts';
 import { readTimers, type Timer, timerBytes, withChanges, writeTimers } from './timer-list.ts';
 
@@ -88,7 +90,9 @@ export class TimerTable {
   /** Null: the table is empty. The layout is v records, each (v row, the record). */
   image(): TimerImage | null {
     if (this.#records === 0) return null;
-    const [small, large, records] = [this.#small.snapshot(), this.#large.copy(), this.#records];
+    const small = this.#small.snapshot();
+    const large = this.#large.copy();
+    const records = this.#records;
     return function* (writer) {
       writer.varint(records);
       for (let row = 0, left = records; left > 0; row++) {
@@ -104,7 +108,9 @@ export class TimerTable {
   /** Reads what {@link image} wrote, and yields after each group. */
   *read(reader: ByteReader): Generator<void, void> {
     for (let left = reader.varint(); left > 0; left--) {
-      const [group, phase] = [this.#names.groupIn(reader.varint()), reader.u8()];
+      const group = this.#names.groupIn(reader.varint());
+      const phase = reader.u8();
+      mustHold(phase <= PHASE_LEFT, 'partition image: timers have an unknown phase');
       this.#put(group, readTimers(reader), phase);
       yield;
     }
@@ -118,6 +124,7 @@ export class TimerTable {
     const first = timers[0];
     if (first === undefined) return;
     const row = this.#names.rowOf(group);
+    invariant(row >= 0, 'only a group in memory can have timers');
     const writer = this.#writer;
     writer.reset();
     writeTimers(writer.u8(phase), timers);
@@ -131,6 +138,7 @@ export class TimerTable {
     this.#records += sign;
     if (phase === PHASE_LEFT) return;
     this.count += sign * timers.length;
+    invariant(this.count >= 0, 'no more timers are removed than were added');
     this.bytes += sign * timerBytes(timers);
   }
 }

@@ -1,16 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { RUN_DUPLICATE, RUN_REFUSED, RUN_STORED, RUN_UNKNOWN } from '../../../../src/contracts/cluster.ts';
-import { GroupNames } from '../../../../src/partition/state/group-names.ts';
-import { GroupRecords } from '../../../../src/partition/state/group-records.ts';
-import { writeImage } from '../../../../src/partition/state/image-codec.ts';
-import { SleepSummary } from '../../../../src/partition/state/sleep-summary.ts';
-import { SubscriptionsState } from '../../../../src/partition/state/subscription-state.ts';
-import { WriterFences } from '../../../../src/partition/state/writer-fences.ts';
+import { PartitionState } from '../../../../src/partition/state/partition-state.ts';
 import { batch } from '../../batches.ts';
 import { peek, receipt, replay, settle, setUp } from '../../setup.ts';
 import { DEADLINE, leading, P1, P2, send, store } from './appending.ts';
-
-const ZEROES = { appliedIndex: 0, nextOffset: 0, lowWatermark: 0, firstIndex: 0, lastTimestamp: 0 };
 
 describe('a partition leader whose leadership is in doubt', () => {
   it('answers NOT_LEADER at once when it does not lead', async () => {
@@ -124,21 +117,9 @@ describe('a partition leader whose leadership is in doubt', () => {
 
   it('takes an unknown group only in an epoch above those it has forgotten', async () => {
     const setup = await setUp();
-    const numbers = { ...ZEROES, highestForgotten: 9 };
-    const names = new GroupNames();
-    setup.partition.state.restore([
-      ...writeImage(
-        numbers,
-        names.snapshot(),
-        [],
-        new GroupRecords(names),
-        new WriterFences(),
-        new SubscriptionsState(),
-        new SleepSummary(),
-        null,
-        null,
-      ),
-    ]);
+    const source = new PartitionState({ tailBytesMax: 0 });
+    source.highestForgotten = 9;
+    setup.partition.state.restore([...source.image()]);
     setup.shard.leadConfirmed();
     const stale = await store(setup, [{ group: 'a', routeEpoch: 9, sequence: 1, values: ['1'] }]);
     expect(stale.errors).toMatchObject([{ code: 'STALE_ROUTE' }]);

@@ -1,0 +1,17 @@
+import type { Entry } from '@seriatim/raft';
+import type { RemoveBefore } from './command.ts';
+import type { CommandTarget } from './command-target.ts';
+import { mustHold } from './shard-fault.ts';
+
+/** Applies a removeBefore command. Sleeping groups end with their last messages. */
+export function applyRemoveBefore(state: CommandTarget, command: RemoveBefore, entry: Entry): void {
+  mustHold(
+    command.lowWatermark <= state.nextOffset && command.firstIndex <= entry.index,
+    `entry ${entry.index} removes up to offset ${command.lowWatermark}, index ${command.firstIndex}`,
+  );
+  state.lowWatermark = Math.max(state.lowWatermark, command.lowWatermark);
+  state.firstIndex = Math.max(state.firstIndex, command.firstIndex);
+  const freed = state.sleep.removeBefore(state.lowWatermark);
+  state.listeners.notify((listener) => listener.freed?.(freed));
+  state.listeners.notify((listener) => listener.removed?.(state.lowWatermark, state.firstIndex));
+}

@@ -1,0 +1,24 @@
+/** Applies the commands of subscriptions that change more than one table, or have listeners. */
+import type { Entry } from '@seriatim/raft';
+import type { CommandTarget } from './command-target.ts';
+import type { DecodedSteps } from './steps/step-command.ts';
+import { decodeStanding, type Position, type Standing } from './subscription-command.ts';
+
+export function applyPosition(state: CommandTarget, position: Position): void {
+  if (!state.subscriptions.applyPosition(position)) return;
+  if (position.type === 'drop' || position.clearsState) state.steps.tables.delete(position.subscription);
+  state.listeners.notify((listener) => listener.repositioned?.(position.subscription));
+}
+
+/** Applies a progress or group action command. */
+export function applyStanding(state: CommandTarget, standing: Standing): void {
+  state.subscriptions.applyStanding(standing, state.now(), (group) => state.names.has(group));
+}
+
+/** Applies progress and its effects together. A command of another generation changes nothing. */
+export function applySteps(state: CommandTarget, command: DecodedSteps, entry: Entry): void {
+  if (state.subscriptions.get(command.subscription)?.generation !== command.generation) return;
+  applyStanding(state, decodeStanding(command.inner));
+  state.steps.applyEffects(entry, command);
+  state.listeners.notify((listener) => listener.stepped?.(entry));
+}

@@ -1,0 +1,254 @@
+/** All commands of a partition's log. The file of each decoder describes the command's bytes. */
+import type { Entry } from '@seriatim/raft';
+import { applyAppend } from './apply-append.ts';
+import { applyRemoveBefore } from './apply-retention.ts';
+import { applyPosition, applyStanding, applySteps } from './apply-subscription.ts';
+import {
+  COMMAND_APPEND,
+  COMMAND_DROP_TIMERS,
+  COMMAND_END,
+  COMMAND_FORGET,
+  COMMAND_OPEN_WRITER,
+  COMMAND_REMOVE_BEFORE,
+  commandKind,
+  decodeForget,
+  decodeOpenWriter,
+  decodeRemoveBefore,
+} from './command.ts';
+import type { CommandTarget } from './command-target.ts';
+import { applyEnd, applySleep, applySleepAgain, applyWake } from './group-life.ts';
+import {
+  applyDropTimers,
+  applyInstall,
+  applySeal,
+  COMMAND_INSTALL,
+  COMMAND_SEAL,
+  decodeInstall,
+  decodeSeal,
+} from './group-move.ts';
+import { ShardFault } from './shard-fault.ts';
+import { COMMAND_SLEEP, COMMAND_SLEEP_AGAIN, COMMAND_WAKE, decodeSleep } from './sleep-command.ts';
+import {
+  COMMAND_CARRY_STATES,
+  COMMAND_DROP_STATES,
+  COMMAND_FORWARDED,
+  COMMAND_RELEASE_MARKS,
+  COMMAND_STEPS,
+  decodeForwarded,
+  decodeReleaseMarks,
+  decodeSteps,
+  decodeValues,
+} from './steps/step-command.ts';
+import {
+  COMMAND_GROUP_ACTION,
+  COMMAND_POSITION,
+  COMMAND_PROGRESS,
+  COMMAND_SESSIONS,
+  decodePosition,
+  decodeSessions,
+  decodeStanding,
+} from './subscription-command.ts';
+
+/** One kind of command. `Decoded` is what its bytes say. */
+export interface CommandRow<Decoded = unknown> {
+  /** The command's second byte. */
+  readonly kind: number;
+  readonly name: string;
+  /** From this feature level on, every node knows the kind. A leader must not propose it before. */
+  readonly level: number;
+  /** True if it carries users' data: messages, states or emits. A full disk does not take it. */
+  readonly hasRecords: boolean;
+  decode(entry: Entry, buffers: Pick<CommandTarget, 'appendHeader'>): Decoded;
+  apply(state: CommandTarget, command: Decoded, entry: Entry): void;
+}
+
+/** Checks that a row's `apply` takes what its `decode` returns. */
+const row = <Decoded>(command: CommandRow<Decoded>): CommandRow => command;
+
+export const COMMANDS: readonly CommandRow[] = [
+  row({
+    kind: COMMAND_APPEND,
+    name: 'append',
+    level: 1,
+    hasRecords: true,
+    decode: ({ data }, { appendHeader }) => {
+      appendHeader.read(data);
+      return appendHeader;
+    },
+    apply: applyAppend,
+  }),
+  row({
+    kind: COMMAND_REMOVE_BEFORE,
+    name: 'removeBefore',
+    level: 1,
+    hasRecords: false,
+    decode: ({ data }) => decodeRemoveBefore(data),
+    apply: applyRemoveBefore,
+  }),
+  row({
+    kind: COMMAND_OPEN_WRITER,
+    name: 'openWriter',
+    level: 1,
+    hasRecords: false,
+    decode: ({ data }) => decodeOpenWriter(data),
+    apply: (state, { producerId, epoch }) => state.fences.raise(producerId, epoch),
+  }),
+  row({
+    kind: COMMAND_FORGET,
+    name: 'forget',
+    level: 1,
+    hasRecords: false,
+    decode: ({ data }) => decodeForget(data),
+    apply: (state, ends) => applyEnd(state, ends, 'forget'),
+  }),
+  row({
+    kind: COMMAND_SEAL,
+    name: 'seal',
+    level: 3,
+    hasRecords: false,
+    decode: ({ data }) => decodeSeal(data),
+    apply: applySeal,
+  }),
+  row({
+    kind: COMMAND_INSTALL,
+    name: 'install',
+    level: 3,
+    hasRecords: false,
+    decode: ({ data }) => decodeInstall(data),
+    apply: applyInstall,
+  }),
+  row({
+    kind: COMMAND_POSITION,
+    name: 'position',
+    level: 2,
+    hasRecords: false,
+    decode: ({ data }) => decodePosition(data),
+    apply: applyPosition,
+  }),
+  row({
+    kind: COMMAND_PROGRESS,
+    name: 'progress',
+    level: 2,
+    hasRecords: false,
+    decode: ({ data }) => decodeStanding(data),
+    apply: applyStanding,
+  }),
+  row({
+    kind: COMMAND_GROUP_ACTION,
+    name: 'groupAction',
+    level: 2,
+    hasRecords: false,
+    decode: ({ data }) => decodeStanding(data),
+    apply: applyStanding,
+  }),
+  row({
+    kind: COMMAND_SESSIONS,
+    name: 'sessions',
+    level: 2,
+    hasRecords: false,
+    decode: ({ data }) => decodeSessions(data),
+    apply: (state, sessions) => state.subscriptions.applySessions(sessions),
+  }),
+  row({
+    kind: COMMAND_END,
+    name: 'end',
+    level: 8,
+    hasRecords: false,
+    decode: ({ data }) => decodeForget(data),
+    apply: (state, ends) => applyEnd(state, ends, 'end'),
+  }),
+  row({
+    kind: COMMAND_SLEEP,
+    name: 'sleep',
+    level: 8,
+    hasRecords: false,
+    decode: ({ index, data }) => decodeSleep(index, data),
+    apply: applySleep,
+  }),
+  row({
+    kind: COMMAND_WAKE,
+    name: 'wake',
+    level: 8,
+    hasRecords: false,
+    decode: ({ index, data }) => decodeSleep(index, data),
+    apply: applyWake,
+  }),
+  row({
+    kind: COMMAND_SLEEP_AGAIN,
+    name: 'sleepAgain',
+    level: 8,
+    hasRecords: false,
+    decode: ({ data }) => decodeForget(data),
+    apply: applySleepAgain,
+  }),
+  row({
+    kind: COMMAND_DROP_TIMERS,
+    name: 'dropTimers',
+    level: 8,
+    hasRecords: false,
+    decode: ({ data }) => decodeForget(data),
+    apply: applyDropTimers,
+  }),
+  row({
+    kind: COMMAND_STEPS,
+    name: 'steps',
+    level: 8,
+    hasRecords: true,
+    decode: ({ data }) => decodeSteps(data),
+    apply: applySteps,
+  }),
+  row({
+    kind: COMMAND_CARRY_STATES,
+    name: 'carryStates',
+    level: 8,
+    hasRecords: true,
+    decode: ({ data }) => decodeValues(data),
+    apply: (state, values, entry) => state.steps.carryStates(values, entry),
+  }),
+  row({
+    kind: COMMAND_DROP_STATES,
+    name: 'dropStates',
+    level: 8,
+    hasRecords: false,
+    decode: ({ data }) => decodeValues(data),
+    apply: (state, values) => state.steps.dropStates(values),
+  }),
+  row({
+    kind: COMMAND_FORWARDED,
+    name: 'forwarded',
+    level: 8,
+    hasRecords: false,
+    decode: ({ data }) => decodeForwarded(data),
+    apply: (state, { subscription, position }) => {
+      state.steps.forwarded(subscription, position);
+      state.listeners.notify((listener) => listener.forwarded?.());
+    },
+  }),
+  row({
+    kind: COMMAND_RELEASE_MARKS,
+    name: 'releaseMarks',
+    level: 8,
+    hasRecords: false,
+    decode: ({ data }) => decodeReleaseMarks(data),
+    apply: (state, releases) => {
+      for (const { source, forwardedTo } of releases) state.steps.marks.release(source, forwardedTo);
+    },
+  }),
+];
+
+const BY_KIND = Array.from({ length: 256 }, (_, kind) => COMMANDS.find((command) => command.kind === kind));
+
+/** Throws a ShardFault for a command that is unknown, or does not fit the state. */
+export function applyCommand(state: CommandTarget, entry: Entry): void {
+  const kind = commandKind(entry.data);
+  const command = BY_KIND[kind];
+  if (command === undefined) {
+    throw new ShardFault(`command kind ${kind} at index ${entry.index} is not known here; upgrade this node`);
+  }
+  command.apply(state, command.decode(entry, state), entry);
+}
+
+/** See {@link CommandRow.hasRecords}. Never throws: only applying an entry may stop its shard. */
+export function hasRecords({ type, data }: Entry): boolean {
+  return type === 'command' && BY_KIND[data[1] ?? 0]?.hasRecords === true;
+}

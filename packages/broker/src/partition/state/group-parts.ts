@@ -1,0 +1,157 @@
+/** All that a partition keeps for a group, and what becomes of each part when the group leaves. */
+import type { ByteReader, ByteWriter } from '@seriatim/bytes';
+import {
+  type ImageSection,
+  RECORDS_SECTION,
+  STEPS_SECTION,
+  type StateTables,
+  SUBSCRIPTIONS_SECTION,
+  TIMERS_SECTION,
+} from './image-sections.ts';
+import { readTimers, writeTimers } from './timers/timer-list.ts';
+import { PHASE_ARRIVED, PHASE_LEFT } from './timers/timer-table.ts';
+
+/** How a group leaves memory. `forget` is how it ends below feature level 8. */
+export type Leaving = 'end' | 'forget' | 'sleep';
+
+/** Why a group must stay in memory. Each reason is a constant, so an answer allocates nothing. */
+export interface KeepReason {
+  readonly name: string;
+  /** For people, as in an explanation or a refusal. */
+  readonly sentence: string;
+}
+
+/** What only the leader of the old partition knows about a group that moves. */
+interface Departure {
+  readonly partition: number;
+  readonly isPaused: boolean;
+}
+
+/** One part of a group. */
+export interface GroupPart {
+  readonly name: string;
+  /** The section of an image that has the part. Parts of one table share their section. */
+  readonly image: ImageSection;
+  /** Null: the part never keeps its group in memory. */
+  readonly keeps: {
+    readonly reason: KeepReason;
+    /** Prepares a test for many groups. The test must allocate nothing. */
+    test(state: StateTables, leaving: Leaving): (group: number) => boolean;
+  } | null;
+  /** Null: the part remains in the old partition. */
+  readonly move: {
+    /** A moving record ends after the last part that the group has. */
+    has(state: StateTables, group: number): boolean;
+    /** Changes the part in the old partition when the group is sealed. */
+    seal?(state: StateTables, group: number): void;
+    write(state: StateTables, group: number, record: ByteWriter, departure: Departure): void;
+    /** The reader is at its end if the record has ended before this part. */
+    read(state: StateTables, group: number, record: ByteReader, routeEpoch: number): void;
+  } | null;
+  /** Null: a sleep record does not have the part. */
+  readonly sleep: {
+    write(state: StateTables, group: number, details: ByteWriter): void;
+    read(state: StateTables, group: number, details: ByteReader): void;
+  } | null;
+  /** Frees the part of groups that end or sleep. Null: those have none, or another row frees it. */
+  readonly drop: ((state: StateTables, groups: readonly number[]) => void) | null;
+}
+
+/** The order of the rows is the order of the bytes in a move and in a sleep record. */
+export const GROUP_PARTS: readonly GroupPart[] = [
+  {
+    // The writers share a record with the group's last sequence and its earlier stays.
+    name: 'writers',
+    image: RECORDS_SECTION,
+    keeps: null,
+    move: {
+      has: (_state, group) => group >= 0,
+      write({ records }, group, record, { partition, isPaused }) {
+        if (group >= 0) records.write(group, partition, record, isPaused);
+      },
+      read: ({ records }, group, record, routeEpoch) => records.read(group, routeEpoch, record),
+    },
+    sleep: {
+      write: ({ records }, group, details) => records.writeWriters(group, details),
+      read: ({ records }, group, details) => records.readWriters(group, details),
+    },
+    drop({ records }, groups) {
+      for (const group of groups) records.remove(group);
+    },
+  },
+  {
+    name: 'progress',
+    image: SUBSCRIPTIONS_SECTION,
+    keeps: {
+      reason: { name: 'progress', sentence: 'A subscription or an operator has work left with the group.' },
+      test: ({ subscriptions }) => subscriptions.needed(false),
+    },
+    move: null,
+    sleep: null,
+    drop({ names, subscriptions }, groups) {
+      subscriptions.forget(groups, (key) => Buffer.from(names.view(key - 1)).toString('utf8'));
+    },
+  },
+  {
+    // The counts are in the subscriptions' rows, so they are dropped with the progress.
+    name: 'deadLetters',
+    image: SUBSCRIPTIONS_SECTION,
+    keeps: {
+      reason: {
+        name: 'past',
+        sentence: 'The group had a failure or an action. It can end when the upgrade is finished.',
+      },
+      test: ({ subscriptions }, leaving) => (leaving === 'forget' ? subscriptions.needed(true) : () => false),
+    },
+    move: null,
+    sleep: {
+      write: ({ subscriptions }, group, details) => subscriptions.writeLetters(group, details),
+      read: ({ subscriptions }, group, details) => subscriptions.readLetters(group, details),
+    },
+    drop: null,
+  },
+  {
+    name: 'timers',
+    image: TIMERS_SECTION,
+    keeps: {
+      reason: { name: 'timers', sentence: 'The group has a timer.' },
+      test: (state) => (group) => state.timers.has(group),
+    },
+    move: {
+      has: ({ timers }, group) => timers.has(group),
+      seal: ({ timers }, group) => timers.set(group, timers.of(group), PHASE_LEFT),
+      write: ({ timers }, group, record) => writeTimers(record, timers.of(group)),
+      read: ({ timers }, group, record) =>
+        timers.set(group, record.done ? [] : readTimers(record), PHASE_ARRIVED),
+    },
+    sleep: null,
+    drop: null,
+  },
+  {
+    // The new partition reads a state from the group's earlier stay.
+    name: 'state',
+    image: STEPS_SECTION,
+    keeps: {
+      reason: { name: 'state', sentence: 'A subscription keeps a state for the group.' },
+      test: (state) => (group) => state.steps.hasState(group),
+    },
+    move: null,
+    sleep: null,
+    drop: null,
+  },
+  {
+    name: 'marks',
+    image: STEPS_SECTION,
+    keeps: {
+      reason: { name: 'marks', sentence: 'The group got an emit that its source may send again.' },
+      test: (state) => (group) => state.steps.marks.has(group),
+    },
+    move: {
+      has: ({ steps }, group) => steps.marks.has(group),
+      write: ({ steps }, group, record) => steps.marks.writeGroup(group, record),
+      read: ({ steps }, group, record) => steps.marks.readGroup(group, record),
+    },
+    sleep: null,
+    drop: null,
+  },
+];

@@ -1,0 +1,117 @@
+/** The sections of an image that follow the groups' names. See image-codec.ts for the layout. */
+import type { ByteReader, ByteWriter } from '@seriatim/bytes';
+import type { FormerGroups } from './former-groups.ts';
+import type { GroupNames } from './group-names.ts';
+import { GroupRecords } from './group-records.ts';
+import { SleepSummary } from './sleep-summary.ts';
+import type { StepsState } from './steps/steps-state.ts';
+import { ENDED_NAMES_SINCE } from './subscription-progress.ts';
+import { SubscriptionsState } from './subscription-state.ts';
+import type { TimerTable } from './timers/timer-table.ts';
+import { WriterFences } from './writer-fences.ts';
+
+/** The tables of the state that an image replaces. */
+export interface StateTables {
+  names: GroupNames;
+  former: FormerGroups;
+  records: GroupRecords;
+  fences: WriterFences;
+  subscriptions: SubscriptionsState;
+  sleep: SleepSummary;
+  timers: TimerTable;
+  steps: StepsState;
+}
+
+/** A copy of a table, which later commands don't change. */
+interface SectionCopy {
+  /** The lowest image version that can hold the copy; 0: any. */
+  readonly versionMin: number;
+  /** Yields wherever a chunk may end. Bytes that it yields become a chunk of their own. */
+  write(writer: ByteWriter, version: number): Iterable<unknown>;
+}
+
+/** How one table goes into an image, and comes back. */
+export interface ImageSection {
+  /** The first image version that has the section. It also orders the sections. */
+  readonly since: number;
+  /** Must take no time: a copy shares its large parts with the table until these change. */
+  copy(tables: StateTables): SectionCopy;
+  /** Fills or replaces an empty table. `rows` is the number of rows for groups. */
+  read(tables: StateTables, reader: ByteReader, image: { version: number; rows: number }): Generator<void>;
+}
+
+export const RECORDS_SECTION: ImageSection = {
+  since: 1,
+  copy(tables) {
+    const records = tables.records.copy();
+    return {
+      versionMin: 0,
+      *write(writer) {
+        yield* records.rowBytes();
+        yield* records.writeExtras(writer);
+      },
+    };
+  },
+  *read(tables, reader, { rows }) {
+    tables.records = yield* GroupRecords.read(reader, rows, tables.names);
+  },
+};
+
+export const FENCES_SECTION: ImageSection = {
+  since: 2,
+  copy(tables) {
+    const fences = tables.fences.copy();
+    return { versionMin: 0, write: (writer) => fences.write(writer) };
+  },
+  *read(tables, reader) {
+    tables.fences = yield* WriterFences.read(reader);
+  },
+};
+
+export const SUBSCRIPTIONS_SECTION: ImageSection = {
+  since: 3,
+  copy(tables) {
+    const subscriptions = tables.subscriptions.copy();
+    return {
+      versionMin: subscriptions.hasEndedNames ? ENDED_NAMES_SINCE : 0,
+      write: (writer, version) => subscriptions.write(writer, version),
+    };
+  },
+  *read(tables, reader, { version }) {
+    tables.subscriptions = yield* SubscriptionsState.read(reader, version);
+  },
+};
+
+export const SLEEP_SECTION: ImageSection = {
+  since: 7,
+  copy(tables) {
+    const sleep = tables.sleep.copy();
+    return { versionMin: sleep.hasBegun ? this.since : 0, write: (writer) => sleep.write(writer) };
+  },
+  *read(tables, reader) {
+    tables.sleep = yield* SleepSummary.read(reader);
+  },
+};
+
+export const TIMERS_SECTION: ImageSection = {
+  since: 8,
+  copy({ timers }) {
+    const write = timers.image();
+    return write === null ? { versionMin: 0, write: writeNoTimers } : { versionMin: this.since, write };
+  },
+  read: ({ timers }, reader) => timers.read(reader),
+};
+
+export const STEPS_SECTION: ImageSection = {
+  since: 9,
+  copy({ steps }) {
+    const write = steps.image();
+    return write === null ? { versionMin: 0, write: () => [] } : { versionMin: this.since, write };
+  },
+  read: ({ steps }, reader) => steps.read(reader),
+};
+
+function* writeNoTimers(writer: ByteWriter): Generator<void> {
+  writer.varint(0);
+  yield;
+}

@@ -1,0 +1,55 @@
+/** Answers "may this group leave memory, and if not, why?" from the replicated state. */
+
+import type { CommandTarget } from './command-target.ts';
+import { GROUP_PARTS, type KeepReason, type Leaving } from './group-parts.ts';
+
+/**
+ * A group with a higher number stays in memory. Sleeping groups keep their numbers, and a number
+ * must fit into 31 bits.
+ */
+const SLEEPING_NUMBER_MAX = 1_000_000_000;
+
+const MOVED: KeepReason = {
+  name: 'moved',
+  sentence: 'The group has moved, and its record keeps its order across partitions.',
+};
+const NO_MESSAGE: KeepReason = {
+  name: 'no-message',
+  sentence: 'The group has no stored message here, so retention would remove its sleep record.',
+};
+const HIGH_NUMBER: KeepReason = {
+  name: 'high-number',
+  sentence: 'The number of the group is too high for a sleeping group.',
+};
+
+/**
+ * Returns a function that gives the first reason why a group in memory must stay, or null. Prepare
+ * it once for a scan. The reasons of the parts come before those of {@link sleepObstacle}.
+ *
+ * Replicas decide with this function when they apply a command. So its answers must not change for
+ * commands that are in a log already.
+ */
+export function keepReasons(state: CommandTarget, leaving: Leaving): (group: number) => KeepReason | null {
+  const tests = GROUP_PARTS.flatMap(({ keeps }) =>
+    keeps === null ? [] : [{ reason: keeps.reason, holds: keeps.test(state, leaving) }],
+  );
+  return (group) => {
+    for (const { reason, holds } of tests) {
+      if (holds(group)) return reason;
+    }
+    return leaving === 'sleep' ? sleepObstacle(state, group) : null;
+  };
+}
+
+/**
+ * Why a sleep command can't keep the group's record; null: it can. Retention removes that command
+ * soon after the group's last message here.
+ */
+export function sleepObstacle(
+  { former, lowWatermark, records }: CommandTarget,
+  group: number,
+): KeepReason | null {
+  if (former.has(group) || records.stays(group).length > 0) return MOVED;
+  if (records.lastOffset(group) < lowWatermark) return NO_MESSAGE;
+  return group > SLEEPING_NUMBER_MAX ? HIGH_NUMBER : null;
+}

@@ -1,0 +1,49 @@
+import { readFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import {
+  MOVES_LEVEL,
+  SAFEGUARDS_LEVEL,
+  SLEEP_LEVEL,
+  STEPS_LEVEL,
+  SUBSCRIPTIONS_LEVEL,
+  TIMERS_LEVEL,
+} from '../../../src/meta/model.ts';
+import { commandKind } from '../../../src/partition/state/command.ts';
+import { COMMANDS, hasRecords } from '../../../src/partition/state/command-table.ts';
+import { COMMAND_SAMPLES, commandBytes, entryOf } from './samples.ts';
+
+const golden = JSON.parse(readFileSync(new URL('golden-bytes.json', import.meta.url), 'utf8'));
+
+/** The feature level that a leader waits for, and the commands that it may propose then. */
+const GATES: [number, string[]][] = [
+  [1, ['append', 'removeBefore', 'openWriter', 'forget']],
+  [SUBSCRIPTIONS_LEVEL, ['position', 'progress', 'groupAction', 'sessions']],
+  [MOVES_LEVEL, ['seal', 'install']],
+  [SAFEGUARDS_LEVEL, ['end']],
+  [SLEEP_LEVEL, ['sleep', 'wake', 'sleepAgain']],
+  [TIMERS_LEVEL, ['dropTimers']],
+  [STEPS_LEVEL, ['steps', 'carryStates', 'dropStates', 'forwarded', 'releaseMarks']],
+];
+
+it('has one row for each kind, and one sample for each row', () => {
+  expect(new Set(COMMANDS.map(({ kind }) => kind)).size).toBe(COMMANDS.length);
+  expect(Object.keys(COMMAND_SAMPLES)).toEqual(COMMANDS.map(({ name }) => name));
+});
+
+describe.each(COMMANDS)('the command $name', ({ kind, name, level }) => {
+  const log = COMMAND_SAMPLES[name] ?? [];
+  const data = log.at(-1) ?? new Uint8Array(0);
+
+  it('has its golden bytes, and gives its golden image', () => {
+    expect(commandKind(data)).toBe(kind);
+    expect(commandBytes(log)).toEqual(golden.commands[name]);
+  });
+
+  it('has the feature level of its feature', () => {
+    expect(GATES.find(([, names]) => names.includes(name))?.[0]).toBe(level);
+  });
+
+  it('is kept off a full disk only if it carries data of users', () => {
+    expect(hasRecords(entryOf(data))).toBe(['append', 'steps', 'carryStates'].includes(name));
+  });
+});

@@ -1,0 +1,196 @@
+/** Samples of each command, and of each part of a group. golden-bytes.json has their bytes. */
+import type { Entry, Index, Term } from '@seriatim/raft';
+import { AppendBuilder } from '../../../src/partition/leader/append/append-builder.ts';
+import {
+  COMMAND_DROP_TIMERS,
+  COMMAND_END,
+  encodeForget,
+  encodeOpenWriter,
+  encodeRemoveBefore,
+} from '../../../src/partition/state/command.ts';
+import {
+  encodeInstall,
+  encodeSeal,
+  installationOf,
+  sealedRecords,
+} from '../../../src/partition/state/group-move.ts';
+import { PartitionState } from '../../../src/partition/state/partition-state.ts';
+import {
+  COMMAND_SLEEP_AGAIN,
+  decodeSleep,
+  encodeSleep,
+  encodeWake,
+} from '../../../src/partition/state/sleep-command.ts';
+import {
+  COMMAND_CARRY_STATES,
+  COMMAND_DROP_STATES,
+  encodeForwarded,
+  encodeReleaseMarks,
+  encodeSteps,
+  encodeValues,
+} from '../../../src/partition/state/steps/step-command.ts';
+import {
+  encodeAction,
+  encodePosition,
+  encodeProgress,
+  encodeSessions,
+} from '../../../src/partition/state/subscription-command.ts';
+import {
+  FLAG_PAUSED,
+  NO_ROW,
+  type Row,
+  SubscriptionRows,
+} from '../../../src/partition/state/subscription-rows.ts';
+
+export const ENDS = [{ group: 0, routeEpoch: 1, lastSequence: 1 }];
+const ROUTES = [{ group: 'g', routeEpoch: 1 }];
+const HEAD = { time: 5, subscription: 1, generation: 1 };
+const TOTALS = { floor: 1, done: 1, lost: 0 };
+const PIN = encodePosition({ ...HEAD, type: 'pin', operation: 1, floor: 0, done: 0 });
+const VALUE = { group: 0, replaces: 0, stored: Uint8Array.of(1, 2, 3) };
+
+export const hex = (...chunks: Uint8Array[]): string => Buffer.concat(chunks).toString('hex');
+
+export function entryOf(data: Uint8Array, index = 1): Entry {
+  return { index: index as Index, term: 1 as Term, type: 'command', data };
+}
+
+export function apply(state: PartitionState, ...commands: Uint8Array[]): PartitionState {
+  for (const data of commands) state.apply([entryOf(data, state.appliedIndex + 1)]);
+  return state;
+}
+
+/** A partition with subscription 1, after these commands. */
+export const stateAfter = (...commands: Uint8Array[]): PartitionState =>
+  apply(new PartitionState({ tailBytesMax: 0 }), PIN, ...commands);
+
+/** The first message of the group `g`, which gets the number 0. Producer 7 sends it. */
+function append(add?: (builder: AppendBuilder) => void): Uint8Array {
+  const builder = new AppendBuilder();
+  builder.begin(1_000, 0);
+  builder.newGroup(0, Buffer.from('g'), 0, 1);
+  add?.(builder);
+  builder.run(0, builder.producer(7, 1), 1, 1, 1, 1, 99, 3);
+  builder.body(Uint8Array.of(0x7a, 1, 65));
+  return builder.finish();
+}
+
+function rowsWith(values: Partial<Row>): SubscriptionRows {
+  const rows = new SubscriptionRows();
+  rows.setRow(rows.add(1), { ...NO_ROW, routeEpoch: 1, settled: 1, next: 1, ...values });
+  return rows;
+}
+
+const progress = (values: Partial<Row>): Uint8Array => encodeProgress(HEAD, TOTALS, rowsWith(values), [1]);
+const PAUSE = encodeAction(
+  { ...HEAD, action: 0, headBefore: 1, who: 'ann', why: 'test', replacement: new Uint8Array(0) },
+  TOTALS,
+  rowsWith({ flags: FLAG_PAUSED }),
+  1,
+);
+const STEPS = encodeSteps(
+  { ...HEAD, inner: progress({}), values: [VALUE], source: 's' },
+  [{ key: 1, topic: 2 as never, group: 'h', isTimers: false, bytes: Uint8Array.of(9) }],
+  16,
+);
+
+/** Seals the group, and returns the command that installs it elsewhere. */
+export function moveOut(state: PartitionState): Uint8Array {
+  apply(state, encodeSeal(ROUTES));
+  const sealed = sealedRecords(state, 3, ROUTES, () => false);
+  return encodeInstall(installationOf(stateAfter(), 2, sealed, [0]));
+}
+
+export const sleepOf = (state: PartitionState): Uint8Array => encodeSleep(state, 0, [0]);
+export const wakeOf = (sleep: Uint8Array): Uint8Array => encodeWake(decodeSleep(1, sleep).records);
+
+interface PartSample {
+  /** Commands that give group 0 the part. */
+  readonly commands: Uint8Array[];
+  has(state: PartitionState): boolean;
+  /** What the part must do: go along in a move, and keep its group from ending and sleeping. */
+  readonly moves: boolean;
+  readonly reason: string | null;
+}
+
+export const PART_SAMPLES: Record<string, PartSample> = {
+  writers: {
+    commands: [append()],
+    has: ({ records }) => records.writer(0, 7) !== null,
+    moves: true,
+    reason: null,
+  },
+  progress: {
+    commands: [append(), PAUSE],
+    has: ({ subscriptions }) => subscriptions.get(1)?.rows.flagsOf(1) === FLAG_PAUSED,
+    moves: false,
+    reason: 'progress',
+  },
+  deadLetters: {
+    commands: [append(), progress({ deadLetters: 4 })],
+    has: ({ subscriptions }) => subscriptions.get(1)?.rows.deadLettersOf(1) === 4,
+    moves: false,
+    reason: null,
+  },
+  timers: {
+    commands: [
+      append((builder) => builder.timers(0, [{ name: 't', due: 9_000, message: Uint8Array.of(8) }])),
+    ],
+    has: ({ timers }) => timers.of(0)[0]?.due === 9_000,
+    moves: true,
+    reason: 'timers',
+  },
+  state: {
+    commands: [append(), STEPS],
+    has: ({ steps }) => steps.pointer(1, 0)?.length === 3,
+    moves: false,
+    reason: 'state',
+  },
+  marks: {
+    commands: [append((builder) => builder.mark('s', 6))],
+    has: ({ steps }) => steps.marks.of('s', 0) === 6,
+    moves: true,
+    reason: 'marks',
+  },
+};
+
+const WITH_TIMER = PART_SAMPLES.timers?.commands ?? [];
+const SLEEP = sleepOf(stateAfter(append()));
+const SLEPT = [append(), SLEEP];
+/** The steps command has the index 3. */
+const STORED = [{ ...VALUE, replaces: 3 }];
+
+/** For each command, a log that ends with it. */
+export const COMMAND_SAMPLES: Record<string, Uint8Array[]> = {
+  append: [append()],
+  removeBefore: [append(), encodeRemoveBefore({ timestamp: 5, lowWatermark: 1, firstIndex: 2 })],
+  openWriter: [encodeOpenWriter({ timestamp: 5, producerId: 7, epoch: 2 })],
+  forget: [append(), encodeForget(ENDS)],
+  seal: [append(), encodeSeal(ROUTES)],
+  install: [moveOut(stateAfter(append()))],
+  position: [encodePosition({ ...HEAD, generation: 2, type: 'pin', operation: 2, floor: 0, done: 0 })],
+  progress: [append(), progress({})],
+  groupAction: [append(), PAUSE],
+  sessions: [encodeSessions({ ...HEAD, attached: ['a'], gone: ['b'], tokenEpoch: 3 })],
+  end: [append(), PAUSE, progress({}), encodeForget(ENDS, COMMAND_END)],
+  sleep: SLEPT,
+  wake: [...SLEPT, wakeOf(SLEEP)],
+  sleepAgain: [...SLEPT, wakeOf(SLEEP), encodeForget(ENDS, COMMAND_SLEEP_AGAIN)],
+  dropTimers: [...WITH_TIMER, encodeSeal(ROUTES), encodeForget(ENDS, COMMAND_DROP_TIMERS)],
+  steps: [append(), STEPS],
+  carryStates: [append(), STEPS, encodeValues(COMMAND_CARRY_STATES, 1, STORED)],
+  dropStates: [append(), STEPS, encodeValues(COMMAND_DROP_STATES, 1, STORED)],
+  forwarded: [append(), STEPS, encodeForwarded(1, 1)],
+  releaseMarks: [append((builder) => builder.mark('s', 6)), encodeReleaseMarks(new Map([['s', 6]]))],
+};
+
+/** The last command of a log, and the image after it. */
+export function commandBytes(log: Uint8Array[]): Record<string, string> {
+  return { command: hex(...log.slice(-1)), image: hex(...stateAfter(...log).image()) };
+}
+
+/** The image, the sleep command and the install command of the group that a log makes. */
+export function partBytes(log: Uint8Array[]): Record<string, string> {
+  const state = stateAfter(...log);
+  return { image: hex(...state.image()), sleep: hex(sleepOf(state)), install: hex(moveOut(state)) };
+}
