@@ -451,14 +451,7 @@ export const mutants: readonly OperationMutant[] = [
     rule: 'state',
     actions: 'transfer,idle',
     seed: 1,
-    edits: [
-      ...edit(
-        'broker/src/partition/leader/leader.ts',
-        'state.steps.keeps(group);',
-        'state.steps.marks.has(group);',
-      ),
-      ...edit('broker/src/partition/state/group-parts.ts', 'state.steps.hasState(group)', 'false'),
-    ],
+    edits: edit('broker/src/partition/state/group-parts.ts', 'state.steps.hasState(group)', 'false'),
   },
   {
     name: 'the old partition of a moved group keeps its state for ever',

@@ -76,13 +76,8 @@ export class Leader {
     const firing = new TimerFiring(context);
     this.timers = new TimerAdministration(context);
 
-    const inUse = (group: number): boolean =>
-      subscriptions.uses(group) ||
-      state.timers.has(group) ||
-      appender.timers.isChanging(group) ||
-      state.steps.keeps(group);
-    const idleGroups = new IdleGroups({ ...context, inUse });
-    const expiry = new GroupExpiry({ ...context, idleGroups, inUse, unusedRoutes });
+    const idleGroups = new IdleGroups({ ...context, subscriptions });
+    const expiry = new GroupExpiry({ ...context, idleGroups, subscriptions, unusedRoutes });
     const carrier = new StateCarrier(context);
     const retention = new RetentionCheck({ ...context, administration, carrier, subscriptions });
     this.#cleaner = new StepCleaner({ ...context, subscriptions });

@@ -29,11 +29,6 @@ export function applySleepAgain(state: CommandTarget, ends: readonly GroupEnd[])
   removeGroups(state, groups);
 }
 
-/** True if a sleep command can keep the group's record. */
-export function canLeaveMemory(state: CommandTarget, group: number): boolean {
-  return sleepObstacle(state, group) === null;
-}
-
 /** True if the group of a newest record sleeps: it is not in memory, and has not ended. */
 export function isAsleep({ lowWatermark, names }: CommandTarget, record: SleepRecord): boolean {
   return record.lastOffset >= lowWatermark && !names.has(record.group);

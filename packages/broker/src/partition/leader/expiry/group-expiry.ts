@@ -22,6 +22,7 @@ import type { UnusedRoutes } from '../routes/unused-routes.ts';
 import { type IdleGroups, NEARLY_FULL } from '../sleep/idle-groups.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { succeeds } from '../term/refusals.ts';
+import { type LeaderKeepReasonsOptions, leaderKeepReasons } from '../sleep/leader-keep-reasons.ts';
 
 /** Groups that one command ends. Applying it takes about 1 ms. */
 const GROUPS_AT_ONCE = 512;
@@ -43,13 +44,11 @@ type Shared =
 type Routing = 'catchUp' | 'movesOf' | 'routeCount' | 'routeEpochOf';
 
 /** What expiry needs of its partition. */
-export interface GroupExpiryOptions extends Pick<LeaderContext, Shared | Routing> {
-  readonly appender: Pick<Appender, 'commitChange'>;
+export interface GroupExpiryOptions extends Pick<LeaderContext, Shared | Routing>, LeaderKeepReasonsOptions {
+  readonly appender: Pick<Appender, 'commitChange' | 'timers'>;
   readonly remover: RouteRemover;
   readonly idleGroups: Pick<IdleGroups, 'check' | 'round'>;
   readonly unusedRoutes: Pick<UnusedRoutes, 'search'>;
-  /** True while a consumer or an operator works on a group, or timers or steps keep it. */
-  readonly inUse: (group: number) => boolean;
 }
 
 /**
@@ -165,16 +164,15 @@ export class GroupExpiry {
 
   /** Whether a group may end now, if nobody has used it for so many milliseconds. */
   #unused(idleMilliseconds: number): (group: number) => boolean {
-    const { acrossTerms, clockTrusted, inUse, state } = this.#options;
+    const { acrossTerms, clockTrusted, hasSafeguards, state } = this.#options;
     if (!clockTrusted()) return () => false;
     const isIdle = acrossTerms.futureStamps.expiry.idleGroups(state, idleMilliseconds);
-    const isNeeded = state.subscriptions.needed(!this.#options.hasSafeguards());
+    const whyKept = leaderKeepReasons(this.#options, hasSafeguards() ? 'end' : 'forget');
     return (group) =>
       state.names.has(group) &&
       state.records.lastOffset(group) < state.lowWatermark &&
       (state.former.has(group) ? this.#hasMoved(group) : isIdle(group)) &&
-      !isNeeded(group) &&
-      !inUse(group);
+      whyKept(group) === null;
   }
 
   /**

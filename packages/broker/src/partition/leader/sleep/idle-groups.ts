@@ -1,6 +1,7 @@
 import { GROUP_IDLE_MILLISECONDS_MIN, type TopicSettings } from '@seriatim/protocol';
 import { timeSlices } from '../../../runtime/time-slices.ts';
-import { canLeaveMemory } from '../../state/group-life.ts';
+import { sleepObstacle } from '../../state/keep-reasons.ts';
+import { type LeaderKeepReasonsOptions, leaderKeepReasons } from './leader-keep-reasons.ts';
 import type { Appender } from '../append/appender.ts';
 import type { RouteRemover } from '../routes/route-remover.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
@@ -29,12 +30,10 @@ type Shared = 'acrossTerms' | 'term' | 'canSleep' | 'clock' | 'clockTrusted' | '
 type Routing = 'partitionCount' | 'routeCount' | 'routeEpochOf' | 'routes';
 type GroupTest = (group: number) => boolean;
 
-export interface IdleGroupsOptions extends Pick<LeaderContext, Shared | Routing> {
-  readonly appender: Pick<Appender, 'isClosing'>;
+export interface IdleGroupsOptions extends Pick<LeaderContext, Shared | Routing>, LeaderKeepReasonsOptions {
+  readonly appender: Pick<Appender, 'isClosing' | 'timers'>;
   readonly sleep: GroupSleep;
   readonly remover: Pick<RouteRemover, 'remove'>;
-  /** True while a consumer or an operator works on a group, or timers or steps keep it. */
-  readonly inUse: GroupTest;
 }
 
 /**
@@ -183,21 +182,23 @@ export class IdleGroups {
         name: state.names.view(group).slice(),
         epoch: state.records.routeEpoch(group),
       }));
-    if (!(await succeeds(sleep.sleep(groups.filter((group) => canLeaveMemory(state, group)))))) return 0;
+    const sleepers = groups.filter((group) => sleepObstacle(state, group) === null);
+    if (!(await succeeds(sleep.sleep(sleepers)))) return 0;
     await remover.remove(routes.filter(({ group }) => !state.names.has(group) || this.#hasMovedHere(group)));
     return groups.length;
   }
 
   /** Whether a group may go to sleep now, apart from its age. */
   #freeTest(): GroupTest {
-    const { inUse, appender, state } = this.#options;
-    const isNeeded = state.subscriptions.needed(false);
-    return (group) =>
-      state.names.has(group) &&
-      (canLeaveMemory(state, group) || (this.#hasMovedHere(group) && this.#hasRoute(group))) &&
-      !appender.isClosing(group) &&
-      !isNeeded(group) &&
-      !inUse(group);
+    const { appender, state } = this.#options;
+    const whyAwake = leaderKeepReasons(this.#options, 'sleep');
+    // A group that has moved here stays in memory, and gives up only its route.
+    const whyRouted = leaderKeepReasons(this.#options, 'end');
+    return (group) => {
+      if (!state.names.has(group) || appender.isClosing(group)) return false;
+      if (!this.#hasMovedHere(group)) return whyAwake(group) === null;
+      return this.#hasRoute(group) && whyRouted(group) === null;
+    };
   }
 
   #hasMovedHere(group: number): boolean {

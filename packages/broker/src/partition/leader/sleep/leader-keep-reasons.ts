@@ -1,0 +1,35 @@
+import type { KeepReason, Leaving } from '../../state/group-parts.ts';
+import { keepReasons } from '../../state/keep-reasons.ts';
+import type { Appender } from '../append/appender.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
+
+const IN_USE: KeepReason = {
+  name: 'in-use',
+  sentence: 'A consumer or an operator works on the group, or it has an emit that is not sent yet.',
+};
+const TIMERS_CHANGE: KeepReason = {
+  name: 'timers-change',
+  sentence: "A change of the group's timers is not committed yet.",
+};
+
+export interface LeaderKeepReasonsOptions extends Pick<LeaderContext, 'state'> {
+  readonly appender: Pick<Appender, 'timers'>;
+  readonly subscriptions: { uses(group: number): boolean };
+}
+
+/**
+ * Answers "may this group leave memory, and if not, why?" at the leader. It adds what is not
+ * committed yet to {@link keepReasons}. The age of the group is the caller's matter.
+ */
+export function leaderKeepReasons(
+  { appender, state, subscriptions }: LeaderKeepReasonsOptions,
+  leaving: Leaving,
+): (group: number) => KeepReason | null {
+  const inState = keepReasons(state, leaving);
+  return (group) => {
+    const reason = inState(group);
+    if (reason !== null) return reason;
+    if (appender.timers.isChanging(group)) return TIMERS_CHANGE;
+    return subscriptions.uses(group) ? IN_USE : null;
+  };
+}
