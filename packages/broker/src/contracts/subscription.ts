@@ -108,10 +108,10 @@ export interface Actor {
 }
 
 /**
- * One step of an operation, sent to a partition's leader. `pin` sets where the subscription begins,
+ * One job of an operation, sent to a partition's leader. `pin` sets where the subscription begins,
  * unless the partition already has this generation or a later one. `drop` forgets the subscription.
  */
-export interface PositionStep {
+export interface PositionChange {
   readonly type: 'pin' | 'drop';
   readonly operation: number;
   readonly subscription: SubscriptionId;
@@ -121,7 +121,7 @@ export interface PositionStep {
 }
 
 /**
- * Answer to a step: the offset at which the generation began. A repeated step gets the same answer.
+ * Answer to a change: the offset at which the generation began. A repeated change gets the same answer.
  */
 export interface PinnedStart {
   readonly generation: number;
@@ -187,9 +187,9 @@ export interface PartitionAdministration extends PartitionMoves, PartitionSteps 
    */
   traffic(groupsMax: number, deadline: number): Promise<PartitionTraffic>;
   /**
-   * A step of an operation, see {@link PositionStep}. Resolves when it is committed and applied.
+   * A job of an operation, see {@link PositionChange}. Resolves when it is committed and applied.
    */
-  positionStep(step: PositionStep, deadline: number): Promise<PinnedStart>;
+  changePosition(change: PositionChange, deadline: number): Promise<PinnedStart>;
   /** What a pin would do. */
   preview(subscription: SubscriptionId, start: StartPosition, deadline: number): Promise<PositionPreview>;
   lag(subscription: SubscriptionId, topGroups: number, deadline: number): Promise<PartitionLagStatus>;

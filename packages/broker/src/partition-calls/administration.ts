@@ -16,7 +16,7 @@ type Method = keyof PartitionAdministration;
 const VERSION = 1;
 /** The number of each method in a request. */
 const METHOD_NUMBERS: Readonly<Record<Method, number>> = {
-  positionStep: 1,
+  changePosition: 1,
   preview: 2,
   lag: 3,
   explain: 4,

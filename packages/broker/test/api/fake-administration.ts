@@ -110,7 +110,7 @@ export class FakeAdministration implements PartitionAdministration {
     next: 'Its holder settles what it has.',
   };
 
-  async positionStep(): Promise<{ generation: number; floor: Offset }> {
+  async changePosition(): Promise<{ generation: number; floor: Offset }> {
     return this.#answer({ generation: 2, floor: this.start as Offset });
   }
   async preview() {

@@ -5,7 +5,7 @@ import type {
   AdministrationCaller,
   PartitionAdministration,
   PinnedStart,
-  PositionStep,
+  PositionChange,
 } from '../../src/contracts/subscription.ts';
 import type { PartitionTraffic } from '../../src/contracts/traffic.ts';
 
@@ -18,7 +18,7 @@ import type { PartitionTraffic } from '../../src/contracts/traffic.ts';
 export class FakeAdministration implements AdministrationCaller {
   readonly #leaders: LeaderDirectory;
   /** Steps that reached a partition, in order. */
-  readonly steps: { readonly shard: ShardId; readonly step: PositionStep }[] = [];
+  readonly steps: { readonly shard: ShardId; readonly step: PositionChange }[] = [];
   /** Seals and installations, in order. */
   readonly moves: {
     readonly type: 'seal' | 'install';
@@ -54,7 +54,7 @@ export class FakeAdministration implements AdministrationCaller {
   at(shard: ShardId): PartitionAdministration {
     const refuse = (): Promise<never> => Promise.reject(new RefusalError('UNSUPPORTED', 'not in this fake'));
     return {
-      positionStep: (step) => this.#step(shard, step),
+      changePosition: (step) => this.#step(shard, step),
       preview: refuse,
       lag: refuse,
       explain: refuse,
@@ -106,7 +106,7 @@ export class FakeAdministration implements AdministrationCaller {
     if (this.leader(shard) === undefined) throw new RefusalError('NO_LEADER', `shard ${shard} has no leader`);
   }
 
-  async #step(shard: ShardId, step: PositionStep): Promise<PinnedStart> {
+  async #step(shard: ShardId, step: PositionChange): Promise<PinnedStart> {
     this.#requireLeader(shard);
     const code = this.failing.get(shard);
     this.steps.push({ shard, step });

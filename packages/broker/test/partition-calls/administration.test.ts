@@ -7,7 +7,7 @@ import type { Partition } from '../../src/contracts/partition.ts';
 import type {
   GroupAction,
   PartitionAdministration,
-  PositionStep,
+  PositionChange,
   SubscriptionId,
 } from '../../src/contracts/subscription.ts';
 import { LeaderAdministration, serveAdministration } from '../../src/partition-calls/administration.ts';
@@ -16,7 +16,7 @@ import { FakeLeaders, FakeNetwork, ids } from '../meta/fakes.ts';
 
 const SHARD = 7 as ShardId;
 const SUBSCRIPTION = 3 as SubscriptionId;
-const STEP: PositionStep = {
+const STEP: PositionChange = {
   type: 'pin',
   operation: 4,
   subscription: SUBSCRIPTION,
@@ -30,7 +30,7 @@ class NotingAdministration implements PartitionAdministration {
   refusal: RefusalError | null = null;
   silent = false;
 
-  positionStep = (...all: unknown[]) => this.#note({ generation: 1, floor: 5 as Offset }, all);
+  changePosition = (...all: unknown[]) => this.#note({ generation: 1, floor: 5 as Offset }, all);
   preview = (...all: unknown[]) =>
     this.#note({ fromOffset: 1, toOffset: 2, repeatedMessages: 0, skippedMessages: 1 }, all);
   explain = (...all: unknown[]) => this.#note({ why: 'held' } as never, all);
@@ -102,7 +102,7 @@ const partition = (node: number): NotingAdministration => {
 describe('calls of a partition’s administration', () => {
   test('go to the partition on this node where that leads, without a question to others', async () => {
     leaders.set(SHARD, 1);
-    expect(await at(1).positionStep(STEP, 2_000)).toEqual({ generation: 1, floor: 5 });
+    expect(await at(1).changePosition(STEP, 2_000)).toEqual({ generation: 1, floor: 5 });
     expect(asked(1)).toEqual([[STEP, 2_000]]);
     expect(network.calls).toBe(0);
     expect(callers[0]?.leader(SHARD)).toBe(1);
@@ -112,7 +112,7 @@ describe('calls of a partition’s administration', () => {
     leaders.set(SHARD, 2);
     const replacement = new Uint8Array([0, 255, 7]);
     const action: GroupAction = { type: 'replace', headSequence: 8, replacement, who: 'ä', why: '' };
-    expect(await at(1).positionStep(STEP, 2_000)).toEqual({ generation: 1, floor: 5 });
+    expect(await at(1).changePosition(STEP, 2_000)).toEqual({ generation: 1, floor: 5 });
     expect(await at(1).act(SUBSCRIPTION, 'group', action, 2_001)).toEqual({ settled: 1, waiting: 2 });
     expect(await at(3).parked(SUBSCRIPTION, null, 2_002)).toEqual([]);
     expect(asked(2)).toEqual([
@@ -141,7 +141,7 @@ describe('calls of a partition’s administration', () => {
   test('to a frozen leader are given up soon after another one leads, their outcome unknown', async () => {
     leaders.set(SHARD, 2);
     partition(2).silent = true;
-    const call = at(1).positionStep(STEP, 60_000);
+    const call = at(1).changePosition(STEP, 60_000);
     let outcome: unknown = null;
     call.catch((error: unknown) => {
       outcome = error;

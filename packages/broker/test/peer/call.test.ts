@@ -36,7 +36,7 @@ describe('calls between nodes', () => {
       return ADMINISTRATION.request.decode(Buffer.of(1, 5, at + 1, ...Buffer.from('[]')), PEER).method;
     });
     expect(methods.join(' ')).toBe(
-      'positionStep preview lag explain parked act actions waitsFor seal install remainders traffic ' +
+      'changePosition preview lag explain parked act actions waitsFor seal install remainders traffic ' +
         'plan repair offsetAt quickLag stays discardStay',
     );
   });

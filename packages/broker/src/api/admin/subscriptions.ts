@@ -12,7 +12,7 @@ import {
   type SubscriptionsMethod,
   toRefusal,
 } from '@seriatim/protocol';
-import type { PositionStep } from '../../contracts/subscription.ts';
+import type { PositionChange } from '../../contracts/subscription.ts';
 import { actorOf } from '../../contracts/subscription-check.ts';
 import { REPAIRS_LEVEL } from '../../meta/model.ts';
 import type { ApiContext, Handlers } from '../context.ts';
@@ -168,12 +168,12 @@ async function setPaused(
 async function startAt(
   { administration, clock }: ApiContext,
   shard: ShardId,
-  step: PositionStep,
+  step: PositionChange,
   deadline: number,
 ): Promise<number> {
   for (;;) {
     try {
-      return (await administration.at(shard).positionStep(step, deadline)).floor;
+      return (await administration.at(shard).changePosition(step, deadline)).floor;
     } catch (error) {
       if (!ERRORS[toRefusal(error).code].retryable) throw error;
     }

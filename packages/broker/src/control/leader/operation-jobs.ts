@@ -133,7 +133,7 @@ export class OperationJobs {
     if (leaders.leader(shard) === undefined) return false;
     for (const { id: subscription, generation } of state.subscriptions(topic)) {
       const pin = { type: 'pin', operation: 0, subscription, generation, start: BEGINNING } as const;
-      await administration.at(shard).positionStep(pin, deadline);
+      await administration.at(shard).changePosition(pin, deadline);
     }
     return true;
   }
@@ -149,7 +149,7 @@ export class OperationJobs {
       kind === 'deleteSubscription'
         ? ({ type: 'drop', operation, subscription, generation, start: BEGINNING } as const)
         : ({ type: 'pin', operation, subscription, generation, start } as const);
-    await administration.at(shard).positionStep(step, deadline);
+    await administration.at(shard).changePosition(step, deadline);
     return true;
   }
 

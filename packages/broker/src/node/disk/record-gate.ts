@@ -8,7 +8,7 @@ const PAUSE_MILLISECONDS = 500;
 const SMALL_PIECE_BYTES = 16 * 1024;
 
 /**
- * Keeps other nodes' records off a disk that is below its lower floor. The node uses the rest of
+ * Keeps other nodes' records off a disk that is below its lower limit. The node uses the rest of
  * its space for the meta shard and for small commands, such as those of retention. To a leader, a
  * dropped append looks like a lost one.
  */

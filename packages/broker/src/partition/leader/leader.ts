@@ -57,7 +57,7 @@ export class Leader {
   readonly #cleaner: StepCleaner;
 
   constructor(options: LeaderOptions) {
-    const { state, term } = options;
+    const { term } = options;
     const base = { ...options, entries: new StepEntries(options.source) };
     const outboxes = new Outboxes(base);
     const remover = new RouteRemover(base);

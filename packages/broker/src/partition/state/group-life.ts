@@ -3,7 +3,7 @@ import type { GroupEnd } from './command.ts';
 import type { CommandTarget } from './command-target.ts';
 import { nameKey } from './former-groups.ts';
 import { GROUP_PARTS, type Leaving } from './group-parts.ts';
-import { keepReasons, sleepObstacle } from './keep-reasons.ts';
+import { keepReasons } from './keep-reasons.ts';
 import { mustHold } from './shard-fault.ts';
 import { detailsIn, type SleepCommand, type SleepRecord } from './sleep-command.ts';
 

@@ -64,7 +64,7 @@ export interface NodeServices {
   readonly paceTimers: (count: number) => number;
   /** False while this node's disk is too full. Appends are then refused with DISK_FULL. */
   readonly diskHasRoom: () => boolean;
-  /** False below the disk's lower floor. Steps go on until then, as retention waits for them. */
+  /** False below the disk's lower limit. Steps go on until then, as retention waits for them. */
   readonly diskHasReserve: () => boolean;
   /**
    * False while appends would be refused even if all nodes ran. Only then does retention give up

@@ -27,10 +27,6 @@ export class WriterFences {
     if (this.epoch(producer) <= epoch) this.#epochs.delete(producer);
   }
 
-  clear(): void {
-    this.#epochs.clear();
-  }
-
   /** The epochs as they are now. */
   copy(): WriterFences {
     const copy = new WriterFences();

@@ -155,9 +155,9 @@ describe('administration of subscriptions', () => {
     const led = partition(0);
     led.start = 9;
     // The leader changes as soon as the subscription is reset.
-    const pin = led.positionStep.bind(led);
-    led.positionStep = async () => {
-      led.positionStep = pin;
+    const pin = led.changePosition.bind(led);
+    led.changePosition = async () => {
+      led.changePosition = pin;
       throw NO_LEADER;
     };
     const request = { ...PLACE, start: 1, startOffset: 0, startTimeMs: 0, ...ACTOR, dryRun: false };

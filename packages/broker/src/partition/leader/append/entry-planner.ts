@@ -12,8 +12,8 @@ import { RunChecker, VERDICT_DUPLICATE, VERDICT_TAKE } from './run-checker.ts';
  * What an entry added to the planner's overlay. It is removed when the entry's outcome is known.
  */
 export interface PlannedEntry {
-  /** When this entry is applied, all pending runs with an id below this mark are applied too. */
-  readonly mark: number;
+  /** When this entry is applied, all pending runs with an id below this one are applied too. */
+  readonly nextRun: number;
   /** Keys of the group names that the entry adds. */
   readonly names: readonly string[];
   /** The fence that it raises. */
@@ -53,7 +53,7 @@ export class EntryPlanner {
   /** Numbers of groups that arrive from another partition. */
   readonly #arriving = new Set<number>();
   /** Values at the last {@link begin}, for {@link rollBack}. */
-  #mark = 0;
+  #firstRun = 0;
   #firstOffset = 0;
   #firstGroup = 0;
   #timestamp = 0;
@@ -148,7 +148,7 @@ export class EntryPlanner {
 
   begin(timestamp: number): void {
     this.#timestamp = timestamp;
-    this.#mark = this.#pending.next;
+    this.#firstRun = this.#pending.next;
     this.#firstOffset = this.#nextOffset;
     this.#firstGroup = this.#nextGroup;
     this.#names = [];
@@ -163,8 +163,8 @@ export class EntryPlanner {
 
   /** Returns the command, and what it added to the overlay. */
   finish(): { readonly data: Uint8Array; readonly entry: PlannedEntry } {
-    const { next: mark } = this.#pending;
-    const entry = { mark, names: this.#names, fence: null };
+    const { next: nextRun } = this.#pending;
+    const entry = { nextRun, names: this.#names, fence: null };
     return { data: this.#builder.finish(), entry };
   }
 
@@ -174,14 +174,14 @@ export class EntryPlanner {
    */
   fence(producerId: number, epoch: number): PlannedEntry {
     this.#fences.raise(producerId, epoch);
-    const { next: mark } = this.#pending;
-    return { mark, names: [], fence: { producerId, epoch } };
+    const { next: nextRun } = this.#pending;
+    return { nextRun, names: [], fence: { producerId, epoch } };
   }
 
   /** Undoes everything since {@link begin}. */
   rollBack(): void {
-    this.#pending.rollBack(this.#mark);
-    this.#timers.rollBack(this.#mark);
+    this.#pending.rollBack(this.#firstRun);
+    this.#timers.rollBack(this.#firstRun);
     this.#pending.dropNames(this.#names);
     this.#nextOffset = this.#firstOffset;
     this.#nextGroup = this.#firstGroup;
@@ -189,8 +189,8 @@ export class EntryPlanner {
 
   /** Removes an applied entry from the overlay, because the state contains it now. */
   applied(entry: PlannedEntry): void {
-    this.#pending.release(entry.mark);
-    this.#timers.release(entry.mark);
+    this.#pending.release(entry.nextRun);
+    this.#timers.release(entry.nextRun);
     this.#pending.dropNames(entry.names);
     if (entry.fence !== null) this.#fences.release(entry.fence.producerId, entry.fence.epoch);
   }

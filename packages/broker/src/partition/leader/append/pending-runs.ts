@@ -39,7 +39,7 @@ export class PendingRuns {
     return this.#next - this.#first;
   }
 
-  /** Id that the next run will get: a mark for {@link rollBack} and {@link release}. */
+  /** Id that the next run will get. {@link rollBack} and {@link release} take such an id. */
   get next(): number {
     return this.#next;
   }
@@ -133,23 +133,17 @@ export class PendingRuns {
     for (const key of keys) this.#names.delete(key);
   }
 
-  /** Removes the runs from `mark` on, because Raft refused their entry. */
-  rollBack(mark: number): void {
-    while (this.#next > mark) {
+  /** Removes the runs from `runId` on, because Raft refused their entry. */
+  rollBack(runId: number): void {
+    while (this.#next > runId) {
       const id = --this.#next;
       this.#newest[this.#field(id, GROUP)] = this.#field(id, PREVIOUS);
     }
   }
 
-  /** Removes the runs before `mark`, because their entry is applied. */
-  release(mark: number): void {
-    if (mark > this.#first) this.#first = mark;
-  }
-
-  /** Removes everything, because leadership changed. Ids continue, so old marks do no harm. */
-  clear(): void {
-    this.#first = this.#next;
-    this.#names.clear();
+  /** Removes the runs before `runId`, because their entry is applied. */
+  release(runId: number): void {
+    if (runId > this.#first) this.#first = runId;
   }
 
   #field(id: number, field: number): number {

@@ -90,19 +90,19 @@ export class PendingTimers {
     return changes;
   }
 
-  /** Removes the runs before `mark`, because their entry is applied. */
-  release(mark: number): void {
-    if (this.#flights.length > 0) this.#forget(this.#flights.splice(0, this.#countBefore(mark)));
+  /** Removes the runs before `runId`, because their entry is applied. */
+  release(runId: number): void {
+    if (this.#flights.length > 0) this.#forget(this.#flights.splice(0, this.#countBefore(runId)));
   }
 
-  /** Removes the runs from `mark` on, because Raft refused their entry. */
-  rollBack(mark: number): void {
-    this.#forget(this.#flights.splice(this.#countBefore(mark)));
+  /** Removes the runs from `runId` on, because Raft refused their entry. */
+  rollBack(runId: number): void {
+    this.#forget(this.#flights.splice(this.#countBefore(runId)));
     for (const flight of this.#flights) this.#newest.set(flight.group, flight);
   }
 
-  #countBefore(mark: number): number {
-    return this.#flights.findLastIndex(({ run }) => run < mark) + 1;
+  #countBefore(runId: number): number {
+    return this.#flights.findLastIndex(({ run }) => run < runId) + 1;
   }
 
   #forget(flights: readonly Flight[]): void {

@@ -20,17 +20,17 @@ import { ANSWER_MILLISECONDS, askRemainders } from '../moves/ask-remainders.ts';
 import type { RouteRemover } from '../routes/route-remover.ts';
 import type { UnusedRoutes } from '../routes/unused-routes.ts';
 import { type IdleGroups, NEARLY_FULL } from '../sleep/idle-groups.ts';
+import { type LeaderKeepReasonsOptions, leaderKeepReasons } from '../sleep/leader-keep-reasons.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { succeeds } from '../term/refusals.ts';
-import { type LeaderKeepReasonsOptions, leaderKeepReasons } from '../sleep/leader-keep-reasons.ts';
 
 /** Groups that one command ends. Applying it takes about 1 ms. */
 const GROUPS_AT_ONCE = 512;
 /** Longest time until changed settings take effect, milliseconds. */
 const LOOK_MILLISECONDS_MAX = 10_000;
 
-/** Exactness of the time that groups may stay when the topic is nearly full. */
-const IDLE_STEPS = 64;
+/** A nearly full topic sorts its groups by their idle times into this many buckets. */
+const IDLE_BUCKETS = 64;
 
 type Shared =
   | 'acrossTerms'
@@ -135,7 +135,7 @@ export class GroupExpiry {
     if (surplus <= 0 || groupTtlMs <= GROUP_IDLE_MILLISECONDS_MIN) return groupTtlMs;
     const now = clock.wallTime();
     const isUnused = this.#unused(GROUP_IDLE_MILLISECONDS_MIN);
-    // Steps of a very long time to live would be too wide to tell the groups apart.
+    // The buckets of a very long time to live would be too wide to tell the groups apart.
     let longest = DEFAULT_TOPIC_SETTINGS.groupTtlMs;
     await timeSlices(clock).each(
       () => (groupTtlMs > longest ? state.records.end : 0),
@@ -144,22 +144,22 @@ export class GroupExpiry {
         if (isUnused(group)) longest = Math.max(longest, now - state.records.lastTimestamp(group) + 1);
       },
     );
-    const step = (Math.min(groupTtlMs, longest) - GROUP_IDLE_MILLISECONDS_MIN) / IDLE_STEPS;
+    const width = (Math.min(groupTtlMs, longest) - GROUP_IDLE_MILLISECONDS_MIN) / IDLE_BUCKETS;
     /** How many groups are unused for each time. */
-    const counts = new Array<number>(IDLE_STEPS + 1).fill(0);
+    const counts = new Array<number>(IDLE_BUCKETS + 1).fill(0);
     await timeSlices(clock).each(
       () => state.records.end,
       (row) => {
         const group = state.names.groupIn(row);
         if (!isUnused(group)) return;
         const idle = now - state.records.lastTimestamp(group) - GROUP_IDLE_MILLISECONDS_MIN;
-        const at = Math.min(IDLE_STEPS, Math.max(0, Math.floor(idle / step)));
+        const at = Math.min(IDLE_BUCKETS, Math.max(0, Math.floor(idle / width)));
         counts[at] = (counts[at] ?? 0) + 1;
       },
     );
-    let at = IDLE_STEPS;
+    let at = IDLE_BUCKETS;
     for (surplus -= counts[at] ?? 0; surplus > 0 && at > 0; surplus -= counts[at] ?? 0) at--;
-    return GROUP_IDLE_MILLISECONDS_MIN + at * step;
+    return GROUP_IDLE_MILLISECONDS_MIN + at * width;
   }
 
   /** Whether a group may end now, if nobody has used it for so many milliseconds. */

@@ -27,8 +27,8 @@ import {
   type PartitionAdministration,
   type PartitionLagStatus,
   type PinnedStart,
+  type PositionChange,
   type PositionPreview,
-  type PositionStep,
   type Resolution,
   type StartPosition,
   type SubscriptionId,
@@ -99,25 +99,25 @@ export class GroupAdministration implements PartitionAdministration {
     return this.#goingBack > 0;
   }
 
-  positionStep(step: PositionStep, deadline: number): Promise<PinnedStart> {
+  changePosition(change: PositionChange, deadline: number): Promise<PinnedStart> {
     return this.#byGoingBack(deadline, async () => {
       const { state, log, clock, subscriptions } = this.#options;
-      const { subscription, generation, operation, type } = step;
+      const { subscription, generation, operation, type } = change;
       const before = state.subscriptions.get(subscription);
       const isThere = before !== undefined && before.generation >= generation;
       if (type === 'pin' && isThere) return pinned(before.generation, before.start);
       if (type === 'drop' && before === undefined) return pinned(generation, 0);
       // This node does not know the subscription: it may be new, or deleted. The caller repeats the
-      // step.
+      // call.
       if (type === 'pin' && !subscriptions.isDefined(subscription)) {
         const message = `subscription ${subscription} is not known on this node yet; try again`;
         throw new RefusalError('NOT_READY', message);
       }
-      const floor = type === 'drop' ? 0 : await startOffset(step.start, log);
+      const floor = type === 'drop' ? 0 : await startOffset(change.start, log);
       const time = clock.wallTime();
       // What lies before the start counts as done.
       const position = { type, time, subscription, generation, operation, floor, done: floor };
-      const command = encodePosition({ ...position, clearsState: step.start.clearsState });
+      const command = encodePosition({ ...position, clearsState: change.start.clearsState });
       await this.#options.term.commit(command);
       const after = state.subscriptions.get(subscription);
       return pinned(after?.generation ?? generation, after?.start ?? floor);

@@ -20,7 +20,7 @@ import { eachParked } from './parked-groups.ts';
 const GOAL_MESSAGES = 10;
 /** Each resolution reads a whole entry of the log, which may have megabytes. */
 const GROUPS_AT_ONCE = 8;
-/** Groups that a step does not reach in this time stay pending. */
+/** Groups that a call does not reach in this time stay pending. */
 const STEP_MILLISECONDS = 500;
 
 const PENDING: GroupResult = { type: 'pending', reason: '' };

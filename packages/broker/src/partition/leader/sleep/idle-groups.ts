@@ -1,12 +1,12 @@
 import { GROUP_IDLE_MILLISECONDS_MIN, type TopicSettings } from '@seriatim/protocol';
 import { timeSlices } from '../../../runtime/time-slices.ts';
 import { sleepObstacle } from '../../state/keep-reasons.ts';
-import { type LeaderKeepReasonsOptions, leaderKeepReasons } from './leader-keep-reasons.ts';
 import type { Appender } from '../append/appender.ts';
 import type { RouteRemover } from '../routes/route-remover.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { succeeds } from '../term/refusals.ts';
 import { COMMAND_GROUPS_MAX, type GroupSleep } from './group-sleep.ts';
+import { type LeaderKeepReasonsOptions, leaderKeepReasons } from './leader-keep-reasons.ts';
 
 /** From this part of the topic's `groupsMax` on, groups sleep or end before their time. */
 export const NEARLY_FULL = 0.9;
@@ -22,7 +22,7 @@ const PAUSE_MILLISECONDS_MAX = 800;
 /** Shared by a topic's partitions; each gets at least one. More would block event loops. */
 const COMMANDS_AT_ONCE = 24;
 /** The woken groups are looked at again when there are at least this many more. */
-const WOKEN_GROUPS_STEP = 8_192;
+const WOKEN_GROUPS_GROWTH = 8_192;
 /** Woken groups with unread messages can fill this part of a partition's share of `groupsMax`. */
 const WOKEN_PART_MAX = 0.25;
 
@@ -43,7 +43,7 @@ export interface IdleGroupsOptions extends Pick<LeaderContext, Shared | Routing>
 export class IdleGroups {
   readonly #options: IdleGroupsOptions;
   #isMakingRoom = false;
-  #wokenMax = WOKEN_GROUPS_STEP;
+  #wokenMax = WOKEN_GROUPS_GROWTH;
 
   constructor(options: IdleGroupsOptions) {
     this.#options = options;
@@ -103,9 +103,9 @@ export class IdleGroups {
       Math.max(Math.min(EARLY_MILLISECONDS, groupTtlMs), protectedAge(settings())),
     );
     const isFree = this.#freeTest();
-    const step = Math.ceil(state.records.end / SAMPLES);
+    const stride = Math.ceil(state.records.end / SAMPLES);
     const offsets: number[] = [];
-    for (let row = 0; row < state.records.end; row += step) {
+    for (let row = 0; row < state.records.end; row += stride) {
       const group = state.names.groupIn(row);
       if (isIdle(group) && isFree(group) && this.#hasRoute(group))
         offsets.push(state.records.lastOffset(group));
@@ -113,7 +113,7 @@ export class IdleGroups {
     const surplus = routes.count() * (1 - (TARGET_PART * groupsMax) / routeCount());
     const last = offsets
       .sort((a, b) => a - b)
-      .slice(0, Math.ceil(surplus / step))
+      .slice(0, Math.ceil(surplus / stride))
       .at(-1);
     if (last === undefined) return 0;
     const isDue: GroupTest = (group) => state.records.lastOffset(group) <= last && isIdle(group);
@@ -137,7 +137,7 @@ export class IdleGroups {
     );
     const slept = await this.#putToSleep(groups, (group) => sleep.isUnchanged(group));
     const left = Math.min(sleep.woken.size, woken.length - slept);
-    this.#wokenMax = left + Math.max(WOKEN_GROUPS_STEP, left / 4);
+    this.#wokenMax = left + Math.max(WOKEN_GROUPS_GROWTH, left / 4);
     return slept;
   }
 

@@ -42,18 +42,18 @@ export class StepCleaner {
 
   async #releaseMarks(): Promise<void> {
     const { clock, forwardedTo, term, state } = this.#options;
-    const floors = new Map<string, number>();
+    const positions = new Map<string, number>();
     const ask = async (source: string): Promise<void> => {
       const outbox = outboxOf(source);
-      const floor = await forwardedTo(
+      const position = await forwardedTo(
         outbox.shard as ShardId,
         outbox.subscription,
         clock.now() + ANSWER_MILLISECONDS,
       );
-      if (floor > state.steps.marks.forwardedTo(source)) floors.set(source, floor);
+      if (position > state.steps.marks.forwardedTo(source)) positions.set(source, position);
     };
     await Promise.all(state.steps.marks.sources().map((source) => ask(source).catch(asRefusal)));
-    if (floors.size > 0) term.propose(encodeReleaseMarks(floors));
+    if (positions.size > 0) term.propose(encodeReleaseMarks(positions));
   }
 
   /** Looks only at stays without stored messages, because no other stay could end. */

@@ -4,7 +4,7 @@ import type { SegmentView } from '../../read/record-source.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
 
 /** All records below `offset` were stored at `time`. */
-interface Mark {
+interface Moment {
   readonly offset: number;
   time: number;
 }
@@ -18,7 +18,7 @@ interface Mark {
 export class FutureStamps {
   readonly #clock: Clock;
   /** The last two, the newer one first. */
-  #marks: readonly Mark[] = [];
+  #moments: readonly Moment[] = [];
   /** Groups that moved here with a future stamp. They have no offset that shows their age. */
   readonly #arrivals = new Map<number, { readonly stamp: number; readonly at: number }>();
 
@@ -27,16 +27,16 @@ export class FutureStamps {
   }
 
   /**
-   * Returns an offset below which all records are older than `milliseconds`. Without `nextOffset`
-   * it notes no moment.
+   * Returns an offset below which all records are older than `milliseconds`. With `nextOffset`,
+   * it also remembers the current offset and time.
    */
   olderBelow(milliseconds: number, nextOffset?: number): number {
     const now = this.#clock.wallTime();
     const since = timeAgo(this.#clock, milliseconds);
-    for (const mark of this.#marks) mark.time = Math.min(mark.time, now);
-    const old = this.#marks.find(({ time }) => time < since);
-    if (old === this.#marks[0] && nextOffset !== undefined)
-      this.#marks = [{ offset: nextOffset, time: now }, ...this.#marks.slice(0, 1)];
+    for (const moment of this.#moments) moment.time = Math.min(moment.time, now);
+    const old = this.#moments.find(({ time }) => time < since);
+    if (old === this.#moments[0] && nextOffset !== undefined)
+      this.#moments = [{ offset: nextOffset, time: now }, ...this.#moments.slice(0, 1)];
     return old?.offset ?? 0;
   }
 

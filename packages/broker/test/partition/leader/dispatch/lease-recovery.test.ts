@@ -108,7 +108,7 @@ async function beginAnew(setup: Setup): Promise<{ readonly done: Promise<unknown
     generation: 2,
     start,
   } as const;
-  const done = setup.partition.administration.positionStep(step, setup.clock.time + 1_000);
+  const done = setup.partition.administration.changePosition(step, setup.clock.time + 1_000);
   await settle();
   return { done };
 }

@@ -267,7 +267,7 @@ describe('a subscription and retention', () => {
     const start = { kind: 0, offset: 0, time: 0 };
     setup.definitions.change(1, { generation: 2 });
     const pin = { type: 'pin', operation: 2, subscription: id, generation: 2, start } as const;
-    expect(await retained(() => administration.positionStep(pin, deadline))).toBe(0);
+    expect(await retained(() => administration.changePosition(pin, deadline))).toBe(0);
   });
 
   it('keeps the segments that it needs, and lets them go when it needs them no more', async () => {

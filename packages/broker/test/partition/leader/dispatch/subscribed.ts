@@ -40,7 +40,7 @@ export async function progress(setup: Setup): Promise<void> {
 }
 
 export async function pin(setup: Setup, id = 1, generation = 1, start = { kind: 0, offset: 0, time: 0 }) {
-  const done = setup.partition.administration.positionStep(
+  const done = setup.partition.administration.changePosition(
     { type: 'pin', operation: 1, subscription: id as SubscriptionId, generation, start },
     setup.clock.time + 1_000,
   );

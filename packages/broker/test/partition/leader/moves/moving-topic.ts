@@ -83,7 +83,7 @@ export class MovingTopic {
     for (let at = 0; at < this.partitions.length; at++) {
       const { partition, clock } = this.at((first + at) % this.partitions.length);
       partition.definitionsChanged();
-      await this.#until(partition.administration.positionStep(step, clock.time + CALL_MILLISECONDS));
+      await this.#until(partition.administration.changePosition(step, clock.time + CALL_MILLISECONDS));
       partition.definitionsChanged();
       if (at === 0) await begun();
     }

@@ -267,7 +267,7 @@ describe('an outbox', () => {
     expect(restored.hash()).toBe(replay(setup.shard).hash());
     expect(restored.steps.outboxes.get(1).sends).toBe(1);
     expect(restored.steps.pointer(1, 0).checksum).toBe(crc32('A'));
-    await call('positionStep', { type: 'drop', operation: 2, subscription: 1, generation: 1, start: {} });
+    await call('changePosition', { type: 'drop', operation: 2, subscription: 1, generation: 1, start: {} });
     await nextLeader(setup);
     expect([texts(runs), setup.partition.state.steps.keeps(0)]).toEqual([['x1', 'x1'], false]);
   });

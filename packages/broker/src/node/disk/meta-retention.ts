@@ -1,8 +1,8 @@
 import { type Clock, META_SHARD } from '@seriatim/multiraft';
 import type { SegmentReader } from '@seriatim/storage';
-import { decideRetention } from '../partition/leader/retention/retention.ts';
-import type { NodeConfig } from './config/config.ts';
-import { segmentSource } from './disk/segment-source.ts';
+import { decideRetention } from '../../partition/leader/retention/retention.ts';
+import type { NodeConfig } from '../config/config.ts';
+import { segmentSource } from './segment-source.ts';
 
 /** A log up to this many segments stays whole, so a damaged image can be rebuilt without a peer. */
 const SEGMENTS_KEPT = 4;
