@@ -29,6 +29,7 @@ export { explain as explainGroup } from './partition/leader/operator/group-expla
 export { subscriptionLag } from './partition/leader/operator/subscription-lag.ts';
 export type { TermPorts } from './partition/leader/term/term.ts';
 export { ReplicaDispatch } from './partition/replica-dispatch.ts';
+export { type GroupKey, keyOfGroup, UNGROUPED_KEY } from './partition/state/group-key.ts';
 export { PartitionState } from './partition/state/partition-state.ts';
 export { FLAG_POSTPONED } from './partition/state/subscription-rows.ts';
 export { callPeer } from './peer/call.ts';

@@ -1,9 +1,12 @@
 import {
   explainGroup,
   FLAG_POSTPONED,
+  type GroupKey,
+  keyOfGroup,
   type OpenPartition,
   type SubscriptionDispatcher,
   subscriptionLag,
+  UNGROUPED_KEY,
 } from '@seriatim/broker/internal';
 import {
   GROUP_STATE_DRAINED,
@@ -14,8 +17,6 @@ import {
 
 /** Time alone does not change these states. */
 const RESTING: readonly number[] = [GROUP_STATE_DRAINED, GROUP_STATE_PARKED, GROUP_STATE_PAUSED];
-/** A dispatcher's key for the messages without a group. */
-const NO_GROUP = 0;
 
 /** Names a group with messages that is not postponed and needs no operator, if there is one. */
 export async function waitingGroup(
@@ -27,7 +28,7 @@ export async function waitingGroup(
     // Each parked or paused group has a row. Ask for one group more than there are rows. Then the
     // result includes a waiting group, if there is one.
     const { top } = await subscriptionLag(dispatcher, dispatcher.progress.rows.count + 1);
-    const ungrouped = { group: '', state: (await explainGroup(dispatcher, NO_GROUP)).state };
+    const ungrouped = { group: '', state: (await explainGroup(dispatcher, UNGROUPED_KEY)).state };
     const postponed = new Set(delaysOf(dispatcher, 'postponed').map(([key]) => dispatcher.state.nameOf(key)));
     for (const { group, state } of [...top, ungrouped])
       groups.push({
@@ -47,7 +48,7 @@ export async function waitingSend(partitions: readonly OpenPartition[]): Promise
   for (const { administration, state } of partitions) {
     for (const subscription of state.steps.outboxes.keys()) {
       for (let row = 0; row < state.records.end; row++) {
-        const key = state.names.groupIn(row) + 1;
+        const key = keyOfGroup(state.names.groupIn(row));
         const [to] = (await administration.groupOutbox(subscription, state.nameOf(key), Infinity)).unsent;
         if (to !== undefined) return `a step's send to group "${to.group}"${to.code && ` (${to.code})`}`;
       }
@@ -57,9 +58,9 @@ export async function waitingSend(partitions: readonly OpenPartition[]): Promise
 }
 
 /** The keys of the groups that are delayed for this cause, each with the end of its delay. */
-export function delaysOf(one: SubscriptionDispatcher, cause: 'failed' | 'postponed'): [number, number][] {
+export function delaysOf(one: SubscriptionDispatcher, cause: 'failed' | 'postponed'): [GroupKey, number][] {
   const { rows } = one.progress;
-  const causeOf = (key: number) => (rows.flags(rows.find(key)) & FLAG_POSTPONED ? 'postponed' : 'failed');
+  const causeOf = (key: GroupKey) => (rows.flags(rows.find(key)) & FLAG_POSTPONED ? 'postponed' : 'failed');
   return [...one.groups.delays.ends].filter(([key]) => causeOf(key) === cause);
 }
 

@@ -36,6 +36,7 @@ import { WatermarkWaiters } from './read/watermark-waiters.ts';
 import { ReplicaDispatch } from './replica-dispatch.ts';
 import { findGroups, listGroups } from './sleep/group-directory.ts';
 import { SleepingGroups } from './sleep/sleeping-groups.ts';
+import type { GroupNumber } from './state/group-key.ts';
 import { stayOf } from './state/group-move.ts';
 import type { NodeServices } from './state/partition-context.ts';
 import { PartitionState } from './state/partition-state.ts';
@@ -226,7 +227,7 @@ class LocalPartition implements OpenPartition {
 
   async listGroups(from: number, prefix: string, applied: number): Promise<GroupPage> {
     if (this.state.appliedIndex < applied) await this.#confirm();
-    return listGroups(this.state, this.#sleeping, from, prefix);
+    return listGroups(this.state, this.#sleeping, from as GroupNumber, prefix);
   }
 
   waitFor(offset: Offset, signal: AbortSignal): Promise<void> {

@@ -161,17 +161,17 @@ function newPage(type: ColumnType, rows: number): ColumnPage {
 
 const KEY_BITS = 8;
 
-/** Values that only few rows of a table have, by row number. */
-export class PagedMap<V> {
-  #pages: SharedPages<Map<number, V> | null>;
+/** Values that only few rows of a table have, by row number. `K` is the type of that number. */
+export class PagedMap<V, K extends number = number> {
+  #pages: SharedPages<Map<K, V> | null>;
   readonly #copyValue: (value: V) => V;
   #size = 0;
 
   /** `copyValue` is needed only for values that are changed in place, see {@link change}. */
   constructor(copyValue: (value: V) => V = (value) => value) {
     this.#copyValue = copyValue;
-    this.#pages = new SharedPages<Map<number, V> | null>((page) => {
-      const copy = new Map<number, V>();
+    this.#pages = new SharedPages<Map<K, V> | null>((page) => {
+      const copy = new Map<K, V>();
       for (const [key, value] of page ?? []) copy.set(key, copyValue(value));
       return copy;
     });
@@ -181,38 +181,38 @@ export class PagedMap<V> {
     return this.#size;
   }
 
-  get(key: number): V | undefined {
+  get(key: K): V | undefined {
     return this.#pages.pages[key >>> KEY_BITS]?.get(key);
   }
 
   /** A value that may be changed until the next {@link copy}. */
-  change(key: number): V | undefined {
+  change(key: K): V | undefined {
     return this.get(key) === undefined ? undefined : this.#pages.change(key >>> KEY_BITS)?.get(key);
   }
 
-  set(key: number, value: V): void {
+  set(key: K, value: V): void {
     const place = key >>> KEY_BITS;
     while (this.#pages.pages.length <= place) this.#pages.push(null);
     if (this.get(key) === undefined) this.#size++;
     this.#pages.change(place)?.set(key, value);
   }
 
-  delete(key: number): void {
+  delete(key: K): void {
     if (this.get(key) === undefined) return;
     this.#size--;
     this.#pages.change(key >>> KEY_BITS)?.delete(key);
   }
 
   /** By rising key. */
-  *entries(): Generator<readonly [key: number, value: V]> {
+  *entries(): Generator<readonly [key: K, value: V]> {
     for (const page of this.#pages.pages) {
       if (page !== null) yield* [...page].sort(([a], [b]) => a - b);
     }
   }
 
   /** The map as it is now, whatever happens to either side later. */
-  copy(): PagedMap<V> {
-    const copy = new PagedMap(this.#copyValue);
+  copy(): PagedMap<V, K> {
+    const copy = new PagedMap<V, K>(this.#copyValue);
     copy.#pages = this.#pages.copy();
     copy.#size = this.#size;
     return copy;

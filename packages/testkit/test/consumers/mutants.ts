@@ -10,7 +10,7 @@ export const consumerMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'broker/src/partition/leader/dispatch/collections/offset-window.ts',
-        find: 'for (let at = offset; at < end; at++) this.#ring[at & mask] = key + 1;',
+        find: 'for (let at = offset; at < end; at++) this.#ring[at & mask] = ~key;',
         replace: 'void key; void mask;',
       },
     ],

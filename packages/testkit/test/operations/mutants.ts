@@ -346,7 +346,7 @@ export const mutants: readonly OperationMutant[] = [
     rule: 'found',
     actions: 'send,idle,readGroup',
     seed: 1,
-    edits: edit('broker/src/partition/read/log-reader.ts', 'names.has(key - 1) &&', 'key > 0 &&'),
+    edits: edit('broker/src/partition/read/log-reader.ts', 'names.has(groupOfKey(key)) &&', 'key > 0 &&'),
   },
   {
     name: "meta's image loses that groups sleep",

@@ -2,13 +2,18 @@ import type { Clock } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import { messageEnd } from '../state/field-walk.ts';
+import {
+  EVERY_GROUP,
+  type GroupKey,
+  type GroupNumber,
+  groupOfKey,
+  UNGROUPED_KEY,
+} from '../state/group-key.ts';
 import type { EntriesFound } from '../state/memory-tail.ts';
 import type { PartitionState } from '../state/partition-state.ts';
 import type { RecordSource } from './record-source.ts';
 import { cutBefore, cutFrom, type RecordRun, RunCursor } from './run-cursor.ts';
 
-/** Stands for all groups in place of a group's key. */
-export const EVERY_GROUP = -1;
 /** Bytes of entries that {@link LogReader.findRun} reads at a time. */
 const FIND_BYTES = 256 * 1024;
 
@@ -41,13 +46,14 @@ export class LogReader {
   }
 
   /** Like {@link read}, but synchronous. Returns null if the records are not in memory. */
-  readMemory(offset: number, bytesMax: number, key: number = EVERY_GROUP): EntriesFound | null {
+  readMemory(offset: number, bytesMax: number, key: GroupKey = EVERY_GROUP): EntriesFound | null {
     const { tail, names, records, nextOffset } = this.state;
-    const isPastEnd = offset >= nextOffset || (names.has(key - 1) && records.lastOffset(key - 1) < offset);
+    const isPastEnd =
+      offset >= nextOffset || (names.has(groupOfKey(key)) && records.lastOffset(groupOfKey(key)) < offset);
     if (isPastEnd) return { entries: [], nextOffset: Math.max(offset, nextOffset) };
     // An entry has only a small part for one group. So a read of one group gets all entries, and
     // its caller stops when it has enough.
-    return tail.read(offset, key === EVERY_GROUP ? bytesMax : Number.POSITIVE_INFINITY, groupOf(key));
+    return tail.read(offset, key === EVERY_GROUP ? bytesMax : Number.POSITIVE_INFINITY, groupToRead(key));
   }
 
   /**
@@ -55,10 +61,10 @@ export class LogReader {
    * `bytesMax` bytes, but at least one entry is returned if there is any. Rejects with NOT_READY or
    * RECORDS_DAMAGED if no replica can provide them now.
    */
-  async read(offset: number, bytesMax: number, key: number = EVERY_GROUP): Promise<EntriesFound> {
+  async read(offset: number, bytesMax: number, key: GroupKey = EVERY_GROUP): Promise<EntriesFound> {
     const inMemory = this.readMemory(offset, bytesMax, key);
     if (inMemory !== null) return inMemory;
-    const found = await this.#source.read(offset, bytesMax, groupOf(key));
+    const found = await this.#source.read(offset, bytesMax, groupToRead(key));
     if (found.nextOffset > offset) return found;
     const message = `offset ${offset} can't be read on this replica now; read from another one, or try again`;
     throw new RefusalError('NOT_READY', message);
@@ -70,7 +76,7 @@ export class LogReader {
    * like {@link read}.
    */
   async findRun<T>(
-    key: number,
+    key: GroupKey,
     from: number,
     to: number,
     take: (run: RecordRun) => T | undefined,
@@ -100,7 +106,7 @@ export class LogReader {
    * Returns a group's first message at or after `offset` with a sequence of at least `minSequence`,
    * or null if there is none. Rejects like {@link read}.
    */
-  head(key: number, offset: number, minSequence = 0, read?: ReadEntries): Promise<Head | null> {
+  head(key: GroupKey, offset: number, minSequence = 0, read?: ReadEntries): Promise<Head | null> {
     const take = (run: RecordRun): Head | undefined => {
       cutBefore(run, run.offset + minSequence - run.sequence);
       return run.count === 0 ? undefined : firstMessage(run);
@@ -121,8 +127,8 @@ export class LogReader {
 }
 
 /** The group's number. Null means all entries: for all groups, and for messages without a group. */
-function groupOf(key: number): number | null {
-  return key > 0 ? key - 1 : null;
+function groupToRead(key: GroupKey): GroupNumber | null {
+  return key > UNGROUPED_KEY ? groupOfKey(key) : null;
 }
 
 /** The first message of a run that is not empty. */

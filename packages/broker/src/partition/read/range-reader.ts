@@ -4,9 +4,10 @@ import type { Offset } from '../../contracts/cluster.ts';
 import type { RecordRange } from '../../contracts/partition.ts';
 import { messageEnd } from '../state/field-walk.ts';
 import { groupNumbers } from '../state/former-groups.ts';
+import { EVERY_GROUP, type GroupKey, keyOfGroup, UNGROUPED_KEY } from '../state/group-key.ts';
 import type { PartitionState } from '../state/partition-state.ts';
 import type { SleepRecord } from '../state/sleep-command.ts';
-import { EVERY_GROUP, type LogReader } from './log-reader.ts';
+import type { LogReader } from './log-reader.ts';
 import { cutBefore, type RecordRun, RunCursor } from './run-cursor.ts';
 
 /**
@@ -57,11 +58,11 @@ function mustBeStored(offset: number, { state: { lowWatermark, nextOffset } }: L
 
 /** A group's time in this partition: it gets a new key when it comes back. */
 interface Stay {
-  readonly key: number;
+  readonly key: GroupKey;
   readonly lastOffset: number;
 }
 const EVERYTHING: Stay = { key: EVERY_GROUP, lastOffset: Number.POSITIVE_INFINITY };
-const NOTHING: Stay = { key: 0, lastOffset: Number.POSITIVE_INFINITY };
+const NOTHING: Stay = { key: UNGROUPED_KEY, lastOffset: Number.POSITIVE_INFINITY };
 
 /** The first stay comes first. With a route epoch, there is at most one. */
 function staysOf(
@@ -73,7 +74,7 @@ function staysOf(
   const inMemory = groupNumbers(state, name).map((group) => ({ group, ...state.records.status(group) }));
   return (asleep === undefined ? inMemory : [...inMemory, asleep])
     .filter((stay) => routeEpoch === 0 || stay.routeEpoch === routeEpoch)
-    .map(({ group, lastOffset }) => ({ key: group + 1, lastOffset }));
+    .map(({ group, lastOffset }) => ({ key: keyOfGroup(group), lastOffset }));
 }
 
 /**
@@ -107,7 +108,7 @@ class GrowingRange implements RecordRange {
   }
 
   /** Takes a group's runs between {@link nextOffset} and `end`, until the range is full. */
-  add(entry: Entry, key: number, end: number): void {
+  add(entry: Entry, key: GroupKey, end: number): void {
     const run = this.#runs;
     for (run.open(entry); !this.isFull && run.next(); ) {
       if (run.offset >= end) break;
@@ -122,7 +123,7 @@ class GrowingRange implements RecordRange {
     this.#cutToSize(run);
     if (this.runLengths.length === 0) this.baseOffset = run.offset as Offset;
     this.runLengths.push(run.count);
-    this.runSequences.push(run.key === 0 ? 0 : run.sequence);
+    this.runSequences.push(run.key === UNGROUPED_KEY ? 0 : run.sequence);
     this.runRouteEpochs.push(run.routeEpoch);
     this.runTimestampsMs.push(run.timestamp);
     this.runOffsets.push(run.offset);

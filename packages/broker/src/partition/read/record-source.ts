@@ -2,6 +2,8 @@
  * How a partition reads and removes the node's segments. The `storage` package does the work. Tests
  * keep entries in memory instead.
  */
+
+import type { GroupNumber } from '../state/group-key.ts';
 import type { EntriesFound } from '../state/memory-tail.ts';
 
 /** A closed or open segment. */
@@ -28,7 +30,7 @@ export interface RecordSource {
    * least one entry. With a `group`, it returns only entries that have records of this group. The
    * group indexes find them. If the segments lack `offset`, `nextOffset` is `offset`.
    */
-  read(offset: number, bytesMax: number, group: number | null): Promise<EntriesFound>;
+  read(offset: number, bytesMax: number, group: GroupNumber | null): Promise<EntriesFound>;
   /**
    * First offset whose entry has a time stamp at or above `timestamp` (milliseconds since 1970);
    * -1: there is none.

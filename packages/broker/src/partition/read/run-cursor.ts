@@ -1,11 +1,12 @@
 import type { Entry } from '@seriatim/raft';
-import { AppendHeader, NO_GROUP } from '../state/append-header.ts';
+import { AppendHeader } from '../state/append-header.ts';
 import { skipMessages } from '../state/field-walk.ts';
+import { type GroupKey, type GroupNumber, keyOfGroup, NO_GROUP, UNGROUPED_KEY } from '../state/group-key.ts';
 
 /** Messages of one group that lie next to each other in an entry, or a part of them. */
 export interface RecordRun {
-  /** The group's number + 1; 0: the messages have no group. */
-  key: number;
+  /** UNGROUPED_KEY: the messages have no group. */
+  key: GroupKey;
   routeEpoch: number;
   offset: number;
   /** Sequence of the first message. Without a group it is the message's offset + 1. */
@@ -23,7 +24,7 @@ export interface RecordRun {
  * the current run, so that a run needs no object. The next run overwrites it.
  */
 export class RunCursor implements RecordRun {
-  key = 0;
+  key: GroupKey = UNGROUPED_KEY;
   routeEpoch = 0;
   offset = 0;
   sequence = 0;
@@ -57,8 +58,8 @@ export class RunCursor implements RecordRun {
     while (this.#run < header.runs && header.count[this.#run] === 0) this.#run++;
     const run = this.#run++;
     if (run >= header.runs) return false;
-    const group = header.group[run] as number;
-    this.key = group + 1;
+    const group = header.group[run] as GroupNumber;
+    this.key = keyOfGroup(group);
     this.routeEpoch = header.routeEpoch[run] as number;
     this.offset = this.#nextOffset;
     this.sequence = group === NO_GROUP ? this.offset + 1 : (header.firstSequence[run] as number);

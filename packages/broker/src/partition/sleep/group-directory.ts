@@ -1,6 +1,7 @@
 /** Finds and lists a replica's groups, in memory or asleep. It wakes none. */
 import { ROUTES_PAGE_MAX } from '@seriatim/protocol';
 import type { FoundGroup, FoundGroups, GroupPage } from '../../contracts/sleep.ts';
+import { type GroupNumber, keyOfGroup } from '../state/group-key.ts';
 import type { PartitionState } from '../state/partition-state.ts';
 import { nameIn } from '../state/sleep-command.ts';
 import type { SleepingGroups } from './sleeping-groups.ts';
@@ -30,16 +31,16 @@ export function findGroups(
 export function listGroups(
   state: PartitionState,
   sleeping: SleepingGroups,
-  from: number,
+  from: GroupNumber,
   prefix: string,
 ): Promise<GroupPage> {
-  const numbers = Array.from({ length: ROUTES_PAGE_MAX }, (_, at) => from + at);
+  const numbers = Array.from({ length: ROUTES_PAGE_MAX }, (_, at) => (from + at) as GroupNumber);
   return sleeping.byNumbers(numbers, (found) => {
     const { former, names, records, sleep } = state;
     const groups = numbers.flatMap((number, at) => {
       const record = found.get(at);
       if (record === undefined && (!names.has(number) || former.has(number))) return [];
-      const group = record === undefined ? state.nameOf(number + 1) : nameIn(record);
+      const group = record === undefined ? state.nameOf(keyOfGroup(number)) : nameIn(record);
       return group.startsWith(prefix) ? { ...(record ?? records.status(number)), group } : [];
     });
     const next = from + numbers.length;

@@ -11,6 +11,7 @@
  */
 import { ByteReader, ByteWriter, crc32, DecodeError } from '@seriatim/bytes';
 import { hashBytes, type IndexChange } from '@seriatim/storage';
+import type { GroupNumber } from '../state/group-key.ts';
 import type { SleepCommand } from '../state/sleep-command.ts';
 import type { KeyFilter } from './key-filter.ts';
 import { PointerLists } from './pointer-lists.ts';
@@ -29,7 +30,7 @@ export const nameBucket = (bytes: Uint8Array, start: number, end: number): numbe
   hashBytes(bytes, start, end, 0x5bd1e995) % NAME_BUCKETS;
 export const nameHash = (bytes: Uint8Array, start: number, end: number): number =>
   hashBytes(bytes, start, end, 0x1b873593) | 0;
-export const numberBucket = (group: number): number =>
+export const numberBucket = (group: GroupNumber): number =>
   NAME_BUCKETS + (Math.floor(group / NEIGHBOURS) % NUMBER_BUCKETS);
 
 /** What all keys of a shard begin with. */

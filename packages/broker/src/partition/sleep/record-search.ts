@@ -1,3 +1,4 @@
+import type { GroupNumber } from '../state/group-key.ts';
 import type { SleepCommand, SleepRecord } from '../state/sleep-command.ts';
 import { nameBucket, nameHash, numberBucket } from './index-table.ts';
 import type { IndexKey } from './sleep-index.ts';
@@ -30,7 +31,7 @@ export class RecordSearch {
     return new RecordSearch(keysOf(names), names);
   }
 
-  static byNumbers(groups: readonly number[]): RecordSearch {
+  static byNumbers(groups: readonly GroupNumber[]): RecordSearch {
     return new RecordSearch(
       groups.map((key) => ({ bucket: numberBucket(key), key })),
       null,

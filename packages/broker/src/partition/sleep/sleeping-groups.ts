@@ -1,6 +1,7 @@
 import { RefusalError } from '@seriatim/protocol';
 import type { RecordSource } from '../read/record-source.ts';
 import { nameKey } from '../state/former-groups.ts';
+import type { GroupNumber } from '../state/group-key.ts';
 import { isAsleep } from '../state/group-life.ts';
 import type { PartitionContext } from '../state/partition-context.ts';
 import { decodeSleep, type SleepCommand, type SleepRecord } from '../state/sleep-command.ts';
@@ -93,7 +94,7 @@ export class SleepingGroups {
     return this.byNames([name], 'any', (found) => use(found.get(0)));
   }
 
-  byNumbers<T>(groups: readonly number[], use: (found: Sleepers) => T): Promise<T> {
+  byNumbers<T>(groups: readonly GroupNumber[], use: (found: Sleepers) => T): Promise<T> {
     const search = RecordSearch.byNumbers(groups);
     const pointers = this.#indexUpTo().pointers(search.keys);
     return this.#run(search, pointers, () => use(this.#asleep([...groups.keys()], search.records)));

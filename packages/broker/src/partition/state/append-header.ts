@@ -1,11 +1,9 @@
 /** The parsed header of an append command, in columns. The layout is in command.ts. */
 import { ByteReader } from '@seriatim/bytes';
 import { COMMAND_APPEND, commandKind } from './command.ts';
+import { type GroupKey, type GroupNumber, groupOfKey, NO_GROUP } from './group-key.ts';
 import { mustHold } from './shard-fault.ts';
 import { readTimers, type Timer } from './timers/timer-list.ts';
-
-/** The group number of a run without a message group (plain Produce). */
-export const NO_GROUP = -1;
 
 interface LoggedChanges {
   /** Messages that count for the run's producer, but are not stored. */
@@ -27,7 +25,7 @@ export class AppendHeader {
   timersStart = 0;
   runs = 0;
   /** Group number, or {@link NO_GROUP}. */
-  group: number[] = [];
+  group: GroupNumber[] = [];
   count: number[] = [];
   routeEpoch: number[] = [];
   firstSequence: number[] = [];
@@ -39,7 +37,7 @@ export class AppendHeader {
   /** End of the run in the entry's data. */
   bodyEnd: number[] = [];
   newGroups = 0;
-  newGroup: number[] = [];
+  newGroup: GroupNumber[] = [];
   /** Where the new group's name lies in the entry's data. */
   nameStart: number[] = [];
   nameEnd: number[] = [];
@@ -74,7 +72,7 @@ export class AppendHeader {
    */
   timerChanges(
     data: Uint8Array,
-    onMark?: (source: string, group: number, position: number) => void,
+    onMark?: (source: string, group: GroupNumber, position: number) => void,
   ): ReadonlyMap<number, LoggedChanges> | null {
     if (this.timersStart === this.bodyStart) return null;
     const found = new Map<number, LoggedChanges>();
@@ -88,7 +86,7 @@ export class AppendHeader {
     for (let source = ''; onMark !== undefined && !reader.done; ) {
       const packed = reader.varint();
       if (packed % 2 === 1) source = reader.string();
-      onMark(source, this.group[packed >>> 1] as number, reader.varint());
+      onMark(source, this.group[packed >>> 1] as GroupNumber, reader.varint());
     }
     return found;
   }
@@ -103,7 +101,7 @@ export class AppendHeader {
     const newGroups = reader.varint();
     this.newGroups = newGroups;
     for (let at = 0; at < newGroups; at++) {
-      this.newGroup[at] = reader.varint();
+      this.newGroup[at] = reader.varint() as GroupNumber;
       const length = reader.varint();
       const start = reader.advance(length);
       this.nameStart[at] = start;
@@ -117,7 +115,7 @@ export class AppendHeader {
     let body = this.bodyStart;
     let records = 0;
     for (let run = 0; run < runs; run++) {
-      const group = reader.varint() - 1;
+      const group = groupOfKey(reader.varint() as GroupKey);
       const place = reader.varint();
       const count = reader.varint();
       mustHold(

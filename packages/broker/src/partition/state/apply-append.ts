@@ -1,6 +1,7 @@
 import type { Entry } from '@seriatim/raft';
 import type { AppendHeader } from './append-header.ts';
 import type { CommandTarget } from './command-target.ts';
+import type { GroupNumber } from './group-key.ts';
 import { mustHold, ShardFault } from './shard-fault.ts';
 
 /** Applies an append command. Every message takes this path, so it must stay fast. */
@@ -11,7 +12,7 @@ export function applyAppend(state: CommandTarget, header: AppendHeader, entry: E
     `entry ${entry.index} has base offset ${base}, expected ${state.nextOffset}`,
   );
   for (let at = 0; at < header.newGroups; at++) {
-    const group = header.newGroup[at] as number;
+    const group = header.newGroup[at] as GroupNumber;
     const start = header.nameStart[at] as number;
     const end = header.nameEnd[at] as number;
     mustHold(
@@ -20,11 +21,11 @@ export function applyAppend(state: CommandTarget, header: AppendHeader, entry: E
     );
     state.addGroup(group, entry.data, start, end);
   }
-  const groups: number[] = [];
+  const groups: GroupNumber[] = [];
   const timers = header.timerChanges(entry.data, (...mark) => state.steps.marks.raise(...mark));
   let offset = base;
   for (let run = 0; run < header.runs; run++) {
-    const group = header.group[run] as number;
+    const group = header.group[run] as GroupNumber;
     const count = header.count[run] as number;
     if (group >= 0) {
       // List each group once. If an earlier run of this entry named the group, its last offset is
@@ -59,7 +60,7 @@ function applyRun(
   state: CommandTarget,
   header: AppendHeader,
   index: number,
-  group: number,
+  group: GroupNumber,
   run: number,
   offset: number,
   placeholders: number,

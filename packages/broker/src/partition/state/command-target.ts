@@ -1,4 +1,5 @@
 import type { AppendHeader } from './append-header.ts';
+import type { GroupNumber } from './group-key.ts';
 import type { StateTables } from './image-sections.ts';
 import type { MemoryTail } from './memory-tail.ts';
 import type { StateListeners } from './state-listeners.ts';
@@ -16,6 +17,6 @@ export interface CommandTarget extends Readonly<StateTables> {
   readonly tail: MemoryTail;
   readonly traffic: TrafficMeter;
   now(): number;
-  addGroup(group: number, name: Uint8Array, start: number, end: number): void;
-  timersChanged(group: number): void;
+  addGroup(group: GroupNumber, name: Uint8Array, start: number, end: number): void;
+  timersChanged(group: GroupNumber): void;
 }

@@ -38,6 +38,7 @@
  * The runs of an entry are in the order of their offsets. The first run starts at the base offset.
  */
 import { ByteReader, ByteWriter } from '@seriatim/bytes';
+import type { GroupNumber } from './group-key.ts';
 import { mustHold } from './shard-fault.ts';
 
 /** First byte of each command. */
@@ -76,7 +77,7 @@ export const COMMAND_DROP_TIMERS = 15;
 
 /** A group as it stood when its end was proposed: it ends only if nothing came since. */
 export interface GroupEnd {
-  readonly group: number;
+  readonly group: GroupNumber;
   readonly routeEpoch: number;
   readonly lastSequence: number;
 }
@@ -143,7 +144,7 @@ export function encodeForget(groups: readonly GroupEnd[], kind: number = COMMAND
 export function decodeForget(data: Uint8Array): GroupEnd[] {
   const reader = new ByteReader(data, 2);
   return Array.from({ length: reader.count() }, () => ({
-    group: reader.varint(),
+    group: reader.varint() as GroupNumber,
     routeEpoch: reader.varint(),
     lastSequence: reader.varint(),
   }));

@@ -1,3 +1,4 @@
+import { type GroupNumber, NO_GROUP } from './group-key.ts';
 import type { GroupNames } from './group-names.ts';
 import type { GroupRecords } from './group-records.ts';
 
@@ -6,33 +7,33 @@ import type { GroupRecords } from './group-records.ts';
  * comes back, it gets a new number. So each number stands for one stay.
  */
 export class FormerGroups {
-  readonly #names = new Map<number, string>();
-  readonly #numbers = new Map<string, readonly number[]>();
+  readonly #names = new Map<GroupNumber, string>();
+  readonly #numbers = new Map<string, readonly GroupNumber[]>();
 
   get size(): number {
     return this.#names.size;
   }
 
-  has(group: number): boolean {
+  has(group: GroupNumber): boolean {
     return this.#names.has(group);
   }
 
   /** Numbers of the group's earlier stays here, the oldest first. `name` is a {@link nameKey}. */
-  of(name: string): readonly number[] {
+  of(name: string): readonly GroupNumber[] {
     return this.#numbers.get(name) ?? [];
   }
 
   /** The numbers in the order in which the groups left. */
-  numbers(): readonly number[] {
+  numbers(): readonly GroupNumber[] {
     return [...this.#names.keys()];
   }
 
-  add(group: number, name: string): void {
+  add(group: GroupNumber, name: string): void {
     this.#names.set(group, name);
     this.#numbers.set(name, [...this.of(name), group]);
   }
 
-  remove(group: number): void {
+  remove(group: GroupNumber): void {
     const name = this.#names.get(group);
     if (name === undefined) return;
     this.#names.delete(group);
@@ -50,22 +51,22 @@ export interface GroupTables {
 }
 
 /**
- * Number of a group in one epoch of its route, also if the group has moved away since; -1: it has
- * no record here.
+ * Number of a group in one epoch of its route, also if the group has moved away since. It is
+ * NO_GROUP if the group has no record here.
  */
 export function groupAt(
   { names, records, former }: GroupTables,
   name: Uint8Array,
   routeEpoch: number,
-): number {
-  const isOfEpoch = (group: number): boolean => records.routeEpoch(group) === routeEpoch;
+): GroupNumber {
+  const isOfEpoch = (group: GroupNumber): boolean => records.routeEpoch(group) === routeEpoch;
   const known = names.find(name, 0, name.length);
   if (known >= 0 && isOfEpoch(known)) return known;
-  return former.of(nameKey(name)).find(isOfEpoch) ?? -1;
+  return former.of(nameKey(name)).find(isOfEpoch) ?? NO_GROUP;
 }
 
 /** Numbers of all stays of a group in this partition, the oldest first. */
-export function groupNumbers({ names, former }: GroupTables, group: string): readonly number[] {
+export function groupNumbers({ names, former }: GroupTables, group: string): readonly GroupNumber[] {
   const name = Buffer.from(group, 'utf8');
   return [...former.of(nameKey(name)), names.find(name, 0, name.length)].filter((number) => number >= 0);
 }

@@ -2,6 +2,7 @@
 import type { GroupEnd } from './command.ts';
 import type { CommandTarget } from './command-target.ts';
 import { nameKey } from './former-groups.ts';
+import type { GroupNumber } from './group-key.ts';
 import { GROUP_PARTS, type Leaving } from './group-parts.ts';
 import { keepReasons } from './keep-reasons.ts';
 import { mustHold } from './shard-fault.ts';
@@ -36,7 +37,7 @@ export function isAsleep({ lowWatermark, names }: CommandTarget, record: SleepRe
 
 /** Applies a wake command. It may come twice, or after retention has ended a group. */
 export function applyWake(state: CommandTarget, { records: woken }: SleepCommand): void {
-  const withLetters: number[] = [];
+  const withLetters: GroupNumber[] = [];
   const { former, names, records } = state;
   for (const record of woken) {
     if (!isAsleep(state, record)) continue;
@@ -58,14 +59,14 @@ export function applyWake(state: CommandTarget, { records: woken }: SleepCommand
 }
 
 /** The groups of a command that can still leave. Others have changed since it was proposed. */
-function stillFree(state: CommandTarget, ends: readonly GroupEnd[], leaving: Leaving): number[] {
+function stillFree(state: CommandTarget, ends: readonly GroupEnd[], leaving: Leaving): GroupNumber[] {
   const reasonOf = keepReasons(state, leaving);
   const free = ends.filter((end) => isUnchanged(state, end) && reasonOf(end.group) === null);
   return [...new Set(free.map(({ group }) => group))];
 }
 
 /** Takes groups out of memory. No append can begin them again with their route epochs. */
-function removeGroups(state: CommandTarget, groups: readonly number[]): void {
+function removeGroups(state: CommandTarget, groups: readonly GroupNumber[]): void {
   for (const group of groups) {
     state.highestForgotten = Math.max(state.highestForgotten, state.records.routeEpoch(group));
   }

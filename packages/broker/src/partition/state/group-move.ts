@@ -19,6 +19,7 @@ import type { StayStatus } from '../../contracts/partition.ts';
 import { beginCommand, type GroupEnd } from './command.ts';
 import type { CommandTarget } from './command-target.ts';
 import { groupAt, nameKey } from './former-groups.ts';
+import { FIRST_GROUP, type GroupNumber } from './group-key.ts';
 import { GROUP_PARTS } from './group-parts.ts';
 
 /** Kind: groups leave, see above. */
@@ -28,7 +29,7 @@ export const COMMAND_INSTALL = 6;
 
 /** A group that arrives. */
 export interface Arrival {
-  readonly group: number;
+  readonly group: GroupNumber;
   readonly name: Uint8Array;
   readonly record: Uint8Array;
 }
@@ -78,7 +79,7 @@ export function decodeInstall(data: Uint8Array): Installation {
   const routeEpoch = reader.varint();
   const fences = Array.from({ length: reader.count() }, () => [reader.varint(), reader.varint()] as const);
   const groups = Array.from({ length: reader.count() }, () => ({
-    group: reader.varint(),
+    group: reader.varint() as GroupNumber,
     name: reader.delimited(),
     record: reader.delimited(),
   }));
@@ -109,8 +110,8 @@ export function applySeal(state: CommandTarget, routes: readonly GroupRoute[]): 
  */
 export function applyInstall(state: CommandTarget, { routeEpoch, fences, groups }: Installation): void {
   const { former, names, records, timers } = state;
-  const withTimers: number[] = [];
-  const read = (group: number, reader: ByteReader): void => {
+  const withTimers: GroupNumber[] = [];
+  const read = (group: GroupNumber, reader: ByteReader): void => {
     for (const { move } of GROUP_PARTS) move?.read(state, group, reader, routeEpoch);
     if (timers.has(group)) withTimers.push(group);
   };
@@ -143,7 +144,7 @@ export function sealedRecords(
   state: CommandTarget,
   partition: number,
   routes: readonly GroupRoute[],
-  isPaused: (group: number) => boolean,
+  isPaused: (group: GroupNumber) => boolean,
 ): SealedGroups {
   const writer = new ByteWriter(1024 + routes.length * 256);
   for (const _ of state.fences.write(writer));
@@ -163,7 +164,7 @@ export function installationOf(
   state: CommandTarget,
   routeEpoch: number,
   { groups, records }: SealedGroups,
-  numbers: readonly number[],
+  numbers: readonly GroupNumber[],
 ): Installation {
   const reader = new ByteReader(records);
   const fences = Array.from({ length: reader.count() }, () => [reader.varint(), reader.varint()] as const);
@@ -171,7 +172,7 @@ export function installationOf(
     routeEpoch,
     fences: fences.filter(([producerId, epoch]) => epoch > state.fences.epoch(producerId)),
     groups: groups.map((name, at) => ({
-      group: numbers[at] ?? 0,
+      group: numbers[at] ?? FIRST_GROUP,
       name: Buffer.from(name, 'utf8'),
       record: reader.delimited(),
     })),

@@ -1,6 +1,15 @@
 import { Column, type KeySnapshot, KeyTable } from '@seriatim/storage';
+import {
+  FIRST_GROUP,
+  type GroupKey,
+  type GroupNumber,
+  groupOfKey,
+  keyOfGroup,
+  NO_GROUP,
+  numberAfter,
+} from './group-key.ts';
 
-/** The names of a partition's groups by row, and the number + 1 of the group in each row. */
+/** The names of a partition's groups by row, and the key of the group in each row. */
 export interface NamesSnapshot {
   readonly keys: KeySnapshot;
   readonly numbers: Column;
@@ -12,9 +21,9 @@ export interface NamesSnapshot {
  */
 export class GroupNames {
   /** All groups in memory have lower numbers. */
-  numbersEnd = 0;
+  numbersEnd: GroupNumber = FIRST_GROUP;
   readonly #keys: KeyTable;
-  /** The group's number + 1 for each row; 0: the row is free. */
+  /** The group's key for each row; 0: the row is free. */
   readonly #numbers = new Column('u32');
   /**
    * A hash table of the groups whose number differs from their row. The low bits of a number give
@@ -24,7 +33,7 @@ export class GroupNames {
   #heads = new Uint32Array(1);
   readonly #chain = new Column('u32');
   /** The last result of {@link rowOf}. Callers ask for one group several times in a row. */
-  #lastGroup = -1;
+  #lastGroup = NO_GROUP;
   #lastRow = -1;
   /** No lower row is free. */
   #freeFrom = 0;
@@ -39,32 +48,33 @@ export class GroupNames {
   }
 
   /** -1: the group is not in memory. */
-  rowOf(group: number): number {
+  rowOf(group: GroupNumber): number {
     if (group === this.#lastGroup) return this.#lastRow;
     this.#lastGroup = group;
     this.#lastRow = this.#search(group);
     return this.#lastRow;
   }
 
-  /** -1: the row is free. */
-  groupIn(row: number): number {
-    const group = row >= 0 && row < this.#keys.end ? this.#numbers.get(row) - 1 : -1;
+  /** NO_GROUP: the row is free. */
+  groupIn(row: number): GroupNumber {
+    const group =
+      row >= 0 && row < this.#keys.end ? groupOfKey(this.#numbers.get(row) as GroupKey) : NO_GROUP;
     this.#lastGroup = group;
     this.#lastRow = group < 0 ? -1 : row;
     return group;
   }
 
-  has(group: number): boolean {
+  has(group: GroupNumber): boolean {
     return this.rowOf(group) >= 0;
   }
 
-  /** The number of the group `bytes[start, end)`, or -1. Does not allocate. */
-  find(bytes: Uint8Array, start: number, end: number): number {
+  /** The number of the group `bytes[start, end)`, or NO_GROUP. Does not allocate. */
+  find(bytes: Uint8Array, start: number, end: number): GroupNumber {
     return this.groupIn(this.#keys.find(bytes, start, end));
   }
 
   /** A group's name, valid until the next change. */
-  view(group: number): Uint8Array {
+  view(group: GroupNumber): Uint8Array {
     return this.#keys.view(this.rowOf(group));
   }
 
@@ -74,11 +84,11 @@ export class GroupNames {
   }
 
   /** Puts a group into a free row. */
-  add(row: number, group: number, bytes: Uint8Array, start: number, end: number): void {
+  add(row: number, group: GroupNumber, bytes: Uint8Array, start: number, end: number): void {
     this.#keys.add(row, bytes, start, end);
-    this.numbersEnd = Math.max(this.numbersEnd, group + 1);
+    if (group >= this.numbersEnd) this.numbersEnd = numberAfter(group);
     this.#numbers.reserve(row + 1);
-    this.#numbers.set(row, group + 1);
+    this.#numbers.set(row, keyOfGroup(group));
     if (row !== group && this.size > this.#heads.length) this.#linkAll();
     else if (row !== group) this.#link(row, group);
     this.#lastGroup = group;
@@ -86,11 +96,11 @@ export class GroupNames {
   }
 
   /** Keeps a group's name, but {@link find} no longer finds it. */
-  unlist(group: number): void {
+  unlist(group: GroupNumber): void {
     this.#keys.unlist(this.rowOf(group));
   }
 
-  remove(group: number): void {
+  remove(group: GroupNumber): void {
     const row = this.rowOf(group);
     this.#keys.remove(row);
     this.#numbers.set(row, 0);
@@ -109,25 +119,25 @@ export class GroupNames {
     return { keys: this.#keys.snapshot(), numbers: this.#numbers.copy() };
   }
 
-  #search(group: number): number {
+  #search(group: GroupNumber): number {
     if (group < 0) return -1;
-    if (group < this.#keys.end && this.#numbers.get(group) === group + 1) return group;
+    if (group < this.#keys.end && this.#numbers.get(group) === keyOfGroup(group)) return group;
     let row = (this.#heads[this.#headOf(group)] as number) - 1;
-    while (row >= 0 && this.#numbers.get(row) !== group + 1) row = this.#chain.get(row) - 1;
+    while (row >= 0 && this.#numbers.get(row) !== keyOfGroup(group)) row = this.#chain.get(row) - 1;
     return row;
   }
 
-  #headOf(group: number): number {
+  #headOf(group: GroupNumber): number {
     return group & (this.#heads.length - 1);
   }
 
-  #link(row: number, group: number): void {
+  #link(row: number, group: GroupNumber): void {
     this.#chain.reserve(row + 1);
     this.#chain.set(row, this.#heads[this.#headOf(group)] as number);
     this.#heads[this.#headOf(group)] = row + 1;
   }
 
-  #unlink(row: number, group: number): void {
+  #unlink(row: number, group: GroupNumber): void {
     let before = (this.#heads[this.#headOf(group)] as number) - 1;
     if (before === row) {
       this.#heads[this.#headOf(group)] = this.#chain.get(row);
@@ -141,7 +151,7 @@ export class GroupNames {
   #linkAll(): void {
     this.#heads = new Uint32Array(2 ** Math.ceil(Math.log2(2 * this.size)));
     for (let row = 0; row < this.#keys.end; row++) {
-      const group = this.#numbers.get(row) - 1;
+      const group = groupOfKey(this.#numbers.get(row) as GroupKey);
       if (group >= 0 && group !== row) this.#link(row, group);
     }
   }

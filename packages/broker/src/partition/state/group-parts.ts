@@ -1,5 +1,6 @@
 /** All that a partition keeps for a group, and what becomes of each part when the group leaves. */
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
+import { type GroupNumber, groupOfKey } from './group-key.ts';
 import {
   type ImageSection,
   RECORDS_SECTION,
@@ -36,25 +37,25 @@ export interface GroupPart {
   readonly keeps: {
     readonly reason: KeepReason;
     /** Prepares a test for many groups. The test must allocate nothing. */
-    test(state: StateTables, leaving: Leaving): (group: number) => boolean;
+    test(state: StateTables, leaving: Leaving): (group: GroupNumber) => boolean;
   } | null;
   /** Null: the part remains in the old partition. */
   readonly move: {
     /** A moving record ends after the last part that the group has. */
-    has(state: StateTables, group: number): boolean;
+    has(state: StateTables, group: GroupNumber): boolean;
     /** Changes the part in the old partition when the group is sealed. */
-    seal?(state: StateTables, group: number): void;
-    write(state: StateTables, group: number, record: ByteWriter, departure: Departure): void;
+    seal?(state: StateTables, group: GroupNumber): void;
+    write(state: StateTables, group: GroupNumber, record: ByteWriter, departure: Departure): void;
     /** The reader is at its end if the record has ended before this part. */
-    read(state: StateTables, group: number, record: ByteReader, routeEpoch: number): void;
+    read(state: StateTables, group: GroupNumber, record: ByteReader, routeEpoch: number): void;
   } | null;
   /** Null: a sleep record does not have the part. */
   readonly sleep: {
-    write(state: StateTables, group: number, details: ByteWriter): void;
-    read(state: StateTables, group: number, details: ByteReader): void;
+    write(state: StateTables, group: GroupNumber, details: ByteWriter): void;
+    read(state: StateTables, group: GroupNumber, details: ByteReader): void;
   } | null;
   /** Frees the part of groups that end or sleep. Null: those have none, or another row frees it. */
-  readonly drop: ((state: StateTables, groups: readonly number[]) => void) | null;
+  readonly drop: ((state: StateTables, groups: readonly GroupNumber[]) => void) | null;
 }
 
 /** The order of the rows is the order of the bytes in a move and in a sleep record. */
@@ -89,7 +90,7 @@ export const GROUP_PARTS: readonly GroupPart[] = [
     move: null,
     sleep: null,
     drop({ names, subscriptions }, groups) {
-      subscriptions.forget(groups, (key) => Buffer.from(names.view(key - 1)).toString('utf8'));
+      subscriptions.forget(groups, (key) => Buffer.from(names.view(groupOfKey(key))).toString('utf8'));
     },
   },
   {

@@ -1,6 +1,7 @@
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
 import { PagedMap, SharedPages } from '@seriatim/storage';
 import type { GroupStatus } from '../../contracts/partition.ts';
+import type { GroupNumber } from './group-key.ts';
 import type { GroupNames } from './group-names.ts';
 import {
   GROUP_WRITERS_MAX,
@@ -74,24 +75,24 @@ export class GroupRecords {
     return this.#end;
   }
 
-  routeEpoch(group: number): number {
+  routeEpoch(group: GroupNumber): number {
     return this.#page(group)[this.#at(group) + ROUTE_EPOCH] as number;
   }
 
-  lastSequence(group: number): number {
+  lastSequence(group: GroupNumber): number {
     return this.#page(group)[this.#at(group) + LAST_SEQUENCE] as number;
   }
 
   /** -1: no record was stored yet. */
-  lastOffset(group: number): number {
+  lastOffset(group: GroupNumber): number {
     return this.#page(group)[this.#at(group) + LAST_OFFSET] as number;
   }
 
-  lastTimestamp(group: number): number {
+  lastTimestamp(group: GroupNumber): number {
     return this.#page(group)[this.#at(group) + LAST_TIMESTAMP] as number;
   }
 
-  status(group: number): GroupStatus {
+  status(group: GroupNumber): GroupStatus {
     return {
       routeEpoch: this.routeEpoch(group),
       lastSequence: this.lastSequence(group),
@@ -100,7 +101,7 @@ export class GroupRecords {
     };
   }
 
-  stays(group: number): readonly Stay[] {
+  stays(group: GroupNumber): readonly Stay[] {
     return this.#stays.size === 0 ? NO_STAYS : (this.#stays.get(this.#rows.rowOf(group)) ?? NO_STAYS);
   }
 
@@ -109,12 +110,12 @@ export class GroupRecords {
   }
 
   /** The groups that have {@link stays}. */
-  *moved(): Generator<number> {
+  *moved(): Generator<GroupNumber> {
     for (const [row] of this.#stays.entries()) yield this.#rows.groupIn(row);
   }
 
   /** The group's stay in this partition. Without messages it ends before its first sequence. */
-  presentStay(group: number, partition: number): Stay {
+  presentStay(group: GroupNumber, partition: number): Stay {
     const firstSequence = (this.stays(group).at(-1)?.lastSequence ?? 0) + 1;
     return {
       partition,
@@ -125,17 +126,17 @@ export class GroupRecords {
   }
 
   /** The partition that stored a sequence before the group moved here; -1: this one did. */
-  earlierPartition(group: number, sequence: number): number {
+  earlierPartition(group: GroupNumber, sequence: number): number {
     return this.stays(group).find(({ lastSequence }) => sequence <= lastSequence)?.partition ?? -1;
   }
 
-  writerCount(group: number): number {
+  writerCount(group: GroupNumber): number {
     const inline = this.#page(group)[this.#at(group) + INLINE_WRITER + WRITER_PRODUCER] === 0 ? 0 : 1;
     return inline + (this.#writers.get(this.#rows.rowOf(group))?.count ?? 0);
   }
 
   /** The producer's row, or null when this group does not know it. */
-  writer(group: number, producer: number): WriterPlace | null {
+  writer(group: GroupNumber, producer: number): WriterPlace | null {
     const page = this.#page(group);
     const inline = this.#at(group) + INLINE_WRITER;
     const place = this.#place;
@@ -156,12 +157,12 @@ export class GroupRecords {
   }
 
   /** Highest producer id whose row was displaced in this group; 0: none. */
-  displacedProducer(group: number): number {
+  displacedProducer(group: GroupNumber): number {
     return this.#writers.get(this.#rows.rowOf(group))?.displacedProducer ?? 0;
   }
 
   /** Adds an empty record for a new group. */
-  add(group: number): void {
+  add(group: GroupNumber): void {
     const row = this.#rows.rowOf(group);
     while (row >> PAGE_SHIFT >= this.#pages.pages.length) {
       this.#pages.push(new Float64Array(PAGE_GROUPS * STRIDE));
@@ -171,7 +172,7 @@ export class GroupRecords {
   }
 
   /** Removes a group's record. The group must still have its row. */
-  remove(group: number): void {
+  remove(group: GroupNumber): void {
     this.#change(group).fill(0, this.#at(group), this.#at(group) + STRIDE);
     this.#writers.delete(this.#rows.rowOf(group));
     this.#stays.delete(this.#rows.rowOf(group));
@@ -181,7 +182,7 @@ export class GroupRecords {
    * Starts a new route epoch. The group's sequences begin at 1 again, and its writers are
    * forgotten.
    */
-  beginEpoch(group: number, routeEpoch: number): void {
+  beginEpoch(group: GroupNumber, routeEpoch: number): void {
     const page = this.#change(group);
     const at = this.#at(group);
     page[at + ROUTE_EPOCH] = routeEpoch;
@@ -192,7 +193,7 @@ export class GroupRecords {
   }
 
   /** Updates the group's last sequence, offset and time stamp after a run. */
-  advance(group: number, lastSequence: number, lastOffset: number, timestamp: number): void {
+  advance(group: GroupNumber, lastSequence: number, lastOffset: number, timestamp: number): void {
     const page = this.#change(group);
     const at = this.#at(group);
     page[at + LAST_SEQUENCE] = lastSequence;
@@ -205,7 +206,7 @@ export class GroupRecords {
    * one that was idle longest.
    */
   remember(
-    group: number,
+    group: GroupNumber,
     producer: number,
     epoch: number,
     sequence: number,
@@ -236,7 +237,7 @@ export class GroupRecords {
    * its stays, its writers. A stay without messages is left out, unless the group `isPaused` here:
    * later partitions must then wait for it.
    */
-  write(group: number, partition: number, writer: ByteWriter, isPaused = false): void {
+  write(group: GroupNumber, partition: number, writer: ByteWriter, isPaused = false): void {
     const stays = this.stays(group);
     const here = this.presentStay(group, partition);
     writer.varint(here.lastSequence);
@@ -246,7 +247,7 @@ export class GroupRecords {
   }
 
   /** Writes the inline writer as {@link WRITER_STRIDE} varints, then the other writers. */
-  writeWriters(group: number, writer: ByteWriter): void {
+  writeWriters(group: GroupNumber, writer: ByteWriter): void {
     const page = this.#page(group);
     const inline = this.#at(group) + INLINE_WRITER;
     for (let field = 0; field < WRITER_STRIDE; field++) {
@@ -256,7 +257,7 @@ export class GroupRecords {
   }
 
   /** Reads what {@link writeWriters} wrote into a record without writers. */
-  readWriters(group: number, reader: ByteReader): void {
+  readWriters(group: GroupNumber, reader: ByteReader): void {
     const page = this.#change(group);
     const inline = this.#at(group) + INLINE_WRITER;
     for (let field = 0; field < WRITER_STRIDE; field++) page[inline + field] = reader.varint();
@@ -268,7 +269,7 @@ export class GroupRecords {
    * Reads what {@link write} wrote into the record of a group without messages. Without bytes the
    * record is empty.
    */
-  read(group: number, routeEpoch: number, reader: ByteReader): void {
+  read(group: GroupNumber, routeEpoch: number, reader: ByteReader): void {
     this.beginEpoch(group, routeEpoch);
     if (reader.done) return;
     const page = this.#change(group);
@@ -345,21 +346,21 @@ export class GroupRecords {
     return records;
   }
 
-  #page(group: number): Float64Array {
+  #page(group: GroupNumber): Float64Array {
     const row = this.#rows.rowOf(group);
     return row < 0 ? NO_PAGE : (this.#pages.pages[row >> PAGE_SHIFT] as Float64Array);
   }
 
   /** Returns the group's page for writing. */
-  #change(group: number): Float64Array {
+  #change(group: GroupNumber): Float64Array {
     return this.#pages.change(this.#rows.rowOf(group) >> PAGE_SHIFT);
   }
 
-  #at(group: number): number {
+  #at(group: GroupNumber): number {
     return (this.#rows.rowOf(group) & (PAGE_GROUPS - 1)) * STRIDE;
   }
 
-  #newWriter(group: number): WriterPlace {
+  #newWriter(group: GroupNumber): WriterPlace {
     const page = this.#page(group);
     const inline = this.#at(group) + INLINE_WRITER;
     const place = this.#place;

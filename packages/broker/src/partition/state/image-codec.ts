@@ -22,6 +22,7 @@
  */
 import { ByteReader, ByteWriter } from '@seriatim/bytes';
 import { FormerGroups, nameKey } from './former-groups.ts';
+import { type GroupKey, type GroupNumber, groupOfKey } from './group-key.ts';
 import type { GroupNames } from './group-names.ts';
 import { GROUP_PARTS } from './group-parts.ts';
 import { GroupRecords } from './group-records.ts';
@@ -81,7 +82,8 @@ export function writeImage(state: StateNumbers & StateTables): Iterable<Uint8Arr
     for (let row = 0; row < rows; row++) {
       const isUsed = names.keys.has(row);
       writer.delimited(isUsed ? names.keys.view(row) : NO_NAME);
-      if (version >= SLEEP_SECTION.since && isUsed) writer.varint(names.numbers.get(row) - 1);
+      if (version >= SLEEP_SECTION.since && isUsed)
+        writer.varint(groupOfKey(names.numbers.get(row) as GroupKey));
       if (writer.length >= CUT_BYTES) yield* cut(writer);
     }
     yield* cut(writer);
@@ -180,17 +182,17 @@ function* readItems(reader: ChunkReader, names: GroupNames): Generator<void, Ima
   };
   const count = reader.varint();
   names.reserve(count);
-  const left = new Set<number>();
+  const left = new Set<GroupNumber>();
   for (let more = version < FORMER_GROUPS_SINCE ? 0 : reader.varint(); more > 0; more--) {
-    left.add(reader.varint());
+    left.add(reader.varint() as GroupNumber);
     yield;
   }
-  const keys = new Map<number, string>();
+  const keys = new Map<GroupNumber, string>();
   for (let row = 0; row < count; row++) {
     const length = reader.varint();
     const start = reader.advance(length);
     const { bytes } = reader;
-    const group = version >= SLEEP_SECTION.since && length > 0 ? reader.varint() : row;
+    const group = (version >= SLEEP_SECTION.since && length > 0 ? reader.varint() : row) as GroupNumber;
     const hasMoved = length > 0 && left.has(group);
     mustHold(
       length === 0 || hasMoved || names.find(bytes, start, start + length) < 0,

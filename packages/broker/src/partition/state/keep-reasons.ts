@@ -1,6 +1,7 @@
 /** Answers "may this group leave memory, and if not, why?" from the replicated state. */
 
 import type { CommandTarget } from './command-target.ts';
+import type { GroupNumber } from './group-key.ts';
 import { GROUP_PARTS, type KeepReason, type Leaving } from './group-parts.ts';
 
 /**
@@ -29,7 +30,10 @@ const HIGH_NUMBER: KeepReason = {
  * Replicas decide with this function when they apply a command. So its answers must not change for
  * commands that are in a log already.
  */
-export function keepReasons(state: CommandTarget, leaving: Leaving): (group: number) => KeepReason | null {
+export function keepReasons(
+  state: CommandTarget,
+  leaving: Leaving,
+): (group: GroupNumber) => KeepReason | null {
   const tests = GROUP_PARTS.flatMap(({ keeps }) =>
     keeps === null ? [] : [{ reason: keeps.reason, holds: keeps.test(state, leaving) }],
   );
@@ -47,7 +51,7 @@ export function keepReasons(state: CommandTarget, leaving: Leaving): (group: num
  */
 export function sleepObstacle(
   { former, lowWatermark, records }: CommandTarget,
-  group: number,
+  group: GroupNumber,
 ): KeepReason | null {
   if (former.has(group) || records.stays(group).length > 0) return MOVED;
   if (records.lastOffset(group) < lowWatermark) return NO_MESSAGE;

@@ -1,4 +1,5 @@
 import type { Entry } from '@seriatim/raft';
+import type { GroupNumber } from './group-key.ts';
 
 /** Entries with records, and how far the search went. */
 export interface EntriesFound {
@@ -14,7 +15,7 @@ export interface TailEntry {
   readonly records: number;
   readonly timestamp: number;
   /** Group numbers with records in it, each once. */
-  readonly groups: readonly number[];
+  readonly groups: readonly GroupNumber[];
 }
 
 /** The array is shortened only after more items than this were dropped. */
@@ -74,7 +75,7 @@ export class MemoryTail {
   }
 
   /** Like RecordSource.read, but synchronous. Returns null if `offset` is older than the tail. */
-  read(offset: number, bytesMax: number, group: number | null): EntriesFound | null {
+  read(offset: number, bytesMax: number, group: GroupNumber | null): EntriesFound | null {
     if (offset < this.firstOffset) return null;
     const entries: Entry[] = [];
     let nextOffset = offset;

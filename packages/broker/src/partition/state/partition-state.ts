@@ -6,6 +6,7 @@ import { COMMAND_APPEND, commandKind } from './command.ts';
 import { applyCommand } from './command-table.ts';
 import type { CommandTarget } from './command-target.ts';
 import { FormerGroups } from './former-groups.ts';
+import { type GroupKey, type GroupNumber, groupOfKey, NO_GROUP, UNGROUPED_KEY } from './group-key.ts';
 import { GroupNames } from './group-names.ts';
 import { GroupRecords } from './group-records.ts';
 import { readImage, writeImage } from './image-codec.ts';
@@ -84,32 +85,32 @@ export class PartitionState implements StateMachine, CommandTarget {
     return this.#options.now?.() ?? 0;
   }
 
-  /** The name of a key's group. A key is the group's number + 1; 0: messages without a group. */
-  nameOf(key: number): string {
-    return key === 0 ? '' : Buffer.from(this.names.view(key - 1)).toString('utf8');
+  /** The name of a key's group. It is empty for messages without a group. */
+  nameOf(key: GroupKey): string {
+    return key === UNGROUPED_KEY ? '' : Buffer.from(this.names.view(groupOfKey(key))).toString('utf8');
   }
   /** The sequences of messages without a group are their offsets + 1, so theirs may be too high. */
-  lastSequenceOf(key: number): number {
-    return key === 0 ? this.nextOffset : this.records.lastSequence(key - 1);
+  lastSequenceOf(key: GroupKey): number {
+    return key === UNGROUPED_KEY ? this.nextOffset : this.records.lastSequence(groupOfKey(key));
   }
   /** For messages without a group, the offset of the partition's last record. */
-  lastOffsetOf(key: number): number {
-    return key === 0 ? this.nextOffset - 1 : this.records.lastOffset(key - 1);
+  lastOffsetOf(key: GroupKey): number {
+    return key === UNGROUPED_KEY ? this.nextOffset - 1 : this.records.lastOffset(groupOfKey(key));
   }
   /** 0 for messages without a group, and for a group that is not in memory. */
-  routeEpochOf(key: number): number {
-    return key === 0 ? 0 : this.records.routeEpoch(key - 1);
+  routeEpochOf(key: GroupKey): number {
+    return key === UNGROUPED_KEY ? 0 : this.records.routeEpoch(groupOfKey(key));
   }
   /**
    * True if a gap in the sequences of a key shows that retention removed messages. Messages without
    * a group have no other gaps only while there are no groups.
    */
-  isDense(key: number): boolean {
-    return key !== 0 || this.names.size + this.sleep.count === 0;
+  isDense(key: GroupKey): boolean {
+    return key !== UNGROUPED_KEY || this.names.size + this.sleep.count === 0;
   }
 
   /** Adds a group with an empty record. Only a command that is being applied may call this. */
-  addGroup(group: number, name: Uint8Array, start: number, end: number): void {
+  addGroup(group: GroupNumber, name: Uint8Array, start: number, end: number): void {
     // The images of earlier releases have each group in the row with its number.
     const row = this.sleep.hasBegun ? this.names.firstFreeRow() : group;
     this.names.add(row, group, name, start, end);
@@ -122,7 +123,7 @@ export class PartitionState implements StateMachine, CommandTarget {
   }
 
   /** Tells the listeners that a command has changed a group's timers. */
-  timersChanged(group: number): void {
+  timersChanged(group: GroupNumber): void {
     this.listeners.notify((listener) => listener.timersChanged?.(group));
   }
 
@@ -178,10 +179,10 @@ export class PartitionState implements StateMachine, CommandTarget {
     const header = this.appendHeader;
     header.read(entry.data);
     if (header.records === 0) return null;
-    const groups = new Set<number>();
+    const groups = new Set<GroupNumber>();
     for (let run = 0; run < header.runs; run++)
-      if (header.count[run] !== 0) groups.add(header.group[run] as number);
-    groups.delete(-1);
+      if (header.count[run] !== 0) groups.add(header.group[run] as GroupNumber);
+    groups.delete(NO_GROUP);
     return {
       offset: header.baseOffset,
       count: header.records,

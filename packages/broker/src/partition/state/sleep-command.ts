@@ -11,6 +11,7 @@
 import { ByteReader, ByteWriter } from '@seriatim/bytes';
 import type { GroupStatus } from '../../contracts/partition.ts';
 import { beginCommand, type GroupEnd } from './command.ts';
+import type { GroupNumber } from './group-key.ts';
 import { GROUP_PARTS } from './group-parts.ts';
 import type { StateTables } from './image-sections.ts';
 
@@ -41,7 +42,11 @@ export interface SleepCommand {
   readonly records: readonly SleepRecord[];
 }
 
-export function encodeSleep(state: StateTables, previous: number, groups: readonly number[]): Uint8Array {
+export function encodeSleep(
+  state: StateTables,
+  previous: number,
+  groups: readonly GroupNumber[],
+): Uint8Array {
   const writer = beginCommand(COMMAND_SLEEP, 16 + groups.length * 96).varint(previous);
   const { names, records } = state;
   const details = new ByteWriter(256);
@@ -75,7 +80,7 @@ export function decodeSleep(index: number, data: Uint8Array): SleepCommand {
       data,
       index,
       start: reader.position,
-      group: reader.varint(),
+      group: reader.varint() as GroupNumber,
       routeEpoch: reader.varint(),
       lastSequence: reader.varint(),
       lastOffset: reader.varint(),

@@ -1,5 +1,6 @@
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
 import { invariant } from '../../runtime/invariant.ts';
+import { FIRST_GROUP, type GroupNumber, numberAfter } from './group-key.ts';
 
 /** Numbers are reserved, and groups are counted, in ranges of this size. */
 const RANGE = 1_024;
@@ -16,7 +17,7 @@ export class SleepSummary {
   /** Sleeping groups. It can include up to {@link RANGE} groups that have just ended. */
   count = 0;
   /** No group with this number or a higher one has slept. */
-  numbersEnd = 0;
+  numbersEnd: GroupNumber = FIRST_GROUP;
   /** For each range of group numbers, the highest last offset of a group that slept. */
   #reserved = new Map<number, number>();
   /** For each range of offsets, the sleeping groups whose last offset is in it. */
@@ -29,10 +30,10 @@ export class SleepSummary {
     return this.lastIndex > 0;
   }
 
-  add(group: number, lastOffset: number, lastTimestamp: number): void {
+  add(group: GroupNumber, lastOffset: number, lastTimestamp: number): void {
     invariant(lastOffset >= 0, 'a sleeping group has a stored message, with which it ends');
     this.newestTimestamp = Math.max(this.newestTimestamp, lastTimestamp);
-    this.numbersEnd = Math.max(this.numbersEnd, group + 1);
+    if (group >= this.numbersEnd) this.numbersEnd = numberAfter(group);
     raise(this.#reserved, rangeOf(group), lastOffset);
     raise(this.#highest, rangeOf(lastOffset), lastOffset);
     this.#count(rangeOf(lastOffset), 1);
@@ -44,7 +45,7 @@ export class SleepSummary {
   }
 
   /** Drops the ranges whose groups have all ended. Returns the lowest freed number, or infinity. */
-  removeBefore(lowWatermark: number): number {
+  removeBefore(lowWatermark: number): GroupNumber {
     let lowest = Number.POSITIVE_INFINITY;
     for (const [range, offset] of this.#reserved) {
       if (offset >= lowWatermark) continue;
@@ -54,18 +55,19 @@ export class SleepSummary {
     for (const [range, offset] of this.#highest) {
       if (offset < lowWatermark) this.#count(range, -(this.#counts.get(range) ?? 0));
     }
-    return lowest;
+    return lowest as GroupNumber;
   }
 
   /** True if a sleeping group may have this number, so that no new group can get it. */
-  reserves(group: number): boolean {
+  reserves(group: GroupNumber): boolean {
     return group < this.numbersEnd && this.#reserved.has(rangeOf(group));
   }
 
   /** The lowest number from `from` on that is not reserved. */
-  firstUnreserved(from: number): number {
+  firstUnreserved(from: GroupNumber): GroupNumber {
     let group = from;
-    while (this.reserves(group)) group = Math.min((rangeOf(group) + 1) * RANGE, this.numbersEnd);
+    while (this.reserves(group))
+      group = Math.min((rangeOf(group) + 1) * RANGE, this.numbersEnd) as GroupNumber;
     return group;
   }
 
@@ -94,7 +96,7 @@ export class SleepSummary {
     summary.lastIndex = reader.varint();
     summary.newestTimestamp = reader.varint();
     summary.count = reader.varint();
-    summary.numbersEnd = reader.varint();
+    summary.numbersEnd = reader.varint() as GroupNumber;
     for (const map of [summary.#reserved, summary.#counts, summary.#highest]) {
       for (let left = reader.varint(); left > 0; left--) {
         map.set(reader.varint(), reader.varint());

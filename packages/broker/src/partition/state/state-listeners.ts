@@ -1,5 +1,6 @@
 import type { Leadership } from '@seriatim/multiraft';
 import type { Entry } from '@seriatim/raft';
+import type { GroupNumber } from './group-key.ts';
 import type { SleepCommand } from './sleep-command.ts';
 
 /** The listeners of a partition's state. A listener may add and remove listeners in its call. */
@@ -48,7 +49,7 @@ export interface StateListener {
   /** See StateMachine.prepareTransfer. Only one listener may have this method. */
   prepareTransfer?(ready: () => void): (() => void) | undefined;
   /** A run has changed a group's timers, or a move has brought them. */
-  timersChanged?(group: number): void;
+  timersChanged?(group: GroupNumber): void;
   /** An entry has brought states or sends. */
   stepped?(entry: Entry): void;
   /** An outbox has become shorter. */
@@ -56,13 +57,13 @@ export interface StateListener {
   /** Groups moved away. */
   sealed?(): void;
   /** Retention ended sleeping groups. Numbers from this one on may be free again. */
-  freed?(from: number): void;
+  freed?(from: GroupNumber): void;
   /** A group woke, and the subscriptions have its counts of dead letters again. */
-  lettersRestored?(group: number): void;
+  lettersRestored?(group: GroupNumber): void;
   /** A sleep command was applied. */
   slept?(command: SleepCommand): void;
   /** These groups ended or went to sleep. New groups may get the numbers of those that ended. */
-  forgotten?(groups: readonly number[]): void;
+  forgotten?(groups: readonly GroupNumber[]): void;
   /** A subscription was created, reset or deleted in this partition. */
   repositioned?(subscription: number): void;
 }

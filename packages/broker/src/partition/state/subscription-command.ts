@@ -18,6 +18,7 @@
 import { ByteReader, type ByteWriter } from '@seriatim/bytes';
 import { ownBytes } from '@seriatim/multiraft';
 import { beginCommand, commandKind } from './command.ts';
+import type { GroupKey } from './group-key.ts';
 import { mustHold, ShardFault } from './shard-fault.ts';
 import type { SubscriptionRows } from './subscription-rows.ts';
 
@@ -124,7 +125,7 @@ export function encodeProgress(
   head: CommandHead,
   totals: Totals,
   rows: SubscriptionRows,
-  keys: readonly number[],
+  keys: readonly GroupKey[],
 ): Uint8Array {
   const writer = beginCommand(COMMAND_PROGRESS);
   writeHead(writer, head);
@@ -136,7 +137,7 @@ function writeStanding(
   writer: ByteWriter,
   totals: Totals,
   rows: SubscriptionRows,
-  keys: readonly number[],
+  keys: readonly GroupKey[],
 ): void {
   for (const value of [totals.floor, totals.done, totals.lost, keys.length]) writer.varint(value);
   for (const key of keys) {
@@ -160,7 +161,7 @@ export function encodeAction(
   head: ActionHead,
   totals: Totals,
   rows: SubscriptionRows,
-  key: number,
+  key: GroupKey,
 ): Uint8Array {
   const writer = beginCommand(COMMAND_GROUP_ACTION);
   writeHead(writer, head);

@@ -1,5 +1,6 @@
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
 import type { ActionRecord, SubscriptionId } from '../../contracts/subscription.ts';
+import { ENDED, type GroupKey } from './group-key.ts';
 import { SubscriptionRows } from './subscription-rows.ts';
 
 /**
@@ -11,12 +12,10 @@ const ACTIONS_KEPT = 1000;
 export const GENERATION_START_SINCE = 4;
 /** The first image version that has the names of ended groups in the actions. */
 export const ENDED_NAMES_SINCE = 6;
-/** Key of a kept action whose group has ended. */
-export const ENDED = -1;
 
 /** What was done to a group; `key` as in {@link SubscriptionRows}, `sequence` its head before. */
 export interface KeptAction extends Omit<ActionRecord, 'group'> {
-  readonly key: number;
+  readonly key: GroupKey;
   /** The group's name, if it has ended. No group has `key` then. */
   readonly ended?: string;
 }
@@ -124,7 +123,7 @@ export function* readSubscription(
   for (let left = reader.varint(); left > 0; left--) {
     const time = reader.varint();
     const ended = version >= ENDED_NAMES_SINCE ? reader.string() : '';
-    const group = ended === '' ? { key: reader.varint() } : { key: ENDED, ended };
+    const group = ended === '' ? { key: reader.varint() as GroupKey } : { key: ENDED, ended };
     const sequence = reader.varint();
     const action = reader.string();
     const who = reader.string();

@@ -1,6 +1,7 @@
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
 import { ownBytes } from '@seriatim/multiraft';
 import { PagedMap, SharedPages } from '@seriatim/storage';
+import type { GroupKey } from './group-key.ts';
 
 /** The group has unsettled messages below the floor. It reads them through its index. */
 export const FLAG_BEHIND = 1;
@@ -88,8 +89,8 @@ const SWEEP_ROWS_MIN = 1024;
 
 /**
  * The positions of groups in one subscription. Only a group that is ahead of the floor, is behind
- * it, or has failed needs a row. A group's key is its number + 1. Key 0 stands for all messages
- * without a group.
+ * it, or has failed needs a row. Rows are found by {@link GroupKey}, so all messages without a
+ * group share one row.
  *
  * A row has 64 bytes in a page of numbers, and about 8 bytes in a hash index. The garbage collector
  * has nothing to walk. Maps hold the reasons and replacements.
@@ -97,15 +98,15 @@ const SWEEP_ROWS_MIN = 1024;
  * A row's number is valid until the next {@link SubscriptionRows.sweepIfDue}.
  */
 export class SubscriptionRows {
-  details: PagedMap<RowDetail> = new PagedMap();
+  details: PagedMap<RowDetail, GroupKey> = new PagedMap();
   /** Messages without tag and length that are delivered in place of the head, by key. */
-  replacements: PagedMap<Uint8Array> = new PagedMap();
+  replacements: PagedMap<Uint8Array, GroupKey> = new PagedMap();
   /**
    * When this replica applied a group's delay, by key, monotonic milliseconds. This is not part of
    * the replicated state. After a restart it is unknown, and a failed group waits for the whole
    * delay again.
    */
-  delayedAt: PagedMap<number> = new PagedMap();
+  delayedAt: PagedMap<number, GroupKey> = new PagedMap();
   #pages = new SharedPages((page: Float64Array) => page.slice());
   /** Row number + 1 by hash; 0: free. At most half full. Null: made when it is needed. */
   #index: Int32Array | null = null;
@@ -127,7 +128,7 @@ export class SubscriptionRows {
   }
 
   /** The row of a key, or -1. */
-  find(key: number): number {
+  find(key: GroupKey): number {
     const index = this.#index ?? this.#reindex(SLOTS_MIN);
     const mask = index.length - 1;
     for (let at = hash(key) & mask; ; at = (at + 1) & mask) {
@@ -137,7 +138,7 @@ export class SubscriptionRows {
   }
 
   /** Adds a row of zeros; the key must not be there. */
-  add(key: number): number {
+  add(key: GroupKey): number {
     let index = this.#index ?? this.#reindex(SLOTS_MIN);
     if ((this.#count + 1) * 2 > index.length) index = this.#reindex(index.length * 2);
     const row = this.#count++;
@@ -150,8 +151,8 @@ export class SubscriptionRows {
     return row;
   }
 
-  key(row: number): number {
-    return this.#get(row, KEY);
+  key(row: number): GroupKey {
+    return this.#get(row, KEY) as GroupKey;
   }
   routeEpoch(row: number): number {
     return this.#get(row, ROUTE_EPOCH);
@@ -178,19 +179,19 @@ export class SubscriptionRows {
   }
 
   /** Flags of a key; 0 when it has no row. */
-  flagsOf(key: number): number {
+  flagsOf(key: GroupKey): number {
     const row = this.find(key);
     return row < 0 ? 0 : this.flags(row);
   }
 
   /** Dead letters of a key; 0 when it has no row. */
-  deadLettersOf(key: number): number {
+  deadLettersOf(key: GroupKey): number {
     const row = this.find(key);
     return row < 0 ? 0 : this.deadLetters(row);
   }
 
   /** Gives a group that wakes its count back, so that its next letter is not taken for a repeat. */
-  restoreDeadLetters(key: number, deadLetters: number): void {
+  restoreDeadLetters(key: GroupKey, deadLetters: number): void {
     const row = this.find(key);
     this.setDeadLetters(row < 0 ? this.add(key) : row, deadLetters);
   }
@@ -253,7 +254,7 @@ export class SubscriptionRows {
   }
 
   /** Empties the row of a group. */
-  clear(key: number): void {
+  clear(key: GroupKey): void {
     const row = this.find(key);
     if (row < 0) return;
     this.setRow(row, NO_ROW);
@@ -340,20 +341,20 @@ export class SubscriptionRows {
     const rows = new SubscriptionRows();
     const sweepAt = reader.varint();
     for (let left = reader.varint(); left > 0; left--) {
-      const row = rows.add(reader.varint());
+      const row = rows.add(reader.varint() as GroupKey);
       for (let field = ROUTE_EPOCH; field < STRIDE; field++) rows.#set(row, field, reader.varint());
       rows.#countFlags(rows.flags(row), 1);
       yield;
     }
     rows.#sweepAt = sweepAt;
     for (let left = reader.varint(); left > 0; left--) {
-      const key = reader.varint();
+      const key = reader.varint() as GroupKey;
       const time = reader.varint();
       rows.details.set(key, { time, reason: reader.string() });
       yield;
     }
     for (let left = reader.varint(); left > 0; left--) {
-      const key = reader.varint();
+      const key = reader.varint() as GroupKey;
       rows.replacements.set(key, ownBytes(reader.delimited()));
       yield;
     }
@@ -389,7 +390,7 @@ export class SubscriptionRows {
   }
 }
 
-function enter(index: Int32Array, key: number, row: number): void {
+function enter(index: Int32Array, key: GroupKey, row: number): void {
   const mask = index.length - 1;
   let at = hash(key) & mask;
   while (index[at] !== 0) at = (at + 1) & mask;
@@ -397,7 +398,7 @@ function enter(index: Int32Array, key: number, row: number): void {
 }
 
 /** Spreads dense keys over the index (the finalizer of MurmurHash3, shortened). */
-function hash(key: number): number {
+function hash(key: GroupKey): number {
   let mixed = Math.imul(key ^ (key >>> 16), 0x85ebca6b);
   mixed = Math.imul(mixed ^ (mixed >>> 13), 0xc2b2ae35);
   return (mixed ^ (mixed >>> 16)) >>> 0;

@@ -1,4 +1,12 @@
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
+import {
+  ENDED,
+  type GroupKey,
+  type GroupNumber,
+  groupOfKey,
+  keyOfGroup,
+  UNGROUPED_KEY,
+} from './group-key.ts';
 import { mustHold } from './shard-fault.ts';
 import {
   ACTION_NAMES,
@@ -8,7 +16,6 @@ import {
   type Standing,
 } from './subscription-command.ts';
 import {
-  ENDED,
   GENERATION_START_SINCE,
   readSubscription,
   SubscriptionProgress,
@@ -65,13 +72,13 @@ export class SubscriptionsState {
    * Returns a function that is true for each group that must stay, because a subscription has work
    * left with it. With `byPast`, a count of dead letters or a kept action keeps a group too.
    */
-  needed(byPast: boolean): (group: number) => boolean {
+  needed(byPast: boolean): (group: GroupNumber) => boolean {
     const subscriptions = [...this.#subscriptions.values()];
     const acted = new Set(
       byPast ? subscriptions.flatMap(({ actions }) => actions.map(({ key }) => key)) : [],
     );
     return (group) => {
-      const key = group + 1;
+      const key = keyOfGroup(group);
       // A scan calls this for millions of groups, so it makes no closure.
       for (const subscription of subscriptions) {
         if (isInUse(subscription, key, byPast)) return true;
@@ -81,11 +88,11 @@ export class SubscriptionsState {
   }
 
   /** Forgets where groups stood that end or sleep. Their actions stay, with their names. */
-  forget(groups: readonly number[], nameOf: (key: number) => string): void {
+  forget(groups: readonly GroupNumber[], nameOf: (key: GroupKey) => string): void {
     for (const subscription of this.#subscriptions.values()) {
-      for (const group of groups) subscription.rows.clear(group + 1);
+      for (const group of groups) subscription.rows.clear(keyOfGroup(group));
       subscription.actions = subscription.actions.map((action) =>
-        action.key !== ENDED && groups.includes(action.key - 1)
+        action.key !== ENDED && groups.includes(groupOfKey(action.key))
           ? { ...action, key: ENDED, ended: nameOf(action.key) }
           : action,
       );
@@ -93,25 +100,25 @@ export class SubscriptionsState {
   }
 
   /** True if any subscription has sent dead letters of the group. */
-  hasLetters(group: number): boolean {
-    for (const { rows } of this.all()) if (rows.deadLettersOf(group + 1) > 0) return true;
+  hasLetters(group: GroupNumber): boolean {
+    for (const { rows } of this.all()) if (rows.deadLettersOf(keyOfGroup(group)) > 0) return true;
     return false;
   }
 
   /** Writes v subscription and v dead letters, for each subscription that has any of the group. */
-  writeLetters(group: number, writer: ByteWriter): void {
+  writeLetters(group: GroupNumber, writer: ByteWriter): void {
     for (const { id, rows } of this.all()) {
-      const letters = rows.deadLettersOf(group + 1);
+      const letters = rows.deadLettersOf(keyOfGroup(group));
       if (letters > 0) writer.varint(id).varint(letters);
     }
   }
 
   /** Reads what {@link writeLetters} wrote, up to the reader's end. */
-  readLetters(group: number, reader: ByteReader): void {
+  readLetters(group: GroupNumber, reader: ByteReader): void {
     while (!reader.done) {
       const subscription = this.get(reader.varint());
       const letters = reader.varint();
-      subscription?.rows.restoreDeadLetters(group + 1, letters);
+      subscription?.rows.restoreDeadLetters(keyOfGroup(group), letters);
     }
   }
 
@@ -176,14 +183,14 @@ export class SubscriptionsState {
   }
 
   /** `now` is in monotonic milliseconds, see {@link SubscriptionRows.delayedAt}. */
-  applyStanding(standing: Standing, now: number, hasGroup: (group: number) => boolean): void {
+  applyStanding(standing: Standing, now: number, hasGroup: (group: GroupNumber) => boolean): void {
     const { head, action, totals, rows: reader } = standing;
     const subscription = this.#subscriptions.get(head.subscription);
     if (subscription === undefined || subscription.generation !== head.generation) return;
     for (let left = reader.varint(); left > 0; left--) {
       const key = applyRow(reader, subscription, head, action === null, now);
       // Its end was proposed just before this command.
-      if (key > 0 && !hasGroup(key - 1)) {
+      if (key > UNGROUPED_KEY && !hasGroup(groupOfKey(key))) {
         subscription.rows.clear(key);
         continue;
       }
@@ -221,7 +228,7 @@ export function hasWork(rows: SubscriptionRows, row: number, floor: number): boo
   return rows.next(row) > floor || (rows.flags(row) & (FLAG_BEHIND | FLAGS_BLOCKING)) !== 0;
 }
 
-function isInUse({ rows, floor }: SubscriptionProgress, key: number, byPast: boolean): boolean {
+function isInUse({ rows, floor }: SubscriptionProgress, key: GroupKey, byPast: boolean): boolean {
   const row = rows.find(key);
   return row >= 0 && (byPast ? !rows.saysNothing(row, floor) : hasWork(rows, row, floor));
 }
@@ -247,9 +254,9 @@ function applyRow(
   head: CommandHead,
   byItself: boolean,
   now: number,
-): number {
+): GroupKey {
   const { rows } = subscription;
-  const key = reader.varint();
+  const key = reader.varint() as GroupKey;
   const found = rows.find(key);
   const row = found < 0 ? rows.add(key) : found;
   const flagsBefore = rows.flags(row);

@@ -1,5 +1,6 @@
 import { loadOf, type Traffic } from '../../contracts/traffic.ts';
 import type { AppendHeader } from './append-header.ts';
+import type { GroupNumber } from './group-key.ts';
 
 /** Time over which traffic is smoothed. After three times as long, 95 % of a change can be seen. */
 const SMOOTHING_MILLISECONDS = 10_000;
@@ -53,13 +54,13 @@ export class TrafficMeter {
   }
 
   /** Traffic of the groups in the samples, by their numbers. */
-  groups(time: number): ReadonlyMap<number, Traffic> {
+  groups(time: number): ReadonlyMap<GroupNumber, Traffic> {
     const { bytesPerSecond, messagesPerSecond } = this.total(time);
     const count = Math.min(this.#samples, SAMPLES_MAX);
     const loadOfSample = loadOf(bytesPerSecond, messagesPerSecond) / count;
-    const found = new Map<number, Traffic>();
+    const found = new Map<GroupNumber, Traffic>();
     for (let at = 0; at < count; at++) {
-      const group = this.#groups[at] as number;
+      const group = this.#groups[at] as GroupNumber;
       const size = this.#sizes[at] as number;
       const messages = loadOfSample / loadOf(size, 1);
       const known = found.get(group) ?? { bytesPerSecond: 0, messagesPerSecond: 0 };
@@ -99,7 +100,7 @@ export class TrafficMeter {
       left -= loadOf(end - start, messages);
       while (left < 0) {
         const at = this.#samples++ % SAMPLES_MAX;
-        this.#groups[at] = group[run] as number;
+        this.#groups[at] = group[run] as GroupNumber;
         this.#sizes[at] = (end - start) / messages;
         left += distance * (0.5 + ((this.#samples * GOLDEN_RATIO) % 1));
       }

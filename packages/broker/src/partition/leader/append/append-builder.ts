@@ -1,6 +1,7 @@
 /** Writes append commands; the layout is in command.ts. */
 import { ByteWriter } from '@seriatim/bytes';
 import { COMMAND_APPEND, COMMAND_VERSION } from '../../state/command.ts';
+import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
 import { type Timer, writeTimers } from '../../state/timers/timer-list.ts';
 
 /**
@@ -57,7 +58,7 @@ export class AppendBuilder {
     return ++this.#producerCount;
   }
 
-  newGroup(group: number, bytes: Uint8Array, start: number, end: number): void {
+  newGroup(group: GroupNumber, bytes: Uint8Array, start: number, end: number): void {
     this.#names.varint(group);
     this.#names.varint(end - start).raw(bytes, start, end);
     this.#nameCount++;
@@ -68,7 +69,7 @@ export class AppendBuilder {
    * returned, or 0 for a run that is not idempotent.
    */
   run(
-    group: number,
+    group: GroupNumber,
     producerPlace: number,
     count: number,
     routeEpoch: number,
@@ -78,7 +79,7 @@ export class AppendBuilder {
     bodyBytes: number,
   ): void {
     const rows = this.#rows;
-    rows.varint(group + 1);
+    rows.varint(keyOfGroup(group));
     rows.varint(producerPlace);
     rows.varint(count);
     if (group >= 0) {

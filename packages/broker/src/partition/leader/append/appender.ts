@@ -4,6 +4,7 @@ import type { AppendAnswer, AppendBatch, OldRoute } from '../../../contracts/clu
 import { canStamp } from '../../../contracts/node-time.ts';
 import { encodeOpenWriter } from '../../state/command.ts';
 import type { PartitionConfig } from '../../state/config.ts';
+import type { GroupNumber } from '../../state/group-key.ts';
 import { committed } from '../term/committed.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import type { OpenAnswers } from '../term/open-answers.ts';
@@ -81,7 +82,7 @@ export class Appender {
   }
 
   /** True while a command is in flight that ends the group, seals it, or puts it to sleep. */
-  isClosing(group: number): boolean {
+  isClosing(group: GroupNumber): boolean {
     return this.#planner.isClosing(group);
   }
 

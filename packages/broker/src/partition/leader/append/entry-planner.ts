@@ -1,5 +1,6 @@
 import type { AppendBatch, OldRoute, RunTimers } from '../../../contracts/cluster.ts';
 import { nameKey } from '../../state/former-groups.ts';
+import { FIRST_GROUP, type GroupNumber, NO_GROUP, numberAfter } from '../../state/group-key.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
 import { WriterFences } from '../../state/writer-fences.ts';
 import { AppendBuilder } from './append-builder.ts';
@@ -23,11 +24,11 @@ export interface PlannedEntry {
 /** Groups that a command in flight ends, seals or installs. */
 export interface GroupChange {
   /** They take no more appends here. */
-  readonly closing: readonly number[];
+  readonly closing: readonly GroupNumber[];
   /** Names that may have no number here. No append gives them one while this is in flight. */
   readonly closingNames: readonly string[];
   /** Numbers for groups that arrive, see {@link EntryPlanner.takeNumbers}. */
-  readonly arriving: readonly number[];
+  readonly arriving: readonly GroupNumber[];
   /** The fences that arriving groups bring along. They hold for all groups of the partition. */
   readonly fences?: readonly (readonly [producerId: number, epoch: number])[];
 }
@@ -49,13 +50,13 @@ export class EntryPlanner {
   readonly #builder = new AppendBuilder();
   #nextOffset = 0;
   /** The lowest number that no group has, applied or in flight. */
-  #nextGroup = 0;
+  #nextGroup = FIRST_GROUP;
   /** Numbers of groups that arrive from another partition. */
-  readonly #arriving = new Set<number>();
+  readonly #arriving = new Set<GroupNumber>();
   /** Values at the last {@link begin}, for {@link rollBack}. */
   #firstRun = 0;
   #firstOffset = 0;
-  #firstGroup = 0;
+  #firstGroup = FIRST_GROUP;
   #timestamp = 0;
   #names: string[] = [];
 
@@ -73,15 +74,15 @@ export class EntryPlanner {
    */
   start(): void {
     this.#nextOffset = this.#state.nextOffset;
-    this.#nextGroup = this.#freeNumber(0);
+    this.#nextGroup = this.#freeNumber(FIRST_GROUP);
   }
 
   /** Call it when numbers of sleeping groups have become free, with the lowest one. */
-  freed(from: number): void {
+  freed(from: GroupNumber): void {
     if (from < this.#nextGroup) this.#nextGroup = this.#freeNumber(from);
   }
 
-  isClosing(group: number): boolean {
+  isClosing(group: GroupNumber): boolean {
     return this.#checker.closing.has(group);
   }
 
@@ -90,7 +91,7 @@ export class EntryPlanner {
     const closingNames = names.map((name) => nameKey(name));
     const numbers = names.map((name, at) => {
       const known = this.#state.names.find(name, 0, name.length);
-      return known >= 0 ? known : (this.#pending.name(closingNames[at] ?? '') ?? -1);
+      return known >= 0 ? known : (this.#pending.name(closingNames[at] ?? '') ?? NO_GROUP);
     });
     return { closing: numbers.filter((number) => number >= 0), closingNames, arriving: [] };
   }
@@ -98,11 +99,11 @@ export class EntryPlanner {
   /**
    * Reserves numbers for groups that arrive, until {@link changed} or {@link changeRefused}.
    */
-  takeNumbers(count: number): readonly number[] {
+  takeNumbers(count: number): readonly GroupNumber[] {
     return Array.from({ length: count }, () => {
       const number = this.#nextGroup;
       this.#arriving.add(number);
-      this.#nextGroup = this.#freeNumber(number + 1);
+      this.#nextGroup = this.#freeNumber(numberAfter(number));
       return number;
     });
   }
@@ -129,14 +130,14 @@ export class EntryPlanner {
     this.#release(arriving);
   }
 
-  #release(numbers: readonly number[]): void {
+  #release(numbers: readonly GroupNumber[]): void {
     for (const group of numbers) {
-      if (this.#isFree(group)) this.#nextGroup = Math.min(this.#nextGroup, group);
+      if (this.#isFree(group) && group < this.#nextGroup) this.#nextGroup = group;
     }
   }
 
   /** False also for the number of a group that is new or arrives in an entry in flight. */
-  #isFree(group: number): boolean {
+  #isFree(group: GroupNumber): boolean {
     const { names, sleep } = this.#state;
     return (
       !sleep.reserves(group) &&
@@ -294,16 +295,16 @@ export class EntryPlanner {
 
   #declare({ batch }: PendingBatch, run: number): void {
     const { group, nameKey } = this.#checker;
-    this.#nextGroup = this.#freeNumber(group + 1);
+    this.#nextGroup = this.#freeNumber(numberAfter(group));
     this.#pending.addName(nameKey, group);
     this.#names.push(nameKey);
     const start = batch.groupStart[run] as number;
     this.#builder.newGroup(group, batch.body, start, batch.groupEnd[run] as number);
   }
 
-  #freeNumber(from: number): number {
+  #freeNumber(from: GroupNumber): GroupNumber {
     let number = from;
-    while (!this.#isFree(number)) number = this.#state.sleep.firstUnreserved(number + 1);
+    while (!this.#isFree(number)) number = this.#state.sleep.firstUnreserved(numberAfter(number));
     return number;
   }
 }

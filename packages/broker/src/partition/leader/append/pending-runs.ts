@@ -1,3 +1,5 @@
+import { type GroupNumber, numberAfter } from '../../state/group-key.ts';
+
 const GROUP = 0;
 const ROUTE_EPOCH = 1;
 const LAST_SEQUENCE = 2;
@@ -33,7 +35,7 @@ export class PendingRuns {
   #next = 0;
   /** Id of each group's newest run. If it is below `#first`, the group has no run in flight. */
   #newest: Float64Array = new Float64Array(0);
-  readonly #names = new Map<string, number>();
+  readonly #names = new Map<string, GroupNumber>();
 
   get count(): number {
     return this.#next - this.#first;
@@ -45,7 +47,7 @@ export class PendingRuns {
   }
 
   /** The group's newest run in flight, or -1. */
-  newest(group: number): number {
+  newest(group: GroupNumber): number {
     const id = this.#newest[group];
     return id === undefined || id < this.#first ? NONE : id;
   }
@@ -92,7 +94,7 @@ export class PendingRuns {
   }
 
   push(
-    group: number,
+    group: GroupNumber,
     routeEpoch: number,
     lastSequence: number,
     producer: number,
@@ -123,10 +125,10 @@ export class PendingRuns {
   }
 
   /** Number of a name that a run in flight adds, or undefined. */
-  name(key: string): number | undefined {
+  name(key: string): GroupNumber | undefined {
     return this.#names.get(key);
   }
-  addName(key: string, group: number): void {
+  addName(key: string, group: GroupNumber): void {
     this.#names.set(key, group);
   }
   dropNames(keys: readonly string[]): void {
@@ -161,8 +163,10 @@ export class PendingRuns {
     this.#mask = capacity - 1;
   }
 
-  #growGroups(group: number): void {
-    const larger = new Float64Array(Math.max(CAPACITY_AT_FIRST, 2 ** Math.ceil(Math.log2(group + 1))));
+  #growGroups(group: GroupNumber): void {
+    const larger = new Float64Array(
+      Math.max(CAPACITY_AT_FIRST, 2 ** Math.ceil(Math.log2(numberAfter(group)))),
+    );
     larger.fill(NONE);
     larger.set(this.#newest);
     this.#newest = larger;

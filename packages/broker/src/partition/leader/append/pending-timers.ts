@@ -1,6 +1,7 @@
 import { GROUP_TIMER_BYTES_MAX, GROUP_TIMERS_MAX } from '@seriatim/protocol';
 import type { RunError, RunTimers } from '../../../contracts/cluster.ts';
 import { timerStart } from '../../../contracts/node-time.ts';
+import type { GroupNumber } from '../../state/group-key.ts';
 import { type Timer, timerBytes, withChanges } from '../../state/timers/timer-list.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 
@@ -19,7 +20,7 @@ const NO_MESSAGE = new Uint8Array(0);
 interface Flight {
   /** The run's id in PendingRuns. */
   readonly run: number;
-  readonly group: number;
+  readonly group: GroupNumber;
   /** All timers of the group after the run. */
   readonly timers: readonly Timer[];
   readonly weight: number;
@@ -34,7 +35,7 @@ interface Flight {
 export class PendingTimers {
   readonly #options: Pick<LeaderContext, 'clock' | 'config' | 'state'>;
   readonly #flights: Flight[] = [];
-  readonly #newest = new Map<number, Flight>();
+  readonly #newest = new Map<GroupNumber, Flight>();
   #start: number | null = null;
   #weight = 0;
   /** Runs of this entry that a limit has refused. They have cost as much as accepted ones. */
@@ -46,11 +47,11 @@ export class PendingTimers {
     this.#options = options;
   }
 
-  isChanging(group: number): boolean {
+  isChanging(group: GroupNumber): boolean {
     return this.#newest.has(group);
   }
 
-  of(group: number): readonly Timer[] {
+  of(group: GroupNumber): readonly Timer[] {
     return this.#newest.get(group)?.timers ?? this.#options.state.timers.of(group);
   }
 
@@ -61,7 +62,11 @@ export class PendingTimers {
   }
 
   /** Notes the changes of a run, and returns them as the log stores them. Or it refuses them. */
-  add(run: number, group: number, { changes: wanted, byLeader }: RunTimers): Timer[] | Omit<RunError, 'run'> {
+  add(
+    run: number,
+    group: GroupNumber,
+    { changes: wanted, byLeader }: RunTimers,
+  ): Timer[] | Omit<RunError, 'run'> {
     const weight = Math.max(0, this.#options.state.timers.weightOf(group) - LIGHT_WEIGHT);
     if (weight > 0 && this.#weight + this.#refusedWeight >= WEIGHT_MAX && !byLeader) return TOO_HEAVY;
     if (wanted.some(({ cancel, atMs }) => !cancel && atMs === 0)) {

@@ -1,7 +1,7 @@
 import type { ErrorCode } from '@seriatim/protocol';
 import type { AppendBatch, ForwardedRuns } from '../../../contracts/cluster.ts';
-import { NO_GROUP } from '../../state/append-header.ts';
 import { nameKey } from '../../state/former-groups.ts';
+import { type GroupNumber, NO_GROUP } from '../../state/group-key.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
 import type { WriterFences } from '../../state/writer-fences.ts';
 import {
@@ -23,7 +23,6 @@ export const VERDICT_DUPLICATE = 1;
 export const VERDICT_REFUSE = 2;
 
 const CURRENT = 0;
-const UNKNOWN = -1;
 
 /**
  * Decides whether a run is stored, is a duplicate, or is refused. It looks at the applied state and
@@ -32,7 +31,7 @@ const UNKNOWN = -1;
  */
 export class RunChecker {
   /** Group number to use; {@link NO_GROUP} for a run without group. */
-  group: number = NO_GROUP;
+  group: GroupNumber = NO_GROUP;
   /** True if the entry must add the group. Its number is then the `nextGroup` that was passed. */
   isNew = false;
   /** The group's name as a key for the pending runs. Valid only with {@link isNew}. */
@@ -55,7 +54,7 @@ export class RunChecker {
   /**
    * Groups that take no more appends, with the number of commands in flight that end or move them.
    */
-  readonly closing: Map<number, number> = new Map();
+  readonly closing: Map<GroupNumber, number> = new Map();
   /** The same for names that may have no number yet: no append may begin such a group. */
   readonly closingNames: Map<string, number> = new Map();
   /** The run's route may belong to a group that ended or sleeps here. It must be removed. */
@@ -74,7 +73,7 @@ export class RunChecker {
   }
 
   /** Returns one of the VERDICT_ values. `nextGroup` is the number that a new group would get. */
-  check(batch: AppendBatch, run: number, nextGroup: number): number {
+  check(batch: AppendBatch, run: number, nextGroup: GroupNumber): number {
     const start = batch.groupStart[run] as number;
     const end = batch.groupEnd[run] as number;
     this.isNew = false;
@@ -94,7 +93,7 @@ export class RunChecker {
     let group = this.#state.names.find(batch.body, start, end);
     if (group < 0) {
       this.nameKey = nameKey(batch.body, start, end);
-      group = this.#pending.name(this.nameKey) ?? UNKNOWN;
+      group = this.#pending.name(this.nameKey) ?? NO_GROUP;
     }
     if (group < 0) return this.#checkNew(batch, run, routeEpoch, nextGroup);
     this.group = group;
@@ -112,7 +111,7 @@ export class RunChecker {
     return verdict === VERDICT_TAKE ? this.#checkExpectation(batch, run) : verdict;
   }
 
-  #checkNew(batch: AppendBatch, run: number, routeEpoch: number, nextGroup: number): number {
+  #checkNew(batch: AppendBatch, run: number, routeEpoch: number, nextGroup: GroupNumber): number {
     const { former, highestForgotten, records, sleep } = this.#state;
     const left = former.of(this.nameKey).at(-1);
     const hasMoved = left !== undefined && routeEpoch <= records.routeEpoch(left);
@@ -154,7 +153,7 @@ export class RunChecker {
   #checkWriter(batch: AppendBatch, run: number, newest: number, routeEpoch: number): number {
     const producer = batch.producerId;
     const pending = this.#pending;
-    const id = newest < 0 ? UNKNOWN : pending.ofProducer(newest, producer);
+    const id = newest < 0 ? -1 : pending.ofProducer(newest, producer);
     if (id >= 0) {
       this.inFlight = true;
       this.partition = -1;

@@ -1,3 +1,4 @@
+import type { GroupKey } from '../../state/group-key.ts';
 import { NO_RUN, type RunList } from './collections/run-pool.ts';
 import type { Lease } from './lease.ts';
 
@@ -35,7 +36,7 @@ export type FirstPhase = 'ordinary' | 'catchUp';
  * - In phase `reading`, the group is in the queue `toRead`, or one read of it is in progress.
  */
 export class ActiveGroup {
-  readonly key: number;
+  readonly key: GroupKey;
   routeEpoch: number;
   /** The last settled sequence. It is -1 (unknown) until the scan finds the group. */
   settled: number;
@@ -67,7 +68,7 @@ export class ActiveGroup {
   gap: { readonly first: number; readonly last: number } | null = null;
   #phase: GroupPhase;
 
-  constructor(key: number, phase: FirstPhase, routeEpoch: number, settled: number, next: number) {
+  constructor(key: GroupKey, phase: FirstPhase, routeEpoch: number, settled: number, next: number) {
     this.key = key;
     this.#phase = phase;
     this.routeEpoch = routeEpoch;

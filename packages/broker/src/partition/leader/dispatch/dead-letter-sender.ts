@@ -1,6 +1,7 @@
 import type { ErrorCode } from '@seriatim/protocol';
 import type { DeadLetter, DeadLetterResult } from '../../../contracts/consume.ts';
 import type { Head } from '../../read/log-reader.ts';
+import type { GroupKey } from '../../state/group-key.ts';
 import { FLAG_DEAD_LETTERING, FLAG_PARKED, type Row } from '../../state/subscription-rows.ts';
 import { NumberQueue } from './collections/queues.ts';
 import type { DispatchContext } from './dispatch-context.ts';
@@ -40,7 +41,7 @@ export interface DeadLetterSenderOptions
   readonly kept: Pick<KeptRuns, 'head'>;
   readonly progress: UncommittedProgress;
   /** Called when the group's head is settled or removed, so that the group can continue. */
-  readonly onContinued: (key: number) => void;
+  readonly onContinued: (key: GroupKey) => void;
 }
 
 /**
@@ -58,7 +59,7 @@ export interface DeadLetterSenderOptions
  */
 export class DeadLetterSender {
   readonly #options: DeadLetterSenderOptions;
-  readonly #queue = new NumberQueue();
+  readonly #queue = new NumberQueue<GroupKey>();
   #writing = 0;
   #hindrance: ErrorCode | null = null;
 
@@ -78,7 +79,7 @@ export class DeadLetterSender {
   }
 
   /** Queues the letter for a group's head. It waits there until the flagged row is applied. */
-  add(key: number): void {
+  add(key: GroupKey): void {
     this.#queue.push(key);
     this.#options.term.soon(() => this.#writeNext());
   }
@@ -94,11 +95,11 @@ export class DeadLetterSender {
     }
   }
 
-  #isWanted(key: number): boolean {
+  #isWanted(key: GroupKey): boolean {
     return (this.#options.progress.rows.flagsOf(key) & FLAG_DEAD_LETTERING) !== 0;
   }
 
-  #isApplied(key: number): boolean {
+  #isApplied(key: GroupKey): boolean {
     const { rows } = this.#options.applied;
     const row = rows.find(key);
     if (row < 0 || (rows.flags(row) & FLAG_DEAD_LETTERING) === 0 || !this.#isWanted(key)) return false;
@@ -108,7 +109,7 @@ export class DeadLetterSender {
     return working.next(at) === rows.next(row) && working.deadLetters(at) === rows.deadLetters(row);
   }
 
-  async #write(key: number): Promise<void> {
+  async #write(key: GroupKey): Promise<void> {
     const { term } = this.#options;
     this.#writing++;
     const { rows } = this.#options.applied;
@@ -177,7 +178,7 @@ export class DeadLetterSender {
   }
 
   /** Corrects the count of letters in the row, and queues the letter again. */
-  #recount(key: number, begun: Row, letters: number): void {
+  #recount(key: GroupKey, begun: Row, letters: number): void {
     if (!this.#isAt(key, begun)) return;
     const { progress } = this.#options;
     progress.rows.setDeadLetters(progress.rows.find(key), letters);
@@ -186,7 +187,7 @@ export class DeadLetterSender {
   }
 
   /** Builds the letter for a group's head. Returns null if the log cannot be read now. */
-  async #letter(key: number, row: Row): Promise<DeadLetter | typeof HEAD_GONE | typeof POLICY_GONE | null> {
+  async #letter(key: GroupKey, row: Row): Promise<DeadLetter | typeof HEAD_GONE | typeof POLICY_GONE | null> {
     const { applied, kept, settings, state, topic, partition } = this.#options;
     const { rows } = applied;
     const view = settings();
@@ -222,7 +223,7 @@ export class DeadLetterSender {
   }
 
   /** True if the group still waits for the letter that was started from the row `begun`. */
-  #isAt(key: number, begun: Row): boolean {
+  #isAt(key: GroupKey, begun: Row): boolean {
     const { rows } = this.#options.progress;
     const row = rows.find(key);
     if (!this.#isWanted(key)) return false;
@@ -230,14 +231,14 @@ export class DeadLetterSender {
   }
 
   /** Unblocks a group whose head was removed. Its next message is delivered, not dead-lettered. */
-  #dropHead(key: number, begun: Row): void {
+  #dropHead(key: GroupKey, begun: Row): void {
     if (!this.#isAt(key, begun)) return;
     this.#options.progress.dropHead(key);
     this.#options.onContinued(key);
   }
 
   /** Settles the head if the letter was stored. Parks the group if the letter was refused. */
-  #finish(key: number, begun: Row, letter: DeadLetter, { result, sequence }: Written): void {
+  #finish(key: GroupKey, begun: Row, letter: DeadLetter, { result, sequence }: Written): void {
     const { progress, onContinued } = this.#options;
     const { rows } = progress;
     if (result.type === 'refused') {
@@ -255,7 +256,7 @@ export class DeadLetterSender {
     onContinued(key);
   }
 
-  #park(key: number, begun: Row, reason: string): void {
+  #park(key: GroupKey, begun: Row, reason: string): void {
     const { clock, progress } = this.#options;
     const { rows } = progress;
     if (!this.#isAt(key, begun)) return;

@@ -1,3 +1,4 @@
+import { type GroupKey, groupOfKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import type { Stay } from '../../state/group-records.ts';
 import { askRemainders } from '../moves/ask-remainders.ts';
 import type { DispatchContext } from './dispatch-context.ts';
@@ -18,7 +19,7 @@ export interface EarlierPartitionsOptions
 
 /** The groups that wait for one earlier partition, in the order in which they are asked about. */
 class Queue {
-  readonly keys: Set<number> = new Set();
+  readonly keys: Set<GroupKey> = new Set();
   pause: number = ASK_MILLISECONDS_MIN;
   isAsking = false;
   cancel: () => void = () => {};
@@ -32,9 +33,9 @@ class Queue {
 export class EarlierPartitions {
   readonly #options: EarlierPartitionsOptions;
   /** Keys of the groups whose earlier stays are all settled. */
-  readonly #passed = new Set<number>();
+  readonly #passed = new Set<GroupKey>();
   /** Stays of each waiting group that are not known to be settled. */
-  readonly #waiting = new Map<number, readonly Stay[]>();
+  readonly #waiting = new Map<GroupKey, readonly Stay[]>();
   /** One queue per partition, so that a slow partition does not delay questions to the others. */
   readonly #queues = new Map<number, Queue>();
 
@@ -44,27 +45,27 @@ export class EarlierPartitions {
   }
 
   /** True if the group must wait for an earlier partition. Starts asking that partition. */
-  holdsBack(key: number): boolean {
-    if (key === 0 || this.#passed.has(key)) return false;
+  holdsBack(key: GroupKey): boolean {
+    if (key === UNGROUPED_KEY || this.#passed.has(key)) return false;
     if (this.#waiting.has(key)) return true;
-    const stays = this.#options.state.records.stays(key - 1);
+    const stays = this.#options.state.records.stays(groupOfKey(key));
     if (stays.length > 0) this.#wait(key, stays);
     return stays.length > 0;
   }
 
   /** True if the group already waits for an earlier partition. It asks nothing. */
-  waits(key: number): boolean {
+  waits(key: GroupKey): boolean {
     return this.#waiting.has(key);
   }
 
   /** Call it when a group has ended, because a new group can get the same key. */
-  forget(key: number): void {
+  forget(key: GroupKey): void {
     this.#passed.delete(key);
     this.#waiting.delete(key);
   }
 
   /** Queues the group for a question to the partition of the first stay in `left`. */
-  #wait(key: number, left: readonly Stay[]): void {
+  #wait(key: GroupKey, left: readonly Stay[]): void {
     this.#waiting.set(key, left);
     const partition = left[0]?.partition ?? -1;
     const queue = this.#queues.get(partition) ?? new Queue();
@@ -81,7 +82,7 @@ export class EarlierPartitions {
   }
 
   async #ask(partition: number, queue: Queue): Promise<void> {
-    const asked: { readonly key: number; readonly stay: Stay }[] = [];
+    const asked: { readonly key: GroupKey; readonly stay: Stay }[] = [];
     for (const key of queue.keys) {
       if (asked.length >= STAYS_AT_ONCE) break;
       queue.keys.delete(key);
@@ -106,7 +107,7 @@ export class EarlierPartitions {
     if (queue.keys.size > 0) this.#askLater(partition, queue);
   }
 
-  #answered(key: number, queue: Queue, settled: ReadonlySet<Stay>): void {
+  #answered(key: GroupKey, queue: Queue, settled: ReadonlySet<Stay>): void {
     const before = this.#waiting.get(key);
     // The group ended meanwhile.
     if (before === undefined) return;

@@ -1,6 +1,7 @@
 import { ByteWriter } from '@seriatim/bytes';
 import { cutBefore, cutFrom, type RecordRun } from '../../read/run-cursor.ts';
 import { MESSAGE_TAG } from '../../state/field-walk.ts';
+import { UNGROUPED_KEY } from '../../state/group-key.ts';
 import { FLAG_BEHIND, FLAG_REPLACED, FLAG_SUSPECT, FLAGS_BLOCKING } from '../../state/subscription-rows.ts';
 import type { ActiveGroup } from './active-group.ts';
 import { NO_RUN } from './collections/run-pool.ts';
@@ -84,7 +85,7 @@ export class GroupIntake {
 
   /** True if the run contains the sequence that the group needs next. */
   continues(group: ActiveGroup, run: RecordRun): boolean {
-    if (run.key === 0 || group.settled < 0 || group.routeEpoch !== run.routeEpoch) return false;
+    if (run.key === UNGROUPED_KEY || group.settled < 0 || group.routeEpoch !== run.routeEpoch) return false;
     const next = this.#lastRead(group) + 1;
     return run.sequence <= next && next < run.sequence + run.count;
   }
@@ -155,7 +156,7 @@ export class GroupIntake {
     }
     if (run.sequence <= group.settled + 1) return;
     const { positions, state } = this.#options;
-    if (state.isDense(run.key) && (run.key !== 0 || group.phase !== 'ordinary')) {
+    if (state.isDense(run.key) && (run.key !== UNGROUPED_KEY || group.phase !== 'ordinary')) {
       positions.passRemoved(group, run.sequence, run.offset);
       return;
     }

@@ -1,3 +1,4 @@
+import { groupOfKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import { FLAG_BEHIND } from '../../state/subscription-rows.ts';
 import type { ActiveGroup } from './active-group.ts';
 import { NO_RUN } from './collections/run-pool.ts';
@@ -123,7 +124,7 @@ export class GroupPositions {
     const { state, window } = this.#options;
     const { key, routeEpoch, settled, next } = group;
     if (next >= state.lowWatermark || !state.isDense(key)) return false;
-    if (key !== 0 && state.records.routeEpoch(key - 1) !== routeEpoch) return false;
+    if (key !== UNGROUPED_KEY && state.records.routeEpoch(groupOfKey(key)) !== routeEpoch) return false;
     if (!group.empty) return true;
     const last = state.lastOffsetOf(key);
     if (last >= Math.max(window.end, state.lowWatermark)) return true;

@@ -1,4 +1,5 @@
 import type { LeaseLossReason, RefusedStep } from '../../../contracts/consume.ts';
+import type { GroupKey } from '../../state/group-key.ts';
 import {
   FLAG_BEHIND,
   FLAG_PAUSED,
@@ -32,7 +33,7 @@ export interface GroupQueuesOptions
  * Each method is synchronous, and leaves the rows, the offset window and the queues consistent.
  */
 export class GroupQueues {
-  readonly active: Map<number, ActiveGroup> = new Map();
+  readonly active: Map<GroupKey, ActiveGroup> = new Map();
   readonly ready: ReadyGroups = new ReadyGroups();
   /** Groups that wait for a read through their index. Resumed and returned groups come first. */
   readonly toRead: KeyQueue = new KeyQueue();
@@ -61,7 +62,7 @@ export class GroupQueues {
   }
 
   create(
-    key: number,
+    key: GroupKey,
     routeEpoch: number,
     settled: number,
     next: number,
@@ -76,7 +77,7 @@ export class GroupQueues {
    * Activates a group that is behind and has only a row. The group is read through its index.
    * Returns null if the group is already active, is delayed or blocked, or is not behind.
    */
-  createFromRow(key: number): ActiveGroup | null {
+  createFromRow(key: GroupKey): ActiveGroup | null {
     const { rows } = this.#options.progress;
     const row = rows.find(key);
     if (row < 0 || this.active.has(key) || this.delays.get(key) !== undefined) return null;
@@ -265,7 +266,7 @@ export class GroupQueues {
   }
 
   /** Queues a group that is behind for a read, or as a suspect, unless it is blocked or delayed. */
-  wake(key: number): void {
+  wake(key: GroupKey): void {
     const flags = this.#options.progress.rows.flagsOf(key);
     if ((flags & (FLAG_BEHIND | FLAGS_BLOCKING)) !== FLAG_BEHIND) return;
     if (this.delays.get(key) !== undefined) return;
@@ -276,7 +277,7 @@ export class GroupQueues {
   }
 
   /** Offers a group that was held back. */
-  offerAgain(key: number): void {
+  offerAgain(key: GroupKey): void {
     const group = this.active.get(key);
     if (group === undefined) this.wake(key);
     else this.offer(group);
@@ -296,7 +297,7 @@ export class GroupQueues {
   }
 
   /** True if the group is parked, is paused, or sends its head to the dead-letter topic. */
-  isBlocked(key: number): boolean {
+  isBlocked(key: GroupKey): boolean {
     return (this.#options.progress.rows.flagsOf(key) & FLAGS_BLOCKING) !== 0;
   }
 
@@ -306,8 +307,8 @@ export class GroupQueues {
   }
 
   /**
-   * True if the group has at most `quietMessagesMax` unsettled messages. For key 0 (messages
-   * without a group) the count can be too high, because it includes the records of all groups.
+   * True if the group has at most `quietMessagesMax` unsettled messages. For messages without a
+   * group the count can be too high, because it includes the records of all groups.
    */
   hasFewMessages({ key, settled }: ActiveGroup): boolean {
     const { state, limits } = this.#options;

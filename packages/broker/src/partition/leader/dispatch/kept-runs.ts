@@ -1,6 +1,7 @@
 import type { Entry } from '@seriatim/raft';
 import { firstMessage, type Head } from '../../read/log-reader.ts';
 import { cutBefore, type RecordRun, RunCursor } from '../../read/run-cursor.ts';
+import { type GroupKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import type { EntriesFound } from '../../state/memory-tail.ts';
 import { FLAG_BEHIND } from '../../state/subscription-rows.ts';
 import type { DispatchContext } from './dispatch-context.ts';
@@ -45,7 +46,7 @@ export interface KeptRunsOptions
 export class KeptRuns {
   readonly #options: KeptRunsOptions;
   /** Each group's runs, in the order of their offsets. Runs between them can be missing. */
-  readonly #groups = new Map<number, KeptRun[]>();
+  readonly #groups = new Map<GroupKey, KeptRun[]>();
   readonly #cursor = new RunCursor();
   #bytes = 0;
   /** False if the last read found only its own group. Reads then need not wait for each other. */
@@ -71,7 +72,7 @@ export class KeptRuns {
   }
 
   /** The group's first kept run that ends after `offset`. Earlier messages might not be kept. */
-  after(key: number, offset: number): KeptRun | undefined {
+  after(key: GroupKey, offset: number): KeptRun | undefined {
     const runs = this.#groups.get(key);
     const run = runs?.[placeAfter(runs, offset)];
     // Another group can have the key of one whose messages retention has removed.
@@ -79,12 +80,12 @@ export class KeptRuns {
   }
 
   /** Like LogReader.read for one group. First look at {@link mustWait}. */
-  read(key: number, offset: number, bytesMax: number): Promise<EntriesFound> {
+  read(key: GroupKey, offset: number, bytesMax: number): Promise<EntriesFound> {
     return this.#read('scan', key, offset, bytesMax);
   }
 
   /** Like LogReader.head, but the head of a group that is behind shares its reads from disk. */
-  async head(key: number, from: number): Promise<Head | null> {
+  async head(key: GroupKey, from: number): Promise<Head | null> {
     const { log, progress, state } = this.#options;
     if (from >= state.tail.firstOffset || this.#unsettledFrom(key) !== from) return log.head(key, from);
     const { routeEpoch, settled } = progress.rows.row(progress.rows.find(key));
@@ -102,7 +103,7 @@ export class KeptRuns {
     return log.head(key, from, 0, (offset) => this.#read('head', key, offset, ONE_ENTRY));
   }
 
-  async #read(purpose: Purpose, key: number, offset: number, bytesMax: number): Promise<EntriesFound> {
+  async #read(purpose: Purpose, key: GroupKey, offset: number, bytesMax: number): Promise<EntriesFound> {
     const release = this.#isShared ? this.#holdOthersBack(purpose) : null;
     try {
       const found = await this.#options.log.read(offset, bytesMax, key);
@@ -140,7 +141,7 @@ export class KeptRuns {
   }
 
   /** Copies runs from the entries that were read for the group `reader`. */
-  #keep(reader: number, entries: readonly Entry[]): void {
+  #keep(reader: GroupKey, entries: readonly Entry[]): void {
     const { limits, term } = this.#options;
     const found = entries.flatMap((entry) => this.#wantedRuns(entry));
     if (found.length > 0) this.#isShared = found.some(({ key }) => key !== reader);
@@ -180,11 +181,11 @@ export class KeptRuns {
    * Drops the settled runs, and then whole groups. Operators retry groups mostly in the order of
    * their keys, so the groups whose keys follow that of `reader` stay longest.
    */
-  #evict(reader: number): void {
+  #evict(reader: GroupKey): void {
     const { limits, state } = this.#options;
     for (const [key, runs] of this.#groups)
       this.#drop(key, placeAfter(runs, Math.max(state.lowWatermark, this.#unsettledFrom(key))));
-    const distance = (key: number): number => (key - reader + KEYS) % KEYS;
+    const distance = (key: GroupKey): number => (key - reader + KEYS) % KEYS;
     for (const key of [...this.#groups.keys()].sort((a, b) => distance(b) - distance(a))) {
       if (this.#bytes <= limits.keptBytesMax * EVICTED_TO) return;
       this.#drop(key, Number.POSITIVE_INFINITY);
@@ -192,7 +193,7 @@ export class KeptRuns {
   }
 
   /** Drops the first `count` runs of a group. */
-  #drop(key: number, count: number): void {
+  #drop(key: GroupKey, count: number): void {
     const runs = this.#groups.get(key) ?? [];
     for (const { end } of runs.splice(0, count)) this.#bytes -= RUN_BYTES + end;
     if (runs.length === 0) this.#groups.delete(key);
@@ -206,11 +207,11 @@ export class KeptRuns {
 
   /**
    * The offset after the settled messages of a group that is behind. It is infinite for all other
-   * groups, and for key 0, whose sequences do not show whether a run is missing.
+   * groups, and for UNGROUPED_KEY, whose sequences do not show whether a run is missing.
    */
-  #unsettledFrom(key: number): number {
+  #unsettledFrom(key: GroupKey): number {
     const { rows } = this.#options.progress;
-    const row = key === 0 ? -1 : rows.find(key);
+    const row = key === UNGROUPED_KEY ? -1 : rows.find(key);
     return row >= 0 && (rows.flags(row) & FLAG_BEHIND) !== 0 ? rows.next(row) : Number.POSITIVE_INFINITY;
   }
 }

@@ -1,6 +1,7 @@
 import type { ConsumerEvent, LeaseLossReason, ResumedLease } from '../../../contracts/consume.ts';
 import { SKEW_MILLISECONDS_MAX, timeAgo } from '../../../contracts/node-time.ts';
 import { groupAt } from '../../state/former-groups.ts';
+import { type GroupKey, groupOfKey, keyOfGroup, NO_KEY, UNGROUPED_KEY } from '../../state/group-key.ts';
 import {
   FLAG_BEHIND,
   FLAG_PARKED,
@@ -51,7 +52,7 @@ export class LeaseRecovery {
   readonly #known: ReadonlySet<string>;
   readonly #missing: Set<string>;
   /** Keys of groups that wait until all known sessions have resumed, or the time for that ends. */
-  readonly #heldBack = new Set<number>();
+  readonly #heldBack = new Set<GroupKey>();
   readonly #timers = new Map<string, () => void>();
   #cancelWindow: () => void = () => {};
   /** When the time to resume after a change of leader ends, in monotonic milliseconds. */
@@ -101,7 +102,7 @@ export class LeaseRecovery {
   }
 
   /** Until when the group waits for its holder, in monotonic milliseconds. 0: it does not wait. */
-  waitsUntil(key: number): number {
+  waitsUntil(key: GroupKey): number {
     return this.#heldBack.has(key) ? this.#until : 0;
   }
 
@@ -224,7 +225,7 @@ export class LeaseRecovery {
   }
 
   /** Holds back a group that is behind at the start, and continues its delay if it has one. */
-  #meetRow(key: number, row: number): void {
+  #meetRow(key: GroupKey, row: number): void {
     const { groups, clock, progress } = this.#options;
     const { rows } = progress;
     if ((rows.flags(row) & FLAG_BEHIND) === 0) return;
@@ -239,20 +240,21 @@ export class LeaseRecovery {
     this.#heldBack.add(key);
   }
 
-  #key(named: ResumedLease): number {
+  #key(named: ResumedLease): GroupKey {
     const { state } = this.#options;
-    if (named.group === '') return named.routeEpoch === 0 && named.lastSequence <= state.nextOffset ? 0 : -1;
+    if (named.group === '')
+      return named.routeEpoch === 0 && named.lastSequence <= state.nextOffset ? UNGROUPED_KEY : NO_KEY;
     const bytes = Buffer.from(named.group, 'utf8');
     const group = groupAt(state, bytes, named.routeEpoch);
-    if (group < 0) return -1;
-    return named.lastSequence <= state.records.lastSequence(group) ? group + 1 : -1;
+    if (group < 0) return NO_KEY;
+    return named.lastSequence <= state.records.lastSequence(group) ? keyOfGroup(group) : NO_KEY;
   }
 
   /**
    * Returns why the lease ended before this term, which the consumer might not know yet. Returns
    * null if nothing shows that the lease has ended.
    */
-  #overFor(key: number, named: ResumedLease): LeaseLossReason | null {
+  #overFor(key: GroupKey, named: ResumedLease): LeaseLossReason | null {
     const { rows } = this.#options.progress;
     const { settled, next } = this.#standing(key, named.routeEpoch);
     const row = rows.find(key);
@@ -269,7 +271,7 @@ export class LeaseRecovery {
    * Returns the group's last settled sequence (-1 if it is unknown), and an offset below which all
    * messages of the group are settled.
    */
-  #standing(key: number, routeEpoch: number): { readonly settled: number; readonly next: number } {
+  #standing(key: GroupKey, routeEpoch: number): { readonly settled: number; readonly next: number } {
     const { groups, progress, window } = this.#options;
     const { rows } = progress;
     const group = groups.active.get(key);
@@ -282,7 +284,7 @@ export class LeaseRecovery {
     return { settled: -1, next: window.end };
   }
 
-  #blockedBy(key: number, named: ResumedLease): LeaseLossReason | null {
+  #blockedBy(key: GroupKey, named: ResumedLease): LeaseLossReason | null {
     const { groups, progress } = this.#options;
     const { rows } = progress;
     const flags = rows.flagsOf(key);
@@ -326,7 +328,7 @@ export class LeaseRecovery {
   }
 
   /** Activates a group for a resumed lease, at the best position that is known. */
-  #find(key: number, named: ResumedLease): ActiveGroup {
+  #find(key: GroupKey, named: ResumedLease): ActiveGroup {
     const { groups, progress, state, window } = this.#options;
     const { rows } = progress;
     const row = rows.find(key);
@@ -334,9 +336,9 @@ export class LeaseRecovery {
       const phase = (rows.flags(row) & FLAG_BEHIND) !== 0 ? 'catchUp' : 'ordinary';
       return groups.create(key, named.routeEpoch, rows.settled(row), rows.next(row), phase);
     }
-    const last = key === 0 ? -1 : state.records.lastOffset(key - 1);
-    if (key !== 0 && last < Math.max(window.end, state.lowWatermark)) {
-      return groups.create(key, named.routeEpoch, state.records.lastSequence(key - 1), last + 1);
+    const last = key === UNGROUPED_KEY ? -1 : state.records.lastOffset(groupOfKey(key));
+    if (key !== UNGROUPED_KEY && last < Math.max(window.end, state.lowWatermark)) {
+      return groups.create(key, named.routeEpoch, state.records.lastSequence(groupOfKey(key)), last + 1);
     }
     return groups.create(key, named.routeEpoch, -1, 0);
   }

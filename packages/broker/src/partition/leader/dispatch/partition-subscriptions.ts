@@ -1,6 +1,7 @@
 import { RefusalError } from '@seriatim/protocol';
 import type { Attachment, ConsumerIdentity, ConsumerSink, ResumedLease } from '../../../contracts/consume.ts';
 import type { SubscriptionId, SubscriptionView } from '../../../contracts/subscription.ts';
+import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
 import { encodePosition } from '../../state/subscription-command.ts';
 import { hasWork } from '../../state/subscription-state.ts';
 import type { Outboxes } from '../steps/outboxes.ts';
@@ -97,8 +98,8 @@ export class PartitionSubscriptions {
    * True while a subscription uses the message group with this number. A new leader returns true
    * for every group until the consumers have resumed their leases, because it cannot know yet.
    */
-  uses(group: number): boolean {
-    const key = group + 1;
+  uses(group: GroupNumber): boolean {
+    const key = keyOfGroup(group);
     for (const { id } of this.#options.state.subscriptions.all()) {
       const dispatcher = this.#dispatchers.get(id);
       if (dispatcher === undefined || dispatcher.recovery.open) return true;
@@ -112,19 +113,19 @@ export class PartitionSubscriptions {
   }
 
   /** New groups can get the numbers of groups that have ended. */
-  #forgotten(numbers: readonly number[]): void {
+  #forgotten(numbers: readonly GroupNumber[]): void {
     for (const { progress, earlier } of this.#dispatchers.values()) {
       for (const group of numbers) {
-        progress.rows.clear(group + 1);
-        earlier.forget(group + 1);
+        progress.rows.clear(keyOfGroup(group));
+        earlier.forget(keyOfGroup(group));
       }
     }
   }
 
   /** See StateListener.lettersRestored. */
-  #lettersRestored(group: number): void {
+  #lettersRestored(group: GroupNumber): void {
     for (const { applied, progress } of this.#dispatchers.values()) {
-      progress.rows.restoreDeadLetters(group + 1, applied.rows.deadLettersOf(group + 1));
+      progress.rows.restoreDeadLetters(keyOfGroup(group), applied.rows.deadLettersOf(keyOfGroup(group)));
     }
   }
 

@@ -1,5 +1,6 @@
 import type { Entry } from '@seriatim/raft';
 import { cutBefore, type RecordRun, RunCursor } from '../../read/run-cursor.ts';
+import { type GroupKey, type GroupNumber, groupOfKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import type { EntriesFound } from '../../state/memory-tail.ts';
 import { FLAG_SUSPECT } from '../../state/subscription-rows.ts';
 import { succeeds } from '../term/refusals.ts';
@@ -234,17 +235,17 @@ export class RecordScan {
       return false;
     }
     const run = this.#runs;
-    const sleepers = new Set<number>();
+    const sleepers = new Set<GroupNumber>();
     for (const entry of entries) {
       if (sleepers.size >= WOKEN_AT_ONCE) break;
       for (run.open(entry); run.next(); ) {
-        const isAhead = run.key > 0 && run.offset + run.count > window.end;
-        if (isAhead && !sleep.isAwake(run.key - 1)) sleepers.add(run.key - 1);
+        const isAhead = run.key > UNGROUPED_KEY && run.offset + run.count > window.end;
+        if (isAhead && !sleep.isAwake(groupOfKey(run.key))) sleepers.add(groupOfKey(run.key));
       }
     }
     const groups = [...sleepers];
     await succeeds(sleep.wake(groups));
-    return sleep.isAwake(groups[0] as number);
+    return sleep.isAwake(groups[0] as GroupNumber);
   }
 
   /** Returns false if it has stopped before the run of a sleeping group. */
@@ -254,7 +255,7 @@ export class RecordScan {
     pool.passed(entry.data);
     for (run.open(entry); run.next(); ) {
       if (run.offset + run.count <= window.end || run.offset >= state.nextOffset) continue;
-      if (run.key > 0 && !sleep.isAwake(run.key - 1)) return false;
+      if (run.key > UNGROUPED_KEY && !sleep.isAwake(groupOfKey(run.key))) return false;
       acrossTerms.recordsRead += run.count;
       cutBefore(run, window.end);
       intake.scanned(run, this.#seeksQuiet && this.#isFull);
@@ -267,7 +268,7 @@ export class RecordScan {
   }
 
   /** Starts the read of a group from `toRead`. Returns null if the group no longer needs it. */
-  #begin(key: number): ActiveGroup | null {
+  #begin(key: GroupKey): ActiveGroup | null {
     const group = this.#waiting(key);
     if (group === null || group.readAheadMessages > 0) {
       this.#options.groups.active.get(key)?.cancelRead();
@@ -278,7 +279,7 @@ export class RecordScan {
   }
 
   /** Returns a group if it still has to be read through its index, or null. */
-  #waiting(key: number): ActiveGroup | null {
+  #waiting(key: GroupKey): ActiveGroup | null {
     const { groups, progress } = this.#options;
     const known = groups.active.get(key);
     if (known !== undefined) return known.catchUp && !groups.isBlocked(key) ? known : null;

@@ -1,4 +1,5 @@
 import type { LogReader } from '../../read/log-reader.ts';
+import { type GroupKey, groupOfKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
 import { FLAG_BEHIND } from '../../state/subscription-rows.ts';
 import type { DispatchContext } from './dispatch-context.ts';
@@ -24,7 +25,7 @@ export interface RemovedOptions extends Pick<DispatchContext, 'log' | 'state'> {
 export async function countRemoved({ groups, log, progress, state }: RemovedOptions): Promise<number> {
   const { lowWatermark, records } = state;
   const { rows } = progress;
-  const keys: number[] = [];
+  const keys: GroupKey[] = [];
   let lost = lowWatermark - progress.done;
   let ungroupedTo = 0;
   for (let row = 0; row < rows.count; row++) {
@@ -33,26 +34,26 @@ export async function countRemoved({ groups, log, progress, state }: RemovedOpti
     if (!isAhead && (rows.flags(row) & FLAG_BEHIND) === 0) continue;
     if (!state.isDense(key)) {
       ungroupedTo = rows.next(row);
-    } else if (key === 0 || rows.routeEpoch(row) === records.routeEpoch(key - 1)) {
+    } else if (key === UNGROUPED_KEY || rows.routeEpoch(row) === records.routeEpoch(groupOfKey(key))) {
       lost += rows.settled(row);
       keys.push(key);
     }
   }
-  const ungrouped = state.isDense(0) ? undefined : groups.active.get(0);
+  const ungrouped = state.isDense(UNGROUPED_KEY) ? undefined : groups.active.get(UNGROUPED_KEY);
   if (ungrouped !== undefined) lost -= ungrouped.inFlightMessages + ungrouped.readAheadMessages;
   for (const key of keys) lost -= await lastRemoved(key, state, log);
-  await log.findRun(0, lowWatermark, ungroupedTo, ({ count }) => {
+  await log.findRun(UNGROUPED_KEY, lowWatermark, ungroupedTo, ({ count }) => {
     lost += count;
   });
   return Math.max(0, lost);
 }
 
 /** Sequence of a group's last message before the low watermark. */
-async function lastRemoved(key: number, state: PartitionState, log: LogReader): Promise<number> {
+async function lastRemoved(key: GroupKey, state: PartitionState, log: LogReader): Promise<number> {
   const { lowWatermark, records } = state;
-  if (key === 0) return lowWatermark;
-  const last = records.lastSequence(key - 1);
-  if (records.lastOffset(key - 1) < lowWatermark) return last;
+  if (key === UNGROUPED_KEY) return lowWatermark;
+  const last = records.lastSequence(groupOfKey(key));
+  if (records.lastOffset(groupOfKey(key)) < lowWatermark) return last;
   const head = await log.head(key, lowWatermark);
   return head === null ? last : head.sequence - 1;
 }

@@ -10,6 +10,7 @@ import {
   SETTLEMENT_KIND_RELEASE,
 } from '@seriatim/protocol';
 import type { CheckedStep } from '../../../contracts/steps.ts';
+import { type GroupKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import {
   FLAG_DEAD_LETTERING,
   FLAG_PARKED,
@@ -55,7 +56,7 @@ export interface SettlementsOptions
   readonly positions: GroupPositions;
   readonly progress: UncommittedProgress;
   /** Called when the group's head must be sent to the dead-letter topic. */
-  readonly onDeadLetter: (key: number) => void;
+  readonly onDeadLetter: (key: GroupKey) => void;
 }
 
 /** Applies the settlements of consumers: checks the lease, settles messages, counts failures. */
@@ -219,7 +220,8 @@ export class Settlements {
       this.#release(group);
       return false;
     }
-    const needsGroup = key === 0 && (Boolean(stored?.length) || sends.some(({ isTimers }) => isTimers));
+    const needsGroup =
+      key === UNGROUPED_KEY && (Boolean(stored?.length) || sends.some(({ isTimers }) => isTimers));
     if (problem === '' && !needsGroup) {
       progress.effects.add(key, stored, sends);
       return true;
@@ -259,7 +261,7 @@ export class Settlements {
   }
 
   /** The delay before the next delivery, in milliseconds. It doubles with each failure. */
-  #backoff(key: number): number {
+  #backoff(key: GroupKey): number {
     const { progress, settings } = this.#options;
     const { backoffMilliseconds, backoffMaxMilliseconds } = settings();
     const row = progress.rows.find(key);

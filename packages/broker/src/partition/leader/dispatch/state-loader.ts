@@ -1,4 +1,5 @@
 import { RefusalError } from '@seriatim/protocol';
+import { type GroupKey, groupOfKey } from '../../state/group-key.ts';
 import { NO_STATE } from '../../state/steps/step-command.ts';
 import { ANSWER_MILLISECONDS } from '../moves/ask-remainders.ts';
 import { committedState, type MovedStatesOptions, mayBeElsewhere } from '../steps/moved-states.ts';
@@ -31,46 +32,46 @@ export interface StateLoaderOptions
 export class StateLoader {
   readonly #options: StateLoaderOptions;
   /** The keys that wait for each entry. */
-  readonly #toRead = new Map<number, Set<number>>();
+  readonly #toRead = new Map<number, Set<GroupKey>>();
   /** The entries of the last reads, and the keys that waited for them. */
   readonly #read = new Map<number, Uint8Array>();
-  #readFor: number[] = [];
+  #readFor: GroupKey[] = [];
   #reads = 0;
-  readonly #toFetch: number[] = [];
+  readonly #toFetch: GroupKey[] = [];
   #fetches = 0;
   /** Keys that wait for another partition or for a retry, which can take long. */
-  readonly #delayed = new Set<number>();
+  readonly #delayed = new Set<GroupKey>();
 
   constructor(options: StateLoaderOptions) {
     this.#options = options;
   }
 
   /** Undefined: the state is not in memory. The group is then offered again after {@link load}. */
-  stateOf(key: number): Uint8Array | undefined {
+  stateOf(key: GroupKey): Uint8Array | undefined {
     const { applied, entries, progress, state } = this.#options;
     const uncommitted = progress.effects.stateOf(key);
     if (uncommitted !== undefined || this.#delayed.has(key)) return uncommitted;
-    if (mayBeElsewhere(state, applied.id, key - 1)) {
+    if (mayBeElsewhere(state, applied.id, groupOfKey(key))) {
       this.#delayed.add(key);
       this.#toFetch.push(key);
       return undefined;
     }
-    const pointer = state.steps.pointer(applied.id, key - 1);
+    const pointer = state.steps.pointer(applied.id, groupOfKey(key));
     if (!pointer?.length) return NO_STATE;
     const entry = entries.cached(pointer.index) ?? this.#read.get(pointer.index);
     if (entry !== undefined) return stateIn(entry, pointer);
-    this.#toRead.set(pointer.index, (this.#toRead.get(pointer.index) ?? new Set<number>()).add(key));
+    this.#toRead.set(pointer.index, (this.#toRead.get(pointer.index) ?? new Set<GroupKey>()).add(key));
     return undefined;
   }
 
-  isDelayed(key: number): boolean {
+  isDelayed(key: GroupKey): boolean {
     return this.#delayed.has(key);
   }
 
   /** Starts the next reads and fetches. Call it after each round of deliveries. */
   load(): void {
     for (const key of this.#toFetch.splice(0, FETCHES_AT_ONCE - this.#fetches)) void this.#fetch(key);
-    const isReady = (key: number): boolean => {
+    const isReady = (key: GroupKey): boolean => {
       const group = this.#options.groups.active.get(key);
       return group?.queued === true && group.returned;
     };
@@ -83,7 +84,7 @@ export class StateLoader {
     }
   }
 
-  async #readEntry(index: number, keys: ReadonlySet<number>): Promise<void> {
+  async #readEntry(index: number, keys: ReadonlySet<GroupKey>): Promise<void> {
     const { applied, entries, state } = this.#options;
     this.#reads++;
     const entry = await entries.read(index).catch(asRefusal);
@@ -92,21 +93,24 @@ export class StateLoader {
     if (!(entry instanceof RefusalError)) this.#read.set(index, entry);
     for (const key of keys) {
       this.#readFor.push(key);
-      const isThere = state.steps.pointer(applied.id, key - 1)?.index === index;
+      const isThere = state.steps.pointer(applied.id, groupOfKey(key))?.index === index;
       void this.#finish(key, entry instanceof RefusalError && isThere ? entry : null);
     }
   }
 
   /** Makes the state of another stay the group's own. Its next command stores that value here. */
-  async #fetch(key: number): Promise<void> {
+  async #fetch(key: GroupKey): Promise<void> {
     const { applied, clock, groups, positions, progress } = this.#options;
     const group = groups.active.get(key);
     const deadline = clock.now() + ANSWER_MILLISECONDS;
     // EarlierPartitions has waited for the sends of earlier stays, but not of later ones.
-    const question = { subscription: applied.id, afterSends: this.#options.state.former.has(key - 1) };
+    const question = {
+      subscription: applied.id,
+      afterSends: this.#options.state.former.has(groupOfKey(key)),
+    };
     this.#fetches++;
     const stored =
-      group && (await committedState(this.#options, key - 1, question, deadline).catch(asRefusal));
+      group && (await committedState(this.#options, groupOfKey(key), question, deadline).catch(asRefusal));
     this.#fetches--;
     const isWanted =
       group !== undefined && groups.active.get(key) === group && progress.effects.checksumOf(key) < 0;
@@ -117,7 +121,7 @@ export class StateLoader {
     await this.#finish(key, isWanted && stored instanceof RefusalError ? stored : null);
   }
 
-  async #finish(key: number, failure: RefusalError | null): Promise<void> {
+  async #finish(key: GroupKey, failure: RefusalError | null): Promise<void> {
     const { groups, settlements, term, wake } = this.#options;
     const isLost = failure?.code === 'RECORDS_DAMAGED';
     if (failure !== null && !isLost) {

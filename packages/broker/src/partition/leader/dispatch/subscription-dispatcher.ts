@@ -9,6 +9,7 @@ import type {
 import type { SubscriptionView } from '../../../contracts/subscription.ts';
 import type { Time } from '../../../runtime/time.ts';
 import type { LogReader } from '../../read/log-reader.ts';
+import type { GroupKey } from '../../state/group-key.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
 import type { Totals } from '../../state/subscription-command.ts';
 import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
@@ -64,7 +65,7 @@ export interface OperatorCommand {
  * are behind share reads. The constructor connects these parts. Of the parts, only
  * ConsumerAttachment knows the dispatcher.
  *
- * A group is identified by its key: its number + 1, or 0 for all messages without a group.
+ * A group is identified by its {@link GroupKey}. All messages without a group share one key.
  * Other terms in this folder:
  * - row: The stored state of one group in the subscription: its position, flags and failures.
  * - floor: The offset below which all messages are settled, except in groups that are behind.
@@ -147,7 +148,7 @@ export class SubscriptionDispatcher {
     const kept = new KeptRuns({ ...shared, onFree: wake });
     this.kept = kept;
     this.#scan = new RecordScan({ ...shared, kept, intake: new GroupIntake(shared), onRead: wake, onLost });
-    const onContinued = (key: number): void => {
+    const onContinued = (key: GroupKey): void => {
       groups.wake(key);
       wake();
     };
@@ -277,7 +278,7 @@ export class SubscriptionDispatcher {
   }
 
   /** Updates the group after an operator's command was proposed. `row` is the group's new row. */
-  takeRow(key: number, row: Row, { rewound, replacement, totals }: OperatorCommand): void {
+  takeRow(key: GroupKey, row: Row, { rewound, replacement, totals }: OperatorCommand): void {
     const { groups, progress } = this;
     const group = groups.active.get(key);
     const lease = group?.lease ?? null;

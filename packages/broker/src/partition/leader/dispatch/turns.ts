@@ -1,3 +1,4 @@
+import { type GroupKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import type { ActiveGroup } from './active-group.ts';
 import { DeliveryBuilder } from './delivery-builder.ts';
 import type { DispatchContext } from './dispatch-context.ts';
@@ -117,7 +118,7 @@ export class Turns {
   }
 
   /** Leases a group and adds up to `most` messages. Returns false if it is no longer ready. */
-  #lease(key: number, consumer: LeaseHolder, most: number): boolean {
+  #lease(key: GroupKey, consumer: LeaseHolder, most: number): boolean {
     const group = this.#groups.active.get(key);
     if (group === undefined || group.lease !== null || !group.queued) return false;
     if (this.#stateFor(group) === undefined) {
@@ -178,7 +179,7 @@ export class Turns {
   }
 
   #attempts(group: ActiveGroup, sequence: number): number {
-    if (sequence !== group.settled + 1 && group.key !== 0) return 1;
+    if (sequence !== group.settled + 1 && group.key !== UNGROUPED_KEY) return 1;
     const { rows } = this.#options.progress;
     if (group.inFlightMessages > 0 || rows.count === 0) return 1;
     const row = rows.find(group.key);

@@ -1,6 +1,7 @@
 import { crc32 } from '@seriatim/bytes';
 import type { Fate } from '@seriatim/multiraft';
 import type { Send } from '../../../contracts/steps.ts';
+import { type GroupKey, groupOfKey, keyOfGroup } from '../../state/group-key.ts';
 import { sourceName } from '../../state/steps/forward-marks.ts';
 import {
   COMMAND_BYTES,
@@ -32,9 +33,9 @@ export class UncommittedEffects {
   unproposedBytes = 0;
   readonly #options: UncommittedEffectsOptions;
   readonly #source: string;
-  readonly #unproposed = new Map<number, Unproposed>();
+  readonly #unproposed = new Map<GroupKey, Unproposed>();
   /** Each group's newest state that is not applied yet, by key. */
-  readonly #values = new Map<number, StateValue>();
+  readonly #values = new Map<GroupKey, StateValue>();
 
   constructor(options: UncommittedEffectsOptions) {
     const { applied, clock, shardId, tokenEpoch } = options;
@@ -42,27 +43,27 @@ export class UncommittedEffects {
     this.#source = sourceName(shardId, applied.id, tokenEpoch, clock.wallTime());
   }
 
-  hasUnproposed(key: number): boolean {
+  hasUnproposed(key: GroupKey): boolean {
     return this.unproposedBytes > 0 && this.#unproposed.has(key);
   }
 
   /** Undefined: the applied state is the newest. */
-  stateOf(key: number): Uint8Array | undefined {
+  stateOf(key: GroupKey): Uint8Array | undefined {
     return this.#values.get(key)?.stored;
   }
 
   /** Of the group's newest state; -1: another partition might have that state. */
-  checksumOf(key: number): number {
+  checksumOf(key: GroupKey): number {
     const { applied, state } = this.#options;
     const stored = this.stateOf(key);
     if (stored !== undefined) return crc32(stored);
-    return mayBeElsewhere(state, applied.id, key - 1)
+    return mayBeElsewhere(state, applied.id, groupOfKey(key))
       ? -1
-      : (state.steps.pointer(applied.id, key - 1)?.checksum ?? 0);
+      : (state.steps.pointer(applied.id, groupOfKey(key))?.checksum ?? 0);
   }
 
   /** The caller must also mark the group's row as changed. `stored` is null to keep the state. */
-  add(key: number, stored: Uint8Array | null, sends: readonly Send[]): void {
+  add(key: GroupKey, stored: Uint8Array | null, sends: readonly Send[]): void {
     if (stored === null && sends.length === 0) return;
     const known = this.#unproposed.get(key);
     const effects = known ?? { value: null, sends: [], bytes: ITEM_BYTES };
@@ -70,7 +71,7 @@ export class UncommittedEffects {
     else this.unproposedBytes -= known.bytes;
     if (stored !== null) {
       effects.bytes += stored.length - (effects.value?.stored.length ?? 0);
-      effects.value = { group: key - 1, replaces: 0, stored };
+      effects.value = { group: groupOfKey(key), replaces: 0, stored };
       this.#values.set(key, effects.value);
     }
     for (const { topic, group: target, isTimers, bytes } of sends) {
@@ -82,16 +83,16 @@ export class UncommittedEffects {
   }
 
   /** The first of these keys, as far as their effects fit into one command. */
-  fitting(keys: readonly number[]): readonly number[] {
+  fitting(keys: readonly GroupKey[]): readonly GroupKey[] {
     if (this.unproposedBytes <= COMMAND_BYTES) return keys;
     let count = 0;
     for (let bytes = 0; count < keys.length && bytes < COMMAND_BYTES; count++)
-      bytes += this.#unproposed.get(keys[count] as number)?.bytes ?? 0;
+      bytes += this.#unproposed.get(keys[count] as GroupKey)?.bytes ?? 0;
     return keys.slice(0, count);
   }
 
   /** Proposes a progress command in one entry with the effects of its groups. */
-  propose(inner: Uint8Array, keys: readonly number[], settle: (fate: Fate) => void): Proposal {
+  propose(inner: Uint8Array, keys: readonly GroupKey[], settle: (fate: Fate) => void): Proposal {
     const all = this.unproposedBytes === 0 ? [] : keys.flatMap((key) => this.#unproposed.get(key) ?? []);
     if (all.length === 0) return this.#options.term.propose(inner, settle);
     const result = this.#propose(inner, all, settle);
@@ -102,8 +103,13 @@ export class UncommittedEffects {
   }
 
   /** Proposes an operator's action in one entry with the group's new state. */
-  proposeAction(inner: Uint8Array, key: number, stored: Uint8Array, settle: (fate: Fate) => void): Proposal {
-    const value = { group: key - 1, replaces: 0, stored };
+  proposeAction(
+    inner: Uint8Array,
+    key: GroupKey,
+    stored: Uint8Array,
+    settle: (fate: Fate) => void,
+  ): Proposal {
+    const value = { group: groupOfKey(key), replaces: 0, stored };
     const result = this.#propose(inner, [{ value, sends: [], bytes: stored.length }], settle);
     if (result.type === 'accepted') this.#values.set(key, value);
     return result;
@@ -122,7 +128,7 @@ export class UncommittedEffects {
     const data = encodeSteps({ subscription, generation, inner, values, source: this.#source }, sends, bytes);
     return this.#options.term.propose(data, (fate) => {
       for (const value of fate.type === 'applied' ? values : [])
-        if (this.#values.get(value.group + 1) === value) this.#values.delete(value.group + 1);
+        if (this.#values.get(keyOfGroup(value.group)) === value) this.#values.delete(keyOfGroup(value.group));
       settle(fate);
     });
   }

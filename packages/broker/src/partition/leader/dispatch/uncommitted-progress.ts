@@ -1,4 +1,5 @@
 import { Listeners } from '../../../runtime/listeners.ts';
+import { type GroupKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import { encodeProgress, type Totals } from '../../state/subscription-command.ts';
 import { FLAG_DEAD_LETTERING, type Row, type SubscriptionRows } from '../../state/subscription-rows.ts';
 import type { DispatchContext } from './dispatch-context.ts';
@@ -39,12 +40,12 @@ export class UncommittedProgress {
   done: number;
   lost: number;
   readonly #options: UncommittedProgressOptions;
-  readonly #dirty = new Set<number>();
+  readonly #dirty = new Set<GroupKey>();
   /**
    * Groups whose last proposed row had flags, failures or dead letters. Such a row must also be
    * proposed when it becomes empty, so that the replicas clear these values.
    */
-  readonly #told: Set<number> = new Set();
+  readonly #told: Set<GroupKey> = new Set();
   /** Consumers whose latest settlements are not part of a command yet. */
   #unanswered = new Set<Settler>();
   readonly #flights: Answer[][] = [];
@@ -86,13 +87,13 @@ export class UncommittedProgress {
   }
 
   /** Returns the number of a group's row. Adds a row of zeros if the group has none. */
-  rowOf(key: number): number {
+  rowOf(key: GroupKey): number {
     const row = this.rows.find(key);
     return row < 0 ? this.rows.add(key) : row;
   }
 
   /** Marks a group's row as changed, so that the next command includes the row. */
-  touch(key: number): void {
+  touch(key: GroupKey): void {
     this.#dirty.add(key);
     this.change();
   }
@@ -119,7 +120,7 @@ export class UncommittedProgress {
   }
 
   /** Adopts a row and the totals from a proposed command that is not a progress command. */
-  told(key: number, row: Row, totals: Totals): void {
+  told(key: GroupKey, row: Row, totals: Totals): void {
     this.done += totals.done - this.#totalsTold.done;
     this.lost += totals.lost - this.#totalsTold.lost;
     this.#settledTo = Math.max(this.#settledTo, row.next);
@@ -138,10 +139,10 @@ export class UncommittedProgress {
   }
 
   /** Settles the head of a group that has no holder, without delivering the head. */
-  skipHead(key: number, head: { readonly offset: number; readonly sequence: number }): void {
+  skipHead(key: GroupKey, head: { readonly offset: number; readonly sequence: number }): void {
     const { rows } = this;
     const row = rows.find(key);
-    const lost = key === 0 ? 0 : Math.max(0, head.sequence - 1 - rows.settled(row));
+    const lost = key === UNGROUPED_KEY ? 0 : Math.max(0, head.sequence - 1 - rows.settled(row));
     rows.setPosition(row, rows.routeEpoch(row), head.sequence, head.offset + 1);
     rows.forgetHead(row);
     this.done++;
@@ -150,7 +151,7 @@ export class UncommittedProgress {
   }
 
   /** Unblocks a group without a holder after retention has removed the group's head. */
-  dropHead(key: number): void {
+  dropHead(key: GroupKey): void {
     const { rows } = this;
     const row = rows.find(key);
     rows.forgetHead(row);
@@ -212,7 +213,7 @@ export class UncommittedProgress {
   }
 
   /** Returns false if Raft refused the command. */
-  #propose(keys: readonly number[], totals: Totals, isLast: boolean): boolean {
+  #propose(keys: readonly GroupKey[], totals: Totals, isLast: boolean): boolean {
     const { clock, applied } = this.#options;
     const header = { time: clock.wallTime(), subscription: applied.id, generation: applied.generation };
     const flight: Answer[] = [];
@@ -241,8 +242,8 @@ export class UncommittedProgress {
    * alone. Such a row is still proposed if the replicas must clear an earlier version of it. A
    * row with effects is always proposed, because the command with the floor might get lost.
    */
-  #keysToTell(floor: number): number[] {
-    const keys: number[] = [];
+  #keysToTell(floor: number): GroupKey[] {
+    const keys: GroupKey[] = [];
     for (const key of this.#dirty) {
       const row = this.rows.find(key);
       const isCovered = row < 0 || (this.rows.saysNothing(row, floor) && !this.#told.has(key));
@@ -251,7 +252,7 @@ export class UncommittedProgress {
     return keys;
   }
 
-  #noteTold(key: number): void {
+  #noteTold(key: GroupKey): void {
     const row = this.rows.find(key);
     if (this.rows.flags(row) !== 0 || this.rows.hasMore(row)) this.#told.add(key);
     else if (this.#told.size > 0) this.#told.delete(key);

@@ -15,6 +15,7 @@ import {
   encodeForget,
   type GroupEnd,
 } from '../../state/command.ts';
+import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
 import type { Appender } from '../append/appender.ts';
 import { ANSWER_MILLISECONDS, askRemainders } from '../moves/ask-remainders.ts';
 import type { RouteRemover } from '../routes/route-remover.ts';
@@ -90,7 +91,7 @@ export class GroupExpiry {
     // Routes that wait for their removal would be found again.
     if (this.#options.remover.isIdle) await this.#options.unusedRoutes.search();
     await this.#dropMovedTimers();
-    const unused: number[] = [];
+    const unused: GroupNumber[] = [];
     const idle = await this.#idleLimit();
     const isUnused = this.#unused(idle);
     await timeSlices(clock).each(
@@ -163,7 +164,7 @@ export class GroupExpiry {
   }
 
   /** Whether a group may end now, if nobody has used it for so many milliseconds. */
-  #unused(idleMilliseconds: number): (group: number) => boolean {
+  #unused(idleMilliseconds: number): (group: GroupNumber) => boolean {
     const { acrossTerms, clockTrusted, hasSafeguards, state } = this.#options;
     if (!clockTrusted()) return () => false;
     const isIdle = acrossTerms.futureStamps.expiry.idleGroups(state, idleMilliseconds);
@@ -178,7 +179,7 @@ export class GroupExpiry {
   /**
    * True if the group's move is over. Before that, the new partition may ask for its record again.
    */
-  #hasMoved(group: number): boolean {
+  #hasMoved(group: GroupNumber): boolean {
     const { routeEpochOf, state } = this.#options;
     const epoch = routeEpochOf(state.names.view(group));
     // A lower one means that this node's routes are behind.
@@ -186,7 +187,7 @@ export class GroupExpiry {
   }
 
   /** A sleeping group gets its route back for a move. `#hasMoved` must not miss that route. */
-  async #knowsRoutes(groups: readonly number[]): Promise<boolean> {
+  async #knowsRoutes(groups: readonly GroupNumber[]): Promise<boolean> {
     const { catchUp, clock, state } = this.#options;
     if (!groups.some((group) => state.former.has(group))) return true;
     return succeeds(catchUp(clock.now() + ANSWER_MILLISECONDS));
@@ -196,13 +197,13 @@ export class GroupExpiry {
    * Leaves out groups that moved here, while an earlier partition stores messages of them.
    * Otherwise the group's sequences would begin at 1 again while others can still be read.
    */
-  async #storedNowhere(groups: readonly number[]): Promise<readonly number[]> {
+  async #storedNowhere(groups: readonly GroupNumber[]): Promise<readonly GroupNumber[]> {
     const { state } = this.#options;
-    const stored = new Set<number>();
-    const earlier = new Map<number, { readonly groups: number[]; readonly routes: GroupRoute[] }>();
+    const stored = new Set<GroupNumber>();
+    const earlier = new Map<number, { readonly groups: GroupNumber[]; readonly routes: GroupRoute[] }>();
     for (const group of groups) {
       if (state.former.has(group)) continue;
-      const name = state.nameOf(group + 1);
+      const name = state.nameOf(keyOfGroup(group));
       for (const { partition, routeEpoch } of state.records.stays(group)) {
         const asked = earlier.get(partition) ?? { groups: [], routes: [] };
         earlier.set(partition, asked);
@@ -218,7 +219,7 @@ export class GroupExpiry {
   }
 
   /** Returns false if this replica may not lead any more. */
-  async #end(groups: readonly number[], idleMilliseconds: number): Promise<boolean> {
+  async #end(groups: readonly GroupNumber[], idleMilliseconds: number): Promise<boolean> {
     const { hasSafeguards, appender, state } = this.#options;
     const { names, records } = state;
     const ends: GroupEnd[] = [];

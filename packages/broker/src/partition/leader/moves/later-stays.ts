@@ -1,6 +1,7 @@
 import { RefusalError } from '@seriatim/protocol';
 import type { StaySize, SubscriptionGeneration } from '../../../contracts/move.ts';
 import type { Actor } from '../../../contracts/subscription.ts';
+import { type GroupKey, groupOfKey } from '../../state/group-key.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { unlessRefused } from '../term/refusals.ts';
@@ -24,20 +25,20 @@ export class LaterStays {
   }
 
   /** True if the group with this key has moved away, and its later stays can be reached. */
-  has(key: number): boolean {
+  has(key: GroupKey): boolean {
     const { hasSafeguards, state } = this.#options;
-    return state.former.has(key - 1) && hasSafeguards();
+    return state.former.has(groupOfKey(key)) && hasSafeguards();
   }
 
   /** Counts the later messages of each group. Leaves out a partition that can't be asked. */
-  async messages(keys: readonly number[]): Promise<ReadonlyMap<number, number>> {
-    const asked = new Map<number, number[]>();
+  async messages(keys: readonly GroupKey[]): Promise<ReadonlyMap<GroupKey, number>> {
+    const asked = new Map<number, GroupKey[]>();
     for (const key of keys.filter((one) => this.has(one))) {
       const partition = await unlessRefused(() => this.#partitionOf(key), -1);
       if (partition >= 0) asked.set(partition, [...(asked.get(partition) ?? []), key]);
     }
-    const counts = new Map<number, number>();
-    const count = async ([partition, some]: readonly [number, readonly number[]]): Promise<void> => {
+    const counts = new Map<GroupKey, number>();
+    const count = async ([partition, some]: readonly [number, readonly GroupKey[]]): Promise<void> => {
       for (const [key, stays] of await unlessRefused(() => this.#ask(partition, some), [])) {
         for (const { messages } of stays) counts.set(key, (counts.get(key) ?? 0) + messages);
       }
@@ -52,7 +53,7 @@ export class LaterStays {
    */
   async discard(
     { id, generation }: SubscriptionGeneration,
-    key: number,
+    key: GroupKey,
     { who, why }: Actor,
     onDiscarded: (messages: number) => void,
   ): Promise<void> {
@@ -72,17 +73,20 @@ export class LaterStays {
     }
   }
 
-  async #partitionOf(key: number): Promise<number> {
+  async #partitionOf(key: GroupKey): Promise<number> {
     const { partitionOf, state } = this.#options;
     const partition = this.has(key) ? await partitionOf(state.nameOf(key)) : -1;
     return this.has(key) ? partition : -1;
   }
 
   /** The stays after the one here, by key. None: the group is not in that partition now. */
-  async #ask(partition: number, keys: readonly number[]): Promise<ReadonlyMap<number, readonly StaySize[]>> {
+  async #ask(
+    partition: number,
+    keys: readonly GroupKey[],
+  ): Promise<ReadonlyMap<GroupKey, readonly StaySize[]>> {
     const { clock, movesOf, state } = this.#options;
     const names = keys.map((key) => state.nameOf(key));
-    const epochs = keys.map((key) => state.records.routeEpoch(key - 1));
+    const epochs = keys.map((key) => state.records.routeEpoch(groupOfKey(key)));
     const answers = await movesOf(partition).stays(names, clock.now() + ANSWER_MILLISECONDS);
     const later = (at: number): readonly StaySize[] =>
       (answers[at] ?? []).filter(({ routeEpoch }) => routeEpoch > (epochs[at] ?? 0));

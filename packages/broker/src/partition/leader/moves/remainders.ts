@@ -2,6 +2,7 @@ import type { GroupRoute, PartitionMoves, Remainder } from '../../../contracts/m
 import { isFuture } from '../../../contracts/node-time.ts';
 import type { Time } from '../../../runtime/time.ts';
 import { groupAt } from '../../state/former-groups.ts';
+import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
 import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
 import { FLAG_BEHIND, FLAGS_BLOCKING } from '../../state/subscription-rows.ts';
@@ -10,8 +11,8 @@ import type { LeaderContext } from '../term/leader-context.ts';
 /** What the answer depends on. */
 export interface RemainderOptions extends Pick<LeaderContext, 'clock' | 'state'> {
   /** True while a consumer or an operator works on a group. */
-  readonly inUse: (group: number) => boolean;
-  readonly outboxes: { hasUnsent(subscription: number, group: number): boolean };
+  readonly inUse: (group: GroupNumber) => boolean;
+  readonly outboxes: { hasUnsent(subscription: number, group: GroupNumber): boolean };
 }
 
 /** Says what is left here of a group that moved away. See {@link PartitionMoves.remainders}. */
@@ -43,9 +44,9 @@ export function remainderOf(
 export function isSettled(
   { records }: PartitionState,
   { rows, floor }: SubscriptionProgress,
-  group: number,
+  group: GroupNumber,
 ): boolean {
-  const key = group + 1;
+  const key = keyOfGroup(group);
   const row = rows.find(key);
   // The row of a group that is not behind may be out of date, because the floor is ahead of it.
   const isBehind = row >= 0 && (rows.flags(row) & FLAG_BEHIND) !== 0;
@@ -64,15 +65,15 @@ export function hasContinued(clock: Time, noted: { continuedAt: number }, since:
 
 /**
  * True if a group waits here for an operator, or may have done so until `since` or later. `group`
- * is -1 if the partition has forgotten it.
+ * is NO_GROUP if the partition has forgotten it.
  */
 function hasWaited(
   clock: Time,
   progress: SubscriptionProgress | undefined,
-  group: number,
+  group: GroupNumber,
   since: number,
 ): boolean {
   if (progress === undefined) return false;
-  const isBlocked = group >= 0 && (progress.rows.flagsOf(group + 1) & FLAGS_BLOCKING) !== 0;
+  const isBlocked = group >= 0 && (progress.rows.flagsOf(keyOfGroup(group)) & FLAGS_BLOCKING) !== 0;
   return isBlocked || hasContinued(clock, progress, since);
 }

@@ -39,6 +39,15 @@ import { timeSlices } from '../../../runtime/time-slices.ts';
 import type { LogReader } from '../../read/log-reader.ts';
 import { groupAt, groupNumbers, nameKey } from '../../state/former-groups.ts';
 import {
+  type GroupKey,
+  type GroupNumber,
+  groupOfKey,
+  keyOfGroup,
+  NO_GROUP,
+  NO_KEY,
+  UNGROUPED_KEY,
+} from '../../state/group-key.ts';
+import {
   encodeInstall,
   encodeSeal,
   installationOf,
@@ -159,10 +168,10 @@ export class GroupAdministration implements PartitionAdministration {
   ): Promise<readonly ParkedGroupStatus[]> {
     return this.#byAwake(after === null ? [] : [after], deadline, async () => {
       const dispatcher = this.#dispatcher(subscription);
-      const from = after === null ? -1 : this.#key(dispatcher, after);
+      const from = after === null ? NO_KEY : this.#key(dispatcher, after);
       return this.#parkedPage(dispatcher, async () => {
         const { rows } = dispatcher.applied;
-        const keys = new FirstItems<number>(PARKED_PAGE_MAX, (a, b) => a - b);
+        const keys = new FirstItems<GroupKey>(PARKED_PAGE_MAX, (a, b) => a - b);
         await timeSlices(this.#options.clock).each(
           () => rows.count,
           (row) => {
@@ -238,7 +247,7 @@ export class GroupAdministration implements PartitionAdministration {
       const { state, movesOf } = this.#options;
       const { id, generation } = this.#dispatcher(subscription).applied;
       // The group may be on its way to yet another partition.
-      const known = groupNumbers(state, group).at(-1) ?? -1;
+      const known = groupNumbers(state, group).at(-1) ?? NO_GROUP;
       const about = { id: id, generation };
       for (const { partition: earlier, routeEpoch } of known < 0 ? [] : state.records.stays(known)) {
         const [left] = await movesOf(earlier).remainders(about, [{ group, routeEpoch }], deadline);
@@ -259,7 +268,7 @@ export class GroupAdministration implements PartitionAdministration {
           settle,
         ),
       );
-      return sealedRecords(state, partition, groups, (group) => this.#isPaused(group + 1));
+      return sealedRecords(state, partition, groups, (group) => this.#isPaused(keyOfGroup(group)));
     });
   }
 
@@ -286,12 +295,15 @@ export class GroupAdministration implements PartitionAdministration {
   ): Promise<readonly Remainder[]> {
     return this.#by(deadline, async () => {
       const { clock, outboxes, state, subscriptions } = this.#options;
-      const inUse = (group: number): boolean => subscriptions.uses(group);
+      const inUse = (group: GroupNumber): boolean => subscriptions.uses(group);
       const dispatcher = subscription === null ? undefined : subscriptions.dispatcher(subscription.id);
       // A pause or a rewind that is not committed yet must hold the group back too.
       const isActedOn = ({ group, routeEpoch }: GroupRoute): boolean =>
         dispatcher !== undefined &&
-        this.#operator.isActing(dispatcher, groupAt(state, Buffer.from(group, 'utf8'), routeEpoch) + 1);
+        this.#operator.isActing(
+          dispatcher,
+          keyOfGroup(groupAt(state, Buffer.from(group, 'utf8'), routeEpoch)),
+        );
       return groups.map((route) =>
         isActedOn(route) ? 'unsettled' : remainderOf({ clock, state, inUse, outboxes }, subscription, route),
       );
@@ -317,7 +329,7 @@ export class GroupAdministration implements PartitionAdministration {
   storedState(subscription: SubscriptionId, name: string, deadline: number): Promise<{ stored: Uint8Array }> {
     return this.#by(deadline, async () => {
       const { state } = this.#options;
-      const group = groupNumbers(state, name).at(-1) ?? -1;
+      const group = groupNumbers(state, name).at(-1) ?? NO_GROUP;
       if (state.former.has(group)) throw new RefusalError('STALE_ROUTE', 'the group moves; try again');
       return { stored: await committedState(this.#options, group, { subscription }, deadline) };
     });
@@ -347,7 +359,7 @@ export class GroupAdministration implements PartitionAdministration {
         .filter(([group]) => names.has(group) && !former.has(group))
         .sort(([, left], [, right]) => byLoad(left, right))
         .slice(0, groupsMax)
-        .map(([group, rates]) => ({ group: state.nameOf(group + 1), ...rates }));
+        .map(([group, rates]) => ({ group: state.nameOf(keyOfGroup(group)), ...rates }));
       return { ...traffic.total(time), groups };
     });
   }
@@ -377,7 +389,7 @@ export class GroupAdministration implements PartitionAdministration {
   /** The groups whose keys `find` gives. It leaves out the groups that are resolved meanwhile. */
   async #parkedPage(
     dispatcher: SubscriptionDispatcher,
-    find: () => Promise<number[]>,
+    find: () => Promise<GroupKey[]>,
   ): Promise<ParkedGroupStatus[]> {
     const found: ParkedGroupStatus[] = [];
     const parked = [...new Set(await find())];
@@ -391,7 +403,7 @@ export class GroupAdministration implements PartitionAdministration {
     return isEmptied ? this.#parkedPage(dispatcher, find) : found;
   }
 
-  async #parkedStatus(dispatcher: SubscriptionDispatcher, key: number): Promise<ParkedGroupStatus | null> {
+  async #parkedStatus(dispatcher: SubscriptionDispatcher, key: GroupKey): Promise<ParkedGroupStatus | null> {
     const { rows } = dispatcher.applied;
     const at = rows.find(key);
     if (at < 0 || (rows.flags(at) & FLAG_PARKED) === 0) return null;
@@ -400,9 +412,10 @@ export class GroupAdministration implements PartitionAdministration {
     // List the group even if its head can't be read now.
     const head = await dispatcher.kept.head(key, row.next).catch(() => undefined);
     // It may have been resolved during the read, and have left memory.
-    if (key > 0 && !dispatcher.state.names.has(key - 1)) return null;
+    if (key > UNGROUPED_KEY && !dispatcher.state.names.has(groupOfKey(key))) return null;
     const isGone = head !== undefined && isHeadGone(key, row, head, this.#options.state.lowWatermark);
-    const last = key === 0 ? row.settled + 1 : this.#options.state.records.lastSequence(key - 1);
+    const last =
+      key === UNGROUPED_KEY ? row.settled + 1 : this.#options.state.records.lastSequence(groupOfKey(key));
     return {
       group: dispatcher.state.nameOf(key),
       routeEpoch: row.routeEpoch,
@@ -416,7 +429,7 @@ export class GroupAdministration implements PartitionAdministration {
   }
 
   /** True if any subscription has paused the group, or has proposed to. */
-  #isPaused(key: number): boolean {
+  #isPaused(key: GroupKey): boolean {
     const { state, subscriptions } = this.#options;
     return [...state.subscriptions.all()].some(({ id, rows }) => {
       const proposedFlags = subscriptions.dispatcher(id)?.progress.rows.flagsOf(key) ?? 0;
@@ -430,7 +443,7 @@ export class GroupAdministration implements PartitionAdministration {
     return dispatcher;
   }
 
-  #key(dispatcher: SubscriptionDispatcher, group: string): number {
+  #key(dispatcher: SubscriptionDispatcher, group: string): GroupKey {
     const key = keyOf(dispatcher, group);
     if (key >= 0) return key;
     throw new RefusalError('UNKNOWN_GROUP', `group ${JSON.stringify(group)} is not in this partition`);

@@ -13,6 +13,7 @@ import {
 } from '@seriatim/protocol';
 import { count } from '@seriatim/protocol/words';
 import type { GroupExplanation } from '../../../contracts/subscription.ts';
+import { type GroupKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import { FLAG_POSTPONED, FLAG_REPLACED, type Row } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { isHeadGone, standingOf, stateOf } from './group-standing.ts';
@@ -27,11 +28,11 @@ const NEXT_IF_POSTPONED =
   'A consumer postponed it. After the delay it continues with its first waiting message.';
 
 /** See PartitionAdministration.explain. */
-export async function explain(dispatcher: SubscriptionDispatcher, key: number): Promise<GroupExplanation> {
+export async function explain(dispatcher: SubscriptionDispatcher, key: GroupKey): Promise<GroupExplanation> {
   let row = await standingOf(dispatcher, key);
   // Other groups' messages leave gaps in the sequences of messages without a group. So only a read
   // shows whether one of them is left.
-  const mayBeEmpty = key === 0 && stateOf(dispatcher, key, row) === GROUP_STATE_READY;
+  const mayBeEmpty = key === UNGROUPED_KEY && stateOf(dispatcher, key, row) === GROUP_STATE_READY;
   if (mayBeEmpty && (await dispatcher.log.head(key, row.next)) === null)
     row = { ...row, settled: dispatcher.state.lastSequenceOf(key) };
   const head = row.failures === 0 ? NO_HEAD : await headOf(dispatcher, key, row);
@@ -65,14 +66,14 @@ export async function explain(dispatcher: SubscriptionDispatcher, key: number): 
 }
 
 /** The message that consumers get as the group's head. It is empty if it can't be read now. */
-async function headOf(dispatcher: SubscriptionDispatcher, key: number, row: Row): Promise<FailedHead> {
+async function headOf(dispatcher: SubscriptionDispatcher, key: GroupKey, row: Row): Promise<FailedHead> {
   const { applied, log, state } = dispatcher;
   const first = await log.head(key, row.next).catch(() => undefined);
   if (first === undefined || !isHeadGone(key, row, first, state.lowWatermark)) {
     return { message: applied.rows.replacements.get(key) ?? first?.message ?? NO_HEAD.message, removed: '' };
   }
   const last = first === null ? dispatcher.state.lastSequenceOf(key) : first.sequence - 1;
-  const later = key === 0 ? 0 : last - row.settled - 1;
+  const later = key === UNGROUPED_KEY ? 0 : last - row.settled - 1;
   return {
     ...NO_HEAD,
     removed: later > 0 ? `the failed message and ${count(later, 'later one')}` : 'the failed message',
@@ -90,7 +91,7 @@ function nextAfterRemoval(dispatcher: SubscriptionDispatcher, state: number, rem
 }
 
 /** When the state ends by itself, milliseconds since 1970; 0: it does not. */
-function untilOf(dispatcher: SubscriptionDispatcher, key: number, state: number): number {
+function untilOf(dispatcher: SubscriptionDispatcher, key: GroupKey, state: number): number {
   const { clock } = dispatcher;
   const wall = (monotonic: number): number =>
     Math.max(0, Math.round(clock.wallTime() + monotonic - clock.now()));

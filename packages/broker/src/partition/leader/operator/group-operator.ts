@@ -3,6 +3,7 @@ import type { GroupRoute } from '../../../contracts/move.ts';
 import type { Actor, GroupAction, GroupActionResult } from '../../../contracts/subscription.ts';
 import type { Head } from '../../read/log-reader.ts';
 import { groupAt } from '../../state/former-groups.ts';
+import { type GroupKey, groupOfKey, keyOfGroup, UNGROUPED_KEY } from '../../state/group-key.ts';
 import { NO_STATE } from '../../state/steps/step-command.ts';
 import { ACTION_NAMES, encodeAction } from '../../state/subscription-command.ts';
 import {
@@ -43,21 +44,21 @@ export interface GroupOperatorOptions extends Pick<SubscriptionsContext, 'clock'
  */
 export class GroupOperator {
   readonly #options: GroupOperatorOptions;
-  readonly #acting = new WeakMap<SubscriptionDispatcher, number[]>();
+  readonly #acting = new WeakMap<SubscriptionDispatcher, GroupKey[]>();
 
   constructor(options: GroupOperatorOptions) {
     this.#options = options;
   }
 
   /** True from the start of an action on the group until it is applied or has failed. */
-  isActing(dispatcher: SubscriptionDispatcher, key: number): boolean {
+  isActing(dispatcher: SubscriptionDispatcher, key: GroupKey): boolean {
     return this.#acting.get(dispatcher)?.includes(key) === true;
   }
 
   /** See PartitionAdministration.act. */
   async act(
     dispatcher: SubscriptionDispatcher,
-    key: number,
+    key: GroupKey,
     action: GroupAction,
   ): Promise<GroupActionResult> {
     const keys = this.#acting.get(dispatcher) ?? [];
@@ -81,8 +82,8 @@ export class GroupOperator {
     if (applied.generation !== generation) {
       throw new RefusalError('SUBSCRIPTION_NOT_READY', 'the subscription is being reset; try again');
     }
-    const key = groupAt(state, Buffer.from(group, 'utf8'), routeEpoch) + 1;
-    if (key === 0) return 0;
+    const key = keyOfGroup(groupAt(state, Buffer.from(group, 'utf8'), routeEpoch));
+    if (key === UNGROUPED_KEY) return 0;
     const action = { ...actor, type: 'discard', headSequence: 0 } as const;
     const operation: Operation = { dispatcher, key, action, target: null, seen: null, ungrouped: null };
     return this.#whenSeen(operation, async (before) => {
@@ -101,7 +102,7 @@ export class GroupOperator {
 
   async #act(
     dispatcher: SubscriptionDispatcher,
-    key: number,
+    key: GroupKey,
     action: GroupAction,
   ): Promise<GroupActionResult> {
     const { later } = this.#options;
@@ -151,7 +152,7 @@ export class GroupOperator {
     throw new RefusalError('OVERLOADED', 'the group changes faster than it can be read; try again');
   }
 
-  async #target(dispatcher: SubscriptionDispatcher, key: number, sequence: number): Promise<Head> {
+  async #target(dispatcher: SubscriptionDispatcher, key: GroupKey, sequence: number): Promise<Head> {
     const { log, state } = dispatcher;
     const found = await log.head(key, state.lowWatermark, sequence);
     if (found === null || found.sequence !== sequence) throw outOfRange(sequence);
@@ -168,7 +169,7 @@ export class GroupOperator {
     const from = target?.offset ?? before.next;
     const to = target === null ? state.nextOffset : before.next;
     const found = { messages: 0 };
-    await log.findRun(0, from, to, ({ count }) => {
+    await log.findRun(UNGROUPED_KEY, from, to, ({ count }) => {
       found.messages += count;
     });
     operation.ungrouped = { from, to, ...found };
@@ -248,7 +249,7 @@ function requireServing({ ended }: SubscriptionDispatcher): void {
  * rewind here would then deliver earlier messages beside later ones.
  */
 function hasMovedOn({ dispatcher, key }: Operation, { settled, flags }: Row): boolean {
-  if (!dispatcher.state.former.has(key - 1)) return false;
+  if (!dispatcher.state.former.has(groupOfKey(key))) return false;
   return settled >= dispatcher.state.lastSequenceOf(key) && (flags & FLAGS_BLOCKING) === 0;
 }
 

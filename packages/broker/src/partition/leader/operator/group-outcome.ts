@@ -6,6 +6,7 @@
 import { RefusalError } from '@seriatim/protocol';
 import type { GroupAction } from '../../../contracts/subscription.ts';
 import type { Head } from '../../read/log-reader.ts';
+import { type GroupKey, groupOfKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import {
   FLAG_BEHIND,
   FLAG_DEAD_LETTERING,
@@ -37,7 +38,7 @@ interface Ungrouped {
 /** An operator's action on one group, and what was read for it. */
 export interface Operation {
   readonly dispatcher: SubscriptionDispatcher;
-  readonly key: number;
+  readonly key: GroupKey;
   readonly action: GroupAction;
   /** The message that a rewind goes back to. */
   readonly target: Head | null;
@@ -57,7 +58,7 @@ export function isSeen({ key, action, seen, ungrouped, target }: Operation, befo
     if ((before.flags & FLAG_PARKED) === 0) return true;
     if (seen?.from !== before.next) return false;
   }
-  if (key !== 0) return true;
+  if (key !== UNGROUPED_KEY) return true;
   if (action.type === 'rewind') return ungrouped?.from === target?.offset && ungrouped?.to === before.next;
   return action.type !== 'discard' || ungrouped?.from === before.next;
 }
@@ -88,7 +89,7 @@ export function outcomeOf(operation: Operation, before: Row): Outcome {
       const flags = (before.flags & FLAG_PAUSED) | FLAG_BEHIND | FLAG_REWOUND;
       const settled = action.sequence - 1;
       const row = { ...before, failures: 0, delay: 0, flags, settled, next: target.offset };
-      const reopened = key === 0 ? (ungrouped?.messages ?? 0) : before.settled - settled;
+      const reopened = key === UNGROUPED_KEY ? (ungrouped?.messages ?? 0) : before.settled - settled;
       return { row, settled: 0, reopened };
     }
     default:
@@ -145,10 +146,10 @@ function resolution(
 /** Settles all messages that this partition stores of the group. */
 export function discarded({ dispatcher, key, ungrouped }: Operation, row: Row): Outcome {
   const { records, nextOffset } = dispatcher.state;
-  if (key !== 0) {
+  if (key !== UNGROUPED_KEY) {
     const settled = dispatcher.state.lastSequenceOf(key);
     const flags = row.flags & ~FLAG_BEHIND;
-    const all = { ...row, settled, next: records.lastOffset(key - 1) + 1, flags };
+    const all = { ...row, settled, next: records.lastOffset(groupOfKey(key)) + 1, flags };
     return { row: all, settled: settled - row.settled, reopened: 0 };
   }
   // Messages that were stored after the count stay unsettled. The group keeps its flags, so that it
@@ -160,7 +161,7 @@ export function discarded({ dispatcher, key, ungrouped }: Operation, row: Row): 
 
 /** How many unsettled messages of a resolved group retention has removed. */
 export function removedOf({ key, action, seen }: Operation, before: Row): number {
-  if (key === 0 || seen === null || !isResolution(action)) return 0;
+  if (key === UNGROUPED_KEY || seen === null || !isResolution(action)) return 0;
   return (seen.head?.sequence ?? seen.last + 1) - 1 - before.settled;
 }
 
@@ -168,9 +169,9 @@ export function removedOf({ key, action, seen }: Operation, before: Row): number
  * Returns how many messages of the group wait. For messages without a group it is 1 if there may be
  * any, or 0.
  */
-export function waiting(dispatcher: SubscriptionDispatcher, key: number, row: Row): number {
+export function waiting(dispatcher: SubscriptionDispatcher, key: GroupKey, row: Row): number {
   const behind = dispatcher.state.lastSequenceOf(key) - row.settled;
-  return key === 0 ? Math.min(1, behind) : behind;
+  return key === UNGROUPED_KEY ? Math.min(1, behind) : behind;
 }
 
 export function outOfRange(sequence: number): RefusalError {

@@ -10,6 +10,7 @@ import {
 } from '../../../contracts/repair.ts';
 import type { Resolution } from '../../../contracts/subscription.ts';
 import { FirstItems } from '../../../runtime/first-items.ts';
+import { type GroupKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import { FLAG_PARKED, FLAG_PAUSED } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import type { GroupOperator } from './group-operator.ts';
@@ -57,7 +58,7 @@ export async function planRepair(
   const planned = groups.take();
   // The sequences of messages without a group are their offsets plus 1, so they have gaps.
   const nameless = planned.find(({ group }) => group === '');
-  const head = nameless && (await dispatcher.log.head(0, nameless.headSequence - 1));
+  const head = nameless && (await dispatcher.log.head(UNGROUPED_KEY, nameless.headSequence - 1));
   return {
     text,
     groups: planned.map((one) => (one === nameless && head ? { ...one, goalSequence: head.sequence } : one)),
@@ -117,7 +118,7 @@ function forGroup(resolution: Resolution, group: string): Resolution {
 
 async function resultOf(
   dispatcher: SubscriptionDispatcher,
-  key: number,
+  key: GroupKey,
   planned: PlannedGroup,
 ): Promise<GroupResult> {
   const row = await standingOf(dispatcher, key);

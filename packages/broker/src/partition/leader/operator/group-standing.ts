@@ -13,6 +13,15 @@ import {
 import type { Head } from '../../read/log-reader.ts';
 import { groupNumbers } from '../../state/former-groups.ts';
 import {
+  type GroupKey,
+  type GroupNumber,
+  groupOfKey,
+  keyOfGroup,
+  NO_GROUP,
+  NO_KEY,
+  UNGROUPED_KEY,
+} from '../../state/group-key.ts';
+import {
   FLAG_DEAD_LETTERING,
   FLAG_PARKED,
   FLAG_PAUSED,
@@ -24,26 +33,26 @@ import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher
 import { isSettled } from '../moves/remainders.ts';
 
 /**
- * Key of a group's name; -1: the partition does not know it. The empty name stands for messages
+ * Key of a group's name; NO_KEY: the partition does not know it. The empty name stands for messages
  * without group. If the group has left the partition, this is its first stay with unsettled
  * messages.
  */
-export function keyOf({ applied, state }: SubscriptionDispatcher, name: string): number {
-  if (name === '') return 0;
+export function keyOf({ applied, state }: SubscriptionDispatcher, name: string): GroupKey {
+  if (name === '') return UNGROUPED_KEY;
   const known = groupNumbers(state, name);
   // Nobody waits for messages that retention removed, unless an operator holds the group up.
-  const isOpen = (stay: number): boolean =>
-    (applied.rows.flagsOf(stay + 1) & FLAGS_BLOCKING) !== 0 ||
+  const isOpen = (stay: GroupNumber): boolean =>
+    (applied.rows.flagsOf(keyOfGroup(stay)) & FLAGS_BLOCKING) !== 0 ||
     (state.records.lastOffset(stay) >= state.lowWatermark && !isSettled(state, applied, stay));
-  const group = known.find(isOpen) ?? known.at(-1) ?? -1;
-  return group < 0 ? -1 : group + 1;
+  const group = known.find(isOpen) ?? known.at(-1) ?? NO_GROUP;
+  return group < 0 ? NO_KEY : keyOfGroup(group);
 }
 
 /**
  * The group's row if it belongs to the current epoch, or zeros. The count of dead letters is valid
  * in all epochs.
  */
-function presentRow({ progress: { rows }, state }: SubscriptionDispatcher, key: number): Row {
+function presentRow({ progress: { rows }, state }: SubscriptionDispatcher, key: GroupKey): Row {
   const routeEpoch = state.routeEpochOf(key);
   const at = rows.find(key);
   const row = at < 0 ? NO_ROW : rows.row(at);
@@ -54,10 +63,11 @@ function presentRow({ progress: { rows }, state }: SubscriptionDispatcher, key: 
  * Returns the group's position if the leader knows it without reading. Null: the leader must read
  * the group's first message after the floor to find out.
  */
-export function knownRow(dispatcher: SubscriptionDispatcher, key: number): Row | null {
+export function knownRow(dispatcher: SubscriptionDispatcher, key: GroupKey): Row | null {
   const { state } = dispatcher;
   // The group sleeps, so only its messages show its position.
-  if (!state.names.has(key - 1) && key > 0 && state.sleep.reserves(key - 1)) return null;
+  if (!state.names.has(groupOfKey(key)) && key > UNGROUPED_KEY && state.sleep.reserves(groupOfKey(key)))
+    return null;
   const row = presentRow(dispatcher, key);
   const group = dispatcher.groups.active.get(key);
   if (group !== undefined && group.settled >= 0 && group.routeEpoch === row.routeEpoch)
@@ -83,7 +93,7 @@ export interface Seen {
 /** Reads the group's first message at or after `from`. Rejects like LogReader.read. */
 export async function look(
   { kept, state }: SubscriptionDispatcher,
-  key: number,
+  key: GroupKey,
   from: number,
 ): Promise<Seen> {
   const last = state.lastSequenceOf(key);
@@ -95,7 +105,7 @@ export async function look(
  * Returns {@link knownRow}, or what an earlier read has seen if that is still valid. Null: the
  * group has to be read again from the floor.
  */
-export function standingBy(dispatcher: SubscriptionDispatcher, key: number, seen: Seen | null): Row | null {
+export function standingBy(dispatcher: SubscriptionDispatcher, key: GroupKey, seen: Seen | null): Row | null {
   const known = knownRow(dispatcher, key);
   if (known !== null || seen === null) return known;
   const { head, last, end } = seen;
@@ -106,7 +116,7 @@ export function standingBy(dispatcher: SubscriptionDispatcher, key: number, seen
 }
 
 /** Like {@link standingBy}, but reads until the answer is known. Rejects like {@link look}. */
-export async function standingOf(dispatcher: SubscriptionDispatcher, key: number): Promise<Row> {
+export async function standingOf(dispatcher: SubscriptionDispatcher, key: GroupKey): Promise<Row> {
   let row = standingBy(dispatcher, key, null);
   while (row === null)
     row = standingBy(dispatcher, key, await look(dispatcher, key, dispatcher.window.floor));
@@ -114,7 +124,7 @@ export async function standingOf(dispatcher: SubscriptionDispatcher, key: number
 }
 
 /** Returns the group's state. If several states apply, the first one in this order counts. */
-export function stateOf(dispatcher: SubscriptionDispatcher, key: number, row: Row): number {
+export function stateOf(dispatcher: SubscriptionDispatcher, key: GroupKey, row: Row): number {
   if ((row.flags & FLAG_PARKED) !== 0) return GROUP_STATE_PARKED;
   if ((row.flags & FLAG_DEAD_LETTERING) !== 0) return GROUP_STATE_DEAD_LETTERING;
   if ((row.flags & FLAG_PAUSED) !== 0 || dispatcher.settings().paused) return GROUP_STATE_PAUSED;
@@ -131,7 +141,7 @@ export function stateOf(dispatcher: SubscriptionDispatcher, key: number, row: Ro
  * True if retention removed the head of a group. `first` is the group's first stored message from
  * `row.next` on. Messages without a group have gaps in their sequences even without retention.
  */
-export function isHeadGone(key: number, row: Row, first: Head | null, lowWatermark: number): boolean {
+export function isHeadGone(key: GroupKey, row: Row, first: Head | null, lowWatermark: number): boolean {
   if (first === null) return true;
-  return first.sequence !== row.settled + 1 && (key !== 0 || row.next < lowWatermark);
+  return first.sequence !== row.settled + 1 && (key !== UNGROUPED_KEY || row.next < lowWatermark);
 }

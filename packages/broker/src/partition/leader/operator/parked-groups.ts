@@ -1,5 +1,6 @@
 import { causeOf } from '../../../contracts/causes.ts';
 import { timeSlices } from '../../../runtime/time-slices.ts';
+import { type GroupKey, groupOfKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import { FLAG_PARKED, type Row } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { waiting } from './group-outcome.ts';
@@ -8,7 +9,7 @@ import { waiting } from './group-outcome.ts';
 const GROUPS_AT_ONCE = 64;
 
 export interface Parking {
-  readonly key: number;
+  readonly key: GroupKey;
   readonly group: string;
   readonly cause: ReturnType<typeof causeOf>;
   readonly time: number;
@@ -34,13 +35,13 @@ export async function eachParked(
     let parking = parkings.get(detail);
     if (parking === undefined) {
       // After a reset these rows are old, and the group may have left memory.
-      if (key > 0 && !state.names.has(key - 1)) continue;
+      if (key > UNGROUPED_KEY && !state.names.has(groupOfKey(key))) continue;
       const group = dispatcher.state.nameOf(key);
       parking = { key, group, cause: causeOf(detail.reason, group), time: detail.time };
       parkings.set(detail, parking);
     }
     const row = rows.row(rows.find(key));
-    const isEmpty = key !== 0 && state.records.lastOffset(key - 1) < state.lowWatermark;
+    const isEmpty = key !== UNGROUPED_KEY && state.records.lastOffset(groupOfKey(key)) < state.lowWatermark;
     take(parking, row, isEmpty ? 0 : Math.max(0, waiting(dispatcher, key, row)));
   }
 }

@@ -1,7 +1,7 @@
 /** What a reset would do, counted without changing anything. */
 import type { PositionPreview } from '../../../contracts/subscription.ts';
 import { timeSlices } from '../../../runtime/time-slices.ts';
-import { EVERY_GROUP } from '../../read/log-reader.ts';
+import { EVERY_GROUP } from '../../state/group-key.ts';
 import { FLAG_BEHIND } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 

@@ -4,8 +4,8 @@ import { GROUP_STATE_PAUSED, GROUP_STATE_READY } from '@seriatim/protocol';
 import type { PartitionLagStatus } from '../../../contracts/subscription.ts';
 import { FirstItems } from '../../../runtime/first-items.ts';
 import { timeSlices } from '../../../runtime/time-slices.ts';
-import { EVERY_GROUP } from '../../read/log-reader.ts';
 import type { Sleepers } from '../../sleep/sleeping-groups.ts';
+import { EVERY_GROUP, type GroupKey, groupOfKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import { nameIn } from '../../state/sleep-command.ts';
 import { FLAG_BEHIND, FLAG_PARKED, NO_ROW } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
@@ -45,7 +45,7 @@ interface GroupCounts {
   groupsBehind: number;
   groupsParked: number;
   /** The group with stored messages that is furthest behind; null: none is. */
-  firstBehind: { readonly key: number; readonly next: number } | null;
+  firstBehind: { readonly key: GroupKey; readonly next: number } | null;
 }
 
 async function countGroups(dispatcher: SubscriptionDispatcher): Promise<GroupCounts> {
@@ -60,7 +60,7 @@ async function countGroups(dispatcher: SubscriptionDispatcher): Promise<GroupCou
       counts.groupsBehind++;
       const key = rows.key(row);
       // Retention removed all messages of this group.
-      if (key > 0 && records.lastOffset(key - 1) < lowWatermark) return;
+      if (key > UNGROUPED_KEY && records.lastOffset(groupOfKey(key)) < lowWatermark) return;
       const next = rows.next(row);
       if (next < (counts.firstBehind?.next ?? Number.POSITIVE_INFINITY)) {
         counts.firstBehind = { key, next };
@@ -91,9 +91,9 @@ async function oldestTimestamp(
 /** Groups that the scan has not met, by key. */
 interface Unseen {
   /** The last sequence before the first unsettled message. */
-  readonly settled: Map<number, number>;
+  readonly settled: Map<GroupKey, number>;
   /** For those that sleep, the last sequence that was read. */
-  readonly asleep: Map<number, number>;
+  readonly asleep: Map<GroupKey, number>;
 }
 
 async function unseenGroups(dispatcher: SubscriptionDispatcher, recordsMax: number): Promise<Unseen> {
@@ -102,15 +102,15 @@ async function unseenGroups(dispatcher: SubscriptionDispatcher, recordsMax: numb
   const unseen: Unseen = { settled: new Map(), asleep: new Map() };
   const to = Math.min(state.nextOffset, from + recordsMax);
   await log.findRun(EVERY_GROUP, from, to, (run) => {
-    if (run.key === 0) return;
+    if (run.key === UNGROUPED_KEY) return;
     if (!unseen.settled.has(run.key)) unseen.settled.set(run.key, run.sequence - 1);
-    if (!state.names.has(run.key - 1)) unseen.asleep.set(run.key, run.sequence + run.count - 1);
+    if (!state.names.has(groupOfKey(run.key))) unseen.asleep.set(run.key, run.sequence + run.count - 1);
   });
   return unseen;
 }
 
 interface Lag {
-  readonly key: number;
+  readonly key: GroupKey;
   readonly settled: number;
   readonly unsettled: number;
 }
@@ -124,12 +124,12 @@ async function topOf(
   const slices = timeSlices(dispatcher.clock);
   const { asleep, settled } = unseen;
   for (const [key, group] of dispatcher.groups.active)
-    if (key !== 0 && group.settled >= 0) settled.set(key, group.settled);
+    if (key !== UNGROUPED_KEY && group.settled >= 0) settled.set(key, group.settled);
   await slices.each(
     () => rows.count,
     (row) => {
       const key = rows.key(row);
-      const known = key === 0 ? null : knownRow(dispatcher, key);
+      const known = key === UNGROUPED_KEY ? null : knownRow(dispatcher, key);
       if (known !== null) settled.set(key, known.settled);
     },
   );
@@ -140,7 +140,7 @@ async function topOf(
     if (unsettled > 0) lagging.add({ key, settled: sequence, unsettled });
   }
   const top = lagging.take();
-  const groups = top.map(({ key }) => key - 1);
+  const groups = top.map(({ key }) => groupOfKey(key));
   if (groups.every((group) => dispatcher.state.names.has(group)))
     return described(dispatcher, top, new Map());
   return dispatcher.sleeping.byNumbers(groups, (sleepers) => described(dispatcher, top, sleepers));
@@ -158,7 +158,7 @@ function described(
       const state: number = dispatcher.settings().paused ? GROUP_STATE_PAUSED : GROUP_STATE_READY;
       return { group: nameIn(record), unsettled: record.lastSequence - settled, state };
     }
-    if (!dispatcher.state.names.has(key - 1)) return [];
+    if (!dispatcher.state.names.has(groupOfKey(key))) return [];
     const state = stateOf(dispatcher, key, knownRow(dispatcher, key) ?? { ...NO_ROW, settled });
     return { group: dispatcher.state.nameOf(key), unsettled, state };
   });

@@ -1,5 +1,6 @@
 import { RefusalError } from '@seriatim/protocol';
 import { FirstItems } from '../../../runtime/first-items.ts';
+import { type GroupKey, groupOfKey, keyOfGroup } from '../../state/group-key.ts';
 import { letsContinue } from '../../state/subscription-progress.ts';
 import { FLAG_BEHIND, FLAGS_BLOCKING, type SubscriptionRows } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
@@ -19,7 +20,7 @@ type Subscription = Pick<SubscriptionDispatcher, 'applied' | 'log' | 'progress' 
 
 /** A group whose unsettled messages lie at `from` or later. */
 interface Waiting {
-  readonly key: number;
+  readonly key: GroupKey;
   readonly from: number;
 }
 
@@ -43,9 +44,9 @@ export interface FirstWaiting {
 export class WaitingGroups {
   readonly #options: WaitingGroupsOptions & Subscription;
   /** Offsets of heads by key. A row has only the end of what is settled, which may be older. */
-  #heads = new Map<number, { readonly from: number; readonly offset: number }>();
+  #heads = new Map<GroupKey, { readonly from: number; readonly offset: number }>();
   /** Route epochs, by key, of moved groups that no earlier partition holds up for an operator. */
-  #free = new Map<number, number>();
+  #free = new Map<GroupKey, number>();
   /** The last action that let the whole subscription continue. */
   #whole = { stamp: Number.NEGATIVE_INFINITY, continuedAt: Number.NEGATIVE_INFINITY };
 
@@ -83,10 +84,10 @@ export class WaitingGroups {
     const { log, state } = this.#options;
     const allAnswered = await this.#askEarlier(since);
     const keepsAll = this.#keepsAll(since);
-    const froms = new Map<number, number>();
+    const froms = new Map<GroupKey, number>();
     for (const { key, from } of this.#groups(keepsAll))
       froms.set(key, Math.min(from, froms.get(key) ?? from));
-    const heads = new Map<number, { readonly from: number; readonly offset: number }>();
+    const heads = new Map<GroupKey, { readonly from: number; readonly offset: number }>();
     // One more than is read: it says where the groups begin that stay unread.
     const unread = new FirstItems<Waiting>(headsMax + 1, (a, b) => a.from - b.from);
     let first = this.#floor(keepsAll);
@@ -139,12 +140,12 @@ export class WaitingGroups {
       }
     }
     for (const key of this.#moved()) {
-      const isFree = this.#free.get(key) === state.records.routeEpoch(key - 1);
+      const isFree = this.#free.get(key) === state.records.routeEpoch(groupOfKey(key));
       if (!isFree) yield* this.#ifStored(applied.rows, key);
     }
   }
 
-  #ifStored(rows: SubscriptionRows, key: number): readonly Waiting[] {
+  #ifStored(rows: SubscriptionRows, key: GroupKey): readonly Waiting[] {
     const { applied, state } = this.#options;
     const row = rows.find(key);
     const next = row < 0 ? 0 : rows.next(row);
@@ -154,22 +155,22 @@ export class WaitingGroups {
   }
 
   /** Keys of the groups that came from another partition, and have unsettled messages here. */
-  *#moved(): Generator<number> {
+  *#moved(): Generator<GroupKey> {
     const { applied, state } = this.#options;
     for (const group of state.records.moved()) {
       const isStored = state.records.lastOffset(group) >= state.lowWatermark;
-      if (isStored && !isSettled(state, applied, group)) yield group + 1;
+      if (isStored && !isSettled(state, applied, group)) yield keyOfGroup(group);
     }
   }
 
   /** Finds the moved groups that are free. False if a partition did not answer. */
   async #askEarlier(waitedSince: number): Promise<boolean> {
     const { applied, clock, movesOf, state } = this.#options;
-    const free = new Map<number, number>();
-    const stays = new Map<number, { key: number; group: string; routeEpoch: number }[]>();
+    const free = new Map<GroupKey, number>();
+    const stays = new Map<number, { key: GroupKey; group: string; routeEpoch: number }[]>();
     for (const key of this.#moved()) {
-      free.set(key, state.records.routeEpoch(key - 1));
-      for (const { partition, routeEpoch } of state.records.stays(key - 1)) {
+      free.set(key, state.records.routeEpoch(groupOfKey(key)));
+      for (const { partition, routeEpoch } of state.records.stays(groupOfKey(key))) {
         const list = stays.get(partition) ?? [];
         stays.set(partition, list);
         list.push({ key, group: state.nameOf(key), routeEpoch });

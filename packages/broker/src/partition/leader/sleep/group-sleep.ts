@@ -5,6 +5,7 @@ import { Listeners } from '../../../runtime/listeners.ts';
 import type { Sleepers, SleepingGroups } from '../../sleep/sleeping-groups.ts';
 import { encodeForget } from '../../state/command.ts';
 import { nameKey } from '../../state/former-groups.ts';
+import type { GroupNumber } from '../../state/group-key.ts';
 import { COMMAND_SLEEP_AGAIN, encodeSleep, encodeWake } from '../../state/sleep-command.ts';
 import type { Appender } from '../append/appender.ts';
 import { appendRefusal } from '../append/pending-batch.ts';
@@ -29,7 +30,7 @@ export interface GroupSleepOptions extends Pick<LeaderContext, 'acrossTerms' | '
  */
 export class GroupSleep {
   /** The groups that this leader woke, each with its last offset at that time. */
-  readonly woken: Map<number, number> = new Map();
+  readonly woken: Map<GroupNumber, number> = new Map();
   /** Notified when groups have come into memory. */
   readonly groupsWoke: Listeners = new Listeners();
   readonly #options: GroupSleepOptions;
@@ -52,17 +53,17 @@ export class GroupSleep {
   }
 
   /** True if a group with stored messages is in memory, and no command in flight changes that. */
-  isAwake(group: number): boolean {
+  isAwake(group: GroupNumber): boolean {
     return this.#noneSleeps || (this.#options.state.names.has(group) && !this.#isLeaving(group));
   }
 
   /** True if this leader woke the group, and it has got no message since. */
-  isUnchanged(group: number): boolean {
+  isUnchanged(group: GroupNumber): boolean {
     return this.woken.get(group) === this.#options.state.records.lastOffset(group);
   }
 
   /** Wakes groups by their numbers. They can sleep again at any time, unless they are in use. */
-  async wake(groups: readonly number[]): Promise<void> {
+  async wake(groups: readonly GroupNumber[]): Promise<void> {
     if (groups.some((group) => this.#isLeaving(group))) await Promise.all(this.#flights);
     await this.#options.sleeping.byNumbers(groups, (found) => this.#proposeWake(found));
   }
@@ -96,12 +97,12 @@ export class GroupSleep {
    * Puts up to {@link COMMAND_GROUPS_MAX} groups to sleep, except those that a call works on. No
    * dispatcher may use them at this moment. Afterwards `state.sleep.hasBegun` is true.
    */
-  async sleep(groups: readonly number[]): Promise<void> {
+  async sleep(groups: readonly GroupNumber[]): Promise<void> {
     const { state } = this.#options;
     invariant(groups.length <= COMMAND_GROUPS_MAX, 'a sleep command has a limited number of groups');
     const held = new Set([...this.#held].flat().map((name) => state.names.find(name, 0, name.length)));
     const free = groups.filter((group) => !held.has(group));
-    const isInLog = (group: number): boolean =>
+    const isInLog = (group: GroupNumber): boolean =>
       this.isUnchanged(group) && !state.subscriptions.hasLetters(group);
     const unchanged = free.filter(isInLog);
     const changed = free.filter((group) => !isInLog(group));
@@ -121,7 +122,7 @@ export class GroupSleep {
     return this.#options.state.sleep.count === 0 && this.#flights.size === 0;
   }
 
-  #isLeaving(group: number): boolean {
+  #isLeaving(group: GroupNumber): boolean {
     return this.#flights.size > 0 && this.#options.appender.isClosing(group);
   }
 
@@ -152,7 +153,7 @@ export class GroupSleep {
   async #wakeHeld(names: readonly Uint8Array[]): Promise<void> {
     const { sleeping, state, term } = this.#options;
     if (!term.isConfirmed) throw notLeading();
-    const numberOf = (name: Uint8Array): number => state.names.find(name, 0, name.length);
+    const numberOf = (name: Uint8Array): GroupNumber => state.names.find(name, 0, name.length);
     if (names.some((name) => this.#isLeaving(numberOf(name)))) await Promise.all(this.#flights);
     const absent = names.filter((name) => name.length > 0 && numberOf(name) < 0);
     await sleeping.byNames(absent, 'any', (found) => this.#proposeWake(found));
@@ -172,7 +173,7 @@ export class GroupSleep {
     this.groupsWoke.notify();
   }
 
-  async #proposeSleep(data: Uint8Array, closing: readonly number[], hasRecords: boolean): Promise<void> {
+  async #proposeSleep(data: Uint8Array, closing: readonly GroupNumber[], hasRecords: boolean): Promise<void> {
     const change = { closing, closingNames: [], arriving: [] };
     const flight = committed((settle) => {
       const result = this.#options.appender.changeGroups(() => ({ data, change }), settle);

@@ -1,5 +1,6 @@
 import { GROUP_IDLE_MILLISECONDS_MIN, type TopicSettings } from '@seriatim/protocol';
 import { timeSlices } from '../../../runtime/time-slices.ts';
+import type { GroupNumber } from '../../state/group-key.ts';
 import { sleepObstacle } from '../../state/keep-reasons.ts';
 import type { Appender } from '../append/appender.ts';
 import type { RouteRemover } from '../routes/route-remover.ts';
@@ -28,7 +29,7 @@ const WOKEN_PART_MAX = 0.25;
 
 type Shared = 'acrossTerms' | 'term' | 'canSleep' | 'clock' | 'clockTrusted' | 'settings' | 'state';
 type Routing = 'partitionCount' | 'routeCount' | 'routeEpochOf' | 'routes';
-type GroupTest = (group: number) => boolean;
+type GroupTest = (group: GroupNumber) => boolean;
 
 export interface IdleGroupsOptions extends Pick<LeaderContext, Shared | Routing>, LeaderKeepReasonsOptions {
   readonly appender: Pick<Appender, 'isClosing' | 'timers'>;
@@ -126,11 +127,11 @@ export class IdleGroups {
     const woken = [...sleep.woken.keys()];
     const areTooMany = woken.length > (WOKEN_PART_MAX * settings().groupsMax) / partitionCount();
     const isRead = this.#readTest();
-    const groups: number[] = [];
+    const groups: GroupNumber[] = [];
     await timeSlices(clock).each(
       () => woken.length,
       (at) => {
-        const group = woken[at] as number;
+        const group = woken[at] as GroupNumber;
         if (!sleep.isUnchanged(group)) sleep.woken.delete(group);
         else if (areTooMany || isRead(group)) groups.push(group);
       },
@@ -142,9 +143,9 @@ export class IdleGroups {
   }
 
   /** The groups in memory that pass a test. A group may come twice. */
-  async #all(passes: GroupTest): Promise<number[]> {
+  async #all(passes: GroupTest): Promise<GroupNumber[]> {
     const { clock, state } = this.#options;
-    const groups: number[] = [];
+    const groups: GroupNumber[] = [];
     await timeSlices(clock).each(
       () => state.records.end,
       (row) => {
@@ -156,7 +157,7 @@ export class IdleGroups {
   }
 
   /** Returns how many groups went. `isDue` is asked again at the moment of each proposal. */
-  async #putToSleep(groups: number[], isDue: GroupTest): Promise<number> {
+  async #putToSleep(groups: GroupNumber[], isDue: GroupTest): Promise<number> {
     const slices = timeSlices(this.#options.clock);
     let count = 0;
     while (groups.length > 0 && this.#isActive) {
@@ -172,7 +173,7 @@ export class IdleGroups {
     return count;
   }
 
-  async #propose(groups: readonly number[]): Promise<number> {
+  async #propose(groups: readonly GroupNumber[]): Promise<number> {
     const { remover, sleep, state } = this.#options;
     if (groups.length === 0) return 0;
     const routes = groups
@@ -201,12 +202,12 @@ export class IdleGroups {
     };
   }
 
-  #hasMovedHere(group: number): boolean {
+  #hasMovedHere(group: GroupNumber): boolean {
     const { former, records } = this.#options.state;
     return records.stays(group).length > 0 && !former.has(group);
   }
 
-  #hasRoute(group: number): boolean {
+  #hasRoute(group: GroupNumber): boolean {
     const { routeEpochOf, state } = this.#options;
     return routeEpochOf(state.names.view(group)) === state.records.routeEpoch(group);
   }

@@ -1,3 +1,4 @@
+import type { GroupNumber } from '../../state/group-key.ts';
 import type { KeepReason, Leaving } from '../../state/group-parts.ts';
 import { keepReasons } from '../../state/keep-reasons.ts';
 import type { Appender } from '../append/appender.ts';
@@ -14,7 +15,7 @@ const TIMERS_CHANGE: KeepReason = {
 
 export interface LeaderKeepReasonsOptions extends Pick<LeaderContext, 'state'> {
   readonly appender: Pick<Appender, 'timers'>;
-  readonly subscriptions: { uses(group: number): boolean };
+  readonly subscriptions: { uses(group: GroupNumber): boolean };
 }
 
 /**
@@ -24,7 +25,7 @@ export interface LeaderKeepReasonsOptions extends Pick<LeaderContext, 'state'> {
 export function leaderKeepReasons(
   { appender, state, subscriptions }: LeaderKeepReasonsOptions,
   leaving: Leaving,
-): (group: number) => KeepReason | null {
+): (group: GroupNumber) => KeepReason | null {
   const inState = keepReasons(state, leaving);
   return (group) => {
     const reason = inState(group);

@@ -2,6 +2,7 @@ import { type ErrorCode, RefusalError } from '@seriatim/protocol';
 import type { TopicId } from '../../../contracts/cluster.ts';
 import type { EmitBatch, EmitRun, EmitSender, StuckSend, UnsentToGroup } from '../../../contracts/steps.ts';
 import { invariant } from '../../../runtime/invariant.ts';
+import type { GroupKey } from '../../state/group-key.ts';
 import { decodeSteps, encodeForwarded, readSend } from '../../state/steps/step-command.ts';
 import type { OutboxEntry } from '../../state/steps/steps-state.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
@@ -39,7 +40,7 @@ interface Loaded extends OutboxEntry {
 
 interface Unsent {
   readonly entry: Loaded;
-  readonly key: number;
+  readonly key: GroupKey;
   readonly position: number;
   readonly isTimers: boolean;
   readonly bytes: Uint8Array;
@@ -68,7 +69,7 @@ export class Forwarder implements EmitSender {
   readonly #failed: TargetQueue[] = [];
   readonly #inFlight = new Map<EmitRun, TargetQueue>();
   /** How many sends of each source group are in the queues. */
-  readonly #counts = new Map<number, number>();
+  readonly #counts = new Map<GroupKey, number>();
   readonly #loaded: Loaded[] = [];
   /** The sends in the queues, and the bytes of their entries. */
   #openSends = 0;
@@ -147,12 +148,12 @@ export class Forwarder implements EmitSender {
   }
 
   /** True unless the targets are known to have all sends of the group with this key. */
-  hasUnsent(key: number): boolean {
+  hasUnsent(key: GroupKey): boolean {
     return this.#counts.has(key) || !this.#isLoaded;
   }
 
   /** The targets that lack sends of these source groups. */
-  unsentOf(keys: readonly number[]): UnsentToGroup[] {
+  unsentOf(keys: readonly GroupKey[]): UnsentToGroup[] {
     const found: UnsentToGroup[] = [];
     for (const { topic, group, sends, code } of this.#queues.values()) {
       const messages = sends.filter(({ key }) => keys.includes(key)).length;

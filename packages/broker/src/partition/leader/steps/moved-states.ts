@@ -5,6 +5,7 @@
 import { RefusalError } from '@seriatim/protocol';
 import type { StayQuestion, StayState } from '../../../contracts/steps.ts';
 import { groupNumbers } from '../../state/former-groups.ts';
+import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
 import { NO_STATE } from '../../state/steps/step-command.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
@@ -24,7 +25,7 @@ export const byVersion = (a: Version | undefined, b: Version | undefined): numbe
   (a?.generation ?? 0) - (b?.generation ?? 0) || (a?.routeEpoch ?? 0) - (b?.routeEpoch ?? 0);
 
 /** True if another stay might have a newer value. After a reset, that can be a later stay. */
-export function mayBeElsewhere(state: PartitionState, subscription: number, group: number): boolean {
+export function mayBeElsewhere(state: PartitionState, subscription: number, group: GroupNumber): boolean {
   const generation = state.subscriptions.get(subscription)?.generation ?? 0;
   const hasOthers = state.records.stays(group).length > 0 || (generation > 1 && state.former.has(group));
   return hasOthers && state.steps.pointer(subscription, group)?.generation !== generation;
@@ -33,7 +34,7 @@ export function mayBeElsewhere(state: PartitionState, subscription: number, grou
 /** A group's committed state, wherever it is. Rejects with a RefusalError. */
 export async function committedState(
   options: MovedStatesOptions,
-  group: number,
+  group: GroupNumber,
   question: Question,
   deadline: number,
 ): Promise<Uint8Array> {
@@ -52,11 +53,11 @@ export async function committedState(
 /** Returns a function that asks this stay and others for their newest value. */
 export function askStays(
   { movesOf, partition, partitionCount, state }: MovedStatesOptions,
-  group: number,
+  group: GroupNumber,
   question: Question,
   stays: 'earlier' | 'all',
 ): (deadline: number) => Promise<StayState | undefined> {
-  const named = { ...question, name: state.nameOf(group + 1) };
+  const named = { ...question, name: state.nameOf(keyOfGroup(group)) };
   // A stay does not know where its later stays are.
   const partitions =
     state.former.has(group) && stays === 'all'

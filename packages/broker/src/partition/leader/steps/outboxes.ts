@@ -1,6 +1,7 @@
 import type { GroupOutbox, StepFigures, StuckSend } from '../../../contracts/steps.ts';
 import { Listeners } from '../../../runtime/listeners.ts';
 import { groupNumbers } from '../../state/former-groups.ts';
+import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
 import { Forwarder, type ForwarderOptions } from './forwarder.ts';
 
 export type OutboxesOptions = Omit<ForwarderOptions, 'onTick'>;
@@ -35,14 +36,14 @@ export class Outboxes {
   }
 
   /** True if a target might lack a send of the group. */
-  hasUnsent(subscription: number, group: number): boolean {
-    return this.#forwarders.get(subscription)?.hasUnsent(group + 1) === true;
+  hasUnsent(subscription: number, group: GroupNumber): boolean {
+    return this.#forwarders.get(subscription)?.hasUnsent(keyOfGroup(group)) === true;
   }
 
   /** See PartitionSteps.groupOutbox. */
   describe(subscription: number, name: string): GroupOutbox {
     const forwarder = this.#forwarders.get(subscription);
-    const keys = groupNumbers(this.#options.state, name).map((group) => group + 1);
+    const keys = groupNumbers(this.#options.state, name).map((group) => keyOfGroup(group));
     const disk = { topic: this.#options.topic, group: '', messages: 0, code: 'DISK_FULL' };
     const blockedBy = forwarder?.isFull
       ? forwarder.oldestTarget()

@@ -1,4 +1,5 @@
 import type { ShardId } from '@seriatim/multiraft';
+import type { GroupNumber } from '../../state/group-key.ts';
 import { outboxOf } from '../../state/steps/forward-marks.ts';
 import {
   COMMAND_DROP_STATES,
@@ -18,14 +19,14 @@ export interface StepCleanerOptions
   extends MovedStatesOptions,
     Pick<LeaderContext, 'clock' | 'forwardedTo' | 'term'> {
   /** `uses` is true while a subscription works on the group. */
-  readonly subscriptions: { uses(group: number): boolean };
+  readonly subscriptions: { uses(group: GroupNumber): boolean };
 }
 
 /** Removes the marks and the states of old stays that only keep their groups in memory. */
 export class StepCleaner {
   readonly #options: StepCleanerOptions;
   /** The stays that the next rounds look at. */
-  #stays: number[] = [];
+  #stays: GroupNumber[] = [];
   #isRunning = false;
 
   constructor(options: StepCleanerOptions) {
@@ -70,7 +71,7 @@ export class StepCleaner {
   }
 
   /** Drops a value that a later stay has replaced, or an empty value that hides no other one. */
-  async #dropState(subscription: number, group: number): Promise<void> {
+  async #dropState(subscription: number, group: GroupNumber): Promise<void> {
     const { clock, state, subscriptions, term } = this.#options;
     const pointer = state.steps.pointer(subscription, group);
     if (pointer === undefined || subscriptions.uses(group)) return;

@@ -1,6 +1,7 @@
 import type { Clock } from '@seriatim/multiraft';
 import { isFuture, timeAgo } from '../../../contracts/node-time.ts';
 import type { SegmentView } from '../../read/record-source.ts';
+import type { GroupNumber } from '../../state/group-key.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
 
 /** All records below `offset` were stored at `time`. */
@@ -20,7 +21,7 @@ export class FutureStamps {
   /** The last two, the newer one first. */
   #moments: readonly Moment[] = [];
   /** Groups that moved here with a future stamp. They have no offset that shows their age. */
-  readonly #arrivals = new Map<number, { readonly stamp: number; readonly at: number }>();
+  readonly #arrivals = new Map<GroupNumber, { readonly stamp: number; readonly at: number }>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -41,7 +42,7 @@ export class FutureStamps {
   }
 
   /** Returns a function that is true for each group that got no message for `milliseconds`. */
-  idleGroups(state: PartitionState, milliseconds: number): (group: number) => boolean {
+  idleGroups(state: PartitionState, milliseconds: number): (group: GroupNumber) => boolean {
     const idleSince = timeAgo(this.#clock, milliseconds);
     const idleBelow = this.olderBelow(milliseconds, state.nextOffset);
     const now = this.#clock.wallTime();
@@ -54,7 +55,7 @@ export class FutureStamps {
   }
 
   /** Milliseconds since this replica first saw the group with this stamp. */
-  #knownFor(group: number, stamp: number): number {
+  #knownFor(group: GroupNumber, stamp: number): number {
     const seen = this.#arrivals.get(group);
     if (seen?.stamp === stamp) return this.#clock.now() - seen.at;
     this.#arrivals.set(group, { stamp, at: this.#clock.now() });

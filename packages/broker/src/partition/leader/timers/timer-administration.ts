@@ -4,6 +4,7 @@ import type { PartitionTimers, TimerPage } from '../../../contracts/timers.ts';
 import { FirstItems } from '../../../runtime/first-items.ts';
 import { timeSlices } from '../../../runtime/time-slices.ts';
 import { groupAt } from '../../state/former-groups.ts';
+import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
 import { NEVER } from '../../state/timers/due-tree.ts';
 import type { Appender } from '../append/appender.ts';
 import { confirmBy } from '../term/confirm-by.ts';
@@ -31,7 +32,7 @@ export class TimerAdministration implements PartitionTimers {
       return { timers: timers.slice(0, limit), total: timers.length };
     }
     const first = new FirstItems<PendingTimer>(limit, (a, b) => a.dueMs - b.dueMs);
-    const groups: number[] = [];
+    const groups: GroupNumber[] = [];
     for (const group of state.timers.dueGroups(NEVER)) if (groups.push(group) === limit) break;
     const slices = timeSlices(clock, 'records');
     for (const group of groups) {
@@ -60,17 +61,17 @@ export class TimerAdministration implements PartitionTimers {
     throw new RefusalError(error.code, error.message, { outcome });
   }
 
-  /** -1: the group is not in memory, so it has no timers. */
-  #numberOf({ group, routeEpoch }: GroupRoute): number {
+  /** NO_GROUP: the group is not in memory, so it has no timers. */
+  #numberOf({ group, routeEpoch }: GroupRoute): GroupNumber {
     const { state } = this.#options;
     const number = groupAt(state, Buffer.from(group, 'utf8'), routeEpoch);
     if (state.former.has(number)) throw new RefusalError('STALE_ROUTE', 'the group moves; try again');
     return number;
   }
 
-  #describe(number: number): PendingTimer[] {
+  #describe(number: GroupNumber): PendingTimer[] {
     const { state } = this.#options;
-    const group = state.nameOf(number + 1);
+    const group = state.nameOf(keyOfGroup(number));
     return state.timers
       .of(number)
       .map(({ name, due, message }) => ({ group, name, dueMs: due, messageBytes: message.length }));

@@ -9,19 +9,20 @@ import {
   WireWriter,
 } from '@seriatim/protocol';
 import type { AppendBatch } from '../../../contracts/cluster.ts';
+import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
 import type { Timer } from '../../state/timers/timer-list.ts';
 
 /** Builds the batch that removes these timers. `fire` also stores their messages. */
 export function timerBatch(
   state: PartitionState,
-  groups: ReadonlyMap<number, readonly Timer[]>,
+  groups: ReadonlyMap<GroupNumber, readonly Timer[]>,
   action: 'fire' | 'cancel',
 ): AppendBatch {
   const body = new WireWriter(256 * groups.size);
   const runs = [...groups].map(([group, timers]) => {
     const start = body.length;
-    const field = encodeGroupField(state.nameOf(group + 1));
+    const field = encodeGroupField(state.nameOf(keyOfGroup(group)));
     let nameEnd = 0;
     for (const { name, due, message } of timers) {
       const headers = [

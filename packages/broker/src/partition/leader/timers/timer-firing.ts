@@ -1,6 +1,7 @@
 import { agreedTime } from '../../../contracts/node-time.ts';
 import { Waiters } from '../../../runtime/deadline.ts';
 import { invariant } from '../../../runtime/invariant.ts';
+import type { GroupNumber } from '../../state/group-key.ts';
 import type { Timer } from '../../state/timers/timer-list.ts';
 import { PHASE_ARRIVED } from '../../state/timers/timer-table.ts';
 import type { Appender } from '../append/appender.ts';
@@ -88,7 +89,7 @@ export class TimerFiring {
   /** Fires one slice of the timers that are due at `time`. Returns the pause until the next one. */
   async #fire(time: number): Promise<number> {
     const { clock, appender, paceTimers, state } = this.#options;
-    const slice = new Map<number, readonly Timer[]>();
+    const slice = new Map<GroupNumber, readonly Timer[]>();
     let count = 0;
     let weight = 0;
     let isFull = false;
@@ -114,7 +115,7 @@ export class TimerFiring {
   }
 
   /** An unfinished move may install the group again, which it can't do after a message. */
-  #mayFire(group: number): boolean {
+  #mayFire(group: GroupNumber): boolean {
     const { appender, routeEpochOf, state } = this.#options;
     if (appender.isClosing(group)) return false;
     if (state.timers.phaseOf(group) !== PHASE_ARRIVED || state.records.lastOffset(group) >= 0) return true;

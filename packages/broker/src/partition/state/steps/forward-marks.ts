@@ -1,4 +1,5 @@
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
+import type { GroupNumber } from '../group-key.ts';
 
 /** Most sources with a `forwardedTo`. Beyond that, the one that was idle longest is forgotten. */
 const SOURCES_MAX = 4_096;
@@ -22,7 +23,7 @@ export function outboxOf(source: string): { readonly shard: number; readonly sub
  */
 export class ForwardMarks {
   /** By source and group number. No inner map is empty. */
-  readonly #marks = new Map<string, Map<number, number>>();
+  readonly #marks = new Map<string, Map<GroupNumber, number>>();
   readonly #forwardedTo = new Map<string, number>();
 
   get isEmpty(): boolean {
@@ -34,14 +35,14 @@ export class ForwardMarks {
     return [...this.#marks.keys()];
   }
 
-  has(group: number): boolean {
+  has(group: GroupNumber): boolean {
     if (this.#marks.size === 0) return false;
     for (const marks of this.#marks.values()) if (marks.has(group)) return true;
     return false;
   }
 
   /** The position up to which the group has all sends of the source. */
-  of(source: string, group: number): number {
+  of(source: string, group: GroupNumber): number {
     return this.#marks.get(source)?.get(group) ?? this.forwardedTo(source);
   }
 
@@ -49,7 +50,7 @@ export class ForwardMarks {
     return this.#forwardedTo.get(source) ?? 0;
   }
 
-  raise(source: string, group: number, position: number): void {
+  raise(source: string, group: GroupNumber, position: number): void {
     if (position <= this.of(source, group)) return;
     const marks = this.#marks.get(source);
     if (marks === undefined) this.#marks.set(source, new Map([[group, position]]));
@@ -62,19 +63,19 @@ export class ForwardMarks {
     this.#forwardedTo.set(source, forwardedTo);
     const [oldest = ''] = this.#forwardedTo.keys();
     if (this.#forwardedTo.size > SOURCES_MAX) this.#forwardedTo.delete(oldest);
-    const marks = this.#marks.get(source) ?? new Map<number, number>();
+    const marks = this.#marks.get(source) ?? new Map<GroupNumber, number>();
     for (const [group, position] of marks) if (position <= forwardedTo) marks.delete(group);
     if (marks.size === 0) this.#marks.delete(source);
   }
 
   /** For a move: writes text source and v position for each mark of the group. */
-  writeGroup(group: number, writer: ByteWriter): void {
+  writeGroup(group: GroupNumber, writer: ByteWriter): void {
     for (const [source, marks] of this.#marks)
       if (marks.has(group)) writer.string(source).varint(this.of(source, group));
   }
 
   /** Reads what {@link writeGroup} wrote, up to the reader's end. */
-  readGroup(group: number, reader: ByteReader): void {
+  readGroup(group: GroupNumber, reader: ByteReader): void {
     while (!reader.done) this.raise(reader.string(), group, reader.varint());
   }
 
@@ -97,7 +98,8 @@ export class ForwardMarks {
       this.#forwardedTo.set(reader.string(), reader.varint());
     for (let sources = reader.varint(); sources > 0; sources--) {
       const source = reader.string();
-      for (let left = reader.varint(); left > 0; left--) this.raise(source, reader.varint(), reader.varint());
+      for (let left = reader.varint(); left > 0; left--)
+        this.raise(source, reader.varint() as GroupNumber, reader.varint());
     }
   }
 }

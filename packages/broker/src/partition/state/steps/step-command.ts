@@ -14,6 +14,7 @@ import { ByteReader, type ByteWriter } from '@seriatim/bytes';
 import type { TopicId } from '../../../contracts/cluster.ts';
 import type { Send } from '../../../contracts/steps.ts';
 import { beginCommand } from '../command.ts';
+import type { GroupKey, GroupNumber } from '../group-key.ts';
 
 /** Kind: a subscription's progress with its effects. */
 export const COMMAND_STEPS = 16;
@@ -31,7 +32,7 @@ export const COMMAND_BYTES: number = 64 * 1024;
 export const NO_STATE: Uint8Array = new Uint8Array(0);
 
 export interface StateValue {
-  readonly group: number;
+  readonly group: GroupNumber;
   /** Commands 17 and 18 skip the group unless its state is still in this entry. 0 in command 16. */
   readonly replaces: number;
   readonly stored: Uint8Array;
@@ -39,7 +40,7 @@ export interface StateValue {
 
 /** A send and the key of the group whose step made it. */
 export interface GroupSend extends Send {
-  readonly key: number;
+  readonly key: GroupKey;
 }
 
 export interface StepsCommand {
@@ -86,7 +87,7 @@ export function decodeSteps(data: Uint8Array): DecodedSteps {
 }
 
 export const readSend = (reader: ByteReader): GroupSend => ({
-  key: reader.varint(),
+  key: reader.varint() as GroupKey,
   topic: reader.varint() as TopicId,
   group: reader.string(),
   isTimers: reader.u8() === 1,
@@ -126,7 +127,11 @@ export function decodeReleaseMarks(data: Uint8Array): { source: string; forwarde
 function readValues(reader: ByteReader): StateValue[] {
   const values: StateValue[] = [];
   for (let left = reader.count(); left > 0; left--)
-    values.push({ group: reader.varint(), replaces: reader.varint(), stored: reader.delimited() });
+    values.push({
+      group: reader.varint() as GroupNumber,
+      replaces: reader.varint(),
+      stored: reader.delimited(),
+    });
   return values;
 }
 

@@ -2,6 +2,7 @@ import { type ByteReader, ByteWriter, crc32 } from '@seriatim/bytes';
 import type { Entry } from '@seriatim/raft';
 import { invariant } from '../../../runtime/invariant.ts';
 import type { GroupTables } from '../former-groups.ts';
+import type { GroupNumber } from '../group-key.ts';
 import { mustHold } from '../shard-fault.ts';
 import { ForwardMarks } from './forward-marks.ts';
 import { type StatePointer, StateTable } from './state-table.ts';
@@ -41,17 +42,17 @@ export class StepsState {
     return [...this.tables.values()].reduce((sum, { bytes }) => sum + bytes, 0);
   }
 
-  pointer(subscription: number, group: number): StatePointer | undefined {
+  pointer(subscription: number, group: GroupNumber): StatePointer | undefined {
     return this.tables.get(subscription)?.get(this.#groups.names.rowOf(group));
   }
 
   /** True if the group has a state or a mark. It must then neither sleep nor end. */
-  keeps(group: number): boolean {
+  keeps(group: GroupNumber): boolean {
     return this.hasState(group) || this.marks.has(group);
   }
 
   /** True if any subscription has a state of the group. */
-  hasState(group: number): boolean {
+  hasState(group: GroupNumber): boolean {
     if (this.tables.size === 0) return false;
     const row = this.#groups.names.rowOf(group);
     for (const table of this.tables.values()) {

@@ -1,6 +1,7 @@
 import { ByteReader, ByteWriter } from '@seriatim/bytes';
 import { KEY_BYTES_MAX, KeySlab, PagedMap } from '@seriatim/storage';
 import { invariant } from '../../../runtime/invariant.ts';
+import type { GroupNumber } from '../group-key.ts';
 import type { GroupNames } from '../group-names.ts';
 import { mustHold } from '../shard-fault.ts';
 import { DueTree, NEVER } from './due-tree.ts';
@@ -41,42 +42,42 @@ export class TimerTable {
   }
 
   /** Also true for timers that have left. */
-  has(group: number): boolean {
+  has(group: GroupNumber): boolean {
     return this.phaseOf(group) !== undefined;
   }
 
-  phaseOf(group: number): number | undefined {
+  phaseOf(group: GroupNumber): number | undefined {
     return this.#record(this.#names.rowOf(group))?.[0];
   }
 
   /** The work of rewriting a group's record: 1 for each timer, and 1 for each 512 bytes. */
-  weightOf(group: number): number {
+  weightOf(group: GroupNumber): number {
     const record = this.#record(this.#names.rowOf(group));
     return record === undefined ? 0 : new ByteReader(record, 1).varint() + (record.length >> 9);
   }
 
   /** A copy of the group's timers. */
-  of(group: number): readonly Timer[] {
+  of(group: GroupNumber): readonly Timer[] {
     const record = this.#record(this.#names.rowOf(group));
     return record === undefined ? [] : readTimers(new ByteReader(Buffer.from(record), 1));
   }
 
   /** The groups with a timer that is due by `time`, earliest first. Change nothing meanwhile. */
-  *dueGroups(time: number): Generator<number> {
+  *dueGroups(time: number): Generator<GroupNumber> {
     for (const row of this.#dues.rows(time)) yield this.#names.groupIn(row);
   }
 
-  change(group: number, changes: readonly Timer[]): void {
+  change(group: GroupNumber, changes: readonly Timer[]): void {
     this.#put(group, withChanges(this.take(group), changes), PHASE_ACTIVE);
   }
 
-  set(group: number, timers: readonly Timer[], phase: number): void {
+  set(group: GroupNumber, timers: readonly Timer[], phase: number): void {
     this.take(group);
     this.#put(group, timers, phase);
   }
 
   /** Removes and returns all timers of a group. */
-  take(group: number): readonly Timer[] {
+  take(group: GroupNumber): readonly Timer[] {
     const timers = this.of(group);
     if (timers.length === 0) return timers;
     const row = this.#names.rowOf(group);
@@ -120,7 +121,7 @@ export class TimerTable {
     return this.#small.has(row) ? this.#small.view(row) : this.#large.get(row);
   }
 
-  #put(group: number, timers: readonly Timer[], phase: number): void {
+  #put(group: GroupNumber, timers: readonly Timer[], phase: number): void {
     const first = timers[0];
     if (first === undefined) return;
     const row = this.#names.rowOf(group);

@@ -1,11 +1,13 @@
+import { type GroupKey, NO_KEY } from '../../../state/group-key.ts';
+
 /**
  * Keeps delayed groups in a binary heap, ordered by the end of their delay. A cancelled delay stays
  * in the heap until its end, and is then ignored.
  */
 export class DelayHeap {
   readonly #times: number[] = [];
-  readonly #keys: number[] = [];
-  readonly #waits = new Map<number, number>();
+  readonly #keys: GroupKey[] = [];
+  readonly #waits = new Map<GroupKey, number>();
 
   /** The earliest end in the heap, or Infinity if the heap is empty. */
   get nextTime(): number {
@@ -13,16 +15,16 @@ export class DelayHeap {
   }
 
   /** The end of each delay, by the group's key. */
-  get ends(): ReadonlyMap<number, number> {
+  get ends(): ReadonlyMap<GroupKey, number> {
     return this.#waits;
   }
 
   /** When the group's delay ends, or undefined if the group is not delayed. */
-  get(key: number): number | undefined {
+  get(key: GroupKey): number | undefined {
     return this.#waits.get(key);
   }
 
-  set(key: number, time: number): void {
+  set(key: GroupKey, time: number): void {
     this.#waits.set(key, time);
     let at = this.#times.length;
     while (at > 0) {
@@ -35,26 +37,26 @@ export class DelayHeap {
     this.#keys[at] = key;
   }
 
-  cancel(key: number): void {
+  cancel(key: GroupKey): void {
     this.#waits.delete(key);
   }
 
-  /** Removes a group whose delay has ended and returns its key. Returns -1 if there is none. */
-  takeDue(now: number): number {
+  /** Removes a group whose delay has ended and returns its key. Returns NO_KEY if there is none. */
+  takeDue(now: number): GroupKey {
     while ((this.#times[0] ?? Number.POSITIVE_INFINITY) <= now) {
       const time = this.#times[0] as number;
-      const key = this.#keys[0] as number;
+      const key = this.#keys[0] as GroupKey;
       this.#removeFirst();
       if (this.#waits.get(key) !== time) continue;
       this.#waits.delete(key);
       return key;
     }
-    return -1;
+    return NO_KEY;
   }
 
   #removeFirst(): void {
     const time = this.#times.pop() as number;
-    const key = this.#keys.pop() as number;
+    const key = this.#keys.pop() as GroupKey;
     const length = this.#times.length;
     if (length === 0) return;
     let at = 0;
@@ -72,6 +74,6 @@ export class DelayHeap {
 
   #place(to: number, from: number): void {
     this.#times[to] = this.#times[from] as number;
-    this.#keys[to] = this.#keys[from] as number;
+    this.#keys[to] = this.#keys[from] as GroupKey;
   }
 }

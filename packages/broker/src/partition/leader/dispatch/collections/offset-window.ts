@@ -1,3 +1,5 @@
+import { type GroupKey, NO_KEY } from '../../../state/group-key.ts';
+
 const CAPACITY_AT_FIRST = 1024;
 
 /**
@@ -5,7 +7,7 @@ const CAPACITY_AT_FIRST = 1024;
  * offset. The floor is the offset of the first open record, or the scan position if none is open.
  */
 export class OffsetWindow {
-  /** For an open record, the key of its group + 1. For any other record, 0. */
+  /** For an open record, its group's key with all bits inverted, which is never 0. Otherwise 0. */
   #ring: Int32Array = new Int32Array(CAPACITY_AT_FIRST);
   #floor: number;
   #end: number;
@@ -24,10 +26,10 @@ export class OffsetWindow {
     return this.#end;
   }
 
-  /** The key of the group that the floor waits for, or -1 if no record is open. */
-  get blockingKey(): number {
-    if (this.#floor >= this.#end) return -1;
-    return (this.#ring[this.#floor & (this.#ring.length - 1)] as number) - 1;
+  /** The key of the group that the floor waits for, or NO_KEY if no record is open. */
+  get blockingKey(): GroupKey {
+    if (this.#floor >= this.#end) return NO_KEY;
+    return ~(this.#ring[this.#floor & (this.#ring.length - 1)] as number) as GroupKey;
   }
 
   /** Advances the scan position without opening the records that it passes. */
@@ -40,7 +42,7 @@ export class OffsetWindow {
   }
 
   /** Opens records. If they end after the scan position, the position advances to their end. */
-  open(offset: number, count: number, key: number): void {
+  open(offset: number, count: number, key: GroupKey): void {
     const end = offset + count;
     if (offset > this.#end)
       throw new Error(
@@ -48,7 +50,7 @@ export class OffsetWindow {
       );
     this.#growTo(Math.max(end, this.#end));
     const mask = this.#ring.length - 1;
-    for (let at = offset; at < end; at++) this.#ring[at & mask] = key + 1;
+    for (let at = offset; at < end; at++) this.#ring[at & mask] = ~key;
     if (end > this.#end) this.#end = end;
   }
 

@@ -1,5 +1,7 @@
+import type { GroupKey } from '../../../state/group-key.ts';
+
 /** A first-in, first-out queue of numbers, in a ring buffer that grows. */
-export class NumberQueue {
+export class NumberQueue<T extends number = number> {
   #ring: Float64Array = new Float64Array(64);
   #first = 0;
   #length = 0;
@@ -9,11 +11,11 @@ export class NumberQueue {
   }
 
   /** -1 if the queue is empty. */
-  get first(): number {
-    return this.#length === 0 ? -1 : this.#at(0);
+  get first(): T {
+    return this.#length === 0 ? (-1 as T) : this.#at(0);
   }
 
-  push(value: number): void {
+  push(value: T): void {
     if (this.#length === this.#ring.length) {
       const larger = new Float64Array(this.#length * 2);
       for (let at = 0; at < this.#length; at++) larger[at] = this.#at(at);
@@ -24,27 +26,27 @@ export class NumberQueue {
   }
 
   /** Returns -1 if the queue is empty. */
-  shift(): number {
-    if (this.#length === 0) return -1;
+  shift(): T {
+    if (this.#length === 0) return -1 as T;
     const value = this.#at(0);
     this.#first = (this.#first + 1) & (this.#ring.length - 1);
     this.#length--;
     return value;
   }
 
-  #at(place: number): number {
-    return this.#ring[(this.#first + place) & (this.#ring.length - 1)] as number;
+  #at(place: number): T {
+    return this.#ring[(this.#first + place) & (this.#ring.length - 1)] as T;
   }
 }
 
 /** A first-in, first-out queue of group keys, without duplicates. Urgent keys come first. */
 export class KeyQueue {
-  readonly #queue = new NumberQueue();
-  readonly #urgent = new NumberQueue();
+  readonly #queue = new NumberQueue<GroupKey>();
+  readonly #urgent = new NumberQueue<GroupKey>();
   /** The keys that wait, and whether each is urgent. */
-  readonly #keys = new Map<number, boolean>();
+  readonly #keys = new Map<GroupKey, boolean>();
   /** How many places in `#queue` each key has given up by becoming urgent. */
-  readonly #givenUp = new Map<number, number>();
+  readonly #givenUp = new Map<GroupKey, number>();
 
   get length(): number {
     return this.#keys.size;
@@ -54,12 +56,12 @@ export class KeyQueue {
     return this.#urgent.length > 0;
   }
 
-  has(key: number): boolean {
+  has(key: GroupKey): boolean {
     return this.#keys.has(key);
   }
 
   /** A key that waits already keeps its place, unless it becomes urgent. */
-  push(key: number, urgent = false): void {
+  push(key: GroupKey, urgent = false): void {
     const wasUrgent = this.#keys.get(key);
     if (wasUrgent === true || wasUrgent === urgent) return;
     if (wasUrgent === false) this.#givenUp.set(key, (this.#givenUp.get(key) ?? 0) + 1);
@@ -67,8 +69,8 @@ export class KeyQueue {
     (urgent ? this.#urgent : this.#queue).push(key);
   }
 
-  /** Returns -1 if the queue is empty. */
-  shift(): number {
+  /** Returns NO_KEY if the queue is empty. */
+  shift(): GroupKey {
     this.#skipGivenUp();
     const key = (this.hasUrgent ? this.#urgent : this.#queue).shift();
     this.#keys.delete(key);

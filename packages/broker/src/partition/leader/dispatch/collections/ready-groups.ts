@@ -1,3 +1,4 @@
+import type { GroupKey } from '../../../state/group-key.ts';
 import { NumberQueue } from './queues.ts';
 
 /** After this many consecutive quiet groups, a busy group has its turn. */
@@ -8,8 +9,8 @@ const QUIET_IN_A_ROW_MAX = 8;
  * groups come before busy groups. In each kind, groups that a holder gave back come first.
  */
 export class ReadyGroups {
-  readonly #quiet = { returned: new NumberQueue(), others: new NumberQueue() };
-  readonly #busy = { returned: new NumberQueue(), others: new NumberQueue() };
+  readonly #quiet = { returned: new NumberQueue<GroupKey>(), others: new NumberQueue<GroupKey>() };
+  readonly #busy = { returned: new NumberQueue<GroupKey>(), others: new NumberQueue<GroupKey>() };
   #quietInARow = 0;
   /** How many groups have left this queue. */
   turns = 0;
@@ -35,13 +36,13 @@ export class ReadyGroups {
     return this.quietLength > 0 && (this.#quietInARow < QUIET_IN_A_ROW_MAX || this.busyLength === 0);
   }
 
-  push(key: number, quiet: boolean, returned: boolean): void {
+  push(key: GroupKey, quiet: boolean, returned: boolean): void {
     const kind = quiet ? this.#quiet : this.#busy;
     (returned ? kind.returned : kind.others).push(key);
   }
 
-  /** Takes the key of the next quiet or busy group. Returns -1 if there is none. */
-  shift(quiet: boolean = this.nextIsQuiet): number {
+  /** Takes the key of the next quiet or busy group. Returns NO_KEY if there is none. */
+  shift(quiet: boolean = this.nextIsQuiet): GroupKey {
     const { returned, others } = quiet ? this.#quiet : this.#busy;
     this.#quietInARow = quiet && this.busyLength > 0 ? this.#quietInARow + 1 : 0;
     this.turns++;
