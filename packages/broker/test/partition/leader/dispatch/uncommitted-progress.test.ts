@@ -1,11 +1,6 @@
-import { ByteReader } from '@seriatim/bytes';
 import { describe, expect, it } from 'vitest';
 import { commandKind } from '../../../../src/partition/state/command.ts';
-import {
-  COMMAND_PROGRESS,
-  readHead,
-  readTotals,
-} from '../../../../src/partition/state/subscription-command.ts';
+import { COMMAND_PROGRESS, decodeStanding } from '../../../../src/partition/state/subscription-command.ts';
 import type { Setup } from '../../setup.ts';
 import { consumer, pass, produce, subscribed, turn } from './subscribed.ts';
 
@@ -13,10 +8,8 @@ import { consumer, pass, produce, subscribed, turn } from './subscribed.ts';
 function commands({ shard }: Setup) {
   return shard.log.flatMap(({ type, data }) => {
     if (type !== 'command' || commandKind(data) !== COMMAND_PROGRESS) return [];
-    const reader = new ByteReader(data, 2);
-    readHead(reader);
-    const { floor, done } = readTotals(reader);
-    return [{ floor, done, rows: reader.varint() }];
+    const { totals, rows } = decodeStanding(data);
+    return [{ floor: totals.floor, done: totals.done, rows: rows.varint() }];
   });
 }
 
