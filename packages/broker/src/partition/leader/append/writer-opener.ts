@@ -18,8 +18,9 @@ export interface WriterOpenerOptions extends Pick<LeaderContext, 'acrossTerms' |
 const NOTHING: WriterPosition = { known: true, lastProducerSequence: 0, lastGroupSequence: 0 };
 
 /**
- * Opens instances of named producers. It fences the older instances first, and then reads the producer's positions from the applied state. So the answer covers everything
- * that older instances have appended, and they can't append more.
+ * Opens instances of named producers. It fences the older instances first, and then reads the
+ * producer's positions from the applied state. So the answer covers everything that older instances
+ * have appended, and they can't append more.
  */
 export class WriterOpener {
   readonly #options: WriterOpenerOptions;

@@ -176,7 +176,8 @@ export class UncommittedProgress {
   }
 
   #flush(inFlightMax: number): void {
-    // After the end of the term or generation, no consumer may hear that its settlements are durable.
+    // After the end of the term or generation, no consumer may hear that its settlements are
+    // durable.
     if (this.#options.term.ended) return;
     // This also cancels the timer for a retry: this flush is the retry.
     this.#cancelTimer();
