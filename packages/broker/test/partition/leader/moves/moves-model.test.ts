@@ -9,3 +9,16 @@ it(
   () => runMovesModel({ numRuns: RUNS }),
   600_000,
 );
+
+it('delivers a moved group when the stream of its last acknowledgement has broken', () => {
+  const steps = [
+    [0, 4, 0],
+    [4, 25, 0],
+    [8, 0, 4],
+    [8, 0, 0],
+    [6, 0, 16],
+    [0, 46, 0],
+    [8, 3, 4],
+  ];
+  return runMovesModel({ numRuns: 1, examples: [[steps]] });
+});

@@ -3,6 +3,8 @@ import fc from 'fast-check';
 import type { AppendReceipt } from '../../../../src/contracts/cluster.ts';
 import { RUN_DUPLICATE, RUN_STORED } from '../../../../src/contracts/cluster.ts';
 import { encodeRemoveBefore } from '../../../../src/partition/state/command.ts';
+import { groupNumbers } from '../../../../src/partition/state/former-groups.ts';
+import { keyOfGroup, NO_GROUP } from '../../../../src/partition/state/group-key.ts';
 import { receipt, replay } from '../../setup.ts';
 import type { Delivered, FakeConsumer } from '../dispatch/fake-consumer.ts';
 import { type MoveStep, MovingTopic } from './moving-topic.ts';
@@ -230,7 +232,25 @@ class World {
       consumer.answered = Number.POSITIVE_INFINITY;
       end.refused.forEach((row, at) => void consumer.refused.set(row, end.codes[at] ?? 'INTERNAL'));
     }
+    this.#noteCommitted(partition);
     this.#lose(partition);
+  }
+
+  /** A broken stream gets no answers, but the partition still commits what it has accepted. */
+  #noteCommitted(partition: number): void {
+    const { state } = this.topic.at(partition).partition;
+    const [progress] = state.subscriptions.all();
+    for (const { consumer, stored } of this.#acks) {
+      if (consumer !== this.#consumers[partition]) continue;
+      for (const one of stored) {
+        const group = groupNumbers(state, one.group).find(
+          (number) => state.records.lastOffset(number) >= one.offset,
+        );
+        const row = progress?.rows.find(keyOfGroup(group ?? NO_GROUP)) ?? -1;
+        const next = row < 0 ? progress?.floor : progress?.rows.next(row);
+        if (one.offset < (next ?? 0)) this.#uncertain.add(one);
+      }
+    }
   }
 
   async #changeLeader(partition: number, restored: boolean): Promise<void> {
