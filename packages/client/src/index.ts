@@ -23,14 +23,22 @@ export type {
   TopicInfo,
 } from '@seriatim/protocol';
 export type { ActorOptions, ResolveOptions, RewindOptions } from './admin/action-options.ts';
+export type { AuditCalls } from './admin/audit-calls.ts';
 export type { ClusterAdmin } from './admin/cluster-admin.ts';
-export type { ParkedGroupsOptions } from './admin/group-calls.ts';
+export type { ClusterCalls } from './admin/cluster-calls.ts';
+export type { GroupCalls, ParkedGroupsOptions } from './admin/group-calls.ts';
 export type { GroupResolution } from './admin/group-resolution.ts';
-export type { NewIdentity } from './admin/identity-calls.ts';
-export { AccessAdmin, Admin, NodeAdmin, RepairDesk, SubscriptionAdmin } from './admin/legacy.ts';
-export type { NewRepair } from './admin/repair-calls.ts';
-export type { RouteFilter } from './admin/route-calls.ts';
-export type { SubscriptionDescription, SubscriptionReset } from './admin/subscription-calls.ts';
+export type { IdentityCalls, NewIdentity } from './admin/identity-calls.ts';
+export { AccessAdmin, Admin, RepairDesk, SubscriptionAdmin } from './admin/legacy.ts';
+export type { NodeCalls } from './admin/node-calls.ts';
+export type { OperationCalls } from './admin/operation-calls.ts';
+export type { NewRepair, RepairCalls } from './admin/repair-calls.ts';
+export type { RouteCalls, RouteFilter } from './admin/route-calls.ts';
+export type {
+  SubscriptionCalls,
+  SubscriptionDescription,
+  SubscriptionReset,
+} from './admin/subscription-calls.ts';
 export type {
   GroupExplanation,
   GroupState,
@@ -40,8 +48,8 @@ export type {
   SubscriptionChanges,
   SubscriptionStart,
 } from './admin/subscription-info.ts';
-export type { TimerListOptions } from './admin/timer-calls.ts';
-export type { NewTopic, RetentionChange, TopicChanges } from './admin/topic-calls.ts';
+export type { TimerCalls, TimerListOptions } from './admin/timer-calls.ts';
+export type { NewTopic, RetentionChange, TopicCalls, TopicChanges } from './admin/topic-calls.ts';
 export { Cluster } from './cluster.ts';
 export type { CreateOptions } from './connection/cluster-client.ts';
 export {
@@ -118,8 +126,9 @@ export type { TypedOrderedMessage, TypedProducer } from './typed/typed-producer.
 export type { TypedStep } from './typed/typed-step.ts';
 export type { TypedStoredMessage, TypedTopic } from './typed/typed-topic.ts';
 
-// For the other packages of this repository. `./internal` has these names too.
+// For the other packages of this repository. `./internal` has these names too, except `NodeAdmin`.
 
+export { NodeAdmin } from './admin/legacy.ts';
 export {
   argumentChecks,
   type BrokerConnection,

@@ -9,7 +9,14 @@ import { Scene } from './careless/scene.ts';
 it('each method starts the same request as the call that replaces it', async () => {
   await using scene = await Scene.start();
   const retrying = vi.spyOn(scene.cluster, 'retrying');
-  retrying.mockImplementation((what) => Promise.reject(new Error(`asked ${what}`)));
+  retrying.mockImplementation(async (what, options, attempt) => {
+    const refuse = (...values: unknown[]): never => {
+      // A new identity has a random token.
+      const asked = JSON.stringify([options, values], (key, value) => (key === 'tokenHash' ? '' : value));
+      throw new Error(`asked ${what} ${asked}`);
+    };
+    return attempt({ connection: new Proxy({}, { get: () => refuse }), timeoutMilliseconds: 1 } as never);
+  });
   for (const [name, { make, calls }] of Object.entries(LEGACY_SUBJECTS)) {
     const methods = REPLACEMENTS[name as keyof typeof REPLACEMENTS];
     for (const [method, [subject, replacement]] of Object.entries(methods)) {

@@ -393,11 +393,11 @@ export class RepairDesk extends ClusterClient {
 function adminOf(client: ClusterClient): ClusterAdmin {
   const sender: RequestSender = {
     cluster: client['cluster'],
-    call: client['call'].bind(client),
-    once: client['once'].bind(client),
-    remove: client['remove'].bind(client),
-    majorityView: client['majorityView'].bind(client),
-    items: client['items'].bind(client),
+    call: (...values) => client['call'](...values),
+    once: (...values) => client['once'](...values),
+    remove: (...values) => client['remove'](...values),
+    majorityView: (...values) => client['majorityView'](...values),
+    items: (...values) => client['items'](...values),
   };
   return adminCalls(sender, sender);
 }

@@ -94,13 +94,18 @@ export abstract class ClusterClient {
     if (this.#ownsCluster) this.cluster.close();
   }
 
+  /** A subclass can replace `cluster`, so this is made for each call. */
+  get #sender(): RequestSender {
+    return new RequestSender(this.cluster);
+  }
+
   /** See {@link RequestSender.call}. */
   protected call<Name extends keyof SmallCalls>(
     name: Name,
     request: SmallCalls[Name][0],
     options: CallOptions,
   ): Promise<SmallCalls[Name][1]> {
-    return new RequestSender(this.cluster).call(name, request, options);
+    return this.#sender.call(name, request, options);
   }
 
   /** See {@link RequestSender.once}. */
@@ -109,7 +114,7 @@ export abstract class ClusterClient {
     request: SmallCalls[Name][0],
     options: CallOptions,
   ): Promise<SmallCalls[Name][1]> {
-    return new RequestSender(this.cluster).once(name, request, options);
+    return this.#sender.once(name, request, options);
   }
 
   /** See {@link RequestSender.remove}. */
@@ -119,7 +124,7 @@ export abstract class ClusterClient {
     options: CallOptions,
     missing: SeriatimErrorCode,
   ): Promise<void> {
-    return new RequestSender(this.cluster).remove(name, request, options, missing);
+    return this.#sender.remove(name, request, options, missing);
   }
 
   /** See {@link RequestSender.majorityView}. */
@@ -129,7 +134,7 @@ export abstract class ClusterClient {
     options: CallOptions,
     reachedIn?: (answer: SmallCalls[Name][1]) => readonly boolean[],
   ): Promise<SmallCalls[Name][1]> {
-    return new RequestSender(this.cluster).majorityView(name, request, options, reachedIn);
+    return this.#sender.majorityView(name, request, options, reachedIn);
   }
 
   /** See {@link RequestSender.items}. */
@@ -141,7 +146,7 @@ export abstract class ClusterClient {
     itemsOf: (page: Page) => readonly Item[],
     keyOf?: (item: Item) => string,
   ): AsyncGenerator<Item, void, void> {
-    return new RequestSender(this.cluster).items(name, topic, options, open, itemsOf, keyOf);
+    return this.#sender.items(name, topic, options, open, itemsOf, keyOf);
   }
 }
 

@@ -27,7 +27,7 @@ export function settingStep(message: DeliveredMessage): number | null {
   return name === subscription ? Number(sequence) : null;
 }
 
-/** Drops a step header that was copied from a timer, or the message looks like a stale one. */
+/** Drops a step header that was copied from a timer. The message would look like a stale timer. */
 export function withoutStepHeader(content: MessageContent): MessageContent {
   const headers = content.headers?.filter(({ name }) => name !== STEP_HEADER);
   return headers === undefined ? content : { ...content, headers };
