@@ -3,7 +3,7 @@
  * `npx tsx --conditions seriatim-source packages/broker/bench/image.ts 2000000`.
  */
 import { RouteTable } from '../src/meta/route-table.ts';
-import { groupNames } from '../src/partition/group-names.ts';
+import { groupNames } from '../src/partition/state/group-names.ts';
 import { PartitionState } from '../src/partition/state/partition-state.ts';
 
 const groups = Number(process.argv[2] ?? 2_000_000);

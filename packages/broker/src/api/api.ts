@@ -7,7 +7,7 @@ import { servePartitionCalls } from '../partition-calls/service.ts';
 import { servePeer } from '../peer/call.ts';
 import { pauseUnless } from '../runtime/deadline.ts';
 import { catchUpIfPossible } from './admin/catch-up-if-possible.ts';
-import { type Answers, callsOf, STEP_MILLISECONDS, type StreamName, type Streams } from './calls.ts';
+import { type Answers, callsOf, PAGE_MILLISECONDS, type StreamName, type Streams } from './calls.ts';
 import { type ConsumeEnd, ConsumeRelay } from './consume/consume-relay.ts';
 import type { ConsumeWire } from './consume/consume-responses.ts';
 import { type ConsumeCounters, ConsumeSession } from './consume/consume-session.ts';
@@ -155,7 +155,7 @@ export class Api {
       if (isRead) this.#checkOpen();
       return this.#streams[name](request as never, signal, responseBytesMax, caller);
     };
-    const deadline = clock.now() + STEP_MILLISECONDS;
+    const deadline = clock.now() + PAGE_MILLISECONDS;
     if (isRead) this.#reads++;
     try {
       for await (const response of confirmAbsenceInStream<unknown>(open, () => catchUp(deadline))) {

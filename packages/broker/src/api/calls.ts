@@ -35,8 +35,8 @@ const REQUEST_LEVELS: Readonly<Record<number, number>> = {
   [REQUEST_TYPES.GET_STATE]: STEPS_LEVEL,
   [REQUEST_TYPES.SET_STATE]: STEPS_LEVEL,
 };
-/** What one step of a stream may take. */
-export const STEP_MILLISECONDS = 30_000;
+/** What one response of a stream may take. */
+export const PAGE_MILLISECONDS = 30_000;
 
 /** How calls are answered by `deadline`, monotonic milliseconds. */
 export type Answers<Name extends keyof SmallCalls = keyof SmallCalls> = {
@@ -65,7 +65,7 @@ export type Streams = { readonly [Name in StreamName]: Stream<Methods[Name]> };
 export function callsOf(context: ApiContext, backup: BackupAnswers): { answers: Answers; streams: Streams } {
   const overviews = new OverviewService(context);
   serveLeader(context, RETENTION_PREVIEW);
-  const stepDeadline = (): number => context.clock.now() + STEP_MILLISECONDS;
+  const pageDeadline = (): number => context.clock.now() + PAGE_MILLISECONDS;
   return {
     answers: {
       ...backup,
@@ -77,7 +77,7 @@ export function callsOf(context: ApiContext, backup: BackupAnswers): { answers: 
     streams: {
       Fetch: (request, signal, responseBytesMax) => serveFetch(context, request, signal, responseBytesMax),
       ListRoutes: (request, signal) => listRoutes(context, request, signal),
-      ListParkedGroups: (request, signal) => parkedGroups(context, request, signal, stepDeadline),
+      ListParkedGroups: (request, signal) => parkedGroups(context, request, signal, pageDeadline),
       WatchOverview: (_request, signal, _bytes, { identity }) => overviews.watch(identity, signal),
     },
   };

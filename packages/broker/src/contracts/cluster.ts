@@ -242,7 +242,9 @@ export interface MetaView {
 export interface SleepProgress {
   /** The highest epoch of these routes. */
   readonly epoch: number;
-  /** For each partition, the log index from which it knows their groups. It is 0 for none. */
+  /**
+   * For each partition, the log index from which it knows their groups; 0: it has no such group.
+   */
   readonly indexes: readonly number[];
 }
 

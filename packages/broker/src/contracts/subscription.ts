@@ -121,7 +121,8 @@ export interface PositionChange {
 }
 
 /**
- * Answer to a change: the offset at which the generation began. A repeated change gets the same answer.
+ * Answer to a change: the offset at which the generation began. A repeated change gets the same
+ * answer.
  */
 export interface PinnedStart {
   readonly generation: number;

@@ -24,6 +24,7 @@ import type { PartitionTimers, TimerFigures } from '../contracts/timers.ts';
 import { refusalWithoutLeader } from './leader/append/appender.ts';
 import { defaultSubscriptionLimits, type SubscriptionLimits } from './leader/dispatch/limits.ts';
 import { Leader } from './leader/leader.ts';
+import { RouteRemover } from './leader/routes/route-remover.ts';
 import { AcrossTerms } from './leader/term/across-terms.ts';
 import { confirmBy } from './leader/term/confirm-by.ts';
 import { Lifetime } from './leader/term/lifetime.ts';
@@ -70,8 +71,9 @@ export async function openPartition(options: PartitionOptions): Promise<OpenPart
   return partition;
 }
 
-/** Stands in for the leader's interfaces on a replica that does not lead. */
-const REFUSING = new Proxy({}, { get: () => () => Promise.reject(notLeading()) });
+const refuse = (): Promise<never> => Promise.reject(notLeading());
+/** Stands in for the leader's interfaces on a replica that does not lead. It is no promise. */
+const REFUSING = new Proxy({}, { get: (_target, method) => (method === 'then' ? undefined : refuse) });
 
 class LocalPartition implements OpenPartition {
   readonly topic: TopicId;
@@ -85,6 +87,7 @@ class LocalPartition implements OpenPartition {
   readonly #log: LogReader;
   readonly #sleeping: SleepingGroups;
   readonly #acrossTerms: AcrossTerms;
+  readonly #remover: RouteRemover;
   #shard: Shard | null = null;
   /** What Raft has told last. */
   #leadership: Leadership | null = null;
@@ -105,6 +108,7 @@ class LocalPartition implements OpenPartition {
     this.#log = new LogReader(state, source, clock);
     this.#sleeping = new SleepingGroups({ ...options, state, shardId: options.shard });
     this.#acrossTerms = new AcrossTerms(clock);
+    this.#remover = new RouteRemover({ ...options, state, lifetime: this.#lifetime });
     this.dispatch = new ReplicaDispatch(this.#acrossTerms);
     state.listen({
       advanced: () => this.#waiters.advanced(state.nextOffset),
@@ -152,6 +156,7 @@ class LocalPartition implements OpenPartition {
       shardId: options.shard,
       log: this.#log,
       sleeping: this.#sleeping,
+      remover: this.#remover,
       limits: options.subscriptionLimits ?? defaultSubscriptionLimits,
     });
     this.dispatch.follow(leader);

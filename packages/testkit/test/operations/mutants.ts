@@ -41,11 +41,18 @@ export const mutants: readonly OperationMutant[] = [
     ),
   },
   {
-    name: 'a former leader still proposes',
+    name: 'a leader proposes a last command after its step-down',
     rule: 'old term',
     actions: 'send,cutOff',
     seed: 1,
-    edits: edit('broker/src/partition/leader/term/term.ts', 'if (!this.isConfirmed) return NOT_LEADER;', ''),
+    edits: [
+      ...edit('broker/src/partition/leader/term/term.ts', 'if (!this.isConfirmed) return NOT_LEADER;', ''),
+      ...edit(
+        'broker/src/partition/leader/leader.ts',
+        'this.term = term;',
+        'this.term = term; term.onEnd(() => options.clock.soon(() => term.propose(new Uint8Array(2))));',
+      ),
+    ],
   },
   {
     name: 'a clock that is ahead removes fresh messages',

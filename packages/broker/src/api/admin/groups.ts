@@ -89,16 +89,22 @@ export const GROUP_HANDLERS: Handlers<GroupCall> = {
     }
     const actor = actorOf(request);
     const { subscription, partition } = await placeOf(context, request, deadline);
-    const leader = context.administration.at(partition.shard);
+    // A leader's administration serves one term, so each call looks it up.
+    const leader = () => context.administration.at(partition.shard);
     // The list of timers is kept. Naming the head makes sure that no step changes it meanwhile.
     const headSequence =
       request.headSequence ||
-      (await leader.explain(subscription.id, group, deadline).catch(throwNotApplied)).settledSequence + 1;
+      (await leader().explain(subscription.id, group, deadline).catch(throwNotApplied)).settledSequence + 1;
     const old = await committedState(context, request, deadline).catch((error: unknown) =>
       toRefusal(error).code === 'RECORDS_DAMAGED' ? NO_STATE : throwNotApplied(error),
     );
     const stored = encodeStoredState({ ...old, state });
-    await leader.act(subscription.id, group, { type: 'set-state', stored, headSequence, ...actor }, deadline);
+    await leader().act(
+      subscription.id,
+      group,
+      { type: 'set-state', stored, headSequence, ...actor },
+      deadline,
+    );
     return {};
   },
 

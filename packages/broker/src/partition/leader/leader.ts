@@ -18,7 +18,7 @@ import { GroupAdministration } from './operator/group-administration.ts';
 import { SubscriptionReports } from './operator/subscription-reports.ts';
 import { RetentionCheck } from './retention/retention-check.ts';
 import { StateCarrier } from './retention/state-carrier.ts';
-import { RouteRemover } from './routes/route-remover.ts';
+import type { RouteRemover } from './routes/route-remover.ts';
 import { UnusedRoutes } from './routes/unused-routes.ts';
 import { GroupSleep } from './sleep/group-sleep.ts';
 import { IdleGroups } from './sleep/idle-groups.ts';
@@ -36,6 +36,7 @@ export interface LeaderOptions extends LeaderContext {
   readonly source: RecordSource;
   readonly log: LogReader;
   readonly sleeping: SleepingGroups;
+  readonly remover: RouteRemover;
   readonly limits: SubscriptionLimits;
 }
 
@@ -57,14 +58,13 @@ export class Leader {
   readonly #cleaner: StepCleaner;
 
   constructor(options: LeaderOptions) {
-    const { term } = options;
+    const { remover, term } = options;
     const base = { ...options, entries: new StepEntries(options.source) };
     const outboxes = new Outboxes(base);
-    const remover = new RouteRemover(base);
     const removeRoutes = (routes: readonly OldRoute[]): void => void remover.remove(routes);
     const appender = new Appender({ ...base, onOldRoutes: removeRoutes });
     const sleep = new GroupSleep({ ...base, appender });
-    const context = { ...base, appender, outboxes, remover, sleep };
+    const context = { ...base, appender, outboxes, sleep };
 
     const unusedRoutes = new UnusedRoutes(context);
     // A first message by such a route may be in the log behind the producer's fence.

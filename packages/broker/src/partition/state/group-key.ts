@@ -7,8 +7,8 @@
  * | messages without a group | {@link NO_GROUP}    | {@link UNGROUPED_KEY} |
  * | nothing was found        | {@link NO_GROUP}    | {@link NO_KEY}        |
  *
- * Both are plain numbers at run time. Cast to them only where a value is born: in a decoder, in the
- * read of a typed array, and where the leader allocates a new number.
+ * Both are plain numbers at run time. Cast to them only where a value is born, as in a decoder or
+ * in the allocation of a new number, or where it is read from an array.
  */
 
 declare const brand: unique symbol;

@@ -19,7 +19,7 @@ import { ByteReader, type ByteWriter } from '@seriatim/bytes';
 import { ownBytes } from '@seriatim/multiraft';
 import { beginCommand, commandKind } from './command.ts';
 import type { GroupKey } from './group-key.ts';
-import { mustHold, ShardFault } from './shard-fault.ts';
+import { ShardFault } from './shard-fault.ts';
 import type { SubscriptionRows } from './subscription-rows.ts';
 
 /** Kind: creates, resets or deletes a subscription in this partition. */
@@ -209,10 +209,8 @@ export interface Standing {
 
 export function decodeStanding(data: Uint8Array): Standing {
   const kind = commandKind(data);
-  mustHold(
-    kind === COMMAND_PROGRESS || kind === COMMAND_GROUP_ACTION,
-    `command kind ${kind} has no standing`,
-  );
+  if (kind !== COMMAND_PROGRESS && kind !== COMMAND_GROUP_ACTION)
+    throw new ShardFault(`command kind ${kind} has no standing`);
   const reader = new ByteReader(data, 2);
   const head = readHead(reader);
   const action = kind === COMMAND_GROUP_ACTION ? readAction(reader, head) : null;

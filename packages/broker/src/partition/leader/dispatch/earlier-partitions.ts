@@ -12,7 +12,7 @@ const STAYS_AT_ONCE = 1_000;
 
 export interface EarlierPartitionsOptions
   extends Pick<DispatchContext, 'applied' | 'clock' | 'movesOf' | 'state' | 'term'> {
-  readonly groups: Pick<GroupQueues, 'addGate' | 'offerAgain'>;
+  readonly groups: Pick<GroupQueues, 'offerAgain'>;
   /** Called after stays were reported as settled, so that the dispatcher looks for work. */
   readonly onPassed: () => void;
 }
@@ -41,7 +41,6 @@ export class EarlierPartitions {
 
   constructor(options: EarlierPartitionsOptions) {
     this.#options = options;
-    options.groups.addGate(({ key }) => this.holdsBack(key));
   }
 
   /** True if the group must wait for an earlier partition. Starts asking that partition. */

@@ -97,7 +97,8 @@ export class KeptRuns {
         if (run.sequence === settled + 1) return firstMessage(run);
       }
       const other = this.#reading ?? this.#scanTurn;
-      if (other === null) break;
+      // After the end, no timer would limit the wait.
+      if (other === null || this.#options.term.ended) break;
       await other;
     }
     return log.head(key, from, 0, (offset) => this.#read('head', key, offset, ONE_ENTRY));

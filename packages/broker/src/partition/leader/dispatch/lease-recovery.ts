@@ -61,7 +61,6 @@ export class LeaseRecovery {
 
   constructor(options: LeaseRecoveryOptions) {
     this.#options = options;
-    options.groups.addGate((group) => this.#holdsBack(group));
     // No lease can be resumed here afterwards.
     options.term.onEnd(() => {
       this.#open = false;
@@ -107,7 +106,7 @@ export class LeaseRecovery {
   }
 
   /** True if a holder from an earlier term might resume the group. It is offered again later. */
-  #holdsBack(group: ActiveGroup): boolean {
+  holdsBack(group: ActiveGroup): boolean {
     if (!this.#open) return false;
     const { pool } = this.#options;
     const { first } = group.readAhead;

@@ -171,6 +171,8 @@ export class SubscriptionDispatcher {
       onFreed: wake,
     });
     this.earlier = new EarlierPartitions({ ...context, groups, onPassed: wake });
+    groups.addGate((group) => this.recovery.holdsBack(group));
+    groups.addGate(({ key }) => this.earlier.holdsBack(key));
   }
 
   /** True after leadership has ended, or a new generation has begun. */

@@ -1,3 +1,5 @@
+import type { Fate } from '@seriatim/multiraft';
+import { invariant } from '../../../runtime/invariant.ts';
 import { Listeners } from '../../../runtime/listeners.ts';
 import { type GroupKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import { encodeProgress, type Totals } from '../../state/subscription-command.ts';
@@ -219,7 +221,7 @@ export class UncommittedProgress {
     const header = { time: clock.wallTime(), subscription: applied.id, generation: applied.generation };
     const flight: Answer[] = [];
     const data = encodeProgress(header, totals, this.rows, keys);
-    const result = this.effects.propose(data, keys, () => this.#settled(flight));
+    const result = this.effects.propose(data, keys, (fate) => this.#settled(flight, fate));
     if (result.type === 'refused') {
       if (result.reason !== 'notLeader') this.#flushAfter(RETRY_MILLISECONDS, 'retry');
       return false;
@@ -301,9 +303,10 @@ export class UncommittedProgress {
     this.#unanswered.clear();
   }
 
-  #settled(flight: Answer[]): void {
+  #settled(flight: Answer[], fate: Fate): void {
     // A command that is not applied ends the term. Its outcome is unknown, so nobody is answered.
     if (this.#options.term.ended) return;
+    invariant(fate.type === 'applied', 'only an applied command answers consumers');
     this.#flights.splice(this.#flights.indexOf(flight), 1);
     for (const { consumer, number, count } of flight) consumer.answered(number, count);
     this.commandApplied.notify();

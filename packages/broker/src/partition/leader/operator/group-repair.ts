@@ -22,7 +22,7 @@ const GOAL_MESSAGES = 10;
 /** Each resolution reads a whole entry of the log, which may have megabytes. */
 const GROUPS_AT_ONCE = 8;
 /** Groups that a call does not reach in this time stay pending. */
-const STEP_MILLISECONDS = 500;
+const CALL_MILLISECONDS = 500;
 
 const PENDING: GroupResult = { type: 'pending', reason: '' };
 const SUCCEEDED: GroupResult = { type: 'succeeded', reason: '' };
@@ -73,7 +73,7 @@ export async function repairGroups(
   resolution: Resolution | null,
 ): Promise<GroupResult[]> {
   const { clock } = dispatcher;
-  const end = clock.now() + STEP_MILLISECONDS;
+  const end = clock.now() + CALL_MILLISECONDS;
   const results: GroupResult[] = [];
   while (results.length < groups.length && clock.now() < end) {
     const some = groups.slice(results.length, results.length + GROUPS_AT_ONCE);

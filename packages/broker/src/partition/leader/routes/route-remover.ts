@@ -1,5 +1,6 @@
 import type { OldRoute } from '../../../contracts/cluster.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
+import type { Lifetime } from '../term/lifetime.ts';
 
 /** Routes that one command removes. Applying it takes about 2 ms. */
 const ROUTES_AT_ONCE = 4_096;
@@ -8,11 +9,14 @@ const ROUTES_WAITING_MAX = 100_000;
 /** Pause before the next attempt to remove routes, milliseconds. */
 const RETRY_MILLISECONDS = 500;
 
-type RouteRemoverOptions = Pick<LeaderContext, 'removeRoutes' | 'state' | 'term'>;
+interface RouteRemoverOptions extends Pick<LeaderContext, 'removeRoutes' | 'state'> {
+  /** That of the replica. */
+  readonly lifetime: Lifetime;
+}
 
 /**
- * Asks the meta shard to remove the routes of groups that have ended or sleep. The next leader
- * finds the routes that are left at the end of the term, see UnusedRoutes.
+ * Asks the meta shard to remove the routes of groups that have ended or sleep. That needs no
+ * leadership, so it goes on after a step-down.
  */
 export class RouteRemover {
   readonly #options: RouteRemoverOptions;
@@ -36,9 +40,9 @@ export class RouteRemover {
   }
 
   async #run(): Promise<void> {
-    const { term } = this.#options;
-    while (this.#waiting.length > 0 && !term.ended)
-      await term.retry(RETRY_MILLISECONDS, () => this.#removeFirst());
+    const { lifetime } = this.#options;
+    while (this.#waiting.length > 0 && !lifetime.ended)
+      await lifetime.retry(RETRY_MILLISECONDS, () => this.#removeFirst());
   }
 
   async #removeFirst(): Promise<void> {

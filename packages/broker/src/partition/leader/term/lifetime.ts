@@ -1,4 +1,5 @@
 import type { Clock } from '@seriatim/multiraft';
+import { invariant } from '../../../runtime/invariant.ts';
 import { Listeners } from '../../../runtime/listeners.ts';
 import { succeeds } from './refusals.ts';
 
@@ -32,6 +33,7 @@ export class Lifetime {
 
   /** Calls `listener` at the end. The returned function removes it. */
   onEnd(listener: () => void): () => void {
+    invariant(!this.#ended, 'a listener for the end comes before the end');
     return this.#endListeners.add(listener);
   }
 

@@ -11,7 +11,7 @@ export function asRefusal(error: unknown): RefusalError {
   throw error;
 }
 
-/** Resolves with the result of `work`, or with `fallback` if the work is refused or throws that. */
+/** Resolves with the result of `work`, or with `fallback` if the work is refused. */
 export async function unlessRefused<Result, Fallback>(
   work: () => Promise<Result>,
   fallback: Fallback,
@@ -19,8 +19,8 @@ export async function unlessRefused<Result, Fallback>(
   try {
     return await work();
   } catch (error) {
-    asRefusal(error);
-    return fallback;
+    if (error instanceof RefusalError) return fallback;
+    throw error;
   }
 }
 
@@ -28,6 +28,9 @@ export async function unlessRefused<Result, Fallback>(
 export function succeeds(work: Promise<unknown>): Promise<boolean> {
   return work.then(
     () => true,
-    (error: unknown) => !asRefusal(error),
+    (error: unknown) => {
+      if (error instanceof RefusalError) return false;
+      throw error;
+    },
   );
 }

@@ -11,9 +11,9 @@ import { notLeading } from './refusals.ts';
 /** The result of a proposal outside a confirmed term. */
 export const NOT_LEADER: ProposeResult = { type: 'refused', reason: 'notLeader', leader: NO_REPLICA };
 
-/** Everything through which a leader acts on its replica. Only the term uses it. */
+/** Everything through which a leader acts on its replica. */
 export interface TermPorts {
-  /** Raft's number of the term. */
+  /** Raft's number of the term, for simulations that watch it. */
   readonly number: number;
   readonly clock: Pick<Clock, 'after' | 'soon'>;
   readonly shard: Pick<Shard, 'propose' | 'read' | 'leadsForSure'>;
@@ -32,6 +32,11 @@ export interface TermPorts {
  *
  * An elected leader may lack entries of earlier terms in its state. It is confirmed when it has
  * applied the first entry of its own term. Only then can it propose.
+ *
+ * A leader can be replaced without knowing it. There are three ways to rule that out:
+ * - {@link confirm} asks a quorum only if {@link leadsForSure} is false. Most calls use it.
+ * - {@link askQuorum} always asks, and calls back without a promise.
+ * - `confirmBy` always asks, has a deadline, and also serves a leader that is only elected.
  */
 export class Term extends Lifetime {
   /** The term itself, or the term that this one is a {@link portion} of. */
@@ -45,10 +50,6 @@ export class Term extends Lifetime {
     super(ports.clock);
     this.#ports = ports;
     this.whole = whole ?? this;
-  }
-
-  get number(): number {
-    return this.#ports.number;
   }
 
   /** True from the confirmation to the end. */
@@ -80,7 +81,6 @@ export class Term extends Lifetime {
 
   /** Listens to the replica's state until the end. */
   listen(listener: StateListener): void {
-    invariant(!this.ended, 'a term that has ended takes no listener');
     this.onEnd(this.#ports.state.listen(listener));
   }
 

@@ -46,7 +46,7 @@ export class StepsState {
     return this.tables.get(subscription)?.get(this.#groups.names.rowOf(group));
   }
 
-  /** True if the group has a state or a mark. It must then neither sleep nor end. */
+  /** True if the group has a state or a mark. */
   keeps(group: GroupNumber): boolean {
     return this.hasState(group) || this.marks.has(group);
   }

@@ -110,6 +110,7 @@ export class TimerTable {
   *read(reader: ByteReader): Generator<void, void> {
     for (let left = reader.varint(); left > 0; left--) {
       const group = this.#names.groupIn(reader.varint());
+      mustHold(group >= 0, 'partition image: timers belong to no group');
       const phase = reader.u8();
       mustHold(phase <= PHASE_LEFT, 'partition image: timers have an unknown phase');
       this.#put(group, readTimers(reader), phase);

@@ -105,6 +105,16 @@ describe('a group that nobody uses', () => {
     expect(names(setup)).toEqual(['a@1', 'b@1']);
   });
 
+  it('is removed from the routes by a leader that has stepped down meanwhile', async () => {
+    const setup = await withOldGroups();
+    setup.routesFail = new RefusalError('NO_META_LEADER', 'no leader');
+    await pass(setup, TTL + 3_000);
+    setup.shard.lose();
+    setup.routesFail = null;
+    await pass(setup, 1_000);
+    expect(names(setup)).toEqual(['a@1', 'b@1']);
+  });
+
   it('is removed from the routes later when meta does not answer', async () => {
     const setup = await withOldGroups();
     setup.routesFail = new RefusalError('NO_META_LEADER', 'no leader');

@@ -107,6 +107,12 @@ describe('a replica', () => {
     }
   });
 
+  it('that does not lead refuses the calls of operators', async () => {
+    const { partition } = await setUp();
+    const administration = await Promise.resolve(partition.administration);
+    await expect(administration.offsetAt(0, 2_000)).rejects.toMatchObject({ code: 'NOT_LEADER' });
+  });
+
   it('looks for unused groups in time, although each term is shorter than the interval', async () => {
     const onCleanup = vi.fn();
     const { clock, shard } = await setUp({}, {}, { cleanupIntervalMs: 1_000 }, { onCleanup });
