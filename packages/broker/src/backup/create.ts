@@ -68,7 +68,9 @@ export async function createBackup(
       }
       const state = withoutTopics(whole, [...pass.deleted, ...pass.unfinished]);
       const meta = await directory.write(META_SHARD, 'image', [...state.image()]);
-      const partitions = [...copies.values()].filter(({ shard }) => state.shardOwner(shard) !== undefined);
+      const partitions = [...copies.values()]
+        .filter(({ shard }) => state.shardOwner(shard) !== undefined)
+        .sort((a, b) => a.shard - b.shard);
       const { history, appliedIndex, nextShard } = state;
       const metaPosition = { history, appliedIndex, nextShard };
       const manifest = { clusterId, timeMs, meta, metaPosition, partitions };
