@@ -151,6 +151,11 @@ export class NodeStore implements LogStore {
     return encodeAnswer(asked.shard, await this.#damaged.readHere(asked.shard, asked.question));
   }
 
+  /** See DamagedSegments.awaitsRepair. */
+  awaitsRepair(shard: ShardId): boolean {
+    return this.#damaged.awaitsRepair(shard);
+  }
+
   /** Whether a replica of this shard is here. */
   has(shard: ShardId): boolean {
     return this.#shards.has(shard);

@@ -26,6 +26,11 @@ describe('every guarantee holds', { timeout: 600_000 }, () => {
     });
   }
 
+  test('while a replica leaves that has the last sound copy of some records', async () => {
+    const sum = await runSeeds([969_281_646]);
+    expect(sum(({ effects }) => effects.repairedSegments)).toBeGreaterThan(1);
+  });
+
   test('while one node loses states of its shards', async () => {
     const some = seeds(10);
     const sum = await runSeeds(some, { losesStates: true }, ' --lose-states');

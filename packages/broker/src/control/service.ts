@@ -14,7 +14,7 @@ import type { ReplicaId } from '@seriatim/raft';
 import { gatheringNode, type OldRoute, type TopicId } from '../contracts/cluster.ts';
 import type { FindSleeping } from '../contracts/sleep.ts';
 import { groupColumns } from '../meta/command-codec.ts';
-import { wantedMembers } from '../meta/membership.ts';
+import { memberOf, wantedMembers } from '../meta/membership.ts';
 import { FEATURE_LEVEL, type NodeRecord, placedPartitions } from '../meta/model.ts';
 import type { MetaState } from '../meta/state.ts';
 import { MetaAccessAdmin } from './admin/access.ts';
@@ -47,7 +47,7 @@ const REMOVE_MILLISECONDS = 5_000;
 /** What `control` needs of its node. `state` is the machine of the local meta replica. */
 export interface MetaServiceOptions
   extends Omit<ControlContext, 'leader' | 'shard' | 'submit' | 'submitChecked' | 'ask' | 'waits' | 'catchUp'>,
-    Pick<NodeAgentOptions, 'shard' | 'highWatermark' | 'diskHasRoom'>,
+    Pick<NodeAgentOptions, 'shard' | 'highWatermark' | 'diskHasRoom' | 'awaitsRepair'>,
     Omit<PlacementWatcherOptions, 'isCurrent' | 'onFailure'> {
   readonly findSleeping: FindSleeping;
   /** How this node is to be registered. */
@@ -97,7 +97,19 @@ export class MetaService {
     const catchUp = current.catchUp.bind(current);
     this.watcher = this.#newWatcher();
     const holds = (id: ShardId): boolean => this.watcher.holds(id);
-    const agent = new NodeAgent({ ...options, catchUp, holds, wanted: (id) => wantedMembers(state, id) });
+    const canServeRepair = (shard: ShardId, replica: ReplicaId): boolean => {
+      const node = state.shardOwner(shard)?.partition.leaving?.find((one) => one.replica === replica)?.node;
+      return (
+        node !== undefined && (options.alive(node) || memberOf(state.membership, node)?.state !== 'leaving')
+      );
+    };
+    const agent = new NodeAgent({
+      ...options,
+      canServeRepair,
+      catchUp,
+      holds,
+      wanted: (id) => wantedMembers(state, id),
+    });
     const context: ControlContext = {
       ...access,
       catchUp,

@@ -129,6 +129,7 @@ export async function openNode(options: NodeOptions, stops: StopList, machine: M
       paths: paths.reports(),
     }),
     diskHasRoom: () => store.status() === 'ok',
+    awaitsRepair: (shard) => store.awaitsRepair(shard),
     onReplaced: () => void storage.endReplaced().then(onFault, onFault),
     disk: {
       recovered: storage.recovered,

@@ -89,6 +89,7 @@ export class FakeCluster {
       metaReplica: node as number as ReplicaId,
       knownNodes: () => ids(nodes),
       highWatermark: () => 0,
+      awaitsRepair: () => false,
       diskHasRoom: () => true,
       cluster: { id: 'c', nodes: ids(nodes) },
       registration: { clientAddress: `c${node}`, peerAddress: `p${node}`, pid: node },

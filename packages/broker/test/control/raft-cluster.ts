@@ -202,6 +202,7 @@ export class RaftCluster {
       shard: (shard) => host.get(shard),
       knownNodes: () => ids(this.#size),
       highWatermark: () => 0,
+      awaitsRepair: () => false,
       diskHasRoom: () => true,
       cluster: { id: 'c', nodes: ids(this.#size) },
       registration: { clientAddress: `c${id}`, peerAddress: `p${id}`, pid: boot },

@@ -42,6 +42,8 @@ interface Damage {
   readonly segment: Segment;
   attempts: number;
   dueAt: number;
+  /** True if all other replicas said at the last attempt that they have no sound copy. */
+  isLost: boolean;
 }
 
 /** What {@link DamagedSegments} needs. */
@@ -96,6 +98,14 @@ export class DamagedSegments {
     return { found: this.#found, restored: this.#restored, waiting: waiting.length };
   }
 
+  /** True while the shard lacks records here that another replica might still have. */
+  awaitsRepair(shard: ShardId): boolean {
+    return (this.#options.find(shard)?.segments ?? []).some((segment) => {
+      const damage = this.#damages.get(segment);
+      return damage === undefined ? segment.index.isMissing : !damage.isLost;
+    });
+  }
+
   /**
    * Answers from this replica, or from another one if this one is damaged. Resolves with null if
    * the shard is not here.
@@ -145,7 +155,7 @@ export class DamagedSegments {
   /** Has a segment restored: it is damaged, missing, or without its index file. */
   mark(shard: ShardId, segment: Segment): void {
     if (this.#damages.has(segment) || this.#closed) return;
-    this.#damages.set(segment, { shard, segment, attempts: 0, dueAt: 0 });
+    this.#damages.set(segment, { shard, segment, attempts: 0, dueAt: 0, isLost: false });
     this.#review();
   }
 
@@ -218,6 +228,7 @@ export class DamagedSegments {
         break;
       default:
         damage.attempts++;
+        damage.isLost = result === 'none';
         if (damage.attempts === 1) this.report(`${entries} are damaged on disk: ${REASONS[result]}`);
         damage.dueAt =
           this.#options.clock.now() +

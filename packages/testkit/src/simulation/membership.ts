@@ -78,9 +78,17 @@ export class MembershipOperator {
       if (status.commit === status.last) this.#finish(shard, wanted);
     } else if (!added.every((replica) => learners.includes(replica))) {
       this.#change(shard, leader, { voters, learners: added });
-    } else if (added.every((replica) => this.#isCaughtUp(status, replica))) {
+    } else if (added.every((replica) => this.#isCaughtUp(status, replica)) && !this.#awaitsRepair(shard)) {
       this.#change(shard, leader, { voters: wanted, learners: [] });
     }
+  }
+
+  /** Like a real leader, it keeps the old replica while that might have the last sound copy. */
+  #awaitsRepair(shard: ShardId): boolean {
+    const staying = this.#directory.wanted(shard).map(({ node }) => node);
+    return this.#nodes.some(
+      ({ id, nodeStore }) => staying.includes(id) && nodeStore?.awaitsRepair(shard) === true,
+    );
   }
 
   #isCaughtUp({ progress, last }: ReturnType<Shard['status']>, replica: ReplicaId): boolean {

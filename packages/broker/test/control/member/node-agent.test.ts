@@ -1,6 +1,6 @@
 import type { NodeId, Shard, ShardId } from '@seriatim/multiraft';
 import type { ConfigurationChange, ProgressStatus, ReplicaId, Role } from '@seriatim/raft';
-import { beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { ManualClock, REAL_TURNS } from '../../../../testkit/test/support/manual-clock.ts';
 import { Fitness } from '../../../src/contracts/fitness.ts';
 import { NodeAgent } from '../../../src/control/member/node-agent.ts';
@@ -61,6 +61,7 @@ class LedShard {
   }
 }
 
+const repair = { isAwaited: false, canBeServed: true };
 let wanted: ConfigurationChange;
 let onCatchUp: () => void;
 let shard: LedShard;
@@ -75,6 +76,8 @@ beforeEach(() => {
   const common = {
     clock,
     highWatermark: () => 0,
+    awaitsRepair: () => repair.isAwaited,
+    canServeRepair: () => repair.canBeServed,
     diskHasRoom: () => true,
     fitness: new Fitness(clock),
     wanted: () => wanted,
@@ -136,6 +139,22 @@ describe('node agent', () => {
     expect(shard.changes.at(-1)).toEqual({ voters: [11, 22, 13], learners: [] });
     expect(step()).toMatchObject({ done: true });
     expect(shard.changes).toHaveLength(2);
+  });
+
+  test.each([
+    ['the repair is over', { isAwaited: false }],
+    ['its node is given up', { canBeServed: false }],
+  ])('keeps a replica that might have the last sound copy, until %s', (_until, change) => {
+    onTestFinished(() => void Object.assign(repair, { isAwaited: false, canBeServed: true }));
+    const step = () =>
+      agent.answer({ type: 'converge', shard: SHARD, voters: replicas(11, 22, 13), learners: [] });
+    repair.isAwaited = true;
+    step();
+    expect(step().reason).toBe('damaged records are repaired first');
+    expect(shard.changes).toEqual([{ voters: [11, 12, 13], learners: [22] }]);
+    Object.assign(repair, change);
+    step();
+    expect(shard.changes.at(-1)).toEqual({ voters: [11, 22, 13], learners: [] });
   });
 
   test('a learner that was given up on is dropped on the way', () => {
