@@ -14,7 +14,7 @@ import type { ReplicaId } from '@seriatim/raft';
 import { gatheringNode, type OldRoute, type TopicId } from '../contracts/cluster.ts';
 import type { FindSleeping } from '../contracts/sleep.ts';
 import { groupColumns } from '../meta/command-codec.ts';
-import { memberOf, wantedMembers } from '../meta/membership.ts';
+import { wantedMembers } from '../meta/membership.ts';
 import { FEATURE_LEVEL, type NodeRecord, placedPartitions } from '../meta/model.ts';
 import type { MetaState } from '../meta/state.ts';
 import { MetaAccessAdmin } from './admin/access.ts';
@@ -97,15 +97,11 @@ export class MetaService {
     const catchUp = current.catchUp.bind(current);
     this.watcher = this.#newWatcher();
     const holds = (id: ShardId): boolean => this.watcher.holds(id);
-    const canServeRepair = (shard: ShardId, replica: ReplicaId): boolean => {
-      const node = state.shardOwner(shard)?.partition.leaving?.find((one) => one.replica === replica)?.node;
-      return (
-        node !== undefined && (options.alive(node) || memberOf(state.membership, node)?.state !== 'leaving')
-      );
-    };
+    const isLeaving = (shard: ShardId, replica: ReplicaId): boolean =>
+      state.shardOwner(shard)?.partition.leaving?.some((one) => one.replica === replica) === true;
     const agent = new NodeAgent({
       ...options,
-      canServeRepair,
+      isLeaving,
       catchUp,
       holds,
       wanted: (id) => wantedMembers(state, id),

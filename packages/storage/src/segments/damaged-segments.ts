@@ -42,8 +42,6 @@ interface Damage {
   readonly segment: Segment;
   attempts: number;
   dueAt: number;
-  /** True if all other replicas said at the last attempt that they have no sound copy. */
-  isLost: boolean;
 }
 
 /** What {@link DamagedSegments} needs. */
@@ -61,6 +59,8 @@ export interface DamagedSegmentsOptions {
 export class DamagedSegments {
   readonly #options: DamagedSegmentsOptions;
   readonly #damages = new Map<Segment, Damage>();
+  /** Segments whose records no other replica had at the last attempt. */
+  readonly #hopeless = new WeakSet<Segment>();
   #links: ReplicaLinks | null = null;
   /** Reports an event to people. */
   report: (event: string) => void = () => {};
@@ -100,10 +100,9 @@ export class DamagedSegments {
 
   /** True while the shard lacks records here that another replica might still have. */
   awaitsRepair(shard: ShardId): boolean {
-    return (this.#options.find(shard)?.segments ?? []).some((segment) => {
-      const damage = this.#damages.get(segment);
-      return damage === undefined ? segment.index.isMissing : !damage.isLost;
-    });
+    return (this.#options.find(shard)?.segments ?? []).some(
+      (segment) => (this.#damages.has(segment) || segment.index.isMissing) && !this.#hopeless.has(segment),
+    );
   }
 
   /**
@@ -155,7 +154,7 @@ export class DamagedSegments {
   /** Has a segment restored: it is damaged, missing, or without its index file. */
   mark(shard: ShardId, segment: Segment): void {
     if (this.#damages.has(segment) || this.#closed) return;
-    this.#damages.set(segment, { shard, segment, attempts: 0, dueAt: 0, isLost: false });
+    this.#damages.set(segment, { shard, segment, attempts: 0, dueAt: 0 });
     this.#review();
   }
 
@@ -212,6 +211,8 @@ export class DamagedSegments {
     const entries = `entries ${head.first} to ${last} of shard ${shard}`;
     const isDamaged = !['sound', 'indexed', 'gone', 'removed'].includes(result);
     if (isDamaged && damage.attempts === 0) this.#found++;
+    if (result === 'none' || result === 'removed') this.#hopeless.add(segment);
+    else this.#hopeless.delete(segment);
     switch (result) {
       case 'indexed':
         this.report(`the index file of ${entries} was missing or damaged and is built again`);
@@ -228,7 +229,6 @@ export class DamagedSegments {
         break;
       default:
         damage.attempts++;
-        damage.isLost = result === 'none';
         if (damage.attempts === 1) this.report(`${entries} are damaged on disk: ${REASONS[result]}`);
         damage.dueAt =
           this.#options.clock.now() +

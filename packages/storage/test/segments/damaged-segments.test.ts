@@ -131,6 +131,21 @@ describe('damage to a closed segment', () => {
     await store.close();
   });
 
+  test('awaits its repair while a replica is silent, and not when all have answered', async () => {
+    const directory = copyOf(replicas());
+    inflict(directory, ([, second = '']) => flip(second, 64 + 56 + 4 + 10));
+    const { store } = await openWhole(directory);
+    const events: string[] = [];
+    store.connectReplicas(links(null), (event) => events.push(event));
+    await store.segments.readByOffset(SHARD, store.segments.segments(SHARD)[1]?.firstOffset ?? 0, 100);
+    await expect.poll(() => events.join()).toContain('waits for another replica');
+    expect(store.awaitsRepair(SHARD)).toBe(true);
+    store.connectReplicas(links(), () => {});
+    await expect.poll(() => store.awaitsRepair(SHARD)).toBe(false);
+    expect(store.statistics().damage.waiting).toBe(1);
+    await store.close();
+  });
+
   test('sends a follower that needs what no replica has to an image beyond it, also above the present one', async () => {
     const directory = copyOf(replicas());
     const { store } = await openWhole(directory);

@@ -78,17 +78,23 @@ export class MembershipOperator {
       if (status.commit === status.last) this.#finish(shard, wanted);
     } else if (!added.every((replica) => learners.includes(replica))) {
       this.#change(shard, leader, { voters, learners: added });
-    } else if (added.every((replica) => this.#isCaughtUp(status, replica)) && !this.#awaitsRepair(shard)) {
+    } else if (
+      added.every((replica) => this.#isCaughtUp(status, replica)) &&
+      !this.#awaitsRepair(shard, leader)
+    ) {
       this.#change(shard, leader, { voters: wanted, learners: [] });
     }
   }
 
-  /** Like a real leader, it keeps the old replica while that might have the last sound copy. */
-  #awaitsRepair(shard: ShardId): boolean {
-    const staying = this.#directory.wanted(shard).map(({ node }) => node);
-    return this.#nodes.some(
-      ({ id, nodeStore }) => staying.includes(id) && nodeStore?.awaitsRepair(shard) === true,
-    );
+  /**
+   * Like a real leader, it keeps the old replica while that might have the last sound copy. A real
+   * leader that leaves hands over first, so any of the other replicas would then decide.
+   */
+  #awaitsRepair(shard: ShardId, leader: Shard): boolean {
+    const staying = this.#directory.wanted(shard);
+    const own = staying.filter(({ replica }) => replica === leader.replica);
+    const deciding = (own.length > 0 ? own : staying).map(({ node }) => node);
+    return this.#nodes.some(({ id, nodeStore }) => deciding.includes(id) && nodeStore?.awaitsRepair(shard));
   }
 
   #isCaughtUp({ progress, last }: ReturnType<Shard['status']>, replica: ReplicaId): boolean {

@@ -86,8 +86,8 @@ export interface NodeAgentOptions extends Pick<NodeContext, 'node' | 'clock' | '
   readonly diskHasRoom: () => boolean;
   /** True while the local replica lacks records that another replica might still have. */
   readonly awaitsRepair: (id: ShardId) => boolean;
-  /** True if the files of a partition's replica exist, and no operator has given its node up. */
-  readonly canServeRepair: (id: ShardId, replica: ReplicaId) => boolean;
+  /** True if a partition's replica moves away. False for one that is replaced after a lost disk. */
+  readonly isLeaving: (id: ShardId, replica: ReplicaId) => boolean;
   /** The members that a shard shall have, as this node's meta state says. */
   readonly wanted: (id: ShardId) => ConfigurationChange | null;
   /** Brings this node's meta state up to date. */
@@ -248,7 +248,9 @@ export class NodeAgent {
     if (!voters.includes(shard.replica) && ready.some((replica) => handsOver(shard, replica))) {
       return pending('the leadership moves first');
     }
-    const dropped = configuration.voters.filter((replica) => !voters.includes(replica));
+    const dropped = configuration.voters.filter(
+      (replica) => replica !== shard.replica && !voters.includes(replica),
+    );
     if (this.#mayHaveLastCopy(id, dropped)) return pending('damaged records are repaired first');
     // Only a voter can take over. A leader that removed itself could not prepare its hand-over.
     if (!voters.some((replica) => configuration.voters.includes(replica))) {
@@ -260,11 +262,11 @@ export class NodeAgent {
 
   /**
    * A replica that has caught up from a damaged leader lacks the same records. So a replica that
-   * leaves can have the last sound copy. If one of them is gone for good, the wait could be endless.
+   * leaves can have the last sound copy.
    */
   #mayHaveLastCopy(id: ShardId, dropped: readonly ReplicaId[]): boolean {
-    const { awaitsRepair, canServeRepair } = this.#options;
-    return dropped.length > 0 && awaitsRepair(id) && dropped.every((replica) => canServeRepair(id, replica));
+    const { awaitsRepair, isLeaving } = this.#options;
+    return dropped.some((replica) => isLeaving(id, replica)) && awaitsRepair(id);
   }
 
   #change(shard: Shard, voters: readonly ReplicaId[], learners: readonly ReplicaId[]): AgentAnswer {

@@ -61,7 +61,7 @@ class LedShard {
   }
 }
 
-const repair = { isAwaited: false, canBeServed: true };
+const repair = { isAwaited: false, isLeaving: true };
 let wanted: ConfigurationChange;
 let onCatchUp: () => void;
 let shard: LedShard;
@@ -77,7 +77,7 @@ beforeEach(() => {
     clock,
     highWatermark: () => 0,
     awaitsRepair: () => repair.isAwaited,
-    canServeRepair: () => repair.canBeServed,
+    isLeaving: () => repair.isLeaving,
     diskHasRoom: () => true,
     fitness: new Fitness(clock),
     wanted: () => wanted,
@@ -143,9 +143,9 @@ describe('node agent', () => {
 
   test.each([
     ['the repair is over', { isAwaited: false }],
-    ['its node is given up', { canBeServed: false }],
+    ['it has lost its disk', { isLeaving: false }],
   ])('keeps a replica that might have the last sound copy, until %s', (_until, change) => {
-    onTestFinished(() => void Object.assign(repair, { isAwaited: false, canBeServed: true }));
+    onTestFinished(() => void Object.assign(repair, { isAwaited: false, isLeaving: true }));
     const step = () =>
       agent.answer({ type: 'converge', shard: SHARD, voters: replicas(11, 22, 13), learners: [] });
     repair.isAwaited = true;
