@@ -25,6 +25,7 @@ import { Scrub, type ScrubItem } from './segments/scrub.ts';
 import type { Segment } from './segments/segment.ts';
 import { copyRecords } from './segments/segment-copy.ts';
 import { type SegmentReader, segmentReader } from './segments/segment-reader.ts';
+import type { FetchRecords } from './segments/segment-restoration.ts';
 import { ShardSegments, type ShardSegmentsOptions } from './segments/shard-segments.ts';
 import { StoredShard } from './stored-shard.ts';
 
@@ -276,12 +277,14 @@ export class NodeStore implements LogStore {
   records(shard: ShardId, to: Index, after?: LogPosition): AsyncIterable<Uint8Array> {
     const stored = this.#shards.get(shard);
     invariant(stored !== undefined, `shard ${shard} is not stored here`);
-    return copyRecords(
-      stored.segments,
-      to,
-      (from, bytesMax) => askOthers(this.#links, shard, { type: 'index', from, bytesMax }),
-      after,
-    );
+    const fetch: FetchRecords = async (from, bytesMax) => {
+      const found = await askOthers(this.#links, shard, { type: 'index', from, bytesMax });
+      const segment = stored.segments.segments.find(({ index }) => index.last >= from);
+      // The receiver will lack these records too, so a silent replica may have the last sound copy.
+      if (found === 'silent' && segment !== undefined) this.#damaged.mark(shard, segment);
+      return found;
+    };
+    return copyRecords(stored.segments, to, fetch, after);
   }
 
   receiveImage(shard: ShardId, replica: ReplicaId, meta: SnapshotMeta): ImageWriter {

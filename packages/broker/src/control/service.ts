@@ -9,7 +9,7 @@
  *    `lostIdentity`. {@link MetaState.metaNode} locates its replicas.
  */
 
-import { META_SHARD, type Shard, type ShardId } from '@seriatim/multiraft';
+import { META_SHARD, type NodeId, type Shard, type ShardId } from '@seriatim/multiraft';
 import type { ReplicaId } from '@seriatim/raft';
 import { gatheringNode, type OldRoute, type TopicId } from '../contracts/cluster.ts';
 import type { FindSleeping } from '../contracts/sleep.ts';
@@ -97,11 +97,11 @@ export class MetaService {
     const catchUp = current.catchUp.bind(current);
     this.watcher = this.#newWatcher();
     const holds = (id: ShardId): boolean => this.watcher.holds(id);
-    const isLeaving = (shard: ShardId, replica: ReplicaId): boolean =>
-      state.shardOwner(shard)?.partition.leaving?.some((one) => one.replica === replica) === true;
+    const leavingNode = (shard: ShardId, replica: ReplicaId): NodeId | undefined =>
+      state.shardOwner(shard)?.partition.leaving?.find((one) => one.replica === replica)?.node;
     const agent = new NodeAgent({
       ...options,
-      isLeaving,
+      leavingNode,
       catchUp,
       holds,
       wanted: (id) => wantedMembers(state, id),

@@ -18,7 +18,10 @@ import { opaque } from '../peer/codec.ts';
  */
 const ANSWER_MILLISECONDS = 700;
 
-/** A node that an operator removes counts as gone when it has not answered for this long. */
+/**
+ * A node that an operator removes counts as gone when it is down, and has not answered for this
+ * long.
+ */
 const GONE_MILLISECONDS = 60_000;
 /** Longer than the pause between two attempts of a repair. An older failure says nothing. */
 const FAILURE_MILLISECONDS_MAX = 120_000;
@@ -30,11 +33,14 @@ export const RECORDS: PeerCall<Uint8Array, Uint8Array> = {
   answer: opaque,
 };
 
-type Context = Pick<ControlContext, 'node' | 'clock' | 'calls' | 'leaders' | 'state' | 'knownNodes'>;
+type Context = Pick<
+  ControlContext,
+  'node' | 'clock' | 'calls' | 'leaders' | 'state' | 'knownNodes' | 'alive'
+>;
 
 /** Asks the leader first: it certainly has what was committed. */
 export function replicaLinks(context: Context): ReplicaLinks {
-  const { clock, calls, leaders, state } = context;
+  const { alive, clock, calls, leaders, state } = context;
   const failures = new Map<NodeId, { readonly since: number; readonly last: number }>();
   /** Notes that a node has not answered. True if nobody should wait for its records any more. */
   const isGone = (node: NodeId): boolean => {
@@ -42,7 +48,11 @@ export function replicaLinks(context: Context): ReplicaLinks {
     const known = failures.get(node);
     const since = known !== undefined && now - known.last <= FAILURE_MILLISECONDS_MAX ? known.since : now;
     failures.set(node, { since, last: now });
-    return now - since >= GONE_MILLISECONDS && memberOf(state.membership, node)?.state === 'leaving';
+    return (
+      now - since >= GONE_MILLISECONDS &&
+      !alive(node) &&
+      memberOf(state.membership, node)?.state === 'leaving'
+    );
   };
   return {
     async *ask(shard, question) {

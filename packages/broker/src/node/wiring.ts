@@ -253,7 +253,8 @@ async function openMeta(base: Base, host: ShardHost, part: ClusterPart): Promise
     for (const { id, peerAddress } of state.nodes()) links.addPeer(id, splitAddress(peerAddress));
   });
   serveRecords(calls, storage.store);
-  storage.store.connectReplicas(replicaLinks({ ...base, state }), (event) =>
+  const alive = (peer: NodeId): boolean => base.paths.peerState(peer) === 'up';
+  storage.store.connectReplicas(replicaLinks({ ...base, alive, state }), (event) =>
     log.warn({ room: 'storage' }, event),
   );
   await host.open({

@@ -6,11 +6,16 @@ import { replicaLinks } from '../../src/node/replica-links.ts';
 /**
  * After each pause, asks for records while the only other node is down. Counts the silent nodes.
  */
-async function silentAfter(memberState: string, pauses: readonly number[]): Promise<number[]> {
+async function silentAfter(
+  memberState: string,
+  pauses: readonly number[],
+  isAlive = false,
+): Promise<number[]> {
   const clock = new ManualClock();
   const links = replicaLinks({
     node: 1,
     clock,
+    alive: () => isAlive,
     calls: { call: () => Promise.reject(new Error('down')) },
     leaders: { leader: () => undefined },
     knownNodes: () => [1, 2],
@@ -36,4 +41,8 @@ test('a failure of long ago does not shorten that wait', async () => {
 
 test.each(['active', 'draining'])('a repair keeps waiting for a node that is %s', async (state) => {
   expect(await silentAfter(state, [0, 60_000, 60_000])).toEqual([1, 1, 1]);
+});
+
+test('a repair keeps waiting for a slow node that is being removed', async () => {
+  expect(await silentAfter('leaving', [0, 60_000], true)).toEqual([1, 1]);
 });

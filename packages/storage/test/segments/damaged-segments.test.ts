@@ -177,6 +177,17 @@ describe('damage to a closed segment', () => {
     await store.close();
   });
 
+  test('awaits its repair as soon as an image has left without its records', async () => {
+    const directory = copyOf(replicas());
+    const { store } = await openWhole(directory);
+    inflict(directory, ([, second = '']) => flip(second, 64 + 56 + 4 + 10));
+    store.connectReplicas(links(null), () => {});
+    expect(store.awaitsRepair(SHARD)).toBe(false);
+    for await (const _ of store.records(SHARD, LAST as Index));
+    expect(store.awaitsRepair(SHARD)).toBe(true);
+    await store.close();
+  });
+
   test('by another segment in its place is noticed by readers of every kind', async () => {
     const questions: readonly ((reader: SegmentReader) => Promise<unknown>)[] = [
       (reader) => reader.readByOffset(SHARD, 0, 1),

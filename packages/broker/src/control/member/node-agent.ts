@@ -76,7 +76,8 @@ export const isUnknownQuestion = (error: unknown): boolean =>
   error instanceof RefusalError && (error.code === 'INTERNAL' || error.code === 'INVALID_REQUEST');
 
 /** What the agent needs of its node. */
-export interface NodeAgentOptions extends Pick<NodeContext, 'node' | 'clock' | 'calls' | 'fitness'> {
+export interface NodeAgentOptions
+  extends Pick<NodeContext, 'node' | 'clock' | 'calls' | 'fitness' | 'alive'> {
   /** The local replica of a shard, the meta shard's included. */
   readonly shard: (id: ShardId) => Shard | undefined;
   /** True while the shard has a replica or files on this node. */
@@ -86,8 +87,8 @@ export interface NodeAgentOptions extends Pick<NodeContext, 'node' | 'clock' | '
   readonly diskHasRoom: () => boolean;
   /** True while the local replica lacks records that another replica might still have. */
   readonly awaitsRepair: (id: ShardId) => boolean;
-  /** True if a partition's replica moves away. False for one that is replaced after a lost disk. */
-  readonly isLeaving: (id: ShardId, replica: ReplicaId) => boolean;
+  /** The node of a partition's replica that moves away. A replica with a lost disk has none. */
+  readonly leavingNode: (id: ShardId, replica: ReplicaId) => NodeId | undefined;
   /** The members that a shard shall have, as this node's meta state says. */
   readonly wanted: (id: ShardId) => ConfigurationChange | null;
   /** Brings this node's meta state up to date. */
@@ -100,12 +101,19 @@ export interface NodeAgentOptions extends Pick<NodeContext, 'node' | 'clock' | '
  */
 const BEHIND_ENTRIES_MAX = 64;
 
+/** Within this time, a repair has asked each replica that is up at least twice. */
+const REPAIR_MILLISECONDS_MAX = 150_000;
+
 const done = (reason: string): AgentAnswer => ({ done: true, reason, shards: [] });
 const pending = (reason: string): AgentAnswer => ({ done: false, reason, shards: [] });
 
 /** Answers questions about this node, and asks other nodes. */
 export class NodeAgent {
   readonly #options: NodeAgentOptions;
+  /**
+   * Since when a replica has waited for its repair in a term, while all leaving replicas were up.
+   */
+  readonly #repairWaits = new WeakMap<Shard, { readonly term: Term; readonly since: number }>();
 
   constructor(options: NodeAgentOptions) {
     this.#options = options;
@@ -251,7 +259,7 @@ export class NodeAgent {
     const dropped = configuration.voters.filter(
       (replica) => replica !== shard.replica && !voters.includes(replica),
     );
-    if (this.#mayHaveLastCopy(id, dropped)) return pending('damaged records are repaired first');
+    if (this.#mayHaveLastCopy(shard, dropped)) return pending('damaged records are repaired first');
     // Only a voter can take over. A leader that removed itself could not prepare its hand-over.
     if (!voters.some((replica) => configuration.voters.includes(replica))) {
       const otherLearners = learners.filter((replica) => replica !== shard.replica);
@@ -264,9 +272,20 @@ export class NodeAgent {
    * A replica that has caught up from a damaged leader lacks the same records. So a replica that
    * leaves can have the last sound copy.
    */
-  #mayHaveLastCopy(id: ShardId, dropped: readonly ReplicaId[]): boolean {
-    const { awaitsRepair, isLeaving } = this.#options;
-    return dropped.some((replica) => isLeaving(id, replica)) && awaitsRepair(id);
+  #mayHaveLastCopy(shard: Shard, dropped: readonly ReplicaId[]): boolean {
+    const { alive, awaitsRepair, clock, leavingNode } = this.#options;
+    const nodes = dropped.flatMap((replica) => leavingNode(shard.id, replica) ?? []);
+    const mayHave = nodes.length > 0 && awaitsRepair(shard.id);
+    if (!mayHave || !nodes.every((node) => alive(node))) {
+      this.#repairWaits.delete(shard);
+      return mayHave;
+    }
+    // If these replicas answer and the repair goes on, it waits for something else.
+    const { term } = shard.status();
+    const known = this.#repairWaits.get(shard);
+    const wait = known?.term === term ? known : { term, since: clock.now() };
+    this.#repairWaits.set(shard, wait);
+    return clock.now() - wait.since < REPAIR_MILLISECONDS_MAX;
   }
 
   #change(shard: Shard, voters: readonly ReplicaId[], learners: readonly ReplicaId[]): AgentAnswer {

@@ -1,6 +1,6 @@
 import type { NodeId, Shard, ShardId } from '@seriatim/multiraft';
 import type { ConfigurationChange, ProgressStatus, ReplicaId, Role } from '@seriatim/raft';
-import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 import { ManualClock, REAL_TURNS } from '../../../../testkit/test/support/manual-clock.ts';
 import { Fitness } from '../../../src/contracts/fitness.ts';
 import { NodeAgent } from '../../../src/control/member/node-agent.ts';
@@ -61,7 +61,8 @@ class LedShard {
   }
 }
 
-const repair = { isAwaited: false, isLeaving: true };
+let repair: { isAwaited: boolean; isLeaving: boolean; isUp: boolean };
+let clock: ManualClock;
 let wanted: ConfigurationChange;
 let onCatchUp: () => void;
 let shard: LedShard;
@@ -72,17 +73,20 @@ let asker: NodeAgent;
 beforeEach(() => {
   shard = new LedShard();
   network = new FakeNetwork();
-  const clock = new ManualClock(REAL_TURNS);
+  clock = new ManualClock(REAL_TURNS);
+  repair = { isAwaited: false, isLeaving: true, isUp: false };
+  const open = shard.asShard();
   const common = {
     clock,
     highWatermark: () => 0,
     awaitsRepair: () => repair.isAwaited,
-    isLeaving: () => repair.isLeaving,
+    leavingNode: () => (repair.isLeaving ? (2 as NodeId) : undefined),
+    alive: () => repair.isUp,
     diskHasRoom: () => true,
     fitness: new Fitness(clock),
     wanted: () => wanted,
     catchUp: async () => onCatchUp(),
-    shard: (id: ShardId) => (id === SHARD ? shard.asShard() : undefined),
+    shard: (id: ShardId) => (id === SHARD ? open : undefined),
   };
   agent = new NodeAgent({
     ...common,
@@ -144,15 +148,19 @@ describe('node agent', () => {
   test.each([
     ['the repair is over', { isAwaited: false }],
     ['it has lost its disk', { isLeaving: false }],
+    ['it has been up for long enough to be asked', { isUp: true }],
   ])('keeps a replica that might have the last sound copy, until %s', (_until, change) => {
-    onTestFinished(() => void Object.assign(repair, { isAwaited: false, isLeaving: true }));
     const step = () =>
       agent.answer({ type: 'converge', shard: SHARD, voters: replicas(11, 22, 13), learners: [] });
     repair.isAwaited = true;
     step();
+    step();
+    clock.advance(3_600_000);
     expect(step().reason).toBe('damaged records are repaired first');
     expect(shard.changes).toEqual([{ voters: [11, 12, 13], learners: [22] }]);
     Object.assign(repair, change);
+    expect(step().reason.includes('repaired first')).toBe(repair.isUp);
+    clock.advance(150_000);
     step();
     expect(shard.changes.at(-1)).toEqual({ voters: [11, 22, 13], learners: [] });
   });
