@@ -31,6 +31,11 @@ describe('every guarantee holds', { timeout: 600_000 }, () => {
     expect(sum(({ effects }) => effects.repairedSegments)).toBeGreaterThan(1);
   });
 
+  test('while late votes elect a leader whose term is over', async () => {
+    const sum = await runSeeds([884_662_900, 884_663_007, 884_663_188]);
+    expect(sum(({ acknowledged }) => acknowledged)).toBeGreaterThan(0);
+  });
+
   test('while one node loses states of its shards', async () => {
     const some = seeds(10);
     const sum = await runSeeds(some, { losesStates: true }, ' --lose-states');

@@ -112,6 +112,8 @@ export class ShardObserver {
       this.#leaders.set(term, replica);
       const { written, image } = this.mirror(replica);
       const last = this.committedLast;
+      // Late votes can elect a leader whose term is over. It need not have entries of later terms.
+      if ((this.#terms[last] ?? 0) > term) return;
       if (last > Math.max(image, written.base) && written.term(last) !== this.#terms[last]) {
         this.#fail(
           'leader completeness',
