@@ -40,6 +40,11 @@ export class ShardObserver {
   readonly #terms: number[] = [];
   readonly #checksums: number[] = [];
   readonly #hashes: number[] = [];
+  /**
+   * By index: the highest term that had a leader at the first apply. No later term committed it.
+   */
+  readonly #committedBy: number[] = [];
+  #highestLedTerm = 0;
   /** All that ever stood in some log. */
   readonly #configurations: KnownConfiguration[] = [];
   #committedConfiguration: KnownConfiguration;
@@ -110,10 +115,11 @@ export class ShardObserver {
         this.#fail('election safety', `replicas ${known} and ${replica} lead in term ${term}`);
       }
       this.#leaders.set(term, replica);
+      this.#highestLedTerm = Math.max(this.#highestLedTerm, term);
       const { written, image } = this.mirror(replica);
-      const last = this.committedLast;
-      // Late votes can elect a leader whose term is over. It need not have entries of later terms.
-      if ((this.#terms[last] ?? 0) > term) return;
+      // Late votes can elect a leader whose term is over. It need not have what later terms
+      // committed.
+      const last = this.#committedBy.findLastIndex((committer) => committer <= term);
       if (last > Math.max(image, written.base) && written.term(last) !== this.#terms[last]) {
         this.#fail(
           'leader completeness',
@@ -193,6 +199,7 @@ export class ShardObserver {
     this.#terms[index] = term;
     this.#checksums[index] = checksum;
     this.#hashes[index] = hash;
+    this.#committedBy[index] = Math.max(this.#highestLedTerm, term);
     if (entry.type === 'command') {
       const id = writeIdOf(entry.data);
       if (this.#appliedWrites.has(id)) this.#fail('applied once', `write ${id}`);
