@@ -157,6 +157,11 @@ export class NodeStore implements LogStore {
     return this.#damaged.awaitsRepair(shard);
   }
 
+  /** How many damaged segments this node has repaired since its start. */
+  get repairedSegments(): number {
+    return this.#damaged.statistics().restored;
+  }
+
   /** Whether a replica of this shard is here. */
   has(shard: ShardId): boolean {
     return this.#shards.has(shard);

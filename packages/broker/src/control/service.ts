@@ -14,7 +14,7 @@ import type { ReplicaId } from '@seriatim/raft';
 import { gatheringNode, type OldRoute, type TopicId } from '../contracts/cluster.ts';
 import type { FindSleeping } from '../contracts/sleep.ts';
 import { groupColumns } from '../meta/command-codec.ts';
-import { wantedMembers } from '../meta/membership.ts';
+import { memberOf, wantedMembers } from '../meta/membership.ts';
 import { FEATURE_LEVEL, type NodeRecord, placedPartitions } from '../meta/model.ts';
 import type { MetaState } from '../meta/state.ts';
 import { MetaAccessAdmin } from './admin/access.ts';
@@ -47,7 +47,7 @@ const REMOVE_MILLISECONDS = 5_000;
 /** What `control` needs of its node. `state` is the machine of the local meta replica. */
 export interface MetaServiceOptions
   extends Omit<ControlContext, 'leader' | 'shard' | 'submit' | 'submitChecked' | 'ask' | 'waits' | 'catchUp'>,
-    Pick<NodeAgentOptions, 'shard' | 'highWatermark' | 'diskHasRoom' | 'awaitsRepair'>,
+    Pick<NodeAgentOptions, 'shard' | 'highWatermark' | 'diskHasRoom' | 'awaitsRepair' | 'repairedSegments'>,
     Omit<PlacementWatcherOptions, 'isCurrent' | 'onFailure'> {
   readonly findSleeping: FindSleeping;
   /** How this node is to be registered. */
@@ -102,6 +102,7 @@ export class MetaService {
     const agent = new NodeAgent({
       ...options,
       leavingNode,
+      isRemoved: (node) => memberOf(state.membership, node)?.state === 'leaving',
       catchUp,
       holds,
       wanted: (id) => wantedMembers(state, id),

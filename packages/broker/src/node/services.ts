@@ -23,7 +23,7 @@ import { NodePartitions, type PartitionPorts, type PartitionStorage } from './no
 interface Foundation
   extends Pick<MetaServiceOptions, 'node' | 'clock' | 'calls' | 'leaders' | 'alive' | 'token' | 'state'>,
     Pick<MetaServiceOptions, 'knownNodes' | 'bootNumber' | 'metaReplica' | 'diskHasRoom' | 'onReplaced'>,
-    Pick<MetaServiceOptions, 'awaitsRepair'>,
+    Pick<MetaServiceOptions, 'awaitsRepair' | 'repairedSegments'>,
     Pick<ApiContext, 'fitness' | 'health' | 'onProduced'>,
     PartitionPorts,
     Partial<Pick<ApiContext, 'admitRelayed'>> {

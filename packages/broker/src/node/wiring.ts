@@ -130,6 +130,7 @@ export async function openNode(options: NodeOptions, stops: StopList, machine: M
     }),
     diskHasRoom: () => store.status() === 'ok',
     awaitsRepair: (shard) => store.awaitsRepair(shard),
+    repairedSegments: () => store.repairedSegments,
     onReplaced: () => void storage.endReplaced().then(onFault, onFault),
     disk: {
       recovered: storage.recovered,

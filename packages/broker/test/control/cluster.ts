@@ -90,6 +90,7 @@ export class FakeCluster {
       knownNodes: () => ids(nodes),
       highWatermark: () => 0,
       awaitsRepair: () => false,
+      repairedSegments: () => 0,
       diskHasRoom: () => true,
       cluster: { id: 'c', nodes: ids(nodes) },
       registration: { clientAddress: `c${node}`, peerAddress: `p${node}`, pid: node },

@@ -203,6 +203,7 @@ export class RaftCluster {
       knownNodes: () => ids(this.#size),
       highWatermark: () => 0,
       awaitsRepair: () => false,
+      repairedSegments: () => 0,
       diskHasRoom: () => true,
       cluster: { id: 'c', nodes: ids(this.#size) },
       registration: { clientAddress: `c${id}`, peerAddress: `p${id}`, pid: boot },

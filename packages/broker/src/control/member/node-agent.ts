@@ -12,6 +12,7 @@ import { CALL_KINDS, callPeer, type PeerCall, servePeer } from '../../peer/call.
 import { json, jsonAnswer } from '../../peer/codec.ts';
 import { before } from '../../runtime/deadline.ts';
 import { MetaFormatError } from '../../runtime/json.ts';
+import { RepairWaits, type RepairWaitsOptions } from './repair-waits.ts';
 
 /** A question of the meta leader; each may be asked again with the same effect. */
 export type AgentQuestion =
@@ -77,18 +78,14 @@ export const isUnknownQuestion = (error: unknown): boolean =>
 
 /** What the agent needs of its node. */
 export interface NodeAgentOptions
-  extends Pick<NodeContext, 'node' | 'clock' | 'calls' | 'fitness' | 'alive'> {
+  extends Pick<NodeContext, 'node' | 'clock' | 'calls' | 'fitness'>,
+    RepairWaitsOptions {
   /** The local replica of a shard, the meta shard's included. */
   readonly shard: (id: ShardId) => Shard | undefined;
   /** True while the shard has a replica or files on this node. */
   readonly holds: (id: ShardId) => boolean;
   /** The first offset that the local replica of a partition has not applied. */
   readonly highWatermark: (id: ShardId) => number;
-  readonly diskHasRoom: () => boolean;
-  /** True while the local replica lacks records that another replica might still have. */
-  readonly awaitsRepair: (id: ShardId) => boolean;
-  /** The node of a partition's replica that moves away. A replica with a lost disk has none. */
-  readonly leavingNode: (id: ShardId, replica: ReplicaId) => NodeId | undefined;
   /** The members that a shard shall have, as this node's meta state says. */
   readonly wanted: (id: ShardId) => ConfigurationChange | null;
   /** Brings this node's meta state up to date. */
@@ -101,22 +98,17 @@ export interface NodeAgentOptions
  */
 const BEHIND_ENTRIES_MAX = 64;
 
-/** Within this time, a repair has asked each replica that is up at least twice. */
-const REPAIR_MILLISECONDS_MAX = 150_000;
-
 const done = (reason: string): AgentAnswer => ({ done: true, reason, shards: [] });
 const pending = (reason: string): AgentAnswer => ({ done: false, reason, shards: [] });
 
 /** Answers questions about this node, and asks other nodes. */
 export class NodeAgent {
   readonly #options: NodeAgentOptions;
-  /**
-   * Since when a replica has waited for its repair in a term, while all leaving replicas were up.
-   */
-  readonly #repairWaits = new WeakMap<Shard, { readonly term: Term; readonly since: number }>();
+  readonly #repairWaits: RepairWaits;
 
   constructor(options: NodeAgentOptions) {
     this.#options = options;
+    this.#repairWaits = new RepairWaits(options);
     servePeer(options.calls, AGENT, (question, deadline) => this.#answerIfCurrent(question, deadline));
   }
 
@@ -259,33 +251,14 @@ export class NodeAgent {
     const dropped = configuration.voters.filter(
       (replica) => replica !== shard.replica && !voters.includes(replica),
     );
-    if (this.#mayHaveLastCopy(shard, dropped)) return pending('damaged records are repaired first');
+    if (this.#repairWaits.review(shard, dropped) === 'keep')
+      return pending('damaged records are repaired first');
     // Only a voter can take over. A leader that removed itself could not prepare its hand-over.
     if (!voters.some((replica) => configuration.voters.includes(replica))) {
       const otherLearners = learners.filter((replica) => replica !== shard.replica);
       return this.#change(shard, [...voters, shard.replica], otherLearners);
     }
     return this.#change(shard, voters, learners);
-  }
-
-  /**
-   * A replica that has caught up from a damaged leader lacks the same records. So a replica that
-   * leaves can have the last sound copy.
-   */
-  #mayHaveLastCopy(shard: Shard, dropped: readonly ReplicaId[]): boolean {
-    const { alive, awaitsRepair, clock, leavingNode } = this.#options;
-    const nodes = dropped.flatMap((replica) => leavingNode(shard.id, replica) ?? []);
-    const mayHave = nodes.length > 0 && awaitsRepair(shard.id);
-    if (!mayHave || !nodes.every((node) => alive(node))) {
-      this.#repairWaits.delete(shard);
-      return mayHave;
-    }
-    // If these replicas answer and the repair goes on, it waits for something else.
-    const { term } = shard.status();
-    const known = this.#repairWaits.get(shard);
-    const wait = known?.term === term ? known : { term, since: clock.now() };
-    this.#repairWaits.set(shard, wait);
-    return clock.now() - wait.since < REPAIR_MILLISECONDS_MAX;
   }
 
   #change(shard: Shard, voters: readonly ReplicaId[], learners: readonly ReplicaId[]): AgentAnswer {

@@ -82,6 +82,8 @@ beforeEach(() => {
     awaitsRepair: () => repair.isAwaited,
     leavingNode: () => (repair.isLeaving ? (2 as NodeId) : undefined),
     alive: () => repair.isUp,
+    isRemoved: () => false,
+    repairedSegments: () => 0,
     diskHasRoom: () => true,
     fitness: new Fitness(clock),
     wanted: () => wanted,
