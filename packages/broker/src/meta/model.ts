@@ -22,7 +22,7 @@ import type { TrafficLoads } from './route-table.ts';
  * The newest format and behaviour that this program knows. A new cluster begins at this level. An
  * upgraded one gets it when an operator finishes the upgrade.
  */
-export const FEATURE_LEVEL = 8;
+export const FEATURE_LEVEL = 9;
 /** Every node knows the commands and images of subscriptions. */
 export const SUBSCRIPTIONS_LEVEL = 2;
 /** Every node knows topics that get more partitions, groups that move, and loads of partitions. */
@@ -47,6 +47,12 @@ export const SLEEP_LEVEL = 8;
 export const TIMERS_LEVEL = 8;
 /** Subscriptions with steps. */
 export const STEPS_LEVEL = 8;
+/** A group's list of timers says which handler has set each one, and which have fired. */
+export const HANDLER_TIMERS_LEVEL = 9;
+/** An outbox sets stuck sends aside, and outlives its topic. */
+export const STUCK_SENDS_LEVEL = 9;
+/** Operators repair all groups that wait, not only parked ones. */
+export const WAITING_GROUPS_LEVEL = 9;
 /** Most partitions of one topic. */
 export const PARTITIONS_MAX = 1024;
 /** Partitions of a topic for which none are asked. */

@@ -35,7 +35,7 @@ describe('controller', () => {
       '2 c2',
       '3 c3',
     ]);
-    expect(state.featureLevel).toBe(8);
+    expect(state.featureLevel).toBe(9);
     expect(cluster.services.every(({ ready }) => ready)).toBe(true);
   });
 
@@ -52,7 +52,7 @@ describe('controller', () => {
     for (const service of upgraded.services) service.start();
     await upgraded.clock.pass(5_000);
     const state = upgraded.meta.state(2);
-    expect(state.nodes().map(({ featureLevel }) => featureLevel)).toEqual([8, 8, 8]);
+    expect(state.nodes().map(({ featureLevel }) => featureLevel)).toEqual([9, 9, 9]);
     expect(state.featureLevel).toBe(7);
   });
 
