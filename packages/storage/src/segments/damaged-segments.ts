@@ -194,6 +194,7 @@ export class DamagedSegments {
     const { shard, segment } = damage;
     const segments = this.#options.find(shard);
     if (!segments?.segments.includes(segment)) {
+      if (damage.attempts > 0) this.report(`${entriesOf(damage)} are no longer needed here`);
       this.#damages.delete(segment);
       return;
     }
@@ -207,8 +208,7 @@ export class DamagedSegments {
 
   #settle(damage: Damage, segments: ShardSegments, result: RestoreResult): void {
     const { shard, segment } = damage;
-    const { head, last } = segment.index;
-    const entries = `entries ${head.first} to ${last} of shard ${shard}`;
+    const entries = entriesOf(damage);
     const isDamaged = !['sound', 'indexed', 'gone', 'removed'].includes(result);
     if (isDamaged && damage.attempts === 0) this.#found++;
     if (result === 'none' || result === 'removed') this.#hopeless.add(segment);
@@ -224,12 +224,14 @@ export class DamagedSegments {
         this.markMissing(shard, segments);
         break;
       case 'sound':
+        break;
       case 'gone':
       case 'removed':
+        if (damage.attempts > 0) this.report(`${entries} are no longer needed here`);
         break;
       default:
         damage.attempts++;
-        if (damage.attempts === 1) this.report(`${entries} are damaged on disk: ${REASONS[result]}`);
+        if (damage.attempts === 1) this.report(`${entries} are ${faultOf(segment)}: ${REASONS[result]}`);
         damage.dueAt =
           this.#options.clock.now() +
           Math.min(RETRY_MILLISECONDS * 2 ** (damage.attempts - 1), RETRY_MILLISECONDS_MAX);
@@ -238,6 +240,15 @@ export class DamagedSegments {
     this.#damages.delete(segment);
   }
 }
+
+const entriesOf = ({ shard, segment: { index } }: Damage): string =>
+  `entries ${index.head.first} to ${index.last} of shard ${shard}`;
+
+/**
+ * Entries can be missing on a sound disk, for example if retention removed them during a transfer.
+ */
+const faultOf = ({ index }: Segment): string =>
+  index.isMissing ? 'missing on this node' : 'damaged on disk';
 
 const REASONS: Readonly<Record<Exclude<NotFound, 'removed'> | 'noSpace', string>> = {
   none: 'no other replica has them; undamaged entries can still be read',
