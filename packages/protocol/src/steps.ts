@@ -10,7 +10,7 @@ export const STATE_BYTES_MAX: number = 64 * 1024;
 export const STEP_SENDS_MAX = 1024;
 /** Maximum bytes of their encoded messages together. */
 export const STEP_BYTES_MAX: number = 2 * 1024 * 1024;
-/** Maximum number of pending timers that the handlers of one group have set. */
+/** Below feature level 9: maximum number of pending timers that one group's handlers have set. */
 export const STEP_TIMERS_MAX = 32;
 /** Maximum number of timers in a StoredState, with the overdue ones. */
 export const LIVE_TIMERS_MAX = 256;

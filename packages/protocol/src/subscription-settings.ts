@@ -48,6 +48,10 @@ export const SUBSCRIPTION_SETTINGS = {
     option: '--emits-to <topics>',
     help: 'with steps: the topics that handlers can emit to, separated by commas',
   },
+  timersInOrder: {
+    option: '--timers-in-order',
+    help: 'with steps: a handler gets its timer before the messages that were stored after it was due',
+  },
 } as const;
 
 /**

@@ -3,8 +3,9 @@
  * the same way in a process and in a simulation.
  */
 import { META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
-import type { ErrorCode, Route, TimerChange, TopicSettings } from '@seriatim/protocol';
+import type { ErrorCode, Route, TopicSettings } from '@seriatim/protocol';
 import type { ReplicaId } from '@seriatim/raft';
+import type { WantedChange } from './timers.ts';
 
 /** Assigned by the meta shard and never reused. */
 export type TopicId = number & { readonly brand: 'TopicId' };
@@ -65,9 +66,12 @@ export interface ForwardedRuns {
 export interface RunTimers {
   /** The run's messages are placeholders. They count for their producer, but are not stored. */
   readonly timersOnly: boolean;
-  /** The partition's leader made the run, so busy producers must not keep it out. */
+  /**
+   * The partition's leader made the run, so busy producers must not keep it out. If such a run has
+   * messages, each change names the timer of one message.
+   */
   readonly byLeader?: true;
-  readonly changes: readonly Omit<TimerChange, 'group' | 'timersOnly'>[];
+  readonly changes: readonly WantedChange[];
 }
 
 export const RUN_STORED = 0;

@@ -33,6 +33,7 @@ export interface Delivery {
   /** As in ConsumeResponse; empty without steps. */
   readonly stateRuns: number[];
   readonly states: Uint8Array[];
+  readonly timerKeeping: number;
   readonly generation: number;
   readonly tokenEpoch: number;
   readonly leaseMilliseconds: number;

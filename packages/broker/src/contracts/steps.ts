@@ -1,6 +1,7 @@
 /** What the API and partitions need of each other for steps. See docs/internals/steps.md. */
 import type { ErrorCode, UnsentMessages } from '@seriatim/protocol';
 import type { TopicId } from './cluster.ts';
+import type { WantedChange } from './timers.ts';
 
 /** An emit, or the timer changes of one step. */
 export interface Send {
@@ -19,6 +20,9 @@ export interface CheckedStep {
   /** The new encoded StoredState; null: unchanged. */
   readonly stored: Uint8Array | null;
   readonly sends: readonly Send[];
+  readonly timers: readonly WantedChange[];
+  /** The consumer keeps no list of its timers, so the broker must know who has set them. */
+  readonly listsNoTimers: boolean;
   /** Why the effects are invalid; empty: they are valid. */
   readonly problem: string;
 }

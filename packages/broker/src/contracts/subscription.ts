@@ -53,6 +53,8 @@ export interface SubscriptionSettings {
   /** Missing: false. With steps, `retainUnread` is always true. */
   readonly steps?: boolean;
   readonly emitsTo?: readonly TopicId[];
+  /** Missing: false. Since feature level 9. */
+  readonly timersInOrder?: boolean;
 }
 
 /** Settings that get another value. The start stays: only a reset changes it. */
@@ -68,6 +70,8 @@ export interface SubscriptionView extends SubscriptionSettings {
    * void.
    */
   readonly generation: number;
+  /** The generation that the last reset with `clearsState` began. Since feature level 9. */
+  readonly clearedIn?: number;
   /** True if the whole subscription is paused. */
   readonly paused: boolean;
   /**

@@ -1,5 +1,61 @@
-import type { ListTimersResponse } from '@seriatim/protocol';
+import type { ListTimersResponse, TimerChange } from '@seriatim/protocol';
 import type { GroupRoute } from './move.ts';
+
+/** Where a timer comes from. Since feature level 9. */
+export interface TimerOrigin {
+  /** The subscription whose handler has set it, or {@link PRODUCER}. */
+  readonly subscription: number;
+  readonly generation: number;
+  /**
+   * The sequences of the step's messages. The step of a timer that came ahead of its place has
+   * `first` 0, and the group's position as `last`. For a producer, both are the sequence of its
+   * message; without a message, that of the group's next one.
+   */
+  readonly first: number;
+  readonly last: number;
+  /** The subscription had the setting `timersInOrder`. */
+  readonly inOrder: boolean;
+}
+
+/** The owner of a timer that no handler has set. It also owns all timers of feature level 8. */
+export const PRODUCER = 0;
+
+/** The place of a fired timer's message in its group. */
+export interface FiredAt {
+  readonly sequence: number;
+  readonly offset: number;
+}
+
+export interface Timer {
+  readonly name: string;
+  /** Milliseconds since 1970. In a change, 0 removes the timer. */
+  readonly due: number;
+  /** The fields of a Message, without its group. */
+  readonly message: Uint8Array;
+  readonly origin?: TimerOrigin | undefined;
+  /** A handler's timer stays in the list after it has fired, until its subscription has ended it. */
+  readonly fired?: FiredAt | undefined;
+}
+
+export const ownerOf = ({ origin }: Pick<Timer, 'origin'>): number => origin?.subscription ?? PRODUCER;
+
+/** A change that a producer, a step or the leader asks for. */
+export interface WantedChange extends Omit<TimerChange, 'group' | 'timersOnly'> {
+  /** Missing for a producer's change. */
+  readonly origin?: TimerOrigin | undefined;
+  /** It leaves a producer's timer of this name alone. With {@link ALL_NAMES}, it is a cancel. */
+  readonly isOwnOnly?: boolean | undefined;
+  /** For a producer's change: how many messages of the run come before its own. */
+  readonly place?: number | undefined;
+}
+
+/** In place of a name: all timers of the owner. */
+export const ALL_NAMES = '';
+
+/** Removes a timer of the origin's subscription, and no other. */
+export function removalOf(name: string, origin: TimerOrigin | undefined): WantedChange {
+  return { name, cancel: true, afterMs: 0, atMs: 0, message: null, origin, isOwnOnly: true };
+}
 
 export type TimerPage = Omit<ListTimersResponse, 'held'>;
 
@@ -7,6 +63,8 @@ export type TimerPage = Omit<ListTimersResponse, 'held'>;
 export interface PartitionTimers {
   /** The earliest timers of one group, or with null of all groups. */
   list(route: GroupRoute | null, limit: number, deadline: number): Promise<TimerPage>;
+  /** The pending and fired timers of one subscription's handlers. Since feature level 9. */
+  ofHandlers(route: GroupRoute, subscription: number, deadline: number): Promise<readonly Timer[]>;
   /** False: the group has no such timer. Also rejects with the codes of an append. */
   cancel(route: GroupRoute, name: string, deadline: number): Promise<boolean>;
 }

@@ -10,7 +10,7 @@ import type { EmitWriter, PartitionSteps } from '../contracts/steps.ts';
 import type { ControlContext } from '../control/context.ts';
 import type { LocalReplica } from '../control/member/placement-watcher.ts';
 import type { MetaService } from '../control/service.ts';
-import { SAFEGUARDS_LEVEL, SLEEP_LEVEL, TIMERS_LEVEL } from '../meta/model.ts';
+import { HANDLER_TIMERS_LEVEL, SAFEGUARDS_LEVEL, SLEEP_LEVEL, TIMERS_LEVEL } from '../meta/model.ts';
 import {
   defaultPartitionConfig,
   type OpenPartition,
@@ -67,6 +67,7 @@ interface Context extends PartitionPorts, Pick<ControlContext, 'clock' | 'state'
   ) => Promise<FoundGroups>;
   /** Asks another partition, wherever its leader is. */
   readonly movesAt: (shard: ShardId) => PartitionMoves & PartitionSteps;
+  readonly askHandlerTimers: PartitionOptions['askHandlerTimers'];
   readonly emits: EmitWriter;
   readonly deadLetters: DeadLetterWriter;
   /** NodeServices describes it. */
@@ -130,6 +131,8 @@ export class NodePartitions implements LocalPartitions {
       clockTrusted,
       holdsTimers: () =>
         state.featureLevel < TIMERS_LEVEL || Boolean(state.topicById(wanted.topic.id)?.holdTimers),
+      keepsHandlerTimers: () => state.featureLevel >= HANDLER_TIMERS_LEVEL,
+      askHandlerTimers: this.#context.askHandlerTimers,
       paceTimers: (count) => {
         this.#pacedUntil =
           Math.max(this.#pacedUntil, clock.now()) + (1_000 * count) / this.#context.timersPerSecondMax;

@@ -18,6 +18,7 @@ import { VERSION } from '../runtime/version.ts';
 import type { NodeConfig } from './config/config.ts';
 import { tellLostState } from './disk/lost-state.ts';
 import { NodePartitions, type PartitionPorts, type PartitionStorage } from './node-partitions.ts';
+import { handlerTimers } from '../api/admin/timers.ts';
 
 /** What the services get from consensus and storage. */
 interface Foundation
@@ -71,6 +72,7 @@ export function openServices(foundation: Foundation): Services {
     removeRoutes: (...removal) => meta.removeRoutes(...removal),
     partitionOf: async (topic, group) => (await placeOfGroup(ports, topic, group))?.partition ?? -1,
     askOtherReplicas: (shard, names, applied) => askOtherReplicas(ports, { shard, names, applied }),
+    askHandlerTimers: (question, deadline) => handlerTimers(context, question, deadline),
     movesAt: (shard) => administration.at(shard),
     catchUp: (deadline) => meta.context.catchUp(deadline),
     sessionSilence: (session) => foundation.silenceOf((nodeOfSession(session) ?? node) as NodeId),

@@ -34,17 +34,8 @@ import {
   type RunTimers,
   type StoredElsewhere,
 } from '../contracts/cluster.ts';
-import {
-  bytes as bytesField,
-  type Field,
-  flag,
-  list,
-  nullable,
-  readVersion,
-  record,
-  text,
-  varint,
-} from '../peer/codec.ts';
+import { type Field, flag, list, readVersion, record, text, varint } from '../peer/codec.ts';
+import { RUN_TIMERS } from './timer-codec.ts';
 
 const VERSION = 1;
 const VERSION_WITH_EXPECTATIONS = 2;
@@ -54,15 +45,6 @@ const RECEIPT = 0;
 const REFUSAL = 1;
 /** More runs cannot fit into a request. The limit stops a corrupt count from filling memory. */
 const RUNS_MAX = 1_000_000;
-
-export const RUN_TIMERS: Field<Omit<RunTimers, 'byLeader'> | null> = nullable(
-  record({
-    timersOnly: flag,
-    changes: list(
-      record({ name: text, cancel: flag, afterMs: varint, atMs: varint, message: nullable(bytesField) }),
-    ),
-  }),
-);
 
 const FORWARDED = record<ForwardedRuns>({ source: text, first: list(varint), last: list(varint) });
 

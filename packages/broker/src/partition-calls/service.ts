@@ -4,7 +4,7 @@ import { APPEND } from './partition-appender.ts';
 import { readRange } from './read-range.ts';
 import { FIND_GROUPS, LIST_GROUPS } from './sleeping-groups.ts';
 import { GROUP_STATUS, PARTITION_STATUS } from './status.ts';
-import { CANCEL_TIMER, LIST_TIMERS } from './timers.ts';
+import { CANCEL_TIMER, HANDLER_TIMERS, LIST_TIMERS } from './timers.ts';
 
 /** Answers the calls that other nodes make for their producers and readers. */
 export function servePartitionCalls(ports: CallPorts): void {
@@ -17,4 +17,5 @@ export function servePartitionCalls(ports: CallPorts): void {
   serveLeader(ports, LIST_GROUPS);
   serveLeader(ports, LIST_TIMERS);
   serveLeader(ports, CANCEL_TIMER);
+  serveLeader(ports, HANDLER_TIMERS);
 }

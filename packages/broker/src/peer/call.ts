@@ -30,6 +30,7 @@ export const CALL_KINDS = {
   listGroups: 65,
   listTimers: 66,
   cancelTimer: 67,
+  handlerTimers: 79,
   heapUse: 68,
   laterStream: 69,
   forwardedProduce: 70,

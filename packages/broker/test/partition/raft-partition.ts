@@ -108,6 +108,7 @@ export class RaftPartition {
       deadLetters: { write: () => Promise.resolve({ type: 'retry' }) },
       diskHasRoom: () => true,
       majorityHasRoom: () => true,
+      keepsHandlerTimers: () => false,
       hasSafeguards: () => false,
       catchUp: async () => {},
       config: { ...defaultPartitionConfig, entriesInFlightMax: 4, entryBytesMax: 200 },

@@ -98,6 +98,7 @@ export async function setUp(
       holder.removedRoutes.push(...routes);
     },
     clockTrusted: () => holder.clockTrusted,
+    keepsHandlerTimers: () => false,
     hasSafeguards: () => holder.hasSafeguards,
     diskHasRoom: () => holder.diskHasRoom,
     majorityHasRoom: () => holder.diskHasRoom,

@@ -99,6 +99,12 @@ export interface NewSubscription
   readonly steps?: boolean | undefined;
   /** With `steps`: up to 64 existing topics that handlers can emit to. Default: none. */
   readonly emitsTo?: readonly string[] | undefined;
+  /**
+   * With `steps`: a handler gets its timer before each message that was stored at or after the due
+   * time, also in a backlog. The timer's sequence can then be ahead of the next message's. Needs
+   * feature level 9. Default: false.
+   */
+  readonly timersInOrder?: boolean | undefined;
 }
 
 /** Settings of a subscription to change. Only a reset changes its start. */
@@ -130,6 +136,8 @@ export interface Subscription extends LegacyLease {
   /** Only a subscription with steps has this field and `emitsTo`. */
   readonly steps?: boolean;
   readonly emitsTo?: readonly string[];
+  /** Missing: false. */
+  readonly timersInOrder?: boolean;
 }
 
 /** A group that lags. */
@@ -171,6 +179,7 @@ const SETTINGS: Checks<SubscriptionChanges> = {
   backoffMilliseconds: duration,
   backoffMaxMilliseconds: duration,
   emitsTo: optional(list(nameText)),
+  timersInOrder: optional(flag),
 };
 const CHANGES = fields<SubscriptionChanges>(SETTINGS);
 
@@ -210,6 +219,7 @@ export function createRequest(subscription: NewSubscription): CreateSubscription
     backoffMaxMs: subscription.backoffMaxMilliseconds ?? 0,
     steps: subscription.steps ?? false,
     emitsTo: [...(subscription.emitsTo ?? [])],
+    timersInOrder: subscription.timersInOrder ?? false,
   };
 }
 
@@ -247,6 +257,7 @@ export function subscriptionOf(info: SubscriptionInfo): Subscription {
     paused,
     ready,
     ...(info.steps ? { steps: true, emitsTo: info.emitsTo ?? [] } : {}),
+    ...(info.timersInOrder ? { timersInOrder: true } : {}),
   };
   return withHold(subscription);
 }

@@ -101,6 +101,11 @@ export class DeliveredRun {
     return Math.max(0, Math.min(this.length, unreadable.after + 1 - this.sequence) - this.#next);
   }
 
+  /** True if a timer of an earlier step may have to come first. Only the broker can deliver it. */
+  get followsTimer(): boolean {
+    return this.stored === null && this.lease.steps?.isTimerBefore(this.timestamp) === true;
+  }
+
   /** True if its node keeps to {@link Lease.groupMessages}. */
   get takesTurns(): boolean {
     return this.#account.takesTurns;
@@ -133,6 +138,7 @@ export class DeliveredRun {
     // Another consumer may be far ahead in this group by now.
     const { doubtfulAt } = this.lease;
     if (this.left > 0 && doubtfulAt !== null && now >= doubtfulAt) this.lease.release();
+    if (this.left > 0 && this.followsTimer) this.lease.release();
     if (this.left === 0) {
       this.#release();
       return null;
@@ -140,7 +146,7 @@ export class DeliveredRun {
     const message = new DeliveredMessage(this, this.#next++);
     this.lease.taken = message.sequence;
     if (this.stored !== null && this.lease.steps !== null) {
-      this.lease.steps.stored = this.stored;
+      this.lease.steps.begin(this.stored);
       this.stored = null;
     }
     if (this.left === 0) this.#release();

@@ -261,7 +261,7 @@ export class HandlerPool {
   #start(group: PooledGroup, task: Task): Promise<void> | null {
     const { steps } = (group.run as DeliveredRun).lease;
     if (steps !== null) {
-      group.step = new OpenStep(steps.stored, task[0], lastOf(task).sequence, this.#clock);
+      group.step = new OpenStep(steps, task[0], lastOf(task).sequence, this.#clock);
       if (group.step.isStale) return null;
     }
     return processChannel.hasSubscribers ? this.#tracedCall(task, group.step) : this.#call(task, group.step);
@@ -305,8 +305,10 @@ export class HandlerPool {
     this.#measure(group, task);
     const last = lastOf(task);
     const step = group.step?.finish();
+    const { lease } = group.run as DeliveredRun;
+    // A timer of this step belongs between its messages, so they come again one by one.
+    if (step !== undefined && lease.steps?.isTimerBefore(last.timestamp, step.firstDue)) task[0].splitTask(last);
     if (step !== undefined && !last.settled) {
-      const { lease } = group.run as DeliveredRun;
       lease.steps?.add(step);
       if (step.bytes >= COUNTED_STEP_BYTES_MIN)
         lease.watch(last.sequence, this.#intake.countStep(step.bytes));

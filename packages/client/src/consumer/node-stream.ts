@@ -422,7 +422,8 @@ export class NodeStream implements LeaseStream, ConsumeListener {
   }
 }
 
-function giveStates({ stateRuns, states }: DecodedConsumeResponse, runs: readonly DeliveredRun[]): void {
+function giveStates(response: DecodedConsumeResponse, runs: readonly DeliveredRun[]): void {
+  const { stateRuns, states, timerKeeping } = response;
   let next = 0;
   runs.forEach((run, index) => {
     const { lease } = run;
@@ -430,5 +431,6 @@ function giveStates({ stateRuns, states }: DecodedConsumeResponse, runs: readonl
     // The consumer forgets a lease when all is answered, but more messages might be on their way.
     if (lease.steps === null && run.stored === null && lease.group !== '') lease.release();
     lease.steps ??= new LeaseSteps();
+    lease.steps.timerKeeping = timerKeeping;
   });
 }

@@ -18,7 +18,7 @@ export function fillTask(task: Task, lease: Lease, runs: DeliveredRun[], most: n
   for (let run = runs[0]; run?.lease === lease && task.length < most; run = runs[0]) {
     const message = run.peek();
     if (message === null || message.attempt > 1) return;
-    if (steps !== null && (run.stored !== null || settingStep(message) !== null)) return;
+    if (steps !== null && (run.stored !== null || run.followsTimer || settingStep(message) !== null)) return;
     bytes += message.bytes;
     if (bytes > TASK_BYTES_MAX || run.take(now) === null) return;
     task.push(message);

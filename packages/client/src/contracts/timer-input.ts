@@ -57,7 +57,9 @@ export const timerName: Check<string> = accepting(
     name.isWellFormed() &&
     isWithin(Buffer.byteLength(name), 1, TIMER_NAME_BYTES_MAX),
 );
-const delay = accepting<number>(`0 ms to ${DAYS}`, (value) => isWithin(value, 0, TIMER_MILLISECONDS_MAX));
+const delay = accepting<number>(`a time of up to ${DAYS}`, (value) =>
+  isWithin(value, -Number.MAX_VALUE, TIMER_MILLISECONDS_MAX),
+);
 const dueTime = accepting<number>(
   `a valid Date or milliseconds (not seconds) since 1970, from September 2001 to ${DAYS} ahead`,
   (value) => isWithin(value, TIMER_AT_MIN, Date.now() + TIMER_MILLISECONDS_MAX),
@@ -164,7 +166,7 @@ function timeOf({ after, at }: Given): Pick<TimerInput, 'afterMs' | 'atMs'> {
   if ((after === undefined) === (at === undefined))
     throw invalidArgument('after', 'a timer needs exactly one of "after" and "at"');
   if (at !== undefined) return { atMs: Math.ceil(dueTime(isDate(at) ? +at : at, 'at')) };
-  return { afterMs: Math.ceil(delay(fromDuration(after, 'after'), 'after')) };
+  return { afterMs: Math.max(0, Math.ceil(delay(fromDuration(after, 'after'), 'after'))) };
 }
 
 function only(timer: Given, known: readonly string[]): Given {

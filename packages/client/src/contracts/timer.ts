@@ -4,7 +4,7 @@ import type { Duration } from './arguments.ts';
 /** A message of up to 16 KiB that the broker appends later. Give either `after` or `at`. */
 export interface Timer<Value = string | Uint8Array> extends Omit<MessageContent, 'value'> {
   readonly value: Value;
-  /** The time from when the broker accepts the timer; up to 3,660 days. */
+  /** The time from when the broker accepts the timer; up to 3,660 days. Below 0, it counts as 0. */
   readonly after?: Duration | undefined;
   /** A Date, or milliseconds since 1970-01-01 UTC. A timer in the past fires at once. */
   readonly at?: Date | number | undefined;

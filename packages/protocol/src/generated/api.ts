@@ -752,6 +752,18 @@ export const SETTLEMENT_KIND_RELEASE = 5;
  */
 export const SETTLEMENT_KIND_POSTPONE = 6;
 
+// TimerKeeping
+
+/** Below feature level 9: the consumer lists its timers, see StoredState. */
+export const TIMER_KEEPING_CONSUMER = 0;
+/** The broker delivers no stale timer. The message of a handler's timer has a lease of its own. */
+export const TIMER_KEEPING_BROKER = 1;
+/**
+ * The same, with `timers_in_order`. After a step has set a timer, release the lease before the
+ * first message with a time stamp at or after its due time. The broker would refuse that step.
+ */
+export const TIMER_KEEPING_IN_ORDER = 2;
+
 // ConsumeEventKind
 
 export const CONSUME_EVENT_KIND_UNSPECIFIED = 0;
@@ -1607,6 +1619,11 @@ export interface PendingTimer {
   readonly dueMs: number;
   /** The size of its encoded Message. */
   readonly messageBytes: number;
+  /**
+   * The subscription whose handler has set it. Empty for a producer's timer, and for a timer that
+   * was set below feature level 9.
+   */
+  readonly subscription: string;
 }
 
 /**
@@ -1617,6 +1634,10 @@ export interface PendingTimer {
  * A group has at most 256 timers with 128 KiB. A partition has at most 1,000,000 with 256 MiB. A
  * change beyond that is refused with TOO_MANY_TIMERS, together with the group's messages and other
  * changes in the request. A wrong change makes the whole request fail with INVALID_TIMER.
+ *
+ * A producer's change also removes the timers of that name that handlers have set for earlier
+ * messages, however late these handlers run. The change belongs to the last message of its group
+ * that precedes it in the encoded request, or else to the first one.
  */
 export interface TimerChange {
   /** The request must have a message of this group. */
@@ -1664,8 +1685,9 @@ export interface Effects {
    */
   readonly emits: readonly Emit[];
   /**
-   * Changes of the own group's timers; `group` and `timers_only` are ignored. The handlers of a
-   * group can have 32 pending timers, each with a message of up to 2 KiB.
+   * Changes of the own group's timers; `group` and `timers_only` are ignored. Each subscription has
+   * its own names, but a change also removes a producer's timer of that name. A message has up to 2
+   * KiB. The timers count for the limits of their group; below feature level 9, for 32.
    */
   readonly timers: readonly TimerChange[];
 }
@@ -1919,6 +1941,10 @@ export interface ConsumeResponse {
    * for `credit_bytes`.
    */
   readonly states: readonly Uint8Array[];
+  /**
+   * On a stream with `steps`: who knows which timers are stale. It holds for the response's runs.
+   */
+  readonly timerKeeping: number;
 }
 
 export interface ConsumeEvent {
@@ -2015,6 +2041,13 @@ export interface CreateSubscriptionRequest {
    * consumer need the right to produce to them. A topic can't be deleted while it is named here.
    */
   readonly emitsTo?: readonly string[];
+  /**
+   * Only with `steps`: a handler gets its timer before each message of the group that was stored at
+   * or after the due time, also in a backlog. So the timer's message can come ahead of its place,
+   * with a higher sequence than the next message has. Its time stamp is its due time. Needs feature
+   * level 9.
+   */
+  readonly timersInOrder: boolean;
 }
 
 export interface CreateSubscriptionResponse {
@@ -2068,6 +2101,7 @@ export interface SubscriptionInfo {
   readonly ready: boolean;
   readonly steps: boolean;
   readonly emitsTo: readonly string[];
+  readonly timersInOrder: boolean;
 }
 
 export interface ListSubscriptionsRequest {
@@ -2375,15 +2409,18 @@ export interface Step {
   readonly checksum: number;
   /** Here `state` is an encoded StoredState, and `clears_state` stands for an empty one. */
   readonly effects: Effects | null;
+  /** The step has not listed its timers, because `timer_keeping` was not CONSUMER. */
+  readonly listsNoTimers: boolean;
 }
 
 /**
  * What the broker keeps for one group in a subscription with `steps`.
  *
- * A timer can fire before the step that cancels it is committed. So a consumer gives the message of
- * each timer the header `seriatim-step` with the value `SUBSCRIPTION:SEQUENCE`, and lists the timer
- * here. SEQUENCE is the step's last one. Such a message of its subscription is live if SEQUENCE is
- * at least the listed sequence. Otherwise, or if it is not listed, it is acknowledged unseen.
+ * Below feature level 9, the broker does not know who has set a timer. So a consumer gives the
+ * message of each timer the header `seriatim-step` with the value `SUBSCRIPTION:SEQUENCE`, and
+ * lists the timer here. SEQUENCE is the step's last one. Such a message of its subscription is live
+ * if SEQUENCE is at least the listed sequence. Otherwise it is acknowledged unseen. At each level,
+ * a step removes a timer from the list when it handles, cancels or replaces that timer.
  */
 export interface StoredState {
   /** The application's state; empty: none. */

@@ -571,6 +571,7 @@ export function writeConsumeResponse(writer: WireWriter, from: Fields<ConsumeRes
   writer.varintField(18, from.quietRuns ?? 0);
   writer.packedField(19, from.stateRuns ?? NONE);
   if (from.states?.length) for (const one of from.states) bytesField(writer, 20, one);
+  writer.varintField(21, from.timerKeeping ?? 0);
 }
 
 /** {@link ConsumeResponse} as read. */
@@ -597,6 +598,7 @@ export function readConsumeResponse(reader: WireReader): DecodedConsumeResponse 
   let quietRuns: number = 0;
   const stateRuns: number[] = [];
   const states: Uint8Array[] = [];
+  let timerKeeping: number = 0;
   const messageStarts: number[] = [];
   const messageEnds: number[] = [];
   while (!reader.done) {
@@ -628,10 +630,11 @@ export function readConsumeResponse(reader: WireReader): DecodedConsumeResponse 
       case 144: quietRuns = reader.varint(); break;
       case 154: case 152: reader.repeated(tag & 7, stateRuns); break;
       case 162: states.push(reader.delimited()); break;
+      case 168: timerKeeping = reader.varint(); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { partition, runLengths, runOffsets, runSequences, runRouteEpochs, runTimestampsMs, runAttempts, runTokenCounters, tokenEpoch, leaseMilliseconds, settledRows, refusedRows, refusedCodes, events, suspectRuns, generation, quietRuns, stateRuns, states, bytes: reader.bytes, messageStarts, messageEnds };
+  return { partition, runLengths, runOffsets, runSequences, runRouteEpochs, runTimestampsMs, runAttempts, runTokenCounters, tokenEpoch, leaseMilliseconds, settledRows, refusedRows, refusedCodes, events, suspectRuns, generation, quietRuns, stateRuns, states, timerKeeping, bytes: reader.bytes, messageStarts, messageEnds };
 }
 
 /** The bytes of ConsumeResponse. `messages` holds its messages as they are stored: tag, length, bytes. */
@@ -708,6 +711,7 @@ function writeStep(writer: WireWriter, from: Fields<Step>): void {
   writer.varintField(1, from.firstSequence ?? 0);
   writer.varintField(2, from.checksum ?? 0);
   if (from.effects) messageField(writer, 3, from.effects, writeEffects);
+  writer.varintField(4, from.listsNoTimers ? 1 : 0);
 }
 
 /** Reads Step. Throws a RangeError where the bytes are none. */
@@ -715,16 +719,18 @@ function readStep(reader: WireReader): Step {
   let firstSequence: number = 0;
   let checksum: number = 0;
   let effects: Effects | null = null;
+  let listsNoTimers: boolean = false;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
       case 8: firstSequence = reader.varint(); break;
       case 16: checksum = reader.varint(); break;
       case 26: effects = readEffects(innerReader(reader)); break;
+      case 32: listsNoTimers = reader.varint() !== 0; break;
       default: reader.skip(tag & 7);
     }
   }
-  return { firstSequence, checksum, effects };
+  return { firstSequence, checksum, effects, listsNoTimers };
 }
 
 /** Appends the fields of StoredState. */

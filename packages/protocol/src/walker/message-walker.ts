@@ -52,6 +52,8 @@ export interface WalkedOrderedProduce extends WalkedMessages {
   readonly runExpectedSequences: readonly number[];
   /** Left out if there are none. The router checks that they fit the messages. */
   readonly timers?: readonly TimerChange[] | undefined;
+  /** For each timer change, how many messages precede it in the request. */
+  readonly timerPlaces?: readonly number[] | undefined;
 }
 
 /** A checked ProduceRequest. No message has a group. */
@@ -105,6 +107,7 @@ export class MessageWalker {
     const runExpectedSequences: number[] = [];
     let topic = '';
     let timers: TimerChange[] | undefined;
+    let timerPlaces: number[] | undefined;
     let producerId = 0;
     let producerEpoch = 0;
     let seen = 0;
@@ -134,6 +137,8 @@ export class MessageWalker {
         at.repeated(tag === 0x32, name, Number.MAX_SAFE_INTEGER, countMax, runExpectedSequences);
       } else if (tag === 0x3a) {
         timers ??= [];
+        timerPlaces ??= [];
+        timerPlaces.push(this.#count);
         timers.push(this.#timer(bytes, timers.length));
       } else throw at.unexpected(start, ORDERED_PRODUCE_FIELDS);
     }
@@ -153,6 +158,7 @@ export class MessageWalker {
       runSequences,
       runExpectedSequences,
       timers,
+      timerPlaces,
     };
     this.#checkRuns(walked);
     return walked;

@@ -101,13 +101,17 @@ export function settingsOf(
   };
 }
 
-/** Without steps both fields are left out, so that commands and images keep their released form. */
+/** Unused fields are left out, so that commands and images keep their released form. */
 function stepSettings(
   state: MetaView,
-  { steps, emitsTo = [] }: CreateSubscriptionRequest,
-): Pick<SubscriptionSettings, 'steps' | 'emitsTo'> {
-  if (steps) return { steps, emitsTo: [...new Set(emitsTo)].map((name) => target(state, 'emits_to', name)) };
+  { steps, emitsTo = [], timersInOrder }: CreateSubscriptionRequest,
+): Pick<SubscriptionSettings, 'steps' | 'emitsTo' | 'timersInOrder'> {
+  if (steps) {
+    const targets = [...new Set(emitsTo)].map((name) => target(state, 'emits_to', name));
+    return { steps, emitsTo: targets, ...(timersInOrder && { timersInOrder }) };
+  }
   if (emitsTo.length > 0) throw invalid('emits_to needs a subscription that was created with steps');
+  if (timersInOrder) throw invalid('timers_in_order needs a subscription that was created with steps');
   return {};
 }
 
@@ -141,7 +145,8 @@ export function changesOf(
   const { start: _, ...settings } = settingsOf(state, topic, request);
   const isChanged = ([name, value]: [string, unknown]): boolean =>
     !isDeepStrictEqual(subscription[name as keyof SubscriptionChanges], value);
-  return Object.fromEntries(Object.entries(settings).filter(isChanged));
+  const turnedOff = subscription.timersInOrder ? { timersInOrder: false } : {};
+  return Object.fromEntries(Object.entries({ ...turnedOff, ...settings }).filter(isChanged));
 }
 
 function deadLetterTopic(
@@ -190,6 +195,7 @@ export function subscriptionInfo(state: MetaView, subscription: SubscriptionView
     ready: subscription.ready,
     steps: subscription.steps ?? false,
     emitsTo: subscription.emitsTo?.flatMap((id) => state.topicById(id)?.name ?? []) ?? [],
+    timersInOrder: subscription.timersInOrder ?? false,
   };
 }
 

@@ -1,12 +1,13 @@
 /** The calls that list and cancel timers. */
 import { GROUP_TIMERS_MAX, LISTED_TIMERS_MAX, type PendingTimer, RefusalError } from '@seriatim/protocol';
-import type { TopicView } from '../../contracts/cluster.ts';
+import type { TopicId, TopicView } from '../../contracts/cluster.ts';
 import type { GroupRoute } from '../../contracts/move.ts';
 import { askLeader, type ShardRequest } from '../../partition-calls/leader-call.ts';
 import { placeOfGroup } from '../../partition-calls/sleeping-groups.ts';
-import { CANCEL_TIMER, LIST_TIMERS } from '../../partition-calls/timers.ts';
+import { CANCEL_TIMER, HANDLER_TIMERS, LIST_TIMERS } from '../../partition-calls/timers.ts';
 import type { ApiContext, Handlers } from '../context.ts';
 import { requirePartition, requireTimers, requireTopic, throwNotApplied } from '../look-up.ts';
+import type { Timer } from '../../contracts/timers.ts';
 
 export const TIMER_HANDLERS: Handlers<'ListTimers' | 'CancelTimer'> = {
   async ListTimers(context, { topic: name, group, limit: wanted }, deadline) {
@@ -45,6 +46,19 @@ export async function groupTimers(
   const [place] = await placesOf(context, topic, group, deadline);
   if (place === undefined) return [];
   return (await askLeader(context, LIST_TIMERS, { ...place, limit: GROUP_TIMERS_MAX }, deadline)).timers;
+}
+
+/** See NodeServices.askHandlerTimers. */
+export async function handlerTimers(
+  context: ApiContext,
+  { topic: id, group, subscription }: { topic: TopicId; group: string; subscription: number },
+  deadline: number,
+): Promise<readonly Timer[]> {
+  await context.catchUp(deadline);
+  const topic = context.state.topicById(id);
+  if (topic === undefined) throw new RefusalError('UNKNOWN_TOPIC', `topic ${id} does not exist`);
+  const [place] = await placesOf(context, topic, group, deadline);
+  return place === undefined ? [] : askLeader(context, HANDLER_TIMERS, { ...place, subscription }, deadline);
 }
 
 /** A node that is behind could miss a route or a partition, and deny that a timer exists. */

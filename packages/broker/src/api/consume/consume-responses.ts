@@ -67,6 +67,7 @@ export class ConsumeResponses {
       quietRuns: delivery.quietRuns,
       stateRuns: delivery.stateRuns,
       states: delivery.states,
+      timerKeeping: delivery.timerKeeping,
       generation: delivery.generation + generationOffset,
       tokenEpoch: delivery.tokenEpoch,
       leaseMilliseconds: delivery.leaseMilliseconds,

@@ -1,8 +1,9 @@
-import { ByteWriter } from '@seriatim/bytes';
 import {
   decodeStoredState,
   type Effects,
   type Emit,
+  GROUP_TIMER_BYTES_MAX,
+  GROUP_TIMERS_MAX,
   LIVE_TIMERS_MAX,
   MessageWalker,
   RefusalError,
@@ -18,7 +19,6 @@ import {
 import type { Caller } from '../../access/caller.ts';
 import type { CheckedStep, Send } from '../../contracts/steps.ts';
 import type { SubscriptionId, SubscriptionView } from '../../contracts/subscription.ts';
-import { RUN_TIMERS } from '../../partition-calls/append-codec.ts';
 import type { ApiContext } from '../context.ts';
 
 /** The most that a StoredState needs besides the application's state. */
@@ -62,13 +62,16 @@ export class StepChecker {
     if (step === undefined)
       throw new RefusalError('INVALID_REQUEST', 'ConsumeRequest: an ACK row has no step');
     this.requireRights(view);
-    const { firstSequence, checksum, effects } = step;
+    const { firstSequence, checksum, effects, listsNoTimers } = step;
     try {
       const sends = effects === null ? [] : this.#sends(view, effects);
-      return { firstSequence, checksum, stored: effects && storedOf(effects), sends, problem: '' };
+      const stored = effects && storedOf(effects);
+      const timers = effects?.timers ?? [];
+      return { firstSequence, checksum, stored, sends, timers, listsNoTimers, problem: '' };
     } catch (error) {
       if (!(error instanceof RangeError || error instanceof RefusalError)) throw error;
-      return { firstSequence, checksum, stored: null, sends: [], problem: error.message };
+      const problem = error.message;
+      return { firstSequence, checksum, stored: null, sends: [], timers: [], listsNoTimers, problem };
     }
   }
 
@@ -79,9 +82,8 @@ export class StepChecker {
     atMost(emits.length + timers.length, 'emits and timer changes', STEP_SENDS_MAX);
     atMost(bytes, 'bytes of messages', STEP_BYTES_MAX);
     const sends = emits.map((emit) => this.#emit(view, emit));
-    if (timers.length > 0)
-      sends.push({ topic: view.topic, group: '', isTimers: true, bytes: this.#timers(timers) });
-    if (sends.length > 0)
+    if (timers.length > 0) this.#checkTimers(timers);
+    if (emits.length + timers.length > 0)
       this.paidAt = this.#caller.stepped(emits.length + timers.length, bytes, this.#context.clock.now());
     return sends;
   }
@@ -96,16 +98,18 @@ export class StepChecker {
     return { topic, group: this.#walker.groupOf(message), isTimers: false, bytes: message };
   }
 
-  #timers(changes: readonly TimerChange[]): Uint8Array {
+  #checkTimers(changes: readonly TimerChange[]): void {
     for (const change of changes) {
       atMost(change.message?.length ?? 0, 'bytes in the message of a timer', STEP_TIMER_BYTES_MAX);
       const wait = Math.max(change.afterMs, change.atMs - this.#context.clock.wallTime());
       atMost(wait, 'milliseconds until a timer', TIMER_MILLISECONDS_MAX);
       this.#walker.checkTimer(change);
     }
-    const writer = new ByteWriter(256);
-    RUN_TIMERS.write(writer, { timersOnly: true, changes });
-    return writer.view();
+    // No group could ever take more. Only the last change of each name counts.
+    const sets = [...new Map(changes.map((one) => [one.name, one])).values()].filter(({ cancel }) => !cancel);
+    const bytes = sets.reduce((sum, { name, message }) => sum + Buffer.byteLength(name) + (message?.length ?? 0), 0);
+    atMost(sets.length, 'new timers', GROUP_TIMERS_MAX);
+    atMost(bytes, 'bytes of new timers', GROUP_TIMER_BYTES_MAX);
   }
 }
 

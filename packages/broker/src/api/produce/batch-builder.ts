@@ -2,7 +2,7 @@
 import { ByteWriter, crc32 } from '@seriatim/bytes';
 import type { WalkedMessages } from '@seriatim/protocol';
 import type { AppendBatch, PartitionView, RunTimers } from '../../contracts/cluster.ts';
-import { RUN_TIMERS } from '../../partition-calls/append-codec.ts';
+import { PLAIN_RUN_TIMERS } from '../../partition-calls/timer-codec.ts';
 import type { RequestRuns } from './request-runs.ts';
 
 /** A batch for one partition. `runs` maps its rows to the runs of the request. */
@@ -104,7 +104,7 @@ function withTimers(batch: AppendBatch, timers: readonly (RunTimers | null)[]): 
   const writer = new ByteWriter(256);
   const checksum = batch.checksum.map((ofBody, run) => {
     writer.reset();
-    if (timers[run]) RUN_TIMERS.write(writer, timers[run]);
+    if (timers[run]) PLAIN_RUN_TIMERS.write(writer, timers[run]);
     return writer.length === 0 ? ofBody : crc32(writer.view(), ofBody);
   });
   return { ...batch, checksum, timers };

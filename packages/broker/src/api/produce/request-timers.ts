@@ -1,25 +1,29 @@
 import {
   TIMER_MILLISECONDS_MAX,
-  type TimerChange,
   varintSize,
   WalkError,
   type WalkedOrderedProduce,
 } from '@seriatim/protocol';
 import type { RunTimers } from '../../contracts/cluster.ts';
 import type { RequestRuns } from './request-runs.ts';
+import type { WantedChange } from '../../contracts/timers.ts';
 
 /**
  * Gives each run of a request the timer changes of its group, or null. `time` is in milliseconds
- * since 1970. Throws INVALID_TIMER.
+ * since 1970. With `withPlaces`, each change says which message of its run it belongs to. Throws
+ * INVALID_TIMER.
  */
 export function timersOfRuns(
   walked: WalkedOrderedProduce,
   runs: RequestRuns,
   time: number,
+  withPlaces = false,
 ): (RunTimers | null)[] {
-  const { buffer, groupEnds, groupStarts, timers = [] } = walked;
-  const byGroup = new Map<string, { readonly timersOnly: boolean; readonly changes: TimerChange[] }>();
-  for (const change of timers) {
+  const { buffer, groupEnds, groupStarts, timers = [], timerPlaces = [] } = walked;
+  const byGroup = new Map<string, { readonly timersOnly: boolean; readonly changes: WantedChange[] }>();
+  const placeInRequest = new Map<WantedChange, number>();
+  for (const [at, change] of timers.entries()) {
+    placeInRequest.set(change, timerPlaces[at] ?? 0);
     const { atMs, group, timersOnly } = change;
     const known = byGroup.get(group) ?? { timersOnly, changes: [] };
     if (known.timersOnly !== timersOnly) throw invalid(group, 'has changes with and without timers_only');
@@ -33,13 +37,18 @@ export function timersOfRuns(
     const group = buffer.toString('utf8', groupStarts[first], groupEnds[first]);
     const found = byGroup.get(group) ?? null;
     byGroup.delete(group);
-    if (
-      found?.timersOnly &&
-      runs.order.subarray(runs.start[run], runs.start[run + 1]).some((one) => hasContent(walked, one))
-    ) {
+    if (found === null) return null;
+    const messages = runs.order.subarray(runs.start[run], runs.start[run + 1]);
+    if (found.timersOnly && messages.some((one) => hasContent(walked, one)))
       throw invalid(group, 'has timers_only, so its messages must have no field but the group');
-    }
-    return found;
+    if (!withPlaces || found.timersOnly || messages.length === 1) return found;
+    let place = 0;
+    const changes = found.changes.map((change) => {
+      const preceding = placeInRequest.get(change) ?? 0;
+      while ((messages[place + 1] ?? preceding) < preceding) place++;
+      return { ...change, place };
+    });
+    return { ...found, changes };
   });
   for (const group of byGroup.keys())
     throw invalid(group, 'has a timer change, but no message or placeholder');

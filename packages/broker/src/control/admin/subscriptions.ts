@@ -12,7 +12,7 @@ import type {
 import { actorOf, startFault, subscriptionFault } from '../../contracts/subscription-check.ts';
 import type { MetaCommand } from '../../meta/execute.ts';
 import {
-  ALTERATIONS_LEVEL,
+  ALTERATIONS_LEVEL, HANDLER_TIMERS_LEVEL,
   STEPS_LEVEL,
   type Stamp,
   SUBSCRIPTIONS_LEVEL,
@@ -52,6 +52,7 @@ export class MetaSubscriptionAdmin {
     refuseFault(subscriptionFault(name, settings));
     await this.#context.waits.untilEveryNodeKnows('subscriptions', SUBSCRIPTIONS_LEVEL, deadline);
     if (settings.steps) await this.#context.waits.untilEveryNodeKnows('steps', STEPS_LEVEL, deadline);
+    await this.#requireTimerOrder(settings, deadline);
     const command: Beginning = { type: 'createSubscription', topic, name, settings, ...this.#stamp() };
     return this.#untilThere(command, name, deadline);
   }
@@ -69,6 +70,7 @@ export class MetaSubscriptionAdmin {
     const { clock, submitChecked, waits } = this.#context;
     const { who, why } = actorOf(actor);
     await waits.untilEveryNodeKnows('subscriptions whose settings change', ALTERATIONS_LEVEL, deadline);
+    await this.#requireTimerOrder(settings, deadline);
     const time = clock.wallTime();
     await submitChecked({ type: 'alterSubscription', subscription, settings, who, why, time }, deadline);
   }
@@ -114,6 +116,11 @@ export class MetaSubscriptionAdmin {
 
   #stamp(): Stamp {
     return { token: this.#context.token(), time: this.#context.clock.wallTime() };
+  }
+
+  async #requireTimerOrder({ timersInOrder }: SubscriptionChanges, deadline: number): Promise<void> {
+    if (!timersInOrder) return;
+    await this.#context.waits.untilEveryNodeKnows('timers in order', HANDLER_TIMERS_LEVEL, deadline);
   }
 
   #known(subscription: SubscriptionId): SubscriptionView {

@@ -15,6 +15,7 @@ import type { MetaTables } from '../meta-tables.ts';
 import {
   DONE,
   type Done,
+  HANDLER_TIMERS_LEVEL,
   type OperationBase,
   type Refused,
   refused,
@@ -131,7 +132,9 @@ export function resetSubscription(
     );
   }
   const generation = known.generation + 1;
-  tables.subscriptions.put({ ...known, start: command.start, generation, ready: false });
+  const clearsTimers = command.start.clearsState === true && tables.featureLevel >= HANDLER_TIMERS_LEVEL;
+  const cleared = clearsTimers ? { clearedIn: generation } : {};
+  tables.subscriptions.put({ ...known, ...cleared, start: command.start, generation, ready: false });
   tables.subscriptions.addAction(id, { time, action: 'reset', group: '', sequence: 0, who, why });
   const { topic, name } = known;
   return start(tables, command, { kind: 'resetSubscription', topic, name, subscription: id, generation });

@@ -29,6 +29,7 @@ import type { LeaderContext } from './term/leader-context.ts';
 import type { Term } from './term/term.ts';
 import { TimerAdministration } from './timers/timer-administration.ts';
 import { TimerFiring } from './timers/timer-firing.ts';
+import { FiredTimerCleaner } from './timers/fired-timer-cleaner.ts';
 
 /** What a leader gets from its replica. */
 export interface LeaderOptions extends LeaderContext {
@@ -56,6 +57,7 @@ export class Leader {
   readonly #sleep: GroupSleep;
   readonly #opener: WriterOpener;
   readonly #cleaner: StepCleaner;
+  readonly #timerCleaner: FiredTimerCleaner;
 
   constructor(options: LeaderOptions) {
     const { remover, term } = options;
@@ -75,6 +77,7 @@ export class Leader {
     const administration = new GroupAdministration({ ...context, subscriptions });
     const firing = new TimerFiring(context);
     this.timers = new TimerAdministration(context);
+    this.#timerCleaner = new FiredTimerCleaner(context);
 
     const idleGroups = new IdleGroups({ ...context, subscriptions });
     const expiry = new GroupExpiry({ ...context, idleGroups, subscriptions, unusedRoutes });
@@ -114,6 +117,7 @@ export class Leader {
     const upkeep = (): void => {
       void this.retention.run();
       void this.#cleaner.round();
+      void this.#timerCleaner.round();
       // The disk might have space again.
       this.subscriptions.wakeSteps();
     };

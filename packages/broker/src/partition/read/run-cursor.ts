@@ -2,6 +2,7 @@ import type { Entry } from '@seriatim/raft';
 import { AppendHeader } from '../state/append-header.ts';
 import { skipMessages } from '../state/field-walk.ts';
 import { type GroupKey, type GroupNumber, keyOfGroup, NO_GROUP, UNGROUPED_KEY } from '../state/group-key.ts';
+import { type TimerEvent, timerEventsOf } from './timer-events.ts';
 
 /** Messages of one group that lie next to each other in an entry, or a part of them. */
 export interface RecordRun {
@@ -17,6 +18,8 @@ export interface RecordRun {
   data: Uint8Array;
   start: number;
   end: number;
+  /** What the whole run did to timers, if the reader has asked for it. See {@link RunCursor}. */
+  timerEvents?: readonly TimerEvent[] | undefined;
 }
 
 /**
@@ -33,15 +36,24 @@ export class RunCursor implements RecordRun {
   data: Uint8Array = new Uint8Array(0);
   start = 0;
   end = 0;
+  timerEvents: readonly TimerEvent[] | undefined;
+  readonly #withTimers: boolean;
+  #timers: ReturnType<AppendHeader['timerChanges']> = null;
   readonly #header = new AppendHeader();
   #run = 0;
   #nextOffset = 0;
+
+  /** `withTimers`: each run gets its `timerEvents`. */
+  constructor(withTimers = false) {
+    this.#withTimers = withTimers;
+  }
 
   /** Starts before the first run of an entry. Throws a ShardFault for an entry without records. */
   open(entry: Entry): void {
     this.#header.read(entry.data);
     this.data = entry.data;
     this.timestamp = this.#header.timestamp;
+    if (this.#withTimers) this.#timers = this.#header.timerChanges(entry.data);
     this.#run = 0;
     this.#nextOffset = this.#header.baseOffset;
   }
@@ -67,6 +79,10 @@ export class RunCursor implements RecordRun {
     this.start = run === 0 ? header.bodyStart : (header.bodyEnd[run - 1] as number);
     this.end = header.bodyEnd[run] as number;
     this.#nextOffset += this.count;
+    if (this.#withTimers) {
+      const changes = this.#timers?.get(run)?.changes;
+      this.timerEvents = changes && timerEventsOf(changes, this, header.producer[run] === 0);
+    }
     return true;
   }
 }

@@ -3,7 +3,8 @@ import { ByteReader } from '@seriatim/bytes';
 import { COMMAND_APPEND, commandKind } from './command.ts';
 import { type GroupKey, type GroupNumber, groupOfKey, NO_GROUP } from './group-key.ts';
 import { mustHold } from './shard-fault.ts';
-import { readTimers, type Timer } from './timers/timer-list.ts';
+import { readTimers } from './timers/timer-list.ts';
+import type { Timer } from '../../contracts/timers.ts';
 
 interface LoggedChanges {
   /** Messages that count for the run's producer, but are not stored. */

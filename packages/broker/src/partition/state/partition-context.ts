@@ -9,6 +9,7 @@ import type { EmitWriter, PartitionSteps } from '../../contracts/steps.ts';
 import type { SubscriptionDefinitions } from '../../contracts/subscription.ts';
 import type { PartitionConfig } from './config.ts';
 import type { PartitionState } from './partition-state.ts';
+import type { Timer } from '../../contracts/timers.ts';
 
 /** What a partition's replica gets from its node. */
 export interface NodeServices {
@@ -60,6 +61,13 @@ export interface NodeServices {
   readonly clockTrusted: () => boolean;
   /** True while no timer may fire: an operator holds them, or the feature level is too low. */
   readonly holdsTimers: () => boolean;
+  /** True when all nodes know the origins of timers. */
+  readonly keepsHandlerTimers: () => boolean;
+  /** Calls PartitionTimers.ofHandlers at the partition that has the group's route now. */
+  readonly askHandlerTimers: (
+    question: { readonly topic: TopicId; readonly group: string; readonly subscription: number },
+    deadline: number,
+  ) => Promise<readonly Timer[]>;
   /** Counts timers that fire now. Returns the monotonic time from which the next ones may fire. */
   readonly paceTimers: (count: number) => number;
   /** False while this node's disk is too full. Appends are then refused with DISK_FULL. */

@@ -22,9 +22,14 @@ export const FLAG_REWOUND = 32;
 export const FLAG_SUSPECT = 64;
 /** A consumer postponed the head, and no consumer got it since. Needs feature level 8. */
 export const FLAG_POSTPONED = 128;
+/**
+ * The head is the group's first fired timer, which has come ahead of its place. The failures, the
+ * reason and the replacement belong to that timer. Needs feature level 9.
+ */
+export const FLAG_TIMER_AHEAD = 256;
 
 /** Flags that belong to the head. They are cleared when the head is settled. */
-export const FLAGS_OF_HEAD: number = FLAG_REPLACED | FLAG_SUSPECT | FLAG_POSTPONED;
+export const FLAGS_OF_HEAD: number = FLAG_REPLACED | FLAG_SUSPECT | FLAG_POSTPONED | FLAG_TIMER_AHEAD;
 
 /** Flags of a group that no consumer gets. */
 export const FLAGS_BLOCKING: number = FLAG_PARKED | FLAG_PAUSED | FLAG_DEAD_LETTERING;

@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import type { Step } from '@seriatim/protocol';
+import { type Step, TIMER_KEEPING_CONSUMER, TIMER_KEEPING_IN_ORDER } from '@seriatim/protocol';
 
 export const NO_STATE: Buffer = Buffer.alloc(0);
 
@@ -9,18 +9,35 @@ export interface FinishedStep extends Step {
   readonly attempt: number;
   /** At least its size in a request. */
   readonly bytes: number;
+  /** The earliest due time of the timers that it has set, even of those that it has cancelled. */
+  readonly firstDue: number;
 }
 
 /** What a lease keeps in a subscription with steps. */
 export class LeaseSteps {
   /** The encoded StoredState that the next step begins with. */
   stored: Uint8Array = NO_STATE;
+  /** The TimerKeeping of the newest delivery. */
+  timerKeeping: number = TIMER_KEEPING_CONSUMER;
+  #firstDue = Number.POSITIVE_INFINITY;
   readonly #finished: FinishedStep[] = [];
 
   add(step: FinishedStep): void {
     const { effects } = step;
     if (effects !== null && (effects.clearsState || effects.state.length > 0)) this.stored = effects.state;
+    this.#firstDue = Math.min(this.#firstDue, step.firstDue);
     this.#finished.push(step);
+  }
+
+  /** Starts from what the broker has sent. The broker knew all earlier steps of the lease then. */
+  begin(stored: Uint8Array): void {
+    this.stored = stored;
+    this.#firstDue = Number.POSITIVE_INFINITY;
+  }
+
+  /** True if a timer, which the broker did not know at the delivery, may come before a message. */
+  isTimerBefore(timestamp: number, firstDue: number = this.#firstDue): boolean {
+    return firstDue <= timestamp && this.timerKeeping === TIMER_KEEPING_IN_ORDER;
   }
 
   /** Forgets the steps up to `ackedTo`, and gives the others in order. */

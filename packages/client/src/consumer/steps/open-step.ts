@@ -6,6 +6,8 @@ import {
   type Emit,
   encodeGroupField,
   encodeStoredState,
+  GROUP_TIMER_BYTES_MAX,
+  GROUP_TIMERS_MAX,
   STATE_BYTES_MAX,
   STEP_BYTES_MAX,
   STEP_HEADER,
@@ -13,6 +15,7 @@ import {
   STEP_TIMER_BYTES_MAX,
   type StoredTimer,
   TIMER_HEADERS_MAX,
+  TIMER_KEEPING_CONSUMER,
   type TimerChange,
 } from '@seriatim/protocol';
 import { invalidArgument } from '../../contracts/arguments.ts';
@@ -28,8 +31,8 @@ import type { ClientClock } from '../../contracts/ports.ts';
 import { checkLimit, readNamedTimer, type TimerInput, timerName } from '../../contracts/timer-input.ts';
 import { plainName } from '../consumer-config.ts';
 import type { DeliveredMessage } from '../delivery.ts';
-import { type FinishedStep, NO_STATE } from './lease-steps.ts';
-import { withTimer } from './live-timers.ts';
+import { type FinishedStep, type LeaseSteps, NO_STATE } from './lease-steps.ts';
+import { withTimer } from './listed-timers.ts';
 import type { Step } from './step.ts';
 import { encoded, settingStep, traced, withoutStepHeader } from './step-message.ts';
 
@@ -39,7 +42,7 @@ const NO_FIELD = new Uint8Array(0);
 
 /** Collects the effects of a handler that runs. */
 export class OpenStep implements Step {
-  /** True for the message of a timer that was cancelled or replaced. No handler may get it. */
+  /** Below feature level 9: true for a timer that was cancelled or replaced. No handler may get it. */
   readonly isStale: boolean = false;
   readonly #clock: ClientClock;
   readonly #first: DeliveredMessage;
@@ -48,7 +51,10 @@ export class OpenStep implements Step {
   #state: Uint8Array;
   /** The handler's copy of the state. */
   #copy: Buffer | undefined;
+  /** False if the broker keeps the timers. The list then only loses those of earlier releases. */
+  readonly #listsTimers: boolean;
   #live: readonly StoredTimer[];
+  #firstDue = Number.POSITIVE_INFINITY;
   /** True if the StoredState has changed. */
   #hasChanged = false;
   readonly #emits: Emit[] = [];
@@ -57,8 +63,7 @@ export class OpenStep implements Step {
   #bytes = 0;
   #hasEnded = false;
 
-  /** `stored` is the encoded StoredState before the message `first`. */
-  constructor(stored: Uint8Array, first: DeliveredMessage, lastSequence: number, clock: ClientClock) {
+  constructor({ stored, timerKeeping }: Pick<LeaseSteps, 'stored' | 'timerKeeping'>, first: DeliveredMessage, lastSequence: number, clock: ClientClock) {
     const { state, timers } = decodeStoredState(stored);
     this.#clock = clock;
     this.#first = first;
@@ -66,12 +71,15 @@ export class OpenStep implements Step {
     this.#checksum = stored.length === 0 ? 0 : crc32(stored);
     this.#state = state;
     this.#live = timers;
+    this.#listsTimers = timerKeeping === TIMER_KEEPING_CONSUMER;
+    if (!this.#listsTimers && timers.length === 0) return;
     const setBy = settingStep(first);
     if (setBy === null) return;
     const name = first.timer?.name ?? '';
     // A replay can form other tasks, but both steps contain the message that has set the timer.
-    this.isStale = setBy < (timers.find((one) => one.name === name)?.sequence ?? Number.POSITIVE_INFINITY);
-    if (!this.isStale) this.#unlist(name);
+    const isListed = timers.some((one) => one.name === name && one.sequence <= setBy);
+    if (isListed) this.#unlist(name);
+    this.isStale = !isListed && this.#listsTimers;
   }
 
   get state(): Buffer | undefined {
@@ -134,17 +142,22 @@ export class OpenStep implements Step {
     this.#checkGroup();
     const input = readNamedTimer(name, timer, contentReader(convert));
     const content = withoutStepHeader(input.content ?? { value: '' });
+    const headers = content.headers ?? [];
+    checkLimit('INVALID_MESSAGE', headers.length, 'headers in a timer', TIMER_HEADERS_MAX - 1);
     const stepHeader = { name: STEP_HEADER, value: `${this.#first.subscription}:${this.#lastSequence}` };
-    const withHeader = { ...content, headers: [...(content.headers ?? []), stepHeader] };
-    checkLimit('INVALID_MESSAGE', withHeader.headers.length - 1, 'headers in a timer', TIMER_HEADERS_MAX - 1);
+    const marked = this.#listsTimers ? { ...content, headers: [...headers, stepHeader] } : content;
     const room = STEP_TIMER_BYTES_MAX - timestampField.length;
-    const message = encoded(traced(withHeader, room, TIMER_HEADERS_MAX), timestampField);
+    const message = encoded(traced(marked, room, TIMER_HEADERS_MAX), timestampField);
     checkLimit('MESSAGE_TOO_LARGE', message.length, "bytes in a step's timer", STEP_TIMER_BYTES_MAX);
     const { sequence, timestamp } = this.#first;
     const now = Math.max(Math.ceil(this.#clock.wallTime?.() ?? 0), timestamp);
-    const dueMs = Math.max(input.atMs ?? 0, now + (input.afterMs ?? 0));
-    const live = withTimer(this.#live, { name, sequence, dueMs }, timestamp);
+    const afterDue = now + (input.afterMs ?? 0);
+    const dueMs = Math.max(input.atMs ?? 0, afterDue);
+    const live = this.#listsTimers ? withTimer(this.#live, { name, sequence, dueMs }, timestamp) : null;
+    this.#checkRoom(name, message);
     this.#changeTimer(input, message);
+    this.#firstDue = Math.min(this.#firstDue, input.atMs ?? afterDue);
+    if (live === null) return;
     this.#live = live;
     this.#hasChanged = true;
   }
@@ -176,6 +189,8 @@ export class OpenStep implements Step {
       lastSequence: this.#lastSequence,
       attempt: this.#first.attempt,
       checksum: this.#checksum,
+      listsNoTimers: !this.#listsTimers,
+      firstDue: this.#firstDue,
       effects: { state, clearsState, emits: this.#emits, timers: this.#timers },
       bytes: state.length + this.#bytes + FRAMING_BYTES * (1 + this.#emits.length + this.#timers.length),
     };
@@ -198,6 +213,15 @@ export class OpenStep implements Step {
     checkLimit('INVALID_ARGUMENT', count, 'emits and timer changes in one step', STEP_SENDS_MAX);
     checkLimit('MESSAGE_TOO_LARGE', this.#bytes + bytes, 'bytes of messages in one step', STEP_BYTES_MAX);
     this.#bytes += bytes;
+  }
+
+  /** Refuses a timer if no group could take it together with the others of this step. */
+  #checkRoom(name: string, message: Buffer): void {
+    const others = this.#timers.filter((one) => !one.cancel && one.name !== name);
+    const sizes = [...others, { name, message }].map((one) => Buffer.byteLength(one.name) + (one.message?.length ?? 0));
+    checkLimit('TOO_MANY_TIMERS', sizes.length, 'new timers in one step', GROUP_TIMERS_MAX);
+    const bytes = sizes.reduce((sum, size) => sum + size, 0);
+    checkLimit('TOO_MANY_TIMERS', bytes, 'bytes of new timers in one step', GROUP_TIMER_BYTES_MAX);
   }
 
   /** Only the last change of each name is sent. */

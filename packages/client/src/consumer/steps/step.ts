@@ -24,7 +24,10 @@ export interface Step {
    * emits and timer changes, with 2 MiB together.
    */
   emit(topic: string, message: OrderedMessage): void;
-  /** Sets or replaces a timer of this group. A group can have 32, each with up to 2 KiB. */
+  /**
+   * Sets or replaces a timer of this group and subscription, with up to 2 KiB. A group can have 256
+   * pending timers. Beyond that, it waits until one has fired.
+   */
   setTimer(name: string, timer: Timer): void;
   /** Cancels a timer. If a step has set it, the handler never gets it, even if it has fired. */
   cancelTimer(name: string): void;

@@ -2,7 +2,8 @@
 import { ByteWriter } from '@seriatim/bytes';
 import { COMMAND_APPEND, COMMAND_VERSION } from '../../state/command.ts';
 import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
-import { type Timer, writeTimers } from '../../state/timers/timer-list.ts';
+import { writeTimers } from '../../state/timers/timer-list.ts';
+import type { Timer } from '../../../contracts/timers.ts';
 
 /**
  * Builds one log entry. Call {@link begin}, add producers, groups, runs and bodies, then call

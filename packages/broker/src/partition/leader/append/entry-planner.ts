@@ -249,7 +249,9 @@ export class EntryPlanner {
 
   /** Adds the timer changes of a run that the checker has accepted. Returns the final verdict. */
   #takeTimers(timers: RunTimers, count: number): number {
-    const added = this.#timers.add(this.#pending.next, this.#checker.group, timers);
+    const { group, lastSequence } = this.#checker;
+    const place = { sequence: lastSequence + 1, offset: this.#nextOffset, timestamp: this.#timestamp };
+    const added = this.#timers.add(this.#pending.next, group, timers, place);
     if (!Array.isArray(added)) return this.#checker.refuse(added.code, added.message);
     this.#builder.timers(timers.timersOnly ? count : 0, added);
     return VERDICT_TAKE;

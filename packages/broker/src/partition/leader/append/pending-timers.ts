@@ -2,8 +2,10 @@ import { GROUP_TIMER_BYTES_MAX, GROUP_TIMERS_MAX } from '@seriatim/protocol';
 import type { RunError, RunTimers } from '../../../contracts/cluster.ts';
 import { timerStart } from '../../../contracts/node-time.ts';
 import type { GroupNumber } from '../../state/group-key.ts';
-import { type Timer, timerBytes, withChanges } from '../../state/timers/timer-list.ts';
+import { isPending, timerBytes, withChanges } from '../../state/timers/timer-list.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
+import type { Timer } from '../../../contracts/timers.ts';
+import { type RunPlace, storedChanges } from './timer-changes.ts';
 
 /** The weight of the timer lists that runs in flight rewrite. More would block the event loops. */
 const WEIGHT_MAX = 32_768;
@@ -14,7 +16,8 @@ const NO_TIME = {
   code: 'NOT_READY',
   message: "no timer can start while the nodes' clocks disagree",
 } as const;
-const NO_MESSAGE = new Uint8Array(0);
+
+type PendingTimersOptions = Pick<LeaderContext, 'clock' | 'config' | 'keepsHandlerTimers' | 'state'>;
 
 /** One run in flight that changes timers. */
 interface Flight {
@@ -33,7 +36,7 @@ interface Flight {
  * limits against these timers, and fires only these. So a timer never fires behind its cancel.
  */
 export class PendingTimers {
-  readonly #options: Pick<LeaderContext, 'clock' | 'config' | 'state'>;
+  readonly #options: PendingTimersOptions;
   readonly #flights: Flight[] = [];
   readonly #newest = new Map<GroupNumber, Flight>();
   #start: number | null = null;
@@ -43,7 +46,7 @@ export class PendingTimers {
   #addedCount = 0;
   #addedBytes = 0;
 
-  constructor(options: Pick<LeaderContext, 'clock' | 'config' | 'state'>) {
+  constructor(options: PendingTimersOptions) {
     this.#options = options;
   }
 
@@ -65,24 +68,25 @@ export class PendingTimers {
   add(
     run: number,
     group: GroupNumber,
-    { changes: wanted, byLeader }: RunTimers,
+    wanted: RunTimers,
+    place: RunPlace,
   ): Timer[] | Omit<RunError, 'run'> {
     const weight = Math.max(0, this.#options.state.timers.weightOf(group) - LIGHT_WEIGHT);
-    if (weight > 0 && this.#weight + this.#refusedWeight >= WEIGHT_MAX && !byLeader) return TOO_HEAVY;
-    if (wanted.some(({ cancel, atMs }) => !cancel && atMs === 0)) {
+    if (weight > 0 && this.#weight + this.#refusedWeight >= WEIGHT_MAX && !wanted.byLeader) return TOO_HEAVY;
+    if (wanted.changes.some(({ cancel, atMs }) => !cancel && atMs === 0)) {
       this.#start ??= timerStart(this.#options.clock);
       if (this.#start === null) return NO_TIME;
     }
-    const changes = wanted.map(({ name, cancel, atMs, afterMs, message }) => ({
-      name,
-      due: cancel ? 0 : atMs || (this.#start ?? 0) + afterMs,
-      message: message ?? NO_MESSAGE,
-    }));
     const before = this.of(group);
+    const hasOrigins = this.#options.keepsHandlerTimers();
+    const changes = storedChanges(before, wanted, { ...place, start: this.#start ?? 0, hasOrigins });
     const timers = withChanges(before, changes);
-    const addedBytes = timerBytes(timers) - timerBytes(before);
-    const flight = { run, group, timers, weight, addedCount: timers.length - before.length, addedBytes };
-    const excess = this.#excess(flight);
+    // Only timers that have not fired count for the limits.
+    const pendingBefore = before.filter(isPending);
+    const pending = timers.filter(isPending);
+    const addedBytes = timerBytes(pending) - timerBytes(pendingBefore);
+    const flight = { run, group, timers, weight, addedCount: pending.length - pendingBefore.length, addedBytes };
+    const excess = this.#excess(pending, flight);
     if (excess !== null) {
       this.#refusedWeight += weight;
       return { code: 'TOO_MANY_TIMERS', message: `${excess}; cancel timers, or wait until some have fired` };
@@ -120,7 +124,7 @@ export class PendingTimers {
   }
 
   /** A move can take a partition over its limits. So only a run that adds something is refused. */
-  #excess({ timers, addedCount, addedBytes }: Flight): string | null {
+  #excess(timers: readonly Timer[], { addedCount, addedBytes }: Flight): string | null {
     const { config, state } = this.#options;
     const bytes = timerBytes(timers);
     if (timers.length > GROUP_TIMERS_MAX)

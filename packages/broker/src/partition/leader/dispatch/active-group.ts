@@ -1,6 +1,7 @@
 import type { GroupKey } from '../../state/group-key.ts';
 import { NO_RUN, type RunList } from './collections/run-pool.ts';
 import type { Lease } from './lease.ts';
+import type { TimerEvent } from '../../read/timer-events.ts';
 
 /**
  * How the dispatcher reads a group's messages. SubscriptionDispatcher explains the terms.
@@ -66,6 +67,8 @@ export class ActiveGroup {
   singleMessages = 0;
   /** The sequences that retention has removed, until a consumer is told about them. */
   gap: { readonly first: number; readonly last: number } | null = null;
+  /** With steps: the timer events of the messages that were read, by sequence. Null: none yet. */
+  timerEvents: TimerEvent[] | null = null;
   #phase: GroupPhase;
 
   constructor(key: GroupKey, phase: FirstPhase, routeEpoch: number, settled: number, next: number) {
@@ -104,6 +107,15 @@ export class ActiveGroup {
   /** Last sequence in flight or settled. */
   get lastFound(): number {
     return this.inFlightMessages === 0 ? this.settled : this.lastInFlight;
+  }
+
+  /** Adds the events of a run's messages. A message can be read more than once. */
+  noteTimers(events: readonly TimerEvent[], first: number, count: number): void {
+    this.timerEvents ??= [];
+    const from = Math.max(first, (this.timerEvents.at(-1)?.sequence ?? 0) + 1);
+    for (const event of events) {
+      if (event.sequence >= from && event.sequence < first + count) this.timerEvents.push(event);
+    }
   }
 
   fallBehind(): void {

@@ -2,11 +2,12 @@ import type { ErrorCode } from '@seriatim/protocol';
 import type { DeadLetter, DeadLetterResult } from '../../../contracts/consume.ts';
 import type { Head } from '../../read/log-reader.ts';
 import type { GroupKey } from '../../state/group-key.ts';
-import { FLAG_DEAD_LETTERING, FLAG_PARKED, type Row } from '../../state/subscription-rows.ts';
+import { FLAG_DEAD_LETTERING, FLAG_PARKED, FLAG_TIMER_AHEAD, type Row } from '../../state/subscription-rows.ts';
 import { NumberQueue } from './collections/queues.ts';
 import type { DispatchContext } from './dispatch-context.ts';
 import type { KeptRuns } from './kept-runs.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
+import type { TimerOrder } from './timer-order.ts';
 
 /** Letters that are written at the same time. Other groups wait in a queue. */
 const LETTERS_MAX = 8;
@@ -40,6 +41,8 @@ export interface DeadLetterSenderOptions
   > {
   readonly kept: Pick<KeptRuns, 'head'>;
   readonly progress: UncommittedProgress;
+  /** Null for a subscription without steps. */
+  readonly order: TimerOrder | null;
   /** Called when the group's head is settled or removed, so that the group can continue. */
   readonly onContinued: (key: GroupKey) => void;
 }
@@ -188,20 +191,21 @@ export class DeadLetterSender {
 
   /** Builds the letter for a group's head. Returns null if the log cannot be read now. */
   async #letter(key: GroupKey, row: Row): Promise<DeadLetter | typeof HEAD_GONE | typeof POLICY_GONE | null> {
-    const { applied, kept, settings, state, topic, partition } = this.#options;
+    const { applied, kept, order, settings, state, topic, partition } = this.#options;
     const { rows } = applied;
     const view = settings();
     const reason = rows.details.get(key)?.reason ?? '';
     const replacement = rows.replacements.get(key);
     const group = state.nameOf(key);
+    const isTimer = order !== null && (row.flags & FLAG_TIMER_AHEAD) !== 0;
     let head: Head | null;
     try {
-      head = await kept.head(key, row.next);
+      head = isTimer ? await order.headAhead(key, row.settled) : await kept.head(key, row.next);
     } catch {
       return null;
     }
     // Retention removed the message that failed. A later message is the head now.
-    if (head === null || head.sequence !== row.settled + 1) return HEAD_GONE;
+    if (head === null || (!isTimer && head.sequence !== row.settled + 1)) return HEAD_GONE;
     if (view.deadLetterTopic === null) return POLICY_GONE;
     return {
       topic: view.deadLetterTopic,
@@ -239,17 +243,25 @@ export class DeadLetterSender {
 
   /** Settles the head if the letter was stored. Parks the group if the letter was refused. */
   #finish(key: GroupKey, begun: Row, letter: DeadLetter, { result, sequence }: Written): void {
-    const { progress, onContinued } = this.#options;
+    const { order, progress, onContinued } = this.#options;
     const { rows } = progress;
     if (result.type === 'refused') {
       this.#park(key, begun, result.code);
       return;
     }
     if (!this.#isAt(key, begun)) return;
+    const timer = (begun.flags & FLAG_TIMER_AHEAD) === 0 ? null : order?.aheadOf(key, begun.settled);
+    if (timer === undefined) {
+      // The group has just moved. The next attempt gets the receipt of the same letter.
+      this.add(key);
+      return;
+    }
     const row = rows.find(key);
     rows.setFlags(row, rows.flags(row) & ~FLAG_DEAD_LETTERING);
     rows.setDeadLetters(row, sequence);
-    progress.skipHead(key, letter.origin);
+    if (timer !== null) order?.end(key, [timer.name]);
+    if ((begun.flags & FLAG_TIMER_AHEAD) === 0) progress.skipHead(key, letter.origin);
+    else progress.dropHead(key);
     // Replicas list a dead letter as an action when the flag changes from clear to set. So propose
     // the cleared flag now, before the next head can fail and set the flag again.
     progress.flushAll();

@@ -97,7 +97,7 @@ export class DeliveryBuilder {
     this.#draft.quietRuns = this.#draft.runLengths.length;
   }
 
-  finish(fields: Pick<Delivery, 'generation' | 'tokenEpoch' | 'leaseMilliseconds'>): Delivery {
+  finish(fields: Pick<Delivery, 'generation' | 'tokenEpoch' | 'leaseMilliseconds' | 'timerKeeping'>): Delivery {
     this.#flush();
     return Object.assign(this.#draft, fields);
   }
@@ -123,6 +123,7 @@ function emptyDelivery(): Draft {
     quietRuns: 0,
     stateRuns: [],
     states: [],
+    timerKeeping: 0,
     generation: 0,
     tokenEpoch: 0,
     leaseMilliseconds: 0,

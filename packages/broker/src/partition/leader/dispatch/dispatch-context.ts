@@ -8,6 +8,7 @@ import type { LeaderContext } from '../term/leader-context.ts';
 import type { OffsetWindow } from './collections/offset-window.ts';
 import type { RunPool } from './collections/run-pool.ts';
 import type { SubscriptionLimits } from './limits.ts';
+import type { Outboxes } from '../steps/outboxes.ts';
 
 /** What the dispatchers of a partition share. */
 export interface SubscriptionsContext
@@ -15,10 +16,12 @@ export interface SubscriptionsContext
       LeaderContext,
       'clock' | 'deadLetters' | 'movesOf' | 'partition' | 'partitionCount' | 'term' | 'state' | 'topic'
     >,
-    Pick<LeaderContext, 'acrossTerms' | 'sessionSilence'> {
+    Pick<LeaderContext, 'acrossTerms' | 'sessionSilence'>,
+    Pick<LeaderContext, 'askHandlerTimers' | 'holdsTimers' | 'keepsHandlerTimers'> {
   readonly shardId: number;
   readonly log: LogReader;
   readonly entries: StepEntries;
+  readonly outboxes: Outboxes;
   readonly limits: SubscriptionLimits;
   readonly sleeping: Pick<SleepingGroups, 'byNumbers'>;
   readonly sleep: Pick<GroupSleep, 'isAwake' | 'wake' | 'whileAwake'>;

@@ -168,6 +168,7 @@ export class GroupIntake {
 
   #push(group: ActiveGroup, run: RecordRun): void {
     const { pool } = this.#options;
+    if (run.timerEvents?.length) group.noteTimers(run.timerEvents, run.sequence, run.count);
     const held = Math.min(run.count, (group.lease?.resumedTo ?? 0) - run.sequence + 1);
     if (held > 0) {
       // The holder has resumed its lease with these messages, so they are not delivered again.
@@ -211,6 +212,6 @@ export class GroupIntake {
 }
 
 /** Encodes a message as protobuf field 15, which is how the log stores messages. */
-function withTagAndLength(message: Uint8Array): Uint8Array {
+export function withTagAndLength(message: Uint8Array): Uint8Array {
   return new ByteWriter(message.length + 16).u8(MESSAGE_TAG).delimited(message).view();
 }

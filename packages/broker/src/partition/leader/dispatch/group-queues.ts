@@ -15,9 +15,10 @@ import { ReadyGroups } from './collections/ready-groups.ts';
 import { NO_RUN } from './collections/run-pool.ts';
 import type { DispatchContext } from './dispatch-context.ts';
 import type { GroupPositions } from './group-positions.ts';
-import { Lease, LeaseDeadlines } from './lease.ts';
+import { isAheadCounter, Lease, LeaseDeadlines } from './lease.ts';
 import type { LeaseHolder } from './lease-holder.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
+import type { FiredTimer } from '../timers/handler-timers.ts';
 
 export interface GroupQueuesOptions
   extends Pick<
@@ -125,10 +126,16 @@ export class GroupQueues {
     this.toRead.push(group.key, group.returned || group.missingMessages > 0);
   }
 
-  /** Gives the group to a consumer, with a lease of the subscription's usual length. */
-  grantLease(group: ActiveGroup, holder: LeaseHolder): Lease {
-    const { clock, nextCounter, positions } = this.#options;
-    const lease = new Lease(group, holder, nextCounter(), clock);
+  /**
+   * Gives the group to a consumer, with a lease of the subscription's usual length. `ahead` is the
+   * timer that the consumer gets in place of the head.
+   */
+  grantLease(group: ActiveGroup, holder: LeaseHolder, ahead: FiredTimer | null = null): Lease {
+    const { clock, nextCounter, positions, settings } = this.#options;
+    let counter = nextCounter();
+    if (settings().steps && isAheadCounter(counter) !== (ahead !== null)) counter = nextCounter();
+    const lease = new Lease(group, holder, counter, clock);
+    lease.ahead = ahead;
     group.lease = lease;
     group.returned = false;
     // If the group is still in the queue of ready groups, this makes Turns skip it there.

@@ -29,7 +29,7 @@ export interface KeptRun extends Readonly<RecordRun> {
 }
 
 export interface KeptRunsOptions
-  extends Pick<DispatchContext, 'clock' | 'limits' | 'log' | 'state' | 'term' | 'window'> {
+  extends Pick<DispatchContext, 'clock' | 'limits' | 'log' | 'settings' | 'state' | 'term' | 'window'> {
   readonly progress: UncommittedProgress;
   /** Called when {@link KeptRuns.mustWait} has become false. */
   readonly onFree: () => void;
@@ -47,7 +47,7 @@ export class KeptRuns {
   readonly #options: KeptRunsOptions;
   /** Each group's runs, in the order of their offsets. Runs between them can be missing. */
   readonly #groups = new Map<GroupKey, KeptRun[]>();
-  readonly #cursor = new RunCursor();
+  readonly #cursor: RunCursor;
   #bytes = 0;
   /** False if the last read found only its own group. Reads then need not wait for each other. */
   #isShared = true;
@@ -58,6 +58,7 @@ export class KeptRuns {
 
   constructor(options: KeptRunsOptions) {
     this.#options = options;
+    this.#cursor = new RunCursor(options.settings().steps);
     options.term.onEnd(() => this.#clear());
   }
 
@@ -161,9 +162,9 @@ export class KeptRuns {
     cursor.open(entry);
     const { entryEnd } = cursor;
     while (entryEnd <= window.end && cursor.next()) {
-      const { key, routeEpoch, offset, sequence, count, timestamp, data, start, end } = cursor;
+      const { key, routeEpoch, offset, sequence, count, timestamp, data, start, end, timerEvents } = cursor;
       if (offset < state.lowWatermark || offset + count <= this.#unsettledFrom(key)) continue;
-      runs.push({ key, routeEpoch, offset, sequence, count, timestamp, data, start, end, entryEnd });
+      runs.push({ key, routeEpoch, offset, sequence, count, timestamp, data, start, end, timerEvents, entryEnd });
     }
     return runs;
   }

@@ -14,7 +14,7 @@ import { NO_RUN } from './collections/run-pool.ts';
 import type { DispatchContext } from './dispatch-context.ts';
 import type { GroupPositions } from './group-positions.ts';
 import type { GroupQueues } from './group-queues.ts';
-import type { Lease } from './lease.ts';
+import { isAheadCounter, type Lease } from './lease.ts';
 import type { LeaseHolder } from './lease-holder.ts';
 import { noteInHand } from './suspects.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
@@ -22,7 +22,7 @@ import type { UncommittedProgress } from './uncommitted-progress.ts';
 export interface LeaseRecoveryOptions
   extends Pick<
     DispatchContext,
-    'applied' | 'clock' | 'limits' | 'pool' | 'state' | 'sessionSilence' | 'term' | 'tokenEpoch' | 'window'
+    'applied' | 'clock' | 'limits' | 'pool' | 'state' | 'sessionSilence' | 'term' | 'tokenEpoch' | 'window' | 'keepsHandlerTimers' | 'settings'
   > {
   readonly groups: GroupQueues;
   readonly positions: GroupPositions;
@@ -192,7 +192,7 @@ export class LeaseRecovery {
     const lease = group?.lease ?? null;
     const lost = (reason: LeaseLossReason): ConsumerEvent => lostLease(named, reason);
     if (named.tokenEpoch < applied.tokenEpochMin) return lost('GENERATION_CHANGED');
-    if (key < 0) return lost('LEASE_EXPIRED');
+    if (key < 0 || this.#wasAhead(named)) return lost('LEASE_EXPIRED');
     if (lease !== null && waitsFor(lease, session) && isNamed(lease, tokenEpoch, named)) {
       // Some messages did not reach the consumer. A paused group is not read again, so the lease
       // ends.
@@ -213,6 +213,11 @@ export class LeaseRecovery {
       groups.tellLost(lease, 'LEASE_TAKEN');
     }
     return this.#grant(group ?? this.#find(key, named), consumer, named);
+  }
+
+  #wasAhead({ tokenCounter }: ResumedLease): boolean {
+    const { keepsHandlerTimers, settings } = this.#options;
+    return settings().steps === true && keepsHandlerTimers() && isAheadCounter(tokenCounter);
   }
 
   #finish(): void {

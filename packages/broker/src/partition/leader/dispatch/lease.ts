@@ -2,6 +2,7 @@ import type { ResumedLease } from '../../../contracts/consume.ts';
 import type { Time } from '../../../runtime/time.ts';
 import type { ActiveGroup } from './active-group.ts';
 import type { LeaseHolder } from './lease-holder.ts';
+import type { FiredTimer } from '../timers/handler-timers.ts';
 
 /** A consumer's temporary exclusive right to a group, with all state that ends with the lease. */
 export class Lease {
@@ -29,6 +30,11 @@ export class Lease {
   resumedTo = 0;
   /** What the holder sent to resume the lease. Null if the lease was not resumed. */
   resumed: ResumedLease | null = null;
+  /**
+   * The fired timer that the holder got ahead of its place. The group's first unsettled message
+   * stands for it in flight, but was not sent, and is not settled with it.
+   */
+  ahead: FiredTimer | null = null;
 
   constructor(group: ActiveGroup, holder: LeaseHolder, counter: number, clock: Time) {
     this.group = group;
@@ -43,6 +49,12 @@ export class Lease {
     return this.holder.left;
   }
 }
+
+/**
+ * With steps, only the lease of a timer ahead of its place has an odd counter. So each later leader
+ * knows that it can't be resumed: its holder has none of the messages before that sequence.
+ */
+export const isAheadCounter = (counter: number): boolean => counter % 2 === 1;
 
 /**
  * Orders leases by their deadline. Leases of the usual length are in a linked list, which stays

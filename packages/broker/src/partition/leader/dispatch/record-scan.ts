@@ -38,7 +38,7 @@ const LIMIT_PAUSES = 20;
 export interface RecordScanOptions
   extends Pick<
     DispatchContext,
-    'clock' | 'acrossTerms' | 'term' | 'limits' | 'log' | 'pool' | 'sleep' | 'state' | 'window'
+    'clock' | 'acrossTerms' | 'term' | 'limits' | 'log' | 'pool' | 'settings' | 'sleep' | 'state' | 'window'
   > {
   readonly groups: GroupQueues;
   readonly positions: GroupPositions;
@@ -58,7 +58,7 @@ export interface RecordScanOptions
  */
 export class RecordScan {
   readonly #options: RecordScanOptions;
-  readonly #runs = new RunCursor();
+  readonly #runs: RunCursor;
   #seeksQuiet = false;
   #takesTurns = false;
   /** How many groups in `toRead` still get a read in the current round. See `#beginRound`. */
@@ -72,6 +72,7 @@ export class RecordScan {
 
   constructor(options: RecordScanOptions) {
     this.#options = options;
+    this.#runs = new RunCursor(options.settings().steps);
   }
 
   /**

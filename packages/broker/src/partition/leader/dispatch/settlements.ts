@@ -24,6 +24,7 @@ import type { GroupQueues } from './group-queues.ts';
 import type { Lease } from './lease.ts';
 import type { LeaseHolder } from './lease-holder.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
+import type { TimerOrder } from './timer-order.ts';
 
 /** SKIP in the API's PoisonPolicy. */
 const POLICY_SKIP = 1;
@@ -55,6 +56,8 @@ export interface SettlementsOptions
   readonly groups: GroupQueues;
   readonly positions: GroupPositions;
   readonly progress: UncommittedProgress;
+  /** Null for a subscription without steps. */
+  readonly order: TimerOrder | null;
   /** Called when the group's head must be sent to the dead-letter topic. */
   readonly onDeadLetter: (key: GroupKey) => void;
 }
@@ -79,7 +82,7 @@ export class Settlements {
       case SETTLEMENT_KIND_NACK:
       case SETTLEMENT_KIND_REJECT:
       case SETTLEMENT_KIND_POSTPONE:
-        return this.#stopAtHead(lease.group, settlement);
+        return this.#stopAtHead(lease, settlement);
       case SETTLEMENT_KIND_EXTEND:
         groups.renew(lease, settlement.milliseconds);
         return null;
@@ -188,11 +191,12 @@ export class Settlements {
   #ack(lease: Lease, { sequence, step }: Settlement): SettlementResult {
     const { clock, groups, positions } = this.#options;
     const { group } = lease;
+    if (lease.ahead !== null) return this.#ackAhead(lease, sequence, step);
     // Already settled: the ACK was repeated after a resume, or a later ACK arrived first.
     if (group.settled >= 0 && sequence <= group.settled) return null;
     if (!group.located) return 'later';
     if (sequence > group.lastFound) return 'SETTLEMENT_OUT_OF_ORDER';
-    if (step !== undefined && !this.#takeStep(lease, step)) return 'LEASE_LOST';
+    if (step !== undefined && !this.#takeStep(lease, step, sequence)) return 'LEASE_LOST';
     positions.settleTo(group, sequence);
     if (group.inFlightMessages === 0) {
       groups.free(group);
@@ -205,25 +209,41 @@ export class Settlements {
     return null;
   }
 
-  /** Accepts the effects of a step. Otherwise ends the lease, and returns false. */
-  #takeStep(lease: Lease, { firstSequence, checksum, stored, sends, problem }: CheckedStep): boolean {
-    const { groups, pool, progress } = this.#options;
+  /** Ends a timer that came ahead of its place. The group's position stays. */
+  #ackAhead(lease: Lease, sequence: number, step: CheckedStep | undefined): SettlementResult {
+    if (step === undefined || sequence !== this.#headOf(lease)) return 'SETTLEMENT_OUT_OF_ORDER';
+    if (!this.#takeStep(lease, step, sequence)) return 'LEASE_LOST';
+    this.#options.positions.writeRow(lease.group, true);
+    return this.#release(lease.group);
+  }
+
+  /** The sequence of the first message that the holder has to settle; -1: it has none. */
+  #headOf({ ahead, group }: Lease): number {
+    if (group.inFlightMessages === 0) return -1;
+    return ahead?.fired.sequence ?? (this.#options.pool.sequence[group.inFlight.first] as number);
+  }
+
+  /** Accepts the effects of a step up to `last`. Otherwise ends the lease, and returns false. */
+  #takeStep(lease: Lease, step: CheckedStep, last: number): boolean {
+    const { groups, order, progress } = this.#options;
+    const { firstSequence, checksum, stored, sends, timers, problem } = step;
     const { group } = lease;
     const { key } = group;
     // False if the holder's previous step was refused or lost.
-    const beginsAtHead = firstSequence === pool.sequence[group.inFlight.first];
+    const beginsAtHead = firstSequence === this.#headOf(lease);
     // False if another consumer has committed the previous step, with another result.
     const knowsState = checksum === progress.effects.checksumOf(key);
     if (!progress.takesEffects) progress.flushAll();
-    if (!beginsAtHead || !knowsState || !progress.takesEffects) {
-      groups.tellLost(lease, 'LEASE_EXPIRED');
-      this.#release(group);
+    const mayCount = order !== null && beginsAtHead && knowsState && progress.takesEffects;
+    const changes = mayCount ? order.changesOf(lease, step, last) : 'again';
+    if (order === null || typeof changes === 'string') {
+      if (changes === 'split') splitTask(lease, last);
+      this.#deliverAgain(lease);
       return false;
     }
-    const needsGroup =
-      key === UNGROUPED_KEY && (Boolean(stored?.length) || sends.some(({ isTimers }) => isTimers));
+    const needsGroup = key === UNGROUPED_KEY && (Boolean(stored?.length) || timers.length > 0);
     if (problem === '' && !needsGroup) {
-      progress.effects.add(key, stored, sends);
+      progress.effects.add(key, stored, changes.length === 0 ? sends : [...sends, order.send(key, changes)]);
       return true;
     }
     const reason = `invalid step: ${problem || 'messages without a group have no state and no timers'}`;
@@ -234,10 +254,22 @@ export class Settlements {
     return false;
   }
 
-  #stopAtHead(group: ActiveGroup, settlement: Settlement): SettlementResult {
+  /** Ends a lease without a failure, because its holder has not handled what had to come next. */
+  #deliverAgain(lease: Lease): void {
+    this.#options.groups.tellLost(lease, 'LEASE_EXPIRED');
+    this.#release(lease.group);
+  }
+
+  #stopAtHead(lease: Lease, settlement: Settlement): SettlementResult {
+    const { order } = this.#options;
+    const { group } = lease;
     if (!group.located) return 'later';
-    const head = group.inFlightMessages === 0 ? -1 : this.#options.pool.sequence[group.inFlight.first];
-    if (settlement.sequence !== head) return 'SETTLEMENT_OUT_OF_ORDER';
+    // After a leader change, a stale timer can be the head again.
+    if (order !== null && group.inFlightMessages > 0 && !order.mayFail(lease)) {
+      this.#deliverAgain(lease);
+      return 'LEASE_LOST';
+    }
+    if (settlement.sequence !== this.#headOf(lease)) return 'SETTLEMENT_OUT_OF_ORDER';
     if (settlement.kind === SETTLEMENT_KIND_POSTPONE) return this.#postpone(group, settlement);
     const delay =
       settlement.milliseconds === NACK_BACKOFF ? this.#backoff(group.key) : settlement.milliseconds;

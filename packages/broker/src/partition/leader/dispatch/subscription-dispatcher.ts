@@ -34,6 +34,7 @@ import { StateLoader } from './state-loader.ts';
 import { admitLater, noteInHand } from './suspects.ts';
 import { Turns } from './turns.ts';
 import { UncommittedProgress } from './uncommitted-progress.ts';
+import { TimerTurns } from './timer-turns.ts';
 
 /** After this many rounds of reading and delivering, a pump lets other events be handled. */
 const ROUNDS_MAX = 8;
@@ -60,6 +61,7 @@ export interface OperatorCommand {
  * Raft ◀─ UncommittedProgress ◀─ GroupPositions ◀─ Settlements ◀─ ConsumerAttachment
  * ```
  *
+ * With steps, TimerTurns puts a handler's timers in order with its messages.
  * LeaseRecovery and EarlierPartitions hold groups back. DeadLetterSender settles heads that failed
  * too often, and SessionRegister replicates which consumers are attached. KeptRuns lets groups that
  * are behind share reads. The constructor connects these parts. Of the parts, only
@@ -100,6 +102,8 @@ export class SubscriptionDispatcher {
   readonly earlier: EarlierPartitions;
   readonly settlements: Settlements;
   readonly letters: DeadLetterSender;
+  /** Null for a subscription without steps. */
+  readonly timers: TimerTurns | null;
   readonly #context: DispatchContext;
   readonly #term: Term;
   readonly #positions: GroupPositions;
@@ -152,14 +156,17 @@ export class SubscriptionDispatcher {
       groups.wake(key);
       wake();
     };
-    const letters = new DeadLetterSender({ ...context, kept, progress, onContinued });
-    const settlements = new Settlements({ ...shared, onDeadLetter: (key) => letters.add(key) });
+    const timers = options.settings().steps ? new TimerTurns({ ...shared, wake }) : null;
+    const order = timers?.order ?? null;
+    this.timers = timers;
+    const letters = new DeadLetterSender({ ...context, kept, order, progress, onContinued });
+    const settlements = new Settlements({ ...shared, order, onDeadLetter: (key) => letters.add(key) });
     this.letters = letters;
     this.settlements = settlements;
     this.#states = options.settings().steps ? new StateLoader({ ...shared, settlements, wake }) : null;
     // The applied effects make room for further steps.
     if (this.#states !== null) progress.commandApplied.add(wake);
-    this.#turns = new Turns({ ...shared, states: this.#states });
+    this.#turns = new Turns({ ...shared, states: this.#states, timers });
     this.#sessions = new SessionRegister(context);
     this.recovery = new LeaseRecovery({
       ...shared,
@@ -362,7 +369,7 @@ export class SubscriptionDispatcher {
     for (const group of groups.active.values()) {
       const isHeld = group.lease !== null;
       const waits = this.recovery.waitsUntil(group.key) > 0 || this.earlier.waits(group.key);
-      if (isHeld || waits || this.#states?.isDelayed(group.key)) groups.dropReadAhead(group);
+      if (isHeld || waits || this.#states?.isDelayed(group.key) || this.timers?.waits(group.key)) groups.dropReadAhead(group);
       if (isHeld) groups.readOn(group);
     }
     return groups.readAheadBytes < before;

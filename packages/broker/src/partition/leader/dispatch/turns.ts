@@ -7,6 +7,7 @@ import type { Lease } from './lease.ts';
 import type { LeaseHolder } from './lease-holder.ts';
 import type { StateLoader } from './state-loader.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
+import type { TimerTurns } from './timer-turns.ts';
 
 /** A newly leased group gets at most 1/16 of a consumer's credit, but at least one message. */
 const GROUPS_TOGETHER = 16;
@@ -25,6 +26,7 @@ export interface TurnsOptions
   readonly progress: UncommittedProgress;
   /** Null for a subscription without steps. */
   readonly states: Pick<StateLoader, 'stateOf'> | null;
+  readonly timers: TimerTurns | null;
 }
 
 /** Delivers to each consumer with credit: ready groups, and more of the groups that it holds. */
@@ -121,21 +123,28 @@ export class Turns {
   #lease(key: GroupKey, consumer: LeaseHolder, most: number): boolean {
     const group = this.#groups.active.get(key);
     if (group === undefined || group.lease !== null || !group.queued) return false;
-    if (this.#stateFor(group) === undefined) {
+    const stored = this.#stateFor(group);
+    if (stored === undefined) {
       group.queued = false;
       return false;
     }
-    this.#take(this.#groups.grantLease(group, consumer), most);
-    return true;
+    const { timers } = this.#options;
+    const lease =
+      timers === null || stored === null
+        ? this.#groups.grantLease(group, consumer)
+        : timers.grantLease(group, consumer, stored);
+    if (lease !== null) this.#take(lease, most);
+    return lease !== null;
   }
 
   /** Returns false if the delivery is empty. */
   #send({ sink }: LeaseHolder): boolean {
     const builder = this.#builder;
     if (builder.empty) return false;
-    const { applied, settings, tokenEpoch } = this.#options;
+    const { applied, settings, timers, tokenEpoch } = this.#options;
     const { leaseMilliseconds } = settings();
-    sink.deliver(builder.finish({ generation: applied.generation, tokenEpoch, leaseMilliseconds }));
+    const timerKeeping = timers?.order.keeping ?? 0;
+    sink.deliver(builder.finish({ generation: applied.generation, tokenEpoch, leaseMilliseconds, timerKeeping }));
     return true;
   }
 
@@ -143,13 +152,18 @@ export class Turns {
   #takeMore(lease: Lease): void {
     if (!lease.group.queued) return;
     lease.group.queued = false;
-    this.#take(lease);
+    const stored = this.#stateFor(lease.group);
+    if (stored === undefined) return;
+    const { timers } = this.#options;
+    // A suspect's lease and a resumed one begin without a message.
+    const current = timers === null || stored === null ? lease : timers.reviewLease(lease, stored);
+    if (current !== null) this.#take(current);
   }
 
   /** Adds up to `most` of the group's messages to the delivery. They are in flight now. */
   #take(lease: Lease, most = Number.POSITIVE_INFINITY): void {
     const { group } = lease;
-    const { pool } = this.#options;
+    const { pool, timers } = this.#options;
     const builder = this.#builder;
     const stored = this.#stateFor(group);
     if (stored === undefined) return;
@@ -158,18 +172,25 @@ export class Turns {
     const loan = Math.max(0, portion - builder.messagesLeft);
     builder.messagesLeft += loan;
     const lastMessagesLeft = builder.messagesLeft - portion;
+    // A timer comes next, and the steps in flight decide about it. Each one offers the group again.
+    let awaitsSteps = false;
     while (group.readAheadMessages > 0 && !builder.full) {
-      const wanted = Math.min(this.#groups.allowanceOf(group), builder.messagesLeft - lastMessagesLeft);
+      let wanted = Math.min(this.#groups.allowanceOf(group), builder.messagesLeft - lastMessagesLeft);
+      if (wanted > 0 && timers !== null) {
+        wanted = Math.min(wanted, timers.order.allowance(lease));
+        awaitsSteps = wanted === 0;
+      }
       if (wanted <= 0) break;
       const run = group.readAhead.first;
       const attempts = this.#attempts(group, pool.sequence[run] as number);
       if (stored !== null && group.inFlightMessages === 0) builder.addState(stored);
       this.#groups.putInFlight(group, builder.fitting(pool, run, wanted));
-      builder.add(pool, run, lease, attempts);
+      if (timers === null) builder.add(pool, run, lease, attempts);
+      else timers.add(builder, run, lease, attempts);
       pool.forgetBytes(run);
     }
     builder.messagesLeft -= loan;
-    this.#groups.offer(group);
+    if (!awaitsSteps) this.#groups.offer(group);
   }
 
   /** Null: the group's next run needs no state. Undefined: the group must wait for its state. */

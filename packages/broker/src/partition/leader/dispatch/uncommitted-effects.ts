@@ -32,7 +32,8 @@ interface Unproposed {
 export class UncommittedEffects {
   unproposedBytes = 0;
   readonly #options: UncommittedEffectsOptions;
-  readonly #source: string;
+  /** Names this dispatcher in its sends. */
+  readonly source: string;
   readonly #unproposed = new Map<GroupKey, Unproposed>();
   /** Each group's newest state that is not applied yet, by key. */
   readonly #values = new Map<GroupKey, StateValue>();
@@ -40,7 +41,7 @@ export class UncommittedEffects {
   constructor(options: UncommittedEffectsOptions) {
     const { applied, clock, shardId, tokenEpoch } = options;
     this.#options = options;
-    this.#source = sourceName(shardId, applied.id, tokenEpoch, clock.wallTime());
+    this.source = sourceName(shardId, applied.id, tokenEpoch, clock.wallTime());
   }
 
   hasUnproposed(key: GroupKey): boolean {
@@ -102,16 +103,18 @@ export class UncommittedEffects {
     return result;
   }
 
-  /** Proposes an operator's action in one entry with the group's new state. */
+  /** Proposes an operator's action in one entry with its effects. `stored` null keeps the state. */
   proposeAction(
     inner: Uint8Array,
     key: GroupKey,
-    stored: Uint8Array,
+    stored: Uint8Array | null,
     settle: (fate: Fate) => void,
+    timerSends: readonly Send[] = [],
   ): Proposal {
-    const value = { group: groupOfKey(key), replaces: 0, stored };
-    const result = this.#propose(inner, [{ value, sends: [], bytes: stored.length }], settle);
-    if (result.type === 'accepted') this.#values.set(key, value);
+    const value = stored && { group: groupOfKey(key), replaces: 0, stored };
+    const sends = timerSends.map((send) => ({ ...send, key, group: this.#options.state.nameOf(key) }));
+    const result = this.#propose(inner, [{ value, sends, bytes: stored?.length ?? 0 }], settle);
+    if (result.type === 'accepted' && value !== null) this.#values.set(key, value);
     return result;
   }
 
@@ -125,7 +128,7 @@ export class UncommittedEffects {
       for (const send of effects.sends) sends.push(send);
       bytes += effects.bytes;
     }
-    const data = encodeSteps({ subscription, generation, inner, values, source: this.#source }, sends, bytes);
+    const data = encodeSteps({ subscription, generation, inner, values, source: this.source }, sends, bytes);
     return this.#options.term.propose(data, (fate) => {
       for (const value of fate.type === 'applied' ? values : [])
         if (this.#values.get(keyOfGroup(value.group)) === value) this.#values.delete(keyOfGroup(value.group));

@@ -1,6 +1,6 @@
 import { type PendingTimer, RefusalError } from '@seriatim/protocol';
 import type { GroupRoute } from '../../../contracts/move.ts';
-import type { PartitionTimers, TimerPage } from '../../../contracts/timers.ts';
+import { ownerOf, type PartitionTimers, type Timer, type TimerPage } from '../../../contracts/timers.ts';
 import { FirstItems } from '../../../runtime/first-items.ts';
 import { timeSlices } from '../../../runtime/time-slices.ts';
 import { groupAt } from '../../state/former-groups.ts';
@@ -10,9 +10,11 @@ import type { Appender } from '../append/appender.ts';
 import { confirmBy } from '../term/confirm-by.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { timerBatch } from './timer-batch.ts';
+import type { SubscriptionId } from '../../../contracts/subscription.ts';
+import { isPending } from '../../state/timers/timer-list.ts';
 
 export interface TimerAdministrationOptions
-  extends Pick<LeaderContext, 'acrossTerms' | 'clock' | 'state' | 'term'> {
+  extends Pick<LeaderContext, 'acrossTerms' | 'clock' | 'definitions' | 'state' | 'term'> {
   readonly appender: Pick<Appender, 'appendNow' | 'isClosing' | 'timers'>;
 }
 
@@ -42,17 +44,23 @@ export class TimerAdministration implements PartitionTimers {
     return { timers: first.take(), total: state.timers.count };
   }
 
+  async ofHandlers(route: GroupRoute, subscription: number, deadline: number): Promise<readonly Timer[]> {
+    await confirmBy(this.#options, deadline, () => {});
+    return this.#options.state.timers.of(this.#numberOf(route)).filter((one) => ownerOf(one) === subscription);
+  }
+
   async cancel(route: GroupRoute, name: string, deadline: number): Promise<boolean> {
     const { appender, state } = this.#options;
     await confirmBy(this.#options, deadline, () => {});
     const group = this.#numberOf(route);
-    const timer = state.timers.of(group).find((one) => one.name === name);
-    if (timer === undefined) return false;
-    if (appender.isClosing(group) || !appender.timers.of(group).some((one) => one.name === name)) {
+    const isMeant = (timer: Timer): boolean => timer.name === name && isPending(timer);
+    if (!state.timers.of(group).some(isMeant)) return false;
+    const timers = appender.timers.of(group).filter(isMeant);
+    if (appender.isClosing(group) || timers.length === 0) {
       throw new RefusalError('NOT_READY', 'the timer fires, moves or is cancelled at this moment; try again');
     }
     const answer = await appender.appendNow(
-      timerBatch(state, new Map([[group, [timer]]]), 'cancel'),
+      timerBatch(state, new Map([[group, timers]]), 'cancel'),
       deadline,
     );
     const error = answer.type === 'receipt' ? answer.errors[0] : answer;
@@ -70,10 +78,17 @@ export class TimerAdministration implements PartitionTimers {
   }
 
   #describe(number: GroupNumber): PendingTimer[] {
-    const { state } = this.#options;
+    const { definitions, state } = this.#options;
     const group = state.nameOf(keyOfGroup(number));
     return state.timers
       .of(number)
-      .map(({ name, due, message }) => ({ group, name, dueMs: due, messageBytes: message.length }));
+      .filter(isPending)
+      .map((timer) => ({
+        group,
+        name: timer.name,
+        dueMs: timer.due,
+        messageBytes: timer.message.length,
+        subscription: definitions.subscriptionById(ownerOf(timer) as SubscriptionId)?.name ?? '',
+      }));
   }
 }

@@ -11,9 +11,12 @@ import {
 import type { AppendBatch } from '../../../contracts/cluster.ts';
 import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
-import type { Timer } from '../../state/timers/timer-list.ts';
+import { removalOf, type Timer } from '../../../contracts/timers.ts';
+import { PHASE_ARRIVED } from '../../state/timers/timer-table.ts';
+import type { Appender } from '../append/appender.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
 
-/** Builds the batch that removes these timers. `fire` also stores their messages. */
+/** Builds the batch that fires or removes these timers. */
 export function timerBatch(
   state: PartitionState,
   groups: ReadonlyMap<GroupNumber, readonly Timer[]>,
@@ -24,18 +27,11 @@ export function timerBatch(
     const start = body.length;
     const field = encodeGroupField(state.nameOf(keyOfGroup(group)));
     let nameEnd = 0;
-    for (const { name, due, message } of timers) {
-      const headers = [
-        { name: TIMER_HEADER, value: name },
-        { name: TIMER_DUE_HEADER, value: `${due}` },
-      ];
-      const content = { value: '', headers };
-      // The timer's own fields follow the group, so the two headers come last.
-      const size = messageSize(content, field.length + message.length);
-      encodeMessage(body, content, Buffer.concat([field, message]), size);
+    for (const timer of timers) {
+      const size = writeFired(body, field, timer);
       nameEnd ||= body.length - size + field.length;
     }
-    const changes = timers.map(({ name }) => ({ name, cancel: true, afterMs: 0, atMs: 0, message: null }));
+    const changes = timers.map(({ name, origin }) => removalOf(name, origin));
     return { group, start, end: body.length, nameEnd, changes };
   });
   return {
@@ -54,4 +50,35 @@ export function timerBatch(
     body: body.view(),
     timers: runs.map(({ changes }) => ({ changes, timersOnly: action === 'cancel', byLeader: true })),
   };
+}
+
+/** The Message that a timer sends to its group, without tag and length. */
+export function firedMessage(group: string, timer: Timer): Uint8Array {
+  const writer = new WireWriter(timer.message.length + 512);
+  const size = writeFired(writer, encodeGroupField(group), timer);
+  return writer.view(writer.length - size);
+}
+
+/** Returns the size of the Message. */
+function writeFired(writer: WireWriter, groupField: Uint8Array, { name, due, message }: Timer): number {
+  const headers = [
+    { name: TIMER_HEADER, value: name },
+    { name: TIMER_DUE_HEADER, value: `${due}` },
+  ];
+  const content = { value: '', headers };
+  // The timer's own fields follow the group, so the two headers come last.
+  const size = messageSize(content, groupField.length + message.length);
+  encodeMessage(writer, content, Buffer.concat([groupField, message]), size);
+  return size;
+}
+
+/** An unfinished move may install the group again, which it can't do after an append. */
+export function mayChangeTimers(
+  options: Pick<LeaderContext, 'routeEpochOf' | 'state'> & { readonly appender: Pick<Appender, 'isClosing'> },
+  group: GroupNumber,
+): boolean {
+  const { appender, routeEpochOf, state } = options;
+  if (appender.isClosing(group)) return false;
+  if (state.timers.phaseOf(group) !== PHASE_ARRIVED || state.records.lastOffset(group) >= 0) return true;
+  return routeEpochOf(state.names.view(group)) === state.records.routeEpoch(group);
 }

@@ -2,12 +2,12 @@ import { agreedTime } from '../../../contracts/node-time.ts';
 import { Waiters } from '../../../runtime/deadline.ts';
 import { invariant } from '../../../runtime/invariant.ts';
 import type { GroupNumber } from '../../state/group-key.ts';
-import type { Timer } from '../../state/timers/timer-list.ts';
-import { PHASE_ARRIVED } from '../../state/timers/timer-table.ts';
+import type { Timer } from '../../../contracts/timers.ts';
+import { isPending } from '../../state/timers/timer-list.ts';
 import type { Appender } from '../append/appender.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { succeeds } from '../term/refusals.ts';
-import { timerBatch } from './timer-batch.ts';
+import { mayChangeTimers, timerBatch } from './timer-batch.ts';
 
 /** An entry takes no further group when it has this many timers, or lists of this weight. */
 const SLICE_TIMERS = 128;
@@ -29,7 +29,7 @@ export interface TimerFiringOptions
 
 /**
  * Fires due timers at the partition's leader, one entry at a time. The entry appends the messages
- * and removes the timers, so a timer fires once whatever happens to the leader.
+ * and removes the timers or notes that they have fired, so a timer fires once whatever happens to the leader.
  */
 export class TimerFiring {
   readonly #options: TimerFiringOptions;
@@ -94,7 +94,8 @@ export class TimerFiring {
     let weight = 0;
     let isFull = false;
     for (const group of state.timers.dueGroups(time)) {
-      const due = this.#mayFire(group) ? appender.timers.of(group).filter((timer) => timer.due <= time) : [];
+      if (!mayChangeTimers(this.#options, group)) continue;
+      const due = appender.timers.of(group).filter((timer) => isPending(timer) && timer.due <= time);
       if (due.length === 0) continue;
       invariant(!slice.has(group), 'a group fires once in an entry');
       slice.set(group, due);
@@ -112,13 +113,5 @@ export class TimerFiring {
     const isStored = answer.type === 'receipt' && answer.errors.length === 0;
     if (isStored) this.#options.acrossTerms.timersFired += count;
     return Math.max(next - clock.now(), isStored ? 0 : RETRY_MILLISECONDS);
-  }
-
-  /** An unfinished move may install the group again, which it can't do after a message. */
-  #mayFire(group: GroupNumber): boolean {
-    const { appender, routeEpochOf, state } = this.#options;
-    if (appender.isClosing(group)) return false;
-    if (state.timers.phaseOf(group) !== PHASE_ARRIVED || state.records.lastOffset(group) >= 0) return true;
-    return routeEpochOf(state.names.view(group)) === state.records.routeEpoch(group);
   }
 }

@@ -1,29 +1,49 @@
 /**
  * The timers of one group, in the order in which they fire. Memory, images, moves and the changes
  * in an append command share one layout: v timers, each (bytes name, v due, bytes message).
+ *
+ * Since feature level 9, a timer can begin with an empty name and its origin:
+ * - of a producer: v 0, v sequence
+ * - of a handler: v subscription, v generation, v first, v last, u8 flags; if it has fired, then
+ *   v sequence and v offset
  */
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
+import { ownerOf, PRODUCER, type Timer, type TimerOrigin } from '../../../contracts/timers.ts';
 
-export interface Timer {
-  readonly name: string;
-  /** Milliseconds since 1970. In a change, 0 removes the timer. */
-  readonly due: number;
-  /** The fields of a Message, without its group. */
-  readonly message: Uint8Array;
+const FLAG_IN_ORDER = 1;
+const FLAG_FIRED = 2;
+
+export const NO_MESSAGE: Uint8Array = new Uint8Array(0);
+
+export function producerOrigin(sequence: number): TimerOrigin {
+  return { subscription: PRODUCER, generation: 0, first: sequence, last: sequence, inOrder: false };
 }
 
+/** Identifies a timer within its group. */
+export const timerId = (timer: Pick<Timer, 'name' | 'origin'>): string => `${ownerOf(timer)} ${timer.name}`;
+
+export const isPending = ({ fired }: Timer): boolean => fired === undefined;
+
+/** A change with `fired` only says so. The timer keeps its message and its place in the list. */
 export function withChanges(timers: readonly Timer[], changes: readonly Timer[]): Timer[] {
+  const [only] = changes;
   // Most groups have one timer, which needs no map and no sort.
-  if (changes.length === 1 && timers.every(({ name }) => name === changes[0]?.name))
-    return changes.filter(({ due }) => due > 0);
-  const byName = new Map<string, Timer>();
-  for (const timer of timers) byName.set(timer.name, timer);
+  if (changes.length === 1 && only !== undefined && isPending(only)) {
+    const isReplaced = (timer: Timer): boolean => timer.name === only.name && ownerOf(timer) === ownerOf(only);
+    if (timers.every(isReplaced)) return only.due > 0 ? [only] : [];
+  }
+  const byId = new Map<string, Timer>();
+  for (const timer of timers) byId.set(timerId(timer), timer);
   for (const change of changes) {
-    byName.delete(change.name);
-    if (change.due > 0) byName.set(change.name, change);
+    const id = timerId(change);
+    const before = byId.get(id);
+    if (isPending(change)) {
+      byId.delete(id);
+      if (change.due > 0) byId.set(id, change);
+    } else if (before !== undefined) byId.set(id, { ...before, fired: change.fired });
   }
   // The sort is stable, so equal times keep the order in which they were set.
-  return [...byName.values()].sort((a, b) => a.due - b.due);
+  return [...byId.values()].sort((a, b) => a.due - b.due);
 }
 
 /** The bytes that count for the limits. */
@@ -35,14 +55,47 @@ export function timerBytes(
 
 export function writeTimers(writer: ByteWriter, timers: readonly Timer[]): void {
   writer.varint(timers.length);
-  for (const { name, due, message } of timers) writer.string(name).varint(due).delimited(message);
+  for (const timer of timers) {
+    if (timer.origin !== undefined) writeOrigin(writer.string(''), timer.origin, timer);
+    writer.string(timer.name).varint(timer.due).delimited(timer.message);
+  }
+}
+
+function writeOrigin(writer: ByteWriter, origin: TimerOrigin, { fired }: Timer): void {
+  writer.varint(origin.subscription);
+  if (origin.subscription === PRODUCER) {
+    writer.varint(origin.first);
+    return;
+  }
+  writer.varint(origin.generation).varint(origin.first).varint(origin.last);
+  writer.u8((origin.inOrder ? FLAG_IN_ORDER : 0) | (fired === undefined ? 0 : FLAG_FIRED));
+  if (fired !== undefined) writer.varint(fired.sequence).varint(fired.offset);
 }
 
 /** The messages share memory with the reader. */
 export function readTimers(reader: ByteReader): Timer[] {
   const timers: Timer[] = [];
   for (let left = reader.varint(); left > 0; left--) {
-    timers.push({ name: reader.string(), due: reader.varint(), message: reader.delimited() });
+    const name = reader.string();
+    if (name !== '') timers.push({ name, due: reader.varint(), message: reader.delimited() });
+    else timers.push(readWithOrigin(reader));
   }
   return timers;
+}
+
+function readWithOrigin(reader: ByteReader): Timer {
+  const subscription = reader.varint();
+  let origin: TimerOrigin;
+  let fired: Timer['fired'];
+  if (subscription === PRODUCER) {
+    origin = producerOrigin(reader.varint());
+  } else {
+    const generation = reader.varint();
+    const first = reader.varint();
+    const last = reader.varint();
+    const flags = reader.u8();
+    origin = { subscription, generation, first, last, inOrder: (flags & FLAG_IN_ORDER) !== 0 };
+    if ((flags & FLAG_FIRED) !== 0) fired = { sequence: reader.varint(), offset: reader.varint() };
+  }
+  return { name: reader.string(), due: reader.varint(), message: reader.delimited(), origin, fired };
 }

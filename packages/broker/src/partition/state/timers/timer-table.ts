@@ -5,7 +5,8 @@ import type { GroupNumber } from '../group-key.ts';
 import type { GroupNames } from '../group-names.ts';
 import { mustHold } from '../shard-fault.ts';
 import { DueTree, NEVER } from './due-tree.ts';
-import { readTimers, type Timer, timerBytes, withChanges, writeTimers } from './timer-list.ts';
+import { isPending, readTimers, timerBytes, withChanges, writeTimers } from './timer-list.ts';
+import type { Timer } from '../../../contracts/timers.ts';
 
 /** An append has changed the timers last, so the group's route leads here. */
 const PHASE_ACTIVE = 0;
@@ -25,6 +26,8 @@ export class TimerTable {
   /** The pending timers and their bytes, without those that have left. */
   count = 0;
   bytes = 0;
+  /** The groups with a timer that has fired, without those that have left. */
+  readonly withFired: Set<GroupNumber> = new Set();
   readonly #names: GroupNames;
   readonly #small = new KeySlab();
   readonly #large = new PagedMap<Uint8Array>();
@@ -56,7 +59,7 @@ export class TimerTable {
     return record === undefined ? 0 : new ByteReader(record, 1).varint() + (record.length >> 9);
   }
 
-  /** A copy of the group's timers. */
+  /** A copy of the group's timers, pending and fired. */
   of(group: GroupNumber): readonly Timer[] {
     const record = this.#record(this.#names.rowOf(group));
     return record === undefined ? [] : readTimers(new ByteReader(Buffer.from(record), 1));
@@ -83,6 +86,7 @@ export class TimerTable {
     const row = this.#names.rowOf(group);
     this.#count(timers, this.phaseOf(group), -1);
     this.#dues.set(row, NEVER);
+    this.withFired.delete(group);
     if (this.#small.has(row)) this.#small.remove(row);
     else this.#large.delete(row);
     return timers;
@@ -123,8 +127,7 @@ export class TimerTable {
   }
 
   #put(group: GroupNumber, timers: readonly Timer[], phase: number): void {
-    const first = timers[0];
-    if (first === undefined) return;
+    if (timers.length === 0) return;
     const row = this.#names.rowOf(group);
     invariant(row >= 0, 'only a group in memory can have timers');
     const writer = this.#writer;
@@ -133,14 +136,17 @@ export class TimerTable {
     if (writer.length <= KEY_BYTES_MAX) this.#small.add(row, writer.bytes, 0, writer.length);
     else this.#large.set(row, writer.copy());
     this.#count(timers, phase, 1);
-    if (phase !== PHASE_LEFT) this.#dues.set(row, first.due);
+    if (phase === PHASE_LEFT) return;
+    this.#dues.set(row, timers.find(isPending)?.due ?? NEVER);
+    if (!timers.every(isPending)) this.withFired.add(group);
   }
 
   #count(timers: readonly Timer[], phase: number | undefined, sign: 1 | -1): void {
     this.#records += sign;
     if (phase === PHASE_LEFT) return;
-    this.count += sign * timers.length;
+    const pending = timers.filter(isPending);
+    this.count += sign * pending.length;
     invariant(this.count >= 0, 'no more timers are removed than were added');
-    this.bytes += sign * timerBytes(timers);
+    this.bytes += sign * timerBytes(pending);
   }
 }

@@ -1,0 +1,77 @@
+/** Turns the changes that a run asks for into those that the log stores. */
+import type { RunTimers } from '../../../contracts/cluster.ts';
+import { ALL_NAMES, ownerOf, PRODUCER, type Timer, type WantedChange } from '../../../contracts/timers.ts';
+import { isPending, NO_MESSAGE, producerOrigin, timerId } from '../../state/timers/timer-list.ts';
+
+/** What the leader has decided for a run. */
+export interface RunPlace {
+  /** Of its first message, or of the group's next one. */
+  readonly sequence: number;
+  readonly offset: number;
+  /** The entry's time stamp. */
+  readonly timestamp: number;
+}
+
+interface Run extends RunPlace {
+  /** The time from which `after` counts. */
+  readonly start: number;
+  /** False below feature level 9. */
+  readonly hasOrigins: boolean;
+}
+
+/**
+ * A stored change has one owner. So where a change also reaches the timers of others, the result has
+ * a removal for each of these. `before` are the group's timers.
+ */
+export function storedChanges(before: readonly Timer[], wanted: RunTimers, run: Run): Timer[] {
+  const timers = new Map(before.map((timer) => [timerId(timer), timer]));
+  if (wanted.byLeader && !wanted.timersOnly)
+    return wanted.changes.map((change, at) => firing(timers.get(timerId(change)) ?? removal(change), run, at));
+  const owners = new Set(before.map(ownerOf));
+  const changes: Timer[] = [];
+  const store = (change: Timer): void => {
+    changes.push(change);
+    if (change.due > 0) timers.set(timerId(change), change);
+    else timers.delete(timerId(change));
+  };
+  for (const change of wanted.changes) {
+    if (change.name === ALL_NAMES) {
+      for (const timer of timers.values()) if (ownerOf(timer) === ownerOf(change)) store(removal(timer));
+      continue;
+    }
+    for (const subscription of owners) {
+      const other = timers.get(timerId({ name: change.name, origin: { ...producerOrigin(0), subscription } }));
+      if (other !== undefined && reaches(change, other, wanted, run)) store(removal(other));
+    }
+    store(ownChange(change, run));
+  }
+  return changes;
+}
+
+/** True if a change removes the timer that another owner has under the same name. */
+function reaches(change: WantedChange, other: Timer, { timersOnly }: RunTimers, run: Run): boolean {
+  if (change.isOwnOnly || ownerOf(other) === ownerOf(change)) return false;
+  // A step that runs late must leave the timer of a later message alone.
+  if (change.origin !== undefined)
+    return ownerOf(other) === PRODUCER && (other.origin?.first ?? 0) <= change.origin.last;
+  // Such a timer comes before this run's messages, even if the leader has not fired it yet.
+  const comesFirst = other.origin?.inOrder === true && other.due <= run.timestamp && !timersOnly;
+  return isPending(other) && !comesFirst;
+}
+
+function ownChange(change: WantedChange, run: Run): Timer {
+  const { name, cancel, atMs, afterMs, message, place = 0 } = change;
+  const due = cancel ? 0 : atMs || run.start + afterMs;
+  const origin = change.origin ?? (run.hasOrigins ? producerOrigin(run.sequence + place) : undefined);
+  return { name, due, message: message ?? NO_MESSAGE, origin };
+}
+
+/** A producer's timer ends when it fires. Its removal has no origin, so that it is no cancel. */
+function firing(timer: Timer, { sequence, offset }: Run, at: number): Timer {
+  if (ownerOf(timer) === PRODUCER) return removal(timer);
+  return { ...timer, message: NO_MESSAGE, fired: { sequence: sequence + at, offset: offset + at } };
+}
+
+function removal({ name, origin }: Pick<Timer, 'name' | 'origin'>): Timer {
+  return { name, due: 0, message: NO_MESSAGE, origin: origin?.subscription === PRODUCER ? undefined : origin };
+}

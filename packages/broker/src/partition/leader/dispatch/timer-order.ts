@@ -1,0 +1,280 @@
+import { RefusalError, TIMER_KEEPING_BROKER, TIMER_KEEPING_CONSUMER, TIMER_KEEPING_IN_ORDER } from '@seriatim/protocol';
+import type { CheckedStep, Send } from '../../../contracts/steps.ts';
+import { removalOf, type Timer, type TimerOrigin, type WantedChange } from '../../../contracts/timers.ts';
+import type { Fired, TimerEvent } from '../../read/timer-events.ts';
+import { type GroupKey, UNGROUPED_KEY } from '../../state/group-key.ts';
+import { FLAG_REPLACED, FLAG_TIMER_AHEAD } from '../../state/subscription-rows.ts';
+import { timerBytes } from '../../state/timers/timer-list.ts';
+import type { FiredTimer, HandlerTimers } from '../timers/handler-timers.ts';
+import { isListed, isLive, settingSequence } from '../timers/live-timers.ts';
+import type { ActiveGroup } from './active-group.ts';
+import { NO_RUN } from './collections/run-pool.ts';
+import type { DispatchContext } from './dispatch-context.ts';
+import type { Lease } from './lease.ts';
+import type { UncommittedProgress } from './uncommitted-progress.ts';
+import type { Head } from '../../read/log-reader.ts';
+import { firedMessage } from '../timers/timer-batch.ts';
+
+/**
+ * In a backlog, fired timers wait behind the messages that set further ones. From this weight on,
+ * they come ahead of their place in every subscription, so that the list stays short. Pending timers
+ * alone weigh at most 512. See TimerTable.weightOf.
+ */
+const CROWDED_WEIGHT = 768;
+/** The steps of messages in flight are still accepted, up to this weight. */
+const FULL_WEIGHT = 2 * CROWDED_WEIGHT;
+const NO_EVENTS: readonly TimerEvent[] = [];
+
+/** What a group's handler gets next. */
+export type Next =
+  /** The head, and the messages after it. */
+  | { readonly type: 'messages' }
+  /** The head, which is the message of this live timer. It comes alone. */
+  | { readonly type: 'timer'; readonly name: string }
+  /** A timer whose message is stored behind the head. */
+  | { readonly type: 'ahead'; readonly timer: FiredTimer }
+  /** Nothing: the head is a stale timer, or that of another subscription. */
+  | { readonly type: 'skip' }
+  /** Nothing yet: the timers are not known, or the next one has not fired. */
+  | { readonly type: 'wait' };
+
+const MESSAGES: Next = { type: 'messages' };
+const SKIP: Next = { type: 'skip' };
+const WAIT: Next = { type: 'wait' };
+
+export interface TimerOrderOptions
+  extends Pick<DispatchContext, 'applied' | 'holdsTimers' | 'keepsHandlerTimers' | 'pool' | 'settings' | 'state'> {
+  readonly progress: UncommittedProgress;
+  readonly timers: HandlerTimers;
+}
+
+/**
+ * Puts the timers of a subscription with steps in order with its messages. It decides before each
+ * delivery, and again for each step, because a consumer runs ahead of what the broker has seen.
+ */
+export class TimerOrder {
+  readonly #options: TimerOrderOptions;
+
+  constructor(options: TimerOrderOptions) {
+    this.#options = options;
+  }
+
+  /** The TimerKeeping of the API. */
+  get keeping(): number {
+    const { keepsHandlerTimers, settings } = this.#options;
+    if (settings().timersInOrder) return TIMER_KEEPING_IN_ORDER;
+    return keepsHandlerTimers() ? TIMER_KEEPING_BROKER : TIMER_KEEPING_CONSUMER;
+  }
+
+  /** For a group with messages read ahead, and none in flight. `stored` is its StoredState. */
+  next(group: ActiveGroup, stored: Uint8Array): Next {
+    return this.#next(group, group.readAhead.first, stored, CROWDED_WEIGHT);
+  }
+
+  /** How many messages of its next run the holder of a lease may get now. */
+  allowance({ group, ahead }: Lease): number {
+    const { pool } = this.#options;
+    const run = group.readAhead.first;
+    const sequence = pool.sequence[run] as number;
+    const isHead = group.inFlightMessages === 0;
+    if (ahead !== null) return isHead ? 1 : 0;
+    const fired = this.#eventsOf(group).find(({ type }) => type === 'fired');
+    if (isHead && fired?.sequence === sequence) return 1;
+    const untilTimer = Math.max(0, (fired?.sequence ?? Number.POSITIVE_INFINITY) - sequence);
+    if (isHead || untilTimer === 0) return untilTimer;
+    return this.#dueTimer(group, pool.timestamp[run] as number, CROWDED_WEIGHT) === null ? untilTimer : 0;
+  }
+
+  /**
+   * Checks a step that ends at `last`, and returns its timer changes with those that it implies.
+   * `again`: a timer had to come first. `split`: a timer belongs between the step's messages.
+   */
+  changesOf(lease: Lease, step: CheckedStep, last: number): readonly WantedChange[] | 'again' | 'split' {
+    const { group, ahead } = lease;
+    if (this.keeping === TIMER_KEEPING_CONSUMER) return step.listsNoTimers ? 'again' : step.timers;
+    if (ahead !== null) return this.#withOrigin(step, [ahead.name], this.originOf(0, group.settled));
+    const next = this.#next(group, group.inFlight.first, null, FULL_WEIGHT);
+    if (next.type !== 'messages' && next.type !== 'timer') return 'again';
+    const events = this.#eventsOf(group);
+    if (last > step.firstSequence && this.#needsSplit(group, step, last)) return 'split';
+    if (events.length === 0 && step.timers.length === 0) return step.timers;
+    const ended = this.#cancelled(group, last);
+    if (next.type === 'timer') ended.push(next.name);
+    return this.#withOrigin(step, ended, this.originOf(step.firstSequence, last));
+  }
+
+  /** False if the holder should not have got the first message in flight yet, or not at all. */
+  mayFail({ group, ahead }: Lease): boolean {
+    if (ahead !== null || this.keeping === TIMER_KEEPING_CONSUMER) return true;
+    const { type } = this.#next(group, group.inFlight.first, null, FULL_WEIGHT);
+    return type === 'messages' || type === 'timer';
+  }
+
+  /** Returns the send of changes that the caller adds to the group's effects. */
+  send(key: GroupKey, changes: readonly WantedChange[]): Send {
+    this.#options.timers.sent(key, changes);
+    return this.#options.timers.sendOf(changes);
+  }
+
+  /**
+   * Applies the cancels that are stored with the head, so that they hold even if the head fails.
+   * Returns true if the caller must write the group's row.
+   */
+  applyCancels(group: ActiveGroup): boolean {
+    const names = this.#cancelled(group, group.settled + 1);
+    if (names.length > 0) this.end(group.key, names);
+    return names.length > 0;
+  }
+
+  /** Ends timers without a step. The caller must mark the group's row as changed. */
+  end(key: GroupKey, names: readonly string[]): void {
+    const changes = names.map((name) => removalOf(name, this.originOf(0, 0)));
+    this.#options.progress.effects.add(key, null, [this.send(key, changes)]);
+  }
+
+  /**
+   * With `timersInOrder`, a timer's time stamp is its due time, whenever it has fired. Returns that
+   * time if the message with this sequence is a timer of this subscription.
+   */
+  dueOf(group: ActiveGroup, sequence: number): number | undefined {
+    const event = this.#eventsOf(group)[0];
+    if (event?.type !== 'fired' || event.sequence !== sequence || !event.origin?.inOrder) return undefined;
+    return this.#options.timers.of(group.key)?.find(({ name }) => name === event.name)?.due;
+  }
+
+  /** The timer that FLAG_TIMER_AHEAD stands for. Null: it is gone. Undefined: not known now. */
+  aheadOf(key: GroupKey, settled: number): FiredTimer | null | undefined {
+    const timers = this.#open(key, settled);
+    return timers && (timers.find(hasFired) ?? null);
+  }
+
+  /** {@link aheadOf} as a message. Rejects with NOT_READY if the timers are not known now. */
+  async headAhead(key: GroupKey, settled: number): Promise<(Head & { readonly name: string }) | null> {
+    const { state, timers } = this.#options;
+    if (timers.isRemote(key) && !this.aheadOf(key, settled)) await timers.fetch(key);
+    const timer = this.aheadOf(key, settled);
+    if (timer === undefined) throw new RefusalError('NOT_READY', "the group's timers change now; try again");
+    if (timer === null) return null;
+    const message = firedMessage(state.nameOf(key), timer);
+    return { ...timer.fired, name: timer.name, timestamp: timer.due, message };
+  }
+
+  originOf(first: number, last: number): TimerOrigin {
+    const { applied, settings } = this.#options;
+    const inOrder = settings().timersInOrder === true;
+    return { subscription: applied.id, generation: applied.generation, first, last, inOrder };
+  }
+
+  /** `run` begins with the group's head. Without `stored`, the head has passed this check before. */
+  #next(group: ActiveGroup, run: number, stored: Uint8Array | null, weightMax: number): Next {
+    const { pool, progress } = this.#options;
+    const { key } = group;
+    if (key === UNGROUPED_KEY) return MESSAGES;
+    const head = pool.sequence[run] as number;
+    const row = progress.rows.find(key);
+    const flags = row < 0 ? 0 : progress.rows.flags(row);
+    if ((flags & FLAG_TIMER_AHEAD) !== 0) {
+      const timer = this.aheadOf(key, group.settled);
+      if (timer !== null) return timer === undefined ? WAIT : { type: 'ahead', timer };
+    }
+    const event = this.#eventsOf(group)[0];
+    const next = event?.type === 'fired' && event.sequence === head ? this.#fired(key, event, stored) : MESSAGES;
+    // A head that has failed stays the head, so that an operator resolves what the handler got.
+    const hasFailed = row >= 0 && (progress.rows.failures(row) > 0 || (flags & FLAG_REPLACED) !== 0);
+    if (next === SKIP || next === WAIT || hasFailed) return next;
+    const due = this.#dueTimer(group, pool.timestamp[run] as number, weightMax);
+    if (due === null || due?.fired?.sequence === head) return next;
+    return due !== undefined && hasFired(due) ? { type: 'ahead', timer: due } : WAIT;
+  }
+
+  /** Decides about a head that is the message of a handler's timer. */
+  #fired(key: GroupKey, event: Fired, stored: Uint8Array | null): Next {
+    const { applied, settings, timers } = this.#options;
+    const { name, origin } = event;
+    const live: Next = { type: 'timer', name };
+    let setBy: Pick<TimerOrigin, 'first' | 'last'> | undefined = origin;
+    if (origin === undefined) {
+      const sequence = settingSequence(event, settings().name);
+      if (sequence === null) return MESSAGES;
+      if (stored === null || isListed(stored, name, sequence)) return live;
+      if (this.keeping === TIMER_KEEPING_CONSUMER) return SKIP;
+      setBy = { first: sequence, last: sequence };
+    } else if (origin.subscription !== applied.id) return SKIP;
+    const known = timers.of(key);
+    if (known === undefined) return WAIT;
+    const timer = known.find((one) => one.name === name);
+    if (timer === undefined || setBy === undefined) return SKIP;
+    if (isLive(event, setBy, timer)) return live;
+    return timers.isUnconfirmed(key, timer) ? WAIT : SKIP;
+  }
+
+  /** The timer that must come before a message with this time stamp. Undefined: not known now. */
+  #dueTimer(group: ActiveGroup, timestamp: number, weightMax: number): Timer | null | undefined {
+    const { holdsTimers, settings, timers } = this.#options;
+    const { key, settled } = group;
+    const inOrder = settings().timersInOrder === true;
+    if (key === UNGROUPED_KEY || (!inOrder && timers.weightOf(key) < weightMax)) return null;
+    const open = this.#open(key, settled);
+    if (open === undefined) return inOrder || group.inFlightMessages === 0 ? undefined : null;
+    // Timers that an operator holds do not hold their groups up.
+    const first = holdsTimers() ? open.find(hasFired) : open[0];
+    if (first === undefined) return null;
+    if (inOrder && first.due <= timestamp) return first;
+    const isCrowded = open.length + (timerBytes(open) >> 9) >= weightMax;
+    return isCrowded ? (open.find(hasFired) ?? first) : null;
+  }
+
+  /** The timers that have not ended. A fired one has ended if its message is settled. */
+  #open(key: GroupKey, settled: number): readonly Timer[] | undefined {
+    const timers = this.#options.timers.of(key);
+    return timers?.length ? timers.filter(({ fired }) => fired === undefined || fired.sequence > settled) : timers;
+  }
+
+  /** True if the step's messages must be handled one by one to give the same result. */
+  #needsSplit(group: ActiveGroup, { firstSequence, timers }: CheckedStep, last: number): boolean {
+    const sets = timers.filter(({ cancel }) => !cancel);
+    for (const event of this.#eventsOf(group)) {
+      if (event.sequence > last) break;
+      if (event.type === 'fired') return true;
+      if (event.sequence > firstSequence && sets.some(({ name }) => name === event.name)) return true;
+    }
+    if (!this.#options.settings().timersInOrder) return false;
+    const timestamp = this.#timestampOf(group, last);
+    if (sets.some(({ atMs }) => atMs > 0 && atMs <= timestamp)) return true;
+    return this.#dueTimer(group, timestamp, FULL_WEIGHT) !== null;
+  }
+
+  #timestampOf({ inFlight }: ActiveGroup, sequence: number): number {
+    const { pool } = this.#options;
+    let timestamp = 0;
+    for (let run = inFlight.first; run !== NO_RUN; run = pool.next[run] as number) {
+      if ((pool.sequence[run] as number) > sequence) break;
+      timestamp = pool.timestamp[run] as number;
+    }
+    return timestamp;
+  }
+
+  /** The names of the timers that producers have ended with the messages up to `last`. */
+  #cancelled(group: ActiveGroup, last: number): string[] {
+    const names = new Set<string>();
+    for (const { type, sequence, name } of this.#eventsOf(group)) {
+      if (sequence > last) break;
+      if (type === 'changed') names.add(name);
+    }
+    if (names.size === 0 || this.keeping === TIMER_KEEPING_CONSUMER) return [];
+    const timers = this.#options.timers.of(group.key);
+    return timers === undefined ? [...names] : timers.flatMap(({ name }) => (names.has(name) ? name : []));
+  }
+
+  #withOrigin({ timers }: CheckedStep, ended: readonly string[], origin: TimerOrigin): WantedChange[] {
+    return [...ended.map((name) => removalOf(name, origin)), ...timers.map((one) => ({ ...one, origin }))];
+  }
+
+  /** The events of the group's unsettled messages. */
+  #eventsOf({ timerEvents, settled }: ActiveGroup): readonly TimerEvent[] {
+    while ((timerEvents?.[0]?.sequence ?? settled + 1) <= settled) timerEvents?.shift();
+    return timerEvents ?? NO_EVENTS;
+  }
+}
+
+const hasFired = (timer: Timer): timer is FiredTimer => timer.fired !== undefined;

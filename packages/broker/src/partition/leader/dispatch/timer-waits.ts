@@ -1,0 +1,97 @@
+import { type GroupKey, keyOfGroup } from '../../state/group-key.ts';
+import type { HandlerTimers } from '../timers/handler-timers.ts';
+import type { DispatchContext } from './dispatch-context.ts';
+import type { GroupQueues } from './group-queues.ts';
+import type { UncommittedProgress } from './uncommitted-progress.ts';
+
+/** All waiting groups are offered again this often, because some causes end without an event. */
+const RETRY_MILLISECONDS = 250;
+/** Questions to other partitions at the same time, and the pause before one is repeated. */
+const FETCHES_AT_ONCE = 32;
+const FETCH_PAUSE_MILLISECONDS = 10;
+
+export interface TimerWaitsOptions extends Pick<DispatchContext, 'applied' | 'outboxes' | 'term'> {
+  readonly groups: GroupQueues;
+  readonly progress: UncommittedProgress;
+  readonly timers: HandlerTimers;
+  /** Makes the dispatcher look for work. */
+  readonly wake: () => void;
+}
+
+/** Keeps the groups that wait for their timers, and offers them again when those have changed. */
+export class TimerWaits {
+  readonly #options: TimerWaitsOptions;
+  readonly #waiting = new Set<GroupKey>();
+  /** The waiting groups that have moved on, while they are queued or their question runs. */
+  readonly #fetching = new Set<GroupKey>();
+  readonly #toFetch: GroupKey[] = [];
+  #isRetryPlanned = false;
+  #isFlushPlanned = false;
+
+  constructor(options: TimerWaitsOptions) {
+    this.#options = options;
+    const { applied, outboxes, progress, term, timers } = options;
+    term.listen({
+      timersChanged: (group) => this.#offer(keyOfGroup(group)),
+      forgotten: (groups) => {
+        for (const group of groups) timers.forget(keyOfGroup(group));
+      },
+    });
+    const stop = outboxes.timersConfirmed.add((subscription, key, source) => {
+      if (subscription !== applied.id) return;
+      if (source === progress.effects.source) timers.confirmed(key);
+      this.#offer(key);
+    });
+    term.onEnd(stop);
+  }
+
+  has(key: GroupKey): boolean {
+    return this.#waiting.has(key);
+  }
+
+  add(key: GroupKey): void {
+    const { progress, term, timers } = this.#options;
+    this.#waiting.add(key);
+    if (progress.effects.hasUnproposed(key)) this.#flushSoon();
+    if (timers.isRemote(key) && !this.#fetching.has(key)) {
+      this.#fetching.add(key);
+      this.#toFetch.push(key);
+      if (this.#fetching.size - this.#toFetch.length < FETCHES_AT_ONCE) void this.#fetchNext();
+    }
+    if (this.#isRetryPlanned) return;
+    this.#isRetryPlanned = true;
+    term.after(RETRY_MILLISECONDS, () => {
+      this.#isRetryPlanned = false;
+      for (const waiting of [...this.#waiting]) this.#offer(waiting);
+    });
+  }
+
+  #flushSoon(): void {
+    if (this.#isFlushPlanned) return;
+    this.#isFlushPlanned = true;
+    this.#options.term.soon(() => {
+      this.#isFlushPlanned = false;
+      this.#options.progress.flush();
+    });
+  }
+
+  async #fetchNext(): Promise<void> {
+    const { term, timers } = this.#options;
+    for (let key = this.#toFetch.shift(); key !== undefined && !term.ended; key = this.#toFetch.shift()) {
+      await timers.fetch(key);
+      await term.pause(FETCH_PAUSE_MILLISECONDS);
+      this.#fetching.delete(key);
+      if (!term.ended) this.#offer(key);
+    }
+  }
+
+  #offer(key: GroupKey): void {
+    const { groups, wake } = this.#options;
+    if (!this.#waiting.delete(key)) return;
+    const group = groups.active.get(key);
+    // The group's turn had come, so it goes ahead of the others.
+    if (group?.lease === null) group.returned = true;
+    groups.offerAgain(key);
+    wake();
+  }
+}

@@ -1,0 +1,103 @@
+import type { SubscriptionId } from '../../../contracts/subscription.ts';
+import { ownerOf, type Timer } from '../../../contracts/timers.ts';
+import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
+import type { Appender } from '../append/appender.ts';
+import { ANSWER_MILLISECONDS, askRemainders } from '../moves/ask-remainders.ts';
+import { isSettled } from '../moves/remainders.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
+import { isCleared } from './handler-timers.ts';
+import { mayChangeTimers, timerBatch } from './timer-batch.ts';
+
+/** Groups that one round looks at, and that one entry changes. */
+const ROUND_GROUPS = 8_192;
+const ENTRY_GROUPS = 128;
+/** Groups that one round asks their earlier partitions about. */
+const ASKED_GROUPS_MAX = 64;
+
+export interface FiredTimerCleanerOptions
+  extends Pick<LeaderContext, 'clock' | 'definitions' | 'movesOf' | 'routeEpochOf' | 'state' | 'term'> {
+  readonly appender: Pick<Appender, 'appendNow' | 'isClosing' | 'timers'>;
+}
+
+/**
+ * Removes the fired timers that no step will end: their messages were skipped, discarded or sent to
+ * the dead letters, or their subscription was cleared or deleted. They would keep their groups awake.
+ */
+export class FiredTimerCleaner {
+  readonly #options: FiredTimerCleanerOptions;
+  /** The groups that the next rounds look at. */
+  #groups: GroupNumber[] = [];
+  #questionsLeft = 0;
+  #isRunning = false;
+
+  constructor(options: FiredTimerCleanerOptions) {
+    this.#options = options;
+  }
+
+  /** Call it regularly. A later round repeats what fails. */
+  async round(): Promise<void> {
+    if (this.#isRunning) return;
+    this.#isRunning = true;
+    this.#questionsLeft = ASKED_GROUPS_MAX;
+    if (this.#groups.length === 0) this.#groups = [...this.#options.state.timers.withFired];
+    const groups = this.#groups.splice(-ROUND_GROUPS);
+    while (groups.length > 0 && !this.#options.term.ended) {
+      await this.#clean(groups.splice(-ENTRY_GROUPS));
+      await this.#options.term.pause(1);
+    }
+    this.#isRunning = false;
+  }
+
+  async #clean(groups: readonly GroupNumber[]): Promise<void> {
+    const { appender, clock, state } = this.#options;
+    const passed = await Promise.all(groups.map((group) => this.#passedEarlierStays(group)));
+    const ended = new Map<GroupNumber, readonly Timer[]>();
+    for (const [at, group] of groups.entries()) {
+      if (!state.timers.withFired.has(group) || !mayChangeTimers(this.#options, group)) continue;
+      if (appender.timers.isChanging(group)) continue;
+      const timers = state.timers.of(group).filter((timer) => this.#isOver(group, timer, passed[at] ?? []));
+      if (timers.length > 0) ended.set(group, timers);
+    }
+    if (ended.size === 0) return;
+    await appender.appendNow(timerBatch(state, ended, 'cancel'), clock.now() + ANSWER_MILLISECONDS);
+  }
+
+  /** `passed` is the result of {@link #passedEarlierStays}. */
+  #isOver(group: GroupNumber, timer: Timer, passed: readonly number[]): boolean {
+    const { definitions, state } = this.#options;
+    const id = ownerOf(timer) as SubscriptionId;
+    if (timer.fired === undefined) return false;
+    const view = definitions.subscriptionById(id);
+    if (view === undefined) return definitions.wasDeleted(id);
+    if (isCleared(timer, view)) return true;
+    const progress = state.subscriptions.get(id);
+    if (!view.ready || progress?.generation !== view.generation) return false;
+    // A message here is settled only after those of the earlier stays.
+    return state.records.lastOffset(group) < 0 ? passed.includes(id) : isSettled(state, progress, group);
+  }
+
+  /** For a group without a message here: the subscriptions that have settled its earlier stays. */
+  async #passedEarlierStays(group: GroupNumber): Promise<number[]> {
+    const { state } = this.#options;
+    if (!state.timers.withFired.has(group) || state.records.lastOffset(group) >= 0) return [];
+    if (this.#questionsLeft-- <= 0) {
+      this.#groups.push(group);
+      return [];
+    }
+    const name = state.nameOf(keyOfGroup(group));
+    const stays = state.records.stays(group);
+    const passed: number[] = [];
+    for (const owner of new Set(state.timers.of(group).map(ownerOf))) {
+      const progress = state.subscriptions.get(owner);
+      if (progress === undefined) continue;
+      const subscription = { id: progress.id, generation: progress.generation };
+      const answers = await Promise.all(
+        stays.map(({ partition, routeEpoch }) =>
+          askRemainders(this.#options, partition, subscription, [{ group: name, routeEpoch }]),
+        ),
+      );
+      if (answers.every(([left = 'unsettled']) => left !== 'unsettled')) passed.push(owner);
+    }
+    return passed;
+  }
+}

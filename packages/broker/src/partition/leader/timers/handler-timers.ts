@@ -1,0 +1,165 @@
+import { ByteWriter } from '@seriatim/bytes';
+import { RefusalError } from '@seriatim/protocol';
+import type { Send } from '../../../contracts/steps.ts';
+import type { SubscriptionView } from '../../../contracts/subscription.ts';
+import {
+  ALL_NAMES,
+  type FiredAt,
+  ownerOf,
+  type Timer,
+  type WantedChange,
+} from '../../../contracts/timers.ts';
+import { RUN_TIMERS } from '../../../partition-calls/timer-codec.ts';
+import { type GroupKey, groupOfKey } from '../../state/group-key.ts';
+import { NO_MESSAGE, withChanges } from '../../state/timers/timer-list.ts';
+import type { DispatchContext } from '../dispatch/dispatch-context.ts';
+import { ANSWER_MILLISECONDS } from '../moves/ask-remainders.ts';
+import { asRefusal } from '../term/refusals.ts';
+
+const NO_TIMERS: readonly Timer[] = [];
+
+export type FiredTimer = Timer & { readonly fired: FiredAt };
+
+export interface HandlerTimersOptions
+  extends Pick<
+    DispatchContext,
+    'applied' | 'askHandlerTimers' | 'clock' | 'outboxes' | 'settings' | 'state' | 'topic'
+  > {
+  /** The dispatcher's name in its sends. */
+  readonly source: string;
+}
+
+/** The changes of one group that the list of timers does not have yet, or not for sure. */
+interface Unconfirmed {
+  /** The changes of each send, oldest first. */
+  readonly sends: (readonly Timer[])[];
+  /** The newest of these changes for each name. */
+  readonly newest: Map<string, Timer>;
+}
+
+/** What a stay knows of the timers of a group that has moved on. */
+interface Remote {
+  /** Undefined: no answer has come yet. */
+  timers: readonly Timer[] | undefined;
+  /** Counts confirmed sends. An answer is out of date if one was confirmed since the question. */
+  confirmed: number;
+}
+
+/** True if a reset has cleared the timer, together with the states. */
+export function isCleared({ origin }: Timer, { clearedIn = 0 }: SubscriptionView): boolean {
+  return (origin?.generation ?? 0) < clearedIn;
+}
+
+/**
+ * One subscription's timers, as its accepted steps leave them. The only record is the group's list
+ * of timers, in the partition of its route. A step's changes get there through the outbox, and this
+ * class lays them over the list until they have arrived.
+ */
+export class HandlerTimers {
+  readonly #options: HandlerTimersOptions;
+  readonly #unconfirmed = new Map<GroupKey, Unconfirmed>();
+  readonly #remote = new Map<GroupKey, Remote>();
+
+  constructor(options: HandlerTimersOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * The group's pending and fired timers, by due time. Undefined: not known now. An earlier leader's
+   * changes may be on their way, or the group has moved and {@link fetch} must ask for its list.
+   */
+  of(key: GroupKey): readonly Timer[] | undefined {
+    const { applied, outboxes, settings, source, state } = this.#options;
+    const unconfirmed = this.#unconfirmed.get(key)?.newest;
+    if (unconfirmed?.has(ALL_NAMES) || outboxes.hasUnsentTimers(applied.id, key, source)) return undefined;
+    const stored = this.isRemote(key) ? this.#remote.get(key)?.timers : state.timers.of(groupOfKey(key));
+    if (stored === undefined) return undefined;
+    if (stored.length === 0 && unconfirmed === undefined) return NO_TIMERS;
+    const own = stored.filter((timer) => ownerOf(timer) === applied.id && !isCleared(timer, settings()));
+    return unconfirmed === undefined ? own : withChanges(own, [...unconfirmed.values()]);
+  }
+
+  /** True if the list of timers has moved on with the group. */
+  isRemote(key: GroupKey): boolean {
+    return this.#options.state.former.has(groupOfKey(key));
+  }
+
+  /** True if this timer of {@link of} is only a step's wish so far. It might have fired already. */
+  isUnconfirmed(key: GroupKey, timer: Timer): boolean {
+    return this.#unconfirmed.get(key)?.newest.get(timer.name) === timer;
+  }
+
+  /** A quick upper bound for the weight of {@link of}, if the group's timers have not moved on. */
+  weightOf(key: GroupKey): number {
+    if (this.isRemote(key)) return this.#remote.has(key) ? Number.POSITIVE_INFINITY : 0;
+    const unconfirmed = this.#unconfirmed.get(key)?.newest.size ?? 0;
+    return this.#options.state.timers.weightOf(groupOfKey(key)) + unconfirmed;
+  }
+
+  /** Returns the send for these changes. Call {@link sent} if it becomes part of a command. */
+  sendOf(changes: readonly WantedChange[]): Send {
+    const writer = new ByteWriter(256);
+    RUN_TIMERS.write(writer, { timersOnly: true, changes });
+    return { topic: this.#options.topic, group: '', isTimers: true, bytes: writer.view() };
+  }
+
+  /** Call it once for each timer send of this dispatcher, in their order. */
+  sent(key: GroupKey, wanted: readonly WantedChange[]): void {
+    const now = this.#options.clock.wallTime();
+    // `after` counts from when the list gets the timer, so this due time is a lower bound.
+    const changes = wanted
+      .filter(({ origin }) => origin !== undefined)
+      .map(({ name, cancel, atMs, afterMs, message, origin }) => ({
+        name,
+        due: cancel ? 0 : atMs || now + afterMs,
+        message: message ?? NO_MESSAGE,
+        origin,
+      }));
+    const unconfirmed: Unconfirmed = this.#unconfirmed.get(key) ?? { sends: [], newest: new Map() };
+    this.#unconfirmed.set(key, unconfirmed);
+    unconfirmed.sends.push(changes);
+    for (const change of changes) {
+      unconfirmed.newest.delete(change.name);
+      unconfirmed.newest.set(change.name, change);
+    }
+  }
+
+  /** The list has the group's oldest unconfirmed send. */
+  confirmed(key: GroupKey): void {
+    const unconfirmed = this.#unconfirmed.get(key);
+    const changes = unconfirmed?.sends.shift();
+    if (unconfirmed === undefined || changes === undefined) return;
+    for (const change of changes) {
+      if (unconfirmed.newest.get(change.name) === change) unconfirmed.newest.delete(change.name);
+    }
+    if (unconfirmed.sends.length === 0) this.#unconfirmed.delete(key);
+    if (!this.isRemote(key)) return;
+    const remote = this.#remoteOf(key);
+    remote.confirmed++;
+    // A group waits for a due timer that has not fired. It then asks for the list again.
+    if (changes.some(({ name }) => name === ALL_NAMES)) remote.timers = undefined;
+    else remote.timers &&= withChanges(remote.timers, changes);
+  }
+
+  /** Asks for the list of a group that has moved on. After a failure, {@link of} stays as it is. */
+  async fetch(key: GroupKey): Promise<void> {
+    const { applied, askHandlerTimers, clock, outboxes, source, state, topic } = this.#options;
+    if (outboxes.hasUnsentTimers(applied.id, key, source)) return;
+    const remote = this.#remoteOf(key);
+    const { confirmed } = remote;
+    const question = { topic, group: state.nameOf(key), subscription: applied.id };
+    const answer = await askHandlerTimers(question, clock.now() + ANSWER_MILLISECONDS).catch(asRefusal);
+    if (!(answer instanceof RefusalError) && remote.confirmed === confirmed) remote.timers = answer;
+  }
+
+  /** Call it when a group has left memory, because a new group can get the same key. */
+  forget(key: GroupKey): void {
+    this.#remote.delete(key);
+  }
+
+  #remoteOf(key: GroupKey): Remote {
+    const remote = this.#remote.get(key) ?? { timers: undefined, confirmed: 0 };
+    this.#remote.set(key, remote);
+    return remote;
+  }
+}
