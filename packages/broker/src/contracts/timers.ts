@@ -39,6 +39,13 @@ export interface Timer {
 
 export const ownerOf = ({ origin }: Pick<Timer, 'origin'>): number => origin?.subscription ?? PRODUCER;
 
+export type FiredTimer = Timer & { readonly fired: FiredAt };
+
+/** True if a reset has cleared a handler's timer, together with the subscription's states. */
+export function isCleared({ origin }: Timer, { clearedIn = 0 }: { readonly clearedIn?: number }): boolean {
+  return (origin?.generation ?? 0) < clearedIn;
+}
+
 /** A change that a producer, a step or the leader asks for. */
 export interface WantedChange extends Omit<TimerChange, 'group' | 'timersOnly'> {
   /** Missing for a producer's change. */

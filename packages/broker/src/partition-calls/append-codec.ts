@@ -35,7 +35,7 @@ import {
   type StoredElsewhere,
 } from '../contracts/cluster.ts';
 import { type Field, flag, list, readVersion, record, text, varint } from '../peer/codec.ts';
-import { RUN_TIMERS } from './timer-codec.ts';
+import { RUN_TIMERS } from '../peer/timer-codec.ts';
 
 const VERSION = 1;
 const VERSION_WITH_EXPECTATIONS = 2;

@@ -5,7 +5,7 @@ import type { Timer, TimerPage } from '../contracts/timers.ts';
 import { CALL_KINDS } from '../peer/call.ts';
 import { binary, json } from '../peer/codec.ts';
 import { type LeaderCall, replicaOf, type ShardRequest } from './leader-call.ts';
-import { TIMER_LIST } from './timer-codec.ts';
+import { TIMER_LIST } from '../peer/timer-codec.ts';
 
 type ListRequest = ShardRequest & { readonly route: GroupRoute | null; readonly limit: number };
 type CancelRequest = ShardRequest & { readonly route: GroupRoute; readonly name: string };

@@ -92,11 +92,7 @@ export function checkAccount(
         owed.delete(call);
     }
     const entry = message && entryOf(message);
-    if (
-      entry?.type === 'timeout' &&
-      entry.timer !== before?.timer &&
-      !passesForLive(run, entry.timer, messages)
-    )
+    if (entry?.type === 'timeout' && entry.timer !== before?.timer)
       throw new Error(`timer cancelled: ${name} is seen`);
     if (entry?.type === 'credit' && runs.findIndex((one) => one.message === message) < at)
       created += entry.cents;
@@ -107,18 +103,6 @@ export function checkAccount(
   for (const { type, from } of owed)
     throw new Error(`operator: the ${type} at ${from} has no effect on ${messages[0]?.group}`);
   return created;
-}
-
-/**
- * A consumer takes a timer's message for live if a later message has set it than the one in its own
- * list. That happens only in a replay that lacks this later message, because retention removed it.
- */
-function passesForLive({ at, before, message }: Run, setBy: number, messages: readonly Stored[]): boolean {
-  const earlier = messages.slice(0, message && messages.indexOf(message));
-  const setter = earlier.findLast(({ sequence }) => sequence === setBy);
-  return (
-    before?.timer !== undefined && before.timer < setBy && setter !== undefined && setter.removedAt <= at
-  );
 }
 
 /** Throws unless the committed runs of each account have sent just these credits and timeouts. */

@@ -2,7 +2,7 @@
 import { ByteWriter, crc32 } from '@seriatim/bytes';
 import type { WalkedMessages } from '@seriatim/protocol';
 import type { AppendBatch, PartitionView, RunTimers } from '../../contracts/cluster.ts';
-import { PLAIN_RUN_TIMERS } from '../../partition-calls/timer-codec.ts';
+import { PLAIN_RUN_TIMERS } from '../../peer/timer-codec.ts';
 import type { RequestRuns } from './request-runs.ts';
 
 /** A batch for one partition. `runs` maps its rows to the runs of the request. */

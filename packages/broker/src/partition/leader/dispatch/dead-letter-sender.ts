@@ -7,7 +7,7 @@ import { NumberQueue } from './collections/queues.ts';
 import type { DispatchContext } from './dispatch-context.ts';
 import type { KeptRuns } from './kept-runs.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
-import type { TimerOrder } from './timer-order.ts';
+import type { TimerOrder } from './timers/timer-order.ts';
 
 /** Letters that are written at the same time. Other groups wait in a queue. */
 const LETTERS_MAX = 8;

@@ -18,7 +18,7 @@ import type { GroupPositions } from './group-positions.ts';
 import { isAheadCounter, Lease, LeaseDeadlines } from './lease.ts';
 import type { LeaseHolder } from './lease-holder.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
-import type { FiredTimer } from '../timers/handler-timers.ts';
+import type { FiredTimer } from '../../../contracts/timers.ts';
 
 export interface GroupQueuesOptions
   extends Pick<

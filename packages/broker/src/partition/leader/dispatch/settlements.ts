@@ -24,7 +24,7 @@ import type { GroupQueues } from './group-queues.ts';
 import type { Lease } from './lease.ts';
 import type { LeaseHolder } from './lease-holder.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
-import type { TimerOrder } from './timer-order.ts';
+import type { TimerOrder } from './timers/timer-order.ts';
 
 /** SKIP in the API's PoisonPolicy. */
 const POLICY_SKIP = 1;

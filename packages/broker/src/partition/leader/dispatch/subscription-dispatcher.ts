@@ -34,7 +34,7 @@ import { StateLoader } from './state-loader.ts';
 import { admitLater, noteInHand } from './suspects.ts';
 import { Turns } from './turns.ts';
 import { UncommittedProgress } from './uncommitted-progress.ts';
-import { TimerTurns } from './timer-turns.ts';
+import { TimerTurns } from './timers/timer-turns.ts';
 
 /** After this many rounds of reading and delivering, a pump lets other events be handled. */
 const ROUNDS_MAX = 8;

@@ -7,7 +7,7 @@ import type { Lease } from './lease.ts';
 import type { LeaseHolder } from './lease-holder.ts';
 import type { StateLoader } from './state-loader.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
-import type { TimerTurns } from './timer-turns.ts';
+import type { TimerTurns } from './timers/timer-turns.ts';
 
 /** A newly leased group gets at most 1/16 of a consumer's credit, but at least one message. */
 const GROUPS_TOGETHER = 16;

@@ -1,11 +1,10 @@
 import type { SubscriptionId } from '../../../contracts/subscription.ts';
-import { ownerOf, type Timer } from '../../../contracts/timers.ts';
+import { isCleared, ownerOf, type Timer } from '../../../contracts/timers.ts';
 import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
 import type { Appender } from '../append/appender.ts';
 import { ANSWER_MILLISECONDS, askRemainders } from '../moves/ask-remainders.ts';
 import { isSettled } from '../moves/remainders.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
-import { isCleared } from './handler-timers.ts';
 import { mayChangeTimers, timerBatch } from './timer-batch.ts';
 
 /** Groups that one round looks at, and that one entry changes. */

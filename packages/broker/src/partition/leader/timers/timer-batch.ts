@@ -1,13 +1,6 @@
 import { crc32 } from '@seriatim/bytes';
 import type { ShardId } from '@seriatim/multiraft';
-import {
-  encodeGroupField,
-  encodeMessage,
-  messageSize,
-  TIMER_DUE_HEADER,
-  TIMER_HEADER,
-  WireWriter,
-} from '@seriatim/protocol';
+import { encodeGroupField, WireWriter } from '@seriatim/protocol';
 import type { AppendBatch } from '../../../contracts/cluster.ts';
 import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
@@ -15,6 +8,7 @@ import { removalOf, type Timer } from '../../../contracts/timers.ts';
 import { PHASE_ARRIVED } from '../../state/timers/timer-table.ts';
 import type { Appender } from '../append/appender.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
+import { writeFired } from '../../state/timers/fired-message.ts';
 
 /** Builds the batch that fires or removes these timers. */
 export function timerBatch(
@@ -50,26 +44,6 @@ export function timerBatch(
     body: body.view(),
     timers: runs.map(({ changes }) => ({ changes, timersOnly: action === 'cancel', byLeader: true })),
   };
-}
-
-/** The Message that a timer sends to its group, without tag and length. */
-export function firedMessage(group: string, timer: Timer): Uint8Array {
-  const writer = new WireWriter(timer.message.length + 512);
-  const size = writeFired(writer, encodeGroupField(group), timer);
-  return writer.view(writer.length - size);
-}
-
-/** Returns the size of the Message. */
-function writeFired(writer: WireWriter, groupField: Uint8Array, { name, due, message }: Timer): number {
-  const headers = [
-    { name: TIMER_HEADER, value: name },
-    { name: TIMER_DUE_HEADER, value: `${due}` },
-  ];
-  const content = { value: '', headers };
-  // The timer's own fields follow the group, so the two headers come last.
-  const size = messageSize(content, groupField.length + message.length);
-  encodeMessage(writer, content, Buffer.concat([groupField, message]), size);
-  return size;
 }
 
 /** An unfinished move may install the group again, which it can't do after an append. */

@@ -1,7 +1,7 @@
 /** Decides whether the message of a fired timer still stands for a timer of its subscription. */
 import { decodeMessage, decodeStoredState, STEP_HEADER, WireReader } from '@seriatim/protocol';
-import type { Timer, TimerOrigin } from '../../../contracts/timers.ts';
-import type { Fired } from '../../read/timer-events.ts';
+import type { Timer, TimerOrigin } from '../../../../contracts/timers.ts';
+import type { Fired } from '../../../read/timer-events.ts';
 
 /** `timer` is the subscription's timer of that name. */
 export function isLive(event: Fired, setBy: Pick<TimerOrigin, 'first' | 'last'>, timer: Timer): boolean {

@@ -1,24 +1,21 @@
 import { ByteWriter } from '@seriatim/bytes';
 import { RefusalError } from '@seriatim/protocol';
-import type { Send } from '../../../contracts/steps.ts';
-import type { SubscriptionView } from '../../../contracts/subscription.ts';
+import type { Send } from '../../../../contracts/steps.ts';
 import {
   ALL_NAMES,
-  type FiredAt,
+  isCleared,
   ownerOf,
   type Timer,
   type WantedChange,
-} from '../../../contracts/timers.ts';
-import { RUN_TIMERS } from '../../../partition-calls/timer-codec.ts';
-import { type GroupKey, groupOfKey } from '../../state/group-key.ts';
-import { NO_MESSAGE, withChanges } from '../../state/timers/timer-list.ts';
-import type { DispatchContext } from '../dispatch/dispatch-context.ts';
-import { ANSWER_MILLISECONDS } from '../moves/ask-remainders.ts';
-import { asRefusal } from '../term/refusals.ts';
+} from '../../../../contracts/timers.ts';
+import { RUN_TIMERS } from '../../../../peer/timer-codec.ts';
+import { type GroupKey, groupOfKey } from '../../../state/group-key.ts';
+import { NO_MESSAGE, withChanges } from '../../../state/timers/timer-list.ts';
+import type { DispatchContext } from '../dispatch-context.ts';
+import { ANSWER_MILLISECONDS } from '../../moves/ask-remainders.ts';
+import { asRefusal } from '../../term/refusals.ts';
 
 const NO_TIMERS: readonly Timer[] = [];
-
-export type FiredTimer = Timer & { readonly fired: FiredAt };
 
 export interface HandlerTimersOptions
   extends Pick<
@@ -43,11 +40,6 @@ interface Remote {
   timers: readonly Timer[] | undefined;
   /** Counts confirmed sends. An answer is out of date if one was confirmed since the question. */
   confirmed: number;
-}
-
-/** True if a reset has cleared the timer, together with the states. */
-export function isCleared({ origin }: Timer, { clearedIn = 0 }: SubscriptionView): boolean {
-  return (origin?.generation ?? 0) < clearedIn;
 }
 
 /**

@@ -1,16 +1,16 @@
-import { FLAG_TIMER_AHEAD } from '../../state/subscription-rows.ts';
-import { firedMessage } from '../timers/timer-batch.ts';
-import type { ActiveGroup } from './active-group.ts';
-import { NO_RUN } from './collections/run-pool.ts';
-import type { DeliveryBuilder } from './delivery-builder.ts';
-import { withTagAndLength } from './group-intake.ts';
-import type { GroupPositions } from './group-positions.ts';
-import type { Lease } from './lease.ts';
-import type { LeaseHolder } from './lease-holder.ts';
+import { FLAG_TIMER_AHEAD } from '../../../state/subscription-rows.ts';
+import { firedMessage } from '../../../state/timers/fired-message.ts';
+import type { ActiveGroup } from '../active-group.ts';
+import { NO_RUN } from '../collections/run-pool.ts';
+import type { DeliveryBuilder } from '../delivery-builder.ts';
+import { withTagAndLength } from '../group-intake.ts';
+import type { GroupPositions } from '../group-positions.ts';
+import type { Lease } from '../lease.ts';
+import type { LeaseHolder } from '../lease-holder.ts';
 import { type Next, TimerOrder, type TimerOrderOptions } from './timer-order.ts';
 import { TimerWaits, type TimerWaitsOptions } from './timer-waits.ts';
-import type { GroupKey } from '../../state/group-key.ts';
-import { HandlerTimers, type HandlerTimersOptions } from '../timers/handler-timers.ts';
+import type { GroupKey } from '../../../state/group-key.ts';
+import { HandlerTimers, type HandlerTimersOptions } from './handler-timers.ts';
 
 export interface TimerTurnsOptions
   extends Omit<HandlerTimersOptions, 'source'>,

@@ -1,19 +1,19 @@
 import { RefusalError, TIMER_KEEPING_BROKER, TIMER_KEEPING_CONSUMER, TIMER_KEEPING_IN_ORDER } from '@seriatim/protocol';
-import type { CheckedStep, Send } from '../../../contracts/steps.ts';
-import { removalOf, type Timer, type TimerOrigin, type WantedChange } from '../../../contracts/timers.ts';
-import type { Fired, TimerEvent } from '../../read/timer-events.ts';
-import { type GroupKey, UNGROUPED_KEY } from '../../state/group-key.ts';
-import { FLAG_REPLACED, FLAG_TIMER_AHEAD } from '../../state/subscription-rows.ts';
-import { timerBytes } from '../../state/timers/timer-list.ts';
-import type { FiredTimer, HandlerTimers } from '../timers/handler-timers.ts';
-import { isListed, isLive, settingSequence } from '../timers/live-timers.ts';
-import type { ActiveGroup } from './active-group.ts';
-import { NO_RUN } from './collections/run-pool.ts';
-import type { DispatchContext } from './dispatch-context.ts';
-import type { Lease } from './lease.ts';
-import type { UncommittedProgress } from './uncommitted-progress.ts';
-import type { Head } from '../../read/log-reader.ts';
-import { firedMessage } from '../timers/timer-batch.ts';
+import type { CheckedStep, Send } from '../../../../contracts/steps.ts';
+import { type FiredTimer, removalOf, type Timer, type TimerOrigin, type WantedChange } from '../../../../contracts/timers.ts';
+import type { Fired, TimerEvent } from '../../../read/timer-events.ts';
+import { type GroupKey, UNGROUPED_KEY } from '../../../state/group-key.ts';
+import { FLAG_REPLACED, FLAG_TIMER_AHEAD } from '../../../state/subscription-rows.ts';
+import { timerBytes } from '../../../state/timers/timer-list.ts';
+import type { HandlerTimers } from './handler-timers.ts';
+import { isListed, isLive, settingSequence } from './live-timers.ts';
+import type { ActiveGroup } from '../active-group.ts';
+import { NO_RUN } from '../collections/run-pool.ts';
+import type { DispatchContext } from '../dispatch-context.ts';
+import type { Lease } from '../lease.ts';
+import type { UncommittedProgress } from '../uncommitted-progress.ts';
+import type { Head } from '../../../read/log-reader.ts';
+import { firedMessage } from '../../../state/timers/fired-message.ts';
 
 /**
  * In a backlog, fired timers wait behind the messages that set further ones. From this weight on,
@@ -156,7 +156,7 @@ export class TimerOrder {
     if (timer === undefined) throw new RefusalError('NOT_READY', "the group's timers change now; try again");
     if (timer === null) return null;
     const message = firedMessage(state.nameOf(key), timer);
-    return { ...timer.fired, name: timer.name, timestamp: timer.due, message };
+    return { ...timer.fired, routeEpoch: state.routeEpochOf(key), name: timer.name, timestamp: timer.due, message };
   }
 
   originOf(first: number, last: number): TimerOrigin {

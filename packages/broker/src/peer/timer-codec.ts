@@ -1,7 +1,7 @@
 /** Encodes timers and their changes for other nodes, and for an outbox. */
 import type { RunTimers } from '../contracts/cluster.ts';
 import type { FiredAt, Timer, TimerOrigin, WantedChange } from '../contracts/timers.ts';
-import { bytes, type Field, flag, list, nullable, record, text, varint } from '../peer/codec.ts';
+import { bytes, type Field, flag, list, nullable, record, text, varint } from './codec.ts';
 
 type Changes = Omit<RunTimers, 'byLeader'>;
 

@@ -1,0 +1,256 @@
+/** The broker keeps a handler's timers by subscription, group and name. */
+import { type ConsumedMessage, Postpone, RejectMessage, type Step } from '@seriatim/client';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { TestBroker } from '../src/index.ts';
+
+const group = 'g';
+type Handler = (message: ConsumedMessage, step: Step) => void;
+
+async function setUp(settings = {}, topic = {}) {
+  const broker = await TestBroker.start();
+  onTestFinished(() => broker.close());
+  const { cluster } = broker;
+  const { admin } = cluster;
+  await admin.topics.create({ name: 't', partitions: 2, ...topic });
+  await admin.topics.create({ name: 'dead', partitions: 1 });
+  await admin.subscriptions.create({ topic: 't', name: 's', steps: true, ...settings });
+  const producer = cluster.producer();
+  return {
+    broker,
+    admin,
+    producer,
+    send: (value: string, more = {}) => producer.send('t', { group, value, ...more }),
+    /** Returns the values that the handler gets. */
+    work(handler: Handler, subscription = 's') {
+      const seen: string[] = [];
+      const consumer = cluster.consumer({ topic: 't', subscription, steps: true });
+      for (const event of ['failed', 'parked', 'disconnected'] as const) consumer.events.on(event, () => {});
+      const running = consumer.run((message, step) => {
+        seen.push(`${message.value}`);
+        handler(message, step);
+      });
+      running.catch((error) => expect(error.code).toBe('UNKNOWN_SUBSCRIPTION'));
+      return seen;
+    },
+  };
+}
+
+const timeout: Handler = ({ value, timestamp }, step) => {
+  if (`${value}` === 'created') step.setTimer('unpaid', { at: timestamp + 60_000, value: 'expired' });
+};
+
+describe('one record', () => {
+  it.each([60, 2_000])('loses no timer of a backlog of %d, and parks nothing', async (count) => {
+    const { broker, producer, work } = await setUp();
+    await producer.send('t', Array.from({ length: count }, (_, at) => ({ group, value: `${at}` })));
+    const seen = work(({ timer, value }, step) => {
+      if (!timer) step.setTimer(`check-${value}`, { after: 200, value: `check-${value}` });
+    });
+    await broker.advance('1m');
+    const checks = seen.filter((value) => value.startsWith('check'));
+    expect(checks).toEqual(Array.from({ length: count }, (_, at) => `check-${at}`));
+    expect(await broker.parked()).toEqual([]);
+  });
+
+  it('gives each subscription its own timer of a name, and readers both', async () => {
+    const { admin, broker, send, work } = await setUp();
+    await admin.subscriptions.create({ topic: 't', name: 'mail', steps: true });
+    const seen = ['s', 'mail'].map((name) =>
+      work(({ timer }, step) => timer || step.setTimer('timeout', { after: '1m', value: name }), name),
+    );
+    await send('created');
+    await broker.drain();
+    const { timers } = await admin.timers.list('t');
+    expect(timers.map(({ subscription }) => subscription).sort()).toEqual(['mail', 's']);
+    await broker.advance('1m');
+    expect(seen).toEqual([['created', 's'], ['created', 'mail']]);
+    expect(await broker.messages('t')).toHaveLength(3);
+  });
+
+  it('delivers a copy of a fired message, whatever its headers say', async () => {
+    const { broker, send, work } = await setUp();
+    const seen = work(timeout);
+    await send('created');
+    await broker.advance('1m');
+    const { headers } = (await broker.messages('t'))[1] ?? expect.unreachable();
+    await send('copy', { headers });
+    await send('forged', { headers: [{ name: 'seriatim-step', value: 's:1' }, ...headers] });
+    await broker.drain();
+    expect(seen).toEqual(['created', 'expired', 'copy', 'forged']);
+  });
+
+  it.each(['a producer', 'an operator', 'a discard', 'a deletion'])('lets a group sleep after %s', async (end) => {
+    const { admin, broker, producer, send, work } = await setUp({}, { groupTtl: '2s', cleanupInterval: '1s' });
+    work((message, step) => {
+      if (message.timer) throw new RejectMessage('no');
+      timeout(message, step);
+    });
+    await send('created');
+    await broker.drain();
+    if (end === 'a producer') await producer.cancelTimer('t', { group, name: 'unpaid' });
+    if (end === 'an operator') await admin.timers.cancel('t', group, 'unpaid');
+    await broker.advance('1m');
+    if (end === 'a discard') await admin.groups.resolve('t', 's', group, { type: 'discard' });
+    if (end === 'a deletion') await admin.subscriptions.delete('t', 's');
+    await broker.advance('5m');
+    const awake = [];
+    for await (const route of admin.routes.list({ topic: 't', awakeOnly: true })) awake.push(route);
+    expect(awake).toEqual([]);
+  });
+
+  it("lets a step cancel a producer's timer, but not that of a later message", async () => {
+    const { broker, send, work } = await setUp();
+    await send('first', { timers: { early: { after: '1m', value: 'early' } } });
+    await send('second', { timers: { late: { after: '1m', value: 'late' } } });
+    const seen = work(({ value }, step) => {
+      if (`${value}` === 'first') for (const name of ['early', 'late']) step.cancelTimer(name);
+    });
+    await broker.advance('2m');
+    expect(seen).toEqual(['first', 'second', 'late']);
+  });
+
+  it('gives a replay the timer at the place of the first run', async () => {
+    const { admin, broker, send, work } = await setUp();
+    const seen = work(({ value }, step) => {
+      if (`${value}` === 'created') step.setTimer('unpaid', { after: '1m', value: 'expired' });
+    });
+    await send('created');
+    await broker.advance('2m');
+    await send('paid');
+    await broker.drain();
+    await admin.groups.rewind('t', 's', group, 1, { state: 'clear' });
+    await broker.advance('5m');
+    expect(seen).toEqual(['created', 'expired', 'paid', 'created', 'expired', 'paid']);
+  });
+
+  it.each(['rewind', 'reset'])('clears the timers with the state in a %s', async (call) => {
+    const { admin, broker, send, work } = await setUp();
+    const seen = work(timeout);
+    await send('created');
+    await send('note');
+    await broker.drain();
+    if (call === 'rewind') await admin.groups.rewind('t', 's', group, 2, { state: 'clear' });
+    else await admin.subscriptions.reset('t', 's', 'latest', { state: 'clear' });
+    await broker.advance('5m');
+    expect(seen).not.toContain('expired');
+  });
+});
+
+describe.each([false, true])('with timersInOrder: %s', (timersInOrder) => {
+  it('applies a cancel that was stored before the step ran', async () => {
+    const { broker, send, work } = await setUp({ timersInOrder });
+    await send('created');
+    await send('paid', { timers: { unpaid: null } });
+    const seen = work(timeout);
+    await broker.advance('5m');
+    expect(seen).toEqual(['created', 'paid']);
+  });
+
+  it('applies a cancel at its own message of a run', async () => {
+    const { broker, producer, work } = await setUp({ timersInOrder });
+    const cancel = (value: string, name: string) => ({ group, value, timers: { [name]: null } });
+    await producer.send('t', [cancel('created', 'other'), cancel('paid', 'unpaid')]);
+    await producer.send('t', [cancel('note', 'unpaid'), cancel('created', 'other'), cancel('end', 'other')]);
+    const seen = work(timeout);
+    await broker.advance('5m');
+    expect(seen).toEqual(['created', 'paid', 'note', 'created', 'end', 'expired']);
+  });
+
+  it('fires a timer with a negative delay at once', async () => {
+    const { broker, send, work } = await setUp({ timersInOrder });
+    const seen = work(({ timer }, step) => timer || step.setTimer('now', { after: -1_000, value: 'fired' }));
+    await send('created');
+    await broker.advance(100);
+    expect(seen).toEqual(['created', 'fired']);
+  });
+});
+
+describe('a timer ahead of its place', () => {
+  /** A backlog whose payment has come too late. */
+  async function latePayment(settings = {}) {
+    const setting = await setUp({ timersInOrder: true, ...settings });
+    await setting.send('created');
+    await setting.broker.advance('2m');
+    await setting.send('paid');
+    return setting;
+  }
+  const failing: Handler = (message, step) => {
+    if (`${message.value}` === 'expired') throw new RejectMessage('no');
+    timeout(message, step);
+  };
+
+  it('has its own sequence, and its due time as its time stamp', async () => {
+    const { broker, work } = await latePayment();
+    const got: [number, number][] = [];
+    const seen = work((message, step) => {
+      got.push([message.sequence, message.timestamp]);
+      timeout(message, step);
+    });
+    await broker.drain();
+    expect(seen).toEqual(['created', 'expired', 'paid']);
+    expect(got.map(([sequence]) => sequence)).toEqual([1, 3, 2]);
+    expect(got[1]?.[1]).toBe((got[0]?.[1] ?? 0) + 60_000);
+  });
+
+  it('does not come without the setting', async () => {
+    const { broker, work } = await latePayment({ timersInOrder: false });
+    const seen = work(timeout);
+    await broker.advance('1s');
+    expect(seen).toEqual(['created', 'paid', 'expired']);
+  });
+
+  it('does not hold its group up while an operator holds the timers', async () => {
+    const { admin, broker, work } = await latePayment();
+    await admin.topics.alter('t', { holdTimers: 1 });
+    const seen = work(timeout);
+    await broker.advance('1s');
+    expect(seen).toEqual(['created', 'paid']);
+  });
+
+  it('stays the head while it is postponed, also over a restart', async () => {
+    const { broker, work } = await latePayment();
+    const seen = work((message, step) => {
+      if (seen.length === 2) throw new Postpone('1m');
+      timeout(message, step);
+    });
+    await broker.advance('1s');
+    await broker.restart();
+    await broker.advance('5m');
+    expect(seen).toEqual(['created', 'expired', 'expired', 'paid']);
+  });
+
+  it.each([
+    [{ type: 'skip' }, ['paid']],
+    [{ type: 'replace', message: { value: 'other' } }, ['other', 'paid']],
+    [{ type: 'discard' }, []],
+  ] as const)('is what %o resolves', async (resolution, after) => {
+    const { admin, broker, work } = await latePayment();
+    const seen = work(failing);
+    await broker.advance('1s');
+    await broker.restart();
+    expect(await broker.parked()).toMatchObject([{ headSequence: 3 }]);
+    expect(`${(await admin.groups.get('t', 's', group)).headValue}`).toBe('expired');
+    await admin.groups.resolve('t', 's', group, resolution, { headSequence: 3 });
+    await broker.advance('1m');
+    expect(seen).toEqual(['created', 'expired', ...after]);
+    const { partitions } = await admin.subscriptions.get('t', 's');
+    expect(partitions.map(({ unsettled }) => unsettled)).toEqual([0, 0]);
+  });
+
+  it('goes to the dead letters, and the next message does not', async () => {
+    const { broker, work } = await latePayment({ poisonPolicy: 'skip', deadLetterTopic: 'dead' });
+    const seen = work(failing);
+    await broker.advance('1m');
+    expect(seen).toEqual(['created', 'expired', 'paid']);
+    expect((await broker.messages('dead')).map(({ value }) => `${value}`)).toEqual(['expired']);
+  });
+
+  it('comes from the partition that its group has moved to', async () => {
+    const { admin, broker, work } = await latePayment();
+    const { partition } = await admin.routes.get('t', group);
+    await admin.routes.move('t', [group], 1 - partition);
+    const seen = work(timeout);
+    await broker.advance('10s');
+    expect(seen).toEqual(['created', 'expired', 'paid']);
+  });
+});
