@@ -221,7 +221,7 @@ describe('a timer ahead of its place', () => {
 
   it.each([
     [{ type: 'skip' }, ['paid']],
-    [{ type: 'replace', message: { value: 'other' } }, ['other', 'paid']],
+    [{ type: 'replace', value: 'other' }, ['other', 'paid']],
     [{ type: 'discard' }, []],
   ] as const)('is what %o resolves', async (resolution, after) => {
     const { admin, broker, work } = await latePayment();

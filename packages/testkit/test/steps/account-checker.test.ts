@@ -93,13 +93,14 @@ test('a message that is not meant for the accounts also takes effect once', () =
   expect(() => checkAccount([note], chain([]), [])).toThrow(/^no loss/);
 });
 
-test('a handler may see the timer of a later message only if retention has removed that message', () => {
+test('a handler must not see the timer of another message, even if retention has removed that message', () => {
   const late = stored({ type: 'timeout', id: '2', cents: 0, timer: 2, due: 0 });
   const check = (removedAt: number, live: number) => () => {
     const messages = [{ ...two, sequence: 2, removedAt }, late];
     checkAccount(messages, chain(messages, live), []);
   };
-  expect(check(0.5, 1)).not.toThrow();
+  expect(check(0.5, 2)).not.toThrow();
+  expect(check(0.5, 1)).toThrow(/^timer cancelled/);
   expect(check(Number.POSITIVE_INFINITY, 1)).toThrow(/^timer cancelled/);
   expect(check(0.5, 3)).toThrow(/^timer cancelled/);
 });
