@@ -5,6 +5,7 @@ import {
   SETTLEMENT_KIND_ACK,
   SETTLEMENT_KIND_EXTEND,
   SETTLEMENT_KIND_NACK,
+  SETTLEMENT_KIND_PARK,
   SETTLEMENT_KIND_POSTPONE,
   SETTLEMENT_KIND_REJECT,
 } from './generated/api.ts';
@@ -24,7 +25,10 @@ import { WireReader } from './wire.ts';
 
 /** True for the kinds of settlement that take one entry of `settle_reasons`. */
 export const hasSettleReason = (kind: number): boolean =>
-  kind === SETTLEMENT_KIND_NACK || kind === SETTLEMENT_KIND_REJECT || kind === SETTLEMENT_KIND_POSTPONE;
+  kind === SETTLEMENT_KIND_NACK ||
+  kind === SETTLEMENT_KIND_REJECT ||
+  kind === SETTLEMENT_KIND_POSTPONE ||
+  kind === SETTLEMENT_KIND_PARK;
 
 /** The bytes of a ConsumeRequest. */
 export const encodeConsumeRequest = (request: Fields<ConsumeRequest>): Buffer =>
@@ -81,7 +85,7 @@ function checkSettlements(request: ConsumeRequest): void {
   for (let row = 0; row < settleKinds.length; row++) {
     const kind = settleKinds[row] as number;
     const milliseconds = settleMilliseconds[row] as number;
-    atMost('settle_kinds', kind, SETTLEMENT_KIND_POSTPONE);
+    atMost('settle_kinds', kind, SETTLEMENT_KIND_PARK);
     if (hasSettleReason(kind)) reasons++;
     if (kind === SETTLEMENT_KIND_POSTPONE && milliseconds === 0)
       throw new RangeError('delay of a POSTPONE is 0, the minimum is 1');
@@ -95,7 +99,7 @@ function checkSettlements(request: ConsumeRequest): void {
   }
   if (settleReasons.length !== reasons)
     throw new RangeError(
-      `${settleReasons.length} settle_reasons for ${reasons} NACK, REJECT and POSTPONE rows; there must be one for each`,
+      `${settleReasons.length} settle_reasons for ${reasons} NACK, REJECT, POSTPONE and PARK rows; there must be one for each`,
     );
 }
 

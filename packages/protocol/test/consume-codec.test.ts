@@ -43,6 +43,7 @@ const anyColumns: fc.Arbitrary<ConsumeResponse> = fc.record({
       awaitsResume: fc.boolean(),
       takesTurns: fc.boolean(),
       fillsTasks: fc.boolean(),
+      parks: fc.boolean(),
       leaderNode: fc.nat(),
       firstSequence: natural,
       lastSequence: natural,

@@ -6,6 +6,7 @@ import {
   RefusalError,
   TASK_OUTCOME_DONE,
   TASK_OUTCOME_FAILED,
+  TASK_OUTCOME_PARKED,
   TASK_OUTCOME_POSTPONED,
   type TaskResult,
   WireWriter,
@@ -98,6 +99,7 @@ export class OpenTasks {
         );
       messages[doneMessages - 1]?.ack();
       if (outcome === TASK_OUTCOME_POSTPONED) failed.postpone(postponeMs, reason);
+      else if (outcome === TASK_OUTCOME_PARKED) failed.park(reason);
       else task.first.splitTask(task.last);
       if (!failed.settled && outcome === TASK_OUTCOME_FAILED) failed.nack({ reason });
       else if (!failed.settled) failed.reject(reason);
@@ -204,6 +206,7 @@ function writeOpenTask(writer: WireWriter, { id, messages, first, encoded, step 
     attempt,
     token,
     state: step?.sharedState,
+    canPark: step !== null,
   });
   for (const message of encoded) bytesField(writer, MESSAGES_FIELD, message);
 }

@@ -6,6 +6,7 @@ import {
   strictDecoder,
   TASK_MESSAGES_MAX,
   TASK_OUTCOME_DONE,
+  TASK_OUTCOME_PARKED,
   TASK_OUTCOME_POSTPONED,
   TOPIC_NAME,
   WireReader,
@@ -38,7 +39,7 @@ export const decodeWorkRequest: (bytes: Buffer) => WorkRequest = strictDecoder('
       throw new RangeError('open.worker is not up to 128 of [A-Za-z0-9._-]');
   }
   for (const { outcome, postponeMs } of results) {
-    within('outcome', outcome, TASK_OUTCOME_DONE, TASK_OUTCOME_POSTPONED);
+    within('outcome', outcome, TASK_OUTCOME_DONE, TASK_OUTCOME_PARKED);
     if (outcome === TASK_OUTCOME_POSTPONED) within('postpone_ms', postponeMs, 1, NACK_DELAY_MILLISECONDS_MAX);
   }
   return request;

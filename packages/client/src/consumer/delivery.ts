@@ -12,6 +12,7 @@ import {
   MESSAGE_GROUP_TAG,
   NACK_BACKOFF,
   SETTLEMENT_KIND_NACK,
+  SETTLEMENT_KIND_PARK,
   SETTLEMENT_KIND_POSTPONE,
   SETTLEMENT_KIND_REJECT,
   varintSize,
@@ -302,6 +303,16 @@ export class DeliveredMessage implements ConsumedMessage {
 
   extend(milliseconds = 0): boolean {
     return this.#run.lease.extend(extension(milliseconds, 'milliseconds'));
+  }
+
+  /**
+   * Parks the group whatever the poison policy is, and counts no failure. Call it on the first
+   * message that is not settled. A node of an earlier release gets a rejection instead. Returns
+   * false if the lease is lost. Not for applications.
+   */
+  park(reason: unknown): boolean {
+    const row = { sequence: this.sequence, milliseconds: 0, reason: detailedReasonOf(reason) };
+    return this.#fail('reject', { kind: SETTLEMENT_KIND_PARK, ...row });
   }
 
   /** Aborts the message's signal. Not for applications. */

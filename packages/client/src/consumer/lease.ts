@@ -6,7 +6,7 @@ import type { LeaseSteps } from './steps/lease-steps.ts';
 
 /** A settlement that ends its lease. */
 export interface Failure {
-  /** The SettlementKind NACK, REJECT, POSTPONE or RELEASE. */
+  /** The SettlementKind NACK, REJECT, POSTPONE, PARK or RELEASE. */
   readonly kind: number;
   readonly sequence: number;
   /** As in `settle_milliseconds` of a ConsumeRequest. */

@@ -15,7 +15,9 @@ import {
   SETTLEMENT_KIND_BEGIN,
   SETTLEMENT_KIND_EXTEND,
   SETTLEMENT_KIND_NACK,
+  SETTLEMENT_KIND_PARK,
   SETTLEMENT_KIND_POSTPONE,
+  SETTLEMENT_KIND_REJECT,
 } from '@seriatim/protocol';
 import type { BrokerConnection, ClientClock, ConsumeCall, ConsumeListener } from '../contracts/ports.ts';
 import { AnswerWait } from './answer-wait.ts';
@@ -94,6 +96,8 @@ export class NodeStream implements LeaseStream, ConsumeListener {
   #wait: AnswerWait | null = null;
   /** False for a node of an earlier release, which would end the stream at a POSTPONE row. */
   #knowsPostpone = false;
+  /** The same for a PARK row. */
+  #knowsPark = false;
   #cancelTimer: (() => void) | null = null;
   #soon = false;
   /** When the last response came, in monotonic milliseconds. */
@@ -122,8 +126,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
 
   failed(lease: Lease, failure: Failure): void {
     this.#options.leases.failing.add(lease);
-    const isUnknown = failure.kind === SETTLEMENT_KIND_POSTPONE && !this.#knowsPostpone;
-    this.#ledger.failed(lease, isUnknown ? { ...failure, kind: SETTLEMENT_KIND_NACK } : failure);
+    this.#ledger.failed(lease, { ...failure, kind: this.#knownKind(failure.kind) });
     this.#schedule();
   }
 
@@ -229,11 +232,18 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     if (this.#wait !== null && !this.hasUnansweredRows) this.#options.owner.answered();
   }
 
+  /** The nearest kind of settlement that the node knows. */
+  #knownKind(kind: number): number {
+    if (kind === SETTLEMENT_KIND_POSTPONE && !this.#knowsPostpone) return SETTLEMENT_KIND_NACK;
+    return kind === SETTLEMENT_KIND_PARK && !this.#knowsPark ? SETTLEMENT_KIND_REJECT : kind;
+  }
+
   #tell(event: ConsumeEvent): void {
     const { partition, tokenEpoch, tokenCounter } = event;
     const { account } = this.#options;
     // Filling tasks and postponing belong to the same release.
     if (event.fillsTasks) this.#knowsPostpone = true;
+    if (event.parks) this.#knowsPark = true;
     if (event.takesTurns) account.takesTurns = true;
     if (event.kind === CONSUME_EVENT_KIND_ATTACHED) account.attached(event.fillsTasks);
     if (event.kind === CONSUME_EVENT_KIND_LEADER_CHANGED)

@@ -751,6 +751,12 @@ export const SETTLEMENT_KIND_RELEASE = 5;
  * UNSUPPORTED, and the lease continues.
  */
 export const SETTLEMENT_KIND_POSTPONE = 6;
+/**
+ * The head is not to blame, but the group can't go on, for example because its state can't be
+ * decoded. The group is parked whatever the poison policy is, and no failure is counted. Send it
+ * only after an ATTACHED event with `parks`; otherwise send REJECT.
+ */
+export const SETTLEMENT_KIND_PARK = 7;
 
 // ConsumeEventKind
 
@@ -861,6 +867,12 @@ export const TASK_OUTCOME_REJECTED = 3;
  * group wait. Below feature level 8 the delay is the same, but it counts as a failure.
  */
 export const TASK_OUTCOME_POSTPONED = 4;
+/**
+ * The message is not to blame, but the group can't go on, for example because its state can't be
+ * decoded. The group is parked whatever the poison policy is, and no failure is counted. Send it
+ * only for a task with `can_park`; otherwise send REJECTED.
+ */
+export const TASK_OUTCOME_PARKED = 5;
 
 export type GetCapabilitiesRequest = Record<never, never>;
 
@@ -1711,8 +1723,8 @@ export interface ConsumeRequest {
    */
   readonly settleMilliseconds: readonly number[];
   /**
-   * The reason of each NACK, REJECT and POSTPONE row, in order, for people. Reasons over 1,024
-   * bytes are cut.
+   * The reason of each NACK, REJECT, POSTPONE and PARK row, in order, for people. Reasons over
+   * 1,024 bytes are cut.
    */
   readonly settleReasons: readonly string[];
   /**
@@ -1887,7 +1899,7 @@ export interface ConsumeResponse {
   readonly refusedRows: readonly number[];
   /**
    * LEASE_LOST (the token is no longer valid: another may have the group), SETTLEMENT_OUT_OF_ORDER
-   * (NACK, REJECT or POSTPONE not of the head, or a sequence that did not come with this lease),
+   * (a row with a reason is not of the head, or a sequence did not come with this lease),
    * NOT_LEADER (resume at the leader; the outcome is unknown, unless the partition's LEADER_CHANGED
    * has the code HANDED_OVER), OVERLOADED (too many rows without an answer: send it again),
    * UNSUPPORTED (POSTPONE below feature level 8), INVALID_REQUEST.
@@ -1975,6 +1987,8 @@ export interface ConsumeEvent {
    * because it also waits for the stream's other partitions. 0: no news.
    */
   readonly decidedRows: number;
+  /** ATTACHED: the node knows SETTLEMENT_KIND_PARK. */
+  readonly parks: boolean;
 }
 
 export interface CreateSubscriptionRequest {
@@ -2994,6 +3008,8 @@ export interface Task {
   readonly token: FencingToken | null;
   /** Only for a subscription with `steps`: the group's state before these messages; empty: none. */
   readonly state: Uint8Array;
+  /** Only for a subscription with `steps`: the node knows TASK_OUTCOME_PARKED. */
+  readonly canPark: boolean;
 }
 
 /**

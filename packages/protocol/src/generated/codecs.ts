@@ -658,6 +658,7 @@ function writeConsumeEvent(writer: WireWriter, from: Fields<ConsumeEvent>): void
   writer.varintField(14, from.fillsTasks ? 1 : 0);
   writer.stringField(15, from.stepProblem ?? '');
   writer.varintField(16, from.decidedRows ?? 0);
+  writer.varintField(17, from.parks ? 1 : 0);
 }
 
 /** Reads ConsumeEvent. Throws a RangeError where the bytes are none. */
@@ -678,6 +679,7 @@ function readConsumeEvent(reader: WireReader): ConsumeEvent {
   let fillsTasks: boolean = false;
   let stepProblem: string = '';
   let decidedRows: number = 0;
+  let parks: boolean = false;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -697,10 +699,11 @@ function readConsumeEvent(reader: WireReader): ConsumeEvent {
       case 112: fillsTasks = reader.varint() !== 0; break;
       case 122: stepProblem = reader.string(); break;
       case 128: decidedRows = reader.varint(); break;
+      case 136: parks = reader.varint() !== 0; break;
       default: reader.skip(tag & 7);
     }
   }
-  return { kind, partition, group, routeEpoch, tokenEpoch, tokenCounter, firstSequence, lastSequence, leaderAddress, code, awaitsResume, takesTurns, leaderNode, fillsTasks, stepProblem, decidedRows };
+  return { kind, partition, group, routeEpoch, tokenEpoch, tokenCounter, firstSequence, lastSequence, leaderAddress, code, awaitsResume, takesTurns, leaderNode, fillsTasks, stepProblem, decidedRows, parks };
 }
 
 /** Appends the fields of Step. */
@@ -873,6 +876,7 @@ export function writeTask(writer: WireWriter, from: Fields<Task>): void {
   writer.varintField(8, from.attempt ?? 0);
   if (from.token) messageField(writer, 9, from.token, writeFencingToken);
   if (from.state?.length) bytesField(writer, 10, from.state);
+  writer.varintField(11, from.canPark ? 1 : 0);
 }
 
 /** {@link Task} as read. */
@@ -889,6 +893,7 @@ export function readTask(reader: WireReader): DecodedTask {
   let attempt: number = 0;
   let token: FencingToken | null = null;
   let state: Uint8Array = NO_BYTES;
+  let canPark: boolean = false;
   const messageStarts: number[] = [];
   const messageEnds: number[] = [];
   while (!reader.done) {
@@ -910,10 +915,11 @@ export function readTask(reader: WireReader): DecodedTask {
       case 64: attempt = reader.varint(); break;
       case 74: token = readFencingToken(innerReader(reader)); break;
       case 82: state = reader.delimited(); break;
+      case 88: canPark = reader.varint() !== 0; break;
       default: reader.skip(tag & 7);
     }
   }
-  return { id, group, sequences, offsets, timestampsMs, partition, attempt, token, state, bytes: reader.bytes, messageStarts, messageEnds };
+  return { id, group, sequences, offsets, timestampsMs, partition, attempt, token, state, canPark, bytes: reader.bytes, messageStarts, messageEnds };
 }
 
 /** Appends the fields of FencingToken. */

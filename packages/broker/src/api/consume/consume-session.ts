@@ -166,6 +166,7 @@ export class ConsumeSession implements ConsumerStream {
       awaitsResume,
       takesTurns: true,
       fillsTasks: true,
+      parks: true,
     });
   }
 

@@ -5,6 +5,7 @@ import {
   SETTLEMENT_KIND_BEGIN,
   SETTLEMENT_KIND_EXTEND,
   SETTLEMENT_KIND_NACK,
+  SETTLEMENT_KIND_PARK,
   SETTLEMENT_KIND_POSTPONE,
   SETTLEMENT_KIND_REJECT,
   SETTLEMENT_KIND_RELEASE,
@@ -79,6 +80,7 @@ export class Settlements {
       case SETTLEMENT_KIND_NACK:
       case SETTLEMENT_KIND_REJECT:
       case SETTLEMENT_KIND_POSTPONE:
+      case SETTLEMENT_KIND_PARK:
         return this.#stopAtHead(lease.group, settlement);
       case SETTLEMENT_KIND_EXTEND:
         groups.renew(lease, settlement.milliseconds);
@@ -239,6 +241,10 @@ export class Settlements {
     const head = group.inFlightMessages === 0 ? -1 : this.#options.pool.sequence[group.inFlight.first];
     if (settlement.sequence !== head) return 'SETTLEMENT_OUT_OF_ORDER';
     if (settlement.kind === SETTLEMENT_KIND_POSTPONE) return this.#postpone(group, settlement);
+    if (settlement.kind === SETTLEMENT_KIND_PARK) {
+      this.park(group, cutText(settlement.reason, this.#options.limits.reasonBytesMax));
+      return null;
+    }
     const delay =
       settlement.milliseconds === NACK_BACKOFF ? this.#backoff(group.key) : settlement.milliseconds;
     this.#fail(group, settlement.reason, delay, settlement.kind === SETTLEMENT_KIND_REJECT);
