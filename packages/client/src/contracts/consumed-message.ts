@@ -68,9 +68,9 @@ export interface ConsumedMessage extends StoredMessage {
    */
   reject(reason?: unknown): boolean;
   /**
-   * As {@link nack} with a delay of up to 24 hours, but it counts no failure: `attempt` does
-   * not rise, and the group is never parked for it. A cluster below feature level 8 can't postpone.
-   * The consumer then sends a `nack` with this delay, which counts as a failure.
+   * As {@link nack} with a delay of up to 24 hours, but it counts no failure, and ends a run of
+   * failures: `attempt` is 1 again. A cluster below feature level 8 can't postpone. The consumer
+   * then sends a `nack` with this delay, which counts as a failure.
    */
   postpone(delay: Duration, reason?: unknown): boolean;
   /**

@@ -7,8 +7,9 @@ const BRAND = Symbol.for('seriatim.Postpone');
 
 /**
  * A handler throws this to get its message again later, as with {@link ConsumedMessage.postpone}.
- * In a task, it applies to the first message that is not acknowledged. It counts no failure, unless
- * the cluster's feature level is below 8: there it acts as `nack` with this delay.
+ * In a task, it applies to the first message that is not acknowledged. With steps, the task's
+ * messages then come one by one. It ends a run of failures, unless the cluster's feature level is
+ * below 8: there it acts as `nack` with this delay.
  */
 export class Postpone extends Error {
   /** How long the group waits: the delay rounded up, or 1 second for a delay of 0 or less. */

@@ -174,4 +174,5 @@ export const EVENT = {
   code: '',
   stepProblem: '',
   decidedRows: 0,
+  parks: false,
 };

@@ -746,9 +746,10 @@ export const SETTLEMENT_KIND_BEGIN = 4;
  */
 export const SETTLEMENT_KIND_RELEASE = 5;
 /**
- * As NACK with a delay, but it counts no failure, and the head is no longer a suspect. Send it only
- * after an ATTACHED event with `fills_tasks`. Below feature level 8, the node refuses the row with
- * UNSUPPORTED, and the lease continues.
+ * As NACK with a delay, but the head's failures are forgotten, and it is no longer a suspect. With
+ * `steps`, the next `task_messages` messages then come one by one. Send it only after an ATTACHED
+ * event with `fills_tasks`. Below feature level 8, the node refuses the row with UNSUPPORTED, and
+ * the lease continues.
  */
 export const SETTLEMENT_KIND_POSTPONE = 6;
 /**
@@ -863,8 +864,8 @@ export const TASK_OUTCOME_FAILED = 2;
 /** The message can never be handled. The subscription's poison policy applies at once. */
 export const TASK_OUTCOME_REJECTED = 3;
 /**
- * The message comes again after `postpone_ms`, and no failure is counted. The later messages of its
- * group wait. Below feature level 8 the delay is the same, but it counts as a failure.
+ * The message comes again after `postpone_ms`, and its failures are forgotten. The later messages
+ * of its group wait. Below feature level 8 the delay is the same, but it counts as a failure.
  */
 export const TASK_OUTCOME_POSTPONED = 4;
 /**
@@ -3033,7 +3034,8 @@ export interface TaskResult {
    * All but DONE: this many messages at the start of the task are done. The outcome is about the
    * next message, so the number must be below the number of the task's messages. With 0, a task of
    * several messages counts no failure, and its messages come again one by one. A task that reaches
-   * `task_timeout_ms` does the same. POSTPONED with 0 postpones the whole task.
+   * `task_timeout_ms` does the same. POSTPONED with 0 postpones the whole task. With `steps`, its
+   * messages then come one by one too.
    */
   readonly doneMessages: number;
   /** POSTPONED: how long the group waits, 1 to 86,400,000 milliseconds. */

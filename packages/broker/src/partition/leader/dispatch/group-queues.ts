@@ -351,6 +351,8 @@ export class GroupQueues {
     if ((flags & FLAG_POSTPONED) !== 0) {
       progress.rows.setFailures(row, progress.rows.failures(row), 0);
       progress.rows.details.delete(key);
+      // A step can't end early, so the same task could be postponed at the same place for ever.
+      if (this.#options.settings().steps) lease.group.singleMessages = lease.holder.sink.taskMessages ?? 0;
     }
     progress.touch(key);
   }

@@ -293,6 +293,8 @@ export class LeaseRecovery {
     // Postponing does not raise the attempt, so the attempt can't show that the delay was over.
     if ((flags & FLAG_POSTPONED) !== 0) return 'LEASE_EXPIRED';
     if (named.headAttempt <= rows.tries(rows.find(key))) return 'LEASE_EXPIRED';
+    // A postponement has ended an earlier run of failures, and this lease might be of that run.
+    if (named.headAttempt > rows.tries(rows.find(key)) + 1) return 'LEASE_EXPIRED';
     // The consumer got this head after its last failure, so the delay was over.
     groups.delays.cancel(key);
     return null;

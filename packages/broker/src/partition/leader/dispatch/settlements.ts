@@ -251,15 +251,19 @@ export class Settlements {
     return null;
   }
 
-  /** Ends the lease and delays the group. Its holder has survived the head, so it is no suspect. */
+  /**
+   * Ends the lease and delays the group. Its holder has survived the head, so it is no suspect. The
+   * run of failures ends too, unless the holder has postponed a suspect without handling it.
+   */
   #postpone(group: ActiveGroup, { milliseconds, reason }: Settlement): null {
     const { groups, progress, clock, limits } = this.#options;
     const { rows } = progress;
-    const { key } = group;
+    const { key, lease } = group;
+    const isUnhandled = lease?.suspect === 'given' && lease.holder.identity.announces;
     groups.leaveToIndex(group);
     const row = progress.rowOf(key);
     rows.setFlags(row, (rows.flags(row) & ~FLAG_SUSPECT) | FLAG_POSTPONED);
-    rows.setFailures(row, rows.failures(row), milliseconds);
+    rows.setFailures(row, isUnhandled ? rows.failures(row) : 0, milliseconds);
     rows.details.set(key, { reason: cutText(reason, limits.reasonBytesMax), time: clock.wallTime() });
     progress.touch(key);
     groups.delays.set(key, clock.now() + milliseconds);

@@ -61,7 +61,7 @@ describe('a postponed group', () => {
     expect(await explain()).toMatchObject({ postponed: false, why: '', failures: 0 });
   });
 
-  it('keeps its count of failures', async () => {
+  it('forgets its failures', async () => {
     const { setup, one, explain, postpone } = await setUp();
     await postpone();
     await pass(setup, HOUR);
@@ -70,10 +70,35 @@ describe('a postponed group', () => {
     expect(await explain()).toMatchObject({ state: GROUP_STATE_DELAYED, postponed: false, why: 'broken' });
     await pass(setup, 100);
     for (let round = 0; round < 3; round++) {
+      expect(openOf(one)).toEqual(['a:1#2', 'a:2#1']);
       await postpone();
       await pass(setup, HOUR);
-      expect(openOf(one)).toEqual(['a:1#2', 'a:2#1']);
+      expect(openOf(one)).toEqual(['a:1#1', 'a:2#1']);
+      one.nack(headOf(one), 100, 'broken');
+      await progress(setup);
+      await pass(setup, 100);
     }
+  });
+
+  it('lets no lease of an earlier run of failures end a back-off at the next leader', async () => {
+    const { setup, one, explain, postpone } = await setUp();
+    setup.definitions.change(ID, { maxDeliveries: 5 });
+    const fail = async (delay: number): Promise<void> => {
+      one.nack(headOf(one), delay, 'broken');
+      await progress(setup);
+      await pass(setup, 100);
+    };
+    await fail(100);
+    await fail(100);
+    const leases = one.leases();
+    expect(leases).toMatchObject([{ headAttempt: 3 }]);
+    await postpone();
+    await pass(setup, HOUR);
+    await fail(HOUR);
+    await nextLeader(setup);
+    await Promise.all([one.attach(setup.partition, 1, leases), turn(setup)]);
+    expect(one.lost()).toEqual(['LEASE_EXPIRED']);
+    expect(await explain()).toMatchObject({ state: GROUP_STATE_DELAYED, failures: 1 });
   });
 
   it('can be postponed only at its head', async () => {
