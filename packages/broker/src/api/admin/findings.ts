@@ -249,7 +249,7 @@ export function* retentionFindings(
 ): Generator<Finding> {
   const { overdue = 0, sizeRatio = 0 } = kept ?? {};
   const subject = `Subscription ${name} of ${topic}`;
-  const advice = 'Resolve its parked groups, end its pauses, and let its consumers catch up.';
+  const advice = 'Resolve its parked and postponed groups, end its pauses, and let its consumers catch up.';
   if (sizeRatio >= SIZE_RATIO_WARNING) {
     yield finding(
       7,

@@ -29,6 +29,9 @@ export const FLAGS_OF_HEAD: number = FLAG_REPLACED | FLAG_SUSPECT | FLAG_POSTPON
 /** Flags of a group that no consumer gets. */
 export const FLAGS_BLOCKING: number = FLAG_PARKED | FLAG_PAUSED | FLAG_DEAD_LETTERING;
 
+/** Flags of a group whose messages retention keeps. */
+export const FLAGS_WAITING: number = FLAGS_BLOCKING | FLAG_POSTPONED;
+
 /** Flags of a group whose head failed for good. */
 export const FLAGS_FAILED: number = FLAG_PARKED | FLAG_DEAD_LETTERING;
 
@@ -107,6 +110,11 @@ export class SubscriptionRows {
    * delay again.
    */
   delayedAt: PagedMap<number, GroupKey> = new PagedMap();
+  /**
+   * When a group last began or ended a postponement, by key, milliseconds since 1970. Images don't
+   * have it, so replicas may differ.
+   */
+  postponements: PagedMap<{ continuedAt: number }, GroupKey> = new PagedMap();
   #pages = new SharedPages((page: Float64Array) => page.slice());
   /** Row number + 1 by hash; 0: free. At most half full. Null: made when it is needed. */
   #index: Int32Array | null = null;
@@ -261,6 +269,7 @@ export class SubscriptionRows {
     this.details.delete(key);
     this.replacements.delete(key);
     this.delayedAt.delete(key);
+    this.postponements.delete(key);
   }
 
   /** True if the row can be dropped: with this floor it says nothing new. */
@@ -286,6 +295,7 @@ export class SubscriptionRows {
       if (this.saysNothing(row, floor)) {
         this.details.delete(this.key(row));
         this.delayedAt.delete(this.key(row));
+        this.postponements.delete(this.key(row));
         continue;
       }
       if (kept !== row) this.#move(row, kept);
@@ -307,6 +317,7 @@ export class SubscriptionRows {
     copy.details = this.details.copy();
     copy.replacements = this.replacements.copy();
     copy.delayedAt = this.delayedAt.copy();
+    copy.postponements = this.postponements.copy();
     return copy;
   }
 

@@ -281,6 +281,7 @@ function applyRow(
   const isPostponed = byItself && (flags & FLAG_POSTPONED) !== 0;
   if (rows.delay(row) === 0) rows.delayedAt.delete(key);
   else if (isPostponed || !sameHead || rows.failures(row) !== failuresBefore) rows.delayedAt.set(key, now);
+  if (((flagsBefore | flags) & FLAG_POSTPONED) !== 0) rows.postponements.set(key, { continuedAt: head.time });
   const failedAt =
     (flagsBefore & ~flags & FLAG_DEAD_LETTERING) !== 0 ? rows.details.get(key)?.time : undefined;
   if (Math.abs(head.time - (failedAt ?? head.time)) > LATE_MILLISECONDS) subscription.continuedAt = head.time;

@@ -5,7 +5,7 @@ import { groupAt } from '../../state/former-groups.ts';
 import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
 import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
-import { FLAG_BEHIND, FLAGS_BLOCKING } from '../../state/subscription-rows.ts';
+import { FLAG_BEHIND, FLAGS_BLOCKING, FLAGS_WAITING } from '../../state/subscription-rows.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 
 /** What the answer depends on. */
@@ -64,8 +64,8 @@ export function hasContinued(clock: Time, noted: { continuedAt: number }, since:
 }
 
 /**
- * True if a group waits here for an operator, or may have done so until `since` or later. `group`
- * is NO_GROUP if the partition has forgotten it.
+ * True if a group waits here for an operator or is postponed, or if that may have been so until
+ * `since` or later. `group` is NO_GROUP if the partition has forgotten it.
  */
 function hasWaited(
   clock: Time,
@@ -74,6 +74,9 @@ function hasWaited(
   since: number,
 ): boolean {
   if (progress === undefined) return false;
-  const isBlocked = group >= 0 && (progress.rows.flagsOf(keyOfGroup(group)) & FLAGS_BLOCKING) !== 0;
-  return isBlocked || hasContinued(clock, progress, since);
+  if (hasContinued(clock, progress, since)) return true;
+  if (group < 0) return false;
+  const postponement = progress.rows.postponements.get(keyOfGroup(group));
+  if (postponement !== undefined && hasContinued(clock, postponement, since)) return true;
+  return (progress.rows.flagsOf(keyOfGroup(group)) & FLAGS_WAITING) !== 0;
 }

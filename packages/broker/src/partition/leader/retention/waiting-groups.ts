@@ -2,7 +2,7 @@ import { RefusalError } from '@seriatim/protocol';
 import { FirstItems } from '../../../runtime/first-items.ts';
 import { type GroupKey, groupOfKey, keyOfGroup } from '../../state/group-key.ts';
 import { letsContinue } from '../../state/subscription-progress.ts';
-import { FLAG_BEHIND, FLAGS_BLOCKING, type SubscriptionRows } from '../../state/subscription-rows.ts';
+import { FLAG_BEHIND, FLAGS_WAITING, type SubscriptionRows } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { ANSWER_MILLISECONDS } from '../moves/ask-remainders.ts';
 import { hasContinued, isSettled } from '../moves/remainders.ts';
@@ -31,14 +31,16 @@ export interface FirstWaiting {
 }
 
 /**
- * Finds the messages of one subscription that retention by age must keep, because they wait for an
- * operator:
+ * Finds the messages of one subscription that retention by age must keep, because they wait:
  * - those of a group that is parked or paused, or whose head is on its way to the dead-letter topic
+ * - those of a postponed group, also for a time after its delay
  * - those of a group that moved here and waits for such a part in an earlier partition
  * - all unsettled ones while the subscription is paused, and for a time after an operator let the
  *   subscription or a group continue, or after a late dead letter was stored
  *
- * A new leader gives the same answer, but an image does not hold the time after a late letter.
+ * A group with a stuck send needs no search, because steps retain all unsettled messages.
+ *
+ * A new leader gives the same answer, but an image holds no time after a late letter or a delay.
  * {@link refresh} only narrows it: what is not known yet counts as waiting.
  */
 export class WaitingGroups {
@@ -75,7 +77,7 @@ export class WaitingGroups {
   firstOffset(since: number): number {
     const keepsAll = this.#keepsAll(since);
     let first = this.#floor(keepsAll);
-    for (const group of this.#groups(keepsAll)) first = Math.min(first, this.#head(group) ?? group.from);
+    for (const group of this.#groups(keepsAll, since)) first = Math.min(first, this.#head(group) ?? group.from);
     return Math.max(first, this.#options.state.lowWatermark);
   }
 
@@ -85,7 +87,7 @@ export class WaitingGroups {
     const allAnswered = await this.#askEarlier(since);
     const keepsAll = this.#keepsAll(since);
     const froms = new Map<GroupKey, number>();
-    for (const { key, from } of this.#groups(keepsAll))
+    for (const { key, from } of this.#groups(keepsAll, since))
       froms.set(key, Math.min(from, froms.get(key) ?? from));
     const heads = new Map<GroupKey, { readonly from: number; readonly offset: number }>();
     // One more than is read: it says where the groups begin that stay unread.
@@ -130,14 +132,18 @@ export class WaitingGroups {
   }
 
   /** The waiting groups that have stored messages. A group may come more than once. */
-  *#groups(withBehind: boolean): Generator<Waiting> {
-    const { applied, progress, state } = this.#options;
-    const flags = FLAGS_BLOCKING | (withBehind ? FLAG_BEHIND : 0);
+  *#groups(withBehind: boolean, since: number): Generator<Waiting> {
+    const { applied, clock, progress, state } = this.#options;
+    const flags = FLAGS_WAITING | (withBehind ? FLAG_BEHIND : 0);
     // The leader's own rows also have what is proposed. A removal would follow that in the log.
     for (const rows of [applied.rows, progress.rows]) {
       for (let row = 0; row < rows.count; row++) {
         if ((rows.flags(row) & flags) !== 0) yield* this.#ifStored(rows, rows.key(row));
       }
+    }
+    // A handler has such a group now, and might postpone it again.
+    for (const [key, postponement] of applied.rows.postponements.entries()) {
+      if (hasContinued(clock, postponement, since)) yield* this.#ifStored(applied.rows, key);
     }
     for (const key of this.#moved()) {
       const isFree = this.#free.get(key) === state.records.routeEpoch(groupOfKey(key));
