@@ -25,6 +25,7 @@ export interface CheckedStep {
 
 /** Sends of one kind to one target group, in the order of their positions in the outbox. */
 export interface EmitRun {
+  readonly source: string;
   readonly group: string;
   readonly isTimers: boolean;
   readonly sends: readonly { readonly position: number; readonly bytes: Uint8Array }[];
@@ -69,13 +70,37 @@ export interface StayState {
 
 export type UnsentToGroup = Omit<UnsentMessages, 'topic'> & { readonly topic: TopicId };
 
-/** The oldest target of an outbox that has made no progress for `milliseconds`. */
+/** A target that has confirmed no send for `milliseconds`. */
 export type StuckSend = UnsentToGroup & { readonly milliseconds: number };
 
 /** See GroupSteps in the API. */
 export interface GroupOutbox {
   readonly unsent: readonly UnsentToGroup[];
   readonly blockedBy: UnsentToGroup | null;
+  /** Set while the group gets no messages, because this target does not take its sends. */
+  readonly stuck?: StuckSend;
+}
+
+/** How far an outbox is done with the groups of one topic. It never sends these positions again. */
+export interface ForwardedFloor {
+  readonly position: number;
+  /** Groups that may still get an earlier send, each with the position before the first one. */
+  readonly exceptions: readonly (readonly [group: string, position: number])[];
+}
+
+/** One outbox, for the overview. */
+export interface OutboxFigures {
+  readonly subscription: number;
+  readonly unsent: number;
+  readonly stuckSend?: StuckSend | undefined;
+}
+
+/** What the deletion of a topic must know of one of its partitions. */
+export interface OutboxesStatus {
+  /** Emits to other topics that these have not confirmed. */
+  readonly unsent: number;
+  /** True if the partition has no outbox, and no subscription that could commit a step. */
+  readonly isDone: boolean;
 }
 
 /** One subscription in one partition, for the metrics page. */
@@ -83,6 +108,8 @@ export interface StepFigures {
   readonly states: number;
   readonly stateBytes: number;
   readonly unsent: number;
+  /** Groups that get no messages, because a send of them is stuck. */
+  readonly stuckGroups: number;
   /** True while nothing is delivered, because the outbox or the disk is full. */
   readonly isBlocked: boolean;
 }
@@ -103,4 +130,8 @@ export interface PartitionSteps {
   groupOutbox(subscription: number, group: string, deadline: number): Promise<GroupOutbox>;
   /** The position up to which the subscription's outbox will never send anything again. */
   forwardedTo(subscription: number, deadline: number): Promise<number>;
+  /** Like `forwardedTo` for one target topic, but it passes stuck sends. Since feature level 9. */
+  forwardedFloor(subscription: number, topic: TopicId, deadline: number): Promise<ForwardedFloor>;
+  /** It also drops the subscriptions that are deleted. Since feature level 9. */
+  outboxesStatus(deadline: number): Promise<OutboxesStatus>;
 }

@@ -6,11 +6,11 @@ import type { DeadLetterWriter } from '../contracts/consume.ts';
 import type { PartitionMoves } from '../contracts/move.ts';
 import type { LocalPartitions, Partition } from '../contracts/partition.ts';
 import type { FoundGroups } from '../contracts/sleep.ts';
-import type { EmitWriter, PartitionSteps } from '../contracts/steps.ts';
+import type { EmitWriter, ForwardedFloor, PartitionSteps } from '../contracts/steps.ts';
 import type { ControlContext } from '../control/context.ts';
 import type { LocalReplica } from '../control/member/placement-watcher.ts';
 import type { MetaService } from '../control/service.ts';
-import { SAFEGUARDS_LEVEL, SLEEP_LEVEL, TIMERS_LEVEL } from '../meta/model.ts';
+import { SAFEGUARDS_LEVEL, SLEEP_LEVEL, STUCK_SENDS_LEVEL, TIMERS_LEVEL } from '../meta/model.ts';
 import {
   defaultPartitionConfig,
   type OpenPartition,
@@ -144,11 +144,8 @@ export class NodePartitions implements LocalPartitions {
       emits: this.#context.emits,
       watchTerm: this.#context.watchTerm,
       sessionSilence: this.#context.sessionSilence,
-      forwardedTo: async (source, subscription, deadline) => {
-        if (state.shardOwner(source) === undefined) await catchUp(deadline);
-        if (state.shardOwner(source) === undefined) return POSITION_MAX;
-        return this.#context.movesAt(source).forwardedTo(subscription, deadline);
-      },
+      forwardedFloor: (...question) => this.#forwardedFloor(...question),
+      canCarrySends: () => state.featureLevel >= STUCK_SENDS_LEVEL,
       catchUp,
       source: disk.sourceOf(shard),
       config: this.#config,
@@ -189,6 +186,15 @@ export class NodePartitions implements LocalPartitions {
     });
     this.#recovered.delete(shard);
     this.#open.set(shard, opened);
+  }
+
+  async #forwardedFloor(source: ShardId, subscription: number, topic: TopicId, deadline: number): Promise<ForwardedFloor> {
+    const { catchUp, movesAt, state } = this.#context;
+    if (state.shardOwner(source) === undefined) await catchUp(deadline);
+    // The shards of a deleted topic have an owner for as long as they can send.
+    if (state.shardOwner(source) === undefined) return { position: POSITION_MAX, exceptions: [] };
+    if (state.featureLevel >= STUCK_SENDS_LEVEL) return movesAt(source).forwardedFloor(subscription, topic, deadline);
+    return { position: await movesAt(source).forwardedTo(subscription, deadline), exceptions: [] };
   }
 
   #movesOf(topic: TopicId, partition: number): PartitionMoves & PartitionSteps {

@@ -39,6 +39,8 @@ const METHOD_NUMBERS: Readonly<Record<Method, number>> = {
   stayState: 21,
   groupOutbox: 22,
   forwardedTo: 23,
+  forwardedFloor: 72,
+  outboxesStatus: 73,
 };
 const METHODS = Object.keys(METHOD_NUMBERS) as Method[];
 /** Names of fields that are bytes. */

@@ -60,6 +60,7 @@ export const ALONE = {
   holdsTimers: () => false,
   paceTimers: () => 0,
   diskHasReserve: () => true,
+  canCarrySends: () => true,
 } satisfies Partial<NodeServices>;
 
 /** A partition on a shard that a test drives by hand. */

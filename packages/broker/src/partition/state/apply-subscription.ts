@@ -20,5 +20,5 @@ export function applySteps(state: CommandTarget, command: DecodedSteps, entry: E
   if (state.subscriptions.get(command.subscription)?.generation !== command.generation) return;
   applyStanding(state, decodeStanding(command.inner));
   state.steps.applyEffects(entry, command);
-  state.listeners.notify((listener) => listener.stepped?.(entry));
+  state.listeners.notify((listener) => listener.stepped?.(entry, command));
 }

@@ -28,14 +28,17 @@ import {
 } from './group-move.ts';
 import { ShardFault } from './shard-fault.ts';
 import { COMMAND_SLEEP, COMMAND_SLEEP_AGAIN, COMMAND_WAKE, decodeSleep } from './sleep-command.ts';
+import { COMMAND_CARRY_SENDS, decodeCarry } from './steps/carry-command.ts';
 import {
   COMMAND_CARRY_STATES,
   COMMAND_DROP_STATES,
   COMMAND_FORWARDED,
   COMMAND_RELEASE_MARKS,
+  COMMAND_RELEASE_MARKS_EXCEPT,
   COMMAND_STEPS,
   decodeForwarded,
   decodeReleaseMarks,
+  decodeReleaseMarksExcept,
   decodeSteps,
   decodeValues,
 } from './steps/step-command.ts';
@@ -231,8 +234,28 @@ export const COMMANDS: readonly CommandRow[] = [
     hasRecords: false,
     decode: ({ data }) => decodeReleaseMarks(data),
     apply: (state, releases) => {
-      for (const { source, forwardedTo } of releases) state.steps.marks.release(source, forwardedTo);
+      for (const { source, forwardedTo } of releases) state.steps.marks.release(source, { position: forwardedTo, exceptions: [] });
     },
+  }),
+  row({
+    kind: COMMAND_CARRY_SENDS,
+    name: 'carrySends',
+    level: 9,
+    hasRecords: true,
+    decode: ({ data }) => decodeCarry(data),
+    apply: (state, command, entry) => {
+      state.steps.carrySends(command, entry);
+      state.listeners.notify((listener) => listener.sendsCarried?.(entry, command));
+      state.listeners.notify((listener) => listener.forwarded?.());
+    },
+  }),
+  row({
+    kind: COMMAND_RELEASE_MARKS_EXCEPT,
+    name: 'releaseMarksExcept',
+    level: 9,
+    hasRecords: false,
+    decode: ({ data }) => decodeReleaseMarksExcept(data),
+    apply: (state, floor) => state.steps.marks.release(floor.source, floor),
   }),
 ];
 

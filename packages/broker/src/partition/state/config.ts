@@ -33,7 +33,10 @@ export const defaultPartitionConfig = {
   /** Pending timers, and the bytes of their names and messages. Beyond: TOO_MANY_TIMERS. */
   timersMax: 1_000_000,
   timerBytesMax: 268_435_456,
-  /** Unsent emits of a subscription, and the bytes of their entries. Beyond, delivery waits. */
+  /**
+   * Unsent emits of a subscription, and their bytes. Beyond, the groups with delayed sends wait. If
+   * the other sends alone reach a limit, all groups wait.
+   */
   outboxSendsMax: 65_536,
   outboxBytesMax: 33_554_432,
   /** Milliseconds between two retention checks. */

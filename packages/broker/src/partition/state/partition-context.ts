@@ -5,7 +5,7 @@ import type { OldRoute, TopicId } from '../../contracts/cluster.ts';
 import type { DeadLetterWriter } from '../../contracts/consume.ts';
 import type { PartitionMoves } from '../../contracts/move.ts';
 import type { FoundGroups } from '../../contracts/sleep.ts';
-import type { EmitWriter, PartitionSteps } from '../../contracts/steps.ts';
+import type { EmitWriter, ForwardedFloor, PartitionSteps } from '../../contracts/steps.ts';
 import type { SubscriptionDefinitions } from '../../contracts/subscription.ts';
 import type { PartitionConfig } from './config.ts';
 import type { PartitionState } from './partition-state.ts';
@@ -22,8 +22,10 @@ export interface NodeServices {
   readonly definitions: SubscriptionDefinitions;
   readonly deadLetters: DeadLetterWriter;
   readonly emits: EmitWriter;
-  /** Calls PartitionSteps.forwardedTo. A partition that is deleted is done with all positions. */
-  readonly forwardedTo: (shard: ShardId, subscription: number, deadline: number) => Promise<number>;
+  /** Calls PartitionSteps.forwardedFloor. A partition that is gone is done with all positions. */
+  readonly forwardedFloor: (shard: ShardId, subscription: number, topic: TopicId, deadline: number) => Promise<ForwardedFloor>;
+  /** True when all nodes know the command that copies or discards the sends of an outbox. */
+  readonly canCarrySends: () => boolean;
   /** The routes that lead to this partition. */
   readonly routes: PartitionRoutes;
   /** Groups of the topic that have a route. */

@@ -2,6 +2,8 @@ import type { Leadership } from '@seriatim/multiraft';
 import type { Entry } from '@seriatim/raft';
 import type { GroupNumber } from './group-key.ts';
 import type { SleepCommand } from './sleep-command.ts';
+import type { CarryCommand } from './steps/carry-command.ts';
+import type { DecodedSteps } from './steps/step-command.ts';
 
 /** The listeners of a partition's state. A listener may add and remove listeners in its call. */
 export class StateListeners {
@@ -51,7 +53,9 @@ export interface StateListener {
   /** A run has changed a group's timers, or a move has brought them. */
   timersChanged?(group: GroupNumber): void;
   /** An entry has brought states or sends. */
-  stepped?(entry: Entry): void;
+  stepped?(entry: Entry, command: DecodedSteps): void;
+  /** An entry has replaced entries of an outbox. `forwarded` follows. */
+  sendsCarried?(entry: Entry, command: CarryCommand): void;
   /** An outbox has become shorter. */
   forwarded?(): void;
   /** Groups moved away. */

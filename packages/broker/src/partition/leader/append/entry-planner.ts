@@ -216,7 +216,7 @@ export class EntryPlanner {
       const timersOnly = timers?.timersOnly === true;
       let verdict = checker.check(batch, run, this.#nextGroup);
       if (verdict === VERDICT_TAKE && batch.forwarded !== undefined)
-        verdict = checker.checkMark(batch.forwarded, run);
+        verdict = checker.checkMark(batch, batch.forwarded, run);
       if (verdict === VERDICT_TAKE && timers !== null)
         verdict = this.#takeTimers(timers, batch.count[run] as number);
       if (verdict !== VERDICT_TAKE || timersOnly) {

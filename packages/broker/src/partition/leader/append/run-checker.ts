@@ -260,9 +260,10 @@ export class RunChecker {
   }
 
   /** Checks a run from an outbox against its group's mark, after {@link check} has accepted it. */
-  checkMark({ source, first }: ForwardedRuns, run: number): number {
+  checkMark(batch: AppendBatch, { source, first }: ForwardedRuns, run: number): number {
+    const name = batch.body.subarray(batch.groupStart[run], batch.groupEnd[run]);
     const id = this.#pending.ofProducer(this.#pending.newest(this.group), this.writerOf(source));
-    const mark = id >= 0 ? this.#pending.sequence(id) : this.#state.steps.marks.of(source, this.group);
+    const mark = id >= 0 ? this.#pending.sequence(id) : this.#state.steps.marks.of(source, this.group, name);
     if ((first[run] as number) > mark) return VERDICT_TAKE;
     this.refuse('SEQUENCE_CONFLICT', 'already stored');
     this.currentSequence = mark;

@@ -1,6 +1,7 @@
 import type { SubscriptionView } from '../../../contracts/subscription.ts';
 import type { LogReader } from '../../read/log-reader.ts';
 import type { SleepingGroups } from '../../sleep/sleeping-groups.ts';
+import type { GroupKey } from '../../state/group-key.ts';
 import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
 import type { GroupSleep } from '../sleep/group-sleep.ts';
 import type { StepEntries } from '../steps/step-entries.ts';
@@ -41,6 +42,10 @@ export interface DispatchContext extends SubscriptionsContext {
    * a hand-over.
    */
   readonly delivers: () => boolean;
+  /** True while a group must get no messages, because a send of its steps is stuck. */
+  readonly isStuck: (key: GroupKey) => boolean;
+  /** Counts the subscription's sends that no target has confirmed. */
+  readonly unsent: () => number;
   /** True in the last phase of a hand-over: settlements wait, and no lease expires. */
   readonly isSealed: () => boolean;
   /** Lets a hand-over check whether the leases have ended, and the answers have left. */

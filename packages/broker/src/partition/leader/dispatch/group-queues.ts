@@ -22,7 +22,7 @@ import type { UncommittedProgress } from './uncommitted-progress.ts';
 export interface GroupQueuesOptions
   extends Pick<
     DispatchContext,
-    'clock' | 'limits' | 'nextCounter' | 'pool' | 'settings' | 'state' | 'tokenEpoch'
+    'clock' | 'isStuck' | 'limits' | 'nextCounter' | 'pool' | 'settings' | 'state' | 'tokenEpoch'
   > {
   readonly progress: UncommittedProgress;
   readonly positions: GroupPositions;
@@ -86,7 +86,8 @@ export class GroupQueues {
   }
 
   /** How many more messages of the group its holder can get now. */
-  allowanceOf({ lease, inFlightMessages, turnMessages, singleMessages }: ActiveGroup): number {
+  allowanceOf({ key, lease, inFlightMessages, turnMessages, singleMessages }: ActiveGroup): number {
+    if (this.#options.isStuck(key)) return 0;
     const alone = singleMessages > 0 || (lease !== null && lease.suspect !== 'no');
     const { groupInFlightMax } = this.#options.limits;
     const wanted = alone ? 1 : lease?.holder.identity.groupMessagesMax || groupInFlightMax;
@@ -155,7 +156,7 @@ export class GroupQueues {
       const group = this.createFromRow(key);
       if (group === null) continue;
       if (this.#isHeldBack(group)) {
-        // LeaseRecovery or EarlierPartitions offers the group again when its wait is over.
+        // Its gate offers the group again when its wait is over.
         this.active.delete(key);
         continue;
       }

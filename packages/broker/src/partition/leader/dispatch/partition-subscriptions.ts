@@ -46,6 +46,7 @@ export class PartitionSubscriptions {
       lettersRestored: (group) => this.#lettersRestored(group),
     });
     outboxes.ticked.add(() => this.wakeSteps());
+    outboxes.stuckChanged.add((id, key) => this.#dispatchers.get(id as SubscriptionId)?.stuckChanged(key));
     for (const { id } of state.subscriptions.all()) this.#open(id);
   }
 
@@ -200,6 +201,8 @@ export class PartitionSubscriptions {
         if (view.steps && outboxes.isBlocked(id)) return false;
         return now?.ready === true && !now.paused && now.generation === applied.generation;
       },
+      isStuck: (key) => outboxes.isStuck(id, key),
+      unsent: () => outboxes.unsent(id),
       isSealed: () => this.#handOver.phase === 'sealed',
       reviewHandOver: () => this.#handOver.review(),
     });

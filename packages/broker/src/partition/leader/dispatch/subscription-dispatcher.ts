@@ -173,6 +173,7 @@ export class SubscriptionDispatcher {
     this.earlier = new EarlierPartitions({ ...context, groups, onPassed: wake });
     groups.addGate((group) => this.recovery.holdsBack(group));
     groups.addGate(({ key }) => this.earlier.holdsBack(key));
+    groups.addGate(({ key }) => options.isStuck(key));
   }
 
   /** True after leadership has ended, or a new generation has begun. */
@@ -190,6 +191,11 @@ export class SubscriptionDispatcher {
     const { done, lost } = this.#states === null ? this.progress : this.applied;
     const uncounted = Math.max(0, lowWatermark - done);
     return { unsettled: Math.max(0, nextOffset - done - uncounted), lost: lost + uncounted };
+  }
+
+  /** See DispatchContext.unsent. */
+  get unsent(): number {
+    return this.#context.unsent();
   }
 
   get consumers(): readonly ConsumerAttachment[] {
@@ -306,6 +312,20 @@ export class SubscriptionDispatcher {
     this.wake();
   }
 
+  /** Call it when a group has got its first stuck send, or has lost its last one. */
+  stuckChanged(key: GroupKey): void {
+    const { groups } = this;
+    const group = groups.active.get(key);
+    if (!this.#context.isStuck(key)) {
+      groups.offerAgain(key);
+      this.wake();
+    } else if (group !== undefined) {
+      // This also takes the group out of the queue in which it waits for a consumer.
+      groups.dropReadAhead(group);
+      if (group.lease !== null) groups.readOn(group);
+    }
+  }
+
   #pump(): void {
     const { term, delivers } = this.#context;
     if (this.#consumers.length > 0 && delivers() && this.progress.takesEffects) {
@@ -362,7 +382,7 @@ export class SubscriptionDispatcher {
     for (const group of groups.active.values()) {
       const isHeld = group.lease !== null;
       const waits = this.recovery.waitsUntil(group.key) > 0 || this.earlier.waits(group.key);
-      if (isHeld || waits || this.#states?.isDelayed(group.key)) groups.dropReadAhead(group);
+      if (isHeld || waits || this.#states?.isDelayed(group.key) || this.#context.isStuck(group.key)) groups.dropReadAhead(group);
       if (isHeld) groups.readOn(group);
     }
     return groups.readAheadBytes < before;

@@ -5,7 +5,7 @@ import {
   SUBSCRIPTION_START_OFFSET,
 } from '@seriatim/protocol';
 import { byGroupName, selects } from '../../../contracts/causes.ts';
-import type { Offset } from '../../../contracts/cluster.ts';
+import type { Offset, TopicId } from '../../../contracts/cluster.ts';
 import type {
   GroupRoute,
   Remainder,
@@ -14,7 +14,7 @@ import type {
   SubscriptionGeneration,
 } from '../../../contracts/move.ts';
 import type { GroupResult, PartitionPlan, PlannedGroup } from '../../../contracts/repair.ts';
-import type { GroupOutbox, StayQuestion, StayState } from '../../../contracts/steps.ts';
+import type { ForwardedFloor, GroupOutbox, OutboxesStatus, StayQuestion, StayState } from '../../../contracts/steps.ts';
 import {
   type ActionRecord,
   type Actor,
@@ -345,6 +345,19 @@ export class GroupAdministration implements PartitionAdministration {
 
   forwardedTo(subscription: number, deadline: number): Promise<number> {
     return this.#by(deadline, async () => this.#options.state.steps.forwardedTo(subscription));
+  }
+
+  forwardedFloor(subscription: number, topic: TopicId, deadline: number): Promise<ForwardedFloor> {
+    return this.#by(deadline, async () => this.#options.outboxes.floorFor(subscription, topic));
+  }
+
+  outboxesStatus(deadline: number): Promise<OutboxesStatus> {
+    return this.#by(deadline, async () => {
+      const { outboxes, state, subscriptions } = this.#options;
+      subscriptions.dropDeleted();
+      const isDone = [...state.subscriptions.all()].length === 0 && state.steps.outboxes.size === 0;
+      return { unsent: outboxes.unsentToOthers, isDone };
+    });
   }
 
   traffic(groupsMax: number, deadline: number): Promise<PartitionTraffic> {

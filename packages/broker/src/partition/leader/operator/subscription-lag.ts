@@ -28,7 +28,7 @@ export async function subscriptionLag(
   for (const { waiting } of dispatcher.groups.leases.values()) if (!waiting) groupsHeld++;
   return {
     ...dispatcher.totals,
-    unsent: state.steps.outboxes.get(dispatcher.applied.id)?.sends ?? 0,
+    unsent: dispatcher.unsent,
     floor: dispatcher.window.floor,
     highWatermark: state.nextOffset,
     groupsBehind,

@@ -6,6 +6,7 @@ import {
   encodeValues,
   type StateValue,
 } from '../../state/steps/step-command.ts';
+import type { Outboxes } from '../steps/outboxes.ts';
 import type { StepEntries } from '../steps/step-entries.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { asRefusal } from '../term/refusals.ts';
@@ -17,9 +18,10 @@ const VALUE_BYTES = 32;
 
 export interface StateCarrierOptions extends Pick<LeaderContext, 'diskHasReserve' | 'term' | 'state'> {
   readonly entries: StepEntries;
+  readonly outboxes: Pick<Outboxes, 'carryBefore' | 'firstFixedIndex'>;
 }
 
-/** Keeps retention away from states and unsent messages, and copies old states forward. */
+/** Keeps retention away from states and unsent messages, and copies old ones forward. */
 export class StateCarrier {
   readonly #options: StateCarrierOptions;
   #isCarrying = false;
@@ -30,7 +32,7 @@ export class StateCarrier {
 
   /** Lowers retention's first index to the start of the oldest segment that steps need. */
   firstKept(segments: readonly SegmentView[], wanted: number): number {
-    let first = this.#beforeOutboxes(wanted);
+    let first = Math.min(wanted, this.#options.state.steps.firstOutboxIndex);
     for (const table of this.#options.state.steps.tables.values()) {
       table.eachBefore(first, (index) => {
         first = Math.min(first, index);
@@ -41,40 +43,38 @@ export class StateCarrier {
       : (segments.findLast(({ lastIndex }) => lastIndex < first)?.lastIndex ?? -1) + 1;
   }
 
-  /** Copies states that lie before `wanted`, if that frees enough. A later call retries. */
+  /** Copies states and sends that lie before `wanted`, if that frees enough. A later call retries. */
   async carry(segments: readonly SegmentView[], wanted: number): Promise<void> {
     if (this.#isCarrying) return;
-    const limit = this.#beforeOutboxes(wanted);
+    const { outboxes, state } = this.#options;
+    const limit = Math.min(wanted, outboxes.firstFixedIndex);
     // The copies go into the newest segment.
     const end = this.#worthwhileEnd(segments.slice(0, -1).filter(({ lastIndex }) => lastIndex < limit));
     if (end === 0) return;
     this.#isCarrying = true;
-    const tables = [...this.#options.state.steps.tables];
-    await Promise.all(tables.map(([id, table]) => this.#carryTable(id, table, end).catch(asRefusal)));
+    const tables = [...state.steps.tables].map(([id, table]) => this.#carryTable(id, table, end).catch(asRefusal));
+    await Promise.all([...tables, outboxes.carryBefore(end)]);
     this.#isCarrying = false;
-  }
-
-  #beforeOutboxes(index: number): number {
-    const outboxes = [...this.#options.state.steps.outboxes.values()];
-    return Math.min(index, ...outboxes.map(({ entries }) => entries[0]?.index ?? index));
   }
 
   /** The index after the last of these segments up to which copying pays; 0: there is none. */
   #worthwhileEnd(segments: readonly SegmentView[]): number {
     const { state } = this.#options;
     const live = segments.map(() => 0);
-    for (const table of state.steps.tables.values()) {
-      table.eachBefore((segments.at(-1)?.lastIndex ?? 0) + 1, (index, length) => {
-        const at = placeOf(segments, index);
-        live[at] = (live[at] ?? 0) + length + VALUE_BYTES;
-      });
-    }
+    const after = (segments.at(-1)?.lastIndex ?? 0) + 1;
+    const add = (index: number, length: number): void => {
+      const at = placeOf(segments, index);
+      live[at] = (live[at] ?? 0) + length + VALUE_BYTES;
+    };
+    for (const table of state.steps.tables.values()) table.eachBefore(after, add);
+    for (const { entries } of state.steps.outboxes.values())
+      for (const { index, bytes } of entries) if (index < after) add(index, bytes);
     let end = 0;
     let copied = 0;
     let freed = 0;
     for (const [at, { bytes, lastIndex }] of segments.entries()) {
       copied += live[at] ?? 0;
-      // Segments before the first state go without a copy.
+      // Segments before the first state or send go without a copy.
       if (copied === 0) continue;
       freed += bytes;
       if (freed >= GAIN_MIN * copied) end = lastIndex + 1;

@@ -1,13 +1,14 @@
 import { type ErrorCode, RefusalError } from '@seriatim/protocol';
 import type { TopicId } from '../../../contracts/cluster.ts';
-import type { EmitBatch, EmitRun, EmitSender, StuckSend, UnsentToGroup } from '../../../contracts/steps.ts';
+import type { EmitBatch, EmitRun, EmitSender } from '../../../contracts/steps.ts';
 import { invariant } from '../../../runtime/invariant.ts';
 import type { GroupKey } from '../../state/group-key.ts';
-import { decodeSteps, encodeForwarded, readSend } from '../../state/steps/step-command.ts';
-import type { OutboxEntry } from '../../state/steps/steps-state.ts';
+import { encodeForwarded } from '../../state/steps/step-command.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { asRefusal } from '../term/refusals.ts';
-import type { StepEntries } from './step-entries.ts';
+import { EXCEPTIONS_MAX, LoadedOutbox, type LoadedOutboxOptions } from './loaded-outbox.ts';
+import { SendCarrier } from './send-carrier.ts';
+import type { QueuedSend, SendTotals, TargetQueue } from './target-queues.ts';
 
 /** A batch takes no further send at this size. Each send counts with SEND_BYTES more. */
 const BATCH_BYTES = 512 * 1024;
@@ -16,82 +17,72 @@ const SEND_BYTES = 128;
 const GATHER_MILLISECONDS = 5;
 /** How often the forwarder repeats what has failed, and commits how far it has come. */
 const TICK_MILLISECONDS = 50;
+/** A failed queue pauses for this part of the time since its last progress, up to the maximum. */
+const RETRY_PART = 1 / 8;
+const RETRY_MILLISECONDS_MAX = 1_000;
 /** Failed target queues that one tick tries again. */
 const RETRIED_QUEUES_MAX = 1_024;
-/** An outbox keeps confirmed entries behind an open one. It can have this many times the bytes. */
-const LENGTH_TIMES = 32;
-const LISTED_TARGETS_MAX = 100;
-const UNLIMITED = Number.POSITIVE_INFINITY;
+/**
+ * Only so many queues ask a full topic for room, the oldest ones. The floor passes their sends, so
+ * a group that gets in can sleep again, and make room for the next one.
+ */
+const QUEUES_AT_FULL_TOPIC_MAX = EXCEPTIONS_MAX / 2;
+/** Queues that read their bytes from the log at the same time. Others wait for a later tick. */
+const READS_AT_ONCE = 16;
+/** A target that is silent for this long is slow. Confirmed sends stay behind it about as long. */
+const SLOW_MILLISECONDS = 1_000;
 /** Longer than an election and one attempt to send. */
-const STUCK_MILLISECONDS = 15_000;
+export const STUCK_MILLISECONDS = 15_000;
+/** With slow and stuck sends, an outbox can have so many times `outboxSendsMax` and its bytes. */
+const SENDS_TIMES = 4;
+const BYTES_TIMES = 32;
+const UNLIMITED = Number.POSITIVE_INFINITY;
 
 export interface ForwarderOptions
-  extends Pick<LeaderContext, 'clock' | 'config' | 'diskHasReserve' | 'emits' | 'term' | 'state' | 'topic'> {
-  readonly entries: StepEntries;
+  extends Pick<LeaderContext, 'diskHasReserve' | 'emits' | 'term'>,
+    Omit<LoadedOutboxOptions, 'onNewQueue'> {
   /** Called regularly, because the outbox might not be full any more. */
   readonly onTick: () => void;
-}
-
-/** An outbox entry in memory. `left` counts its sends that no target has confirmed. */
-interface Loaded extends OutboxEntry {
-  readonly source: string;
-  left: number;
-}
-
-interface Unsent {
-  readonly entry: Loaded;
-  readonly key: GroupKey;
-  readonly position: number;
-  readonly isTimers: boolean;
-  readonly bytes: Uint8Array;
-}
-
-/** The sends to one target group. A queue is ready, has failed, or has one run in flight. */
-interface TargetQueue {
-  readonly id: string;
-  readonly topic: TopicId;
-  readonly group: string;
-  readonly sends: Unsent[];
-  code: string;
-  /** The most sends in its next run. */
-  runMax: number;
 }
 
 /**
  * Sends one subscription's committed outbox to its targets, during one term. A new leader sends all
  * of the outbox again, and the marks of the targets refuse what these already have.
+ *
+ * A target queue is ready, has failed, reads its bytes, or has one run in flight.
  */
 export class Forwarder implements EmitSender {
+  readonly outbox: LoadedOutbox;
+  readonly carrier: SendCarrier;
+  /** Why the next entry could not be loaded, and since when; null: nothing has failed. */
+  readFailure: { readonly code: string; readonly since: number } | null = null;
   readonly #options: ForwarderOptions;
-  readonly #subscription: number;
-  readonly #queues = new Map<string, TargetQueue>();
   readonly #ready: TargetQueue[] = [];
-  readonly #failed: TargetQueue[] = [];
   readonly #inFlight = new Map<EmitRun, TargetQueue>();
-  /** How many sends of each source group are in the queues. */
-  readonly #counts = new Map<GroupKey, number>();
-  readonly #loaded: Loaded[] = [];
-  /** The sends in the queues, and the bytes of their entries. */
-  #openSends = 0;
-  #openBytes = 0;
-  /** The positions up to which the outbox is loaded, and confirmed by the targets. */
-  #loadedTo = 0;
-  #confirmedTo = 0;
-  #progressAt: number;
-  /** Why the last entry could not be read. */
-  #readCode = '';
-  readonly #running = new Set<'load' | 'gather' | 'tick' | 'commit'>();
+  readonly #running = new Set<'load' | 'gather' | 'tick' | 'commit' | 'carry'>();
+  #reads = 0;
+  /** The source of the newest entry, and the last position of other sources. Empty: unknown. */
+  #newest = { source: '', after: 0 };
+  /** When the last look for confirmed sends began, and how far the outbox was loaded then. */
+  #lastLook: { readonly at: number; readonly loadedTo: number };
 
-  constructor(options: ForwarderOptions, subscription: number) {
+  constructor(options: ForwarderOptions) {
     this.#options = options;
-    this.#subscription = subscription;
-    this.#progressAt = options.clock.now();
+    this.outbox = new LoadedOutbox({ ...options, onNewQueue: (queue) => this.#ready.push(queue) });
+    this.carrier = new SendCarrier({ ...options, outbox: this.outbox });
+    this.#lastLook = { at: options.clock.now(), loadedTo: 0 };
   }
 
-  /** Call it when the outbox has new entries. */
+  /** Call it when the outbox has got an entry of this source. */
+  added(source: string): void {
+    if (source !== this.#newest.source) this.#newest = { source, after: this.outbox.replicated.at(-2)?.last ?? 0 };
+    this.check();
+  }
+
+  /** Starts the work that the outbox needs. */
   check(): void {
-    if (this.#outbox.length > 0) this.#later('tick', TICK_MILLISECONDS, () => this.#tick());
-    if (this.#isLoaded || this.#running.has('load')) return;
+    if (this.outbox.replicated.length > 0) this.#later('tick', TICK_MILLISECONDS, () => this.#tick());
+    if (this.outbox.next === undefined || this.#running.has('load')) return;
     this.#running.add('load');
     this.#options.term.soon(() => void this.#load());
   }
@@ -105,119 +96,79 @@ export class Forwarder implements EmitSender {
   }
 
   answer(run: EmitRun, result: number | ErrorCode): void {
+    const { clock, term } = this.#options;
+    const { queues } = this.outbox;
     const queue = this.#inFlight.get(run);
     invariant(queue !== undefined, 'a run of emits is answered once');
     this.#inFlight.delete(run);
-    const { source } = (queue.sends[0] as Unsent).entry;
+    if (term.ended) return;
     const sent = run.sends.length;
     // Halve a run with too many timers. If one send fails too, try all: a cancel may make room.
     queue.runMax = result === 'TOO_MANY_TIMERS' && sent > 1 ? Math.ceil(sent / 2) : UNLIMITED;
     if (typeof result === 'string') {
-      queue.code = result;
-      this.#failed.push(queue);
+      this.#fail(queue, result);
       return;
     }
+    const left = queue.sends.findIndex(({ position, source }) => position > result || source !== run.source);
     queue.code = '';
-    let done = 0;
-    for (const { entry, key, position } of queue.sends) {
-      if (position > result || entry.source !== source) break;
-      const count = (this.#counts.get(key) ?? 0) - 1;
-      if (count > 0) this.#counts.set(key, count);
-      else this.#counts.delete(key);
-      if (--entry.left === 0) this.#openBytes -= entry.bytes;
-      done++;
-    }
-    this.#openSends -= done;
-    invariant(this.#openSends >= 0 && this.#openBytes >= 0, 'a send is confirmed once');
-    if (done === queue.sends.length) {
-      this.#queues.delete(queue.id);
-      return;
-    }
-    queue.sends.splice(0, done);
-    this.#ready.push(queue);
-    this.#later('gather', GATHER_MILLISECONDS, () => this.#send());
+    queue.progressAt = clock.now();
+    queues.confirm(queue, left < 0 ? queue.sends.length : left);
+    queues.setPace(queue, 'flowing');
+    if (queue.sends.length === 0) queues.remove(queue);
+    else this.#sendSoon(queue);
   }
 
+  /** The sends that no target is known to have. */
+  get unsent(): number {
+    return this.outbox.queues.open.sends + this.outbox.unloaded.sends;
+  }
+
+  /** True while the subscription must deliver nothing. */
   get isFull(): boolean {
-    const { config, state } = this.#options;
-    const allBytes = state.steps.outboxes.get(this.#subscription)?.bytes ?? 0;
+    const { canCarrySends, config, state, subscription } = this.#options;
+    const { queues, replicated, unloaded } = this.outbox;
+    const keptBytes = canCarrySends() ? 0 : (state.steps.outboxes.get(subscription)?.bytes ?? 0);
     return (
-      Math.max(this.#openSends, this.#outbox.length) >= config.outboxSendsMax ||
-      Math.max(this.#openBytes, allBytes / LENGTH_TIMES) >= config.outboxBytesMax
+      this.#reachesLimit({ sends: queues.flowing.sends + unloaded.sends, bytes: queues.flowing.bytes + unloaded.bytes }) ||
+      Math.max(queues.open.sends, replicated.length) >= SENDS_TIMES * config.outboxSendsMax ||
+      Math.max(queues.open.bytes, keptBytes) >= BYTES_TIMES * config.outboxBytesMax
     );
   }
 
   /** True unless the targets are known to have all sends of the group with this key. */
   hasUnsent(key: GroupKey): boolean {
-    return this.#counts.has(key) || !this.#isLoaded;
+    return this.outbox.queues.hasOpen(key) || this.outbox.next !== undefined;
   }
 
-  /** The targets that lack sends of these source groups. */
-  unsentOf(keys: readonly GroupKey[]): UnsentToGroup[] {
-    const found: UnsentToGroup[] = [];
-    for (const { topic, group, sends, code } of this.#queues.values()) {
-      const messages = sends.filter(({ key }) => keys.includes(key)).length;
-      if (messages > 0 && found.push({ topic, group, messages, code }) === LISTED_TARGETS_MAX) break;
-    }
-    return found;
+  /** See Outboxes.hasUnsentTimers. */
+  hasUnsentTimers(key: GroupKey, exceptSource: string): boolean {
+    const { next, queues } = this.outbox;
+    if (queues.hasOpenTimers(key, exceptSource)) return true;
+    return next !== undefined && (exceptSource !== this.#newest.source || next.last <= this.#newest.after);
   }
 
-  /** The target of the oldest send. If that send is not in memory, the group is empty. */
-  oldestTarget(): UnsentToGroup {
-    const oldest = this.#loaded.find(({ left }) => left > 0);
-    for (const { topic, group, sends, code } of this.#queues.values())
-      if (sends[0]?.entry === oldest) return { topic, group, messages: sends.length, code };
-    const messages = this.#outbox[0]?.sends ?? 0;
-    return { topic: this.#options.topic, group: '', messages, code: this.#readCode };
+  #reachesLimit({ sends, bytes }: SendTotals): boolean {
+    const { outboxBytesMax, outboxSendsMax } = this.#options.config;
+    return sends >= outboxSendsMax || bytes >= outboxBytesMax;
   }
 
-  stuckSend(): StuckSend | undefined {
-    const milliseconds = Math.round(this.#options.clock.now() - this.#progressAt);
-    return milliseconds < STUCK_MILLISECONDS ? undefined : { ...this.oldestTarget(), milliseconds };
-  }
-
-  get #outbox(): readonly OutboxEntry[] {
-    return this.#options.state.steps.outboxes.get(this.#subscription)?.entries ?? [];
-  }
-
-  get #isLoaded(): boolean {
-    return (this.#outbox.at(-1)?.last ?? 0) <= this.#loadedTo;
-  }
-
+  /** Slow and stuck sends don't stop it, so that the sends of other groups behind them go on. */
   async #load(): Promise<void> {
-    const { config, entries, term } = this.#options;
-    const from = this.#outbox.findLastIndex(({ last }) => last <= this.#loadedTo) + 1;
-    for (const entry of this.#outbox.slice(from)) {
-      if (term.ended || this.#openBytes >= config.outboxBytesMax) break;
+    const { clock, entries, term } = this.#options;
+    const { outbox } = this;
+    for (let entry = outbox.next; entry !== undefined; entry = outbox.next) {
+      if (this.#reachesLimit(outbox.queues.flowing)) break;
       const data = entries.cached(entry.index) ?? (await entries.read(entry.index).catch(asRefusal));
-      this.#readCode = data instanceof RefusalError ? data.code : '';
-      if (data instanceof RefusalError) break;
-      this.#take(entry, data);
+      if (term.ended) return;
+      if (data instanceof RefusalError) {
+        this.readFailure = { code: data.code, since: this.readFailure?.since ?? clock.now() };
+        break;
+      }
+      this.readFailure = null;
+      outbox.load(entry, data);
     }
     this.#running.delete('load');
-    if (!term.ended) this.#send();
-  }
-
-  #take({ index, last, sends, bytes: size }: OutboxEntry, data: Uint8Array): void {
-    const { source, rest } = decodeSteps(data);
-    const entry = { index, last, sends, bytes: size, source, left: sends };
-    invariant(last > this.#loadedTo, 'the entries of an outbox are loaded in order, and once');
-    this.#loaded.push(entry);
-    this.#openSends += sends;
-    this.#openBytes += size;
-    this.#loadedTo = last;
-    for (let position = last - sends + 1; position <= last; position++) {
-      const { key, topic, group, isTimers, bytes } = readSend(rest);
-      const id = `${topic} ${group}`;
-      let queue = this.#queues.get(id);
-      if (queue === undefined) {
-        queue = { id, topic, group, sends: [], code: '', runMax: UNLIMITED };
-        this.#queues.set(id, queue);
-        this.#ready.push(queue);
-      }
-      queue.sends.push({ entry, key, position, isTimers, bytes });
-      this.#counts.set(key, (this.#counts.get(key) ?? 0) + 1);
-    }
+    this.#send();
   }
 
   /** Sends one run of each ready queue. */
@@ -225,43 +176,132 @@ export class Forwarder implements EmitSender {
     const batches: (EmitBatch & { runs: EmitRun[]; bytes: number })[] = [];
     for (const queue of this.#ready.splice(0)) {
       const { topic, group } = queue;
-      const { entry, isTimers } = queue.sends[0] as Unsent;
-      const { source } = entry;
+      const [head] = queue.sends;
+      if (head === undefined) {
+        this.outbox.queues.remove(queue);
+        continue;
+      }
+      if (this.outbox.bytesOf(head) === undefined) {
+        void this.#read(queue, head);
+        continue;
+      }
+      const { source, isTimers } = head;
       let batch = batches.findLast((one) => one.topic === topic && one.source === source);
       if (batch === undefined || batch.bytes >= BATCH_BYTES) {
         batch = { source, topic, runs: [], bytes: 0 };
         batches.push(batch);
       }
-      const sends: Unsent[] = [];
+      const sends: EmitRun['sends'][number][] = [];
       for (const send of queue.sends) {
-        if (batch.bytes >= BATCH_BYTES || send.entry.source !== source || send.isTimers !== isTimers) break;
-        batch.bytes += send.bytes.length + SEND_BYTES;
-        if (sends.push(send) === queue.runMax) break;
+        if (batch.bytes >= BATCH_BYTES || send.source !== source || send.isTimers !== isTimers) break;
+        const bytes = this.outbox.bytesOf(send);
+        if (bytes === undefined) break;
+        batch.bytes += bytes.length + SEND_BYTES;
+        if (sends.push({ position: send.position, bytes }) === queue.runMax) break;
       }
-      const run = { group, isTimers, sends };
+      const run = { source, group, isTimers, sends };
       batch.runs.push(run);
       this.#inFlight.set(run, queue);
     }
     for (const batch of batches) this.#options.emits.write(batch, this);
   }
 
+  async #read(queue: TargetQueue, head: QueuedSend): Promise<void> {
+    const { clock, term } = this.#options;
+    if (this.#reads === READS_AT_ONCE) {
+      queue.retryAt = clock.now();
+      return;
+    }
+    this.#reads++;
+    const result = await this.outbox.read(head).catch(asRefusal);
+    this.#reads--;
+    if (term.ended) return;
+    if (result instanceof RefusalError) {
+      this.#fail(queue, result.code);
+      return;
+    }
+    // At once, because further reads can push the entry out of memory again.
+    this.#ready.push(queue);
+    this.#send();
+  }
+
+  #sendSoon(queue: TargetQueue): void {
+    this.#ready.push(queue);
+    this.#later('gather', GATHER_MILLISECONDS, () => this.#send());
+  }
+
+  #fail(queue: TargetQueue, code: ErrorCode): void {
+    const now = this.#options.clock.now();
+    const pause = Math.min((now - queue.progressAt) * RETRY_PART, RETRY_MILLISECONDS_MAX);
+    queue.code = code;
+    queue.retryAt = pause < TICK_MILLISECONDS ? now : now + pause;
+    if (queue.pace === 'flowing') this.outbox.queues.setPace(queue, 'slow');
+  }
+
   #tick(): void {
-    const { clock, term, state } = this.#options;
-    const open = this.#loaded.findIndex(({ left }) => left > 0);
-    const confirmed = this.#loaded.splice(0, open < 0 ? this.#loaded.length : open).at(-1);
-    if (confirmed !== undefined) {
-      this.#confirmedTo = confirmed.last;
-      this.#progressAt = clock.now();
-    }
-    if (this.#confirmedTo > state.steps.forwardedTo(this.#subscription) && !this.#running.has('commit')) {
-      const command = encodeForwarded(this.#subscription, this.#confirmedTo);
-      const result = term.propose(command, () => void this.#running.delete('commit'));
-      if (result.type === 'accepted') this.#running.add('commit');
-    }
-    this.#ready.push(...this.#failed.splice(0, RETRIED_QUEUES_MAX));
+    this.#commitConfirmed();
+    this.#dropConfirmed();
+    this.#reviewPaces();
+    this.#retry();
     this.#send();
     this.check();
     this.#options.onTick();
+  }
+
+  /** Drops the confirmed entries at the start of the outbox. */
+  #commitConfirmed(): void {
+    const { subscription, term } = this.#options;
+    const { entries } = this.outbox;
+    const firstOpen = entries.findIndex(({ open }) => open > 0);
+    const confirmed = entries[(firstOpen < 0 ? entries.length : firstOpen) - 1];
+    if (confirmed === undefined || this.#running.has('commit')) return;
+    const command = encodeForwarded(subscription, confirmed.last);
+    const result = term.propose(command, () => void this.#running.delete('commit'));
+    if (result.type === 'accepted') this.#running.add('commit');
+  }
+
+  /** Drops the confirmed sends of entries that were there at the last look, and still are. */
+  #dropConfirmed(): void {
+    const { canCarrySends, clock } = this.#options;
+    const { at, loadedTo } = this.#lastLook;
+    if (clock.now() - at < SLOW_MILLISECONDS || this.#running.has('carry') || !canCarrySends()) return;
+    this.#lastLook = { at: clock.now(), loadedTo: this.outbox.loadedTo };
+    if ((this.outbox.entries[0]?.last ?? UNLIMITED) > loadedTo) return;
+    this.#running.add('carry');
+    void this.carrier.dropConfirmed(loadedTo).then(() => this.#running.delete('carry'));
+  }
+
+  #reviewPaces(): void {
+    const { queues } = this.outbox;
+    const now = this.#options.clock.now();
+    // The groups that fill the outbox must stop before they reach the limit that stops all groups.
+    const isCrowded = this.#reachesLimit(queues.open);
+    for (const queue of queues.all()) {
+      const waited = now - queue.progressAt;
+      if (queue.pace === 'flowing' && waited >= SLOW_MILLISECONDS) queues.setPace(queue, 'slow');
+      const isStuck = isCrowded || waited >= STUCK_MILLISECONDS || queue.code === 'UNKNOWN_TOPIC';
+      if (queue.pace === 'slow' && isStuck) queues.setPace(queue, 'stuck');
+    }
+  }
+
+  /** Makes failed queues ready, those first that have been due longest. */
+  #retry(): void {
+    const now = this.#options.clock.now();
+    const atFullTopic = new Map<TopicId, number>();
+    const due: TargetQueue[] = [];
+    for (const queue of this.outbox.queues.all()) {
+      if (queue.code === 'TOO_MANY_GROUPS') {
+        const older = atFullTopic.get(queue.topic) ?? 0;
+        if (older === QUEUES_AT_FULL_TOPIC_MAX) continue;
+        atFullTopic.set(queue.topic, older + 1);
+      }
+      if (queue.retryAt <= now) due.push(queue);
+    }
+    if (due.length > RETRIED_QUEUES_MAX) due.sort((a, b) => a.retryAt - b.retryAt);
+    for (const queue of due.slice(0, RETRIED_QUEUES_MAX)) {
+      queue.retryAt = UNLIMITED;
+      this.#ready.push(queue);
+    }
   }
 
   /** Starts a timer, unless it already runs. */

@@ -1,15 +1,38 @@
-import type { GroupOutbox, StepFigures, StuckSend } from '../../../contracts/steps.ts';
+import { RefusalError } from '@seriatim/protocol';
+import type { TopicId } from '../../../contracts/cluster.ts';
+import type {
+  ForwardedFloor,
+  GroupOutbox,
+  OutboxFigures,
+  StepFigures,
+  StuckSend,
+  UnsentToGroup,
+} from '../../../contracts/steps.ts';
 import { Listeners } from '../../../runtime/listeners.ts';
 import { groupNumbers } from '../../state/former-groups.ts';
-import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
-import { Forwarder, type ForwarderOptions } from './forwarder.ts';
+import { type GroupKey, type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
+import { Forwarder, STUCK_MILLISECONDS } from './forwarder.ts';
+import { oldestTarget, stuckSendOf, unsentOf, unsentToOthers } from './outbox-reports.ts';
+import type { StepEntries } from './step-entries.ts';
 
-export type OutboxesOptions = Omit<ForwarderOptions, 'onTick'>;
+type Shared = 'canCarrySends' | 'clock' | 'config' | 'diskHasReserve' | 'emits' | 'state' | 'term' | 'topic';
+
+export interface OutboxesOptions extends Pick<LeaderContext, Shared> {
+  readonly entries: StepEntries;
+}
 
 /** Runs a forwarder for each outbox of a partition. */
 export class Outboxes {
   /** Notified regularly while sends are open, because an outbox might have space again. */
   readonly ticked: Listeners = new Listeners();
+  /** Notified when a group gets its first stuck send, and when it loses its last one. */
+  readonly stuckChanged: Listeners<[subscription: number, key: GroupKey]> = new Listeners();
+  /**
+   * Notified once in this term for each send with timer changes: when its target has confirmed it,
+   * or an operator has discarded it. The sends of one group come in their order.
+   */
+  readonly timersConfirmed: Listeners<[subscription: number, key: GroupKey, source: string]> = new Listeners();
   readonly #options: OutboxesOptions;
   readonly #forwarders = new Map<number, Forwarder>();
 
@@ -19,15 +42,16 @@ export class Outboxes {
 
   /** Call it when the term is confirmed. */
   start(): void {
-    const { entries, term } = this.#options;
+    const { entries, state, term } = this.#options;
     term.listen({
-      stepped: ({ index, data }) => {
+      stepped: ({ index, data }, { subscription, source, sends }) => {
         entries.add(index, data);
-        this.#check();
+        if (sends > 0) (this.#forwarders.get(subscription) ?? this.#open(subscription)).added(source);
       },
-      forwarded: () => this.#endEmptied(),
+      sendsCarried: (entry, command) => this.#forwarders.get(command.subscription)?.outbox.followCarry(entry, command),
+      forwarded: () => this.#followForwarded(),
     });
-    this.#check();
+    for (const subscription of state.steps.outboxes.keys()) this.#open(subscription).check();
   }
 
   /** True while the subscription must deliver nothing, because its outbox or the disk is full. */
@@ -35,57 +59,138 @@ export class Outboxes {
     return this.#forwarders.get(subscription)?.isFull === true || !this.#options.diskHasReserve();
   }
 
+  /** True while a group must get no messages, because a send of it is stuck. */
+  isStuck(subscription: number, key: GroupKey): boolean {
+    return this.#forwarders.get(subscription)?.outbox.queues.stuck.has(key) === true;
+  }
+
+  /** Defined while {@link isStuck} is true: the group's target that has waited longest. */
+  stuckSendOf(subscription: number, key: GroupKey): StuckSend | undefined {
+    const forwarder = this.#forwarders.get(subscription);
+    return forwarder && stuckSendOf(forwarder, key, this.#options.clock.now());
+  }
+
+  /** The groups for which {@link isStuck} is true. */
+  stuckGroups(subscription: number): GroupKey[] {
+    return [...(this.#forwarders.get(subscription)?.outbox.queues.stuck.keys() ?? [])];
+  }
+
+  /**
+   * Drops a group's stuck sends for good, and resolves with their number when that is committed.
+   * Its other sends stay. A target may have a discarded send all the same, because an earlier
+   * attempt can have arrived. Rejects with UNSUPPORTED below feature level 9, and like Term.commit.
+   */
+  async discard(subscription: number, key: GroupKey): Promise<number> {
+    if (this.#options.canCarrySends()) return (await this.#forwarders.get(subscription)?.carrier.discard(key)) ?? 0;
+    throw new RefusalError(
+      'UNSUPPORTED',
+      'discarding unsent messages needs feature level 9; upgrade all nodes, then run: seriatim cluster upgrade --finish',
+    );
+  }
+
   /** True if a target might lack a send of the group. */
   hasUnsent(subscription: number, group: GroupNumber): boolean {
     return this.#forwarders.get(subscription)?.hasUnsent(keyOfGroup(group)) === true;
+  }
+
+  /**
+   * True if the group may have unconfirmed timer changes from another source than `exceptSource`.
+   * That is so for all groups until a new leader has loaded the outbox. When the answer becomes
+   * false, {@link timersConfirmed} or {@link ticked} follows.
+   */
+  hasUnsentTimers(subscription: number, key: GroupKey, exceptSource: string): boolean {
+    return this.#forwarders.get(subscription)?.hasUnsentTimers(key, exceptSource) === true;
+  }
+
+  /** The subscription's sends that no target is known to have. */
+  unsent(subscription: number): number {
+    return this.#forwarders.get(subscription)?.unsent ?? 0;
+  }
+
+  /** The unsent emits of all outboxes to other topics. */
+  get unsentToOthers(): number {
+    return [...this.#forwarders.values()].reduce((sum, one) => sum + unsentToOthers(one, this.#options.topic), 0);
+  }
+
+  /** See PartitionSteps.forwardedFloor. */
+  floorFor(subscription: number, topic: TopicId): ForwardedFloor {
+    const floor = this.#forwarders.get(subscription)?.outbox.floorFor(topic);
+    return floor ?? { position: this.#options.state.steps.forwardedTo(subscription), exceptions: [] };
+  }
+
+  /** The lowest log index with sends that {@link carryBefore} can't copy now. Infinity: none. */
+  get firstFixedIndex(): number {
+    const canCarry = this.#options.canCarrySends();
+    let first = Number.POSITIVE_INFINITY;
+    for (const { outbox } of this.#forwarders.values())
+      for (const { index } of outbox.replicated.slice(canCarry ? outbox.entries.length : 0)) first = Math.min(first, index);
+    return first;
+  }
+
+  /** Copies the open sends that lie before a log index to the end of the log. */
+  async carryBefore(end: number): Promise<void> {
+    if (!this.#options.canCarrySends()) return;
+    await Promise.all([...this.#forwarders.values()].map(({ carrier }) => carrier.carryBefore(end)));
   }
 
   /** See PartitionSteps.groupOutbox. */
   describe(subscription: number, name: string): GroupOutbox {
     const forwarder = this.#forwarders.get(subscription);
     const keys = groupNumbers(this.#options.state, name).map((group) => keyOfGroup(group));
-    const disk = { topic: this.#options.topic, group: '', messages: 0, code: 'DISK_FULL' };
-    const blockedBy = forwarder?.isFull
-      ? forwarder.oldestTarget()
-      : this.isBlocked(subscription)
-        ? disk
-        : null;
-    return { unsent: forwarder?.unsentOf(keys) ?? [], blockedBy };
+    const [stuck] = keys.flatMap((key) => this.stuckSendOf(subscription, key) ?? []);
+    const unsent = forwarder === undefined ? [] : unsentOf(forwarder, keys);
+    return { unsent, blockedBy: this.#blockedBy(subscription), ...(stuck && { stuck }) };
+  }
+
+  /** Of each outbox, also if its subscription or its topic is deleted. */
+  outboxFigures(): OutboxFigures[] {
+    return [...this.#forwarders].map(([subscription, { unsent }]) => ({
+      subscription,
+      unsent,
+      stuckSend: this.stuckSend(subscription),
+    }));
   }
 
   stuckSend(subscription: number): StuckSend | undefined {
-    return this.#forwarders.get(subscription)?.stuckSend();
+    const { clock, topic } = this.#options;
+    const forwarder = this.#forwarders.get(subscription);
+    const oldest = forwarder && oldestTarget(forwarder, topic, clock.now());
+    return oldest !== undefined && oldest.milliseconds >= STUCK_MILLISECONDS ? oldest : undefined;
   }
 
   figures(subscription: number): StepFigures {
-    const { outboxes, tables } = this.#options.state.steps;
-    const { count: states = 0, bytes: stateBytes = 0 } = tables.get(subscription) ?? {};
-    const unsent = outboxes.get(subscription)?.sends ?? 0;
-    return { states, stateBytes, unsent, isBlocked: this.isBlocked(subscription) };
+    const { count: states = 0, bytes: stateBytes = 0 } = this.#options.state.steps.tables.get(subscription) ?? {};
+    const stuckGroups = this.#forwarders.get(subscription)?.outbox.queues.stuck.size ?? 0;
+    return { states, stateBytes, unsent: this.unsent(subscription), stuckGroups, isBlocked: this.isBlocked(subscription) };
   }
 
-  #check(): void {
-    for (const id of this.#options.state.steps.outboxes.keys()) {
-      const forwarder = this.#forwarders.get(id) ?? this.#open(id);
-      forwarder.check();
-    }
+  #blockedBy(subscription: number): UnsentToGroup | null {
+    const { clock, diskHasReserve, topic } = this.#options;
+    const forwarder = this.#forwarders.get(subscription);
+    if (!forwarder?.isFull) return diskHasReserve() ? null : { topic, group: '', messages: 0, code: 'DISK_FULL' };
+    const { milliseconds: _, ...target } = oldestTarget(forwarder, topic, clock.now());
+    return target;
   }
 
   #open(subscription: number): Forwarder {
-    const term = this.#options.term.portion();
-    const forwarder = new Forwarder(
-      { ...this.#options, term, onTick: () => this.ticked.notify() },
+    const forwarder = new Forwarder({
+      ...this.#options,
       subscription,
-    );
+      term: this.#options.term.portion(),
+      onTick: () => this.ticked.notify(),
+      onStuckChanged: (key) => this.stuckChanged.notify(subscription, key),
+      onTimersConfirmed: (key, source) => this.timersConfirmed.notify(subscription, key, source),
+    });
     this.#forwarders.set(subscription, forwarder);
     return forwarder;
   }
 
-  #endEmptied(): void {
-    for (const [id, forwarder] of this.#forwarders) {
-      if (this.#options.state.steps.outboxes.has(id)) continue;
+  #followForwarded(): void {
+    for (const [subscription, forwarder] of this.#forwarders) {
+      forwarder.outbox.followForwarded();
+      if (this.#options.state.steps.outboxes.has(subscription)) continue;
       forwarder.end();
-      this.#forwarders.delete(id);
+      this.#forwarders.delete(subscription);
     }
   }
 }

@@ -4,6 +4,7 @@ import { outboxOf } from '../../state/steps/forward-marks.ts';
 import {
   COMMAND_DROP_STATES,
   encodeReleaseMarks,
+  encodeReleaseMarksExcept,
   encodeValues,
   NO_STATE,
 } from '../../state/steps/step-command.ts';
@@ -17,7 +18,7 @@ const STAYS_AT_ONCE = 64;
 
 export interface StepCleanerOptions
   extends MovedStatesOptions,
-    Pick<LeaderContext, 'clock' | 'forwardedTo' | 'term'> {
+    Pick<LeaderContext, 'clock' | 'forwardedFloor' | 'term' | 'topic'> {
   /** `uses` is true while a subscription works on the group. */
   readonly subscriptions: { uses(group: GroupNumber): boolean };
 }
@@ -42,16 +43,14 @@ export class StepCleaner {
   }
 
   async #releaseMarks(): Promise<void> {
-    const { clock, forwardedTo, term, state } = this.#options;
+    const { clock, forwardedFloor, term, state } = this.#options;
     const positions = new Map<string, number>();
     const ask = async (source: string): Promise<void> => {
-      const outbox = outboxOf(source);
-      const position = await forwardedTo(
-        outbox.shard as ShardId,
-        outbox.subscription,
-        clock.now() + ANSWER_MILLISECONDS,
-      );
-      if (position > state.steps.marks.forwardedTo(source)) positions.set(source, position);
+      const { shard, subscription, topic = this.#options.topic } = outboxOf(source);
+      const floor = await forwardedFloor(shard as ShardId, subscription, topic, clock.now() + ANSWER_MILLISECONDS);
+      if (!state.steps.marks.isNews(source, floor)) return;
+      if (floor.exceptions.length === 0) positions.set(source, floor.position);
+      else term.propose(encodeReleaseMarksExcept(source, floor));
     };
     await Promise.all(state.steps.marks.sources().map((source) => ask(source).catch(asRefusal)));
     if (positions.size > 0) term.propose(encodeReleaseMarks(positions));

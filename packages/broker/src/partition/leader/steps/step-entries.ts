@@ -12,10 +12,12 @@ const ENTRY_BYTES = 256;
 export class StepEntries {
   readonly #source: Pick<RecordSource, 'command'>;
   readonly #cache = new Map<number, Uint8Array>();
+  readonly #bytesMax: number;
   #bytes = 0;
 
-  constructor(source: Pick<RecordSource, 'command'>) {
+  constructor(source: Pick<RecordSource, 'command'>, bytesMax: number = CACHE_BYTES_MAX) {
     this.#source = source;
+    this.#bytesMax = bytesMax;
   }
 
   cached(index: number): Uint8Array | undefined {
@@ -26,11 +28,17 @@ export class StepEntries {
     if (this.#cache.has(index)) return;
     this.#cache.set(index, data);
     this.#bytes += data.length + ENTRY_BYTES;
-    for (const [oldest, { length }] of this.#cache) {
-      if (this.#bytes <= CACHE_BYTES_MAX) return;
-      this.#cache.delete(oldest);
-      this.#bytes -= length + ENTRY_BYTES;
+    for (const oldest of this.#cache.keys()) {
+      if (this.#bytes <= this.#bytesMax || oldest === index) return;
+      this.remove(oldest);
     }
+  }
+
+  remove(index: number): void {
+    const data = this.#cache.get(index);
+    if (data === undefined) return;
+    this.#cache.delete(index);
+    this.#bytes -= data.length + ENTRY_BYTES;
   }
 
   /** Rejects with NOT_READY, or with RECORDS_DAMAGED if no replica has the entry. */

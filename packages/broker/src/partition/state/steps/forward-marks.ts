@@ -1,7 +1,9 @@
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
+import type { TopicId } from '../../../contracts/cluster.ts';
+import type { ForwardedFloor } from '../../../contracts/steps.ts';
 import type { GroupNumber } from '../group-key.ts';
 
-/** Most sources with a `forwardedTo`. Beyond that, the one that was idle longest is forgotten. */
+/** Most sources with a floor. Beyond that, the one that was idle longest is forgotten. */
 const SOURCES_MAX = 4_096;
 
 /**
@@ -11,28 +13,53 @@ const SOURCES_MAX = 4_096;
 export const sourceName = (shard: number, subscription: number, tokenEpoch: number, time: number): string =>
   `${shard}/${subscription}/${tokenEpoch}/${time}`;
 
-export function outboxOf(source: string): { readonly shard: number; readonly subscription: number } {
-  const [shard = 0, subscription = 0] = source.split('/').map(Number);
-  return { shard, subscription };
+/**
+ * The source of sends whose topic was deleted, and that go to a new topic of the same name. They
+ * need marks of their own, because later sends to the new topic can arrive before them.
+ */
+export const redirectedSource = (source: string, deleted: TopicId): string => `${source}/${deleted}`;
+
+/** `topic` is set only for a {@link redirectedSource}. */
+export function outboxOf(source: string): {
+  readonly shard: number;
+  readonly subscription: number;
+  readonly topic: TopicId | undefined;
+} {
+  const [shard = 0, subscription = 0, , , topic] = source.split('/').map(Number);
+  return { shard, subscription, topic: topic as TopicId | undefined };
 }
+
+/** A ForwardedFloor. Each exception is below `position`. */
+interface Floor {
+  readonly position: number;
+  readonly exceptions: ReadonlyMap<string, number>;
+}
+const NO_FLOOR: Floor = { position: 0, exceptions: new Map() };
 
 /**
  * Keeps a target partition from storing a send twice. A group's *mark* is the position of the last
  * send that it has from a source. When the source has committed that it is done up to a position,
- * that position (`forwardedTo`) replaces all marks up to there. It stops very late requests.
+ * that position (the *floor*) replaces all marks up to there. It stops very late requests. A group
+ * that still waits for a send has a lower floor, or it would take that send for a repeat.
  */
 export class ForwardMarks {
   /** By source and group number. No inner map is empty. */
   readonly #marks = new Map<string, Map<GroupNumber, number>>();
-  readonly #forwardedTo = new Map<string, number>();
+  readonly #floors = new Map<string, Floor>();
+  readonly #nameOf: (group: GroupNumber) => Uint8Array;
 
-  get isEmpty(): boolean {
-    return this.#marks.size + this.#forwardedTo.size === 0;
+  constructor(nameOf: (group: GroupNumber) => Uint8Array) {
+    this.#nameOf = nameOf;
   }
 
-  /** The sources that have marks. */
+  get isEmpty(): boolean {
+    return this.#marks.size + this.#floors.size === 0;
+  }
+
+  /** The sources that have marks or exceptions. A newer floor can remove these. */
   sources(): string[] {
-    return [...this.#marks.keys()];
+    const excepting = [...this.#floors].flatMap(([source, { exceptions }]) => (exceptions.size > 0 ? source : []));
+    return [...new Set([...this.#marks.keys(), ...excepting])];
   }
 
   has(group: GroupNumber): boolean {
@@ -41,13 +68,13 @@ export class ForwardMarks {
     return false;
   }
 
-  /** The position up to which the group has all sends of the source. */
-  of(source: string, group: GroupNumber): number {
-    return this.#marks.get(source)?.get(group) ?? this.forwardedTo(source);
-  }
-
-  forwardedTo(source: string): number {
-    return this.#forwardedTo.get(source) ?? 0;
+  /**
+   * The position up to which the group has all sends of the source. A group that is not in memory
+   * yet needs its `name`.
+   */
+  of(source: string, group: GroupNumber, name?: Uint8Array): number {
+    const mark = this.#marks.get(source)?.get(group);
+    return mark ?? this.#floorOf(this.#floors.get(source) ?? NO_FLOOR, group, name);
   }
 
   raise(source: string, group: GroupNumber, position: number): void {
@@ -57,15 +84,30 @@ export class ForwardMarks {
     else marks.set(group, position);
   }
 
-  release(source: string, forwardedTo: number): void {
-    if (forwardedTo <= this.forwardedTo(source)) return;
-    this.#forwardedTo.delete(source);
-    this.#forwardedTo.set(source, forwardedTo);
-    const [oldest = ''] = this.#forwardedTo.keys();
-    if (this.#forwardedTo.size > SOURCES_MAX) this.#forwardedTo.delete(oldest);
+  /** True if the floor is higher than the known one, for at least one group. */
+  isNews(source: string, { position, exceptions }: ForwardedFloor): boolean {
+    const known = this.#floors.get(source) ?? NO_FLOOR;
+    const told = new Map(exceptions);
+    return position > known.position || [...known.exceptions].some(([name, at]) => (told.get(name) ?? position) > at);
+  }
+
+  /** No group's floor ever falls, even if a new leader of the source knows less than the last. */
+  release(source: string, told: ForwardedFloor): void {
+    if (!this.isNews(source, told)) return;
+    const known = this.#floors.get(source) ?? NO_FLOOR;
+    const floor = higherOf(known, { position: told.position, exceptions: new Map(told.exceptions) });
+    this.#floors.delete(source);
+    this.#floors.set(source, floor);
+    const [oldest = ''] = this.#floors.keys();
+    if (this.#floors.size > SOURCES_MAX) this.#floors.delete(oldest);
     const marks = this.#marks.get(source) ?? new Map<GroupNumber, number>();
-    for (const [group, position] of marks) if (position <= forwardedTo) marks.delete(group);
+    for (const [group, position] of marks) if (position <= this.#floorOf(floor, group)) marks.delete(group);
     if (marks.size === 0) this.#marks.delete(source);
+  }
+
+  #floorOf({ position, exceptions }: Floor, group: GroupNumber, name?: Uint8Array): number {
+    if (exceptions.size === 0) return position;
+    return exceptions.get(Buffer.from(name ?? this.#nameOf(group)).toString('utf8')) ?? position;
   }
 
   /** For a move: writes text source and v position for each mark of the group. */
@@ -80,12 +122,18 @@ export class ForwardMarks {
   }
 
   /**
-   * v sources, each (text source, v forwardedTo). Then v sources with marks, each (text source,
-   * v marks, each (v group, v position)).
+   * v sources, each (text source, v floor). Then v sources with marks, each (text source, v marks,
+   * each (v group, v position)). From feature level 9 on, exceptions can come before a floor: v 0,
+   * v exceptions, each (text group, v position).
    */
   write(writer: ByteWriter): void {
-    writer.varint(this.#forwardedTo.size);
-    for (const [source, forwardedTo] of this.#forwardedTo) writer.string(source).varint(forwardedTo);
+    writer.varint(this.#floors.size);
+    for (const [source, { position, exceptions }] of this.#floors) {
+      writer.string(source);
+      if (exceptions.size > 0) writer.varint(0).varint(exceptions.size);
+      for (const [name, lower] of exceptions) writer.string(name).varint(lower);
+      writer.varint(position);
+    }
     writer.varint(this.#marks.size);
     for (const [source, marks] of this.#marks) {
       writer.string(source).varint(marks.size);
@@ -94,12 +142,29 @@ export class ForwardMarks {
   }
 
   read(reader: ByteReader): void {
-    for (let left = reader.varint(); left > 0; left--)
-      this.#forwardedTo.set(reader.string(), reader.varint());
+    for (let left = reader.varint(); left > 0; left--) this.#floors.set(reader.string(), readFloor(reader));
     for (let sources = reader.varint(); sources > 0; sources--) {
       const source = reader.string();
       for (let left = reader.varint(); left > 0; left--)
         this.raise(source, reader.varint() as GroupNumber, reader.varint());
     }
   }
+}
+
+function higherOf(a: Floor, b: Floor): Floor {
+  const position = Math.max(a.position, b.position);
+  const exceptions = new Map<string, number>();
+  for (const name of [...a.exceptions.keys(), ...b.exceptions.keys()]) {
+    const lower = Math.max(a.exceptions.get(name) ?? a.position, b.exceptions.get(name) ?? b.position);
+    if (lower < position) exceptions.set(name, lower);
+  }
+  return { position, exceptions };
+}
+
+function readFloor(reader: ByteReader): Floor {
+  const position = reader.varint();
+  if (position > 0) return { ...NO_FLOOR, position };
+  const exceptions = new Map<string, number>();
+  for (let left = reader.varint(); left > 0; left--) exceptions.set(reader.string(), reader.varint());
+  return { position: reader.varint(), exceptions };
 }

@@ -1,18 +1,19 @@
 /**
- * Commands 16 to 20 of a partition's log; since feature level 8. `v` is a varint. `text` and
- * `bytes` are a length v and that many bytes. The layout after version and kind:
+ * Commands 16 to 20 of a partition's log, since feature level 8, and command 25, since level 9. `v`
+ * is a varint. `text` and `bytes` are a length v and that many bytes. After version and kind:
  * - 16 steps: v subscription, v generation, bytes of a progress or group action command, *values*,
  *   text source, v sends, each (v key, v topic, text group, u8 timers, bytes)
  * - 17 carryStates and 18 dropStates: v subscription, *values*
  * - 19 forwarded: v subscription, v position
  * - 20 releaseMarks: up to the end, each (text source, v position)
+ * - 25 releaseMarksExcept: text source, v position; up to the end, each (text group, v position)
  *
  * *values* is: v values, each (v group number, v index of the value that it replaces, bytes).
  */
 import { Buffer } from 'node:buffer';
 import { ByteReader, type ByteWriter } from '@seriatim/bytes';
 import type { TopicId } from '../../../contracts/cluster.ts';
-import type { Send } from '../../../contracts/steps.ts';
+import type { ForwardedFloor, Send } from '../../../contracts/steps.ts';
 import { beginCommand } from '../command.ts';
 import type { GroupKey, GroupNumber } from '../group-key.ts';
 
@@ -26,6 +27,8 @@ export const COMMAND_DROP_STATES = 18;
 export const COMMAND_FORWARDED = 19;
 /** Kind: sources will not send again up to a position, so groups lose these marks. */
 export const COMMAND_RELEASE_MARKS = 20;
+/** Kind: the same for one source, but some groups keep a lower position. */
+export const COMMAND_RELEASE_MARKS_EXCEPT = 25;
 
 /** A command takes no further group at this size, because reading one state reads all of it. */
 export const COMMAND_BYTES: number = 64 * 1024;
@@ -67,9 +70,12 @@ export function encodeSteps(command: StepsCommand, sends: readonly GroupSend[], 
   const writer = beginCommand(COMMAND_STEPS, 128 + command.inner.length + bytes);
   writer.varint(command.subscription).varint(command.generation).delimited(command.inner);
   writeValues(writer, command.values).string(command.source).varint(sends.length);
-  for (const { key, topic, group, isTimers, bytes: content } of sends)
-    writer.varint(key).varint(topic).string(group).u8(Number(isTimers)).delimited(content);
+  for (const send of sends) writeSend(writer, send);
   return writer.copy();
+}
+
+export function writeSend(writer: ByteWriter, { key, topic, group, isTimers, bytes }: GroupSend): void {
+  writer.varint(key).varint(topic).string(group).u8(Number(isTimers)).delimited(bytes);
 }
 
 /** All bytes are views of `data`. The reader `rest` is at the first send. */
@@ -105,6 +111,20 @@ export function encodeReleaseMarks(forwardedTo: ReadonlyMap<string, number>): Ui
   const writer = beginCommand(COMMAND_RELEASE_MARKS);
   for (const [source, position] of forwardedTo) writer.string(source).varint(position);
   return writer.copy();
+}
+
+export function encodeReleaseMarksExcept(source: string, { position, exceptions }: ForwardedFloor): Uint8Array {
+  const writer = beginCommand(COMMAND_RELEASE_MARKS_EXCEPT).string(source).varint(position);
+  for (const [group, lower] of exceptions) writer.string(group).varint(lower);
+  return writer.copy();
+}
+
+export function decodeReleaseMarksExcept(data: Uint8Array): ForwardedFloor & { readonly source: string } {
+  const reader = new ByteReader(data, 2);
+  const head = { source: reader.string(), position: reader.varint() };
+  const exceptions: [string, number][] = [];
+  while (!reader.done) exceptions.push([reader.string(), reader.varint()]);
+  return { ...head, exceptions };
 }
 
 export function decodeValues(data: Uint8Array): ValuesCommand {

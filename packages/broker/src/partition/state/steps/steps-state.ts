@@ -4,20 +4,25 @@ import { invariant } from '../../../runtime/invariant.ts';
 import type { GroupTables } from '../former-groups.ts';
 import type { GroupNumber } from '../group-key.ts';
 import { mustHold } from '../shard-fault.ts';
+import type { CarryCommand } from './carry-command.ts';
 import { ForwardMarks } from './forward-marks.ts';
 import { type StatePointer, StateTable } from './state-table.ts';
 import type { DecodedSteps, ValuesCommand } from './step-command.ts';
 
-/** A steps command whose sends are not known to be stored at their targets. */
+/** A steps or carry command whose sends are not known to be stored at their targets. */
 export interface OutboxEntry {
   readonly index: number;
-  /** The position of its last send. A partition numbers all its sends from 1. */
+  /**
+   * The positions of its first and last send. A partition numbers all its sends from 1. A carry
+   * command can lack positions in between.
+   */
+  readonly first: number;
   readonly last: number;
   readonly sends: number;
   readonly bytes: number;
 }
 
-/** The entries in the order of the log, and their sums. */
+/** The entries in the order of their positions, and their sums. */
 interface Outbox {
   readonly entries: OutboxEntry[];
   sends: number;
@@ -30,7 +35,7 @@ export class StepsState {
   readonly tables: Map<number, StateTable> = new Map();
   /** By subscription. An outbox outlives its subscription, and is removed when it is empty. */
   readonly outboxes: Map<number, Outbox> = new Map();
-  readonly marks: ForwardMarks = new ForwardMarks();
+  readonly marks: ForwardMarks = new ForwardMarks((group) => this.#groups.names.view(group));
   readonly #groups: GroupTables;
   #lastPosition = 0;
 
@@ -61,10 +66,17 @@ export class StepsState {
     return false;
   }
 
-  /** See PartitionSteps.forwardedTo. */
-  forwardedTo(subscription: number): number {
-    const first = this.outboxes.get(subscription)?.entries[0];
-    return first === undefined ? this.#lastPosition : first.last - first.sends;
+  /** See PartitionSteps.forwardedTo. It ignores the first `skipped` entries of the outbox. */
+  forwardedTo(subscription: number, skipped = 0): number {
+    const next = this.outboxes.get(subscription)?.entries[skipped];
+    return next === undefined ? this.#lastPosition : next.first - 1;
+  }
+
+  /** The lowest log index that an outbox needs. Infinity: there is no outbox. */
+  get firstOutboxIndex(): number {
+    let first = Number.POSITIVE_INFINITY;
+    for (const { entries } of this.outboxes.values()) for (const { index } of entries) first = Math.min(first, index);
+    return first;
   }
 
   /** Applies the effects of a steps command of the current generation. */
@@ -81,8 +93,20 @@ export class StepsState {
         table.set(row, { index, start, length, checksum: crc32(stored), generation });
       else table.delete(row);
     }
+    const first = this.#lastPosition + 1;
     this.#lastPosition += sends;
-    if (sends > 0) this.#push(subscription, { index, last: this.#lastPosition, sends, bytes: data.length });
+    if (sends > 0) this.#push(subscription, { index, first, last: this.#lastPosition, sends, bytes: data.length });
+  }
+
+  /** Replaces entries of an outbox with this one, or with nothing if it has no sends. */
+  carrySends({ subscription, first, last, sends }: CarryCommand, { data, index }: Entry): void {
+    const entries = this.outboxes.get(subscription)?.entries ?? [];
+    const [head, tail] = [sends[0], sends.at(-1)];
+    this.outboxes.delete(subscription);
+    for (const entry of entries) if (entry.last < first) this.#push(subscription, entry);
+    if (head !== undefined && tail !== undefined)
+      this.#push(subscription, { index, first: head.position, last: tail.position, sends: sends.length, bytes: data.length });
+    for (const entry of entries) if (entry.last > last) this.#push(subscription, entry);
   }
 
   /** Points states at their copies in this entry. Skips a state that has changed meanwhile. */
@@ -109,16 +133,20 @@ export class StepsState {
 
   /**
    * Returns what writes a copy into an image; null: there is nothing to write. The layout is: v
-   * last position, the marks, the outbox entries (each v subscription and its four fields), v 0,
-   * the tables (each v subscription and the table), v 0.
+   * last position, the marks, the outbox entries (each v subscription and the entry), v 0, the
+   * tables (each v subscription and the table), v 0. An entry is v index, v last, v sends, v bytes.
+   * If it lacks positions, v 0 and v first come before v sends; that needs feature level 9.
    */
   image(): ((writer: ByteWriter) => Generator<void>) | null {
     if (this.#lastPosition + this.tables.size === 0 && this.marks.isEmpty) return null;
     const head = new ByteWriter(1024).varint(this.#lastPosition);
     this.marks.write(head);
     for (const [id, { entries }] of this.outboxes) {
-      for (const { index, last, sends, bytes } of entries)
-        head.varint(id).varint(index).varint(last).varint(sends).varint(bytes);
+      for (const { index, first, last, sends, bytes } of entries) {
+        head.varint(id).varint(index).varint(last);
+        if (first !== last - sends + 1) head.varint(0).varint(first);
+        head.varint(sends).varint(bytes);
+      }
     }
     const tables = [...this.tables].map(([id, table]) => [id, table.copy()] as const);
     return function* (writer) {
@@ -133,8 +161,11 @@ export class StepsState {
     const next = (): number => reader.varint();
     this.#lastPosition = next();
     this.marks.read(reader);
-    for (let id = next(); id > 0; id = next())
-      this.#push(id, { index: next(), last: next(), sends: next(), bytes: next() });
+    for (let id = next(); id > 0; id = next()) {
+      const [index, last, count] = [next(), next(), next()];
+      const [first, sends] = count === 0 ? [next(), next()] : [last - count + 1, count];
+      this.#push(id, { index, first, last, sends, bytes: next() });
+    }
     for (let id = next(); id > 0; id = next()) yield* this.#table(id).read(reader);
   }
 
@@ -149,7 +180,7 @@ export class StepsState {
     this.outboxes.set(subscription, outbox);
     const before = outbox.entries.at(-1)?.last ?? 0;
     mustHold(
-      before < entry.last && entry.last <= this.#lastPosition,
+      before < entry.first && entry.last <= this.#lastPosition,
       'the positions of an outbox are out of order',
     );
     outbox.entries.push(entry);

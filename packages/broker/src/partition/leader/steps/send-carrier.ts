@@ -1,0 +1,119 @@
+import { RefusalError } from '@seriatim/protocol';
+import type { GroupKey } from '../../state/group-key.ts';
+import { encodeCarry, type PlacedSend } from '../../state/steps/carry-command.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
+import { asRefusal } from '../term/refusals.ts';
+import type { LoadedEntry, LoadedOutbox } from './loaded-outbox.ts';
+import type { QueuedSend } from './target-queues.ts';
+
+/** A command takes the sends of no further entry at this size. Each counts with SEND_BYTES more. */
+const CARRY_BYTES = 256 * 1024;
+const SEND_BYTES = 64;
+const NO_SENDS: ReadonlySet<QueuedSend> = new Set();
+
+export interface SendCarrierOptions extends Pick<LeaderContext, 'diskHasReserve' | 'term'> {
+  readonly subscription: number;
+  readonly outbox: LoadedOutbox;
+}
+
+/**
+ * Replaces entries of an outbox with a copy of their open sends, at the end of the log. A copy
+ * keeps the source and the position of its send, because an earlier attempt may have arrived. Use
+ * it only from feature level 9 on.
+ */
+export class SendCarrier {
+  readonly #options: SendCarrierOptions;
+  /** Ends when the last task has ended. Tasks take turns, because each changes the entries. */
+  #idle: Promise<unknown> = Promise.resolve();
+
+  constructor(options: SendCarrierOptions) {
+    this.#options = options;
+  }
+
+  /** Drops the confirmed sends up to a position that delayed sends keep in the outbox. */
+  dropConfirmed(upTo: number): Promise<void> {
+    const isFlowing = ({ isOpen, queue }: QueuedSend): boolean => isOpen && queue.pace === 'flowing';
+    return this.#carry(({ last, list, open, sends }) => last <= upTo && open < sends && !list.some(isFlowing));
+  }
+
+  /** Frees the log before an index, so that retention can remove it. */
+  carryBefore(end: number): Promise<void> {
+    return this.#carry(({ index }) => index < end);
+  }
+
+  /** See Outboxes.discard. */
+  discard(key: GroupKey): Promise<number> {
+    return this.#inTurn(async () => {
+      const { entries, queues } = this.#options.outbox;
+      const stuck = [...(queues.stuck.get(key)?.keys() ?? [])];
+      const sends = new Set(stuck.flatMap((queue) => queue.sends.filter((send) => send.key === key)));
+      const ranges = rangesOf(entries, ({ list }) => list.some((send) => sends.has(send)));
+      let discarded = 0;
+      for (const range of ranges) {
+        discarded += await this.#replace(range, sends).catch((error: unknown) => {
+          const { code, message } = asRefusal(error);
+          throw discarded === 0 ? error : new RefusalError(code, message, { outcome: 'unknown' });
+        });
+      }
+      return discarded;
+    });
+  }
+
+  /** A range that fails does not stop the others. A later call tries it again. */
+  #carry(isWanted: (entry: LoadedEntry) => boolean): Promise<void> {
+    return this.#inTurn(async () => {
+      const { outbox, term } = this.#options;
+      for (const range of rangesOf(outbox.entries, isWanted)) {
+        if (term.ended) return;
+        await this.#replace(range, NO_SENDS).catch(asRefusal);
+      }
+    });
+  }
+
+  /** Returns how many open sends it has left out. Rejects with a RefusalError. */
+  async #replace(range: readonly LoadedEntry[], leftOut: ReadonlySet<QueuedSend>): Promise<number> {
+    const { diskHasReserve, outbox, subscription, term } = this.#options;
+    const open = range.flatMap(({ list }) => list.filter(({ isOpen }) => isOpen));
+    const copies: [QueuedSend, Uint8Array][] = [];
+    for (const send of open)
+      if (!leftOut.has(send)) copies.push([send, outbox.bytesOf(send) ?? (await outbox.read(send))]);
+    // A send that was confirmed during the reads may have left the outbox.
+    const sends = copies.flatMap(([{ isOpen, key, source, position, isTimers, queue }, bytes]): PlacedSend[] =>
+      isOpen ? [{ key, source, position, isTimers, topic: queue.topic, group: queue.group, bytes }] : [],
+    );
+    if (sends.length > 0 && !diskHasReserve())
+      throw new RefusalError('DISK_FULL', 'the disk has no space for a copy of the other unsent messages');
+    const discarded = open.filter((send) => send.isOpen && leftOut.has(send)).length;
+    const [first, last] = [range[0]?.first ?? 0, range.at(-1)?.last ?? 0];
+    await term.commit(encodeCarry({ subscription, first, last, sends }));
+    return discarded;
+  }
+
+  #inTurn<Result>(task: () => Promise<Result>): Promise<Result> {
+    const result = this.#idle.then(task);
+    this.#idle = result.catch(() => {});
+    return result;
+  }
+}
+
+/**
+ * Divides the wanted entries into ranges, one for each command. A range also has the entries
+ * between its wanted ones.
+ */
+function rangesOf(entries: readonly LoadedEntry[], isWanted: (entry: LoadedEntry) => boolean): LoadedEntry[][] {
+  const ranges: { readonly start: number; end: number }[] = [];
+  let bytes = Number.POSITIVE_INFINITY;
+  for (const [at, entry] of entries.entries()) {
+    const size = entry.list.reduce((sum, { isOpen, length }) => (isOpen ? sum + length + SEND_BYTES : sum), 0);
+    bytes += size;
+    if (!isWanted(entry)) continue;
+    const range = ranges.at(-1);
+    if (range !== undefined && bytes <= CARRY_BYTES) {
+      range.end = at + 1;
+    } else {
+      ranges.push({ start: at, end: at + 1 });
+      bytes = size;
+    }
+  }
+  return ranges.map(({ start, end }) => entries.slice(start, end));
+}

@@ -1,0 +1,195 @@
+import type { TopicId } from '../../../contracts/cluster.ts';
+import { invariant } from '../../../runtime/invariant.ts';
+import type { GroupKey } from '../../state/group-key.ts';
+
+/** A send of an outbox. Its bytes stay in the log. */
+export interface QueuedSend {
+  /** The group whose step made it. */
+  readonly key: GroupKey;
+  readonly source: string;
+  readonly position: number;
+  readonly isTimers: boolean;
+  readonly length: number;
+  readonly queue: TargetQueue;
+  /** The log entry that has its bytes, and where they begin. A copy changes both. */
+  index: number;
+  start: number;
+  /** False once its target has confirmed it, or an operator has discarded it. */
+  isOpen: boolean;
+}
+
+/**
+ * - `flowing`: The target answers. The sends count for the limit at which all deliveries wait.
+ * - `slow`: The target has refused, or is silent. The sends don't count for that limit.
+ * - `stuck`: Like `slow`, and the groups that made the sends get no messages.
+ *
+ * A queue goes down this list, and is `flowing` again when its target confirms a send.
+ */
+export type QueuePace = 'flowing' | 'slow' | 'stuck';
+
+/** The open sends to one target group, in the order of their positions. */
+export interface TargetQueue {
+  readonly id: string;
+  readonly topic: TopicId;
+  readonly group: string;
+  sends: QueuedSend[];
+  bytes: number;
+  /** Only {@link TargetQueues.setPace} changes it. */
+  pace: QueuePace;
+  /** When the queue began, or its target last confirmed a send. */
+  progressAt: number;
+  /** The error of the last attempt. */
+  code: string;
+  /** When a failed queue is tried again. Infinity while it is ready, or has a run in flight. */
+  retryAt: number;
+  /** The most sends in its next run. */
+  runMax: number;
+}
+
+export interface SendTotals {
+  sends: number;
+  bytes: number;
+}
+
+export interface TargetQueuesOptions {
+  /** A group got its first stuck send, or lost its last one. */
+  readonly onStuckChanged: (key: GroupKey) => void;
+  /** A send is not open any more. The sends of one group to one target come in order. */
+  readonly onClosed: (send: QueuedSend) => void;
+}
+
+/** Keeps the open sends of one outbox by their target, and counts them by their source group. */
+export class TargetQueues {
+  readonly open: SendTotals = { sends: 0, bytes: 0 };
+  readonly flowing: SendTotals = { sends: 0, bytes: 0 };
+  readonly #options: TargetQueuesOptions;
+  readonly #queues = new Map<string, TargetQueue>();
+  readonly #counts = new Map<GroupKey, number>();
+  /** How many open timer changes each group has from each source. */
+  readonly #timers = new NestedCounts<string>();
+  /** How many sends each group has in each stuck queue. */
+  readonly #stuck = new NestedCounts<TargetQueue>();
+
+  constructor(options: TargetQueuesOptions) {
+    this.#options = options;
+  }
+
+  /** The oldest queue comes first. */
+  all(): Iterable<TargetQueue> {
+    return this.#queues.values();
+  }
+
+  /** Finds a target's queue. `onNew` gets a queue that had to be made. */
+  of(topic: TopicId, group: string, now: number, onNew: (queue: TargetQueue) => void): TargetQueue {
+    const id = `${topic} ${group}`;
+    const known = this.#queues.get(id);
+    if (known !== undefined) return known;
+    const never = Number.POSITIVE_INFINITY;
+    const queue: TargetQueue = {
+      id,
+      topic,
+      group,
+      sends: [],
+      bytes: 0,
+      pace: 'flowing',
+      progressAt: now,
+      code: '',
+      retryAt: never,
+      runMax: never,
+    };
+    this.#queues.set(id, queue);
+    onNew(queue);
+    return queue;
+  }
+
+  add(send: QueuedSend): void {
+    send.queue.sends.push(send);
+    this.#count(send, 1);
+  }
+
+  /** Closes the first sends of a queue. */
+  confirm(queue: TargetQueue, count: number): void {
+    for (const send of queue.sends.splice(0, count)) this.#close(send);
+  }
+
+  /** Closes open sends, wherever they are in their queues. */
+  discard(sends: readonly QueuedSend[]): void {
+    const gone = new Set(sends);
+    for (const queue of new Set(sends.map((send) => send.queue)))
+      queue.sends = queue.sends.filter((send) => !gone.has(send));
+    for (const send of sends) this.#close(send);
+  }
+
+  /** Forgets an empty queue. It must not be ready, or have a run in flight. */
+  remove(queue: TargetQueue): void {
+    invariant(queue.sends.length === 0, 'only an empty queue is removed');
+    this.#queues.delete(queue.id);
+  }
+
+  setPace(queue: TargetQueue, pace: QueuePace): void {
+    const flows = Number(pace === 'flowing') - Number(queue.pace === 'flowing');
+    const sticks = Number(pace === 'stuck') - Number(queue.pace === 'stuck');
+    queue.pace = pace;
+    this.flowing.sends += flows * queue.sends.length;
+    this.flowing.bytes += flows * queue.bytes;
+    if (sticks !== 0) for (const { key } of queue.sends) this.#countStuck(key, queue, sticks);
+  }
+
+  hasOpen(key: GroupKey): boolean {
+    return this.#counts.has(key);
+  }
+
+  hasOpenTimers(key: GroupKey, exceptSource: string): boolean {
+    const sources = this.#timers.byKey.get(key);
+    return sources !== undefined && (sources.size > 1 || !sources.has(exceptSource));
+  }
+
+  /** For each group with stuck sends: its stuck queues, and how many sends it has in each. */
+  get stuck(): ReadonlyMap<GroupKey, ReadonlyMap<TargetQueue, number>> {
+    return this.#stuck.byKey;
+  }
+
+  #close(send: QueuedSend): void {
+    invariant(send.isOpen, 'a send is closed once');
+    send.isOpen = false;
+    this.#count(send, -1);
+    this.#options.onClosed(send);
+  }
+
+  #count({ key, source, isTimers, length, queue }: QueuedSend, change: 1 | -1): void {
+    queue.bytes += change * length;
+    this.open.sends += change;
+    this.open.bytes += change * length;
+    if (queue.pace === 'flowing') {
+      this.flowing.sends += change;
+      this.flowing.bytes += change * length;
+    }
+    addTo(this.#counts, key, change);
+    if (isTimers) this.#timers.add(key, source, change);
+    if (queue.pace === 'stuck') this.#countStuck(key, queue, change);
+  }
+
+  #countStuck(key: GroupKey, queue: TargetQueue, change: number): void {
+    const wasStuck = this.stuck.has(key);
+    this.#stuck.add(key, queue, change);
+    if (wasStuck !== this.stuck.has(key)) this.#options.onStuckChanged(key);
+  }
+}
+
+/** Counts items for each group. It keeps no zero, and no group without items. */
+class NestedCounts<Item> {
+  readonly byKey: Map<GroupKey, Map<Item, number>> = new Map();
+
+  add(key: GroupKey, item: Item, change: number): void {
+    const counts = this.byKey.get(key) ?? new Map<Item, number>();
+    addTo(counts, item, change);
+    if (counts.size > 0) this.byKey.set(key, counts);
+    else this.byKey.delete(key);
+  }
+}
+
+function addTo<Item>(counts: Map<Item, number>, item: Item, change: number): void {
+  const count = (counts.get(item) ?? 0) + change;
+  if (count > 0) counts.set(item, count);
+  else counts.delete(item);
+}
