@@ -746,11 +746,18 @@ export const SETTLEMENT_KIND_BEGIN = 4;
  */
 export const SETTLEMENT_KIND_RELEASE = 5;
 /**
- * As NACK with a delay, but it counts no failure, and the head is no longer a suspect. Send it only
- * after an ATTACHED event with `fills_tasks`. Below feature level 8, the node refuses the row with
- * UNSUPPORTED, and the lease continues.
+ * As NACK with a delay, but the head's failures are forgotten, and it is no longer a suspect. With
+ * `steps`, the next `task_messages` messages then come one by one. Send it only after an ATTACHED
+ * event with `fills_tasks`. Below feature level 8, the node refuses the row with UNSUPPORTED, and
+ * the lease continues.
  */
 export const SETTLEMENT_KIND_POSTPONE = 6;
+/**
+ * The head is not to blame, but the group can't go on, for example because its state can't be
+ * decoded. The group is parked whatever the poison policy is, and no failure is counted. Send it
+ * only after an ATTACHED event with `parks`; otherwise send REJECT.
+ */
+export const SETTLEMENT_KIND_PARK = 7;
 
 // TimerKeeping
 
@@ -869,10 +876,16 @@ export const TASK_OUTCOME_FAILED = 2;
 /** The message can never be handled. The subscription's poison policy applies at once. */
 export const TASK_OUTCOME_REJECTED = 3;
 /**
- * The message comes again after `postpone_ms`, and no failure is counted. The later messages of its
- * group wait. Below feature level 8 the delay is the same, but it counts as a failure.
+ * The message comes again after `postpone_ms`, and its failures are forgotten. The later messages
+ * of its group wait. Below feature level 8 the delay is the same, but it counts as a failure.
  */
 export const TASK_OUTCOME_POSTPONED = 4;
+/**
+ * The message is not to blame, but the group can't go on, for example because its state can't be
+ * decoded. The group is parked whatever the poison policy is, and no failure is counted. Send it
+ * only for a task with `can_park`; otherwise send REJECTED.
+ */
+export const TASK_OUTCOME_PARKED = 5;
 
 export type GetCapabilitiesRequest = Record<never, never>;
 
@@ -1733,8 +1746,8 @@ export interface ConsumeRequest {
    */
   readonly settleMilliseconds: readonly number[];
   /**
-   * The reason of each NACK, REJECT and POSTPONE row, in order, for people. Reasons over 1,024
-   * bytes are cut.
+   * The reason of each NACK, REJECT, POSTPONE and PARK row, in order, for people. Reasons over
+   * 1,024 bytes are cut.
    */
   readonly settleReasons: readonly string[];
   /**
@@ -1909,7 +1922,7 @@ export interface ConsumeResponse {
   readonly refusedRows: readonly number[];
   /**
    * LEASE_LOST (the token is no longer valid: another may have the group), SETTLEMENT_OUT_OF_ORDER
-   * (NACK, REJECT or POSTPONE not of the head, or a sequence that did not come with this lease),
+   * (a row with a reason is not of the head, or a sequence did not come with this lease),
    * NOT_LEADER (resume at the leader; the outcome is unknown, unless the partition's LEADER_CHANGED
    * has the code HANDED_OVER), OVERLOADED (too many rows without an answer: send it again),
    * UNSUPPORTED (POSTPONE below feature level 8), INVALID_REQUEST.
@@ -2001,6 +2014,8 @@ export interface ConsumeEvent {
    * because it also waits for the stream's other partitions. 0: no news.
    */
   readonly decidedRows: number;
+  /** ATTACHED: the node knows SETTLEMENT_KIND_PARK. */
+  readonly parks: boolean;
 }
 
 export interface CreateSubscriptionRequest {
@@ -3031,6 +3046,8 @@ export interface Task {
   readonly token: FencingToken | null;
   /** Only for a subscription with `steps`: the group's state before these messages; empty: none. */
   readonly state: Uint8Array;
+  /** Only for a subscription with `steps`: the node knows TASK_OUTCOME_PARKED. */
+  readonly canPark: boolean;
 }
 
 /**
@@ -3054,7 +3071,8 @@ export interface TaskResult {
    * All but DONE: this many messages at the start of the task are done. The outcome is about the
    * next message, so the number must be below the number of the task's messages. With 0, a task of
    * several messages counts no failure, and its messages come again one by one. A task that reaches
-   * `task_timeout_ms` does the same. POSTPONED with 0 postpones the whole task.
+   * `task_timeout_ms` does the same. POSTPONED with 0 postpones the whole task. With `steps`, its
+   * messages then come one by one too.
    */
   readonly doneMessages: number;
   /** POSTPONED: how long the group waits, 1 to 86,400,000 milliseconds. */

@@ -23,7 +23,7 @@ import type { FiredTimer } from '../../../contracts/timers.ts';
 export interface GroupQueuesOptions
   extends Pick<
     DispatchContext,
-    'clock' | 'limits' | 'nextCounter' | 'pool' | 'settings' | 'state' | 'tokenEpoch'
+    'clock' | 'isStuck' | 'limits' | 'nextCounter' | 'pool' | 'settings' | 'state' | 'tokenEpoch'
   > {
   readonly progress: UncommittedProgress;
   readonly positions: GroupPositions;
@@ -87,7 +87,8 @@ export class GroupQueues {
   }
 
   /** How many more messages of the group its holder can get now. */
-  allowanceOf({ lease, inFlightMessages, turnMessages, singleMessages }: ActiveGroup): number {
+  allowanceOf({ key, lease, inFlightMessages, turnMessages, singleMessages }: ActiveGroup): number {
+    if (this.#options.isStuck(key)) return 0;
     const alone = singleMessages > 0 || (lease !== null && lease.suspect !== 'no');
     const { groupInFlightMax } = this.#options.limits;
     const wanted = alone ? 1 : lease?.holder.identity.groupMessagesMax || groupInFlightMax;
@@ -162,7 +163,7 @@ export class GroupQueues {
       const group = this.createFromRow(key);
       if (group === null) continue;
       if (this.#isHeldBack(group)) {
-        // LeaseRecovery or EarlierPartitions offers the group again when its wait is over.
+        // Its gate offers the group again when its wait is over.
         this.active.delete(key);
         continue;
       }
@@ -358,6 +359,8 @@ export class GroupQueues {
     if ((flags & FLAG_POSTPONED) !== 0) {
       progress.rows.setFailures(row, progress.rows.failures(row), 0);
       progress.rows.details.delete(key);
+      // A step can't end early, so the same task could be postponed at the same place for ever.
+      if (this.#options.settings().steps) lease.group.singleMessages = lease.holder.sink.taskMessages ?? 0;
     }
     progress.touch(key);
   }

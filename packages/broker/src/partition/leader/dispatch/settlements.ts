@@ -5,6 +5,7 @@ import {
   SETTLEMENT_KIND_BEGIN,
   SETTLEMENT_KIND_EXTEND,
   SETTLEMENT_KIND_NACK,
+  SETTLEMENT_KIND_PARK,
   SETTLEMENT_KIND_POSTPONE,
   SETTLEMENT_KIND_REJECT,
   SETTLEMENT_KIND_RELEASE,
@@ -82,6 +83,7 @@ export class Settlements {
       case SETTLEMENT_KIND_NACK:
       case SETTLEMENT_KIND_REJECT:
       case SETTLEMENT_KIND_POSTPONE:
+      case SETTLEMENT_KIND_PARK:
         return this.#stopAtHead(lease, settlement);
       case SETTLEMENT_KIND_EXTEND:
         groups.renew(lease, settlement.milliseconds);
@@ -271,21 +273,29 @@ export class Settlements {
     }
     if (settlement.sequence !== this.#headOf(lease)) return 'SETTLEMENT_OUT_OF_ORDER';
     if (settlement.kind === SETTLEMENT_KIND_POSTPONE) return this.#postpone(group, settlement);
+    if (settlement.kind === SETTLEMENT_KIND_PARK) {
+      this.park(group, cutText(settlement.reason, this.#options.limits.reasonBytesMax));
+      return null;
+    }
     const delay =
       settlement.milliseconds === NACK_BACKOFF ? this.#backoff(group.key) : settlement.milliseconds;
     this.#fail(group, settlement.reason, delay, settlement.kind === SETTLEMENT_KIND_REJECT);
     return null;
   }
 
-  /** Ends the lease and delays the group. Its holder has survived the head, so it is no suspect. */
+  /**
+   * Ends the lease and delays the group. Its holder has survived the head, so it is no suspect. The
+   * run of failures ends too, unless the holder has postponed a suspect without handling it.
+   */
   #postpone(group: ActiveGroup, { milliseconds, reason }: Settlement): null {
     const { groups, progress, clock, limits } = this.#options;
     const { rows } = progress;
-    const { key } = group;
+    const { key, lease } = group;
+    const isUnhandled = lease?.suspect === 'given' && lease.holder.identity.announces;
     groups.leaveToIndex(group);
     const row = progress.rowOf(key);
     rows.setFlags(row, (rows.flags(row) & ~FLAG_SUSPECT) | FLAG_POSTPONED);
-    rows.setFailures(row, rows.failures(row), milliseconds);
+    rows.setFailures(row, isUnhandled ? rows.failures(row) : 0, milliseconds);
     rows.details.set(key, { reason: cutText(reason, limits.reasonBytesMax), time: clock.wallTime() });
     progress.touch(key);
     groups.delays.set(key, clock.now() + milliseconds);
