@@ -36,6 +36,11 @@ describe('every guarantee holds', { timeout: 600_000 }, () => {
     expect(sum(({ acknowledged }) => acknowledged)).toBeGreaterThan(0);
   });
 
+  test('while the journal has created its next file ahead', async () => {
+    const sum = await runSeeds([846_676_902]);
+    expect(sum(({ acknowledged }) => acknowledged)).toBeGreaterThan(0);
+  });
+
   test('while one node loses states of its shards', async () => {
     const some = seeds(10);
     const sum = await runSeeds(some, { losesStates: true }, ' --lose-states');

@@ -5,6 +5,7 @@ import { FAIR_WEATHER, type SimulatedNetwork } from './network.ts';
 import { hasPartialTransfer } from './node-storage.ts';
 import type { Random } from './random.ts';
 import type { Scheduler } from './scheduler.ts';
+import type { SimulatedDisk } from './simulated-disk.ts';
 import { FAST_DISK } from './simulated-disk.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 
@@ -298,7 +299,19 @@ function changeMembers({ random, shards, members }: FaultTargets): void {
 function damageFile({ random, unlucky: { disk } }: FaultTargets): void {
   const kind = random.pick(['segments', 'segments', 'segments', 'segments', 'images', 'journal']);
   const files = closedFiles(disk.paths(`data/${kind}/`));
-  if (files.length > 0) disk.damage(random.pick(files));
+  if (files.length === 0) return;
+  const path = random.pick(files);
+  if (!mayEndJournal(disk, path)) disk.damage(path);
+}
+
+/**
+ * The journal creates its next file ahead, and shortens a file when it leaves it. So the file
+ * before the newest one can still have the last frame. Damage there looks like a torn write
+ * (decision 002).
+ */
+function mayEndJournal(disk: SimulatedDisk, path: string): boolean {
+  const [before, newest = path] = disk.paths('.journal').slice(-2);
+  return path === before && disk.find(path).size >= disk.find(newest).size;
 }
 
 /**
