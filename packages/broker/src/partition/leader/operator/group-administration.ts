@@ -78,6 +78,7 @@ import { positionPreview } from './position-preview.ts';
 import { subscriptionLag } from './subscription-lag.ts';
 import { waitUntil } from './wait-until.ts';
 import { waitingList } from './waiting-list.ts';
+import { headAhead } from './timer-ahead.ts';
 
 const QUICK_RECORDS_MAX = 4_096;
 /** How long an explanation waits for the commit of the steps that it counts. */
@@ -481,6 +482,7 @@ export class GroupAdministration implements PartitionAdministration {
     const detail = rows.details.get(key);
     // List the group even if its head can't be read now.
     const head = await dispatcher.kept.head(key, row.next).catch(() => undefined);
+    const timer = await headAhead(dispatcher, key, row).catch(() => null);
     // It may have been resolved during the read, and have left memory.
     if (key > UNGROUPED_KEY && !dispatcher.state.names.has(groupOfKey(key))) return null;
     const isGone = head !== undefined && isHeadGone(key, row, head, this.#options.state.lowWatermark);
@@ -489,8 +491,8 @@ export class GroupAdministration implements PartitionAdministration {
     return {
       group: dispatcher.state.nameOf(key),
       routeEpoch: row.routeEpoch,
-      headSequence: row.settled + 1,
-      headOffset: isGone ? row.next : (head?.offset ?? row.next),
+      headSequence: timer?.sequence ?? row.settled + 1,
+      headOffset: timer?.offset ?? (isGone ? row.next : (head?.offset ?? row.next)),
       waiting: Math.max(0, last - (isGone ? (head?.sequence ?? last + 1) - 1 : row.settled)),
       failures: row.failures,
       reason: detail?.reason ?? '',

@@ -17,6 +17,7 @@ import { type GroupKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import { FLAG_POSTPONED, FLAG_REPLACED, type Row } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { isHeadGone, standingOf, stateOf } from './group-standing.ts';
+import { headAhead } from './timer-ahead.ts';
 
 /** A failed head, and which messages retention removed with it; empty: it is stored. */
 interface FailedHead {
@@ -26,6 +27,8 @@ interface FailedHead {
 const NO_HEAD: FailedHead = { message: new Uint8Array(0), removed: '' };
 const NEXT_IF_POSTPONED =
   'A consumer postponed it. After the delay it continues with its first waiting message.';
+const NEXT_IF_TIMER_IS_DUE =
+  "It continues when its handler's timer changes are stored, and the timers that come first have fired.";
 
 /** See PartitionAdministration.explain. */
 export async function explain(dispatcher: SubscriptionDispatcher, key: GroupKey): Promise<GroupExplanation> {
@@ -39,7 +42,9 @@ export async function explain(dispatcher: SubscriptionDispatcher, key: GroupKey)
   const state = stateOf(dispatcher, key, row);
   const group = dispatcher.groups.active.get(key);
   const postponed = state === GROUP_STATE_DELAYED && (row.flags & FLAG_POSTPONED) !== 0;
-  const next = postponed ? NEXT_IF_POSTPONED : nextOf(dispatcher, state);
+  const awaitsTimer = state === GROUP_STATE_READY && dispatcher.timers?.waits(key) === true;
+  const otherwise = awaitsTimer ? NEXT_IF_TIMER_IS_DUE : nextOf(dispatcher, state);
+  const next = postponed ? NEXT_IF_POSTPONED : otherwise;
   const { rows } = postponed ? dispatcher.progress : dispatcher.applied;
   const detail = rows.details.get(key) ?? dispatcher.progress.rows.details.get(key);
   const lease = state === GROUP_STATE_HELD ? (group?.lease ?? null) : null;
@@ -68,6 +73,8 @@ export async function explain(dispatcher: SubscriptionDispatcher, key: GroupKey)
 /** The message that consumers get as the group's head. It is empty if it can't be read now. */
 async function headOf(dispatcher: SubscriptionDispatcher, key: GroupKey, row: Row): Promise<FailedHead> {
   const { applied, log, state } = dispatcher;
+  const timer = await headAhead(dispatcher, key, row).catch(() => undefined);
+  if (timer !== null) return { ...NO_HEAD, message: applied.rows.replacements.get(key) ?? timer?.message ?? NO_HEAD.message };
   const first = await log.head(key, row.next).catch(() => undefined);
   if (first === undefined || !isHeadGone(key, row, first, state.lowWatermark)) {
     return { message: applied.rows.replacements.get(key) ?? first?.message ?? NO_HEAD.message, removed: '' };

@@ -32,6 +32,7 @@ import {
 } from './group-outcome.ts';
 import { look, standingBy } from './group-standing.ts';
 import { StateCorrection } from './state-correction.ts';
+import { headAhead, timerAhead, timerChangesOf } from './timer-ahead.ts';
 
 /** How often an action reads a group that keeps changing before it gives up. */
 const LOOKS_MAX = 20;
@@ -181,6 +182,10 @@ export class GroupOperator {
   async #look(operation: Operation, before: Row | null): Promise<void> {
     const { dispatcher, key, action, target, seen } = operation;
     const { log, state } = dispatcher;
+    if (before !== null && 'headSequence' in action && timerAhead(dispatcher, key, before) === undefined) {
+      await headAhead(dispatcher, key, before);
+      return;
+    }
     if (before === null || (isResolution(action) && seen?.from !== before.next)) {
       operation.seen = await look(dispatcher, key, before?.next ?? dispatcher.window.floor);
       return;
@@ -251,11 +256,12 @@ export class GroupOperator {
     const { term } = this.#options;
     const cleared = type === 'rewind' && action.clearsState ? NO_STATE : null;
     const stored = type === 'set-state' ? action.stored : (operation.correction?.stored ?? cleared);
-    const whenApplied = committed((settle) =>
-      stored !== null
-        ? progress.effects.proposeAction(command, key, stored, settle)
-        : term.propose(command, settle),
-    );
+    const timerChanges = timerChangesOf(dispatcher, key, action, before);
+    const whenApplied = committed((settle) => {
+      if (dispatcher.timers === null || (stored === null && timerChanges.length === 0))
+        return term.propose(command, settle);
+      return dispatcher.timers.order.proposeAction(command, key, { stored, timerChanges }, settle);
+    });
     // Raft accepted the command. Update the leader's memory now, because later commands follow this
     // one in the log.
     if (!keepsReason && reason === '') progress.rows.details.delete(key);

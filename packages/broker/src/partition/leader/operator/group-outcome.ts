@@ -15,12 +15,14 @@ import {
   FLAG_POSTPONED,
   FLAG_REPLACED,
   FLAG_REWOUND,
+  FLAG_TIMER_AHEAD,
   FLAGS_OF_HEAD,
   type Row,
 } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { isHeadGone, type Seen } from './group-standing.ts';
 import type { StateCorrection } from './state-correction.ts';
+import { timerAhead } from './timer-ahead.ts';
 
 /** The group's new row, and how many messages the action settles. */
 export interface Outcome {
@@ -62,6 +64,7 @@ export function isResolution(action: GroupAction): action is ResolvingAction {
 /** True if everything was read that the action needs at the group's current position. */
 export function isSeen(operation: Operation, before: Row): boolean {
   const { key, action, seen, ungrouped, target, correction } = operation;
+  if ('headSequence' in action && timerAhead(operation.dispatcher, key, before) === undefined) return false;
   if (correction !== null) return correction.stored !== null;
   if (isResolution(action)) {
     // The action is refused for that, without reading.
@@ -106,10 +109,10 @@ export function outcomeOf(operation: Operation, before: Row): Outcome {
     case 'set-state':
       if ((before.flags & FLAG_PARKED) === 0)
         throw notParked('below feature level 9, only a parked group can get another state');
-      requireHead(action, before);
+      requireHead(operation, action, before);
       return { row: before, ...unchanged };
     case 'correct-state':
-      requireHead(action, before);
+      requireHead(operation, action, before);
       return { row: { ...before, flags: before.flags | unsettled }, ...unchanged };
     case 'discard-sends':
       if (!operation.isBlocked()) throw notParked('the group has no stuck send');
@@ -117,7 +120,7 @@ export function outcomeOf(operation: Operation, before: Row): Outcome {
     default: {
       const refusal = whyNotResolvable(operation, action, before);
       if (refusal !== null) throw notParked(refusal);
-      requireHead(action, before);
+      requireHead(operation, action, before);
       if ((before.flags & FLAG_PARKED) !== 0) return resolution(operation, action, before);
       // A consumer that resumes an earlier lease would settle the head without its replacement.
       const fence = action.type === 'replace' ? FLAG_REWOUND : 0;
@@ -147,9 +150,11 @@ function whyNotResolvable(
   return type === 'discard' ? null : "the group has moved, and can't be resolved while it waits here";
 }
 
-function requireHead({ headSequence }: { readonly headSequence: number }, { settled }: Row): void {
-  if (headSequence === 0 || headSequence === settled + 1) return;
-  throw new RefusalError('HEAD_CHANGED', `the head is ${settled + 1} now, not ${headSequence}; look again`);
+function requireHead({ dispatcher, key }: Operation, { headSequence }: { readonly headSequence: number }, row: Row): void {
+  // An explanation gives only the settled sequence, so the next one also stands for a timer.
+  const head = timerAhead(dispatcher, key, row)?.fired.sequence ?? row.settled + 1;
+  if ([0, head, row.settled + 1].includes(headSequence)) return;
+  throw new RefusalError('HEAD_CHANGED', `the head is ${head} now, not ${headSequence}; look again`);
 }
 
 const notParked = (message: string): RefusalError => new RefusalError('GROUP_NOT_PARKED', message);
@@ -172,6 +177,8 @@ function resolution(operation: Operation, action: ResolvingAction, before: Row):
     case 'skip': {
       if (isGone || head === null) return retried;
       const row = { ...before, ...again, flags: flags & ~FLAGS_OF_HEAD };
+      // The timer's message is passed over when the group reaches it.
+      if ((flags & FLAG_TIMER_AHEAD) !== 0) return { ...retried, row };
       const settled = { settled: head.sequence, next: head.offset + 1 };
       return { row: { ...row, ...settled }, settled: 1, reopened: 0 };
     }

@@ -25,6 +25,7 @@ import type { Outboxes } from '../steps/outboxes.ts';
 import { untilOf } from './group-explanation.ts';
 import { waiting } from './group-outcome.ts';
 import { standingOf } from './group-standing.ts';
+import { timerAhead } from './timer-ahead.ts';
 
 export interface WaitingListOptions {
   readonly later: LaterStays;
@@ -105,7 +106,7 @@ async function statusOf(
   return {
     group,
     kind,
-    headSequence: row.settled + 1,
+    headSequence: timerAhead(dispatcher, key, row)?.fired.sequence ?? row.settled + 1,
     waiting: Math.max(0, waiting(dispatcher, key, row)),
     failures: row.failures,
     reason: detail?.reason ?? '',

@@ -1,3 +1,5 @@
+import type { Fate } from '@seriatim/multiraft';
+import type { ProposeResult } from '@seriatim/raft';
 import { RefusalError, TIMER_KEEPING_BROKER, TIMER_KEEPING_CONSUMER, TIMER_KEEPING_IN_ORDER } from '@seriatim/protocol';
 import type { CheckedStep, Send } from '../../../../contracts/steps.ts';
 import { type FiredTimer, removalOf, type Timer, type TimerOrigin, type WantedChange } from '../../../../contracts/timers.ts';
@@ -59,6 +61,11 @@ export class TimerOrder {
     this.#options = options;
   }
 
+  /** False below feature level 9, where the consumers list their timers. */
+  get isKept(): boolean {
+    return this.keeping !== TIMER_KEEPING_CONSUMER;
+  }
+
   /** The TimerKeeping of the API. */
   get keeping(): number {
     const { keepsHandlerTimers, settings } = this.#options;
@@ -91,7 +98,7 @@ export class TimerOrder {
    */
   changesOf(lease: Lease, step: CheckedStep, last: number): readonly WantedChange[] | 'again' | 'split' {
     const { group, ahead } = lease;
-    if (this.keeping === TIMER_KEEPING_CONSUMER) return step.listsNoTimers ? 'again' : step.timers;
+    if (!this.isKept) return step.listsNoTimers ? 'again' : step.timers;
     if (ahead !== null) return this.#withOrigin(step, [ahead.name], this.originOf(0, group.settled));
     const next = this.#next(group, group.inFlight.first, null, FULL_WEIGHT);
     if (next.type !== 'messages' && next.type !== 'timer') return 'again';
@@ -105,7 +112,7 @@ export class TimerOrder {
 
   /** False if the holder should not have got the first message in flight yet, or not at all. */
   mayFail({ group, ahead }: Lease): boolean {
-    if (ahead !== null || this.keeping === TIMER_KEEPING_CONSUMER) return true;
+    if (ahead !== null || !this.isKept) return true;
     const { type } = this.#next(group, group.inFlight.first, null, FULL_WEIGHT);
     return type === 'messages' || type === 'timer';
   }
@@ -124,6 +131,20 @@ export class TimerOrder {
     const names = this.#cancelled(group, group.settled + 1);
     if (names.length > 0) this.end(group.key, names);
     return names.length > 0;
+  }
+
+  /** Like UncommittedEffects.proposeAction, with the action's changes of timers. */
+  proposeAction(
+    command: Uint8Array,
+    key: GroupKey,
+    { stored, timerChanges }: { stored: Uint8Array | null; timerChanges: readonly WantedChange[] },
+    settle: (fate: Fate) => void,
+  ): ProposeResult {
+    const { progress, timers } = this.#options;
+    const sends = timerChanges.length === 0 ? [] : [timers.sendOf(timerChanges)];
+    const result = progress.effects.proposeAction(command, key, stored, settle, sends);
+    if (result.type === 'accepted' && sends.length > 0) timers.sent(key, timerChanges);
+    return result;
   }
 
   /** Ends timers without a step. The caller must mark the group's row as changed. */
@@ -149,14 +170,14 @@ export class TimerOrder {
   }
 
   /** {@link aheadOf} as a message. Rejects with NOT_READY if the timers are not known now. */
-  async headAhead(key: GroupKey, settled: number): Promise<(Head & { readonly name: string }) | null> {
+  async headAhead(key: GroupKey, settled: number): Promise<Head | null> {
     const { state, timers } = this.#options;
     if (timers.isRemote(key) && !this.aheadOf(key, settled)) await timers.fetch(key);
     const timer = this.aheadOf(key, settled);
     if (timer === undefined) throw new RefusalError('NOT_READY', "the group's timers change now; try again");
     if (timer === null) return null;
     const message = firedMessage(state.nameOf(key), timer);
-    return { ...timer.fired, routeEpoch: state.routeEpochOf(key), name: timer.name, timestamp: timer.due, message };
+    return { ...timer.fired, routeEpoch: state.routeEpochOf(key), timestamp: timer.due, message };
   }
 
   originOf(first: number, last: number): TimerOrigin {
@@ -197,7 +218,7 @@ export class TimerOrder {
       const sequence = settingSequence(event, settings().name);
       if (sequence === null) return MESSAGES;
       if (stored === null || isListed(stored, name, sequence)) return live;
-      if (this.keeping === TIMER_KEEPING_CONSUMER) return SKIP;
+      if (!this.isKept) return SKIP;
       setBy = { first: sequence, last: sequence };
     } else if (origin.subscription !== applied.id) return SKIP;
     const known = timers.of(key);
@@ -261,7 +282,7 @@ export class TimerOrder {
       if (sequence > last) break;
       if (type === 'changed') names.add(name);
     }
-    if (names.size === 0 || this.keeping === TIMER_KEEPING_CONSUMER) return [];
+    if (names.size === 0 || !this.isKept) return [];
     const timers = this.#options.timers.of(group.key);
     return timers === undefined ? [...names] : timers.flatMap(({ name }) => (names.has(name) ? name : []));
   }
