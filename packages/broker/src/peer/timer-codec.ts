@@ -55,7 +55,7 @@ export const TIMER_LIST: Field<readonly Timer[]> = list(
   record<Timer>({
     name: text,
     due: varint,
-    message: bytes as Field<Uint8Array>,
+    message: { write: (writer, message) => writer.delimited(message), read: bytes.read },
     origin: ORIGIN,
     fired: optional(record<FiredAt>({ sequence: varint, offset: varint })),
   }),
