@@ -93,6 +93,11 @@ export class OpenStep implements Step {
     this.#replace(bytes);
   }
 
+  /** Replaces the state that the handler has set, also after its end. Not for applications. */
+  amend(state: string): void {
+    this.#replace(Buffer.from(state));
+  }
+
   clear(): void {
     this.checkOpen();
     if (this.#state.length > 0) this.#replace(NO_STATE);
