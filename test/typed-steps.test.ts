@@ -38,7 +38,7 @@ describe.each([
     expect(rows()).toEqual(['ack 1']);
   });
 
-  it.each(['"13"', '{'])('reject the message if the stored state is %s', async (state) => {
+  it.each(['"13"', '{'])('park the group if the stored state is %s', async (state) => {
     const { consumer, deliver, rows, reasons } = setUp();
     void consumer.run(() => {});
     await deliver(stored(state), ['"1"']);

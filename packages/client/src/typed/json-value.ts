@@ -20,6 +20,10 @@ const ISSUES_MAX = 5;
 /** Wrong bytes are an error. By default they would silently become U+FFFD. */
 const UTF8 = new TextDecoder('utf-8', { fatal: true });
 
+/** Throws if the bytes are not UTF-8. */
+export const jsonText = (json: string | Uint8Array): string =>
+  typeof json === 'string' ? json : UTF8.decode(json);
+
 /** Parses JSON and validates it. The result is a promise only if the schema is asynchronous. */
 export function readValue<Output>(
   schema: StandardSchema<unknown, Output>,
@@ -27,7 +31,7 @@ export function readValue<Output>(
 ): SchemaResult<Output> | Promise<SchemaResult<Output>> {
   let value: unknown;
   try {
-    value = JSON.parse(typeof json === 'string' ? json : UTF8.decode(json));
+    value = JSON.parse(jsonText(json));
   } catch {
     // The parser's text quotes the content, so each parked group would have its own cause.
     return { issues: [{ message: 'it is not JSON' }] };
@@ -46,21 +50,37 @@ export function writeValue(value: unknown): SchemaResult<string> {
   }
 }
 
-/** JSON.stringify would silently write these as plain objects or `null`. */
 function refuseLoss(this: Record<string, unknown>, key: string, value: unknown): unknown {
-  // `value` is the result of `toJSON`, which a Buffer has.
-  const given = this[key];
-  if (typeof given === 'object' && given !== null) {
-    if (given === value && Object.getPrototypeOf(given) === Object.prototype) return value;
-    if (isCollection(given)) throw new TypeError(`JSON has no ${given.constructor.name}`);
-    if (value === null && isDate(given)) throw new TypeError('JSON has no invalid Date');
-  }
-  if (typeof value === 'object' && value !== null && hidesContent(value)) {
-    throw new TypeError(`JSON has no ${tagOf(value)}`);
-  }
-  const isNumber = typeof value === 'number' || (typeof value === 'object' && isNumberObject(value));
-  if (isNumber && !Number.isFinite(Number(value))) throw new TypeError(`JSON has no ${value}`);
+  const loss = lossOf(this[key], value);
+  if (loss !== null) throw new TypeError(`JSON has no ${loss}`);
   return value;
+}
+
+/**
+ * Names a value that JSON.stringify would silently write as a plain object or `null`; else null.
+ * `value` is the result of the `toJSON` of `given`, which a Buffer has, or else `given` itself.
+ */
+export function lossOf(given: unknown, value: unknown): string | null {
+  if (typeof given === 'object' && given !== null) {
+    if (given === value && Object.getPrototypeOf(given) === Object.prototype) return null;
+    if (isCollection(given)) return given.constructor.name;
+    if (value === null && isDate(given)) return 'invalid Date';
+  }
+  if (typeof value === 'object' && value !== null && hidesContent(value)) return tagOf(value);
+  const isNumber = typeof value === 'number' || (typeof value === 'object' && isNumberObject(value));
+  return isNumber && !Number.isFinite(Number(value)) ? `${value}` : null;
+}
+
+export function hasToJson(value: unknown): value is { toJSON(key: string): unknown } {
+  if (typeof value !== 'object' && typeof value !== 'bigint') return false;
+  return typeof (value as { toJSON?: unknown } | null)?.toJSON === 'function';
+}
+
+/** False for arrays and plain objects, also those of another realm. */
+export function isInstance(value: object): boolean {
+  const prototype: unknown = Object.getPrototypeOf(value);
+  if (prototype === Object.prototype || prototype === null || Array.isArray(value)) return false;
+  return Object.getPrototypeOf(prototype) !== null;
 }
 
 const isCollection = (value: object): boolean =>

@@ -7,6 +7,7 @@ import {
   type TaskOptions,
 } from '../consumer/consumer-config.ts';
 import type { ConsumerEvents } from '../consumer/consumer-events.ts';
+import type { DeliveredMessage } from '../consumer/delivery.ts';
 import { isPromise, RejectMessage, type TaskHandler } from '../consumer/handler-pool.ts';
 import type { ConsumerStatus } from '../consumer/status-watch.ts';
 import type { OpenStep } from '../consumer/steps/open-step.ts';
@@ -15,6 +16,9 @@ import { callback } from '../contracts/arguments.ts';
 import type { ConsumedMessage } from '../contracts/consumed-message.ts';
 import { describeIssues, readValue } from './json-value.ts';
 import type { SchemaResult, StandardSchema } from './standard-schema.ts';
+import { StateWarnings } from './state/state-warnings.ts';
+import { StepState } from './state/step-state.ts';
+import { UnfitStates } from './state/unfit-states.ts';
 import { JsonStep, type TypedStep } from './typed-step.ts';
 
 /** A consumed message whose value fits the schema of its topic. */
@@ -25,7 +29,7 @@ export interface TypedMessage<Value> extends Omit<ConsumedMessage, 'value'> {
 type Result = SchemaResult<unknown>;
 type TypedTask<Value> = [TypedMessage<Value>, ...TypedMessage<Value>[]];
 
-/** A typed consumer with steps. It rejects a message if the stored state does not fit. */
+/** A typed consumer with steps. It parks a group whose stored state does not fit. */
 export type TypedStepConsumer<Input, Output = Input, StateInput = unknown, State = StateInput> = RunsSteps<
   TypedMessage<Output>,
   TypedStep<Input, StateInput, State>
@@ -39,6 +43,8 @@ export class TypedConsumer<Value> {
   readonly #consumer: Consumer;
   readonly #schema: StandardSchema<unknown, Value>;
   readonly #stateSchema: StandardSchema;
+  readonly #stateWarnings = new StateWarnings();
+  readonly #unfitStates = new UnfitStates();
 
   /** Use {@link TypedTopic.consumer} to create one. */
   constructor(consumer: Consumer, schema: StandardSchema<unknown, Value>, stateSchema: StandardSchema) {
@@ -103,18 +109,27 @@ export class TypedConsumer<Value> {
     step: OpenStep,
     handler: (task: unknown[], step: JsonStep) => unknown,
   ): unknown {
-    const stored = step.sharedState;
-    const results = messages.map(({ value }) => read(this.#schema, value));
-    results.push(stored.length === 0 ? { value: undefined } : read(this.#stateSchema, stored));
-    const run = (all: Result[]): unknown => {
-      if (messages[0]?.settled) return undefined;
-      const state = accepted(all.pop() as Result, 'the stored state');
-      const task = messages.map((message, at) => stepMessage(message, accepted(all[at] as Result)));
-      const typed = new JsonStep(step, this.#schema, this.#stateSchema, state);
+    const first = messages[0] as DeliveredMessage;
+    const run = (state: unknown, values: Result[]): unknown => {
+      if (first.settled) return undefined;
+      const task = messages.map((message, at) => stepMessage(message, accepted(values[at] as Result)));
+      const stepState = new StepState(step, this.#stateSchema, this.#stateWarnings, state);
+      const typed = new JsonStep(step, this.#schema, stepState);
       const result = handler(task, typed);
       return isPromise(result) ? Promise.resolve(result).then(() => typed.end()) : typed.end();
     };
-    return results.some(isPromise) ? Promise.all(results).then(run) : run(results as Result[]);
+    const withState = (result: Result): unknown => {
+      if (first.settled) return undefined;
+      if (result.issues !== undefined) return this.#unfitStates.hasIssues(first, result.issues);
+      this.#unfitStates.fits(first);
+      const values = messages.map(({ value }) => read(this.#schema, value));
+      if (!values.some(isPromise)) return run(result.value, values as Result[]);
+      return Promise.all(values).then((all) => run(result.value, all));
+    };
+    const stored = step.sharedState;
+    const state = stored.length === 0 ? { value: undefined } : read(this.#stateSchema, stored);
+    if (!('then' in state)) return withState(state);
+    return Promise.resolve(state).then(withState, (error) => this.#unfitStates.threw(first, error));
   }
 
   async #handle(
@@ -147,8 +162,8 @@ function read(schema: StandardSchema, json: Uint8Array): Result | Promise<Result
   }
 }
 
-function accepted<Value>(result: SchemaResult<Value>, subject?: string): Value {
-  if (result.issues !== undefined) throw new RejectMessage(describeIssues(result.issues, subject));
+function accepted<Value>(result: SchemaResult<Value>): Value {
+  if (result.issues !== undefined) throw new RejectMessage(describeIssues(result.issues));
   return result.value;
 }
 

@@ -6,6 +6,7 @@ import type { MessageOverrides } from '../contracts/message-input.ts';
 import type { Timer } from '../contracts/timer.ts';
 import { fitting, readValue, writeValue } from './json-value.ts';
 import type { StandardSchema } from './standard-schema.ts';
+import type { StepState } from './state/step-state.ts';
 import type { TypedOrderedMessage } from './typed-producer.ts';
 import type { TypedTopic } from './typed-topic.ts';
 
@@ -20,7 +21,11 @@ export interface TypedStep<Value, StateInput = unknown, State = StateInput>
    * After `set`, reading it throws if the schema is asynchronous.
    */
   readonly state: State | undefined;
-  /** Replaces the group's state. The broker stores the schema's input, up to 64 KiB of JSON. */
+  /**
+   * Changes the group's state. The broker stores the schema's input, up to 64 KiB of JSON. A field
+   * keeps its stored value if you pass it as you have read it, or if the schema does not know it.
+   * To remove an unknown field, pass it as `undefined`. After `clear`, `set` keeps nothing.
+   */
   set(state: StateInput): void;
   /** See {@link Step.emit}. With a topic's name, the value is text or bytes. */
   emit(topic: string, message: OrderedMessage): void;
@@ -32,40 +37,30 @@ export interface TypedStep<Value, StateInput = unknown, State = StateInput>
 /** The schema of each {@link TypedTopic}. */
 export const topicSchemas: WeakMap<object, StandardSchema> = new WeakMap();
 
-/** Stands for the output of an asynchronous schema. */
-const PENDING = Symbol('pending');
-
 /** Checks values as their readers will see them, and passes their JSON to a step. */
 export class JsonStep implements TypedStep<unknown> {
   readonly #step: OpenStep;
   readonly #valueSchema: StandardSchema;
-  readonly #stateSchema: StandardSchema;
-  #state: unknown;
+  readonly #state: StepState;
   readonly #checks: Promise<unknown>[] = [];
 
-  constructor(step: OpenStep, valueSchema: StandardSchema, stateSchema: StandardSchema, state: unknown) {
+  constructor(step: OpenStep, valueSchema: StandardSchema, state: StepState) {
     this.#step = step;
     this.#valueSchema = valueSchema;
-    this.#stateSchema = stateSchema;
     this.#state = state;
   }
 
   get state(): unknown {
-    this.#step.checkOpen();
-    if (this.#state !== PENDING) return this.#state;
-    throw invalidArgument('state', "its schema is asynchronous, so a step can't read it after set()");
+    return this.#state.read();
   }
 
   set(state: unknown): void {
-    const json = fitting(writeValue(state), 'the state');
-    const output = this.#check(this.#stateSchema, json, 'the state');
-    this.#step.set(json);
-    this.#state = output;
+    const check = this.#state.set(state);
+    if (check !== undefined) this.#checks.push(check);
   }
 
   clear(): void {
-    this.#step.clear();
-    this.#state = undefined;
+    this.#state.clear();
   }
 
   emit(topic: string | { readonly name: string }, message: unknown): void {
@@ -98,17 +93,19 @@ export class JsonStep implements TypedStep<unknown> {
   #asJson(schema: StandardSchema, subject: string): MessageOverrides {
     return {
       convert: (value) => fitting(writeValue(value), subject),
-      check: (json) => void this.#check(schema, json, subject),
+      check: (json) => this.#check(schema, json, subject),
     };
   }
 
-  #check(schema: StandardSchema, json: string, subject: string): unknown {
+  #check(schema: StandardSchema, json: string, subject: string): void {
     const result = readValue(schema, json);
-    if (!('then' in result)) return fitting(result, subject);
+    if (!('then' in result)) {
+      fitting(result, subject);
+      return;
+    }
     const check = Promise.resolve(result).then((late) => fitting(late, subject));
     // If the handler throws, nobody waits for the check.
     check.catch(() => {});
     this.#checks.push(check);
-    return PENDING;
   }
 }
