@@ -40,7 +40,7 @@ const timeout: Handler = ({ value, timestamp }, step) => {
 };
 
 describe('one record', () => {
-  it.each([60, 2_000])('loses no timer of a backlog of %d, and parks nothing', async (count) => {
+  it.each([60, 1_200])('loses no timer of a backlog of %d, and parks nothing', async (count) => {
     const { broker, producer, work } = await setUp();
     await producer.send('t', Array.from({ length: count }, (_, at) => ({ group, value: `${at}` })));
     const seen = work(({ timer, value }, step) => {

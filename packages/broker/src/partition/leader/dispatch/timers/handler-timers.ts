@@ -51,6 +51,8 @@ export class HandlerTimers {
   readonly #options: HandlerTimersOptions;
   readonly #unconfirmed = new Map<GroupKey, Unconfirmed>();
   readonly #remote = new Map<GroupKey, Remote>();
+  /** The last result of {@link of} for a local list. One turn asks several times. */
+  #last: { readonly key: GroupKey; readonly timers: readonly Timer[] } | null = null;
 
   constructor(options: HandlerTimersOptions) {
     this.#options = options;
@@ -64,11 +66,16 @@ export class HandlerTimers {
     const { applied, outboxes, settings, source, state } = this.#options;
     const unconfirmed = this.#unconfirmed.get(key)?.newest;
     if (unconfirmed?.has(ALL_NAMES) || outboxes.hasUnsentTimers(applied.id, key, source)) return undefined;
-    const stored = this.isRemote(key) ? this.#remote.get(key)?.timers : state.timers.of(groupOfKey(key));
+    const isRemote = this.isRemote(key);
+    if (!isRemote && this.#last?.key === key) return this.#last.timers;
+    const stored = isRemote ? this.#remote.get(key)?.timers : state.timers.of(groupOfKey(key));
     if (stored === undefined) return undefined;
     if (stored.length === 0 && unconfirmed === undefined) return NO_TIMERS;
-    const own = stored.filter((timer) => ownerOf(timer) === applied.id && !isCleared(timer, settings()));
-    return unconfirmed === undefined ? own : withChanges(own, [...unconfirmed.values()]);
+    const view = settings();
+    const own = stored.filter((timer) => ownerOf(timer) === applied.id && !isCleared(timer, view));
+    const timers = unconfirmed === undefined ? own : withChanges(own, [...unconfirmed.values()]);
+    if (!isRemote) this.#last = { key, timers };
+    return timers;
   }
 
   /** True if the list of timers has moved on with the group. */
@@ -98,6 +105,7 @@ export class HandlerTimers {
   /** Call it once for each timer send of this dispatcher, in their order. */
   sent(key: GroupKey, wanted: readonly WantedChange[]): void {
     const now = this.#options.clock.wallTime();
+    this.changed(key);
     // `after` counts from when the list gets the timer, so this due time is a lower bound.
     const changes = wanted
       .filter(({ origin }) => origin !== undefined)
@@ -121,6 +129,7 @@ export class HandlerTimers {
     const unconfirmed = this.#unconfirmed.get(key);
     const changes = unconfirmed?.sends.shift();
     if (unconfirmed === undefined || changes === undefined) return;
+    this.changed(key);
     for (const change of changes) {
       if (unconfirmed.newest.get(change.name) === change) unconfirmed.newest.delete(change.name);
     }
@@ -144,8 +153,14 @@ export class HandlerTimers {
     if (!(answer instanceof RefusalError) && remote.confirmed === confirmed) remote.timers = answer;
   }
 
+  /** Call it when the group's list in this partition has changed. */
+  changed(key: GroupKey): void {
+    if (this.#last?.key === key) this.#last = null;
+  }
+
   /** Call it when a group has left memory, because a new group can get the same key. */
   forget(key: GroupKey): void {
+    this.changed(key);
     this.#remote.delete(key);
   }
 

@@ -32,7 +32,10 @@ export class TimerWaits {
     this.#options = options;
     const { applied, outboxes, progress, term, timers } = options;
     term.listen({
-      timersChanged: (group) => this.#offer(keyOfGroup(group)),
+      timersChanged: (group) => {
+        timers.changed(keyOfGroup(group));
+        this.#offer(keyOfGroup(group));
+      },
       forgotten: (groups) => {
         for (const group of groups) timers.forget(keyOfGroup(group));
       },
