@@ -61,7 +61,7 @@ it('prints what the page says, and stays exact with a longer list and crashes', 
   const { start, run } = save(
     page
       .replace('\n];', `...${JSON.stringify(more)}];`)
-      .replace("after: '15m'", "after: '1s'")
+      .replace('15 * 60_000', '5_000')
       .replace('run(book)', slowly),
     cluster.endpoints,
   );
