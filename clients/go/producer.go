@@ -112,6 +112,7 @@ func (p *Producer) Send(topic string, messages []Message, options ...SendOption)
 	for at, change := range f.timers {
 		f.timers[at] = proto.CloneOf(cmp.Or(change, &pb.TimerChange{}))
 		f.timers[at].Group = messages[0].Group
+		clampDelay(f.timers[at])
 		size := proto.Size(f.timers[at]) + framingBytes
 		entries[0].size, bytes = entries[0].size+size, bytes+size
 	}

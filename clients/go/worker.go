@@ -177,8 +177,18 @@ func (w *worker) handle(ctx context.Context, t *pb.Task, send func(*pb.WorkReque
 	}
 }
 
+// clampDelay lets a delay that was computed as a negative number count as 0.
+func clampDelay(change *pb.TimerChange) {
+	if change.GetAfterMs() >= 1<<63 {
+		change.AfterMs = 0
+	}
+}
+
 // checkEffects refuses what would end the stream. The node checks the rest.
 func (t *Task) checkEffects() error {
+	for _, change := range t.Effects.GetTimers() {
+		clampDelay(change)
+	}
 	wire, err := proto.Marshal(t.Effects)
 	timers, far := t.Effects.GetTimers(), func(c *pb.TimerChange) bool { return c.GetAfterMs()|c.GetAtMs() >= 1<<53 }
 	if len(wire) > effectsBytesMax || len(t.Effects.GetEmits())+len(timers) > 1024 || slices.ContainsFunc(timers, far) {

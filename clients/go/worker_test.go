@@ -96,6 +96,15 @@ func TestOnlyEffectsThatANodeCanReadAreSent(t *testing.T) {
 	}
 }
 
+func TestANegativeDelayOfATimerCountsAsZero(t *testing.T) {
+	w, s := startWorker(startNode(t), WorkerConfig{})
+	s.give(1, "a", "1")
+	call := receive(t, w.calls)
+	call.Effects = &pb.Effects{Timers: []*pb.TimerChange{{Name: "late", AfterMs: 1<<64 - 5}}}
+	call.end <- done
+	equal(t, s.result().Effects.Timers[0].AfterMs, 0)
+}
+
 func TestALostTaskIsCancelledAndItsGroupWaitsForItsHandler(t *testing.T) {
 	w, s := startWorker(startNode(t), WorkerConfig{Concurrency: 3})
 	s.give(1, "a", "first")

@@ -217,7 +217,7 @@ function Timers({ found: { timers, timersUnknown }, overview }: { found: Explana
       <Table
         rows={timers}
         columns={{
-          Timer: ({ name }) => visibleName(name),
+          Timer: ({ name, subscription }) => visibleName(name) + (subscription ? ` of ${subscription}` : ''),
           Due: ({ dueMs }) => moment(dueMs, overview),
           Bytes: ({ messageBytes }) => messageBytes,
         }}

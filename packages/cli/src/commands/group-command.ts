@@ -154,7 +154,7 @@ async function lossText(options: GroupOptions): Promise<string> {
 function timersText(topic: string, { group, timers }: Shown): string {
   const lines = timers
     .slice(0, TIMERS_SHOWN)
-    .map(({ name, dueMs }) => `${quoted(name)}, due ${fromNow(dueMs)}`);
+    .map(({ name, dueMs, subscription }) => `${quoted(name)}${subscription ? ` of ${subscription}` : ''}, due ${fromNow(dueMs)}`);
   if (timers.length > TIMERS_SHOWN)
     lines.push(`To see all ${timers.length}: ${commandText('timer list', [topic], { group })}`);
   return lines.join('\n');

@@ -362,6 +362,7 @@ async function writeSettings(
     'Pause after a failure': `${span(backoffMilliseconds)}, doubles up to ${span(backoffMaxMilliseconds)}`,
     Retention: prose(retainUnread ? 'keeps messages until they are settled' : await retentionText(options)),
     Steps: prose(subscription.steps ? `yes, emits to ${subscription.emitsTo?.join(', ') || 'no topic'}` : ''),
+    Timers: prose(subscription.timersInOrder ? 'in order with the messages' : ''),
   });
 }
 

@@ -14,6 +14,7 @@ const TIMERS: Columns<PendingTimer> = {
   'From now': ({ dueMs }) => fromNow(dueMs),
   Bytes: ({ messageBytes }) => messageBytes,
 };
+const WITH_OWNERS: Columns<PendingTimer> = { ...TIMERS, Subscription: ({ subscription }) => subscription };
 
 /** `timer list` */
 export async function listTimers(
@@ -26,7 +27,8 @@ export async function listTimers(
   );
   if (options.json) return writeJson(terminal, found);
   const { timers, total, held } = found;
-  await writeTable(terminal, timers, TIMERS, 'No timer is pending.');
+  const columns = timers.some(({ subscription }) => subscription) ? WITH_OWNERS : TIMERS;
+  await writeTable(terminal, timers, columns, 'No timer is pending.');
   if (total > timers.length)
     note(terminal, `Shown: ${timers.length} of ${count(total, 'timer')}. See --limit and --group.`);
   if (held) note(terminal, heldText(topic));

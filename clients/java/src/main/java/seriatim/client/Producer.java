@@ -53,7 +53,9 @@ public final class Producer implements AutoCloseable {
     require(messages.length > 0, "INVALID_ARGUMENT", "a send needs at least one message");
     var encoded = Arrays.stream(messages).map(message -> encode(group, message)).toList();
     require(timers.stream().allMatch(t -> isName(t.getName(), 128)), "INVALID_TIMER", "a name is 1 to 128 UTF-8 bytes");
-    var changes = timers.stream().map(change -> change.toBuilder().setGroup(group).build()).toList();
+    var changes = timers.stream()
+        .map(change -> change.toBuilder().setGroup(group).setAfterMs(Math.max(0, change.getAfterMs())).build())
+        .toList();
     // The extra bytes cover the tag and length of each message, and the numbers of the run.
     long bytes = 32 + encoded.stream().mapToLong(message -> message.getSerializedSize() + 6).sum();
     for (TimerChange change : changes) bytes += change.getSerializedSize() + 6;

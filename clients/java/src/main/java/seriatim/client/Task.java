@@ -58,6 +58,7 @@ public final class Task {
 
   /** Refuses what would end the stream, or arrive changed. The node checks the rest. */
   Effects checkedEffects() throws java.io.IOException {
+    for (var timer : effects.getTimersBuilderList()) timer.setAfterMs(Math.max(0, timer.getAfterMs()));
     Effects all = effects.build();
     require(all.getSerializedSize() <= 4 << 20 && all.getEmitsCount() + all.getTimersCount() <= 1_024
         && all.getTimersList().stream().allMatch(t -> (t.getAfterMs() | t.getAtMs()) >> 53 == 0),

@@ -87,7 +87,8 @@ class WorkerTest {
     client.worker("t", "s").start(task -> {
       var effects = task.effects().setClearsState(true);
       if (task.group().equals("large")) effects.setState(Message.of(new byte[9 << 20]).value());
-      if (task.group().equals("negative")) effects.addTimersBuilder().setAfterMs(-1);
+      if (task.group().equals("negative")) effects.addTimersBuilder().setAtMs(-1);
+      if (task.group().equals("valid")) effects.addTimersBuilder().setAfterMs(-1);
       if (task.group().equals("surrogate")) effects.addEmitsBuilder().getMessageBuilder().setMessageGroup("\ud800");
       while (task.group().equals("many") && effects.getEmitsCount() <= 1_024) effects.addEmitsBuilder();
     });
@@ -98,6 +99,7 @@ class WorkerTest {
       var result = work.next().getResults(0);
       assertEquals(i == 0 ? TASK_OUTCOME_DONE : TASK_OUTCOME_FAILED, result.getOutcome(), groups[i]);
       assertEquals(i == 0, result.hasEffects());
+      if (i == 0) assertEquals(0, result.getEffects().getTimers(0).getAfterMs());
     }
   }
 
