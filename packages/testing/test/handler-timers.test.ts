@@ -75,8 +75,10 @@ describe('one record', () => {
     const { headers } = (await broker.messages('t'))[1] ?? expect.unreachable();
     await send('copy', { headers });
     await send('forged', { headers: [{ name: 'seriatim-step', value: 's:1' }, ...headers] });
-    await broker.drain();
-    expect(seen).toEqual(['created', 'expired', 'copy', 'forged']);
+    const ofStep = [{ name: 'seriatim-step', value: 's:1' }];
+    await send('more', { timers: { own: { after: '1s', value: 'timer', headers: ofStep } } });
+    await broker.advance('1s');
+    expect(seen).toEqual(['created', 'expired', 'copy', 'forged', 'more', 'timer']);
   });
 
   it.each(['a producer', 'an operator', 'a discard', 'a deletion'])('lets a group sleep after %s', async (end) => {
@@ -107,6 +109,19 @@ describe('one record', () => {
     });
     await broker.advance('2m');
     expect(seen).toEqual(['first', 'second', 'late']);
+  });
+
+  it('replaces the timers of a subscription that was deleted and created again', async () => {
+    const { admin, broker, send, work } = await setUp();
+    await send('created');
+    for (let round = 0; round < 2; round++) {
+      if (round > 0) await admin.subscriptions.delete('t', 's');
+      await broker.advance('1s');
+      await admin.subscriptions.create({ topic: 't', name: 's', steps: true });
+      work(timeout);
+      await broker.advance('1s');
+    }
+    expect((await admin.timers.list('t')).timers).toMatchObject([{ name: 'unpaid', subscription: 's' }]);
   });
 
   it('gives a replay the timer at the place of the first run', async () => {
@@ -142,6 +157,18 @@ describe.each([false, true])('with timersInOrder: %s', (timersInOrder) => {
     await send('created');
     await send('paid', { timers: { unpaid: null } });
     const seen = work(timeout);
+    await broker.advance('5m');
+    expect(seen).toEqual(['created', 'paid']);
+  });
+
+  it('applies the cancel of a message that goes to the dead letters', async () => {
+    const { broker, send, work } = await setUp({ timersInOrder, poisonPolicy: 'skip', deadLetterTopic: 'dead' });
+    await send('created');
+    await send('paid', { timers: { unpaid: null } });
+    const seen = work((message, step) => {
+      if (`${message.value}` === 'paid') throw new RejectMessage('no');
+      timeout(message, step);
+    });
     await broker.advance('5m');
     expect(seen).toEqual(['created', 'paid']);
   });

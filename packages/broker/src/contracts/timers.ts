@@ -41,6 +41,8 @@ export const ownerOf = ({ origin }: Pick<Timer, 'origin'>): number => origin?.su
 
 export type FiredTimer = Timer & { readonly fired: FiredAt };
 
+export const hasFired = (timer: Timer): timer is FiredTimer => timer.fired !== undefined;
+
 /** True if a reset has cleared a handler's timer, together with the subscription's states. */
 export function isCleared({ origin }: Timer, { clearedIn = 0 }: { readonly clearedIn?: number }): boolean {
   return (origin?.generation ?? 0) < clearedIn;

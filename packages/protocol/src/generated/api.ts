@@ -1686,9 +1686,10 @@ export interface PendingTimer {
  * change beyond that is refused with TOO_MANY_TIMERS, together with the group's messages and other
  * changes in the request. A wrong change makes the whole request fail with INVALID_TIMER.
  *
- * A producer's change also removes the timers of that name that handlers have set for earlier
- * messages, however late these handlers run. The change belongs to the last message of its group
- * that precedes it in the encoded request, or else to the first one.
+ * A producer's change also removes the pending timers of that name that handlers have set. Unless
+ * it has `timers_only`, it removes those for earlier messages however late their handlers run. It
+ * belongs to the last message of its group that precedes it in the encoded request, or else to the
+ * first one.
  */
 export interface TimerChange {
   /** The request must have a message of this group. */
@@ -2099,7 +2100,8 @@ export interface CreateSubscriptionRequest {
   /**
    * Only with `steps`: a handler gets its timer before each message of the group that was stored at
    * or after the due time, also in a backlog. So the timer's message can come ahead of its place,
-   * with a higher sequence than the next message has. Its time stamp is its due time. Needs feature
+   * with a higher sequence than the next message has. Its time stamp is its due time. Without the
+   * setting, that happens only while a group has about 768 fired and pending timers. Needs feature
    * level 9.
    */
   readonly timersInOrder: boolean;

@@ -192,21 +192,25 @@ export class OperationJobs {
    */
   async #moveFrom(
     shard: ShardId | undefined,
-    { id: operation, topic, to, routeEpoch }: MoveGroupsOperation,
+    move: MoveGroupsOperation,
     routes: readonly GroupRoute[],
     deadline: number,
   ): Promise<void> {
+    const { id: operation, topic, to, routeEpoch } = move;
     const { administration, submit } = this.#context;
     const target = this.#shardOf(topic, to);
+    let groups: readonly string[] = routes.map(({ group }) => group);
     if (shard !== undefined && target !== undefined) {
       const newer = routes.find((route) => route.routeEpoch > routeEpoch);
       if (newer !== undefined) throw new RefusalError('STALE_ROUTE', `"${newer.group}" began again`);
       await administration.at(target).remainders(null, [], deadline);
       const sealed = await administration.at(shard).seal(routes, deadline);
       await administration.at(target).install(routeEpoch, sealed, deadline);
+      groups = sealed.groups;
     }
-    const groups = routes.map(({ group }) => group);
     await submit({ type: 'groupsMoved', operation, routeEpoch, groups }, deadline);
+    // The records of all groups were too large for one answer.
+    if (groups.length < routes.length) await this.#moveFrom(shard, move, routes.slice(groups.length), deadline);
   }
 
   /** The groups' routes by the shard that they lead to; undefined: they have none. */

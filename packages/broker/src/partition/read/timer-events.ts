@@ -1,6 +1,6 @@
 /** Reads from the header of an append what its messages mean for the timers of handlers. */
 import { STEP_HEADER } from '@seriatim/protocol';
-import { ownerOf, PRODUCER, type Timer, type TimerOrigin } from '../../contracts/timers.ts';
+import { PRODUCER, type Timer, type TimerOrigin } from '../../contracts/timers.ts';
 import { skipMessages } from '../state/field-walk.ts';
 
 /** A producer has set or cancelled a timer with this message. */
@@ -41,7 +41,7 @@ export function timerEventsOf(changes: readonly Timer[], run: WholeRun, hasNoPro
 }
 
 const mayBeFiring = ({ due, fired, origin }: Timer): boolean =>
-  fired !== undefined || (due === 0 && origin === undefined);
+  fired !== undefined || (due === 0 && (origin === undefined || origin.last === 0));
 
 function firedIn(changes: readonly Timer[], { sequence, data, start, end }: WholeRun): Fired[] {
   const events: Fired[] = [];
@@ -50,8 +50,9 @@ function firedIn(changes: readonly Timer[], { sequence, data, start, end }: Whol
     const to = skipMessages(data, from, end, 1);
     const message = Buffer.from(data.buffer, data.byteOffset + from, to - from);
     from = to;
-    if (ownerOf(change) === PRODUCER && !message.includes(STEP_HEADER)) continue;
     const { name, origin } = change;
+    const isOfHandler = origin === undefined ? message.includes(STEP_HEADER) : origin.subscription !== PRODUCER;
+    if (!isOfHandler) continue;
     events.push({ type: 'fired', sequence: sequence + at, name, origin, message: Buffer.from(message) });
   }
   return events;

@@ -27,6 +27,9 @@ export const COMMAND_SEAL = 5;
 /** Kind: groups arrive, see above. */
 export const COMMAND_INSTALL = 6;
 
+/** An answer to a seal takes no further group at this size. Only fired timers can make it so large. */
+const SEALED_BYTES = 12 * 1024 * 1024;
+
 /** A group that arrives. */
 export interface Arrival {
   readonly group: GroupNumber;
@@ -139,7 +142,7 @@ export function applyDropTimers({ former, records, timers }: CommandTarget, ends
   }
 }
 
-/** What the new partition needs to know of sealed groups. */
+/** What the new partition needs to know of sealed groups: of the first ones, as far as they fit. */
 export function sealedRecords(
   state: CommandTarget,
   partition: number,
@@ -148,7 +151,10 @@ export function sealedRecords(
 ): SealedGroups {
   const writer = new ByteWriter(1024 + routes.length * 256);
   for (const _ of state.fences.write(writer));
+  const groups: string[] = [];
   for (const { group, routeEpoch } of routes) {
+    if (writer.length >= SEALED_BYTES && groups.length > 0) break;
+    groups.push(group);
     const number = groupAt(state, Buffer.from(group, 'utf8'), routeEpoch);
     const record = new ByteWriter(256);
     const departure = { partition, isPaused: number >= 0 && isPaused(number) };
@@ -156,7 +162,7 @@ export function sealedRecords(
     for (const { move } of GROUP_PARTS.slice(0, last + 1)) move?.write(state, number, record, departure);
     writer.delimited(record.view());
   }
-  return { groups: routes.map(({ group }) => group), records: writer.copy() };
+  return { groups, records: writer.copy() };
 }
 
 /** The install command for groups that another partition has sealed. `numbers`: one for each. */

@@ -6,6 +6,7 @@ import { isPending, timerBytes, withChanges } from '../../state/timers/timer-lis
 import type { LeaderContext } from '../term/leader-context.ts';
 import type { Timer } from '../../../contracts/timers.ts';
 import { type RunPlace, storedChanges } from './timer-changes.ts';
+import type { SubscriptionId } from '../../../contracts/subscription.ts';
 
 /** The weight of the timer lists that runs in flight rewrite. More would block the event loops. */
 const WEIGHT_MAX = 32_768;
@@ -17,7 +18,7 @@ const NO_TIME = {
   message: "no timer can start while the nodes' clocks disagree",
 } as const;
 
-type PendingTimersOptions = Pick<LeaderContext, 'clock' | 'config' | 'keepsHandlerTimers' | 'state'>;
+type PendingTimersOptions = Pick<LeaderContext, 'clock' | 'config' | 'definitions' | 'keepsHandlerTimers' | 'state'>;
 
 /** One run in flight that changes timers. */
 interface Flight {
@@ -78,8 +79,10 @@ export class PendingTimers {
       if (this.#start === null) return NO_TIME;
     }
     const before = this.of(group);
-    const hasOrigins = this.#options.keepsHandlerTimers();
-    const changes = storedChanges(before, wanted, { ...place, start: this.#start ?? 0, hasOrigins });
+    const { definitions, keepsHandlerTimers } = this.#options;
+    const hasOrigins = keepsHandlerTimers();
+    const wasDeleted = (id: number): boolean => definitions.wasDeleted(id as SubscriptionId);
+    const changes = storedChanges(before, wanted, { ...place, start: this.#start ?? 0, hasOrigins, wasDeleted });
     const timers = withChanges(before, changes);
     // Only timers that have not fired count for the limits.
     const pendingBefore = before.filter(isPending);

@@ -17,6 +17,7 @@ interface Run extends RunPlace {
   readonly start: number;
   /** False below feature level 9. */
   readonly hasOrigins: boolean;
+  readonly wasDeleted: (subscription: number) => boolean;
 }
 
 /**
@@ -51,6 +52,8 @@ export function storedChanges(before: readonly Timer[], wanted: RunTimers, run: 
 /** True if a change removes the timer that another owner has under the same name. */
 function reaches(change: WantedChange, other: Timer, { timersOnly }: RunTimers, run: Run): boolean {
   if (change.isOwnOnly || ownerOf(other) === ownerOf(change)) return false;
+  // A subscription that is created again would otherwise share the limits with its old timers.
+  if (ownerOf(other) !== PRODUCER && run.wasDeleted(ownerOf(other))) return true;
   // A step that runs late must leave the timer of a later message alone.
   if (change.origin !== undefined)
     return ownerOf(other) === PRODUCER && (other.origin?.first ?? 0) <= change.origin.last;
@@ -66,9 +69,9 @@ function ownChange(change: WantedChange, run: Run): Timer {
   return { name, due, message: message ?? NO_MESSAGE, origin };
 }
 
-/** A producer's timer ends when it fires. Its removal has no origin, so that it is no cancel. */
+/** A producer's timer ends when it fires. A removal for the sequence 0 belongs to no message. */
 function firing(timer: Timer, { sequence, offset }: Run, at: number): Timer {
-  if (ownerOf(timer) === PRODUCER) return removal(timer);
+  if (ownerOf(timer) === PRODUCER) return { ...removal(timer), origin: timer.origin && producerOrigin(0) };
   return { ...timer, message: NO_MESSAGE, fired: { sequence: sequence + at, offset: offset + at } };
 }
 

@@ -7,7 +7,7 @@ import { NumberQueue } from './collections/queues.ts';
 import type { DispatchContext } from './dispatch-context.ts';
 import type { KeptRuns } from './kept-runs.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
-import type { TimerOrder } from './timers/timer-order.ts';
+import type { HandlerTimers } from './timers/handler-timers.ts';
 
 /** Letters that are written at the same time. Other groups wait in a queue. */
 const LETTERS_MAX = 8;
@@ -42,7 +42,7 @@ export interface DeadLetterSenderOptions
   readonly kept: Pick<KeptRuns, 'head'>;
   readonly progress: UncommittedProgress;
   /** Null for a subscription without steps. */
-  readonly order: TimerOrder | null;
+  readonly timers: HandlerTimers | null;
   /** Called when the group's head is settled or removed, so that the group can continue. */
   readonly onContinued: (key: GroupKey) => void;
 }
@@ -191,16 +191,16 @@ export class DeadLetterSender {
 
   /** Builds the letter for a group's head. Returns null if the log cannot be read now. */
   async #letter(key: GroupKey, row: Row): Promise<DeadLetter | typeof HEAD_GONE | typeof POLICY_GONE | null> {
-    const { applied, kept, order, settings, state, topic, partition } = this.#options;
+    const { applied, kept, settings, state, timers, topic, partition } = this.#options;
     const { rows } = applied;
     const view = settings();
     const reason = rows.details.get(key)?.reason ?? '';
     const replacement = rows.replacements.get(key);
     const group = state.nameOf(key);
-    const isTimer = order !== null && (row.flags & FLAG_TIMER_AHEAD) !== 0;
+    const isTimer = timers !== null && (row.flags & FLAG_TIMER_AHEAD) !== 0;
     let head: Head | null;
     try {
-      head = isTimer ? await order.headAhead(key, row.settled) : await kept.head(key, row.next);
+      head = isTimer ? await timers.headAhead(key, row.settled) : await kept.head(key, row.next);
     } catch {
       return null;
     }
@@ -243,15 +243,15 @@ export class DeadLetterSender {
 
   /** Settles the head if the letter was stored. Parks the group if the letter was refused. */
   #finish(key: GroupKey, begun: Row, letter: DeadLetter, { result, sequence }: Written): void {
-    const { order, progress, onContinued } = this.#options;
+    const { progress, onContinued, timers } = this.#options;
     const { rows } = progress;
     if (result.type === 'refused') {
       this.#park(key, begun, result.code);
       return;
     }
     if (!this.#isAt(key, begun)) return;
-    const timer = (begun.flags & FLAG_TIMER_AHEAD) === 0 ? null : order?.aheadOf(key, begun.settled);
-    if (timer === undefined) {
+    const isAhead = (begun.flags & FLAG_TIMER_AHEAD) !== 0;
+    if (isAhead && timers?.of(key) === undefined) {
       // The group has just moved. The next attempt gets the receipt of the same letter.
       this.add(key);
       return;
@@ -259,9 +259,9 @@ export class DeadLetterSender {
     const row = rows.find(key);
     rows.setFlags(row, rows.flags(row) & ~FLAG_DEAD_LETTERING);
     rows.setDeadLetters(row, sequence);
-    if (timer !== null) order?.end(key, [timer.name]);
-    if ((begun.flags & FLAG_TIMER_AHEAD) === 0) progress.skipHead(key, letter.origin);
-    else progress.dropHead(key);
+    timers?.end(key, timers.namesAt(key, letter.origin.sequence));
+    if (isAhead) progress.dropHead(key);
+    else progress.skipHead(key, letter.origin);
     // Replicas list a dead letter as an action when the flag changes from clear to set. So propose
     // the cleared flag now, before the next head can fail and set the flag again.
     progress.flushAll();

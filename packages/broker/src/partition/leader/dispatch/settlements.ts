@@ -25,7 +25,7 @@ import type { GroupQueues } from './group-queues.ts';
 import type { Lease } from './lease.ts';
 import type { LeaseHolder } from './lease-holder.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
-import type { TimerOrder } from './timers/timer-order.ts';
+import type { TimerTurns } from './timers/timer-turns.ts';
 
 /** SKIP in the API's PoisonPolicy. */
 const POLICY_SKIP = 1;
@@ -58,7 +58,7 @@ export interface SettlementsOptions
   readonly positions: GroupPositions;
   readonly progress: UncommittedProgress;
   /** Null for a subscription without steps. */
-  readonly order: TimerOrder | null;
+  readonly timers: TimerTurns | null;
   /** Called when the group's head must be sent to the dead-letter topic. */
   readonly onDeadLetter: (key: GroupKey) => void;
 }
@@ -227,8 +227,8 @@ export class Settlements {
 
   /** Accepts the effects of a step up to `last`. Otherwise ends the lease, and returns false. */
   #takeStep(lease: Lease, step: CheckedStep, last: number): boolean {
-    const { groups, order, progress } = this.#options;
-    const { firstSequence, checksum, stored, sends, timers, problem } = step;
+    const { groups, progress, timers } = this.#options;
+    const { firstSequence, checksum, stored, sends, problem } = step;
     const { group } = lease;
     const { key } = group;
     // False if the holder's previous step was refused or lost.
@@ -236,19 +236,21 @@ export class Settlements {
     // False if another consumer has committed the previous step, with another result.
     const knowsState = checksum === progress.effects.checksumOf(key);
     if (!progress.takesEffects) progress.flushAll();
-    const mayCount = order !== null && beginsAtHead && knowsState && progress.takesEffects;
-    const changes = mayCount ? order.changesOf(lease, step, last) : 'again';
-    if (order === null || typeof changes === 'string') {
+    const mayCount = timers !== null && beginsAtHead && knowsState && progress.takesEffects;
+    const changes = mayCount ? timers.order.changesOf(lease, step, last) : 'again';
+    if (timers === null || typeof changes === 'string') {
       if (changes === 'split') splitTask(lease, last);
       this.#deliverAgain(lease);
       return false;
     }
-    const needsGroup = key === UNGROUPED_KEY && (Boolean(stored?.length) || timers.length > 0);
+    const needsGroup = key === UNGROUPED_KEY && (Boolean(stored?.length) || step.timers.length > 0);
     if (problem === '' && !needsGroup) {
-      progress.effects.add(key, stored, changes.length === 0 ? sends : [...sends, order.send(key, changes)]);
+      progress.effects.add(key, stored, sends);
+      timers.list.change(key, changes);
       return true;
     }
     const reason = `invalid step: ${problem || 'messages without a group have no state and no timers'}`;
+    if (lease.ahead === null) timers.applyCancels(group);
     groups.releaseLease(group);
     this.#fail(group, reason, this.#backoff(key), false);
     const code = (progress.rows.flagsOf(key) & FLAG_PARKED) === 0 ? 'LEASE_EXPIRED' : 'GROUP_PARKED';
@@ -263,15 +265,16 @@ export class Settlements {
   }
 
   #stopAtHead(lease: Lease, settlement: Settlement): SettlementResult {
-    const { order } = this.#options;
+    const { timers } = this.#options;
     const { group } = lease;
     if (!group.located) return 'later';
     // After a leader change, a stale timer can be the head again.
-    if (order !== null && group.inFlightMessages > 0 && !order.mayFail(lease)) {
+    if (timers !== null && group.inFlightMessages > 0 && !timers.order.mayFail(lease)) {
       this.#deliverAgain(lease);
       return 'LEASE_LOST';
     }
     if (settlement.sequence !== this.#headOf(lease)) return 'SETTLEMENT_OUT_OF_ORDER';
+    if (lease.ahead === null) timers?.applyCancels(group);
     if (settlement.kind === SETTLEMENT_KIND_POSTPONE) return this.#postpone(group, settlement);
     if (settlement.kind === SETTLEMENT_KIND_PARK) {
       this.park(group, cutText(settlement.reason, this.#options.limits.reasonBytesMax));

@@ -157,10 +157,9 @@ export class SubscriptionDispatcher {
       wake();
     };
     const timers = options.settings().steps ? new TimerTurns({ ...shared, wake }) : null;
-    const order = timers?.order ?? null;
     this.timers = timers;
-    const letters = new DeadLetterSender({ ...context, kept, order, progress, onContinued });
-    const settlements = new Settlements({ ...shared, order, onDeadLetter: (key) => letters.add(key) });
+    const letters = new DeadLetterSender({ ...context, kept, timers: timers?.list ?? null, progress, onContinued });
+    const settlements = new Settlements({ ...shared, timers, onDeadLetter: (key) => letters.add(key) });
     this.letters = letters;
     this.settlements = settlements;
     this.#states = options.settings().steps ? new StateLoader({ ...shared, settlements, wake }) : null;

@@ -32,7 +32,7 @@ import {
 } from './group-outcome.ts';
 import { look, standingBy } from './group-standing.ts';
 import { StateCorrection } from './state-correction.ts';
-import { headAhead, timerAhead, timerChangesOf } from './timer-ahead.ts';
+import { headAhead, timerAhead, timersEndedBy } from './timer-ahead.ts';
 
 /** How often an action reads a group that keeps changing before it gives up. */
 const LOOKS_MAX = 20;
@@ -256,11 +256,11 @@ export class GroupOperator {
     const { term } = this.#options;
     const cleared = type === 'rewind' && action.clearsState ? NO_STATE : null;
     const stored = type === 'set-state' ? action.stored : (operation.correction?.stored ?? cleared);
-    const timerChanges = timerChangesOf(dispatcher, key, action, before);
+    const ended = timersEndedBy(dispatcher, key, action, before);
     const whenApplied = committed((settle) => {
-      if (dispatcher.timers === null || (stored === null && timerChanges.length === 0))
+      if (dispatcher.timers === null || (stored === null && ended.length === 0))
         return term.propose(command, settle);
-      return dispatcher.timers.order.proposeAction(command, key, { stored, timerChanges }, settle);
+      return dispatcher.timers.list.proposeAction(command, key, { stored, ended }, settle);
     });
     // Raft accepted the command. Update the leader's memory now, because later commands follow this
     // one in the log.

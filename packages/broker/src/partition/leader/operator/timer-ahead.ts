@@ -1,5 +1,5 @@
 /** What operators see and do when a group's head is a timer that has come ahead of its place. */
-import { ALL_NAMES, type FiredTimer, removalOf, type WantedChange } from '../../../contracts/timers.ts';
+import { ALL_NAMES, type FiredTimer } from '../../../contracts/timers.ts';
 import type { GroupAction } from '../../../contracts/subscription.ts';
 import type { Head } from '../../read/log-reader.ts';
 import type { GroupKey } from '../../state/group-key.ts';
@@ -12,7 +12,7 @@ export function timerAhead(
   key: GroupKey,
   { flags, settled }: Row,
 ): FiredTimer | null | undefined {
-  return timers === null || (flags & FLAG_TIMER_AHEAD) === 0 ? null : timers.order.aheadOf(key, settled);
+  return timers === null || (flags & FLAG_TIMER_AHEAD) === 0 ? null : timers.list.aheadOf(key, settled);
 }
 
 /** The timer as a message. Rejects with NOT_READY if the group's timers are not known now. */
@@ -21,20 +21,19 @@ export async function headAhead(
   key: GroupKey,
   { flags, settled }: Row,
 ): Promise<Head | null> {
-  return timers === null || (flags & FLAG_TIMER_AHEAD) === 0 ? null : timers.order.headAhead(key, settled);
+  return timers === null || (flags & FLAG_TIMER_AHEAD) === 0 ? null : timers.list.headAhead(key, settled);
 }
 
-/** The changes of timers that belong to an action's command. */
-export function timerChangesOf(
+/** The names of the timers that end with an action. FiredTimerCleaner ends those of a discard. */
+export function timersEndedBy(
   dispatcher: SubscriptionDispatcher,
   key: GroupKey,
   action: GroupAction,
   before: Row,
-): WantedChange[] {
-  const order = dispatcher.timers?.order;
-  if (order === undefined || !order.isKept) return [];
-  const origin = order.originOf(0, 0);
-  if (action.type === 'rewind' && action.clearsState) return [removalOf(ALL_NAMES, origin)];
-  const timer = action.type === 'skip' ? timerAhead(dispatcher, key, before) : null;
-  return timer ? [removalOf(timer.name, origin)] : [];
+): string[] {
+  const { timers } = dispatcher;
+  if (timers === null || !timers.order.isKept) return [];
+  if (action.type === 'rewind' && action.clearsState) return [ALL_NAMES];
+  if (action.type !== 'skip') return [];
+  return timers.list.namesAt(key, timerAhead(dispatcher, key, before)?.fired.sequence ?? before.settled + 1);
 }

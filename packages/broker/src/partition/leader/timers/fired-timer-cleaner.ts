@@ -7,9 +7,10 @@ import { isSettled } from '../moves/remainders.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { mayChangeTimers, timerBatch } from './timer-batch.ts';
 
-/** Groups that one round looks at, and that one entry changes. */
+/** Groups that one round looks at. */
 const ROUND_GROUPS = 8_192;
-const ENTRY_GROUPS = 128;
+/** An entry takes no further group when their lists have this weight. */
+const SLICE_WEIGHT = 256;
 /** Groups that one round asks their earlier partitions about. */
 const ASKED_GROUPS_MAX = 64;
 
@@ -19,8 +20,7 @@ export interface FiredTimerCleanerOptions
 }
 
 /**
- * Removes the fired timers that no step will end: their messages were skipped, discarded or sent to
- * the dead letters, or their subscription was cleared or deleted. They would keep their groups awake.
+ * Removes the fired timers that no step will end: their messages were discarded, or their subscription was cleared or deleted. They would keep their groups awake.
  */
 export class FiredTimerCleaner {
   readonly #options: FiredTimerCleanerOptions;
@@ -41,10 +41,20 @@ export class FiredTimerCleaner {
     if (this.#groups.length === 0) this.#groups = [...this.#options.state.timers.withFired];
     const groups = this.#groups.splice(-ROUND_GROUPS);
     while (groups.length > 0 && !this.#options.term.ended) {
-      await this.#clean(groups.splice(-ENTRY_GROUPS));
+      await this.#clean(this.#takeSlice(groups));
       await this.#options.term.pause(1);
     }
     this.#isRunning = false;
+  }
+
+  #takeSlice(groups: GroupNumber[]): GroupNumber[] {
+    const { timers } = this.#options.state;
+    let weight = 0;
+    const isFull = (group: GroupNumber): boolean => {
+      weight += timers.weightOf(group);
+      return weight >= SLICE_WEIGHT;
+    };
+    return groups.splice(Math.max(0, groups.findLastIndex(isFull)));
   }
 
   async #clean(groups: readonly GroupNumber[]): Promise<void> {

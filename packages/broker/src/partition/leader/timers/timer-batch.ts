@@ -21,12 +21,14 @@ export function timerBatch(
     const start = body.length;
     const field = encodeGroupField(state.nameOf(keyOfGroup(group)));
     let nameEnd = 0;
-    for (const timer of timers) {
+    // A run that only removes timers needs one placeholder.
+    const messages = action === 'fire' ? timers : timers.slice(0, 1);
+    for (const timer of messages) {
       const size = writeFired(body, field, timer);
       nameEnd ||= body.length - size + field.length;
     }
     const changes = timers.map(({ name, origin }) => removalOf(name, origin));
-    return { group, start, end: body.length, nameEnd, changes };
+    return { group, start, end: body.length, nameEnd, changes, count: messages.length };
   });
   return {
     // The batch never leaves its partition.
@@ -37,7 +39,7 @@ export function timerBatch(
     groupStart: runs.map(({ group, nameEnd }) => nameEnd - state.names.view(group).length),
     groupEnd: runs.map(({ nameEnd }) => nameEnd),
     routeEpoch: runs.map(({ group }) => state.records.routeEpoch(group)),
-    count: runs.map(({ changes }) => changes.length),
+    count: runs.map(({ count }) => count),
     producerSequence: runs.map(() => 0),
     checksum: runs.map(({ start, end }) => crc32(body.view(start, end))),
     bodyEnd: runs.map(({ end }) => end),

@@ -3,7 +3,11 @@ import { RefusalError } from '@seriatim/protocol';
 import type { Send } from '../../../../contracts/steps.ts';
 import {
   ALL_NAMES,
+  type FiredTimer,
+  hasFired,
   isCleared,
+  removalOf,
+  type TimerOrigin,
   ownerOf,
   type Timer,
   type WantedChange,
@@ -14,6 +18,11 @@ import { NO_MESSAGE, withChanges } from '../../../state/timers/timer-list.ts';
 import type { DispatchContext } from '../dispatch-context.ts';
 import { ANSWER_MILLISECONDS } from '../../moves/ask-remainders.ts';
 import { asRefusal } from '../../term/refusals.ts';
+import type { Fate } from '@seriatim/multiraft';
+import type { ProposeResult } from '@seriatim/raft';
+import type { Head } from '../../../read/log-reader.ts';
+import { firedMessage } from '../../../state/timers/fired-message.ts';
+import type { UncommittedProgress } from '../uncommitted-progress.ts';
 
 const NO_TIMERS: readonly Timer[] = [];
 
@@ -22,8 +31,7 @@ export interface HandlerTimersOptions
     DispatchContext,
     'applied' | 'askHandlerTimers' | 'clock' | 'outboxes' | 'settings' | 'state' | 'topic'
   > {
-  /** The dispatcher's name in its sends. */
-  readonly source: string;
+  readonly progress: Pick<UncommittedProgress, 'effects'>;
 }
 
 /** The changes of one group that the list of timers does not have yet, or not for sure. */
@@ -63,9 +71,9 @@ export class HandlerTimers {
    * changes may be on their way, or the group has moved and {@link fetch} must ask for its list.
    */
   of(key: GroupKey): readonly Timer[] | undefined {
-    const { applied, outboxes, settings, source, state } = this.#options;
+    const { applied, outboxes, progress, settings, state } = this.#options;
     const unconfirmed = this.#unconfirmed.get(key)?.newest;
-    if (unconfirmed?.has(ALL_NAMES) || outboxes.hasUnsentTimers(applied.id, key, source)) return undefined;
+    if (unconfirmed?.has(ALL_NAMES) || outboxes.hasUnsentTimers(applied.id, key, progress.effects.source)) return undefined;
     const isRemote = this.isRemote(key);
     if (!isRemote && this.#last?.key === key) return this.#last.timers;
     const stored = isRemote ? this.#remote.get(key)?.timers : state.timers.of(groupOfKey(key));
@@ -95,15 +103,80 @@ export class HandlerTimers {
     return this.#options.state.timers.weightOf(groupOfKey(key)) + unconfirmed;
   }
 
-  /** Returns the send for these changes. Call {@link sent} if it becomes part of a command. */
-  sendOf(changes: readonly WantedChange[]): Send {
+  /** Like {@link of}, without the fired timers whose messages are settled. */
+  open(key: GroupKey, settled: number): readonly Timer[] | undefined {
+    const timers = this.of(key);
+    if (timers === undefined || timers.length === 0) return timers;
+    return timers.filter(({ fired }) => fired === undefined || fired.sequence > settled);
+  }
+
+  /** The timer that FLAG_TIMER_AHEAD stands for. Null: it is gone. Undefined: not known now. */
+  aheadOf(key: GroupKey, settled: number): FiredTimer | null | undefined {
+    const timers = this.open(key, settled);
+    return timers && (timers.find(hasFired) ?? null);
+  }
+
+  /** {@link aheadOf} as a message. Rejects with NOT_READY if the timers are not known now. */
+  async headAhead(key: GroupKey, settled: number): Promise<Head | null> {
+    const { state } = this.#options;
+    if (this.isRemote(key) && !this.aheadOf(key, settled)) await this.fetch(key);
+    const timer = this.aheadOf(key, settled);
+    if (timer === undefined) throw new RefusalError('NOT_READY', "the group's timers change now; try again");
+    if (timer === null) return null;
+    const message = firedMessage(state.nameOf(key), timer);
+    return { ...timer.fired, routeEpoch: state.routeEpochOf(key), timestamp: timer.due, message };
+  }
+
+  /** The name of the fired timer whose message has this sequence, as far as that is known now. */
+  namesAt(key: GroupKey, sequence: number): string[] {
+    return (this.of(key) ?? []).flatMap(({ fired, name }) => (fired?.sequence === sequence ? name : []));
+  }
+
+  originOf(first: number, last: number): TimerOrigin {
+    const { applied, settings } = this.#options;
+    const inOrder = settings().timersInOrder === true;
+    return { subscription: applied.id, generation: applied.generation, first, last, inOrder };
+  }
+
+  /** Adds changes to the group's effects. The caller must mark the group's row as changed. */
+  change(key: GroupKey, changes: readonly WantedChange[]): void {
+    for (const part of inSends(changes)) {
+      this.#options.progress.effects.add(key, null, [this.#sendOf(part)]);
+      this.#sent(key, part);
+    }
+  }
+
+  /** Ends timers without a step, like {@link change}. */
+  end(key: GroupKey, names: readonly string[]): void {
+    this.change(key, this.#removals(names));
+  }
+
+  /** Like UncommittedEffects.proposeAction. The action also ends the timers with these names. */
+  proposeAction(
+    command: Uint8Array,
+    key: GroupKey,
+    { stored, ended }: { readonly stored: Uint8Array | null; readonly ended: readonly string[] },
+    settle: (fate: Fate) => void,
+  ): ProposeResult {
+    const changes = this.#removals(ended);
+    const sends = ended.length === 0 ? [] : [this.#sendOf(changes)];
+    const result = this.#options.progress.effects.proposeAction(command, key, stored, settle, sends);
+    if (result.type === 'accepted' && sends.length > 0) this.#sent(key, changes);
+    return result;
+  }
+
+  #removals(names: readonly string[]): WantedChange[] {
+    return names.map((name) => removalOf(name, this.originOf(0, 0)));
+  }
+
+  #sendOf(changes: readonly WantedChange[]): Send {
     const writer = new ByteWriter(256);
     RUN_TIMERS.write(writer, { timersOnly: true, changes });
     return { topic: this.#options.topic, group: '', isTimers: true, bytes: writer.view() };
   }
 
   /** Call it once for each timer send of this dispatcher, in their order. */
-  sent(key: GroupKey, wanted: readonly WantedChange[]): void {
+  #sent(key: GroupKey, wanted: readonly WantedChange[]): void {
     const now = this.#options.clock.wallTime();
     this.changed(key);
     // `after` counts from when the list gets the timer, so this due time is a lower bound.
@@ -144,8 +217,8 @@ export class HandlerTimers {
 
   /** Asks for the list of a group that has moved on. After a failure, {@link of} stays as it is. */
   async fetch(key: GroupKey): Promise<void> {
-    const { applied, askHandlerTimers, clock, outboxes, source, state, topic } = this.#options;
-    if (outboxes.hasUnsentTimers(applied.id, key, source)) return;
+    const { applied, askHandlerTimers, clock, outboxes, progress, state, topic } = this.#options;
+    if (outboxes.hasUnsentTimers(applied.id, key, progress.effects.source)) return;
     const remote = this.#remoteOf(key);
     const { confirmed } = remote;
     const question = { topic, group: state.nameOf(key), subscription: applied.id };
@@ -169,4 +242,16 @@ export class HandlerTimers {
     this.#remote.set(key, remote);
     return remote;
   }
+}
+
+/**
+ * Removals get a send of their own, before the new timers. A full list can refuse only these, and an
+ * operator can discard only these. Below feature level 9, the changes stay as they are.
+ */
+function inSends(changes: readonly WantedChange[]): (readonly WantedChange[])[] {
+  if (changes.length === 0) return [];
+  if (changes.length === 1 || changes[0]?.origin === undefined) return [changes];
+  const last = new Map(changes.map((change) => [change.name, change]));
+  const sets = changes.filter((change) => !change.cancel && last.get(change.name) === change);
+  return [changes.filter(({ cancel }) => cancel), sets].filter((part) => part.length > 0);
 }

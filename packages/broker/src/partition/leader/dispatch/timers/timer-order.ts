@@ -1,8 +1,6 @@
-import type { Fate } from '@seriatim/multiraft';
-import type { ProposeResult } from '@seriatim/raft';
-import { RefusalError, TIMER_KEEPING_BROKER, TIMER_KEEPING_CONSUMER, TIMER_KEEPING_IN_ORDER } from '@seriatim/protocol';
-import type { CheckedStep, Send } from '../../../../contracts/steps.ts';
-import { type FiredTimer, removalOf, type Timer, type TimerOrigin, type WantedChange } from '../../../../contracts/timers.ts';
+import { TIMER_KEEPING_BROKER, TIMER_KEEPING_CONSUMER, TIMER_KEEPING_IN_ORDER } from '@seriatim/protocol';
+import type { CheckedStep } from '../../../../contracts/steps.ts';
+import { type FiredTimer, hasFired, removalOf, type Timer, type TimerOrigin, type WantedChange } from '../../../../contracts/timers.ts';
 import type { Fired, TimerEvent } from '../../../read/timer-events.ts';
 import { type GroupKey, UNGROUPED_KEY } from '../../../state/group-key.ts';
 import { FLAG_REPLACED, FLAG_TIMER_AHEAD } from '../../../state/subscription-rows.ts';
@@ -14,8 +12,7 @@ import { NO_RUN } from '../collections/run-pool.ts';
 import type { DispatchContext } from '../dispatch-context.ts';
 import type { Lease } from '../lease.ts';
 import type { UncommittedProgress } from '../uncommitted-progress.ts';
-import type { Head } from '../../../read/log-reader.ts';
-import { firedMessage } from '../../../state/timers/fired-message.ts';
+import { isFuture } from '../../../../contracts/node-time.ts';
 
 /**
  * In a backlog, fired timers wait behind the messages that set further ones. From this weight on,
@@ -25,6 +22,8 @@ import { firedMessage } from '../../../state/timers/fired-message.ts';
 const CROWDED_WEIGHT = 768;
 /** The steps of messages in flight are still accepted, up to this weight. */
 const FULL_WEIGHT = 2 * CROWDED_WEIGHT;
+/** In place of a StoredState: the head has been delivered, so its state has listed it. */
+const DELIVERED = Symbol('delivered');
 const NO_EVENTS: readonly TimerEvent[] = [];
 
 /** What a group's handler gets next. */
@@ -45,7 +44,7 @@ const SKIP: Next = { type: 'skip' };
 const WAIT: Next = { type: 'wait' };
 
 export interface TimerOrderOptions
-  extends Pick<DispatchContext, 'applied' | 'holdsTimers' | 'keepsHandlerTimers' | 'pool' | 'settings' | 'state'> {
+  extends Pick<DispatchContext, 'applied' | 'clock' | 'holdsTimers' | 'keepsHandlerTimers' | 'pool' | 'settings'> {
   readonly progress: UncommittedProgress;
   readonly timers: HandlerTimers;
 }
@@ -89,7 +88,7 @@ export class TimerOrder {
     if (isHead && fired?.sequence === sequence) return 1;
     const untilTimer = Math.max(0, (fired?.sequence ?? Number.POSITIVE_INFINITY) - sequence);
     if (isHead || untilTimer === 0) return untilTimer;
-    return this.#dueTimer(group, pool.timestamp[run] as number, CROWDED_WEIGHT) === null ? untilTimer : 0;
+    return this.#firstOf(group, pool.timestamp[run] as number, CROWDED_WEIGHT) === MESSAGES ? untilTimer : 0;
   }
 
   /**
@@ -99,58 +98,22 @@ export class TimerOrder {
   changesOf(lease: Lease, step: CheckedStep, last: number): readonly WantedChange[] | 'again' | 'split' {
     const { group, ahead } = lease;
     if (!this.isKept) return step.listsNoTimers ? 'again' : step.timers;
-    if (ahead !== null) return this.#withOrigin(step, [ahead.name], this.originOf(0, group.settled));
-    const next = this.#next(group, group.inFlight.first, null, FULL_WEIGHT);
+    if (ahead !== null) return this.#withOrigin(step, [ahead.name], this.#options.timers.originOf(0, group.settled));
+    const next = this.#next(group, group.inFlight.first, DELIVERED, FULL_WEIGHT);
     if (next.type !== 'messages' && next.type !== 'timer') return 'again';
     const events = this.#eventsOf(group);
     if (last > step.firstSequence && this.#needsSplit(group, step, last)) return 'split';
     if (events.length === 0 && step.timers.length === 0) return step.timers;
-    const ended = this.#cancelled(group, last);
+    const ended = this.cancelled(group, last);
     if (next.type === 'timer') ended.push(next.name);
-    return this.#withOrigin(step, ended, this.originOf(step.firstSequence, last));
+    return this.#withOrigin(step, ended, this.#options.timers.originOf(step.firstSequence, last));
   }
 
   /** False if the holder should not have got the first message in flight yet, or not at all. */
   mayFail({ group, ahead }: Lease): boolean {
     if (ahead !== null || !this.isKept) return true;
-    const { type } = this.#next(group, group.inFlight.first, null, FULL_WEIGHT);
+    const { type } = this.#next(group, group.inFlight.first, DELIVERED, FULL_WEIGHT);
     return type === 'messages' || type === 'timer';
-  }
-
-  /** Returns the send of changes that the caller adds to the group's effects. */
-  send(key: GroupKey, changes: readonly WantedChange[]): Send {
-    this.#options.timers.sent(key, changes);
-    return this.#options.timers.sendOf(changes);
-  }
-
-  /**
-   * Applies the cancels that are stored with the head, so that they hold even if the head fails.
-   * Returns true if the caller must write the group's row.
-   */
-  applyCancels(group: ActiveGroup): boolean {
-    const names = this.#cancelled(group, group.settled + 1);
-    if (names.length > 0) this.end(group.key, names);
-    return names.length > 0;
-  }
-
-  /** Like UncommittedEffects.proposeAction, with the action's changes of timers. */
-  proposeAction(
-    command: Uint8Array,
-    key: GroupKey,
-    { stored, timerChanges }: { stored: Uint8Array | null; timerChanges: readonly WantedChange[] },
-    settle: (fate: Fate) => void,
-  ): ProposeResult {
-    const { progress, timers } = this.#options;
-    const sends = timerChanges.length === 0 ? [] : [timers.sendOf(timerChanges)];
-    const result = progress.effects.proposeAction(command, key, stored, settle, sends);
-    if (result.type === 'accepted' && sends.length > 0) timers.sent(key, timerChanges);
-    return result;
-  }
-
-  /** Ends timers without a step. The caller must mark the group's row as changed. */
-  end(key: GroupKey, names: readonly string[]): void {
-    const changes = names.map((name) => removalOf(name, this.originOf(0, 0)));
-    this.#options.progress.effects.add(key, null, [this.send(key, changes)]);
   }
 
   /**
@@ -163,39 +126,28 @@ export class TimerOrder {
     return this.#options.timers.of(group.key)?.find(({ name }) => name === event.name)?.due;
   }
 
-  /** The timer that FLAG_TIMER_AHEAD stands for. Null: it is gone. Undefined: not known now. */
-  aheadOf(key: GroupKey, settled: number): FiredTimer | null | undefined {
-    const timers = this.#open(key, settled);
-    return timers && (timers.find(hasFired) ?? null);
+  /** The names of the timers that producers have ended with the messages up to `last`. */
+  cancelled(group: ActiveGroup, last: number): string[] {
+    const names = new Set<string>();
+    for (const { type, sequence, name } of this.#eventsOf(group)) {
+      if (sequence > last) break;
+      if (type === 'changed') names.add(name);
+    }
+    if (names.size === 0 || !this.isKept) return [];
+    const timers = this.#options.timers.of(group.key);
+    return timers === undefined ? [...names] : timers.flatMap(({ name }) => (names.has(name) ? name : []));
   }
 
-  /** {@link aheadOf} as a message. Rejects with NOT_READY if the timers are not known now. */
-  async headAhead(key: GroupKey, settled: number): Promise<Head | null> {
-    const { state, timers } = this.#options;
-    if (timers.isRemote(key) && !this.aheadOf(key, settled)) await timers.fetch(key);
-    const timer = this.aheadOf(key, settled);
-    if (timer === undefined) throw new RefusalError('NOT_READY', "the group's timers change now; try again");
-    if (timer === null) return null;
-    const message = firedMessage(state.nameOf(key), timer);
-    return { ...timer.fired, routeEpoch: state.routeEpochOf(key), timestamp: timer.due, message };
-  }
-
-  originOf(first: number, last: number): TimerOrigin {
-    const { applied, settings } = this.#options;
-    const inOrder = settings().timersInOrder === true;
-    return { subscription: applied.id, generation: applied.generation, first, last, inOrder };
-  }
-
-  /** `run` begins with the group's head. Without `stored`, the head has passed this check before. */
-  #next(group: ActiveGroup, run: number, stored: Uint8Array | null, weightMax: number): Next {
-    const { pool, progress } = this.#options;
+  /** `run` begins with the group's head. */
+  #next(group: ActiveGroup, run: number, stored: Uint8Array | typeof DELIVERED, weightMax: number): Next {
+    const { pool, progress, timers } = this.#options;
     const { key } = group;
     if (key === UNGROUPED_KEY) return MESSAGES;
     const head = pool.sequence[run] as number;
     const row = progress.rows.find(key);
     const flags = row < 0 ? 0 : progress.rows.flags(row);
     if ((flags & FLAG_TIMER_AHEAD) !== 0) {
-      const timer = this.aheadOf(key, group.settled);
+      const timer = timers.aheadOf(key, group.settled);
       if (timer !== null) return timer === undefined ? WAIT : { type: 'ahead', timer };
     }
     const event = this.#eventsOf(group)[0];
@@ -203,52 +155,49 @@ export class TimerOrder {
     // A head that has failed stays the head, so that an operator resolves what the handler got.
     const hasFailed = row >= 0 && (progress.rows.failures(row) > 0 || (flags & FLAG_REPLACED) !== 0);
     if (next === SKIP || next === WAIT || hasFailed) return next;
-    const due = this.#dueTimer(group, pool.timestamp[run] as number, weightMax);
-    if (due === null || due?.fired?.sequence === head) return next;
-    return due !== undefined && hasFired(due) ? { type: 'ahead', timer: due } : WAIT;
+    const first = this.#firstOf(group, pool.timestamp[run] as number, weightMax);
+    const isHead = first.type === 'ahead' && first.timer.fired.sequence === head;
+    return first === MESSAGES || isHead ? next : first;
   }
 
   /** Decides about a head that is the message of a handler's timer. */
-  #fired(key: GroupKey, event: Fired, stored: Uint8Array | null): Next {
-    const { applied, settings, timers } = this.#options;
+  #fired(key: GroupKey, event: Fired, stored: Uint8Array | typeof DELIVERED): Next {
+    const { applied, settings } = this.#options;
     const { name, origin } = event;
-    const live: Next = { type: 'timer', name };
-    let setBy: Pick<TimerOrigin, 'first' | 'last'> | undefined = origin;
-    if (origin === undefined) {
-      const sequence = settingSequence(event, settings().name);
-      if (sequence === null) return MESSAGES;
-      if (stored === null || isListed(stored, name, sequence)) return live;
-      if (!this.isKept) return SKIP;
-      setBy = { first: sequence, last: sequence };
-    } else if (origin.subscription !== applied.id) return SKIP;
+    if (origin !== undefined) return origin.subscription === applied.id ? this.#own(key, event, origin) : SKIP;
+    const sequence = settingSequence(event, settings().name);
+    if (sequence === null) return MESSAGES;
+    if (stored === DELIVERED || isListed(stored, name, sequence)) return { type: 'timer', name };
+    return this.isKept ? this.#own(key, event, { first: sequence, last: sequence }) : SKIP;
+  }
+
+  #own(key: GroupKey, event: Fired, setBy: Pick<TimerOrigin, 'first' | 'last'>): Next {
+    const { timers } = this.#options;
     const known = timers.of(key);
     if (known === undefined) return WAIT;
-    const timer = known.find((one) => one.name === name);
-    if (timer === undefined || setBy === undefined) return SKIP;
-    if (isLive(event, setBy, timer)) return live;
+    const timer = known.find(({ name }) => name === event.name);
+    if (timer === undefined) return SKIP;
+    if (isLive(event, setBy, timer)) return { type: 'timer', name: event.name };
     return timers.isUnconfirmed(key, timer) ? WAIT : SKIP;
   }
 
-  /** The timer that must come before a message with this time stamp. Undefined: not known now. */
-  #dueTimer(group: ActiveGroup, timestamp: number, weightMax: number): Timer | null | undefined {
-    const { holdsTimers, settings, timers } = this.#options;
+  /** Says whether a timer must come before a message with this time stamp. */
+  #firstOf(group: ActiveGroup, timestamp: number, weightMax: number): Next {
+    const { clock, holdsTimers, settings, timers } = this.#options;
     const { key, settled } = group;
     const inOrder = settings().timersInOrder === true;
-    if (key === UNGROUPED_KEY || (!inOrder && timers.weightOf(key) < weightMax)) return null;
-    const open = this.#open(key, settled);
-    if (open === undefined) return inOrder || group.inFlightMessages === 0 ? undefined : null;
-    // Timers that an operator holds do not hold their groups up.
-    const first = holdsTimers() ? open.find(hasFired) : open[0];
-    if (first === undefined) return null;
-    if (inOrder && first.due <= timestamp) return first;
-    const isCrowded = open.length + (timerBytes(open) >> 9) >= weightMax;
-    return isCrowded ? (open.find(hasFired) ?? first) : null;
-  }
-
-  /** The timers that have not ended. A fired one has ended if its message is settled. */
-  #open(key: GroupKey, settled: number): readonly Timer[] | undefined {
-    const timers = this.#options.timers.of(key);
-    return timers?.length ? timers.filter(({ fired }) => fired === undefined || fired.sequence > settled) : timers;
+    if (key === UNGROUPED_KEY || !this.isKept) return MESSAGES;
+    if (!inOrder && timers.weightOf(key) < weightMax) return MESSAGES;
+    const open = timers.open(key, settled);
+    if (open === undefined) return inOrder || group.inFlightMessages === 0 ? WAIT : MESSAGES;
+    // A timer that an operator holds can take any time to fire. So can one before a wrong stamp.
+    const mayWait = !holdsTimers() && !isFuture(clock, timestamp);
+    const first = mayWait ? open[0] : open.find(hasFired);
+    if (first === undefined) return MESSAGES;
+    if (inOrder && first.due <= timestamp) return hasFired(first) ? { type: 'ahead', timer: first } : WAIT;
+    if (open.length + (timerBytes(open) >> 9) < weightMax) return MESSAGES;
+    const timer = open.find(hasFired);
+    return timer === undefined ? WAIT : { type: 'ahead', timer };
   }
 
   /** True if the step's messages must be handled one by one to give the same result. */
@@ -262,7 +211,7 @@ export class TimerOrder {
     if (!this.#options.settings().timersInOrder) return false;
     const timestamp = this.#timestampOf(group, last);
     if (sets.some(({ atMs }) => atMs > 0 && atMs <= timestamp)) return true;
-    return this.#dueTimer(group, timestamp, FULL_WEIGHT) !== null;
+    return this.#firstOf(group, timestamp, FULL_WEIGHT) !== MESSAGES;
   }
 
   #timestampOf({ inFlight }: ActiveGroup, sequence: number): number {
@@ -275,18 +224,6 @@ export class TimerOrder {
     return timestamp;
   }
 
-  /** The names of the timers that producers have ended with the messages up to `last`. */
-  #cancelled(group: ActiveGroup, last: number): string[] {
-    const names = new Set<string>();
-    for (const { type, sequence, name } of this.#eventsOf(group)) {
-      if (sequence > last) break;
-      if (type === 'changed') names.add(name);
-    }
-    if (names.size === 0 || !this.isKept) return [];
-    const timers = this.#options.timers.of(group.key);
-    return timers === undefined ? [...names] : timers.flatMap(({ name }) => (names.has(name) ? name : []));
-  }
-
   #withOrigin({ timers }: CheckedStep, ended: readonly string[], origin: TimerOrigin): WantedChange[] {
     return [...ended.map((name) => removalOf(name, origin)), ...timers.map((one) => ({ ...one, origin }))];
   }
@@ -297,5 +234,3 @@ export class TimerOrder {
     return timerEvents ?? NO_EVENTS;
   }
 }
-
-const hasFired = (timer: Timer): timer is FiredTimer => timer.fired !== undefined;

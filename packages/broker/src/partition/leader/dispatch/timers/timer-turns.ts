@@ -13,7 +13,7 @@ import type { GroupKey } from '../../../state/group-key.ts';
 import { HandlerTimers, type HandlerTimersOptions } from './handler-timers.ts';
 
 export interface TimerTurnsOptions
-  extends Omit<HandlerTimersOptions, 'source'>,
+  extends Omit<HandlerTimersOptions, 'progress'>,
     Omit<TimerOrderOptions, 'timers'>,
     Omit<TimerWaitsOptions, 'timers'> {
   readonly positions: GroupPositions;
@@ -21,12 +21,14 @@ export interface TimerTurnsOptions
 
 /** Begins the turns of a subscription with steps as {@link TimerOrder} decides. */
 export class TimerTurns {
+  readonly list: HandlerTimers;
   readonly order: TimerOrder;
   readonly #options: TimerTurnsOptions;
   readonly #waits: TimerWaits;
 
   constructor(options: TimerTurnsOptions) {
-    const timers = new HandlerTimers({ ...options, source: options.progress.effects.source });
+    const timers = new HandlerTimers(options);
+    this.list = timers;
     this.#options = options;
     this.order = new TimerOrder({ ...options, timers });
     this.#waits = new TimerWaits({ ...options, timers });
@@ -39,7 +41,7 @@ export class TimerTurns {
 
   /** Null: the group has nothing to deliver now. It is offered again when it has. */
   grantLease(group: ActiveGroup, consumer: LeaseHolder, stored: Uint8Array): Lease | null {
-    const { groups, positions } = this.#options;
+    const { groups } = this.#options;
     group.queued = false;
     const next = this.#skipStale(group, stored);
     if (next.type === 'wait') this.#waits.add(group.key);
@@ -47,7 +49,7 @@ export class TimerTurns {
     if (next.type === 'wait' || next.type === 'skip') return null;
     const ahead = next.type === 'ahead' ? next.timer : null;
     this.#markAhead(group, ahead !== null);
-    if (ahead === null && this.order.applyCancels(group)) positions.writeRow(group, false);
+    if (ahead === null) this.applyCancels(group);
     return groups.grantLease(group, consumer, ahead);
   }
 
@@ -56,9 +58,20 @@ export class TimerTurns {
     const { group, holder } = lease;
     if (group.readAheadMessages === 0) return lease;
     const { type } = this.order.next(group, stored);
-    if (type === 'messages' || type === 'timer') return lease;
+    if (type === 'messages' || type === 'timer') {
+      this.applyCancels(group);
+      return lease;
+    }
     this.#options.groups.releaseLease(group);
     return this.grantLease(group, holder, stored);
+  }
+
+  /** Applies the cancels that are stored with the head, so that they hold even if the head fails. */
+  applyCancels(group: ActiveGroup): void {
+    const names = this.order.cancelled(group, group.settled + 1);
+    if (names.length === 0) return;
+    this.list.end(group.key, names);
+    this.#options.positions.writeRow(group, false);
   }
 
   /** Like DeliveryBuilder.add, for the run that has just been put in flight. */
