@@ -1,6 +1,6 @@
 import { TIMER_KEEPING_BROKER, TIMER_KEEPING_CONSUMER, TIMER_KEEPING_IN_ORDER } from '@seriatim/protocol';
 import type { CheckedStep } from '../../../../contracts/steps.ts';
-import { type FiredTimer, hasFired, removalOf, type Timer, type TimerOrigin, type WantedChange } from '../../../../contracts/timers.ts';
+import { type FiredTimer, hasFired, removalOf, type TimerOrigin, type WantedChange } from '../../../../contracts/timers.ts';
 import type { Fired, TimerEvent } from '../../../read/timer-events.ts';
 import { type GroupKey, UNGROUPED_KEY } from '../../../state/group-key.ts';
 import { FLAG_REPLACED, FLAG_TIMER_AHEAD } from '../../../state/subscription-rows.ts';
