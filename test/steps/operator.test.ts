@@ -88,13 +88,11 @@ test.each([
   await parkWithState(nodes.cluster, topic);
   const { subscriptions, groups } = nodes.cluster.admin;
   await groups.resolve(topic, 'ledger', 'a', { type: 'skip' });
-  await expect(subscriptions.setState(topic, 'ledger', 'a', 'x')).rejects.toMatchObject({
-    code: 'GROUP_NOT_PARKED',
-  });
+  await subscriptions.setState(topic, 'ledger', 'a', 'second');
   await subscriptions.reset(topic, 'ledger', 'earliest', { dryRun: true });
   expect(await run(command)).toContain('keep or clear');
   expect(await run(`${command} --state keep`)).toContain('delivered again');
-  expect(await subscriptions.state(topic, 'ledger', 'a')).toEqual(Buffer.from('first'));
+  expect(await subscriptions.state(topic, 'ledger', 'a')).toEqual(Buffer.from('second'));
   expect(await run(`${command} --state clear`)).toContain('delivered again');
   expect(await subscriptions.state(topic, 'ledger', 'a')).toBeUndefined();
 });

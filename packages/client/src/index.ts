@@ -50,6 +50,7 @@ export type {
 } from './admin/subscription-info.ts';
 export type { TimerCalls, TimerListOptions } from './admin/timer-calls.ts';
 export type { NewTopic, RetentionChange, TopicCalls, TopicChanges } from './admin/topic-calls.ts';
+export type { WaitingGroup, WaitingGroupsOptions, WaitKind } from './admin/waiting-groups.ts';
 export { Cluster } from './cluster.ts';
 export type { CreateOptions } from './connection/cluster-client.ts';
 export {

@@ -1,4 +1,4 @@
-/** Lists of groups: the parked groups of a subscription, and the groups of a topic. */
+/** Lists of groups: the parked or waiting groups of a subscription, and the groups of a topic. */
 import type { Overview, Route } from '@seriatim/protocol';
 import { reasonInOneLine } from '@seriatim/protocol/words';
 import { useState } from 'preact/hooks';
@@ -24,52 +24,98 @@ type Search = { topic: string; name: string; prefix: string };
 const beginning = (prefix: string): string =>
   prefix === '' ? '' : ` whose name begins with "${visibleName(prefix)}"`;
 
-/** Pages by name. Give it a new `key` for a new search, so that it returns to the first page. */
-export function ParkedGroups({ topic, name, prefix, cause = '' }: Search & { cause?: string }) {
+type Listed = { readonly group: string; readonly partition: number };
+
+/** Loads a list that is sorted by name, one page at a time. `pager` has the buttons. */
+function usePages<Row extends Listed>(
+  load: (page: { after: string; limit: number }, signal: AbortSignal) => Promise<readonly Row[]>,
+  search: object,
+) {
   /** The last name of each earlier page. */
   const [ends, setEnds] = useState<readonly string[]>([]);
   // One group more shows whether there is a next page.
-  const request = { topic, name, cause, prefix, after: ends.at(-1) ?? '', limit: PAGE_GROUPS + 1 };
-  const { value: found, error } = useAnswer(
-    async (signal) => (await firstOf(stream('ListParkedGroups', request, signal)))?.groups ?? [],
-    [request],
-    10_000,
-  );
+  const page = { after: ends.at(-1) ?? '', limit: PAGE_GROUPS + 1 };
+  const { value: found, error } = useAnswer((signal) => load(page, signal), [search, page], 10_000);
   const hasNext = (found?.filter(({ group }) => group !== '').length ?? 0) > PAGE_GROUPS;
   const rows = hasNext ? found?.slice(0, -1) : found;
+  const pager = (hasNext || ends.length > 0) && (
+    <div class="row middle">
+      <button type="button" disabled={ends.length === 0} onClick={() => setEnds(ends.slice(0, -1))}>
+        Previous page
+      </button>
+      <button type="button" disabled={!hasNext} onClick={() => setEnds([...ends, rows?.at(-1)?.group ?? ''])}>
+        Next page
+      </button>
+      <span class="muted">
+        Page {number(ends.length + 1)}, sorted by name, {PAGE_GROUPS} groups per page
+      </span>
+    </div>
+  );
+  return { rows, error, pager, further: ends.length > 0 ? 'further ' : '' };
+}
+
+const groupLink = (topic: string, name: string, { group, partition }: Listed) =>
+  group === '' ? (
+    `(messages without a group, partition ${partition})`
+  ) : (
+    <a href={href('group', topic, name, group)}>{visibleName(group)}</a>
+  );
+
+/** By their numbers as a WaitKind. */
+export const WAIT_KINDS = ['all', 'parked', 'paused', 'postponed', 'blocked'];
+
+/** Give it a new `key` for another kind, so that it returns to the first page. */
+export function WaitingGroups({ topic, name, kind }: Omit<Search, 'prefix'> & { kind: number }) {
+  const search = { topic, name, kind };
+  const { rows, error, pager, further } = usePages(
+    async (page, signal) => (await call('ListWaitingGroups', { ...search, ...page }, signal)).groups,
+    search,
+  );
   return (
     <>
-      {(hasNext || ends.length > 0) && (
-        <div class="row middle">
-          <button type="button" disabled={ends.length === 0} onClick={() => setEnds(ends.slice(0, -1))}>
-            Previous page
-          </button>
-          <button
-            type="button"
-            disabled={!hasNext}
-            onClick={() => setEnds([...ends, rows?.at(-1)?.group ?? ''])}
-          >
-            Next page
-          </button>
-          <span class="muted">
-            Page {number(ends.length + 1)}, sorted by name, {PAGE_GROUPS} groups per page
-          </span>
+      {pager}
+      {error !== undefined && <p class="notice warning">The waiting groups are unknown: {error.message}.</p>}
+      {error === undefined && rows === undefined && <p class="muted">Loading …</p>}
+      {rows !== undefined && (
+        <div class="dense">
+          <Table
+            rows={rows}
+            empty={`No ${further}group is ${kind === 0 ? 'parked, paused, postponed or blocked' : WAIT_KINDS[kind]}.`}
+            columns={{
+              'Waiting group': (row) => groupLink(topic, name, row),
+              Kind: (row) =>
+                [...new Set([WAIT_KINDS[row.kind], ...(row.stuckSend ? ['blocked'] : [])])].join(', '),
+              'Messages waiting': ({ waiting }) => waiting,
+              Since: ({ sinceMs }) => <span class="whole">{sinceMs > 0 ? ago(sinceMs) : 'unknown'}</span>,
+              Reason: ({ reason }) => <span class="long">{visible(reasonInOneLine(reason)) || '-'}</span>,
+            }}
+          />
         </div>
       )}
+    </>
+  );
+}
+
+/** Pages by name. Give it a new `key` for a new search, so that it returns to the first page. */
+export function ParkedGroups({ topic, name, prefix, cause = '' }: Search & { cause?: string }) {
+  const search = { topic, name, cause, prefix };
+  const { rows, error, pager, further } = usePages(
+    async (page, signal) =>
+      (await firstOf(stream('ListParkedGroups', { ...search, ...page }, signal)))?.groups ?? [],
+    search,
+  );
+  return (
+    <>
+      {pager}
       {error !== undefined && <p class="notice warning">The parked groups are unknown: {error.message}.</p>}
       {error === undefined && rows === undefined && <p class="muted">Loading …</p>}
       {rows !== undefined && (
         <div class="dense">
           <Table
             rows={rows}
-            empty={`There is no ${ends.length > 0 ? 'further ' : ''}parked group${cause && ' with this cause'}${beginning(prefix)}.`}
+            empty={`There is no ${further}parked group${cause && ' with this cause'}${beginning(prefix)}.`}
             columns={{
-              Group: ({ group, partition }) =>
-                group === '' ? (
-                  `(messages without a group, partition ${partition})`
-                ) : (
-                  <a href={href('group', topic, name, group)}>{visibleName(group)}</a>
-                ),
+              Group: (row) => groupLink(topic, name, row),
               'Messages waiting': ({ waiting }) => waiting,
               Parked: ({ sinceMs }) => <span class="whole">{sinceMs > 0 ? ago(sinceMs) : 'unknown'}</span>,
               Error: ({ reason }) => <span class="long">{visible(reasonInOneLine(reason)) || '-'}</span>,

@@ -10,7 +10,7 @@ import { ActorFields, question, who } from './dialog.tsx';
 import { ParkedGroups, TopicGroups } from './group-lists.tsx';
 import { ago, may } from './live.ts';
 import { Facts, GROUP_STATES, number, onFields, Table, UnknownValue } from './parts.tsx';
-import { askForGroup, askForState, ResolveButtons } from './resolutions.tsx';
+import { askForGroup, askForSends, askForState, ResolveButtons } from './resolutions.tsx';
 import { href, route } from './route.ts';
 import { type Answer, useAnswer } from './use-answer.ts';
 
@@ -122,6 +122,9 @@ function Group({
   }
   const state = found.postponed ? 'postponed' : GROUP_STATES[found.state];
   const isParked = state === 'parked';
+  const isBlocked = Boolean(found.steps?.stuckSend);
+  const waits = state === 'paused' || found.postponed || isBlocked;
+  const isResolvable = isParked || (waits && found.lastSequence > found.settledSequence);
   // A node counts lost messages per subscription. It does not store which groups they were of.
   const lost = overview.subscriptions.find((one) => one.topic === topic && one.name === name)?.lost ?? 0;
   const mayHaveLost = lost > 0 && found.settledSequence > 0;
@@ -132,6 +135,11 @@ function Group({
       <section class="card">
         <p>
           <span class={`badge ${isParked ? 'bad' : found.state === 0 ? settledTone : ''}`}>{state}</span>{' '}
+          {isBlocked && (
+            <>
+              <span class="badge bad">blocked</span>{' '}
+            </>
+          )}
           {found.headReplaced && (
             <>
               <span class="badge warning">replaced</span>{' '}
@@ -164,7 +172,7 @@ function Group({
         {!found.postponed && <Head of={found} />}
         {(found.failures === 0 || found.postponed) && found.why && <pre>{visible(found.why)}</pre>}
         <div class="row middle">
-          {isParked && (
+          {isResolvable && (
             <ResolveButtons
               topic={topic}
               retry="Retry"
@@ -172,7 +180,12 @@ function Group({
               ask={(resolution) => askForGroup(place, found, resolution)}
             />
           )}
-          {isParked && found.steps && may('resolve', topic) && (
+          {isBlocked && may('resolve', topic) && (
+            <button type="button" class="risky" onClick={() => askForSends(place, found)}>
+              Discard its stuck sends …
+            </button>
+          )}
+          {found.steps && may('resolve', topic) && (
             <button type="button" class="risky" onClick={() => askForState(place, found)}>
               Correct its state …
             </button>

@@ -1,4 +1,4 @@
-/** The four ways in which parked groups continue: for one group, and for all of a cause. */
+/** The four ways in which waiting groups continue: for one group, and for all of a cause. */
 import type { Cause, ExplainGroupResponse } from '@seriatim/protocol';
 import { count } from '@seriatim/protocol/words';
 import { useState } from 'preact/hooks';
@@ -6,7 +6,7 @@ import { call, type Json } from './api.ts';
 import { textOf, toBase64, visible, visibleName } from './bytes.ts';
 import { ActorFields, question, who } from './dialog.tsx';
 import { may } from './live.ts';
-import { isCut } from './parts.tsx';
+import { GROUP_STATES, isCut } from './parts.tsx';
 
 const GROUPS_MAX = 10_000;
 
@@ -163,7 +163,8 @@ export function askForGroup(
         headSequence: settledSequence + 1,
         ...requestOf(resolution, field),
       });
-      return `The group continues: ${count(done.waitingMessages, 'message')} to deliver, ${done.settledMessages} left out.`;
+      const waits = GROUP_STATES[found.state] === 'paused' || Boolean(found.steps?.stuckSend);
+      return `The group ${waits ? 'still waits' : 'continues'}: ${count(done.waitingMessages, 'message')} to deliver, ${done.settledMessages} left out.`;
     },
   };
 }
@@ -178,7 +179,10 @@ export function askForState(
     isDangerous: true,
     body: (
       <>
-        <p>The next handler gets this state. The group stays parked until you let it continue.</p>
+        <p>
+          The next handler gets this state, and a step that is under way runs again with it. If the group has
+          gone on since you opened this, nothing is changed. A parked group stays parked.
+        </p>
         <ValueField label="New state" text={textOf(steps?.state ?? '') ?? ''} />
         <ActorFields />
       </>
@@ -186,7 +190,33 @@ export function askForState(
     act: async (field) => {
       const change = { state: toBase64(field('value')), headSequence: settledSequence + 1 };
       await call('SetState', { ...place, group, ...change, who: who(), why: field('why') });
-      return 'The state is set. The group is still parked.';
+      return 'The state is set.';
+    },
+  };
+}
+
+export function askForSends(
+  place: { topic: string; name: string },
+  { group, steps }: Json<ExplainGroupResponse>,
+): void {
+  const target = steps?.stuckSend;
+  question.value = {
+    title: `Discard the stuck sends of group ${visibleName(group)}`,
+    button: 'Discard the sends',
+    isDangerous: true,
+    body: (
+      <>
+        <p>
+          The broker stops sending what is stuck, such as the messages to group{' '}
+          {visibleName(target?.group ?? '')} of {target?.topic}. The other effects of their steps stay.
+        </p>
+        <ActorFields />
+        <Consent messages="the stuck messages" />
+      </>
+    ),
+    act: async (field) => {
+      const { discarded } = await call('DiscardSends', { ...place, group, who: who(), why: field('why') });
+      return `${count(discarded, 'stuck message')} discarded.`;
     },
   };
 }

@@ -7,6 +7,7 @@ import { call } from './api.ts';
 import { visibleName } from './bytes.ts';
 import { Chart } from './chart.tsx';
 import { type Coverage, hasLeader } from './coverage.ts';
+import { WAIT_KINDS, WaitingGroups } from './group-lists.tsx';
 import { history, isStale } from './live.ts';
 import { Facts, Figure, GROUP_STATES, Loaded, noneOf, number, Table, Unknown } from './parts.tsx';
 import { isOpen, RepairCard } from './repair-card.tsx';
@@ -55,6 +56,7 @@ const FIGURES: Readonly<Record<string, (row: Row) => ComponentChildren>> = {
 const troublesOf = (row: Row): string[] => [
   ...(row.lost > 0 ? ['lost messages'] : []),
   ...(row.groupsParked > 0 ? ['parked groups'] : []),
+  ...(row.groupsBlocked > 0 ? ['stuck emits'] : []),
   ...(row.unsettled > row.parkedMessages && consumersOf(row) === 0 ? ['backlog without consumers'] : []),
 ];
 
@@ -64,7 +66,7 @@ const troublesOf = (row: Row): string[] => [
  */
 function urgency(row: Row): number {
   const magnitude = Math.max(3, String(row.unsettled).length);
-  if (row.lost > 0 || row.groupsParked > 0) return 300 + magnitude;
+  if (row.lost > 0 || row.groupsParked + row.groupsBlocked > 0) return 300 + magnitude;
   if (troublesOf(row).length > 0) return 200 + magnitude;
   return row.silentPartitions > 0 ? 100 + magnitude : magnitude;
 }
@@ -201,8 +203,29 @@ export function SubscriptionScreen({
         </section>
       )}
       {repair && <RepairCard repair={repair} hasTitle />}
+      <Waiting topic={topic} name={name} />
       <SlowestGroups topic={topic} name={name} />
       <ActionLog topic={topic} name={name} />
+    </>
+  );
+}
+
+function Waiting({ topic, name }: { topic: string; name: string }) {
+  const [kind, setKind] = useState(0);
+  return (
+    <>
+      <div class="row">
+        <h2 class="wide">Waiting groups</h2>
+        <label>
+          Kind
+          <select onChange={({ currentTarget }) => setKind(currentTarget.selectedIndex)}>
+            {WAIT_KINDS.map((word) => (
+              <option key={word}>{word}</option>
+            ))}
+          </select>
+        </label>
+      </div>
+      <WaitingGroups key={kind} topic={topic} name={name} kind={kind} />
     </>
   );
 }

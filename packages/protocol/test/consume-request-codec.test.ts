@@ -26,6 +26,7 @@ const NOTHING: ConsumeRequest = {
   seeksQuiet: false,
   taskMessages: 0,
   ping: false,
+  recallsObeyed: 0,
   steps: [],
   settleGroupMessages: [],
 };
@@ -98,6 +99,7 @@ const anyRequest: fc.Arbitrary<ConsumeRequest> = fc
     seeksQuiet: announces,
     taskMessages: messages % 1025,
     ping: !announces,
+    recallsObeyed: Number(announces),
     steps: rows
       .filter(({ kind }) => leave && kind === 0)
       .map(({ sequence, partition, reason }) => ({
@@ -201,7 +203,7 @@ describe('consume request codec', () => {
     for (const delay of [1, 86_400_000]) expect(refused(oneRow(6, delay, ['']))).toBe('accepted');
     for (const delay of [0, 86_400_001, NACK_BACKOFF])
       expect(refused(oneRow(6, delay, ['']))).toContain('delay of a POSTPONE');
-    expect(refused({ ...oneRow(7, 0) })).toContain('settle_kinds');
+    expect(refused({ ...oneRow(8, 0) })).toContain('settle_kinds');
     expect(refused({ ...oneRow(1, 86_400_001, ['']) })).toContain('delay of a NACK');
     expect(refused({ ...oneRow(3, 3_600_001) })).toContain('length of an EXTEND');
     expect(refused({ ...oneRow(0, 1) })).toContain('another settlement');
@@ -213,7 +215,7 @@ describe('consume request codec', () => {
     expect(refused({ settleKinds: many })).toContain('more than 65536 values');
     expect(refused({ settleKinds: new Array<number>(CONSUME_ROWS_MAX * 10 + 1).fill(0) })).toContain('65536');
     expect(refusal(Buffer.from([0x22, 1, 0x80, 0x10, 5]))).toContain("runs over its field's end");
-    expect(refusal(Buffer.from([0xa0, 1, 1]))).toContain('field 20');
+    expect(refusal(Buffer.from([0xf0, 1, 1]))).toContain('field 30');
     expect(refusal(Buffer.from([0x10, 1, 0x10, 1]))).toContain('field creditMessages is given twice');
     expect(refusal(Buffer.from([0x15, 1, 0, 0, 0]))).toContain('field creditMessages');
     expect(refusal(Buffer.from([0x52, 2, 0xff, 0xfe]))).toContain('not UTF-8');

@@ -4,9 +4,10 @@ import type { MethodDefinition } from '@grpc/grpc-js';
 import { type Methods, REQUEST_TYPES, type SmallCalls } from '@seriatim/protocol';
 import type { Caller } from '../access/caller.ts';
 import type { BackupAnswers } from '../backup/service.ts';
-import { RELAY_LEVEL, STEPS_LEVEL, TIMERS_LEVEL } from '../meta/model.ts';
+import { RELAY_LEVEL, STEPS_LEVEL, TIMERS_LEVEL, WAITING_GROUPS_LEVEL } from '../meta/model.ts';
 import { serveLeader } from '../partition-calls/leader-call.ts';
 import { VERSION } from '../runtime/version.ts';
+import { serveCatchUp } from './admin/catch-up-all.ts';
 import { DESCRIBE_HANDLERS } from './admin/describe.ts';
 import { GROUP_HANDLERS, parkedGroups } from './admin/groups.ts';
 import { MOVE_HANDLERS } from './admin/operations.ts';
@@ -34,6 +35,8 @@ const REQUEST_LEVELS: Readonly<Record<number, number>> = {
   [REQUEST_TYPES.CANCEL_TIMER]: TIMERS_LEVEL,
   [REQUEST_TYPES.GET_STATE]: STEPS_LEVEL,
   [REQUEST_TYPES.SET_STATE]: STEPS_LEVEL,
+  [REQUEST_TYPES.LIST_WAITING_GROUPS]: WAITING_GROUPS_LEVEL,
+  [REQUEST_TYPES.DISCARD_SENDS]: WAITING_GROUPS_LEVEL,
 };
 /** What one response of a stream may take. */
 export const PAGE_MILLISECONDS = 30_000;
@@ -65,6 +68,7 @@ export type Streams = { readonly [Name in StreamName]: Stream<Methods[Name]> };
 export function callsOf(context: ApiContext, backup: BackupAnswers): { answers: Answers; streams: Streams } {
   const overviews = new OverviewService(context);
   serveLeader(context, RETENTION_PREVIEW);
+  serveCatchUp(context);
   const pageDeadline = (): number => context.clock.now() + PAGE_MILLISECONDS;
   return {
     answers: {

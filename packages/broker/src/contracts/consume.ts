@@ -59,7 +59,7 @@ export interface SettlementColumns {
   readonly milliseconds: number[];
   /** The group's new limit of unsettled messages; 0 or missing: no change. */
   readonly groupMessages?: number[];
-  /** One for each NACK and REJECT, in order. */
+  /** One for each NACK, REJECT, POSTPONE and PARK, in order. */
   readonly reasons: readonly string[];
   /** With steps: one for each ACK, in order. */
   readonly steps?: readonly CheckedStep[];
@@ -150,6 +150,11 @@ export interface ConsumerSink {
    */
   settled(row: number, refused: readonly number[], codes: readonly ErrorCode[]): void;
   event(event: ConsumerEvent): void;
+  /**
+   * Asks the consumer to begin no further message of a lease. The returned function says whether
+   * the consumer has confirmed that. Missing: it never does.
+   */
+  recall?(lease: Lease): () => boolean;
 }
 
 /** A lease that a consumer resumes. */

@@ -10,10 +10,12 @@ export type CauseFigures = Omit<Cause, 'topic' | 'subscription'>;
 
 /** A subscription in one partition, or in several together. */
 export interface SubscriptionFigures
-  extends Omit<SubscriptionSummary, 'topic' | 'name' | 'paused' | 'ratesUnknown'> {
+  extends Omit<SubscriptionSummary, 'topic' | 'name' | 'paused' | 'ratesUnknown' | 'groupsBlocked'> {
   readonly id: number;
   /** Absent in the reports of older nodes. */
   readonly ratesUnknown?: boolean | undefined;
+  /** Absent in the reports of older nodes. */
+  readonly groupsBlocked?: number | undefined;
   readonly causes: readonly CauseFigures[];
   /** Absent if no group is stuck, and in the reports of older nodes. */
   readonly stuck?: StuckGroups | undefined;

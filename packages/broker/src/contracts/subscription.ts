@@ -7,14 +7,16 @@ import type {
   ExplainGroupResponse,
   GroupLag,
   ListParkedGroupsRequest,
+  ListWaitingGroupsRequest,
   ParkedGroup,
   PartitionLag,
   PartitionReset,
+  WaitingGroup,
 } from '@seriatim/protocol';
 import type { Offset, TopicId } from './cluster.ts';
 import type { PartitionMoves } from './move.ts';
 import type { GroupResult, PartitionPlan, PlannedGroup } from './repair.ts';
-import type { PartitionSteps } from './steps.ts';
+import type { PartitionSteps, UnsentToGroup } from './steps.ts';
 import type { PartitionTraffic } from './traffic.ts';
 
 /** Assigned by the meta shard and never reused. */
@@ -144,9 +146,14 @@ export interface GroupExplanation
 export type ParkedGroupStatus = Omit<ParkedGroup, 'partition'>;
 /** Which parked groups are wanted, as in ListParkedGroupsRequest. */
 export type ParkedFilter = Pick<ListParkedGroupsRequest, 'cause' | 'prefix' | 'after'>;
+export type WaitingGroupStatus = Omit<WaitingGroup, 'partition' | 'stuckSend'> & {
+  readonly stuckSend: UnsentToGroup | null;
+};
+/** Which waiting groups are wanted, as in ListWaitingGroupsRequest. */
+export type WaitingFilter = Pick<ListWaitingGroupsRequest, 'kind' | 'prefix' | 'after'>;
 export type PositionPreview = Omit<PartitionReset, 'partition'>;
 
-/** How a parked group continues. `replacement` is a checked Message without tag and length. */
+/** How a waiting group continues. `replacement` is a checked Message without tag and length. */
 export type Resolution = Actor &
   (
     | { readonly type: 'retry' | 'skip' | 'discard' }
@@ -157,12 +164,16 @@ export type Resolution = Actor &
 export type GroupAction =
   | (Actor & { readonly type: 'pause' | 'resume' })
   | (Actor & { readonly type: 'rewind'; readonly sequence: number; readonly clearsState?: boolean })
-  /** `stored` is an encoded StoredState. The group must be parked, and stays parked. */
+  /** Needs feature level 9. `stored` is the application's state; the leader keeps the rest. */
+  | (Actor & { readonly type: 'correct-state'; readonly stored: Uint8Array; readonly headSequence: number })
+  /** Needs feature level 9. */
+  | (Actor & { readonly type: 'discard-sends' })
+  /** For feature level 8. `stored` is an encoded StoredState, and the group must be parked. */
   | (Actor & { readonly type: 'set-state'; readonly stored: Uint8Array; readonly headSequence: number })
   | (Resolution & { readonly headSequence: number });
 
 export interface GroupActionResult {
-  /** Messages that were settled without delivery. */
+  /** Messages that were settled without delivery. After `discard-sends`, the dropped sends. */
   readonly settled: number;
   /** Messages that wait for their delivery. After a rewind, only those that are delivered again. */
   readonly waiting: number;
@@ -223,6 +234,24 @@ export interface PartitionAdministration extends PartitionMoves, PartitionSteps 
     limit: number,
     deadline: number,
   ): Promise<readonly ParkedGroupStatus[]>;
+  /** The first `limit` waiting groups by name that match the filter. Needs feature level 9. */
+  waiting(
+    subscription: SubscriptionId,
+    filter: WaitingFilter,
+    limit: number,
+    deadline: number,
+  ): Promise<readonly WaitingGroupStatus[]>;
+  /**
+   * Call it after a pause of the group, or with null of the subscription. It recalls the leases,
+   * and waits up to `milliseconds` for their holders. Resolves with the names of those that have
+   * not confirmed. Needs feature level 9.
+   */
+  recall(
+    subscription: SubscriptionId,
+    group: string | null,
+    milliseconds: number,
+    deadline: number,
+  ): Promise<readonly string[]>;
   act(
     subscription: SubscriptionId,
     group: string,

@@ -41,6 +41,8 @@ const METHOD_NUMBERS: Readonly<Record<Method, number>> = {
   forwardedTo: 23,
   forwardedFloor: 72,
   outboxesStatus: 73,
+  waiting: 80,
+  recall: 81,
 };
 const METHODS = Object.keys(METHOD_NUMBERS) as Method[];
 /** Names of fields that are bytes. */

@@ -34,6 +34,7 @@ export const CALL_KINDS = {
   laterStream: 69,
   forwardedProduce: 70,
   forwardedList: 71,
+  catchUp: 80,
 } as const;
 
 /** One kind of call, and how its request and its answer travel. */

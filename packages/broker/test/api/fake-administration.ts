@@ -139,6 +139,12 @@ export class FakeAdministration implements PartitionAdministration {
     this.acts.push({ group, action });
     return answer;
   }
+  async waiting() {
+    return this.#answer([]);
+  }
+  async recall(): Promise<string[]> {
+    return this.#answer([]);
+  }
   async actions() {
     return this.#answer([{ time: 60, action: 'pause', group: 'a', sequence: 2, who: 'me', why: 'because' }]);
   }

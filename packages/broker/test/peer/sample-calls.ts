@@ -2,6 +2,7 @@
  * Samples of every call between nodes, with the bytes that released nodes send for them. Clusters
  * of mixed versions rely on these bytes: add samples, but never change one.
  */
+import { CATCH_UP } from '../../src/api/admin/catch-up-all.ts';
 import { REPORT } from '../../src/api/admin/node-report.ts';
 import { RETENTION_PREVIEW } from '../../src/api/admin/retention-preview.ts';
 import { LATER_STREAM } from '../../src/api/consume/worker-succession.ts';
@@ -295,4 +296,5 @@ export const SAMPLE_CALLS = {
     [json('{"origin":{"name":"a","createdMs":2,"address":"b"},"name":"ListTopics","request":{}}')],
     [json('{"topics":[]}')],
   ),
+  80: samples(CATCH_UP, [[null, hex('')]], [[null, hex('')]]),
 };

@@ -90,7 +90,7 @@ export async function explainGroup(terminal: Terminal, options: GroupOptions): P
     Timers: prose(found.timersUnknown ? UNKNOWN : timersText(options.topic, found)),
     ...(steps && stepFields(steps)),
   });
-  const commands = commandsFor(options, found);
+  const commands = commandsFor(options, found, Boolean(steps?.stuckSend));
   // Not with `note`, which would break long commands into lines.
   if (commands !== '') terminal.stderr.write(`\n${commands}\n`);
 }
@@ -134,7 +134,7 @@ export async function setState(
   const how = { ...actorOf(terminal, options), headSequence: options.head };
   await withAdmin(options, (admin) => admin.subscriptions.setState(topic, subscription, group, state, how));
   const retry = commandText('group resolve', [topic, subscription, group], { retry: true });
-  const text = `the state is ${clear ? 'removed' : 'set'}, and the group stays parked. To go on: ${retry}`;
+  const text = `the state is ${clear ? 'removed' : 'set'}. A parked group stays parked until: ${retry}`;
   await say(terminal, options, { group, stateBytes: state?.length ?? 0 }, text);
 }
 
@@ -180,26 +180,34 @@ function shortened(value: Uint8Array): string {
 /** What an operator may do now, as commands to paste. */
 function commandsFor(
   { topic, subscription, group }: GroupOptions,
-  { state, lastSequence, settledSequence }: Shown,
+  { state, postponed, lastSequence, settledSequence }: Shown,
+  isBlocked: boolean,
 ): string {
+  const lines: string[] = [];
   if (state === 'paused') {
     const resume = (options = {}): string =>
       commandText('subscription resume', [topic, subscription], options);
-    return `To go on:\n  ${resume({ group })}\n  ${resume()}`;
+    lines.push('To go on:', `  ${resume({ group })}`, `  ${resume()}`);
   }
-  if (state !== 'parked') return '';
+  if (isBlocked) {
+    const discard = commandText('group discard-sends', [topic, subscription, group]);
+    lines.push('To give up its stuck messages, which their targets then never get:', `  ${discard}`);
+  }
   const resolve = (options: Readonly<Record<string, string | true>>): string =>
     `  ${commandText('group resolve', [topic, subscription, group], options)}`;
-  return [
-    'To deliver the message again:',
-    resolve({ retry: true }),
-    'To leave it out and continue:',
-    resolve({ skip: true }),
-    'To deliver the content of a file in its place:',
-    resolve({ replace: 'FILE' }),
-    `To give up all that waits, ${count(lastSequence - settledSequence, 'message')}:`,
-    resolve({ discard: true }),
-  ].join('\n');
+  const waits = (state === 'paused' || postponed || isBlocked) && lastSequence > settledSequence;
+  if (state === 'parked' || postponed) lines.push('To deliver the message again:', resolve({ retry: true }));
+  if (state === 'parked' || waits) {
+    lines.push(
+      state === 'parked' || postponed ? 'To leave it out and continue:' : 'To leave out its next message:',
+      resolve({ skip: true }),
+      'To deliver the content of a file in its place:',
+      resolve({ replace: 'FILE' }),
+      `To give up all that waits, ${count(lastSequence - settledSequence, 'message')}:`,
+      resolve({ discard: true }),
+    );
+  }
+  return lines.join('\n');
 }
 
 /** Options of `group parked`. */
@@ -312,7 +320,7 @@ export async function resolveGroup(
   ];
   const text = [
     `the group continues: ${facts.join(', ')}`,
-    `It may be parked again. To check: ${commandText('group explain', [topic, subscription, group])}`,
+    `A paused or blocked group still waits, and any may be parked again. To check: ${commandText('group explain', [topic, subscription, group])}`,
     `To see all repairs: ${commandText('subscription actions', [topic, subscription])}`,
   ].join('\n');
   await say(terminal, options, { group, resolution: resolution.type, ...result }, text);

@@ -46,7 +46,8 @@ const SUBSCRIPTIONS: Columns<Subscription> = {
 };
 
 /** The figures of a subscription in the partitions that have answered. */
-interface Totals extends Pick<PartitionLag, 'unsettled' | 'groupsParked' | 'lost' | 'consumers'> {
+interface Totals
+  extends Pick<PartitionLag, 'unsettled' | 'groupsParked' | 'groupsBlocked' | 'lost' | 'consumers'> {
   readonly isComplete: boolean;
   /** A consumer attaches to all partitions that it reaches. Only a count of 0 needs all answers. */
   readonly knowsConsumers: boolean;
@@ -180,13 +181,14 @@ async function lacksConsumer(options: CommonOptions, row: Subscription & Totals)
 
 /** Adds up the figures of the partitions. */
 export function totalsOf(partitions: readonly PartitionLag[]): Totals {
-  const sum = (figure: 'unsettled' | 'groupsParked' | 'lost'): number =>
+  const sum = (figure: 'unsettled' | 'groupsParked' | 'groupsBlocked' | 'lost'): number =>
     partitions.reduce((total, partition) => total + partition[figure], 0);
   const consumers = Math.max(0, ...partitions.map((partition) => partition.consumers));
   const isComplete = partitions.every(({ code }) => code === '');
   return {
     unsettled: sum('unsettled'),
     groupsParked: sum('groupsParked'),
+    groupsBlocked: sum('groupsBlocked'),
     lost: sum('lost'),
     consumers,
     isComplete,
@@ -194,9 +196,16 @@ export function totalsOf(partitions: readonly PartitionLag[]): Totals {
   };
 }
 
-function troublesOf({ groupsParked, lost, lacksConsumer, isComplete }: OverviewRow): readonly string[] {
+function troublesOf({
+  groupsParked,
+  groupsBlocked,
+  lost,
+  lacksConsumer,
+  isComplete,
+}: OverviewRow): readonly string[] {
   return [
     groupsParked > 0 && 'parked groups',
+    groupsBlocked > 0 && 'stuck emits',
     lacksConsumer && 'no consumer',
     lost > 0 && 'lost messages',
     !isComplete && 'partitions without a leader',
@@ -295,16 +304,23 @@ export async function pauseSubscription(
 ): Promise<void> {
   const { topic, name, paused, group } = options;
   const how = { ...actorOf(terminal, options), group };
+  let hint: string | undefined;
+  const onHint = (text: string): void => {
+    hint = text;
+  };
   await withAdmin(options, (admin) =>
-    paused ? admin.subscriptions.pause(topic, name, how) : admin.subscriptions.resume(topic, name, how),
+    paused
+      ? admin.subscriptions.pause(topic, name, { ...how, onHint })
+      : admin.subscriptions.resume(topic, name, how),
   );
   const what = group === undefined ? `subscription ${name} of ${topic}` : `group ${JSON.stringify(group)}`;
   await say(
     terminal,
     options,
-    { paused, subscription: name, ...(group === undefined ? {} : { group }) },
+    { paused, subscription: name, ...(group === undefined ? {} : { group }), hint },
     `${what} ${paused ? 'is paused' : 'is resumed'}`,
   );
+  if (hint !== undefined) note(terminal, hint);
 }
 
 /** `subscription actions`: who did what, newest first. */
@@ -397,11 +413,13 @@ async function writeLag(
     await write(terminal.stdout, '\n');
     await writeTable(terminal, groups, GROUPS);
   }
-  const { unsettled, groupsParked, lost, consumers, isComplete, knowsConsumers } = totalsOf(partitions);
+  const { unsettled, groupsParked, groupsBlocked, lost, consumers, isComplete, knowsConsumers } =
+    totalsOf(partitions);
   const unsent = partitions.reduce((total, partition) => total + (partition.unsent ?? 0), 0);
   const facts = [
     `${sumText(unsettled, 'message', isComplete)} waiting`,
     `${sumText(groupsParked, 'group', isComplete)} parked`,
+    ...(groupsBlocked > 0 ? [`${sumText(groupsBlocked, 'group', isComplete)} blocked`] : []),
     sumText(consumers, 'consumer', knowsConsumers),
     ...(lost > 0 ? [`${sumText(lost, 'message', isComplete)} lost to retention`] : []),
     ...(unsent > 0 ? [`${sumText(unsent, 'message', isComplete)} unsent`] : []),

@@ -6,6 +6,7 @@ import type { CommandLine } from './command-line.ts';
 
 const commands = () => import('../commands/group-command.ts');
 const subscriptions = () => import('../commands/subscription-command.ts');
+const waiting = () => import('../commands/waiting-command.ts');
 const repairs = () => import('../commands/repair-command.ts');
 const rate = (text: string): number => wholeNumber(1, 1_000)(text.replace(/\/s$/, ''));
 
@@ -24,6 +25,17 @@ export function addGroupCommands({ root, leaf, run }: CommandLine): void {
   leaf(parent, 'list <topic> <subscription>', 'List the groups with the most messages that wait.')
     .option('--top <n>', 'number of groups to show', wholeNumber(1, 1000), 100)
     .action(run(subscriptions, 'listGroups', ({ subscription }) => ({ name: subscription })));
+  leaf(parent, 'waiting <topic> <subscription>', 'List parked, paused, postponed, blocked groups.')
+    .addOption(
+      new Option('--kind <kind>', 'only groups of this kind').choices([
+        'parked',
+        'paused',
+        'postponed',
+        'blocked',
+      ]),
+    )
+    .option('--prefix <text>', 'only groups that begin with this text')
+    .action(run(waiting, 'waitingGroups'));
   leaf(parent, 'parked <topic> <subscription>', 'List the groups that wait for an operator.')
     .option('--cause <id>', 'only groups with this cause (see `group causes`)')
     .option('--prefix <text>', 'only groups that begin with this text')
@@ -42,15 +54,18 @@ export function addGroupCommands({ root, leaf, run }: CommandLine): void {
   leaf(parent, 'state <topic> <subscription> <group>', 'Print the state that steps keep for a group.').action(
     run(commands, 'showState'),
   );
-  leaf(parent, 'set-state <topic> <subscription> <group>', 'Correct the state of a parked group.')
+  leaf(parent, 'set-state <topic> <subscription> <group>', 'Correct the state of a group.')
     .option('--file <file>', 'the new state; - is standard input')
     .option('--clear', 'remove the state')
     .option('--encoding <name>', 'the file is text in this encoding, such as windows-1252')
     .addOption(new Option('--raw', "pass the file's bytes as they are").conflicts('encoding'))
-    .option('--head <sequence>', 'only if the failed message has this sequence', wholeNumber(1))
+    .option('--head <sequence>', 'only if the group is at this message', wholeNumber(1))
     .option(...WHY)
     .action(run(commands, 'setState'));
-  leaf(parent, 'resolve <topic> <subscription> [group]', 'Let parked groups continue.')
+  leaf(parent, 'discard-sends <topic> <subscription> <group>', "Give up a group's stuck emits and timers.")
+    .option(...WHY)
+    .action(run(waiting, 'discardSends'));
+  leaf(parent, 'resolve <topic> <subscription> [group]', 'Let waiting groups continue.')
     .option('--retry', 'deliver the failed message again')
     .option('--all', 'retry all parked groups (needs --retry)')
     .option('--skip', 'leave the failed message out, and continue')
@@ -70,7 +85,7 @@ export function addGroupCommands({ root, leaf, run }: CommandLine): void {
     .option('--trial <n>', 'with --cause: groups that must succeed first (default: 1)', wholeNumber(0, 100))
     .option('--rate <n/s>', 'with --cause: groups per second (default: 50/s)', rate)
     .option('--detach', "with --cause: don't wait for the end")
-    .option('--head <sequence>', 'only if the failed message has this sequence', wholeNumber(1))
+    .option('--head <sequence>', 'only if the group is at this message', wholeNumber(1))
     .option(...WHY)
     .action(function (_topic, _subscription, group, options) {
       if ([group, options.all, options.cause].filter((given) => given !== undefined).length !== 1)

@@ -275,6 +275,39 @@ describe('seriatim subscription', () => {
     ]);
   });
 
+  it('names who has not confirmed a pause', async () => {
+    broker.answers.set('PauseSubscription', { hint: 'no word from consumer c1' });
+    const { code, err, json } = await seriatim('subscription', 'pause', 't', 's', '--json');
+    expect([code, json]).toEqual([
+      0,
+      [{ paused: true, subscription: 's', hint: 'no word from consumer c1' }],
+    ]);
+    expect(err).toContain('consumer c1');
+  });
+
+  it('shows stuck emits as trouble', async () => {
+    const partitions = [{ ...LAG, groupsParked: 0, lost: 0, groupsBlocked: 1 }];
+    broker.answers.set('DescribeSubscription', { ...DESCRIBED, partitions });
+    expect((await seriatim('subscription', 'list')).out).toContain('\t5\tstuck emits\n');
+  });
+
+  it('lists the waiting groups with their kinds, and discards stuck sends', async () => {
+    const stuckSend = { topic: 'mail', group: 'bob', messages: 2, code: 'OVERLOADED' };
+    const groups = [
+      { group: 'a', kind: 3, waiting: 2, headSequence: 4, reason: 'closed' },
+      { group: 'b', kind: 2, reason: 'audit', stuckSend },
+    ];
+    broker.answers.set('ListWaitingGroups', { groups });
+    const { out } = await seriatim('group', 'waiting', 't', 's', '--kind', 'blocked');
+    expect(out).toMatch(/^a\tpostponed\t.*\t2\t4\tclosed\nb\tpaused, blocked\t.*\taudit$/m);
+    broker.answers.set('ExplainGroup', { ...EXPLAINED, steps: { stuckSend } });
+    expect((await seriatim('group', 'explain', 't', 's', 'b')).err).toContain('group discard-sends t s b');
+    const { json } = await seriatim('group', 'discard-sends', 't', 's', 'b', '--why', 'obsolete', '--json');
+    expect(json).toEqual([{ group: 'b', discarded: 2 }]);
+    expect(requests()[0]).toMatchObject({ kind: 4 });
+    expect(requests().at(-1)).toMatchObject({ group: 'b', why: 'obsolete' });
+  });
+
   it('deletes, and lists who did what', async () => {
     expect((await seriatim('subscription', 'delete', 't', 's', '--json')).json).toEqual([{ deleted: 's' }]);
     const { out } = await seriatim('subscription', 'actions', 't', 's', '--group', 'g');

@@ -45,6 +45,7 @@ export const LAG = {
   oldestUnsettledMs: 900,
   lost: 6,
   unsent: 0,
+  groupsBlocked: 0,
   code: '',
 };
 export const UNASKED = {
@@ -60,6 +61,7 @@ export const UNASKED = {
   oldestUnsettledMs: 0,
   lost: 0,
   unsent: 0,
+  groupsBlocked: 0,
   code: 'NO_LEADER',
 };
 export const EXPLAINED = {
@@ -119,6 +121,8 @@ const ANSWERS: Readonly<Record<string, unknown>> = {
   DeleteSubscription: {},
   ResetSubscription: { generation: 2, partitions: [RESET] },
   PauseSubscription: {},
+  ListWaitingGroups: { groups: [] },
+  DiscardSends: { discarded: 2 },
   ResumeSubscription: {},
   RewindGroup: { repeatedMessages: 4 },
   ExplainGroup: EXPLAINED,

@@ -7,6 +7,8 @@ import { SeriatimError } from '../contracts/error.ts';
 import { type LegacyRouteEpoch, withLife } from '../contracts/legacy.ts';
 import { nameText, uint32, uint64 } from '../contracts/request-checks.ts';
 import {
+  type ActorOptions,
+  actorOptions,
   REWIND,
   type ResolveOptions,
   type RewindOptions,
@@ -16,10 +18,11 @@ import {
 import { type GroupResolution, RESOLUTION, resolutionFields } from './group-resolution.ts';
 import { groupIn, placeOf } from './places.ts';
 import { type GroupExplanation, stateName } from './subscription-info.ts';
+import { type WaitingGroup, type WaitingGroupsOptions, waitingGroups } from './waiting-groups.ts';
 
 /**
  * The groups of one subscription. Each call may throw UNKNOWN_TOPIC and UNKNOWN_SUBSCRIPTION.
- * {@link rewind} and {@link resolve} do not retry after an attempt with unknown outcome.
+ * The calls that change a group do not retry after an attempt with unknown outcome.
  */
 export interface GroupCalls {
   /** Explains the state of one group, and what happens next. Throws UNKNOWN_GROUP. */
@@ -37,7 +40,18 @@ export interface GroupCalls {
   ): AsyncGenerator<ParkedGroup & LegacyRouteEpoch, void, void>;
 
   /**
-   * Lets a parked group continue. Resolves with the number of messages that were settled without
+   * Gives the groups that are parked, paused by name, postponed or blocked, sorted by name. The
+   * timeout applies to each page of 1,000 groups. Throws UNSUPPORTED below feature level 9.
+   */
+  listWaiting(
+    topic: string,
+    name: string,
+    options?: WaitingGroupsOptions,
+  ): AsyncGenerator<WaitingGroup, void, void>;
+
+  /**
+   * Acts on the head of a group that is parked, paused, postponed or blocked. The group continues,
+   * unless it is paused or blocked. Resolves with the number of messages that were settled without
    * delivery, and the number that wait now. Throws UNKNOWN_GROUP, GROUP_NOT_PARKED or HEAD_CHANGED,
    * and for a replacement also INVALID_MESSAGE, MESSAGE_TOO_LARGE or OVERLOADED.
    */
@@ -48,6 +62,13 @@ export interface GroupCalls {
     resolution: GroupResolution,
     options?: ResolveOptions,
   ): Promise<{ readonly settled: number; readonly waiting: number }>;
+
+  /**
+   * Drops the stuck emits and timer changes of a blocked group for good, and resolves with their
+   * number. The other effects of their steps stay. Throws UNKNOWN_GROUP, GROUP_NOT_PARKED if no
+   * send of the group is stuck, and UNSUPPORTED below feature level 9.
+   */
+  discardSends(topic: string, name: string, group: string, options?: ActorOptions): Promise<number>;
 
   /**
    * Makes `sequence` the head of a group again. Resolves with the number of messages that are
@@ -121,6 +142,14 @@ export function groupCalls(sender: RequestSender): GroupCalls {
           limit > 0 ? undefined : parkedKey,
         );
       });
+    },
+
+    listWaiting: (topic, name, options = {}) => beginNow(() => waitingGroups(sender, topic, name, options)),
+
+    async discardSends(topic, name, group, options = {}) {
+      const { who = '', why = '', ...call } = actorOptions(options);
+      const request = { ...groupIn(topic, name, group), who, why };
+      return (await sender.once('DiscardSends', request, call)).discarded;
     },
 
     async resolve(topic, name, group, resolution, options = {}) {

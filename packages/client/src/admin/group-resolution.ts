@@ -3,7 +3,7 @@ import type { ResolveGroupRequest } from '@seriatim/protocol';
 import { type Check, choice, list, nested, object, optional, text } from '../contracts/arguments.ts';
 import { textOrBytes, word } from '../contracts/request-checks.ts';
 
-/** How a parked group continues. */
+/** How a waiting group continues. */
 export type GroupResolution =
   /** Delivers the head again, and forgets its failures. */
   | { readonly type: 'retry' }

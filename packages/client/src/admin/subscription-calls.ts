@@ -16,7 +16,7 @@ import {
 } from '../connection/cluster-client.ts';
 import type { CallOptions } from '../connection/cluster-connection.ts';
 import type { RequestSender } from '../connection/request-sender.ts';
-import { type Check, flag, invalidArgument, optional } from '../contracts/arguments.ts';
+import { type Check, callback, flag, invalidArgument, optional } from '../contracts/arguments.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import { nameText, uint32 } from '../contracts/request-checks.ts';
 import {
@@ -54,9 +54,9 @@ export interface SubscriptionCalls {
   /**
    * Creates a subscription. Resolves when every partition has stored its start, so the subscription
    * gets all later messages. A program may do it at each start: a subscription that exists stays as
-   * it is, see {@link CreateOptions.onHint}. Throws INVALID_SUBSCRIPTION, or SUBSCRIPTION_EXISTS if
-   * it was created with another start or another `steps`. Steps throw UNSUPPORTED before feature
-   * level 8.
+   * it is, see {@link CreateOptions.onHint}. But from feature level 9 on, it gets the topics of
+   * `emitsTo` that it lacks. Throws INVALID_SUBSCRIPTION, or SUBSCRIPTION_EXISTS if it was created
+   * with another start or another `steps`. Steps throw UNSUPPORTED before feature level 8.
    */
   create(subscription: NewSubscription, options?: CreateOptions): Promise<Subscription>;
 
@@ -103,14 +103,19 @@ export interface SubscriptionCalls {
   ): Promise<SubscriptionReset>;
 
   /**
-   * Stops delivery of the whole subscription, or of one group. Consumers may still handle what they
-   * hold. A pause of the whole subscription resolves when it is stored; each node stops delivering
-   * when it learns of it. Throws UNKNOWN_GROUP.
+   * Stops delivery of the whole subscription, or of one group. When it resolves, running handlers
+   * may finish, but no other one begins. If a consumer or a partition has not confirmed that within
+   * 2.5 s, it resolves anyway, and `onHint` names them. Below feature level 9, consumers still
+   * handle all that they hold. Throws UNKNOWN_GROUP.
    */
   pause(
     topic: string,
     name: string,
-    options?: ActorOptions & { readonly group?: string | undefined },
+    options?: ActorOptions & {
+      readonly group?: string | undefined;
+      /** Default: the hint goes to `process.emitWarning`. */
+      readonly onHint?: ((hint: string) => void) | undefined;
+    },
   ): Promise<void>;
 
   /**
@@ -137,9 +142,11 @@ export interface SubscriptionCalls {
   state(topic: string, name: string, group: string, options?: CallOptions): Promise<Buffer | undefined>;
 
   /**
-   * Corrects the state of a parked group, which stays parked. `value` has up to 64 KiB; `null`
-   * removes the state. Throws UNKNOWN_GROUP, GROUP_NOT_PARKED or HEAD_CHANGED. It does not retry
-   * after an attempt with unknown outcome.
+   * Corrects the state of a group. `value` has up to 64 KiB; `null` removes the state. A step that
+   * began with the old state has no effect, and runs again. If you derive `value` from the old
+   * state, take both that and `headSequence` from `groups.get`, so that no later step is
+   * overwritten. A parked group stays parked. Throws UNKNOWN_GROUP or HEAD_CHANGED, and below
+   * feature level 9 GROUP_NOT_PARKED. It does not retry after an attempt with unknown outcome.
    */
   setState(
     topic: string,
@@ -185,7 +192,9 @@ const describeOptions = optionsReader<OptionsOf<'get', 2>>({
   topGroups: optional(uint32()),
 });
 const resetOptions = optionsReader<OptionsOf<'reset', 3>>({ ...REWIND, dryRun: optional(flag) });
-const pauseOptions = optionsReader<OptionsOf<'pause' | 'resume', 2>>({ ...ACTOR, group: optional(oneGroup) });
+const RESUME = { ...ACTOR, group: optional(oneGroup) };
+const resumeOptions = optionsReader<OptionsOf<'resume', 2>>(RESUME);
+const pauseOptions = optionsReader<OptionsOf<'pause', 2>>({ ...RESUME, onHint: optional(callback()) });
 const actionsOptions = optionsReader<OptionsOf<'listActions', 2>>({
   ...CALL_OPTIONS,
   group: optional(nameText),
@@ -254,11 +263,16 @@ export function subscriptionCalls(sender: RequestSender): SubscriptionCalls {
 
     async pause(topic, name, options = {}) {
       const { group = '', who = '', why = '', ...call } = pauseOptions(options);
-      await sender.call('PauseSubscription', { ...placeOf(topic, name), group, who, why }, call);
+      const answer = await sender.call(
+        'PauseSubscription',
+        { ...placeOf(topic, name), group, who, why },
+        call,
+      );
+      tellHint(answer.hint, call);
     },
 
     async resume(topic, name, options = {}) {
-      const { group = '', who = '', why = '', ...call } = pauseOptions(options);
+      const { group = '', who = '', why = '', ...call } = resumeOptions(options);
       await sender.call('ResumeSubscription', { ...placeOf(topic, name), group, who, why }, call);
     },
 

@@ -97,7 +97,10 @@ export interface NewSubscription
    * implies `retainUnread`, and can't be changed. Default: false.
    */
   readonly steps?: boolean | undefined;
-  /** With `steps`: up to 64 existing topics that handlers can emit to. Default: none. */
+  /**
+   * With `steps`: up to 64 existing topics that handlers can emit to. Creating an existing
+   * subscription adds them to its list, and removes none. Default: none.
+   */
   readonly emitsTo?: readonly string[] | undefined;
 }
 

@@ -103,7 +103,7 @@ export interface LeaseLostEvent {
   readonly routeEpoch: number;
   /**
    * LEASE_EXPIRED, LEASE_TAKEN, GROUP_PARKED, GENERATION_CHANGED, GROUP_REWOUND, WRONG_CLUSTER or
-   * LEASE_LOST.
+   * LEASE_LOST. GROUP_REWOUND also stands for an operator's other actions on the group's head.
    */
   readonly code: string;
 }

@@ -150,6 +150,8 @@ export class Lease {
   readonly #onExpired: (lease: Lease) => void;
   readonly #codeName: (code: string) => string;
   #ended = false;
+  /** Set by {@link recall}. */
+  #recalled = false;
   #controller: AbortController | null = null;
   #reason = 'LEASE_LOST';
   /** The code of the error that aborts the signal. */
@@ -236,6 +238,7 @@ export class Lease {
     if (this.#headRun() === null) this.#firstRun = run;
     else if (this.#lastRun !== null) this.#lastRun.next = run;
     this.#lastRun = run;
+    if (this.#recalled) this.release();
   }
 
   /**
@@ -244,6 +247,8 @@ export class Lease {
    */
   ack(sequence: number): boolean {
     if (this.#ended) return false;
+    // A batch acknowledges whole runs, but the application has not got the recalled messages.
+    if (this.#recalled && sequence > this.taken) return this.ack(this.taken);
     if (sequence <= this.ackTo) return true;
     const { unreadable } = this;
     this.ackTo = unreadable === null ? sequence : Math.min(sequence, unreadable.after);
@@ -253,6 +258,7 @@ export class Lease {
     }
     if (this.trial !== null) this.#endTrial();
     if (this.ackTo === unreadable?.after) this.#endWithUnreadable(unreadable);
+    if (this.#recalled) this.release();
     return true;
   }
 
@@ -300,6 +306,13 @@ export class Lease {
   release(): void {
     if (this.#ended || this.settled || this.inHand) return;
     this.#endWith({ kind: SETTLEMENT_KIND_RELEASE, sequence: 0, milliseconds: 0, reason: '' });
+  }
+
+  /** Drops the waiting messages, and gives the group back when those in hand are settled. */
+  recall(): void {
+    this.#recalled = true;
+    this.shed = true;
+    this.release();
   }
 
   /** Ends the lease without a failure. The messages up to `sequence` come again one by one. */

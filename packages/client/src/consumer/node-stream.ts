@@ -4,6 +4,7 @@ import {
   CONSUME_EVENT_KIND_ATTACHED,
   CONSUME_EVENT_KIND_BEGUN,
   CONSUME_EVENT_KIND_LEADER_CHANGED,
+  CONSUME_EVENT_KIND_RECALLED,
   type ConsumeEvent,
   type ConsumeOpen,
   type DecodedConsumeResponse,
@@ -98,6 +99,8 @@ export class NodeStream implements LeaseStream, ConsumeListener {
   #knowsPostpone = false;
   /** The same for a PARK row. */
   #knowsPark = false;
+  /** The events RECALLED that the next request confirms. */
+  #recallsObeyed = 0;
   #cancelTimer: (() => void) | null = null;
   #soon = false;
   /** When the last response came, in monotonic milliseconds. */
@@ -147,7 +150,8 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     this.#cancelTimer = null;
     this.#soon = false;
     if (this.#over || this.#leaving || this.#wait?.isPaused) return;
-    while (this.#ledger.ready || this.#options.account.look()) if (!this.#send(null)) return;
+    while (this.#ledger.ready || this.#recallsObeyed > 0 || this.#options.account.look())
+      if (!this.#send(null)) return;
   }
 
   get hasUnansweredRows(): boolean {
@@ -248,8 +252,16 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     if (event.kind === CONSUME_EVENT_KIND_ATTACHED) account.attached(event.fillsTasks);
     if (event.kind === CONSUME_EVENT_KIND_LEADER_CHANGED)
       this.#ledger.answeredInPartition(partition, event.decidedRows, (sent) => this.#durable(sent));
-    if (event.kind !== CONSUME_EVENT_KIND_BEGUN) this.#options.owner.event(this, event);
+    if (event.kind === CONSUME_EVENT_KIND_RECALLED) this.#recall(event);
+    else if (event.kind !== CONSUME_EVENT_KIND_BEGUN) this.#options.owner.event(this, event);
     else this.#options.leases.find(partition, tokenEpoch, tokenCounter)?.trial?.begun();
+  }
+
+  /** Confirms without lingering, because an operator's pause waits for it. */
+  #recall({ partition, tokenEpoch, tokenCounter }: ConsumeEvent): void {
+    this.#options.leases.find(partition, tokenEpoch, tokenCounter)?.recall();
+    this.#recallsObeyed++;
+    this.#sendSoon();
   }
 
   /** Delivers each suspect separately, because it waits for its turn. Quiet groups may go first. */
@@ -401,7 +413,9 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     const settle = this.#ledger.take(clock.now());
     const isDue = account.look();
     const credit = isDue ? account.grant() : { messages: 0, bytes: 0 };
-    if (open === null && settle.settleKinds.length === 0 && !isDue && !ping) return false;
+    const recallsObeyed = this.#recallsObeyed;
+    if (open === null && settle.settleKinds.length + recallsObeyed === 0 && !isDue && !ping) return false;
+    this.#recallsObeyed = 0;
     const { reservedMessages, seeksQuiet, groupMessages, taskMessages } = account;
     this.#call.send(
       encodeConsumeRequest({
@@ -417,6 +431,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
         settleGroupMessages: groupMessages === 0 ? [] : settle.settleGroupMessages,
         leave: false,
         ping,
+        recallsObeyed,
       }),
     );
     return true;

@@ -151,13 +151,16 @@ describe('the calls for subscriptions and groups', () => {
     });
     expect(lost.asked).toHaveLength(1);
 
-    const paused = setUp({ PauseSubscription: failing(1, LOST, {}) });
+    const paused = setUp({ PauseSubscription: failing(1, LOST, { hint: '' }) });
     await paused.clock.until(paused.admin.subscriptions.pause('t', 's', { group: 'g', why: 'look' }));
     expect(paused.asked.at(-1)?.request).toEqual({ topic: 't', name: 's', group: 'g', who: '', why: 'look' });
   });
 
   it('does not pause everything when a group is named that is empty', async () => {
-    const { clock, asked, admin } = setUp({ PauseSubscription: () => ({}), ResumeSubscription: () => ({}) });
+    const { clock, asked, admin } = setUp({
+      PauseSubscription: () => ({ hint: '' }),
+      ResumeSubscription: () => ({}),
+    });
     for (const work of [
       admin.subscriptions.pause('t', 's', { group: '' }),
       admin.subscriptions.resume('t', 's', { group: '' }),

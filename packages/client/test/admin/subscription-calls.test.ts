@@ -128,7 +128,7 @@ describe('requests for subscriptions and groups', () => {
     };
     const action = { timeMs: 5, action: 'pause', group: 'g', sequence: 4, ...ACTOR };
     const { clock, admin, asked } = setUp({
-      PauseSubscription: () => ({}),
+      PauseSubscription: () => ({ hint: '' }),
       ResumeSubscription: () => ({}),
       ExplainGroup: () => explained,
       ListSubscriptionActions: () => ({ actions: [action] }),
@@ -239,7 +239,7 @@ describe('calls on their way to a node', () => {
   it('repeats what may be repeated: a dry run, a pause, a creation', async () => {
     const { clock, admin, asked, world } = setUp({
       ResetSubscription: () => ({ generation: 1, partitions: [] }),
-      PauseSubscription: () => ({}),
+      PauseSubscription: () => ({ hint: '' }),
       CreateSubscription: () => ({ subscription: INFO, hint: '' }),
     });
     const lost = new Set<Name>();

@@ -1,4 +1,4 @@
-import { SETTLEMENT_KIND_NACK, SETTLEMENT_KIND_POSTPONE } from '@seriatim/protocol';
+import { SETTLEMENT_KIND_NACK, SETTLEMENT_KIND_POSTPONE, SETTLEMENT_KIND_REJECT } from '@seriatim/protocol';
 import { expect, it, vi } from 'vitest';
 import { fakeMessage } from '../../src/consumer/fake-message.ts';
 import { isPostpone, Postpone } from '../../src/contracts/postpone.ts';
@@ -50,5 +50,15 @@ it.each([
   );
   await clock.pass(500);
   expect(handler).toHaveBeenCalledTimes(2);
+  await clock.until(Promise.all([member.close(), running]));
+});
+
+it('sends a REJECT in place of a PARK to a node of an earlier release', async () => {
+  const { clock, subscriptions, consumer, publish } = setUp(1);
+  publish(1, 1);
+  const member = consumer();
+  const running = member.run((message) => void message.park('bad state'));
+  await clock.pass(500);
+  expect(subscriptions.rows).toMatchObject([{ kind: SETTLEMENT_KIND_REJECT, reason: 'bad state' }]);
   await clock.until(Promise.all([member.close(), running]));
 });

@@ -231,10 +231,11 @@ export interface SubscriptionsService extends ServiceDefinition {
   readonly Consume: MethodDefinition<Buffer, Buffer>;
   /**
    * Creates a subscription; answers when every partition has stored its start. A subscription that
-   * exists stays as it is; `hint` says how to change it. INVALID_ARGUMENT: INVALID_SUBSCRIPTION
-   * (name or a setting). ALREADY_EXISTS: SUBSCRIPTION_EXISTS (created with another start; only a
-   * reset changes that). RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions).
-   * UNAVAILABLE: NOT_READY (a node of the cluster does not support subscriptions yet).
+   * exists stays as it is; `hint` says how to change it. But from feature level 9 on, it gets the
+   * topics of `emits_to` that it lacks. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting).
+   * ALREADY_EXISTS: SUBSCRIPTION_EXISTS (created with another start; only a reset changes that).
+   * RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions). UNAVAILABLE: NOT_READY (a
+   * node of the cluster does not support subscriptions yet).
    */
   readonly CreateSubscription: MethodDefinition<CreateSubscriptionRequest, CreateSubscriptionResponse>;
   /**
@@ -264,9 +265,9 @@ export interface SubscriptionsService extends ServiceDefinition {
   readonly ResetSubscription: MethodDefinition<ResetSubscriptionRequest, ResetSubscriptionResponse>;
   /**
    * Stops delivery of the whole subscription or of one group. Consumers may still settle messages
-   * that they hold. A pause of the whole subscription is answered when it is stored; each node
-   * stops delivering when it learns of it. A repeated call changes nothing. NOT_FOUND:
-   * UNKNOWN_GROUP.
+   * that they hold. From feature level 9 on, it also recalls the messages whose handling has not
+   * begun, and waits up to 2.5 seconds until the consumers have confirmed that. A repeated call
+   * changes nothing, but waits again. NOT_FOUND: UNKNOWN_GROUP.
    */
   readonly PauseSubscription: MethodDefinition<PauseSubscriptionRequest, PauseSubscriptionResponse>;
   /**
@@ -283,7 +284,7 @@ export interface SubscriptionsService extends ServiceDefinition {
   /**
    * Explains the state of one group in a subscription, and what happens next. NOT_FOUND:
    * UNKNOWN_GROUP. INVALID_ARGUMENT: INVALID_GROUP (the name is empty). Every partition has a group
-   * with the empty name; only ListParkedGroups and ResolveGroup work with it.
+   * with the empty name; only the two lists, ResolveGroup and DiscardSends work with it.
    */
   readonly ExplainGroup: MethodDefinition<ExplainGroupRequest, ExplainGroupResponse>;
   /**
@@ -293,11 +294,24 @@ export interface SubscriptionsService extends ServiceDefinition {
    */
   readonly ListParkedGroups: MethodDefinition<ListParkedGroupsRequest, ListParkedGroupsResponse>;
   /**
-   * Lets a parked group continue. NOT_FOUND: UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED,
-   * HEAD_CHANGED. INVALID_ARGUMENT: INVALID_MESSAGE, INVALID_GROUP, MESSAGE_TOO_LARGE (all about
-   * the replacement). RESOURCE_EXHAUSTED: OVERLOADED (this partition has too many replacements).
+   * Gives one page of the groups that are parked, paused by name, postponed or blocked, sorted by
+   * name. Errors as ListParkedGroups. UNIMPLEMENTED: UNSUPPORTED (the feature level is below 9).
+   */
+  readonly ListWaitingGroups: MethodDefinition<ListWaitingGroupsRequest, ListWaitingGroupsResponse>;
+  /**
+   * Acts on the head of a group that is parked, paused, postponed or blocked. The group's lease and
+   * its delay end, but a pause and a stuck send stay. NOT_FOUND: UNKNOWN_GROUP.
+   * FAILED_PRECONDITION: GROUP_NOT_PARKED (it is none of these), HEAD_CHANGED. INVALID_ARGUMENT:
+   * INVALID_MESSAGE, INVALID_GROUP, MESSAGE_TOO_LARGE (all about the replacement).
+   * RESOURCE_EXHAUSTED: OVERLOADED (this partition has too many replacements).
    */
   readonly ResolveGroup: MethodDefinition<ResolveGroupRequest, ResolveGroupResponse>;
+  /**
+   * Drops the stuck sends of a blocked group for good, and records that as an action. NOT_FOUND:
+   * UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED (it has no stuck send). UNIMPLEMENTED:
+   * UNSUPPORTED (the feature level is below 9).
+   */
+  readonly DiscardSends: MethodDefinition<DiscardSendsRequest, DiscardSendsResponse>;
   /**
    * Lists who did what to a subscription and its groups, and why; newest first. The broker keeps
    * the newest 1,000 actions of each partition, and of the whole subscription.
@@ -310,14 +324,15 @@ export interface SubscriptionsService extends ServiceDefinition {
    */
   readonly GetState: MethodDefinition<GetStateRequest, GetStateResponse>;
   /**
-   * Corrects the state of a parked group, and records that as an action. The group stays parked.
-   * Errors as GetState and ResolveGroup.
+   * Corrects the state of a group, and records that as an action. A step that began with the old
+   * state has no effect, and runs again. A parked group stays parked. Below feature level 9, the
+   * group must be parked. Errors as GetState and ResolveGroup.
    */
   readonly SetState: MethodDefinition<SetStateRequest, SetStateResponse>;
 }
 
 /** Any RPC of Subscriptions. */
-export type SubscriptionsMethod = 'Consume' | 'CreateSubscription' | 'AlterSubscription' | 'ListSubscriptions' | 'DescribeSubscription' | 'DeleteSubscription' | 'ResetSubscription' | 'PauseSubscription' | 'ResumeSubscription' | 'RewindGroup' | 'ExplainGroup' | 'ListParkedGroups' | 'ResolveGroup' | 'ListSubscriptionActions' | 'GetState' | 'SetState';
+export type SubscriptionsMethod = 'Consume' | 'CreateSubscription' | 'AlterSubscription' | 'ListSubscriptions' | 'DescribeSubscription' | 'DeleteSubscription' | 'ResetSubscription' | 'PauseSubscription' | 'ResumeSubscription' | 'RewindGroup' | 'ExplainGroup' | 'ListParkedGroups' | 'ListWaitingGroups' | 'ResolveGroup' | 'DiscardSends' | 'ListSubscriptionActions' | 'GetState' | 'SetState';
 
 /** For clients, and for `server.addService`. */
 export const subscriptionsService: SubscriptionsService = {
@@ -333,7 +348,9 @@ export const subscriptionsService: SubscriptionsService = {
   RewindGroup: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'RewindGroup'),
   ExplainGroup: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'ExplainGroup'),
   ListParkedGroups: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'ListParkedGroups'),
+  ListWaitingGroups: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'ListWaitingGroups'),
   ResolveGroup: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'ResolveGroup'),
+  DiscardSends: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'DiscardSends'),
   ListSubscriptionActions: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'ListSubscriptionActions'),
   GetState: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'GetState'),
   SetState: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'SetState'),
@@ -603,7 +620,9 @@ export interface SmallCalls {
   readonly ResumeSubscription: [ResumeSubscriptionRequest, ResumeSubscriptionResponse];
   readonly RewindGroup: [RewindGroupRequest, RewindGroupResponse];
   readonly ExplainGroup: [ExplainGroupRequest, ExplainGroupResponse];
+  readonly ListWaitingGroups: [ListWaitingGroupsRequest, ListWaitingGroupsResponse];
   readonly ResolveGroup: [ResolveGroupRequest, ResolveGroupResponse];
+  readonly DiscardSends: [DiscardSendsRequest, DiscardSendsResponse];
   readonly ListSubscriptionActions: [ListSubscriptionActionsRequest, ListSubscriptionActionsResponse];
   readonly GetState: [GetStateRequest, GetStateResponse];
   readonly SetState: [SetStateRequest, SetStateResponse];
@@ -691,6 +710,8 @@ export const REQUEST_TYPES = {
   RECOVER_CLUSTER: 55,
   GET_STATE: 56,
   SET_STATE: 57,
+  LIST_WAITING_GROUPS: 58,
+  DISCARD_SENDS: 59,
   TAKE_CUT: 60,
   READ_SHARD_LOG: 61,
   READ_SHARD_IMAGE: 62,
@@ -784,6 +805,12 @@ export const CONSUME_EVENT_KIND_LEADER_CHANGED = 5;
 export const CONSUME_EVENT_KIND_ATTACHED = 6;
 /** The node has noted that the handling of a suspect begins: handle it now. */
 export const CONSUME_EVENT_KIND_BEGUN = 7;
+/**
+ * An operator has paused the group or the subscription. Begin no further message of this lease, and
+ * count the event in `recalls_obeyed`, even if the lease is unknown. Settle what has begun, then
+ * send RELEASE. A consumer that ignores the event keeps its lease.
+ */
+export const CONSUME_EVENT_KIND_RECALLED = 8;
 
 // SubscriptionStart
 
@@ -832,6 +859,17 @@ export const GROUP_STATE_WAITING_FOR_HOLDER = 7;
  * come first.
  */
 export const GROUP_STATE_MOVING = 8;
+
+// WaitKind
+
+export const WAIT_KIND_UNSPECIFIED = 0;
+export const WAIT_KIND_PARKED = 1;
+/** An operator has paused it by name. */
+export const WAIT_KIND_PAUSED = 2;
+/** A consumer has postponed its head, and no consumer got it since. */
+export const WAIT_KIND_POSTPONED = 3;
+/** One of its steps has committed a send that the target does not store. */
+export const WAIT_KIND_BLOCKED = 4;
 
 // GroupResolution
 
@@ -1776,6 +1814,8 @@ export interface ConsumeRequest {
   readonly ping: boolean;
   /** On a stream with `steps`: one for each ACK row, in order. */
   readonly steps: readonly Step[];
+  /** How many RECALLED events the consumer has obeyed since its last request. */
+  readonly recallsObeyed: number;
 }
 
 /**
@@ -1938,10 +1978,10 @@ export interface ConsumeEvent {
   readonly kind: number;
   /** Set for all kinds except DRAINING. */
   readonly partition: number;
-  /** Set for HELD, LEASE_LOST, FELL_BEHIND and BEGUN. */
+  /** Set for HELD, LEASE_LOST, FELL_BEHIND, BEGUN and RECALLED. */
   readonly group: string;
   readonly routeEpoch: number;
-  /** HELD: the new token. LEASE_LOST: the lost one. BEGUN: the suspect's token. */
+  /** HELD: the new token. LEASE_LOST: the lost one. BEGUN and RECALLED: the lease's token. */
   readonly tokenEpoch: number;
   readonly tokenCounter: number;
   /**
@@ -1955,7 +1995,7 @@ export interface ConsumeEvent {
   /**
    * Depends on the kind. Treat an unknown code of LEADER_CHANGED or DRAINING as an empty one.
    * - LEASE_LOST: the reason. LEASE_EXPIRED, LEASE_TAKEN (another holds it), NOT_LEADER,
-   *   GROUP_PARKED, GENERATION_CHANGED (a reset), GROUP_REWOUND.
+   *   GROUP_PARKED, GENERATION_CHANGED (a reset), GROUP_REWOUND (a rewind or a resolution).
    * - LEADER_CHANGED: empty, or HANDED_OVER after a planned hand-over. Then the partition's rows
    *   that were refused with NOT_LEADER, and its rows after `decided_rows`, have had no effect.
    * - DRAINING: empty, or ALL_ANSWERED just before the stream ends. Then the node has answered all
@@ -2138,6 +2178,8 @@ export interface PartitionLag {
   readonly consumerNames: readonly string[];
   /** Committed emits and timer changes that are not known to be stored at their targets. */
   readonly unsent: number;
+  /** Groups that get no lease, because one of their sends is stuck. */
+  readonly groupsBlocked: number;
 }
 
 export interface GroupLag {
@@ -2197,7 +2239,12 @@ export interface PauseSubscriptionRequest {
   readonly why: string;
 }
 
-export type PauseSubscriptionResponse = Record<never, never>;
+export interface PauseSubscriptionResponse {
+  /**
+   * Set if consumers or partitions have not confirmed the pause in time: names them, for people.
+   */
+  readonly hint: string;
+}
 
 export interface ResumeSubscriptionRequest {
   readonly topic: string;
@@ -2324,6 +2371,59 @@ export interface ParkedGroup {
   readonly sinceMs: number;
 }
 
+export interface ListWaitingGroupsRequest {
+  readonly topic: string;
+  readonly name: string;
+  /** Only groups to which this kind applies, even if another one counts first; UNSPECIFIED: all. */
+  readonly kind: number;
+  /** As in ListParkedGroupsRequest. */
+  readonly prefix: string;
+  readonly after: string;
+  /** As in ListParkedGroupsRequest, but 0 means 1,000. */
+  readonly limit: number;
+}
+
+export interface ListWaitingGroupsResponse {
+  readonly groups: readonly WaitingGroup[];
+}
+
+export interface WaitingGroup {
+  readonly group: string;
+  readonly partition: number;
+  readonly kind: number;
+  /** Its first message that is not settled, even if that is not stored yet. */
+  readonly headSequence: number;
+  /** Messages that wait, the head included. Those without a group count as at most 1. */
+  readonly waiting: number;
+  /** Failures of the head. */
+  readonly failures: number;
+  /** Why it waits, for people. */
+  readonly reason: string;
+  /** Milliseconds since 1970-01-01 UTC; 0: not known. */
+  readonly sinceMs: number;
+  /** When its delay ends, in the same unit; 0: it has none. */
+  readonly untilMs: number;
+  /** Set if the group is blocked. */
+  readonly stuckSend: UnsentMessages | null;
+}
+
+export interface DiscardSendsRequest {
+  readonly topic: string;
+  /** The subscription. */
+  readonly name: string;
+  /**
+   * The group whose steps made the sends. Empty: the messages without a group, in all partitions.
+   */
+  readonly group: string;
+  readonly who: string;
+  readonly why: string;
+}
+
+export interface DiscardSendsResponse {
+  /** Emits and timer changes that were dropped. */
+  readonly discarded: number;
+}
+
 export interface ResolveGroupRequest {
   readonly topic: string;
   readonly name: string;
@@ -2331,7 +2431,7 @@ export interface ResolveGroupRequest {
   readonly resolution: number;
   /**
    * The head that the caller saw. If the head is another one, the call fails with HEAD_CHANGED. 0:
-   * any.
+   * any. Messages without a group need it unless they are parked.
    */
   readonly headSequence: number;
   /** Who asks and why, each up to 256 bytes. The broker stores them with the action. */
@@ -2367,7 +2467,7 @@ export interface SubscriptionAction {
   /**
    * create, alter, reset, pause, resume, rewind, park, dead-letter, resolve-retry, resolve-skip,
    * resolve-replace, resolve-discard, repair-started, repair-paused, repair-continued,
-   * repair-cancelled, set-state.
+   * repair-cancelled, set-state, discard-sends.
    */
   readonly action: string;
   /** Empty: the whole subscription. */
@@ -2443,6 +2543,8 @@ export interface GroupSteps {
    * partition, for example DISK_FULL.
    */
   readonly blockedBy: UnsentMessages | null;
+  /** Set while this group is blocked: the target that does not store its sends. */
+  readonly stuckSend: UnsentMessages | null;
 }
 
 export interface GetStateRequest {
@@ -2464,7 +2566,10 @@ export interface SetStateRequest {
   readonly group: string;
   /** Up to 64 KiB; empty: none. */
   readonly state: Uint8Array;
-  /** As in ResolveGroupRequest. */
+  /**
+   * As in ResolveGroupRequest. Give it if the new state is derived from the old one, so that it
+   * overwrites no later step.
+   */
   readonly headSequence: number;
   readonly who: string;
   readonly why: string;
@@ -2668,6 +2773,8 @@ export interface SubscriptionSummary {
    * before feature level 8 report such a rate as 0, and do not set this field.
    */
   readonly ratesUnknown: boolean;
+  /** As in PartitionLag. */
+  readonly groupsBlocked: number;
 }
 
 export interface Cause {

@@ -427,6 +427,7 @@ export function writeConsumeRequest(writer: WireWriter, from: Fields<ConsumeRequ
   writer.varintField(17, from.taskMessages ?? 0);
   writer.varintField(18, from.ping ? 1 : 0);
   if (from.steps?.length) for (const one of from.steps) messageField(writer, 19, one, writeStep);
+  writer.varintField(20, from.recallsObeyed ?? 0);
 }
 
 /** Reads ConsumeRequest. Throws a RangeError where the bytes are none. */
@@ -450,6 +451,7 @@ export function readConsumeRequest(reader: WireReader): ConsumeRequest {
   let taskMessages: number = 0;
   let ping: boolean = false;
   const steps: Step[] = [];
+  let recallsObeyed: number = 0;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -472,10 +474,11 @@ export function readConsumeRequest(reader: WireReader): ConsumeRequest {
       case 136: taskMessages = reader.varint(); break;
       case 144: ping = reader.varint() !== 0; break;
       case 154: steps.push(readStep(innerReader(reader))); break;
+      case 160: recallsObeyed = reader.varint(); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { open, creditMessages, creditBytes, settleKinds, settlePartitions, settleTokenEpochs, settleTokenCounters, settleSequences, settleMilliseconds, settleReasons, leave, withdrawMessages, groupMessages, reservedMessages, settleGroupMessages, seeksQuiet, taskMessages, ping, steps };
+  return { open, creditMessages, creditBytes, settleKinds, settlePartitions, settleTokenEpochs, settleTokenCounters, settleSequences, settleMilliseconds, settleReasons, leave, withdrawMessages, groupMessages, reservedMessages, settleGroupMessages, seeksQuiet, taskMessages, ping, steps, recallsObeyed };
 }
 
 /** Appends the fields of ConsumeOpen. */

@@ -34,7 +34,7 @@ const INTERNAL = [
   'sleep',
   'interrupt',
   'giveBack',
-  'splitTask',
+  'splitTask', 'park',
   'handled',
 ];
 

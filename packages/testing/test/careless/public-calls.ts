@@ -240,6 +240,8 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
     calls: {
       get: () => ({ ...group, options: call() }),
       listParked: () => ({ ...place, options: limit() }),
+      listWaiting: () => ({ ...place, options: { ...limit(), kind: 'paused' } }),
+      discardSends: refused('GROUP_NOT_PARKED', () => ({ ...group, options: actor() })),
       resolve: refused('GROUP_NOT_PARKED', () => ({
         ...group,
         resolution: replacement(),

@@ -1,5 +1,12 @@
 import { Buffer } from 'node:buffer';
-import { type Effects, encodeGroupField, TASK_OUTCOME_DONE, TASK_OUTCOME_FAILED } from '@seriatim/protocol';
+import {
+  type Effects,
+  encodeGroupField,
+  TASK_OUTCOME_DONE,
+  TASK_OUTCOME_FAILED,
+  TASK_OUTCOME_PARKED,
+  TASK_OUTCOME_POSTPONED,
+} from '@seriatim/protocol';
 import { expect, it } from 'vitest';
 import { NAMES, withWorkScene } from './simulated-worker.ts';
 
@@ -44,6 +51,37 @@ it('a failed task has no effects and no done messages', () =>
     one.answer(one.tasks[0], { outcome: TASK_OUTCOME_FAILED, doneMessages: 1, effects: { ...NONE, state } });
     await until(() => one.tasks.length === 2);
     expect([one.tasks[1]?.values, one.tasks[1]?.state.length]).toEqual([['a1'], 0]);
+  }));
+
+it('a task that is always postponed at its fourth message comes one by one', () =>
+  withWorkScene(STEPS, async ({ worker, send, until }) => {
+    await send(Array.from({ length: 10 }, (_, at) => `a${at}`));
+    const one = worker(1, { messagesPerTask: 10 });
+    const postponed = { outcome: TASK_OUTCOME_POSTPONED, doneMessages: 3, postponeMs: 200 };
+    one.onTask = (task) => one.answer(task, task.values.length > 3 ? postponed : {});
+    await until(() => one.seen.length >= 20);
+    expect(one.tasks.map(({ values }) => values.length)).toEqual([10, ...Array(10).fill(1)]);
+  }));
+
+it('a worker parks a group whose policy is skip, and no failure counts', () =>
+  withWorkScene(STEPS, async ({ worker, send, sleep, cluster }) => {
+    const { topics, subscriptions, groups } = cluster.admin;
+    await topics.create({ name: 'dead' });
+    await subscriptions.alter(NAMES.topic, NAMES.subscription, {
+      poisonPolicy: 'skip',
+      deadLetterTopic: 'dead',
+    });
+    await send(['a1', 'a2']);
+    const one = worker(1, { messagesPerTask: 2 });
+    one.onTask = (task) => one.answer(task, { outcome: TASK_OUTCOME_PARKED, reason: 'bad state' });
+    await sleep(3_000);
+    expect(one.tasks).toMatchObject([{ canPark: true }]);
+    expect(await groups.get(NAMES.topic, NAMES.subscription, 'a')).toMatchObject({
+      state: 'parked',
+      why: 'bad state',
+      failures: 0,
+      settledSequence: 0,
+    });
   }));
 
 it.each<[string, object, Partial<Effects>]>([

@@ -12,6 +12,7 @@ import {
   type UnsentMessages,
 } from '@seriatim/protocol';
 import type { UnsentToGroup } from '../../contracts/steps.ts';
+import type { SubscriptionView } from '../../contracts/subscription.ts';
 import { placeOfGroup } from '../../partition-calls/sleeping-groups.ts';
 import type { ApiContext } from '../context.ts';
 import { AbsentError, requireGroupName, requirePartition } from '../look-up.ts';
@@ -36,6 +37,11 @@ export async function committedState(
   return stateAtRoute(context, request, deadline);
 }
 
+export function requireSteps({ name, steps }: SubscriptionView): void {
+  if (steps) return;
+  throw new AbsentError('INVALID_SUBSCRIPTION', `subscription "${name}" has no steps, so it keeps no state`);
+}
+
 async function stateAtRoute(
   context: ApiContext,
   request: GetStateRequest,
@@ -43,11 +49,7 @@ async function stateAtRoute(
 ): Promise<StoredState> {
   const { group, name } = request;
   const { topic, subscription } = requireSubscription(context.state, request.topic, name);
-  if (!subscription.steps)
-    throw new AbsentError(
-      'INVALID_SUBSCRIPTION',
-      `subscription "${name}" has no steps, so it keeps no state`,
-    );
+  requireSteps(subscription);
   requireGroupName(context.limits, group);
   const route = await placeOfGroup(context, topic.id, group, deadline);
   if (route === undefined) return NO_STATE;
@@ -78,7 +80,8 @@ export async function withSteps(
     topic: meta.topicById(to.topic)?.name ?? '',
   });
   const blockedBy = outbox.blockedBy && named(outbox.blockedBy);
-  const steps = { ...read, unsent: outbox.unsent.map(named), blockedBy };
+  const stuckSend = outbox.stuck === undefined ? null : named(outbox.stuck);
+  const steps = { ...read, unsent: outbox.unsent.map(named), blockedBy, stuckSend };
   const explanation =
     hasMoved && given.state === GROUP_STATE_DRAINED ? { ...given, ...WAITS_FOR_OUTBOX } : given;
   if (blockedBy === null) return { ...explanation, steps };

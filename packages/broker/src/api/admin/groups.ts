@@ -11,7 +11,7 @@ import {
   STATE_BYTES_MAX,
   toRefusal,
 } from '@seriatim/protocol';
-import { byGroupName, causeOf, selects } from '../../contracts/causes.ts';
+import { causeOf, selects } from '../../contracts/causes.ts';
 import type { PartitionView } from '../../contracts/cluster.ts';
 import {
   type GroupAction,
@@ -22,15 +22,16 @@ import {
   type SubscriptionView,
 } from '../../contracts/subscription.ts';
 import { actorOf } from '../../contracts/subscription-check.ts';
-import { SAFEGUARDS_LEVEL, TIMERS_LEVEL } from '../../meta/model.ts';
+import { SAFEGUARDS_LEVEL, TIMERS_LEVEL, WAITING_GROUPS_LEVEL } from '../../meta/model.ts';
 import { placeOfGroup } from '../../partition-calls/sleeping-groups.ts';
 import { before } from '../../runtime/deadline.ts';
 import type { ApiContext, Handlers } from '../context.ts';
 import { AbsentError, requireGroupName, requireTopic, throwNotApplied } from '../look-up.ts';
 import { catchUpIfPossible } from './catch-up-if-possible.ts';
-import { committedState, NO_STATE, withSteps } from './group-state.ts';
+import { committedState, NO_STATE, requireSteps, withSteps } from './group-state.ts';
 import { requireSubscription, resolutionOf, stateChoiceOf } from './subscription-requests.ts';
 import { groupTimers } from './timers.ts';
+import { firstByName, requirePageLimit, requireWaitingGroups } from './waiting-groups.ts';
 
 /** Weight of a refusal that decides the whole answer, whatever the other partitions said. */
 const OF_ALL = 2;
@@ -41,11 +42,17 @@ const TIMERS_WAIT_MILLISECONDS_MAX = 1_000;
 type Named = Pick<ExplainGroupRequest, 'topic' | 'name' | 'group'>;
 
 /** The RPCs that are only about one group. */
-export type GroupCall = 'RewindGroup' | 'ExplainGroup' | 'ResolveGroup' | 'GetState' | 'SetState';
+export type GroupCall =
+  | 'RewindGroup'
+  | 'ExplainGroup'
+  | 'ResolveGroup'
+  | 'DiscardSends'
+  | 'GetState'
+  | 'SetState';
 
 /**
  * The leader of the group's partition answers these calls. Messages without a group form one
- * nameless group in each partition. Only {@link parkedGroups} and ResolveGroup handle those groups.
+ * nameless group in each partition. Only the lists, ResolveGroup and DiscardSends handle those.
  */
 export const GROUP_HANDLERS: Handlers<GroupCall> = {
   async RewindGroup(context, request, deadline) {
@@ -88,6 +95,12 @@ export const GROUP_HANDLERS: Handlers<GroupCall> = {
       throw new RefusalError('INVALID_REQUEST', message);
     }
     const actor = actorOf(request);
+    if (context.state.featureLevel >= WAITING_GROUPS_LEVEL) {
+      requireSteps(requireSubscription(context.state, request.topic, request.name).subscription);
+      const action = { type: 'correct-state', stored: state, headSequence: request.headSequence } as const;
+      await actOnGroup(context, request, { ...action, ...actor }, deadline);
+      return {};
+    }
     const { subscription, partition } = await placeOf(context, request, deadline);
     // A leader's administration serves one term, so each call looks it up.
     const leader = () => context.administration.at(partition.shard);
@@ -116,6 +129,13 @@ export const GROUP_HANDLERS: Handlers<GroupCall> = {
         : await actOnGroup(context, request, action, deadline);
     return { settledMessages: result.settled, waitingMessages: result.waiting };
   },
+
+  async DiscardSends(context, request, deadline) {
+    const action = { type: 'discard-sends', ...actorOf(request) } as const;
+    await requireWaitingGroups(context, 'discarding sends', deadline);
+    const act = request.group === '' ? actWithoutGroup : actOnGroup;
+    return { discarded: (await act(context, request, action, deadline)).settled };
+  },
 };
 
 /** After a move, the timers are in another partition. Its absence must not use up the deadline. */
@@ -139,10 +159,7 @@ export async function* parkedGroups(
   deadline: () => number,
 ): AsyncGenerator<ListParkedGroupsResponse> {
   const { limit } = request;
-  if (limit > PARKED_PAGE_MAX) {
-    const message = `limit is ${limit}, allowed are 0 to ${PARKED_PAGE_MAX}; use "after" to get more groups`;
-    throw new RefusalError('INVALID_REQUEST', message);
-  }
+  requirePageLimit(limit);
   const { topic, subscription } = requireSubscription(context.state, request.topic, request.name);
   let first: ParkedGroup[] = [];
   for (const { partition, shard } of topic.partitions) {
@@ -154,11 +171,6 @@ export async function* parkedGroups(
     }
   }
   if (first.length > 0) yield { groups: first, filtered: true };
-}
-
-/** The nameless groups do not count, because `after` could not continue among them. */
-function firstByName(groups: ParkedGroup[], limit: number): ParkedGroup[] {
-  return groups.sort(byGroupName).slice(0, limit + groups.filter(({ group }) => group === '').length);
 }
 
 /**
@@ -248,7 +260,7 @@ async function actWithoutGroup(
  * The partition where the subscription works on the group. After a move this is the earlier one,
  * until its messages are settled.
  */
-async function placeOf(
+export async function placeOf(
   context: ApiContext,
   request: Named,
   deadline: number,

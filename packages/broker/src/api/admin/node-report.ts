@@ -99,6 +99,7 @@ function add(a: SubscriptionFigures, b: SubscriptionFigures): SubscriptionFigure
     unsettled: a.unsettled + b.unsettled,
     lost: a.lost + b.lost,
     groupsParked: a.groupsParked + b.groupsParked,
+    groupsBlocked: (a.groupsBlocked ?? 0) + (b.groupsBlocked ?? 0),
     parkedMessages: a.parkedMessages + b.parkedMessages,
     oldestUnsettledMs: Math.max(a.oldestUnsettledMs, b.oldestUnsettledMs),
     // Each consumer is attached to all partitions.

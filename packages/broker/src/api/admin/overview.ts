@@ -87,7 +87,9 @@ export function overviewOf(
         settledPerSecond: Math.round(sum.settledPerSecond),
         ratesUnknown: sum.ratesUnknown === true,
       };
-      const one = Object.assign({ topic, name, paused }, sum, rates);
+      const one = Object.assign({ topic, name, paused }, sum, rates, {
+        groupsBlocked: sum.groupsBlocked ?? 0,
+      });
       subscriptions.push(one);
       causes.push(...sum.causes.map((cause) => ({ ...cause, topic, subscription: name })));
       found.push(

@@ -1,23 +1,27 @@
 import type { ShardId } from '@seriatim/multiraft';
 import {
   alterHint,
+  EMIT_TOPICS_MAX,
   ERRORS,
   type GroupLag,
   type PartitionLag,
   type PartitionReset,
-  type PauseSubscriptionRequest,
   RefusalError,
   type SmallCalls,
   SUBSCRIPTION_SETTINGS,
   type SubscriptionsMethod,
   toRefusal,
 } from '@seriatim/protocol';
-import type { PositionChange } from '../../contracts/subscription.ts';
+import type { Caller } from '../../access/caller.ts';
+import type { TopicId } from '../../contracts/cluster.ts';
+import type { PositionChange, SubscriptionView } from '../../contracts/subscription.ts';
 import { actorOf } from '../../contracts/subscription-check.ts';
-import { REPAIRS_LEVEL } from '../../meta/model.ts';
+import { REPAIRS_LEVEL, WAITING_GROUPS_LEVEL } from '../../meta/model.ts';
 import type { ApiContext, Handlers } from '../context.ts';
 import { readyTopic, requireTopic, throwNotApplied } from '../look-up.ts';
+import { catchUpAll } from './catch-up-all.ts';
 import { actOnGroup, type GroupCall } from './groups.ts';
+import { pauseSubscription } from './pause.ts';
 import {
   changesOf,
   requireSubscription,
@@ -26,6 +30,7 @@ import {
   stateChoiceOf,
   subscriptionInfo,
 } from './subscription-requests.ts';
+import { listWaitingGroups } from './waiting-groups.ts';
 
 /** Most groups in one description. */
 const TOP_GROUPS_MAX = 1_000;
@@ -39,13 +44,20 @@ const RETRY_MILLISECONDS = 25;
  * leader knows their progress there.
  */
 export const SUBSCRIPTION_HANDLERS: Handlers<Exclude<SubscriptionsMethod & keyof SmallCalls, GroupCall>> = {
-  async CreateSubscription({ state, subscriptions }, request, deadline) {
+  async CreateSubscription(context, request, deadline, caller) {
+    const { state, subscriptions } = context;
     const topic = readyTopic(state, request.topic);
     const settings = settingsOf(state, topic, request);
     const created = await subscriptions.create(topic.id, request.name, settings, deadline);
-    const subscription = subscriptionInfo(state, created);
+    const widened = await withTargets(context, created, settings.emitsTo ?? [], caller, deadline);
+    const subscription = subscriptionInfo(state, widened);
     const what = `subscription ${topic.name} ${request.name}`;
-    return { subscription, hint: alterHint(what, SUBSCRIPTION_SETTINGS, request, subscription) };
+    // Another program, or the next version of this one, might need the other targets.
+    const wanted = {
+      ...request,
+      emitsTo: [...new Set([...subscription.emitsTo, ...(request.emitsTo ?? [])])],
+    };
+    return { subscription, hint: alterHint(what, SUBSCRIPTION_SETTINGS, wanted, subscription) };
   },
 
   async AlterSubscription({ catchUp, state, subscriptions }, request, deadline) {
@@ -123,8 +135,20 @@ export const SUBSCRIPTION_HANDLERS: Handlers<Exclude<SubscriptionsMethod & keyof
     return { generation, partitions: await Promise.all(begun) };
   },
 
-  PauseSubscription: (context, request, deadline) => setPaused(context, request, true, deadline),
-  ResumeSubscription: (context, request, deadline) => setPaused(context, request, false, deadline),
+  PauseSubscription: pauseSubscription,
+
+  async ResumeSubscription(context, request, deadline) {
+    const actor = actorOf(request);
+    if (request.group === '') {
+      const { subscription } = requireSubscription(context.state, request.topic, request.name);
+      await context.subscriptions.pause(subscription.id, false, actor, deadline);
+    } else {
+      await actOnGroup(context, request, { type: 'resume', ...actor }, deadline);
+    }
+    return {};
+  },
+
+  ListWaitingGroups: listWaitingGroups,
 
   async ListSubscriptionActions({ administration, state, subscriptions }, request, deadline) {
     const { topic, subscription } = requireSubscription(state, request.topic, request.name);
@@ -144,21 +168,26 @@ export const SUBSCRIPTION_HANDLERS: Handlers<Exclude<SubscriptionsMethod & keyof
   },
 };
 
-/** Pauses or unpauses the group that the request names, or else the whole subscription. */
-async function setPaused(
+/**
+ * Adds the wanted targets that an existing subscription lacks. Without them, each step that emits
+ * there would fail. Leaves the subscription as it is below feature level 9, and at its limit.
+ */
+async function withTargets(
   context: ApiContext,
-  request: PauseSubscriptionRequest,
-  paused: boolean,
+  subscription: SubscriptionView,
+  wanted: readonly TopicId[],
+  { identity }: Caller,
   deadline: number,
-): Promise<Record<never, never>> {
-  if (request.group === '') {
-    const { subscription } = requireSubscription(context.state, request.topic, request.name);
-    const { who, why } = request;
-    await context.subscriptions.pause(subscription.id, paused, { who, why }, deadline);
-  } else {
-    await actOnGroup(context, request, { type: paused ? 'pause' : 'resume', ...actorOf(request) }, deadline);
-  }
-  return {};
+): Promise<SubscriptionView> {
+  const { id, emitsTo = [] } = subscription;
+  const missing = wanted.filter((topic) => !emitsTo.includes(topic));
+  const fits = emitsTo.length + missing.length <= EMIT_TOPICS_MAX;
+  if (missing.length === 0 || !fits || context.state.featureLevel < WAITING_GROUPS_LEVEL) return subscription;
+  const actor = { who: identity.name, why: 'a declaration has added topics to emitsTo' };
+  await context.subscriptions.addTargets(id, missing, actor, deadline);
+  // Each partition's leader checks the emits of steps.
+  await catchUpAll(context, deadline);
+  return context.state.subscriptionById(id) ?? subscription;
 }
 
 /**
@@ -197,6 +226,7 @@ const NO_LAG: Omit<PartitionLag, 'partition' | 'code'> = {
   oldestUnsettledMs: 0,
   lost: 0,
   unsent: 0,
+  groupsBlocked: 0,
 };
 
 /**

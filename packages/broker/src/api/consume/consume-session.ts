@@ -4,6 +4,7 @@ import {
   CONSUME_EVENT_KIND_DRAINING,
   CONSUME_EVENT_KIND_LEADER_CHANGED,
   CONSUME_EVENT_KIND_LEASE_LOST,
+  CONSUME_EVENT_KIND_RECALLED,
   type ConsumeOpen,
   type ConsumeRequest,
   decodeConsumeRequest,
@@ -16,7 +17,13 @@ import {
 } from '@seriatim/protocol';
 import type { Caller } from '../../access/caller.ts';
 import type { PartitionView, TopicId, TopicView } from '../../contracts/cluster.ts';
-import type { ConsumerEvent, ConsumerIdentity, Delivery, ResumedLease } from '../../contracts/consume.ts';
+import type {
+  ConsumerEvent,
+  ConsumerIdentity,
+  Delivery,
+  Lease,
+  ResumedLease,
+} from '../../contracts/consume.ts';
 import { TIMERS_LEVEL } from '../../meta/model.ts';
 import { pause } from '../../runtime/deadline.ts';
 import { requireSubscription } from '../admin/subscription-requests.ts';
@@ -74,6 +81,8 @@ export class ConsumeSession implements ConsumerStream {
   /** Partitions of the topic that the consumer knows, or was told of by this stream. */
   #knownPartitions = 0;
   #leases = new Map<number, ResumedLease[]>();
+  /** Counts the events RECALLED. The consumer obeys them in order. */
+  readonly #recalls = { sent: 0, obeyed: 0 };
   /** The stream is about to end, so further requests are ignored. */
   #leaving = false;
   #over = false;
@@ -159,6 +168,12 @@ export class ConsumeSession implements ConsumerStream {
     this.#responses.event(consumeEvent(partition, event, this.#leaderOf(partition), answers.lastRow));
   }
 
+  recall(partition: number, lease: Lease): () => boolean {
+    const number = ++this.#recalls.sent;
+    this.#responses.event({ kind: CONSUME_EVENT_KIND_RECALLED, partition, ...lease });
+    return () => this.#recalls.obeyed >= number;
+  }
+
   attached(partition: number, awaitsResume: boolean): void {
     this.#responses.event({
       kind: CONSUME_EVENT_KIND_ATTACHED,
@@ -205,6 +220,7 @@ export class ConsumeSession implements ConsumerStream {
       }
     }
     this.#settle(request);
+    this.#recalls.obeyed = Math.min(this.#recalls.sent, this.#recalls.obeyed + request.recallsObeyed);
     if (request.ping) this.#responses.answerPing();
     if (request.leave) void this.#leave();
   }

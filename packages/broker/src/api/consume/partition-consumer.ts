@@ -7,6 +7,7 @@ import type {
   Delivery,
   Departure,
   LastAnswers,
+  Lease,
   ResumedLease,
   SettlementColumns,
 } from '../../contracts/consume.ts';
@@ -21,6 +22,7 @@ export interface ConsumerStream {
   deliver(partition: number, delivery: Delivery): void;
   settled(partition: number, row: number, refused: readonly number[], codes: readonly ErrorCode[]): void;
   event(partition: number, event: ConsumerEvent): void;
+  recall(partition: number, lease: Lease): () => boolean;
   attached(partition: number, awaitsResume: boolean): void;
   /** The consumer could not attach. The leases that it wanted to resume there are lost. */
   refused(partition: number, refusal: unknown, leases: readonly ResumedLease[]): void;
@@ -211,6 +213,10 @@ export class PartitionConsumer implements ConsumerSink, CreditTaker {
       this.#stream.credit.leave(this);
     }
     this.#stream.event(this.#partition.partition, event);
+  }
+
+  recall(lease: Lease): () => boolean {
+    return this.#stream.recall(this.#partition.partition, lease);
   }
 
   #attached(attachment: Attachment): void {

@@ -73,6 +73,21 @@ export class MetaSubscriptionAdmin {
     await submitChecked({ type: 'alterSubscription', subscription, settings, who, why, time }, deadline);
   }
 
+  /**
+   * Adds topics to `emitsTo`, and keeps those that another call adds at the same time. It needs
+   * feature level 9. Resolves and rejects as {@link alter} does.
+   */
+  async addTargets(
+    subscription: SubscriptionId,
+    moreTargets: readonly TopicId[],
+    actor: Actor,
+    deadline: number,
+  ): Promise<void> {
+    const { clock, submitChecked } = this.#context;
+    const change = { subscription, settings: {}, moreTargets, time: clock.wallTime() };
+    await submitChecked({ type: 'alterSubscription', ...change, ...actorOf(actor) }, deadline);
+  }
+
   /** Rejects with INVALID_SUBSCRIPTION, UNKNOWN_SUBSCRIPTION, SUBSCRIPTION_NOT_READY. */
   async reset(
     subscription: SubscriptionId,

@@ -84,13 +84,16 @@ export function alterSubscription(
   command: {
     readonly subscription: SubscriptionId;
     readonly settings: SubscriptionChanges;
+    /** Topics to add to `emitsTo`. Since feature level 9. */
+    readonly moreTargets?: readonly TopicId[];
     readonly time: number;
   } & Actor,
 ): Done | Refused {
-  const { subscription: id, settings, time, who, why } = command;
+  const { subscription: id, settings, moreTargets, time, who, why } = command;
   const known = tables.subscriptions.get(id);
   if (known === undefined) return unknown(id);
-  const altered = { ...known, ...settings };
+  const widened = moreTargets && { emitsTo: [...new Set([...(known.emitsTo ?? []), ...moreTargets])] };
+  const altered = { ...known, ...settings, ...widened };
   if (isDeepStrictEqual(altered, known)) return DONE;
   const fault = subscriptionFault(known.name, altered) ?? targetFault(tables, known.topic, altered);
   if (fault !== null) return invalid(`subscription "${known.name}" can't be changed: ${fault}`);

@@ -44,6 +44,8 @@ export const ACTION_NAMES = [
   'resolve-discard',
   'resolve-replace',
   'set-state',
+  // Needs feature level 9.
+  'discard-sends',
 ] as const;
 
 export interface Position {

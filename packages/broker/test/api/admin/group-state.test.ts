@@ -57,6 +57,15 @@ it('keeps the timers in a corrected state, unless the old state is damaged', asy
   ]);
 });
 
+it('refuses the calls of feature level 9 below it', async () => {
+  const { call } = setUp();
+  const list = call('ListWaitingGroups', { ...PLACE, kind: 0, prefix: '', after: '', limit: 0 });
+  await expect(list).rejects.toMatchObject({ code: 'UNSUPPORTED' });
+  await expect(call('DiscardSends', { ...GROUP, who: '', why: '' })).rejects.toMatchObject({
+    code: 'UNSUPPORTED',
+  });
+});
+
 it('refuses a state above the limit', async () => {
   const set = (bytes: number) => setUp().call('SetState', { ...CORRECTION, state: Buffer.alloc(bytes) });
   await set(STATE_BYTES_MAX);

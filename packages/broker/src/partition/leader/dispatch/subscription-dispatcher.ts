@@ -42,8 +42,8 @@ const TIMER_SLACK = 1;
 
 /** What an operator's command changes besides the group's row. */
 export interface OperatorCommand {
-  /** True if the command rewound the group, which ends the group's lease. */
-  readonly rewound: boolean;
+  /** True for a rewind or a resolution. It ends the group's lease and its delay. */
+  readonly restarts: boolean;
   /** The message to deliver in place of the head. Empty if there is no replacement. */
   readonly replacement: Uint8Array;
   readonly totals: Totals;
@@ -286,15 +286,15 @@ export class SubscriptionDispatcher {
   }
 
   /** Updates the group after an operator's command was proposed. `row` is the group's new row. */
-  takeRow(key: GroupKey, row: Row, { rewound, replacement, totals }: OperatorCommand): void {
+  takeRow(key: GroupKey, row: Row, { restarts, replacement, totals }: OperatorCommand): void {
     const { groups, progress } = this;
     const group = groups.active.get(key);
     const lease = group?.lease ?? null;
     const isPaused = (row.flags & FLAG_PAUSED) !== 0;
-    if (rewound) groups.delays.cancel(key);
+    if (restarts) groups.delays.cancel(key);
     // A paused group is not read, so it cannot find the messages of a resumed lease.
-    const isOver = rewound || (isPaused && group?.located === false);
-    if (lease !== null && isOver) groups.tellLost(lease, rewound ? 'GROUP_REWOUND' : 'LEASE_EXPIRED');
+    const isOver = restarts || (isPaused && group?.located === false);
+    if (lease !== null && isOver) groups.tellLost(lease, restarts ? 'GROUP_REWOUND' : 'LEASE_EXPIRED');
     if (group !== undefined && (lease === null || isOver)) {
       groups.leaveToIndex(group);
     } else if (group !== undefined && (row.flags & FLAG_BEHIND) !== 0) {
@@ -382,7 +382,8 @@ export class SubscriptionDispatcher {
     for (const group of groups.active.values()) {
       const isHeld = group.lease !== null;
       const waits = this.recovery.waitsUntil(group.key) > 0 || this.earlier.waits(group.key);
-      if (isHeld || waits || this.#states?.isDelayed(group.key) || this.#context.isStuck(group.key)) groups.dropReadAhead(group);
+      if (isHeld || waits || this.#states?.isDelayed(group.key) || this.#context.isStuck(group.key))
+        groups.dropReadAhead(group);
       if (isHeld) groups.readOn(group);
     }
     return groups.readAheadBytes < before;

@@ -14,7 +14,13 @@ import type {
   SubscriptionGeneration,
 } from '../../../contracts/move.ts';
 import type { GroupResult, PartitionPlan, PlannedGroup } from '../../../contracts/repair.ts';
-import type { ForwardedFloor, GroupOutbox, OutboxesStatus, StayQuestion, StayState } from '../../../contracts/steps.ts';
+import type {
+  ForwardedFloor,
+  GroupOutbox,
+  OutboxesStatus,
+  StayQuestion,
+  StayState,
+} from '../../../contracts/steps.ts';
 import {
   type ActionRecord,
   type Actor,
@@ -32,6 +38,8 @@ import {
   type Resolution,
   type StartPosition,
   type SubscriptionId,
+  type WaitingFilter,
+  type WaitingGroupStatus,
 } from '../../../contracts/subscription.ts';
 import { byLoad, type PartitionTraffic, SETTLED_MILLISECONDS } from '../../../contracts/traffic.ts';
 import { FirstItems } from '../../../runtime/first-items.ts';
@@ -70,16 +78,21 @@ import { explain } from './group-explanation.ts';
 import { GroupOperator } from './group-operator.ts';
 import { planRepair, repairGroups } from './group-repair.ts';
 import { isHeadGone, keyOf } from './group-standing.ts';
+import { recallLeases } from './lease-recall.ts';
 import { eachParked, type Parking } from './parked-groups.ts';
 import { positionPreview } from './position-preview.ts';
 import { subscriptionLag } from './subscription-lag.ts';
+import { waitUntil } from './wait-until.ts';
+import { waitingList } from './waiting-list.ts';
 
 const QUICK_RECORDS_MAX = 4_096;
+/** How long an explanation waits for the commit of the steps that it counts. */
+const COMMIT_MILLISECONDS_MAX = 1_000;
 
 /** What administration needs. */
 export interface GroupAdministrationOptions
   extends Pick<SubscriptionsContext, 'limits' | 'log' | 'partition' | 'term' | 'sleep'>,
-    Pick<LeaderContext, 'acrossTerms'>,
+    Pick<LeaderContext, 'acrossTerms' | 'catchUp'>,
     LaterStaysOptions,
     MovedStatesOptions {
   readonly outboxes: Outboxes;
@@ -142,13 +155,11 @@ export class GroupAdministration implements PartitionAdministration {
   }
 
   lag(subscription: SubscriptionId, topGroups: number, deadline: number): Promise<PartitionLagStatus> {
-    return this.#by(deadline, () => subscriptionLag(this.#dispatcher(subscription), topGroups));
+    return this.#by(deadline, () => this.#lag(subscription, topGroups));
   }
 
   quickLag(subscription: SubscriptionId, topGroups: number, deadline: number): Promise<PartitionLagStatus> {
-    return this.#by(deadline, () =>
-      subscriptionLag(this.#dispatcher(subscription), topGroups, QUICK_RECORDS_MAX),
-    );
+    return this.#by(deadline, () => this.#lag(subscription, topGroups, QUICK_RECORDS_MAX));
   }
 
   explain(subscription: SubscriptionId, group: string, deadline: number): Promise<GroupExplanation> {
@@ -156,6 +167,7 @@ export class GroupAdministration implements PartitionAdministration {
       const dispatcher = this.#dispatcher(subscription);
       const key = this.#key(dispatcher, group);
       const explanation = await explain(dispatcher, key);
+      await this.#untilStateCommitted(dispatcher, key);
       const later = (await this.#later.messages([key])).get(key) ?? 0;
       return { ...explanation, lastSequence: explanation.lastSequence + later };
     });
@@ -201,6 +213,30 @@ export class GroupAdministration implements PartitionAdministration {
     });
   }
 
+  waiting(
+    subscription: SubscriptionId,
+    filter: WaitingFilter,
+    limit: number,
+    deadline: number,
+  ): Promise<readonly WaitingGroupStatus[]> {
+    const options = { later: this.#later, outboxes: this.#options.outboxes };
+    return this.#by(deadline, () => waitingList(options, this.#dispatcher(subscription), filter, limit));
+  }
+
+  recall(
+    subscription: SubscriptionId,
+    group: string | null,
+    milliseconds: number,
+    deadline: number,
+  ): Promise<readonly string[]> {
+    const { catchUp, clock } = this.#options;
+    const end = clock.now() + milliseconds;
+    return this.#by(deadline, async () => {
+      if (group === null && !this.#dispatcher(subscription).settings().paused) await catchUp(deadline);
+      return recallLeases(this.#options, this.#dispatcher(subscription), group, end - clock.now());
+    });
+  }
+
   act(
     subscription: SubscriptionId,
     group: string,
@@ -210,7 +246,8 @@ export class GroupAdministration implements PartitionAdministration {
     const run = (): Promise<GroupActionResult> =>
       this.#options.sleep.whileAwake([Buffer.from(group, 'utf8')], () => {
         const dispatcher = this.#dispatcher(subscription);
-        return this.#operator.act(dispatcher, this.#key(dispatcher, group), action);
+        const blocked = action.type === 'discard-sends' ? this.#blockedKey(subscription, group) : undefined;
+        return this.#operator.act(dispatcher, blocked ?? this.#key(dispatcher, group), action);
       });
     return action.type === 'rewind' ? this.#byGoingBack(deadline, run) : this.#by(deadline, run);
   }
@@ -397,6 +434,36 @@ export class GroupAdministration implements PartitionAdministration {
       }
       return found;
     });
+  }
+
+  async #lag(
+    subscription: SubscriptionId,
+    topGroups: number,
+    recordsMax?: number,
+  ): Promise<PartitionLagStatus> {
+    const lag = await subscriptionLag(this.#dispatcher(subscription), topGroups, recordsMax);
+    return { ...lag, groupsBlocked: this.#options.outboxes.stuckGroups(subscription).length };
+  }
+
+  /**
+   * An operator reads the state after the head. If it lacked a step before that head, a correction
+   * that names the head would overwrite the step.
+   */
+  async #untilStateCommitted({ progress }: SubscriptionDispatcher, key: GroupKey): Promise<void> {
+    if (progress.effects.stateOf(key) === undefined) return;
+    let isCommitted = false;
+    const answered = (): void => {
+      isCommitted = true;
+    };
+    progress.answerLater({ lastNumber: 0, handledCount: 0, answered });
+    await waitUntil(this.#options, COMMIT_MILLISECONDS_MAX, () => isCommitted);
+  }
+
+  /** The key of the group's first stay that has a stuck send. */
+  #blockedKey(subscription: SubscriptionId, group: string): GroupKey | undefined {
+    const { outboxes, state } = this.#options;
+    const keys = groupNumbers(state, group).map((stay) => keyOfGroup(stay));
+    return keys.find((key) => outboxes.isStuck(subscription, key));
   }
 
   /** The groups whose keys `find` gives. It leaves out the groups that are resolved meanwhile. */

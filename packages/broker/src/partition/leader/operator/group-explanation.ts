@@ -91,7 +91,7 @@ function nextAfterRemoval(dispatcher: SubscriptionDispatcher, state: number, rem
 }
 
 /** When the state ends by itself, milliseconds since 1970; 0: it does not. */
-function untilOf(dispatcher: SubscriptionDispatcher, key: GroupKey, state: number): number {
+export function untilOf(dispatcher: SubscriptionDispatcher, key: GroupKey, state: number): number {
   const { clock } = dispatcher;
   const wall = (monotonic: number): number =>
     Math.max(0, Math.round(clock.wallTime() + monotonic - clock.now()));

@@ -16,6 +16,8 @@ import {
 import type { SubscriptionsContext } from '../dispatch/dispatch-context.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import type { LaterStays } from '../moves/later-stays.ts';
+import type { MovedStatesOptions } from '../steps/moved-states.ts';
+import type { Outboxes } from '../steps/outboxes.ts';
 import { committed } from '../term/committed.ts';
 import {
   discarded,
@@ -29,13 +31,17 @@ import {
   waiting,
 } from './group-outcome.ts';
 import { look, standingBy } from './group-standing.ts';
+import { StateCorrection } from './state-correction.ts';
 
 /** How often an action reads a group that keeps changing before it gives up. */
 const LOOKS_MAX = 20;
 
 /** What an operator's command needs. */
-export interface GroupOperatorOptions extends Pick<SubscriptionsContext, 'clock' | 'limits' | 'term'> {
+export interface GroupOperatorOptions
+  extends Pick<SubscriptionsContext, 'clock' | 'limits' | 'term'>,
+    MovedStatesOptions {
   readonly later: LaterStays;
+  readonly outboxes: Pick<Outboxes, 'discard' | 'isStuck'>;
 }
 
 /**
@@ -85,7 +91,7 @@ export class GroupOperator {
     const key = keyOfGroup(groupAt(state, Buffer.from(group, 'utf8'), routeEpoch));
     if (key === UNGROUPED_KEY) return 0;
     const action = { ...actor, type: 'discard', headSequence: 0 } as const;
-    const operation: Operation = { dispatcher, key, action, target: null, seen: null, ungrouped: null };
+    const operation = this.#operation(dispatcher, key, action, null);
     return this.#whenSeen(operation, async (before) => {
       requireServing(dispatcher);
       if (dispatcher.state.routeEpochOf(key) !== routeEpoch) return 0;
@@ -105,27 +111,44 @@ export class GroupOperator {
     key: GroupKey,
     action: GroupAction,
   ): Promise<GroupActionResult> {
-    const { later } = this.#options;
+    const { later, outboxes } = this.#options;
     const target = action.type === 'rewind' ? await this.#target(dispatcher, key, action.sequence) : null;
-    const operation: Operation = { dispatcher, key, action, target, seen: null, ungrouped: null };
+    const operation = this.#operation(dispatcher, key, action, target);
     const result = await this.#whenSeen(operation, (before) =>
       action.type === 'discard' && later.has(key)
         ? this.#discardMoved(operation, before)
         : this.#decide(operation, before),
     );
+    // The action is stored first, so that no send is dropped without a record.
+    if (action.type === 'discard-sends')
+      return { ...result, settled: await outboxes.discard(dispatcher.applied.id, key) };
     if (action.type === 'discard' || !isResolution(action) || !later.has(key)) return result;
     return { ...result, waiting: result.waiting + ((await later.messages([key])).get(key) ?? 0) };
   }
 
+  #operation(
+    dispatcher: SubscriptionDispatcher,
+    key: GroupKey,
+    action: GroupAction,
+    target: Head | null,
+  ): Operation {
+    const correction =
+      action.type === 'correct-state'
+        ? new StateCorrection(this.#options, dispatcher, key, action.stored)
+        : null;
+    const isBlocked = (): boolean => this.#options.outboxes.isStuck(dispatcher.applied.id, key);
+    return { dispatcher, key, action, target, correction, isBlocked, seen: null, ungrouped: null };
+  }
+
   /**
    * Discards a group that has moved away. Its later stays go first: nobody gets their messages
-   * while the group is parked here. So after a failure the group is still parked, and can be
-   * discarded again.
+   * while the group waits here. So after a failure the group still waits, and can be discarded
+   * again.
    */
   async #discardMoved(operation: Operation, parked: Row): Promise<GroupActionResult> {
     const { dispatcher, key, action } = operation;
     requireServing(dispatcher);
-    // This throws if the group is not parked as the operator saw it.
+    // This throws if the group does not wait as the operator saw it.
     outcomeOf(operation, parked);
     let settled = 0;
     try {
@@ -166,6 +189,7 @@ export class GroupOperator {
       operation.seen = await look(dispatcher, key, before?.next ?? dispatcher.window.floor);
       return;
     }
+    if (operation.correction !== null) return operation.correction.read();
     const from = target?.offset ?? before.next;
     const to = target === null ? state.nextOffset : before.next;
     const found = { messages: 0 };
@@ -216,15 +240,20 @@ export class GroupOperator {
     // list of actions has the reason of the pause.
     const failed = (outcome.row.flags & FLAGS_FAILED) !== 0;
     const { who, why, type } = action;
-    const reason = failed ? (progress.rows.details.get(key)?.reason ?? '') : type === 'pause' ? why : '';
+    // So does a group whose head the action leaves alone, or that stays paused after a resolution.
+    const stays = isResolution(action)
+      ? (before.flags & (FLAG_PAUSED | FLAGS_FAILED)) === FLAG_PAUSED
+      : type === 'correct-state' || type === 'discard-sends';
+    const keepsReason = failed || stays;
+    const reason = keepsReason ? (progress.rows.details.get(key)?.reason ?? '') : type === 'pause' ? why : '';
     if (reason !== '') rows.details.set(key, { reason, time });
     const replacement = type === 'replace' ? action.replacement : new Uint8Array(0);
-    const number = ACTION_NAMES.findIndex((name) => name === type || name === `resolve-${type}`);
+    const number = ACTION_NAMES.indexOf(recordedName(action));
     const about = { time, subscription, generation, headBefore: before.settled + 1 };
     const command = encodeAction({ ...about, action: number, who, why, replacement }, totals, rows, key);
     const { term } = this.#options;
     const cleared = type === 'rewind' && action.clearsState ? NO_STATE : null;
-    const stored = type === 'set-state' ? action.stored : cleared;
+    const stored = type === 'set-state' ? action.stored : (operation.correction?.stored ?? cleared);
     const whenApplied = committed((settle) =>
       stored !== null
         ? progress.effects.proposeAction(command, key, stored, settle)
@@ -232,11 +261,17 @@ export class GroupOperator {
     );
     // Raft accepted the command. Update the leader's memory now, because later commands follow this
     // one in the log.
-    if (!failed && reason === '') progress.rows.details.delete(key);
-    else if (!failed) progress.rows.details.set(key, { reason, time });
-    dispatcher.takeRow(key, outcome.row, { rewound: type === 'rewind', replacement, totals });
+    if (!keepsReason && reason === '') progress.rows.details.delete(key);
+    else if (!keepsReason) progress.rows.details.set(key, { reason, time });
+    const restarts = type === 'rewind' || isResolution(action);
+    dispatcher.takeRow(key, outcome.row, { restarts, replacement, totals });
     return whenApplied;
   }
+}
+
+function recordedName(action: GroupAction): (typeof ACTION_NAMES)[number] {
+  if (isResolution(action)) return `resolve-${action.type}`;
+  return action.type === 'correct-state' ? 'set-state' : action.type;
 }
 
 function requireServing({ ended }: SubscriptionDispatcher): void {
@@ -248,8 +283,8 @@ function requireServing({ ended }: SubscriptionDispatcher): void {
  * True if the group has left this partition, and nothing holds up its delivery in the next one. A
  * rewind here would then deliver earlier messages beside later ones.
  */
-function hasMovedOn({ dispatcher, key }: Operation, { settled, flags }: Row): boolean {
-  if (!dispatcher.state.former.has(groupOfKey(key))) return false;
+function hasMovedOn({ dispatcher, key, isBlocked }: Operation, { settled, flags }: Row): boolean {
+  if (!dispatcher.state.former.has(groupOfKey(key)) || isBlocked()) return false;
   return settled >= dispatcher.state.lastSequenceOf(key) && (flags & FLAGS_BLOCKING) === 0;
 }
 

@@ -4,7 +4,7 @@
  */
 
 import { RefusalError } from '@seriatim/protocol';
-import type { GroupAction } from '../../../contracts/subscription.ts';
+import type { GroupAction, Resolution } from '../../../contracts/subscription.ts';
 import type { Head } from '../../read/log-reader.ts';
 import { type GroupKey, groupOfKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import {
@@ -12,6 +12,7 @@ import {
   FLAG_DEAD_LETTERING,
   FLAG_PARKED,
   FLAG_PAUSED,
+  FLAG_POSTPONED,
   FLAG_REPLACED,
   FLAG_REWOUND,
   FLAGS_OF_HEAD,
@@ -19,6 +20,7 @@ import {
 } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { isHeadGone, type Seen } from './group-standing.ts';
+import type { StateCorrection } from './state-correction.ts';
 
 /** The group's new row, and how many messages the action settles. */
 export interface Outcome {
@@ -42,20 +44,28 @@ export interface Operation {
   readonly action: GroupAction;
   /** The message that a rewind goes back to. */
   readonly target: Head | null;
+  /** Only for `correct-state`. */
+  readonly correction: StateCorrection | null;
+  /** True while the group gets no lease, because one of its sends is stuck. */
+  readonly isBlocked: () => boolean;
   seen: Seen | null;
   ungrouped: Ungrouped | null;
 }
 
-/** An action on a parked group: retry, skip, replace, discard or set-state. */
-export function isResolution(action: GroupAction): boolean {
-  return action.type !== 'pause' && action.type !== 'resume' && action.type !== 'rewind';
+type ResolvingAction = Extract<GroupAction, Pick<Resolution, 'type'>>;
+
+/** True for an action on the head of a waiting group. */
+export function isResolution(action: GroupAction): action is ResolvingAction {
+  return ['retry', 'skip', 'replace', 'discard'].includes(action.type);
 }
 
 /** True if everything was read that the action needs at the group's current position. */
-export function isSeen({ key, action, seen, ungrouped, target }: Operation, before: Row): boolean {
+export function isSeen(operation: Operation, before: Row): boolean {
+  const { key, action, seen, ungrouped, target, correction } = operation;
+  if (correction !== null) return correction.stored !== null;
   if (isResolution(action)) {
-    // The group is not parked. The action is refused for that, without reading.
-    if ((before.flags & FLAG_PARKED) === 0) return true;
+    // The action is refused for that, without reading.
+    if (whyNotResolvable(operation, action, before) !== null) return true;
     if (seen?.from !== before.next) return false;
   }
   if (key !== UNGROUPED_KEY) return true;
@@ -69,6 +79,7 @@ export function isSeen({ key, action, seen, ungrouped, target }: Operation, befo
  */
 export function outcomeOf(operation: Operation, before: Row): Outcome {
   const { dispatcher, key, action, target, ungrouped } = operation;
+  // The leader drops what it has read of the group, so the group must read through its index.
   const unsettled = dispatcher.state.lastSequenceOf(key) > before.settled ? FLAG_BEHIND : 0;
   const unchanged = { settled: 0, reopened: 0 };
   switch (action.type) {
@@ -92,40 +103,66 @@ export function outcomeOf(operation: Operation, before: Row): Outcome {
       const reopened = key === UNGROUPED_KEY ? (ungrouped?.messages ?? 0) : before.settled - settled;
       return { row, settled: 0, reopened };
     }
-    default:
-      return resolution(operation, action, before);
+    case 'set-state':
+      if ((before.flags & FLAG_PARKED) === 0)
+        throw notParked('below feature level 9, only a parked group can get another state');
+      requireHead(action, before);
+      return { row: before, ...unchanged };
+    case 'correct-state':
+      requireHead(action, before);
+      return { row: { ...before, flags: before.flags | unsettled }, ...unchanged };
+    case 'discard-sends':
+      if (!operation.isBlocked()) throw notParked('the group has no stuck send');
+      return { row: { ...before, flags: before.flags | unsettled }, ...unchanged };
+    default: {
+      const refusal = whyNotResolvable(operation, action, before);
+      if (refusal !== null) throw notParked(refusal);
+      requireHead(action, before);
+      if ((before.flags & FLAG_PARKED) !== 0) return resolution(operation, action, before);
+      // A consumer that resumes an earlier lease would settle the head without its replacement.
+      const fence = action.type === 'replace' ? FLAG_REWOUND : 0;
+      return resolution(operation, action, { ...before, flags: before.flags | unsettled | fence });
+    }
   }
 }
 
-/**
- * See {@link isResolution}. The group must be parked, and its head must be the one that the
- * operator saw.
- */
-function resolution(
-  operation: Operation,
-  action: Exclude<GroupAction, { type: 'pause' | 'resume' | 'rewind' }>,
-  before: Row,
-): Outcome {
-  if ((before.flags & FLAG_PARKED) === 0) {
-    throw new RefusalError(
-      'GROUP_NOT_PARKED',
-      `only a parked group can ${action.type === 'set-state' ? 'get another state' : 'be resolved'}, and this one is not parked`,
-    );
-  }
+/** Null if the group is parked, or has a head and is paused, postponed or blocked. */
+function whyNotResolvable(
+  { dispatcher, key, isBlocked }: Operation,
+  { headSequence, type }: ResolvingAction,
+  { flags, settled }: Row,
+): string | null {
+  if ((flags & FLAG_PARKED) !== 0) return null;
+  // The letter in progress would settle the wrong message.
+  if ((flags & FLAG_DEAD_LETTERING) !== 0) return "the group's head is on its way to the dead-letter topic";
+  // A call for the messages without a group goes to all partitions, and must not hit them all.
+  if (key === UNGROUPED_KEY && headSequence === 0)
+    return 'the messages without a group are not parked; to resolve them anyway, name their head';
+  const isPaused = (flags & FLAG_PAUSED) !== 0 || (key !== UNGROUPED_KEY && dispatcher.settings().paused);
+  if (!isPaused && (flags & FLAG_POSTPONED) === 0 && !isBlocked())
+    return 'the group is not parked, paused, postponed or blocked; to resolve it anyway, pause it first';
+  if (settled < dispatcher.state.lastSequenceOf(key)) return null;
+  if (!dispatcher.state.former.has(groupOfKey(key))) return 'the group has no message that waits';
+  // A discard reaches the later stays too.
+  return type === 'discard' ? null : "the group has moved, and can't be resolved while it waits here";
+}
+
+function requireHead({ headSequence }: { readonly headSequence: number }, { settled }: Row): void {
+  if (headSequence === 0 || headSequence === settled + 1) return;
+  throw new RefusalError('HEAD_CHANGED', `the head is ${settled + 1} now, not ${headSequence}; look again`);
+}
+
+const notParked = (message: string): RefusalError => new RefusalError('GROUP_NOT_PARKED', message);
+
+/** See {@link isResolution}. A pause stays. */
+function resolution(operation: Operation, action: ResolvingAction, before: Row): Outcome {
   const head = operation.seen?.head ?? null;
-  const headSequence = before.settled + 1;
-  if (action.headSequence !== 0 && action.headSequence !== headSequence) {
-    const message = `the head is ${headSequence} now, not ${action.headSequence}; look again`;
-    throw new RefusalError('HEAD_CHANGED', message);
-  }
-  const flags = before.flags & ~FLAG_PARKED;
+  const flags = before.flags & ~(FLAG_PARKED | FLAG_POSTPONED);
   const again = { failures: 0, delay: 0 };
   // Retention removed the head. The next message has not failed, so it is delivered.
   const isGone = isHeadGone(operation.key, before, head, operation.dispatcher.state.lowWatermark);
   const retried = { row: { ...before, ...again, flags }, settled: 0, reopened: 0 };
   switch (action.type) {
-    case 'set-state':
-      return { ...retried, row: before };
     case 'retry':
       return retried;
     case 'replace':

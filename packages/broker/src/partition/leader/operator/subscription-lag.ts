@@ -19,7 +19,7 @@ export async function subscriptionLag(
   dispatcher: SubscriptionDispatcher,
   topGroups: number,
   recordsMax: number = LOOK_RECORDS_MAX,
-): Promise<PartitionLagStatus> {
+): Promise<Omit<PartitionLagStatus, 'groupsBlocked'>> {
   const { state, clock } = dispatcher;
   const { groupsBehind, groupsParked, firstBehind } = await countGroups(dispatcher);
   const oldest = await oldestTimestamp(dispatcher, firstBehind);

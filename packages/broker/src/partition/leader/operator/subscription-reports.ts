@@ -5,7 +5,7 @@ import type { Outboxes } from '../steps/outboxes.ts';
 import { SubscriptionMeter } from './subscription-meter.ts';
 
 export interface SubscriptionReportsOptions {
-  readonly outboxes: Pick<Outboxes, 'figures' | 'stuckSend'>;
+  readonly outboxes: Pick<Outboxes, 'figures' | 'stuckGroups' | 'stuckSend'>;
   /** It knows the messages that it keeps because a subscription waits for an operator. */
   readonly retention: { keptFor(subscription: number): KeptMessages | undefined };
   readonly subscriptions: Pick<PartitionSubscriptions, 'dispatchers'>;
@@ -35,7 +35,10 @@ export class SubscriptionReports {
     const { outboxes, retention, subscriptions } = this.#options;
     const figures: SubscriptionFigures[] = [];
     for (const [id, dispatcher] of subscriptions.dispatchers) {
-      const measured = await this.#meter.figures(dispatcher);
+      const measured = {
+        ...(await this.#meter.figures(dispatcher)),
+        groupsBlocked: outboxes.stuckGroups(id).length,
+      };
       figures.push({ ...measured, kept: retention.keptFor(id), stuckSend: outboxes.stuckSend(id) });
     }
     return figures;

@@ -77,7 +77,8 @@ export class WaitingGroups {
   firstOffset(since: number): number {
     const keepsAll = this.#keepsAll(since);
     let first = this.#floor(keepsAll);
-    for (const group of this.#groups(keepsAll, since)) first = Math.min(first, this.#head(group) ?? group.from);
+    for (const group of this.#groups(keepsAll, since))
+      first = Math.min(first, this.#head(group) ?? group.from);
     return Math.max(first, this.#options.state.lowWatermark);
   }
 

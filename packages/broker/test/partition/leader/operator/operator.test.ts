@@ -133,7 +133,8 @@ describe("an operator's action", () => {
     setup.shard.confirmed = true;
     await turn(setup);
     expect(await first).toEqual({ settled: 1, waiting: 2 });
-    await expect(second).rejects.toMatchObject({ code: 'GROUP_NOT_PARKED' });
+    // The group is paused by then, so only the head keeps the second skip from taking a message.
+    await expect(second).rejects.toMatchObject({ code: 'HEAD_CHANGED' });
     // It had nothing to read, and so came first.
     expect(await third).toEqual({ settled: 0, waiting: 3 });
     await progress(setup);

@@ -84,6 +84,21 @@ describe('retention by age', () => {
     expect(await checked(setup, 10 * RETENTION)).toBe(2);
   });
 
+  it('stops at a postponed head, and for one period after its delay', async () => {
+    const setup = await subscribed({ leaseMilliseconds: 3_600_000 });
+    const one = await consumer(setup, 'one');
+    await produce(setup, 'a1 b1 c1');
+    one.postpone(one.open[1], 2 * RETENTION);
+    await progress(setup);
+    outlast(setup);
+    expect(await checked(setup, 1.5 * RETENTION)).toBe(1);
+    await pass(setup, RETENTION / 2);
+    await progress(setup);
+    expect(one.contents().filter((content) => content === 'b:1')).toHaveLength(2);
+    expect(await checked(setup, RETENTION - 15_000)).toBe(1);
+    expect(await checked(setup, 30_000)).toBe(3);
+  });
+
   it('waits for a dead letter that can not be stored', async () => {
     const setup = await parked({ poisonPolicy: POISON_POLICY_SKIP, deadLetterTopic: 2 as TopicId });
     outlast(setup);

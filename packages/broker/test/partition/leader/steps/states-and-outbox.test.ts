@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib';
-import { RefusalError } from '@seriatim/protocol';
+import { encodeStoredState, RefusalError } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
 import { PartitionState } from '../../../../src/partition/state/partition-state.ts';
 import { batch } from '../../batches.ts';
@@ -126,6 +126,40 @@ describe('a state', () => {
     expect([one.states.get('a'), await state('a'), await state('b')]).toEqual([a, a, 'B']);
     await pin(setup, 1, 2, { kind: 0, offset: 0, time: 0, clearsState });
     expect(await state('b')).toBe(b);
+  });
+
+  it('is corrected on top of a step that is not committed, whose timers and sends stay', async () => {
+    const { setup, one, call, runs } = await withSteps();
+    const timers = [{ name: 'late', sequence: 1, dueMs: 5 }];
+    const stored = (text) => encodeStoredState({ state: Buffer.from(text), timers });
+    await produce(setup, 'a1');
+    one.step(stored('old'), ['x1']);
+    await call('act', 1, 'a', {
+      ...ACTOR,
+      type: 'correct-state',
+      stored: Buffer.from('new'),
+      headSequence: 2,
+    });
+    await progress(setup);
+    expect(Buffer.from((await call('storedState', 1, 'a')).stored)).toEqual(stored('new'));
+    expect(texts(runs)).toEqual(['x1']);
+  });
+
+  it('is committed when an explanation counts its step', async () => {
+    const { setup, one, state } = await withSteps();
+    await produce(setup, 'a1');
+    one.step('A');
+    const { administration } = setup.partition;
+    const read = administration
+      .explain(1, 'a', setup.clock.time + 1_000)
+      .then(async ({ settledSequence }) => {
+        const { stored } = await administration.storedState(1, 'a', setup.clock.time + 1_000);
+        return [settledSequence, Buffer.from(stored).toString()];
+      });
+    await turn(setup);
+    await progress(setup);
+    await pass(setup, 10);
+    expect([await read, await state('a')]).toEqual([[1, 'A'], 'A']);
   });
 
   it('stays as it is after an invalid step, which counts a failure', async () => {

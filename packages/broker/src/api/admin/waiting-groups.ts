@@ -1,0 +1,73 @@
+import {
+  type ListWaitingGroupsRequest,
+  type ListWaitingGroupsResponse,
+  RefusalError,
+  WAIT_KIND_BLOCKED,
+  type WaitingGroup,
+} from '@seriatim/protocol';
+import { byGroupName } from '../../contracts/causes.ts';
+import type { MetaView } from '../../contracts/cluster.ts';
+import { PARKED_PAGE_MAX, type WaitingGroupStatus } from '../../contracts/subscription.ts';
+import { WAITING_GROUPS_LEVEL } from '../../meta/model.ts';
+import type { ApiContext } from '../context.ts';
+import { requireSubscription } from './subscription-requests.ts';
+
+/** One page of the groups that are parked, paused, postponed or blocked. */
+export async function listWaitingGroups(
+  context: ApiContext,
+  { kind, prefix, after, limit, ...place }: ListWaitingGroupsRequest,
+  deadline: number,
+): Promise<ListWaitingGroupsResponse> {
+  const { administration, state } = context;
+  requirePageLimit(limit);
+  if (kind > WAIT_KIND_BLOCKED)
+    throw new RefusalError('INVALID_REQUEST', `kind is ${kind}; known are 0 to ${WAIT_KIND_BLOCKED}`);
+  const { topic, subscription } = requireSubscription(state, place.topic, place.name);
+  await requireWaitingGroups(context, 'the list of waiting groups', deadline);
+  const size = limit || PARKED_PAGE_MAX;
+  const pages = topic.partitions.map(async ({ partition, shard }) => {
+    // Ask for one more group, because the nameless group comes first and does not count.
+    const page = await administration
+      .at(shard)
+      .waiting(subscription.id, { kind, prefix, after }, size + 1, deadline);
+    return page.map((status) => ({ ...withTarget(state, status), partition }));
+  });
+  return { groups: firstByName((await Promise.all(pages)).flat(), size) };
+}
+
+/** Names the target of a stuck send, and makes it the reason of a blocked group. */
+function withTarget(state: MetaView, status: WaitingGroupStatus): Omit<WaitingGroup, 'partition'> {
+  if (status.stuckSend === null) return { ...status, stuckSend: null };
+  const { group, messages, code } = status.stuckSend;
+  const topic = state.topicById(status.stuckSend.topic)?.name ?? '';
+  const cause = `group ${JSON.stringify(group)} of ${topic || 'a deleted topic'} does not store its send${code && ` (${code})`}`;
+  const reason = status.kind === WAIT_KIND_BLOCKED ? cause : status.reason;
+  return { ...status, reason, stuckSend: { topic, group, messages, code } };
+}
+
+/** The nameless groups do not count, because `after` could not continue among them. */
+export function firstByName<Group extends { readonly group: string }>(
+  groups: Group[],
+  limit: number,
+): Group[] {
+  return groups.sort(byGroupName).slice(0, limit + groups.filter(({ group }) => group === '').length);
+}
+
+export function requirePageLimit(limit: number): void {
+  if (limit <= PARKED_PAGE_MAX) return;
+  const message = `limit is ${limit}, allowed are 0 to ${PARKED_PAGE_MAX}; use "after" to get more groups`;
+  throw new RefusalError('INVALID_REQUEST', message);
+}
+
+/** Rejects with UNSUPPORTED below feature level 9. `what` names the call for people. */
+export async function requireWaitingGroups(
+  { catchUp, state }: ApiContext,
+  what: string,
+  deadline: number,
+): Promise<void> {
+  // The upgrade may have been finished through another node.
+  if (state.featureLevel < WAITING_GROUPS_LEVEL) await catchUp(deadline);
+  if (state.featureLevel >= WAITING_GROUPS_LEVEL) return;
+  const message = `${what} needs feature level ${WAITING_GROUPS_LEVEL}, and the cluster has ${state.featureLevel}; upgrade all nodes, then run: seriatim cluster upgrade --finish`;
+  throw new RefusalError('UNSUPPORTED', message);
+}

@@ -1,0 +1,111 @@
+/** Lists the groups of a partition that are parked, paused, postponed or blocked. */
+import {
+  GROUP_STATE_DELAYED,
+  WAIT_KIND_BLOCKED,
+  WAIT_KIND_PARKED,
+  WAIT_KIND_PAUSED,
+  WAIT_KIND_POSTPONED,
+  WAIT_KIND_UNSPECIFIED,
+} from '@seriatim/protocol';
+import { byGroupName, selects } from '../../../contracts/causes.ts';
+import type { StuckSend } from '../../../contracts/steps.ts';
+import type { WaitingFilter, WaitingGroupStatus } from '../../../contracts/subscription.ts';
+import { FirstItems } from '../../../runtime/first-items.ts';
+import { timeSlices } from '../../../runtime/time-slices.ts';
+import { type GroupKey, groupOfKey, UNGROUPED_KEY } from '../../state/group-key.ts';
+import { FLAG_PARKED, FLAG_PAUSED, FLAG_POSTPONED, FLAGS_WAITING } from '../../state/subscription-rows.ts';
+import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
+import type { LaterStays } from '../moves/later-stays.ts';
+import type { Outboxes } from '../steps/outboxes.ts';
+import { untilOf } from './group-explanation.ts';
+import { waiting } from './group-outcome.ts';
+import { standingOf } from './group-standing.ts';
+
+export interface WaitingListOptions {
+  readonly later: LaterStays;
+  readonly outboxes: Pick<Outboxes, 'stuckGroups' | 'stuckSendOf'>;
+}
+
+interface Found {
+  readonly key: GroupKey;
+  readonly group: string;
+  readonly kind: number;
+}
+
+/** See PartitionAdministration.waiting. */
+export async function waitingList(
+  { later, outboxes }: WaitingListOptions,
+  dispatcher: SubscriptionDispatcher,
+  filter: WaitingFilter,
+  limit: number,
+): Promise<WaitingGroupStatus[]> {
+  const { id } = dispatcher.applied;
+  const found = await firstGroups(dispatcher, new Set(outboxes.stuckGroups(id)), filter, limit);
+  const moved = await later.messages(found.map(({ key }) => key));
+  const list: WaitingGroupStatus[] = [];
+  // A group that continues meanwhile stays in the list, because a short page would be the last.
+  for (const one of found) {
+    const status = await statusOf(dispatcher, one, outboxes.stuckSendOf(id, one.key));
+    list.push({ ...status, waiting: status.waiting + (moved.get(one.key) ?? 0) });
+  }
+  return list;
+}
+
+async function firstGroups(
+  { applied: { rows }, clock, state }: SubscriptionDispatcher,
+  blocked: ReadonlySet<GroupKey>,
+  filter: WaitingFilter,
+  limit: number,
+): Promise<Found[]> {
+  const first = new FirstItems<Found>(limit, byGroupName);
+  const byName = { ...filter, cause: '' };
+  const take = (key: GroupKey): void => {
+    const kinds = kindsOf(rows.flagsOf(key), blocked.has(key));
+    const [kind] = kinds;
+    if (kind === undefined || (filter.kind !== WAIT_KIND_UNSPECIFIED && !kinds.includes(filter.kind))) return;
+    // After a reset these rows are old, and the group may have left memory.
+    if (key > UNGROUPED_KEY && !state.names.has(groupOfKey(key))) return;
+    const group = state.nameOf(key);
+    if (selects(byName, group, () => '')) first.add({ key, group, kind });
+  };
+  for (const key of blocked) take(key);
+  await timeSlices(clock).each(
+    () => rows.count,
+    (row) => {
+      if ((rows.flags(row) & FLAGS_WAITING) !== 0 && !blocked.has(rows.key(row))) take(rows.key(row));
+    },
+  );
+  return first.take();
+}
+
+/** The kinds of waiting that apply to a group. The first one counts. */
+function kindsOf(flags: number, isBlocked: boolean): number[] {
+  return [
+    (flags & FLAG_PARKED) !== 0 && WAIT_KIND_PARKED,
+    (flags & FLAG_PAUSED) !== 0 && WAIT_KIND_PAUSED,
+    (flags & FLAG_POSTPONED) !== 0 && WAIT_KIND_POSTPONED,
+    isBlocked && WAIT_KIND_BLOCKED,
+  ].filter((kind) => kind !== false);
+}
+
+async function statusOf(
+  dispatcher: SubscriptionDispatcher,
+  { key, group, kind }: Found,
+  stuck: StuckSend | undefined,
+): Promise<WaitingGroupStatus> {
+  const { applied, clock, groups } = dispatcher;
+  const row = await standingOf(dispatcher, key);
+  const blockedAt = stuck === undefined ? 0 : Math.round(clock.wallTime() - stuck.milliseconds);
+  const detail = kind === WAIT_KIND_BLOCKED ? { reason: '', time: blockedAt } : applied.rows.details.get(key);
+  return {
+    group,
+    kind,
+    headSequence: row.settled + 1,
+    waiting: Math.max(0, waiting(dispatcher, key, row)),
+    failures: row.failures,
+    reason: detail?.reason ?? '',
+    sinceMs: detail?.time ?? 0,
+    untilMs: groups.delays.get(key) === undefined ? 0 : untilOf(dispatcher, key, GROUP_STATE_DELAYED),
+    stuckSend: stuck ?? null,
+  };
+}

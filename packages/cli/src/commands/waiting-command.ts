@@ -1,0 +1,58 @@
+/** The commands that list all waiting groups, and free those with stuck sends. */
+import type { WaitingGroup, WaitKind } from '@seriatim/client';
+import { count, fromNow } from '@seriatim/protocol/words';
+import { actorOf, say, withAdmin } from '../options/clients.ts';
+import { UNKNOWN } from '../output/figures.ts';
+import { type Columns, groupCell, prose, writeTable } from '../output/table.ts';
+import { note, type Terminal, writeJson } from '../output/terminal.ts';
+import { commandText, withoutStack } from '../output/text.ts';
+import type { GroupsOptions } from './group-command.ts';
+import { reading } from './outage.ts';
+
+const WAITING: Columns<WaitingGroup> = {
+  Group: groupCell,
+  Kind: ({ kind, stuckSend }) => (stuckSend !== null && kind !== 'blocked' ? `${kind}, blocked` : kind),
+  Since: ({ sinceMs }) => (sinceMs === 0 ? UNKNOWN : fromNow(sinceMs)),
+  Until: ({ untilMs }) => (untilMs === 0 ? '' : fromNow(untilMs)),
+  Waiting: ({ waiting }) => waiting,
+  'At message': ({ headSequence, waiting }) => (waiting === 0 ? '' : headSequence),
+  Reason: ({ reason }) => prose(withoutStack(reason)),
+};
+
+/** `group waiting`: sorted by name; with `--json` as they arrive. */
+export async function waitingGroups(
+  terminal: Terminal,
+  options: GroupsOptions & { readonly kind?: WaitKind; readonly prefix?: string },
+): Promise<void> {
+  const { topic, subscription, kind, prefix } = options;
+  await reading(terminal, options, async (admin, call) => {
+    const all: WaitingGroup[] = [];
+    for await (const one of admin.groups.listWaiting(topic, subscription, { ...call, kind, prefix })) {
+      if (options.json) await writeJson(terminal, one);
+      else all.push(one);
+    }
+    if (options.json) return;
+    const none = `No ${prefix ? 'such ' : ''}group is ${kind ?? 'parked, paused, postponed or blocked'}.`;
+    await writeTable(terminal, all, WAITING, none);
+    // No shell can pass a name with a NUL.
+    const example = all.find(({ group }) => group !== '' && !group.includes('\0'))?.group;
+    if (example === undefined) return;
+    note(
+      terminal,
+      `\nTo see what you can do: ${commandText('group explain', [topic, subscription, example])}`,
+    );
+  });
+}
+
+/** `group discard-sends` */
+export async function discardSends(
+  terminal: Terminal,
+  options: GroupsOptions & { readonly group: string },
+): Promise<void> {
+  const { topic, subscription, group } = options;
+  const discarded = await withAdmin(options, (admin) =>
+    admin.groups.discardSends(topic, subscription, group, actorOf(terminal, options)),
+  );
+  const text = `${count(discarded, 'stuck message')} discarded. The other effects of their steps stay.`;
+  await say(terminal, options, { group, discarded }, text);
+}

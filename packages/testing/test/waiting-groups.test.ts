@@ -1,0 +1,313 @@
+/** What operators can do with groups that wait, against the code of a real node. */
+import { type NewSubscription, type NewTopic, Postpone, RejectMessage } from '@seriatim/client';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { TestBroker } from '../src/index.ts';
+
+/** The topic t with the subscription s. The topic full has no room for another group. */
+async function setUp(settings: Partial<NewSubscription> = {}, topic: Partial<NewTopic> = {}) {
+  const broker = await TestBroker.start();
+  onTestFinished(() => broker.close());
+  const { cluster } = broker;
+  const { topics, subscriptions, groups } = cluster.admin;
+  const producer = cluster.producer();
+  await topics.create({ name: 't', partitions: 1, ...topic });
+  await topics.create({ name: 'full', partitions: 1, groupsMax: 1 });
+  await producer.send('full', { group: 'x', value: 'x', timers: { awake: { after: '1d', value: 'x' } } });
+  await subscriptions.create({ topic: 't', name: 's', ...settings });
+  /** The first letter of each value is its group. */
+  const send = (values: string) =>
+    producer.send(
+      't',
+      values.split(' ').map((value) => ({ group: value.charAt(0), value })),
+    );
+  const consumer = () => {
+    const made = cluster.consumer({ topic: 't', subscription: 's', steps: settings.steps });
+    for (const name of ['connected', 'disconnected', 'failed', 'parked'] as const)
+      made.events.on(name, () => {});
+    return made;
+  };
+  const waiting = async (options = {}) => {
+    const all = [];
+    for await (const group of groups.listWaiting('t', 's', options)) all.push(group);
+    return all;
+  };
+  return { broker, cluster, subscriptions, groups, send, consumer, waiting };
+}
+
+const STEPS = { steps: true, emitsTo: ['full'] };
+
+describe.each(['postponed', 'paused', 'in a paused subscription', 'blocked'])(
+  'a group that is %s',
+  (kind) => {
+    it.each([
+      [{ type: 'retry' }, 0, ['a1', 'a2']],
+      [{ type: 'skip' }, 1, ['a2']],
+      [{ type: 'replace', value: 'new' }, 0, ['new', 'a2']],
+      [{ type: 'discard' }, 2, []],
+    ] as const)('can be resolved with %j', async (resolution, settled, expected) => {
+      const { broker, subscriptions, groups, send, consumer } = await setUp(kind === 'blocked' ? STEPS : {});
+      const handled: string[] = [];
+      let postpones = kind === 'postponed';
+      void consumer().run(({ value }, step) => {
+        if (`${value}` !== 'a0' && postpones) throw new Postpone('1h');
+        if (`${value}` !== 'a0') handled.push(`${value}`);
+        else step?.emit('full', { group: 'y', value: 'y' });
+      });
+      await send('a0');
+      await broker.advance('20s');
+      const place = kind === 'paused' ? { group: 'a' } : {};
+      if (kind.includes('paused')) await subscriptions.pause('t', 's', place);
+      await send('a1 a2');
+      await broker.advance('1s');
+      postpones = false;
+      const wrongHead = groups.resolve('t', 's', 'a', resolution, { headSequence: 1 });
+      await expect(wrongHead).rejects.toMatchObject({ code: 'HEAD_CHANGED' });
+      expect(await groups.resolve('t', 's', 'a', resolution)).toEqual({ settled, waiting: 2 - settled });
+      await broker.advance('1s');
+      expect(handled).toEqual(kind === 'postponed' ? expected : []);
+      if (kind.includes('paused')) await subscriptions.resume('t', 's', place);
+      if (kind === 'blocked') await groups.discardSends('t', 's', 'a');
+      await send('a3');
+      await broker.advance('1s');
+      expect(handled).toEqual([...expected, 'a3']);
+      expect((await subscriptions.get('t', 's')).partitions).toMatchObject([{ unsettled: 0, lost: 0 }]);
+    });
+  },
+);
+
+it('resolves no group that flows, and no paused one without a message', async () => {
+  const { broker, subscriptions, groups, send, consumer } = await setUp();
+  await send('a1');
+  const skip = () => groups.resolve('t', 's', 'a', { type: 'skip' });
+  await expect(skip()).rejects.toMatchObject({ code: 'GROUP_NOT_PARKED' });
+  await expect(groups.discardSends('t', 's', 'a')).rejects.toMatchObject({ code: 'GROUP_NOT_PARKED' });
+  void consumer().run(() => {});
+  await broker.drain();
+  await subscriptions.pause('t', 's', { group: 'a' });
+  await expect(skip()).rejects.toMatchObject({ code: 'GROUP_NOT_PARKED' });
+});
+
+it('skips the message of a handler that hangs, after a pause', async () => {
+  const { broker, subscriptions, groups, send, consumer } = await setUp();
+  const handled: string[] = [];
+  await send('a1 a2');
+  void consumer().run(async ({ value, signal }) => {
+    if (`${value}` === 'a1') await new Promise((resolve) => signal.addEventListener('abort', resolve));
+    else handled.push(`${value}`);
+  });
+  await broker.advance('1s');
+  await subscriptions.pause('t', 's', { group: 'a', why: 'hangs' });
+  await groups.resolve('t', 's', 'a', { type: 'skip' }, { headSequence: 1 });
+  expect(await groups.get('t', 's', 'a')).toMatchObject({
+    state: 'paused',
+    why: 'hangs',
+    settledSequence: 1,
+  });
+  await subscriptions.resume('t', 's', { group: 'a' });
+  await broker.advance('1s');
+  expect(handled).toEqual(['a2']);
+});
+
+it('lists the four kinds with their causes, and only parked groups as parked', async () => {
+  const { broker, cluster, subscriptions, groups, send, consumer, waiting } = await setUp(STEPS, {
+    partitions: 2,
+  });
+  void consumer().run(({ group }, step) => {
+    if (group === 'a') throw new RejectMessage('broken');
+    if (group === 'c') throw new Postpone('1h', 'closed');
+    if (group === 'd') step.emit('full', { group: 'y', value: 'y' });
+  });
+  await send('a1 b1 c1 c2 d1 e1');
+  await broker.advance('20s');
+  await subscriptions.pause('t', 's', { group: 'b', why: 'audit' });
+  const stuckSend = { topic: 'full', group: 'y', messages: 1 };
+  const all = await waiting();
+  expect(all).toMatchObject([
+    { group: 'a', kind: 'parked', reason: 'broken', headSequence: 1, waiting: 1, failures: 1 },
+    { group: 'b', kind: 'paused', reason: 'audit', waiting: 0, stuckSend: null },
+    { group: 'c', kind: 'postponed', reason: 'closed', waiting: 2 },
+    { group: 'd', kind: 'blocked', reason: expect.stringContaining('"y" of full'), stuckSend },
+  ]);
+  expect(all[2].untilMs - all[2].sinceMs).toBeCloseTo(3_600_000, -2);
+  expect(await waiting({ kind: 'blocked' })).toMatchObject([{ group: 'd' }]);
+  expect(await waiting({ after: 'a', limit: 2 })).toMatchObject([{ group: 'b' }, { group: 'c' }]);
+  expect(await waiting({ prefix: 'c' })).toMatchObject([{ group: 'c' }]);
+  const parked = [];
+  for await (const { group } of groups.listParked('t', 's')) parked.push(group);
+  expect(parked).toEqual(['a']);
+  expect((await groups.get('t', 's', 'd')).steps?.stuckSend).toMatchObject(stuckSend);
+  const { partitions } = await subscriptions.get('t', 's');
+  expect(partitions.map(({ groupsBlocked }) => groupsBlocked).sort()).toEqual([0, 1]);
+  expect((await cluster.admin.cluster.overview()).subscriptions).toMatchObject([{ groupsBlocked: 1 }]);
+
+  expect(await groups.discardSends('t', 's', 'd', { who: 'ann', why: 'obsolete' })).toBe(1);
+  const [action] = await subscriptions.listActions('t', 's', { group: 'd' });
+  expect(action).toMatchObject({ action: 'discard-sends', who: 'ann', why: 'obsolete' });
+  await broker.restart();
+  await broker.advance('20s');
+  expect(await waiting({ kind: 'blocked' })).toEqual([]);
+});
+
+it('lists more waiting groups than fit into a page', async () => {
+  const { broker, cluster, consumer, waiting } = await setUp();
+  const names = Array.from({ length: 1_001 }, (_, at) => `g${at}`).sort();
+  await cluster.producer().send(
+    't',
+    names.map((group) => ({ group, value: 'x' })),
+  );
+  void consumer().run(() => Promise.reject(new Postpone('1h')));
+  await broker.advance('5s');
+  expect((await waiting()).map(({ group }) => group)).toEqual(names);
+});
+
+describe('a state', () => {
+  /** Its handler appends each value to the state. A value that ends with ! waits for `finish`. */
+  async function withState(topic: Partial<NewTopic> = {}) {
+    const scene = await setUp(STEPS, { partitions: 2, ...topic });
+    const { promise, resolve: finish } = deferred();
+    void scene.consumer().run(async ({ value }, step) => {
+      if (`${value}`.endsWith('!')) await promise;
+      step.set(`${step.state ?? ''}${value}`);
+    });
+    const [{ partition }] = await scene.send('a1');
+    await scene.broker.drain();
+    const state = async () => (await scene.subscriptions.state('t', 's', 'a'))?.toString();
+    const set = (value: string | null, options = {}) =>
+      scene.subscriptions.setState('t', 's', 'a', value, options);
+    return { ...scene, partition, finish, state, set };
+  }
+
+  function deferred() {
+    let resolve = (): void => {};
+    const promise = new Promise<void>((done) => {
+      resolve = done;
+    });
+    return { promise, resolve };
+  }
+
+  it.each(['idle', 'without stored messages', 'asleep', 'moved'])(
+    'of a group that is %s can be set',
+    async (how) => {
+      const { broker, cluster, partition, send, state, set } = await withState({
+        retention: how === 'without stored messages' ? '1s' : undefined,
+      });
+      if (how === 'moved') await cluster.admin.routes.move('t', ['a'], 1 - partition);
+      if (how === 'without stored messages') {
+        await broker.advance('5m');
+        expect(await broker.messages('t')).toEqual([]);
+      }
+      if (how === 'asleep') {
+        await set(null);
+        await broker.advance('2d');
+        expect(await cluster.admin.routes.get('t', 'a')).toMatchObject({ asleep: true });
+      }
+      await set('new');
+      expect(await state()).toBe('new');
+      await send('a2');
+      await broker.drain();
+      expect(await state()).toBe('newa2');
+      await set(null);
+      expect(await state()).toBeUndefined();
+    },
+  );
+
+  it('is set before a step that is under way, which runs again', async () => {
+    const { broker, send, finish, state, set } = await withState();
+    await send('a2! a3');
+    await broker.advance('1s');
+    await set('new');
+    finish();
+    await broker.drain();
+    expect(await state()).toBe('newa2!a3');
+  });
+
+  it('is not set over a step that the operator has not seen', async () => {
+    const { broker, groups, send, state, set } = await withState();
+    const { settledSequence } = await groups.get('t', 's', 'a');
+    await send('a2');
+    await broker.drain();
+    await expect(set('new', { headSequence: settledSequence + 1 })).rejects.toMatchObject({
+      code: 'HEAD_CHANGED',
+    });
+    expect(await state()).toBe('a1a2');
+  });
+
+  it('can be set while the group is postponed, which keeps its delay and its reason', async () => {
+    const { broker, subscriptions, send, consumer, waiting } = await setUp(STEPS);
+    void consumer().run(() => Promise.reject(new Postpone('1h', 'closed')));
+    await send('a1');
+    await broker.advance('1s');
+    const before = await waiting();
+    await subscriptions.setState('t', 's', 'a', 'new');
+    expect(before).toMatchObject([{ kind: 'postponed', reason: 'closed' }]);
+    expect(await waiting()).toEqual(before);
+  });
+});
+
+describe('postponing', () => {
+  it('keeps messages beyond the retention', async () => {
+    const { broker, send, consumer } = await setUp({}, { retention: '2s' });
+    const handled: string[] = [];
+    let isOpen = false;
+    void consumer().run(({ value }) => {
+      if (!isOpen) throw new Postpone('20s');
+      handled.push(`${value}`);
+    });
+    await send('a1 a2');
+    await broker.advance('2m');
+    expect(await broker.messages('t')).toHaveLength(2);
+    isOpen = true;
+    await broker.advance('2m');
+    expect(handled).toEqual(['a1', 'a2']);
+    expect(await broker.messages('t')).toEqual([]);
+  });
+
+  it('ends a run of failures', async () => {
+    const { broker, send, consumer, waiting } = await setUp({ backoff: '50ms' });
+    let calls = 0;
+    void consumer().run(() => {
+      if (++calls === 70) return;
+      throw calls % 10 === 0 ? new Error('connection reset') : new Postpone('20ms');
+    });
+    await send('a1');
+    await broker.advance('1m');
+    expect([calls, await waiting()]).toEqual([70, []]);
+  });
+
+  it('delivers a postponed step of several messages one by one, after the delay', async () => {
+    const { broker, send, consumer } = await setUp(STEPS);
+    const tasks: string[] = [];
+    await send('a1 a2 a3');
+    void consumer().run(
+      (messages) => {
+        tasks.push(messages.map(({ value }) => value).join());
+        if (messages.length > 1) throw new Postpone('10s');
+      },
+      { messagesPerTask: 3 },
+    );
+    await broker.advance('9s');
+    expect(tasks).toEqual(['a1,a2,a3']);
+    await broker.advance('2s');
+    expect(tasks).toEqual(['a1,a2,a3', 'a1', 'a2', 'a3']);
+  });
+});
+
+describe('declaring a subscription again', () => {
+  it('adds topics to emitsTo, also at the same time, and removes none', async () => {
+    const { broker, cluster, subscriptions, send, consumer } = await setUp(STEPS);
+    const hints: string[] = [];
+    const declare = (...emitsTo: string[]) =>
+      subscriptions.create(
+        { topic: 't', name: 's', steps: true, emitsTo },
+        { onHint: (hint) => hints.push(hint) },
+      );
+    await cluster.admin.topics.create({ name: 'mail' });
+    await Promise.all([declare('mail'), declare('full', 't')]);
+    expect([...((await declare('full')).emitsTo ?? [])].sort()).toEqual(['full', 'mail', 't']);
+    expect(hints).toEqual([]);
+    void consumer().run((_, step) => step.emit('mail', { group: 'b', value: 'x' }));
+    await send('a1');
+    await broker.drain();
+    expect(await broker.messages('mail')).toHaveLength(1);
+  });
+});
