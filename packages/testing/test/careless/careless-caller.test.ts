@@ -34,7 +34,8 @@ const INTERNAL = [
   'sleep',
   'interrupt',
   'giveBack',
-  'splitTask', 'park',
+  'splitTask',
+  'park',
   'handled',
 ];
 
