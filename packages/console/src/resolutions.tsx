@@ -179,7 +179,10 @@ export function askForState(
     isDangerous: true,
     body: (
       <>
-        <p>The next handler gets this state, and a step that is under way runs again with it. If the group has gone on since you opened this, nothing is changed. A parked group stays parked.</p>
+        <p>
+          The next handler gets this state, and a step that is under way runs again with it. If the group has
+          gone on since you opened this, nothing is changed. A parked group stays parked.
+        </p>
         <ValueField label="New state" text={textOf(steps?.state ?? '') ?? ''} />
         <ActorFields />
       </>
@@ -204,7 +207,8 @@ export function askForSends(
     body: (
       <>
         <p>
-          The broker stops sending what is stuck, such as the messages to group {visibleName(target?.group ?? '')} of {target?.topic}. The other effects of their steps stay.
+          The broker stops sending what is stuck, such as the messages to group{' '}
+          {visibleName(target?.group ?? '')} of {target?.topic}. The other effects of their steps stay.
         </p>
         <ActorFields />
         <Consent messages="the stuck messages" />

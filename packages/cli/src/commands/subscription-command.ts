@@ -46,7 +46,8 @@ const SUBSCRIPTIONS: Columns<Subscription> = {
 };
 
 /** The figures of a subscription in the partitions that have answered. */
-interface Totals extends Pick<PartitionLag, 'unsettled' | 'groupsParked' | 'groupsBlocked' | 'lost' | 'consumers'> {
+interface Totals
+  extends Pick<PartitionLag, 'unsettled' | 'groupsParked' | 'groupsBlocked' | 'lost' | 'consumers'> {
   readonly isComplete: boolean;
   /** A consumer attaches to all partitions that it reaches. Only a count of 0 needs all answers. */
   readonly knowsConsumers: boolean;
@@ -195,7 +196,13 @@ export function totalsOf(partitions: readonly PartitionLag[]): Totals {
   };
 }
 
-function troublesOf({ groupsParked, groupsBlocked, lost, lacksConsumer, isComplete }: OverviewRow): readonly string[] {
+function troublesOf({
+  groupsParked,
+  groupsBlocked,
+  lost,
+  lacksConsumer,
+  isComplete,
+}: OverviewRow): readonly string[] {
   return [
     groupsParked > 0 && 'parked groups',
     groupsBlocked > 0 && 'stuck emits',
@@ -302,7 +309,9 @@ export async function pauseSubscription(
     hint = text;
   };
   await withAdmin(options, (admin) =>
-    paused ? admin.subscriptions.pause(topic, name, { ...how, onHint }) : admin.subscriptions.resume(topic, name, how),
+    paused
+      ? admin.subscriptions.pause(topic, name, { ...how, onHint })
+      : admin.subscriptions.resume(topic, name, how),
   );
   const what = group === undefined ? `subscription ${name} of ${topic}` : `group ${JSON.stringify(group)}`;
   await say(
@@ -404,7 +413,8 @@ async function writeLag(
     await write(terminal.stdout, '\n');
     await writeTable(terminal, groups, GROUPS);
   }
-  const { unsettled, groupsParked, groupsBlocked, lost, consumers, isComplete, knowsConsumers } = totalsOf(partitions);
+  const { unsettled, groupsParked, groupsBlocked, lost, consumers, isComplete, knowsConsumers } =
+    totalsOf(partitions);
   const unsent = partitions.reduce((total, partition) => total + (partition.unsent ?? 0), 0);
   const facts = [
     `${sumText(unsettled, 'message', isComplete)} waiting`,

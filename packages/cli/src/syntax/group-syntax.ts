@@ -27,7 +27,12 @@ export function addGroupCommands({ root, leaf, run }: CommandLine): void {
     .action(run(subscriptions, 'listGroups', ({ subscription }) => ({ name: subscription })));
   leaf(parent, 'waiting <topic> <subscription>', 'List parked, paused, postponed, blocked groups.')
     .addOption(
-      new Option('--kind <kind>', 'only groups of this kind').choices(['parked', 'paused', 'postponed', 'blocked']),
+      new Option('--kind <kind>', 'only groups of this kind').choices([
+        'parked',
+        'paused',
+        'postponed',
+        'blocked',
+      ]),
     )
     .option('--prefix <text>', 'only groups that begin with this text')
     .action(run(waiting, 'waitingGroups'));

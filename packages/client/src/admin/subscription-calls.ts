@@ -263,7 +263,11 @@ export function subscriptionCalls(sender: RequestSender): SubscriptionCalls {
 
     async pause(topic, name, options = {}) {
       const { group = '', who = '', why = '', ...call } = pauseOptions(options);
-      const answer = await sender.call('PauseSubscription', { ...placeOf(topic, name), group, who, why }, call);
+      const answer = await sender.call(
+        'PauseSubscription',
+        { ...placeOf(topic, name), group, who, why },
+        call,
+      );
       tellHint(answer.hint, call);
     },
 

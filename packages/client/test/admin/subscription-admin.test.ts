@@ -157,7 +157,10 @@ describe('the calls for subscriptions and groups', () => {
   });
 
   it('does not pause everything when a group is named that is empty', async () => {
-    const { clock, asked, admin } = setUp({ PauseSubscription: () => ({ hint: '' }), ResumeSubscription: () => ({}) });
+    const { clock, asked, admin } = setUp({
+      PauseSubscription: () => ({ hint: '' }),
+      ResumeSubscription: () => ({}),
+    });
     for (const work of [
       admin.subscriptions.pause('t', 's', { group: '' }),
       admin.subscriptions.resume('t', 's', { group: '' }),

@@ -1,5 +1,12 @@
 import { Buffer } from 'node:buffer';
-import { type Effects, encodeGroupField, TASK_OUTCOME_DONE, TASK_OUTCOME_FAILED, TASK_OUTCOME_PARKED, TASK_OUTCOME_POSTPONED } from '@seriatim/protocol';
+import {
+  type Effects,
+  encodeGroupField,
+  TASK_OUTCOME_DONE,
+  TASK_OUTCOME_FAILED,
+  TASK_OUTCOME_PARKED,
+  TASK_OUTCOME_POSTPONED,
+} from '@seriatim/protocol';
 import { expect, it } from 'vitest';
 import { NAMES, withWorkScene } from './simulated-worker.ts';
 
@@ -60,7 +67,10 @@ it('a worker parks a group whose policy is skip, and no failure counts', () =>
   withWorkScene(STEPS, async ({ worker, send, sleep, cluster }) => {
     const { topics, subscriptions, groups } = cluster.admin;
     await topics.create({ name: 'dead' });
-    await subscriptions.alter(NAMES.topic, NAMES.subscription, { poisonPolicy: 'skip', deadLetterTopic: 'dead' });
+    await subscriptions.alter(NAMES.topic, NAMES.subscription, {
+      poisonPolicy: 'skip',
+      deadLetterTopic: 'dead',
+    });
     await send(['a1', 'a2']);
     const one = worker(1, { messagesPerTask: 2 });
     one.onTask = (task) => one.answer(task, { outcome: TASK_OUTCOME_PARKED, reason: 'bad state' });

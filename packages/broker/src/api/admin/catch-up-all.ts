@@ -13,7 +13,10 @@ export const serveCatchUp = ({ calls, catchUp }: ApiContext): void =>
   servePeer(calls, CATCH_UP, (_request, deadline) => catchUp(deadline).then(() => null));
 
 /** Waits until the other nodes know a change that this node has made. It skips a silent node. */
-export async function catchUpAll({ alive, calls, clock, node, state }: ApiContext, deadline: number): Promise<void> {
+export async function catchUpAll(
+  { alive, calls, clock, node, state }: ApiContext,
+  deadline: number,
+): Promise<void> {
   const end = Math.min(deadline, clock.now() + ANSWER_MILLISECONDS);
   const others = state.nodes().filter(({ id }) => id !== node && alive(id));
   await Promise.all(

@@ -42,7 +42,13 @@ const TIMERS_WAIT_MILLISECONDS_MAX = 1_000;
 type Named = Pick<ExplainGroupRequest, 'topic' | 'name' | 'group'>;
 
 /** The RPCs that are only about one group. */
-export type GroupCall = 'RewindGroup' | 'ExplainGroup' | 'ResolveGroup' | 'DiscardSends' | 'GetState' | 'SetState';
+export type GroupCall =
+  | 'RewindGroup'
+  | 'ExplainGroup'
+  | 'ResolveGroup'
+  | 'DiscardSends'
+  | 'GetState'
+  | 'SetState';
 
 /**
  * The leader of the group's partition answers these calls. Messages without a group form one

@@ -14,7 +14,13 @@ import type {
   SubscriptionGeneration,
 } from '../../../contracts/move.ts';
 import type { GroupResult, PartitionPlan, PlannedGroup } from '../../../contracts/repair.ts';
-import type { ForwardedFloor, GroupOutbox, OutboxesStatus, StayQuestion, StayState } from '../../../contracts/steps.ts';
+import type {
+  ForwardedFloor,
+  GroupOutbox,
+  OutboxesStatus,
+  StayQuestion,
+  StayState,
+} from '../../../contracts/steps.ts';
 import {
   type ActionRecord,
   type Actor,
@@ -430,7 +436,11 @@ export class GroupAdministration implements PartitionAdministration {
     });
   }
 
-  async #lag(subscription: SubscriptionId, topGroups: number, recordsMax?: number): Promise<PartitionLagStatus> {
+  async #lag(
+    subscription: SubscriptionId,
+    topGroups: number,
+    recordsMax?: number,
+  ): Promise<PartitionLagStatus> {
     const lag = await subscriptionLag(this.#dispatcher(subscription), topGroups, recordsMax);
     return { ...lag, groupsBlocked: this.#options.outboxes.stuckGroups(subscription).length };
   }

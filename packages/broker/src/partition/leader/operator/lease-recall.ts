@@ -18,7 +18,8 @@ export async function recallLeases(
     // A consumer that resumes its lease gets a new one, which needs its own recall.
     const leases = pausedLeases(dispatcher, group);
     for (const lease of leases) {
-      if (lease.holder.phase === 'active' && !recalls.has(lease)) recalls.set(lease, recall(dispatcher, lease));
+      if (lease.holder.phase === 'active' && !recalls.has(lease))
+        recalls.set(lease, recall(dispatcher, lease));
     }
     unconfirmed = leases.filter((lease) => recalls.get(lease)?.() !== true);
     return unconfirmed.length === 0 && !dispatcher.recovery.open;

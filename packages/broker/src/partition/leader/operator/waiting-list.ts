@@ -13,12 +13,7 @@ import type { WaitingFilter, WaitingGroupStatus } from '../../../contracts/subsc
 import { FirstItems } from '../../../runtime/first-items.ts';
 import { timeSlices } from '../../../runtime/time-slices.ts';
 import { type GroupKey, groupOfKey, UNGROUPED_KEY } from '../../state/group-key.ts';
-import {
-  FLAG_PARKED,
-  FLAG_PAUSED,
-  FLAG_POSTPONED,
-  FLAGS_WAITING,
-} from '../../state/subscription-rows.ts';
+import { FLAG_PARKED, FLAG_PAUSED, FLAG_POSTPONED, FLAGS_WAITING } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import type { LaterStays } from '../moves/later-stays.ts';
 import type { Outboxes } from '../steps/outboxes.ts';
