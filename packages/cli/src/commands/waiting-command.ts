@@ -37,7 +37,10 @@ export async function waitingGroups(
     // No shell can pass a name with a NUL.
     const example = all.find(({ group }) => group !== '' && !group.includes('\0'))?.group;
     if (example === undefined) return;
-    note(terminal, `\nTo see what you can do: ${commandText('group explain', [topic, subscription, example])}`);
+    note(
+      terminal,
+      `\nTo see what you can do: ${commandText('group explain', [topic, subscription, example])}`,
+    );
   });
 }
 

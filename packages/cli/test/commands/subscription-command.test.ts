@@ -278,7 +278,10 @@ describe('seriatim subscription', () => {
   it('names who has not confirmed a pause', async () => {
     broker.answers.set('PauseSubscription', { hint: 'no word from consumer c1' });
     const { code, err, json } = await seriatim('subscription', 'pause', 't', 's', '--json');
-    expect([code, json]).toEqual([0, [{ paused: true, subscription: 's', hint: 'no word from consumer c1' }]]);
+    expect([code, json]).toEqual([
+      0,
+      [{ paused: true, subscription: 's', hint: 'no word from consumer c1' }],
+    ]);
     expect(err).toContain('consumer c1');
   });
 

@@ -72,7 +72,10 @@ it('a batch does not acknowledge the messages that a pause has recalled', () =>
     await sleep(500);
     await subscriptions.pause(topic, subscription, { group: 'a' });
     const second = await batches.next();
-    expect([first, second].map(({ value }) => value?.messages.map((one) => `${one.value}`))).toEqual([['a1'], ['b1']]);
+    expect([first, second].map(({ value }) => value?.messages.map((one) => `${one.value}`))).toEqual([
+      ['a1'],
+      ['b1'],
+    ]);
     second.value?.ack();
     first.value?.ack();
     await consumer.close();

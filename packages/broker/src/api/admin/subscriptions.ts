@@ -19,7 +19,9 @@ import { actorOf } from '../../contracts/subscription-check.ts';
 import { REPAIRS_LEVEL, WAITING_GROUPS_LEVEL } from '../../meta/model.ts';
 import type { ApiContext, Handlers } from '../context.ts';
 import { readyTopic, requireTopic, throwNotApplied } from '../look-up.ts';
+import { catchUpAll } from './catch-up-all.ts';
 import { actOnGroup, type GroupCall } from './groups.ts';
+import { pauseSubscription } from './pause.ts';
 import {
   changesOf,
   requireSubscription,
@@ -28,8 +30,6 @@ import {
   stateChoiceOf,
   subscriptionInfo,
 } from './subscription-requests.ts';
-import { catchUpAll } from './catch-up-all.ts';
-import { pauseSubscription } from './pause.ts';
 import { listWaitingGroups } from './waiting-groups.ts';
 
 /** Most groups in one description. */
@@ -53,7 +53,10 @@ export const SUBSCRIPTION_HANDLERS: Handlers<Exclude<SubscriptionsMethod & keyof
     const subscription = subscriptionInfo(state, widened);
     const what = `subscription ${topic.name} ${request.name}`;
     // Another program, or the next version of this one, might need the other targets.
-    const wanted = { ...request, emitsTo: [...new Set([...subscription.emitsTo, ...(request.emitsTo ?? [])])] };
+    const wanted = {
+      ...request,
+      emitsTo: [...new Set([...subscription.emitsTo, ...(request.emitsTo ?? [])])],
+    };
     return { subscription, hint: alterHint(what, SUBSCRIPTION_SETTINGS, wanted, subscription) };
   },
 

@@ -27,7 +27,9 @@ export async function listWaitingGroups(
   const size = limit || PARKED_PAGE_MAX;
   const pages = topic.partitions.map(async ({ partition, shard }) => {
     // Ask for one more group, because the nameless group comes first and does not count.
-    const page = await administration.at(shard).waiting(subscription.id, { kind, prefix, after }, size + 1, deadline);
+    const page = await administration
+      .at(shard)
+      .waiting(subscription.id, { kind, prefix, after }, size + 1, deadline);
     return page.map((status) => ({ ...withTarget(state, status), partition }));
   });
   return { groups: firstByName((await Promise.all(pages)).flat(), size) };
@@ -44,7 +46,10 @@ function withTarget(state: MetaView, status: WaitingGroupStatus): Omit<WaitingGr
 }
 
 /** The nameless groups do not count, because `after` could not continue among them. */
-export function firstByName<Group extends { readonly group: string }>(groups: Group[], limit: number): Group[] {
+export function firstByName<Group extends { readonly group: string }>(
+  groups: Group[],
+  limit: number,
+): Group[] {
   return groups.sort(byGroupName).slice(0, limit + groups.filter(({ group }) => group === '').length);
 }
 

@@ -17,7 +17,13 @@ import {
 } from '@seriatim/protocol';
 import type { Caller } from '../../access/caller.ts';
 import type { PartitionView, TopicId, TopicView } from '../../contracts/cluster.ts';
-import type { ConsumerEvent, ConsumerIdentity, Delivery, Lease, ResumedLease } from '../../contracts/consume.ts';
+import type {
+  ConsumerEvent,
+  ConsumerIdentity,
+  Delivery,
+  Lease,
+  ResumedLease,
+} from '../../contracts/consume.ts';
 import { TIMERS_LEVEL } from '../../meta/model.ts';
 import { pause } from '../../runtime/deadline.ts';
 import { requireSubscription } from '../admin/subscription-requests.ts';

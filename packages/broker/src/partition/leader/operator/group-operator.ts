@@ -38,7 +38,9 @@ import { headAhead, timerAhead, timersEndedBy } from './timer-ahead.ts';
 const LOOKS_MAX = 20;
 
 /** What an operator's command needs. */
-export interface GroupOperatorOptions extends Pick<SubscriptionsContext, 'clock' | 'limits' | 'term'>, MovedStatesOptions {
+export interface GroupOperatorOptions
+  extends Pick<SubscriptionsContext, 'clock' | 'limits' | 'term'>,
+    MovedStatesOptions {
   readonly later: LaterStays;
   readonly outboxes: Pick<Outboxes, 'discard' | 'isStuck'>;
 }
@@ -132,7 +134,9 @@ export class GroupOperator {
     target: Head | null,
   ): Operation {
     const correction =
-      action.type === 'correct-state' ? new StateCorrection(this.#options, dispatcher, key, action.stored) : null;
+      action.type === 'correct-state'
+        ? new StateCorrection(this.#options, dispatcher, key, action.stored)
+        : null;
     const isBlocked = (): boolean => this.#options.outboxes.isStuck(dispatcher.applied.id, key);
     return { dispatcher, key, action, target, correction, isBlocked, seen: null, ungrouped: null };
   }
@@ -249,8 +253,7 @@ export class GroupOperator {
     const reason = keepsReason ? (progress.rows.details.get(key)?.reason ?? '') : type === 'pause' ? why : '';
     if (reason !== '') rows.details.set(key, { reason, time });
     const replacement = type === 'replace' ? action.replacement : new Uint8Array(0);
-    const name = isResolution(action) ? `resolve-${type}` : type === 'correct-state' ? 'set-state' : type;
-    const number = ACTION_NAMES.findIndex((one) => one === name);
+    const number = ACTION_NAMES.indexOf(recordedName(action));
     const about = { time, subscription, generation, headBefore: before.settled + 1 };
     const command = encodeAction({ ...about, action: number, who, why, replacement }, totals, rows, key);
     const { term } = this.#options;
@@ -270,6 +273,11 @@ export class GroupOperator {
     dispatcher.takeRow(key, outcome.row, { restarts, replacement, totals });
     return whenApplied;
   }
+}
+
+function recordedName(action: GroupAction): (typeof ACTION_NAMES)[number] {
+  if (isResolution(action)) return `resolve-${action.type}`;
+  return action.type === 'correct-state' ? 'set-state' : action.type;
 }
 
 function requireServing({ ended }: SubscriptionDispatcher): void {

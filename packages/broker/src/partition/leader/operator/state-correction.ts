@@ -34,7 +34,9 @@ export class StateCorrection {
     const { effects } = this.#dispatcher.progress;
     const read = this.#read?.checksum === effects.checksumOf(this.#key) ? this.#read.stored : undefined;
     const newest = effects.stateOf(this.#key) ?? read;
-    return newest === undefined ? null : encodeStoredState({ ...decodeStoredState(newest), state: this.#state });
+    return newest === undefined
+      ? null
+      : encodeStoredState({ ...decodeStoredState(newest), state: this.#state });
   }
 
   /** Reads the committed state. A damaged one counts as empty. */
