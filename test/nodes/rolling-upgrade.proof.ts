@@ -7,13 +7,14 @@ import { repository } from '../support/source-files.ts';
 import { CheckedLoad } from './checked-load.ts';
 import { buildCommit, nodeProgramIn } from './earlier-build.ts';
 import { MixedWork } from './mixed-work.ts';
-import { restartWith } from './operator.ts';
+import { command, restartWith } from './operator.ts';
+import { TimeoutLoad } from './timeout-load.ts';
 
-/** The last release with the current feature level. */
+/** The last release with the previous feature level. Change this when the level rises. */
 const RELEASE = 'cb7c6bed1b38ae232c3c3b3e4601b1f349ca6c18';
 const RELEASED_CLIENT = join(repository, 'test/nodes/released-client.mjs');
 
-test('a rolling upgrade within a feature level loses nothing, and released clients go on', async () => {
+test('a rolling upgrade from the last release loses nothing, and released clients go on', async () => {
   const build = buildCommit(RELEASE);
   const [released, current] = [nodeProgramIn(build), nodeProgramIn(repository)];
   // Small images, so that each version reads images of the other one.
@@ -33,6 +34,9 @@ test('a rolling upgrade within a feature level loses nothing, and released clien
   const mixed = new MixedWork(cluster.endpoints);
   onTestFinished(() => mixed.close());
   await mixed.start();
+  const timeouts = new TimeoutLoad(cluster.cluster);
+  onTestFinished(() => timeouts.close());
+  await timeouts.start(cluster.endpoints, [build, repository]);
   const roll = async (program: string, ...ids: number[]): Promise<void> => {
     for (const id of ids) {
       await restartWith(cluster, id, program);
@@ -43,8 +47,12 @@ test('a rolling upgrade within a feature level loses nothing, and released clien
   await roll(current, 1, 2, 3);
   await roll(released, 1);
   await roll(current, 1);
-  const [plain, steps] = await Promise.all([load.stop(), mixed.stop()]);
-  console.log(plain, steps);
+  await command(cluster, 'cluster upgrade --finish');
+  await roll(current, 2, 3);
+  const [plain, steps, timers] = await Promise.all([load.stop(), mixed.stop(), timeouts.stop()]);
+  console.log(plain, steps, timers);
+  expect(timers).toMatchObject({ opened: timers.sent, stale: 0 });
+  expect(timers.expired).toBeGreaterThanOrEqual(Math.floor(timers.sent / 2));
   expect([plain.wrong, steps.wrong, cluster.unexpectedEnds]).toEqual([[], [], []]);
 
   // The released producer writes the group behind the time stamp, where its consumer can't find it.

@@ -7,7 +7,7 @@ import { CheckedLoad } from './checked-load.ts';
 import { buildCommit, nodeProgramIn } from './earlier-build.ts';
 import { attempt, command, restartWith } from './operator.ts';
 
-/** The last version with the previous feature level. Change this when the level rises. */
+/** The last release whose directories have an older identity file. It is two levels behind. */
 const PREVIOUS = '22d8508e6c75747586fb726039d820521f1f2a66';
 
 test('nodes are upgraded, downgraded and restarted under load, and clients see no error', async () => {

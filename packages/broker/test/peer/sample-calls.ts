@@ -20,7 +20,7 @@ import { APPEND } from '../../src/partition-calls/partition-appender.ts';
 import { readRange } from '../../src/partition-calls/read-range.ts';
 import { FIND_GROUPS, LIST_GROUPS } from '../../src/partition-calls/sleeping-groups.ts';
 import { GROUP_STATUS, PARTITION_STATUS } from '../../src/partition-calls/status.ts';
-import { CANCEL_TIMER, LIST_TIMERS } from '../../src/partition-calls/timers.ts';
+import { CANCEL_TIMER, HANDLER_TIMERS, LIST_TIMERS } from '../../src/partition-calls/timers.ts';
 import type { PeerCall } from '../../src/peer/call.ts';
 import { RELAY } from '../../src/peer/relay-link.ts';
 import { RealClock } from '../../src/runtime/real-clock.ts';
@@ -283,6 +283,24 @@ export const SAMPLE_CALLS = {
     CANCEL_TIMER,
     [json('{"shard":5,"route":{"group":"a","routeEpoch":2},"name":"t"}')],
     [json('{"cancelled":true}')],
+  ),
+  79: samples(
+    HANDLER_TIMERS,
+    [json('{"shard":5,"route":{"group":"a","routeEpoch":2},"subscription":3}')],
+    [
+      [
+        [
+          {
+            name: 't',
+            due: 9,
+            message: Buffer.from('m'),
+            origin: { subscription: 3, generation: 1, first: 4, last: 5, inOrder: true },
+            fired: { sequence: 6, offset: 7 },
+          },
+        ],
+        hex('0101017409016d010301040501010607'),
+      ],
+    ],
   ),
   68: samples(HEAP_USE, [[null, hex('')]], [[80, hex('0150')]]),
   69: samples(LATER_STREAM, [[{ worker: 'a', number: 2 }, hex('01016102')]], [[null, hex('')]]),

@@ -44,10 +44,10 @@ describe('nodes', () => {
       peerAddress: '',
       pid: 1,
       bootNumber: 9,
-      featureLevel: 9,
+      featureLevel: 10,
     });
     for (const id of ids(3)) run(register(id));
-    expect(() => meta.apply({ type: 'raiseFeatureLevel', level: 9 })).toThrow(MetaFormatError);
+    expect(() => meta.apply({ type: 'raiseFeatureLevel', level: 10 })).toThrow(MetaFormatError);
   });
 
   test('a producer id is handed out once', () => {
