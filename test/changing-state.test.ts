@@ -121,7 +121,7 @@ describe('the guide', () => {
   it.each([
     ['Add a field', { cents: 1, frozen: true }, { cents: 6, credits: 2, frozen: true }],
     ['Remove a field', { cents: 1, credits: 1, frozen: true }, { cents: 6, frozen: true }],
-    ['Change the shape', { cents: 1 }, { balances: { EUR: 6 } }],
+    ['Change the shape', { cents: 1, frozen: true }, { balances: { EUR: 6 }, frozen: true }],
   ])('shows how to: %s', async (heading, before, after) => {
     const { cluster, send, state } = await setUp(before);
     void programUnder(heading)(cluster, z);

@@ -4,9 +4,12 @@
  */
 import fc from 'fast-check';
 import * as v from 'valibot';
-import { expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { z } from 'zod';
-import { afterStep, asynchronous } from './support/typed-state.ts';
+import { afterStep, asynchronous, watchWarnings } from './support/typed-state.ts';
+
+beforeEach(() => void watchWarnings());
+afterEach(() => vi.restoreAllMocks());
 
 interface Item {
   id: string;
@@ -121,6 +124,25 @@ it.each([
     },
   );
   await fc.assert(property, { numRuns: 200 });
+});
+
+it('a handler that converts the output back stores its values, and moves no unknown field', async () => {
+  const schema = z.array(z.object({ price: z.number().transform((euros) => euros * 100) }));
+  const prices = fc.array(fc.constantFrom(1, 2, 100, 200, 10_000), { maxLength: 5 });
+  const property = fc.asyncProperty(prices, prices, fc.nat(2), async (stored, added, removed) => {
+    const expected = [...stored.slice(removed), ...added];
+    // Nothing tells this from a handler that passes the output back.
+    fc.pre(stored.length === 0 || stored.some((price, at) => expected[at] !== price * 100));
+    const json = JSON.stringify(stored.map((price) => ({ price, was: price })));
+    const after = await afterStep(schema, json, (state) => {
+      const euros = (state.read() as { price: number }[]).map(({ price }) => price / 100);
+      state.set([...euros.slice(removed), ...added].map((price) => ({ price })));
+    });
+    const result: { price: number; was?: number }[] = JSON.parse(after);
+    expect(result.map(({ price }) => price)).toEqual(expected);
+    expect(result.filter(({ price, was = price }) => was !== price)).toEqual([]);
+  });
+  await fc.assert(property, { numRuns: 1_000 });
 });
 
 it('a step that passes any state back leaves it as it is, whatever the schema makes of it', async () => {

@@ -2,10 +2,10 @@
 import type { StandardSchema } from '@seriatim/client';
 import { type } from 'arktype';
 import * as v from 'valibot';
-import { afterEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { z } from 'zod';
 import { StateWarnings } from '../packages/client/src/typed/state/state-warnings.ts';
-import { afterStep, asynchronous } from './support/typed-state.ts';
+import { afterStep, asynchronous, watchWarnings } from './support/typed-state.ts';
 
 // biome-ignore lint/suspicious/noExplicitAny: each case has another type of state
 type Change = (state: any) => unknown;
@@ -15,11 +15,7 @@ const Cents = n.transform((euros) => euros * 100);
 const Counter = z.object({ n });
 const count: Change = (state) => ({ ...state, n: state.n + 1 });
 
-function watchWarnings(): () => string[] {
-  const spy = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  return () => spy.mock.calls.map(([text, options]) => `${(options as { code: string }).code} ${text}`);
-}
-
+beforeEach(() => void watchWarnings());
 afterEach(() => vi.restoreAllMocks());
 
 describe.each([
@@ -142,7 +138,6 @@ describe.each([
     });
 
     it('keeps its value as an instance, unless a private field has changed', async () => {
-      watchWarnings();
       class Money {
         #cents: number;
         constructor(cents: number) {
@@ -169,9 +164,9 @@ describe.each([
   });
 
   describe('objects in an array', () => {
-    const Item = z.object({ sku: z.string(), n });
-    const [a, b, c] = ['a', 'b', 'c'].map((sku, at) => ({ sku, n: at + 1, x: sku }));
-    const fresh = { sku: 'd', n: 9 };
+    const Item = z.object({ id: z.string(), n });
+    const [a, b, c] = ['a', 'b', 'c'].map((id, at) => ({ id, n: at + 1, x: id }));
+    const fresh = { id: 'd', n: 9 };
 
     it.each<[string, Change, unknown[]]>([
       ['filters', (list) => list.slice(1), [b, c]],
@@ -182,7 +177,6 @@ describe.each([
       ['clones', (list) => structuredClone(list).reverse(), [c, b, a]],
       ['spreads', (list) => list.map(count), [a, b, c].map(count)],
       ['spreads and reorders', (list) => list.slice(1).map(count).reverse(), [c, b].map(count)],
-      ['renames', (list) => list.with(1, { ...list[1], sku: 'z' }), [a, { ...b, sku: 'z' }, c]],
       ['overwrites', (list) => [Object.assign(list[2], fresh)], [{ ...c, ...fresh }]],
     ])('keep their unknown fields if the handler %s them', async (_what, change, expected) => {
       expect(await stateAfter(z.array(Item), [a, b, c], change)).toEqual(expected);
@@ -193,7 +187,9 @@ describe.each([
       expect(await stateAfter(z.array(Counter), stored, (list) => list.reverse())).toEqual(
         stored.toReversed(),
       );
-      const result = await stateAfter(z.array(Counter), stored, (list) => list.with(1, count(list[1])));
+      const result = await stateAfter(z.array(Counter), stored, (list) =>
+        list.with(1, Object.assign(list[1], { n: 1 })),
+      );
       expect(result).toEqual(stored.with(1, { n: 1, x: 2 }));
     });
 
@@ -202,8 +198,8 @@ describe.each([
       expect(await stateAfter(sorted, [a, b, c], (list) => list.slice(1).map(count))).toEqual(
         [b, a].map(count),
       );
-      const bySku = z.array(Item).transform((list) => new Map(list.map((one) => [one.sku, one])));
-      expect(await stateAfter(bySku, [a, b], (map) => [...map.values(), fresh])).toEqual([a, b, fresh]);
+      const byId = z.array(Item).transform((list) => new Map(list.map((one) => [one.id, one])));
+      expect(await stateAfter(byId, [a, b], (map) => [...map.values(), fresh])).toEqual([a, b, fresh]);
     });
 
     it('keep their unknown fields as copies in another array', async () => {

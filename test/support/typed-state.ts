@@ -1,8 +1,9 @@
 /** Runs the state of one typed step, without a consumer. */
 import { Buffer } from 'node:buffer';
 import type { StandardSchema } from '@seriatim/client';
-import { STATE_BYTES_MAX } from '@seriatim/protocol';
-import type { OpenStep } from '../../packages/client/src/consumer/steps/open-step.ts';
+import { encodeStoredState } from '@seriatim/protocol';
+import { vi } from 'vitest';
+import { OpenStep } from '../../packages/client/src/consumer/steps/open-step.ts';
 import { fitting, readValue } from '../../packages/client/src/typed/json-value.ts';
 import { StateWarnings } from '../../packages/client/src/typed/state/state-warnings.ts';
 import { StepState } from '../../packages/client/src/typed/state/step-state.ts';
@@ -14,18 +15,21 @@ export async function afterStep(
   handler: (state: StepState) => unknown,
   warnings = new StateWarnings(),
 ): Promise<string> {
-  let json = stored;
-  const set = (state: string): void => {
-    if (Buffer.byteLength(state) > STATE_BYTES_MAX) throw new Error('the state is too large');
-    json = state;
-  };
-  const step = { sharedState: Buffer.from(stored), checkOpen() {}, set, amend: set, clear: () => set('') };
+  const message = { group: 'ann', sequence: 1, subscription: 'ledger', headers: [] };
+  const state = encodeStoredState({ state: Buffer.from(stored), timers: [] });
+  const step = new OpenStep(state, message as never, 1, {} as never);
   const output = fitting(await readValue(schema, stored), 'the stored state');
-  await handler(new StepState(step as unknown as OpenStep, schema, warnings, output));
-  return json;
+  await handler(new StepState(step, schema, warnings, output));
+  return Buffer.from(step.sharedState).toString();
 }
 
 /** The same schema, but each result is a promise. */
 export const asynchronous = (schema: StandardSchema): StandardSchema => ({
   '~standard': { version: 1, validate: async (value) => schema['~standard'].validate(value) },
 });
+
+/** Catches the process warnings until the mocks are restored. Each begins with its code. */
+export function watchWarnings(): () => string[] {
+  const spy = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  return () => spy.mock.calls.map(([text, options]) => `${(options as { code: string }).code} ${text}`);
+}

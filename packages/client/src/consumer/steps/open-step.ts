@@ -95,7 +95,14 @@ export class OpenStep implements Step {
 
   /** Replaces the state that the handler has set, also after its end. Not for applications. */
   amend(state: string): void {
-    this.#replace(Buffer.from(state));
+    const bytes = Buffer.from(state);
+    checkLimit('MESSAGE_TOO_LARGE', bytes.length, 'bytes of state', STATE_BYTES_MAX);
+    this.#replace(bytes);
+  }
+
+  /** Not for applications, which have the message. */
+  get group(): string {
+    return this.#first.group;
   }
 
   clear(): void {

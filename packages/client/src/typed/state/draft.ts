@@ -1,169 +1,191 @@
-import type { SchemaIssue } from '../standard-schema.ts';
-import { shapeOf } from './json-text.ts';
-import type { Origin, Origins } from './origins.ts';
-import { isUnchanged, type Snapshot } from './snapshot.ts';
+import type { Match, Matcher } from './matcher.ts';
+import { type Origin, unknownFieldsOf } from './origins.ts';
+import type { Snapshot } from './snapshot.ts';
+import type { StoredJson } from './stored-json.ts';
 
 /** A piece of the stored state that the step has not touched, and that the new state can keep. */
-export interface Remnant {
+export interface Piece {
   /**
    * - `unknown`: a field that the schema's output lacks.
    * - `value`: a value that the schema has changed, or a number that JavaScript writes differently.
-   * - `converted`: a value to which the schema has given another type.
    * - `order`: the elements of an array that the schema has sorted or filtered.
-   * - `whole`: an object or array. It is the last resort, because it leaves out the defaults.
    */
-  readonly type: 'unknown' | 'value' | 'converted' | 'order' | 'whole';
+  readonly type: 'unknown' | 'value' | 'order';
   /** The name of the field that it is, or lies in. */
   readonly name: string;
-  readonly json: string;
+  readonly stored: StoredJson;
 }
 
-/** A value of the new state, with the remnants that can replace it or go into it. */
-interface Place {
+/** A value of the new state, with the pieces that can replace it or go into it. */
+export interface Place {
   readonly given: Snapshot;
   readonly origin: Origin | undefined;
+  /** True if it equals the value that the step has read. */
   readonly isUntouched: boolean;
+  /** True if it is, or lies in, an element that was matched only by its value. */
+  readonly isByValue: boolean;
   readonly parts: ReadonlyMap<string, Place>;
-  readonly replacement: Remnant | undefined;
-  readonly order: Remnant | undefined;
-  readonly unknown: readonly Remnant[];
+  /** The stored value of an untouched place, unless its text is the same. */
+  readonly replacement: Piece | undefined;
+  readonly order: Piece | undefined;
+  readonly unknown: readonly Piece[];
 }
 
-/** What a schema makes of three texts. See {@link Draft.readsAsMeant}. */
-interface Outputs {
-  /** Of the text with the remnants. */
-  readonly merged: Snapshot | undefined;
-  /** Of the text without them, before and after that. They differ where the schema is random. */
-  readonly meant: Snapshot | undefined;
-  readonly meantAgain: Snapshot | undefined;
-}
+const NO_PARTS: ReadonlyMap<string, Place> = new Map();
 
 /** The value that a handler has passed to `set`, compared with the state that the step has read. */
 export class Draft {
-  readonly remnants: Remnant[] = [];
-  readonly #origins: Origins;
+  readonly root: Place;
+  /** What to keep. An object or array is not replaced as a whole, which would lose its defaults. */
+  readonly pieces: Piece[] = [];
+  /** The pieces whose output has another type, and so is hardly valid input. */
+  readonly retyped: Piece[] = [];
+  /** The names of fields that the schema hides, and that have no certain place in the new state. */
+  readonly lost: Set<string> = new Set();
+  /** The untouched instances of classes, with the pieces that replace them. */
+  readonly instances: Map<Piece, unknown> = new Map();
+  readonly #matcher: Matcher;
   readonly #wasRead: boolean;
-  readonly #root: Place;
-
-  /** A handler that has not read the state means each value that it gives. */
-  constructor(given: Snapshot, origins: Origins, wasRead: boolean) {
-    this.#origins = origins;
-    this.#wasRead = wasRead;
-    this.#root = this.#placeOf(given, origins.inPlaceOf(origins.root, given), '');
-  }
-
-  /** The JSON of the new state with these remnants. Undefined: JSON can't represent the rest. */
-  write(kept: ReadonlySet<Remnant>): string | undefined {
-    return write(this.#root, kept);
-  }
-
-  /** For each issue, the smallest untouched value around it that is not kept yet. */
-  replacementsFor(issues: readonly SchemaIssue[], kept: ReadonlySet<Remnant>): Remnant[] {
-    return issues.flatMap(({ path = [] }) => {
-      const places: (Place | undefined)[] = [this.#root];
-      for (const step of path)
-        places.push(places.at(-1)?.parts.get(String(typeof step === 'object' ? step.key : step)));
-      return places.map((place) => place?.replacement).findLast((one) => one && !kept.has(one)) ?? [];
-    });
-  }
+  readonly #removed: Set<StoredJson>;
 
   /**
-   * True if the remnants change nothing that the handler has said. They can: an old field might
-   * select another variant of a union, or make the schema convert an amount a second time.
+   * A handler that has not read the state means each value that it gives. `removed` has the fields
+   * that earlier calls of `set` have removed, and gets those of this call.
    */
-  readsAsMeant(kept: ReadonlySet<Remnant>, outputs: Outputs): boolean {
-    return readsAsMeant(this.#root, kept, outputs);
+  constructor(given: Snapshot, matcher: Matcher, wasRead: boolean, removed: Set<StoredJson>) {
+    this.#matcher = matcher;
+    this.#wasRead = wasRead;
+    this.#removed = removed;
+    this.root = this.#placeOf(given, matcher.matchRoot(given), '', false);
+    for (const name of matcher.lostFields()) this.lost.add(name);
   }
 
-  #placeOf(given: Snapshot, origin: Origin | undefined, name: string): Place {
+  /** The JSON of the new state with these pieces. Undefined: JSON can't represent the rest. */
+  write(kept: ReadonlySet<Piece>): string | undefined {
+    return write(this.root, kept);
+  }
+
+  /** The places along `path`, from the root, as far as they exist. */
+  placesOn(path: readonly string[]): Place[] {
+    const places = [this.root];
+    for (const key of path) {
+      const part = places.at(-1)?.parts.get(key);
+      if (part === undefined) break;
+      places.push(part);
+    }
+    return places;
+  }
+
+  #placeOf(given: Snapshot, match: Match | undefined, name: string, liesInByValue: boolean): Place {
+    const origin = match?.origin;
+    const isByValue = liesInByValue || match?.isByValue === true;
+    const removes = origin !== undefined && this.#noteRemovals(given, origin);
+    const parts = this.#partsOf(given, origin, name, isByValue);
+    const stored = origin?.stored;
+    const isRemoved = removes || (stored !== undefined && this.#removed.has(stored));
+    const isUntouched = this.#wasRead && !isRemoved && isAsRead(given, parts, origin);
+    const unknown = this.#unknownIn(given, origin);
+    let replacement: Piece | undefined;
+    let order: Piece | undefined;
+    if (isUntouched && stored !== undefined && (stored.json !== given.text || !given.isWritable)) {
+      replacement = { type: 'value', name, stored };
+      if (isRetyped(given, stored)) this.retyped.push(replacement);
+      if (isRetyped(given, stored) || given.shape === 'leaf') this.pieces.push(replacement);
+      else if (given.shape === 'array' && isRearranged(origin as Origin)) {
+        order = { type: 'order', name, stored };
+        this.pieces.push(order);
+      }
+      if (given.isInstance && given.isWritable) this.instances.set(replacement, given.source);
+    }
+    if (!isUntouched && given.shape === 'array' && hidesElements(origin)) this.lost.add(name);
+    return { given, origin, isUntouched, isByValue, parts, replacement, order, unknown };
+  }
+
+  #partsOf(
+    given: Snapshot,
+    origin: Origin | undefined,
+    name: string,
+    isByValue: boolean,
+  ): ReadonlyMap<string, Place> {
+    if (given.parts.size === 0) return NO_PARTS;
+    const matches = this.#matcher.matchParts(given, origin);
     const parts = new Map<string, Place>();
-    if (given.parts.size > 0) {
-      const origins = this.#origins.ofParts(given, origin);
-      for (const [key, part] of given.parts)
-        parts.set(key, this.#placeOf(part, origins.get(key), given.shape === 'array' ? name : key));
-    }
-    const isUntouched = this.#wasRead && origin !== undefined && isUnchanged(origin.read, given);
-    const json = isUntouched ? origin.stored : undefined;
-    let replacement: Remnant | undefined;
-    let order: Remnant | undefined;
-    if (json !== undefined && (json !== given.content || !given.isWritable)) {
-      replacement = this.#remnant(replacementType(given, json), name, json);
-      if (replacement.type === 'whole' && given.shape === 'array' && isRearranged(origin as Origin))
-        order = this.#remnant('order', name, json);
-    }
-    const unknown = unknownFields(given, origin).map(([key, part]) => this.#remnant('unknown', key, part));
-    return { given, origin, isUntouched, parts, replacement, order, unknown };
+    for (const [key, part] of given.parts)
+      parts.set(
+        key,
+        this.#placeOf(part, matches[parts.size], given.shape === 'array' ? name : key, isByValue),
+      );
+    return parts;
   }
 
-  #remnant(type: Remnant['type'], name: string, json: string): Remnant {
-    const remnant = { type, name, json };
-    this.remnants.push(remnant);
-    return remnant;
+  /** A handler removes a stored field by giving it as `undefined`, or overwrites an unknown one. */
+  #noteRemovals(given: Snapshot, { read, stored }: Origin): boolean {
+    if (given.shape !== 'object' || stored?.shape !== 'object') return false;
+    let removes = false;
+    for (const [key, field] of stored.parts) {
+      const isOmitted = given.omitted.has(key) && !read.omitted.has(key);
+      if (isOmitted || (given.parts.has(key) && !read.parts.has(key))) this.#removed.add(field);
+      removes ||= this.#removed.has(field);
+    }
+    return removes;
+  }
+
+  #unknownIn(given: Snapshot, origin: Origin | undefined): Piece[] {
+    if (given.shape !== 'object' || origin === undefined) return [];
+    const fields = unknownFieldsOf(origin).filter(([, stored]) => !this.#removed.has(stored));
+    const pieces = fields.map(([name, stored]): Piece => ({ type: 'unknown', name, stored }));
+    for (const piece of pieces) this.pieces.push(piece);
+    return pieces;
   }
 }
 
-function replacementType(given: Snapshot, stored: string): Remnant['type'] {
-  if (!given.isWritable || given.shape !== shapeOf(stored)) return 'converted';
-  if (given.shape !== 'leaf') return 'whole';
-  return typeof JSON.parse(given.content) === typeof JSON.parse(stored) ? 'value' : 'converted';
+function isAsRead(given: Snapshot, parts: ReadonlyMap<string, Place>, origin: Origin | undefined): boolean {
+  if (origin === undefined) return false;
+  const { read } = origin;
+  if (read.shape !== given.shape || read.text !== given.text || read.parts.size !== parts.size) return false;
+  // Another instance can differ in what a snapshot does not see.
+  if (given.isInstance && given.source !== read.source) return false;
+  for (const [key, part] of parts)
+    if (!part.isUntouched || part.origin !== origin.parts.get(key)) return false;
+  return true;
 }
 
-function isRearranged({ parts, storedParts, storedKeys }: Origin): boolean {
-  return parts.size !== storedParts.size || [...parts.keys()].some((key) => storedKeys.get(key) !== key);
+function isRetyped(given: Snapshot, stored: StoredJson): boolean {
+  if (!given.isWritable || given.shape !== stored.shape) return true;
+  return given.shape === 'leaf' && typeof JSON.parse(given.text) !== typeof JSON.parse(stored.json);
 }
 
-/** A handler removes an unknown field by giving it as `undefined`. */
-function unknownFields(given: Snapshot, origin: Origin | undefined): [string, string][] {
-  if (given.shape !== 'object' || origin?.read.shape !== 'object') return [];
-  const { read, stored = '', storedParts } = origin;
-  if (shapeOf(stored) !== 'object') return [];
-  return [...storedParts].filter(([key]) => {
-    if (read.parts.has(key) || given.parts.has(key)) return false;
-    return !given.omitted.includes(key) || read.omitted.includes(key);
-  });
+function isRearranged({ parts, stored }: Origin): boolean {
+  if (parts.size !== stored?.parts.size) return true;
+  return [...parts].some(([key, part]) => part.stored !== stored.parts.get(key));
 }
 
-function write(place: Place, kept: ReadonlySet<Remnant>): string | undefined {
+/** True if a stored element has no known counterpart in the output: the schema filters, say. */
+function hidesElements(origin: Origin | undefined): boolean {
+  if (origin?.stored?.shape !== 'array') return false;
+  const linked = [...origin.parts.values()].filter(({ stored }) => stored !== undefined);
+  return linked.length < origin.stored.parts.size;
+}
+
+function write(place: Place, kept: ReadonlySet<Piece>): string | undefined {
   const { given, parts, replacement, order, unknown } = place;
-  if (replacement !== undefined && kept.has(replacement)) return replacement.json;
+  if (replacement !== undefined && kept.has(replacement)) return replacement.stored.json;
   if (!given.isWritable) return undefined;
-  if (given.shape === 'leaf') return given.content;
-  const texts = new Map<string, string>();
+  if (given.shape === 'leaf') return given.text;
+  if (order !== undefined && kept.has(order)) {
+    const places = new Map(Array.from(parts.values(), (part) => [part.origin?.stored, part]));
+    const texts = Array.from(order.stored.parts.values(), (stored) => {
+      const part = places.get(stored);
+      return (part && write(part, kept)) ?? stored.json;
+    });
+    return `[${texts}]`;
+  }
+  const texts: string[] = [];
   for (const [key, part] of parts) {
     const json = write(part, kept);
     if (json === undefined) return undefined;
-    texts.set(key, json);
+    texts.push(given.shape === 'array' ? json : `${JSON.stringify(key)}:${json}`);
   }
-  if (order !== undefined && kept.has(order)) return `[${inStoredOrder(texts, place.origin as Origin)}]`;
-  if (given.shape === 'array') return `[${[...texts.values()]}]`;
-  for (const one of unknown) if (kept.has(one)) texts.set(one.name, one.json);
-  return `{${Array.from(texts, ([key, json]) => `${JSON.stringify(key)}:${json}`)}}`;
+  for (const one of unknown) if (kept.has(one)) texts.push(`${JSON.stringify(one.name)}:${one.stored.json}`);
+  return given.shape === 'array' ? `[${texts}]` : `{${texts}}`;
 }
-
-function inStoredOrder(texts: ReadonlyMap<string, string>, { storedParts, storedKeys }: Origin): string[] {
-  const elements = new Map(storedParts);
-  for (const [key, storedKey] of storedKeys) elements.set(storedKey, texts.get(key) as string);
-  return [...elements.values()];
-}
-
-function readsAsMeant(place: Place | undefined, kept: ReadonlySet<Remnant>, outputs: Outputs): boolean {
-  const { merged, meant, meantAgain } = outputs;
-  if (merged?.content === meant?.content) return true;
-  if (place?.isUntouched && merged?.content === place.given.content) return true;
-  const isReplaced = [place?.replacement, place?.order].some((one) => one !== undefined && kept.has(one));
-  if (!isReplaced && merged !== undefined && meant !== undefined && differsOnlyInParts(merged, meant)) {
-    return [...new Set([...merged.parts.keys(), ...meant.parts.keys()])].every((key) =>
-      readsAsMeant(place?.parts.get(key), kept, {
-        merged: merged.parts.get(key),
-        meant: meant.parts.get(key),
-        meantAgain: meantAgain?.parts.get(key),
-      }),
-    );
-  }
-  if (meant?.content !== meantAgain?.content) return true;
-  // The schema ignores the given value, and computes its own from other fields.
-  return place?.isUntouched === true && !isReplaced && meant?.content !== place.given.content;
-}
-
-const differsOnlyInParts = (a: Snapshot, b: Snapshot): boolean =>
-  a.shape !== 'leaf' && a.shape === b.shape && a.getters === b.getters;

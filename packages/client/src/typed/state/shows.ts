@@ -1,5 +1,5 @@
 import { isDate } from 'node:util/types';
-import { DEPTH_MAX } from './snapshot.ts';
+import { DEPTH_MAX, isEqual, snapshotOf } from './snapshot.ts';
 
 /**
  * True if the JSON of `output` is `stored`, apart from further fields such as defaults. It is much
@@ -18,4 +18,9 @@ export function shows(output: unknown, stored: unknown, depthLeft: number = DEPT
   return Object.keys(stored).every(
     (key) => Object.hasOwn(fields, key) && shows(fields[key], storedFields[key], depthLeft - 1),
   );
+}
+
+/** True if two outputs of a schema are equal. */
+export function isSameOutput(a: unknown, b: unknown): boolean {
+  return (shows(a, b) && shows(b, a)) || isEqual(snapshotOf(a), snapshotOf(b));
 }

@@ -2,7 +2,9 @@ import { inspect } from 'node:util';
 import { isBoxedPrimitive, isMap, isSet } from 'node:util/types';
 import { STATE_BYTES_MAX } from '@seriatim/protocol';
 import { hasToJson, isInstance, lossOf, writeValue } from '../json-value.ts';
-import type { Shape } from './json-text.ts';
+
+/** Whether a value has fields, elements, or neither. */
+export type Shape = 'object' | 'array' | 'leaf';
 
 /** A deeper value counts as one leaf, so that no walk overflows the stack. */
 export const DEPTH_MAX = 200;
@@ -11,6 +13,7 @@ const VALUES_MAX = STATE_BYTES_MAX;
 
 const IN_FULL = { depth: null, maxArrayLength: null, maxStringLength: null, customInspect: false };
 const NO_PARTS: ReadonlyMap<string, Snapshot> = new Map();
+const NO_KEYS: ReadonlySet<string> = new Set();
 
 /** What a value contained at one moment. Later changes of the value don't reach it. */
 export interface Snapshot {
@@ -21,15 +24,16 @@ export interface Snapshot {
   /** The fields by name, or the elements by index. */
   readonly parts: ReadonlyMap<string, Snapshot>;
   /** The fields that JSON leaves out, such as those that are `undefined`. */
-  readonly omitted: readonly string[];
+  readonly omitted: ReadonlySet<string>;
   /** False if JSON can't represent the value itself, such as a Map or NaN. */
   readonly isWritable: boolean;
-  /** Equal for equal values, whatever the order of their fields. For a writable leaf, its JSON. */
-  readonly content: string;
-  /** What the getters of its class give. They often show its private fields. */
-  readonly getters: string;
-  /** The objects in it that may contain more than `content` shows. */
-  readonly instances: readonly object[];
+  /**
+   * For a writable leaf, its JSON. For an instance, what the getters of its class give: without
+   * them, a change of a private field would go unnoticed.
+   */
+  readonly text: string;
+  /** True for an object that may contain more than the snapshot shows. */
+  readonly isInstance: boolean;
 }
 
 /** Never throws. It sees a value as `JSON.stringify` does, and also sees what that would refuse. */
@@ -37,12 +41,19 @@ export function snapshotOf(value: unknown): Snapshot {
   return new Walk().take(value, '') ?? leaf(value, 'undefined', false);
 }
 
-/** True if `later` has the same content, and no other object that could hide a difference. */
-export function isUnchanged(earlier: Snapshot, later: Snapshot): boolean {
-  if (earlier.content !== later.content) return false;
-  if (later.instances.length === 0) return true;
-  const known = new Set(earlier.instances);
-  return later.instances.every((one) => known.has(one));
+/** True for equal values, whatever the order of their fields. */
+export function isEqual(a: Snapshot | undefined, b: Snapshot | undefined): boolean {
+  if (a === undefined || b === undefined) return a === b;
+  if (a.shape !== b.shape || a.text !== b.text || a.parts.size !== b.parts.size) return false;
+  for (const [key, part] of a.parts) if (!isEqual(part, b.parts.get(key))) return false;
+  return true;
+}
+
+/** A text that is the same for equal values. */
+export function contentOf({ shape, parts, text }: Snapshot): string {
+  if (shape === 'leaf') return text;
+  if (shape === 'array') return `[${Array.from(parts.values(), contentOf)}]`;
+  return `{${Array.from(parts, ([key, part]) => `${key.length}:${key}${contentOf(part)}`).sort()}}${text}`;
 }
 
 class Walk {
@@ -52,6 +63,8 @@ class Walk {
   /** Gives null for a value that JSON leaves out. */
   take(source: unknown, key: string): Snapshot | null {
     if (++this.#values > VALUES_MAX) return unseen(source);
+    if (typeof source === 'string' || Number.isFinite(source))
+      return leaf(source, JSON.stringify(source), true);
     try {
       const value = hasToJson(source) ? source.toJSON(key) : source;
       const isWritable = typeof value !== 'bigint' && lossOf(source, value) === null;
@@ -88,22 +101,22 @@ class Walk {
     } finally {
       this.#ancestors.pop();
     }
-    const instances = isInstance(value) ? [value] : [];
-    const getters = instances.length === 0 ? '' : gettersOf(value);
-    const texts: string[] = [];
-    for (const [key, part] of parts) {
-      texts.push(isArray ? part.content : `${key.length}:${key}${part.content}`);
-      for (const one of part.instances) instances.push(one);
-    }
-    const content = `${isWritable ? '' : '!'}${isArray ? `[${texts}]` : `{${texts.sort()}}`}${getters}`;
-    const shape = isArray ? 'array' : 'object';
-    return { source, shape, parts, omitted, isWritable, content, getters, instances };
+    const isOfClass = isInstance(value);
+    return {
+      source,
+      shape: isArray ? 'array' : 'object',
+      parts,
+      omitted: omitted.length === 0 ? NO_KEYS : new Set(omitted),
+      isWritable,
+      text: isOfClass ? gettersOf(value) : '',
+      isInstance: isOfClass,
+    };
   }
 }
 
-function leaf(source: unknown, content: string, isWritable: boolean): Snapshot {
-  const instances = !isWritable && typeof source === 'object' && source !== null ? [source] : [];
-  return { source, shape: 'leaf', parts: NO_PARTS, omitted: [], isWritable, content, getters: '', instances };
+function leaf(source: unknown, text: string, isWritable: boolean): Snapshot {
+  const isOpaque = !isWritable && typeof source === 'object' && source !== null;
+  return { source, shape: 'leaf', parts: NO_PARTS, omitted: NO_KEYS, isWritable, text, isInstance: isOpaque };
 }
 
 const unseen = (source: unknown): Snapshot => leaf(source, '?', false);

@@ -1,24 +1,45 @@
 import { isDate } from 'node:util/types';
 import { emitWarning } from '../../contracts/standard-error.ts';
 import { hasToJson, isInstance, lossOf } from '../json-value.ts';
+import type { Draft } from './draft.ts';
+import type { Merged } from './merge.ts';
 import { DEPTH_MAX } from './snapshot.ts';
 
-/** Kinds of problem that one consumer warns about. It ignores further ones silently. */
+/** Warnings with one code that one consumer emits. It ignores further ones silently. */
 const WARNINGS_MAX = 32;
+
+const UNRECOGNISED =
+  'its object or element is not recognisable in the new state; ignore this if the step has removed it';
+const TOO_LARGE = 'the state would be too large';
+const CONFLICT = 'the schema would refuse the new state, or read it differently';
+
+const describe = (instance: object): string => `an instance of ${instance.constructor?.name || 'a class'}`;
 
 /** Warns of states that the next step will read differently: once for each kind of problem. */
 export class StateWarnings {
-  readonly #shown = new Set<string>();
+  readonly #shown = new Map<string, Set<string>>();
 
   /** Looks for values in `state` that JSON changes. `output` is what the schema reads back. */
   check(state: unknown, output: unknown): void {
     this.#check(state, output, [], []);
   }
 
-  /** Says that an untouched field could not be kept. */
-  lost(name: string): void {
-    const text = `a step has dropped the stored value of the field "${name}", which it did not touch`;
-    this.#warn('SERIATIM_STATE_FIELD_LOST', '', `${text}: the state is too large to keep it`);
+  /** Names the stored fields that the new state of `group` has not kept. */
+  checkMerge(draft: Draft, { kept, tooLarge }: Merged, group: string): void {
+    const lost = (name: string, cause: string): void => {
+      const field = name === '' ? 'the state' : `the field "${name}"`;
+      const text = `a step of group "${group}" has not kept what was stored in ${field}: ${cause}`;
+      this.#warn('SERIATIM_STATE_FIELD_LOST', name, text);
+    };
+    for (const name of draft.lost) lost(name, UNRECOGNISED);
+    for (const piece of draft.pieces)
+      if (!kept.has(piece)) lost(piece.name, tooLarge?.has(piece) ? TOO_LARGE : CONFLICT);
+    for (const [piece, instance] of draft.instances) {
+      if (!kept.has(piece)) continue;
+      const effect =
+        'the stored value is kept, so changes to private fields are lost; give the class a toJSON()';
+      this.#changed(piece.name === '' ? [] : [piece.name], describe(instance as object), effect);
+    }
   }
 
   #check(value: unknown, output: unknown, path: (string | number)[], ancestors: object[]): void {
@@ -37,7 +58,7 @@ export class StateWarnings {
       // `set` takes a Map and the like only if it is untouched, and then keeps the stored value.
       if (lossOf(value, value) !== null) return;
       const effect = 'JSON has only its public fields; give the class a toJSON(), or use a plain object';
-      this.#changed(path, `an instance of ${value.constructor?.name || 'a class'}`, effect);
+      this.#changed(path, describe(value), effect);
       return;
     }
     if (ancestors.length >= DEPTH_MAX || ancestors.includes(value)) return;
@@ -58,8 +79,9 @@ export class StateWarnings {
   }
 
   #warn(code: string, kind: string, text: string): void {
-    if (this.#shown.has(kind) || this.#shown.size >= WARNINGS_MAX) return;
-    this.#shown.add(kind);
+    const kinds = this.#shown.get(code) ?? new Set();
+    if (kinds.has(kind) || kinds.size >= WARNINGS_MAX) return;
+    this.#shown.set(code, kinds.add(kind));
     emitWarning(text, { type: 'SeriatimWarning', code });
   }
 }

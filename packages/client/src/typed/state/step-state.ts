@@ -2,8 +2,9 @@ import type { OpenStep } from '../../consumer/steps/open-step.ts';
 import { invalidArgument } from '../../contracts/arguments.ts';
 import { jsonText, readValue, writeValue } from '../json-value.ts';
 import type { SchemaResult, StandardSchema } from '../standard-schema.ts';
-import { type Merged, merge, type Search } from './merge.ts';
-import { StateReading } from './state-reading.ts';
+import type { Draft } from './draft.ts';
+import { type Merge, type Merged, merge } from './merge.ts';
+import { StateReadings } from './state-readings.ts';
 import type { StateWarnings } from './state-warnings.ts';
 
 /** The state as the step has it now. */
@@ -23,8 +24,9 @@ export class StepState {
   #current: Current;
   /** What `set` compares with: the state that the handler has read last, or else the stored one. */
   #base: Current;
-  /** Of `#base`. It is made on first use, because many steps don't use their state. */
-  #reading: StateReading | undefined;
+  #readings = new StateReadings();
+  /** The last state in `#readings`. It gets there on first use, which many steps never make. */
+  #noted: Current = NONE;
   #wasRead = false;
 
   /** `output` is what the schema has made of the step's stored state. */
@@ -43,21 +45,23 @@ export class StepState {
     if (current.type === 'none') return undefined;
     if (current.type === 'pending')
       throw invalidArgument('state', "its schema is asynchronous, so a step can't read it after set()");
-    if (this.#base !== current) this.#rebase(current);
-    this.#baseReading();
+    this.#base = current;
+    this.#noteBase();
     this.#wasRead = true;
     return current.output;
   }
 
   /** Gives a promise if the schema is asynchronous. The step must not finish before it resolves. */
   set(state: unknown): Promise<void> | undefined {
-    const search = merge(writeValue(state), this.#baseReading()?.draftOf(state, this.#wasRead) ?? null);
-    const first = search.next();
-    const merged = this.#follow(search, first);
+    this.#noteBase();
+    const draft = this.#readings.draftOf(state, this.#wasRead);
+    const texts = merge(writeValue(state), draft);
+    const first = texts.next();
+    const merged = this.#follow(texts, first);
     if (!(merged instanceof Promise)) {
       this.#step.set(merged.json);
       this.#current = { type: 'known', json: merged.json, output: merged.output };
-      this.#warn(state, merged);
+      this.#warn(state, draft, merged);
       return undefined;
     }
     const pending: Current = { type: 'pending' };
@@ -65,11 +69,12 @@ export class StepState {
       // A later `set` or `clear` counts instead.
       if (this.#current !== pending) return;
       this.#step.amend(late.json);
-      this.#warn(state, late);
+      this.#warn(state, draft, late);
     });
     // If the handler throws, nobody waits for it.
     done.catch(() => {});
-    // So a state that is too large, or has no group, fails at the call.
+    // So a state that is too large, or has no group, fails at the call. A merge that has become
+    // a promise has yielded its first text.
     this.#step.set(first.value as string);
     this.#current = pending;
     return done;
@@ -78,43 +83,40 @@ export class StepState {
   clear(): void {
     this.#step.clear();
     this.#current = NONE;
-    this.#rebase(NONE);
+    this.#base = NONE;
+    this.#readings = new StateReadings();
   }
 
-  #rebase(base: Current): void {
-    this.#base = base;
-    this.#reading = undefined;
+  #noteBase(): void {
+    const base = this.#base;
+    if (base === this.#noted || base.type !== 'known') return;
+    this.#readings.add(jsonText(base.json), base.output);
+    this.#noted = base;
   }
 
-  #baseReading(): StateReading | undefined {
-    if (this.#base.type === 'known')
-      this.#reading ??= new StateReading(jsonText(this.#base.json), this.#base.output);
-    return this.#reading;
+  #warn(state: unknown, draft: Draft | null, merged: Merged): void {
+    if (draft !== null) this.#warnings.checkMerge(draft, merged, this.#step.group);
+    this.#warnings.check(state, merged.output);
   }
 
-  #warn(state: unknown, { output, lost }: Merged): void {
-    this.#warnings.check(state, output);
-    if (lost !== undefined) this.#warnings.lost(lost);
-  }
-
-  /** Lets the schema read each text of the search. A synchronous schema costs no promise. */
-  #follow(search: Search, first: IteratorResult<string, Merged>): Merged | Promise<Merged> {
+  /** Lets the schema read each text of the merge. A synchronous schema costs no promise. */
+  #follow(texts: Merge, first: IteratorResult<string, Merged>): Merged | Promise<Merged> {
     let next = first;
     while (next.done !== true) {
       let result: SchemaResult<unknown> | Promise<SchemaResult<unknown>>;
       try {
         result = readValue(this.#schema, next.value);
       } catch (error) {
-        next = search.throw(error);
+        next = texts.throw(error);
         continue;
       }
       if ('then' in result) {
         return Promise.resolve(result).then(
-          (late) => this.#follow(search, search.next(late)),
-          (error) => this.#follow(search, search.throw(error)),
+          (late) => this.#follow(texts, texts.next(late)),
+          (error) => this.#follow(texts, texts.throw(error)),
         );
       }
-      next = search.next(result);
+      next = texts.next(result);
     }
     return next.value;
   }
