@@ -125,6 +125,8 @@ function Group({
   const isBlocked = Boolean(found.steps?.stuckSend);
   const waits = state === 'paused' || found.postponed || isBlocked;
   const isResolvable = isParked || (waits && found.lastSequence > found.settledSequence);
+  // A state that can't be read for now may be sound, so only a damaged one is replaced unseen.
+  const isCorrectable = found.steps?.stateCode === '' || found.steps?.stateCode === 'RECORDS_DAMAGED';
   // A node counts lost messages per subscription. It does not store which groups they were of.
   const lost = overview.subscriptions.find((one) => one.topic === topic && one.name === name)?.lost ?? 0;
   const mayHaveLost = lost > 0 && found.settledSequence > 0;
@@ -171,12 +173,19 @@ function Group({
         />
         {!found.postponed && <Head of={found} />}
         {(found.failures === 0 || found.postponed) && found.why && <pre>{visible(found.why)}</pre>}
+        {found.failures === 0 && found.headValue && (
+          <>
+            <p class="muted">The beginning of its first waiting message:</p>
+            <pre>{indented(decoded(found.headValue))}</pre>
+          </>
+        )}
         <div class="row middle">
           {isResolvable && (
             <ResolveButtons
               topic={topic}
               retry="Retry"
               isOneGroup
+              hasFailed={found.failures > 0}
               ask={(resolution) => askForGroup(place, found, resolution)}
             />
           )}
@@ -185,7 +194,7 @@ function Group({
               Discard its stuck sends …
             </button>
           )}
-          {found.steps && may('resolve', topic) && (
+          {isCorrectable && may('resolve', topic) && (
             <button type="button" class="risky" onClick={() => askForState(place, found)}>
               Correct its state …
             </button>

@@ -45,17 +45,23 @@ export const RESOLUTIONS = [
 ] as const;
 type Resolution = (typeof RESOLUTIONS)[number];
 
+/** The head of a group that is paused, postponed or blocked need not have failed. */
+const aboutHead = (text: string, hasFailed: boolean): string =>
+  hasFailed ? text : text.replace('failed message', 'first waiting message');
+
 export function ResolveButtons({
   topic,
   retry,
   ask,
   isQuiet,
   isOneGroup,
+  hasFailed = true,
 }: {
   topic: string;
   retry: string;
   isQuiet?: boolean;
   isOneGroup?: boolean;
+  hasFailed?: boolean;
   ask: (resolution: Resolution) => void;
 }) {
   if (!may('resolve', topic)) return <p class="muted">To repair this, you need the grant resolve:{topic}.</p>;
@@ -65,10 +71,10 @@ export function ResolveButtons({
         <button
           type="button"
           class={one.verb !== 'Retry' ? 'risky' : isQuiet ? '' : 'primary'}
-          title={one.effect}
+          title={aboutHead(one.effect, hasFailed)}
           onClick={() => ask(one)}
         >
-          {one.verb === 'Retry' ? retry : isOneGroup ? one.label : one.labelForMany} …
+          {one.verb === 'Retry' ? retry : isOneGroup ? aboutHead(one.label, hasFailed) : one.labelForMany} …
         </button>
       ))}
     </div>
@@ -148,7 +154,7 @@ export function askForGroup(
     isDangerous: verb !== 'Retry',
     body: (
       <>
-        <p>{effect}</p>
+        <p>{aboutHead(effect, found.failures > 0)}</p>
         {verb === 'Replace' && (
           <ValueField label="New value" text={isCut(headValue) ? '' : (textOf(headValue) ?? '')} />
         )}
@@ -161,6 +167,7 @@ export function askForGroup(
         ...place,
         group,
         headSequence: settledSequence + 1,
+        anyWaiting: true,
         ...requestOf(resolution, field),
       });
       const waits = GROUP_STATES[found.state] === 'paused' || Boolean(found.steps?.stuckSend);
@@ -183,6 +190,9 @@ export function askForState(
           The next handler gets this state, and a step that is under way runs again with it. If the group has
           gone on since you opened this, nothing is changed. A parked group stays parked.
         </p>
+        {(steps?.stateCode || textOf(steps?.state ?? '') == null) && (
+          <p class="notice warning">The stored state can't be shown as text. Your value replaces all of it.</p>
+        )}
         <ValueField label="New state" text={textOf(steps?.state ?? '') ?? ''} />
         <ActorFields />
       </>

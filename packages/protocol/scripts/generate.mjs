@@ -35,6 +35,8 @@ const OPTIONAL = new Set([
   'CreateSubscriptionRequest.emitsTo',
   'ResetSubscriptionRequest.state',
   'RewindGroupRequest.state',
+  'ResolveGroupRequest.anyWaiting',
+  'ConsumeOpen.obeysRecalls',
 ]);
 
 const root = new protobuf.Root();

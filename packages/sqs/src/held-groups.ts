@@ -1,5 +1,5 @@
 import type { ConsumedMessage } from '@seriatim/client';
-import type { ClientClock } from '@seriatim/client/internal';
+import type { ClientClock, DeliveredMessage } from '@seriatim/client/internal';
 import { type ReceiptLog, randomId } from './receipt-log.ts';
 import {
   type GroupReceipts,
@@ -36,10 +36,12 @@ export interface InFlight {
   readonly receipt: Receipt;
 }
 
+type HeldMessage = ConsumedMessage & Partial<Pick<DeliveredMessage, 'giveBack' | 'recalled'>>;
+
 interface Group {
   readonly key: string;
   /** The messages of one lease that are not acknowledged, in order. */
-  readonly messages: ConsumedMessage[];
+  readonly messages: HeldMessage[];
   inFlight: number;
   /** True while a receive or a failure is on its way to the log. */
   isChanging: boolean;
@@ -240,6 +242,8 @@ export class HeldGroups {
     const delay = head === undefined || receiptOf(row, head) !== undefined ? 0 : this.#delayOf(head);
     if (canPostpone && delay >= POSTPONE_MILLISECONDS_MIN)
       head?.postpone(Math.min(delay, POSTPONE_MILLISECONDS_MAX), 'DelaySeconds of the queue');
+    // After a pause, the group stays only until its messages in flight are deleted or have expired.
+    if (head?.recalled === true && !receiptsFor(row, head).some(isInFlight)) head.giveBack?.();
     if (head === undefined || head.settled) {
       this.#drop(group, group.messages.length);
       this.#count(group, 0);
@@ -273,7 +277,7 @@ export class HeldGroups {
   /** The messages that a poll can get now. */
   #available({ messages }: Group, row: GroupReceipts): ConsumedMessage[] {
     const [head] = messages;
-    if (head === undefined || head.settled || isFenced(row, head.token)) return [];
+    if (head === undefined || head.settled || head.recalled === true || isFenced(row, head.token)) return [];
     // As in SQS, a head that was given back does not wait for the later messages of its batch.
     const last = receiptOf(row, head) === undefined ? Number.POSITIVE_INFINITY : head.sequence;
     if (receiptsFor(row, head).some((one) => one.sequence <= last && isInFlight(one))) return [];

@@ -23,6 +23,7 @@ class Stage {
   /** The group of the next lease. */
   group = 'g';
   isLastAttempt = false;
+  isRecalled = false;
   readonly #sentAt = Date.now();
   #lease = new AbortController();
 
@@ -68,6 +69,13 @@ class Stage {
           },
         },
         token: { value: token },
+        recalled: { get: () => this.isRecalled },
+        giveBack: {
+          value: () => {
+            this.told.push('give back');
+            lease.abort();
+          },
+        },
         nack: {
           value: () => {
             this.told.push(`nack ${sequence}`);
@@ -372,4 +380,27 @@ it('counts one failure for a receive whose visibility change arrives after its t
   await stage.groups.changeVisibility(stage.handle(1), 10, askedAt);
   await stage.pass(11);
   expect([stage.told, await stage.take()]).toEqual([['nack 1'], [1]]);
+});
+
+describe('after a pause', () => {
+  it('hands out nothing more, and gives the group back', async () => {
+    const stage = new Stage();
+    stage.deliver(1, 2);
+    stage.isRecalled = true;
+    expect(await stage.take()).toEqual([]);
+    expect(stage.told).toEqual(['give back']);
+  });
+
+  it('keeps the group until its message in flight is deleted', async () => {
+    const stage = new Stage();
+    stage.deliver(1, 2);
+    await stage.take(1);
+    stage.isRecalled = true;
+    stage.groups.renew();
+    expect(stage.told).toEqual([]);
+    void stage.delete(1);
+    await stage.pass(0);
+    expect(stage.told).toEqual(['ack 1', 'give back']);
+    expect(await stage.take()).toEqual([]);
+  });
 });

@@ -62,7 +62,13 @@ describe.each(['postponed', 'paused', 'in a paused subscription', 'blocked'])(
       postpones = false;
       const wrongHead = groups.resolve('t', 's', 'a', resolution, { headSequence: 1 });
       await expect(wrongHead).rejects.toMatchObject({ code: 'HEAD_CHANGED' });
-      expect(await groups.resolve('t', 's', 'a', resolution)).toEqual({ settled, waiting: 2 - settled });
+      const resolve = (options = {}) => groups.resolve('t', 's', 'a', resolution, options);
+      const refusal = { code: 'GROUP_NOT_PARKED' };
+      await expect(resolve({ headSequence: 2, parkedOnly: true })).rejects.toMatchObject(refusal);
+      if (kind !== 'postponed') await expect(resolve()).rejects.toMatchObject(refusal);
+      expect(`${Buffer.from((await groups.get('t', 's', 'a')).headValue)}`).toBe('a1');
+      const head = kind === 'postponed' ? {} : { headSequence: 2 };
+      expect(await resolve(head)).toEqual({ settled, waiting: 2 - settled });
       await broker.advance('1s');
       expect(handled).toEqual(kind === 'postponed' ? expected : []);
       if (kind.includes('paused')) await subscriptions.resume('t', 's', place);
@@ -78,13 +84,81 @@ describe.each(['postponed', 'paused', 'in a paused subscription', 'blocked'])(
 it('resolves no group that flows, and no paused one without a message', async () => {
   const { broker, subscriptions, groups, send, consumer } = await setUp();
   await send('a1');
-  const skip = () => groups.resolve('t', 's', 'a', { type: 'skip' });
-  await expect(skip()).rejects.toMatchObject({ code: 'GROUP_NOT_PARKED' });
+  const skip = (headSequence: number) => groups.resolve('t', 's', 'a', { type: 'skip' }, { headSequence });
+  await expect(skip(1)).rejects.toMatchObject({ code: 'GROUP_NOT_PARKED' });
   await expect(groups.discardSends('t', 's', 'a')).rejects.toMatchObject({ code: 'GROUP_NOT_PARKED' });
   void consumer().run(() => {});
   await broker.drain();
   await subscriptions.pause('t', 's', { group: 'a' });
+  await expect(skip(2)).rejects.toMatchObject({ code: 'GROUP_NOT_PARKED' });
+});
+
+it('delivers a replacement that lies behind a backlog of other groups', async () => {
+  const { broker, cluster, subscriptions, groups, send, consumer } = await setUp();
+  await subscriptions.pause('t', 's');
+  for (let at = 0; at < 64; at++) await cluster.producer().send('t', { group: `g${at}`, value: 'x'.repeat(65_536) });
+  await send('a1 a2');
+  await groups.resolve('t', 's', 'a', { type: 'replace', value: 'new' }, { headSequence: 1 });
+  const handled: string[] = [];
+  void consumer().run(({ group, value }) => void (group === 'a' && handled.push(`${value}`)));
+  await subscriptions.resume('t', 's');
+  await broker.drain();
+  expect(handled).toEqual(['new', 'a2']);
+});
+
+it('refuses to repeat the skip of a parked head in a paused subscription', async () => {
+  const { broker, subscriptions, groups, send, consumer } = await setUp();
+  void consumer().run(() => Promise.reject(new RejectMessage('broken')));
+  await send('a1 a2');
+  await broker.advance('1s');
+  await subscriptions.pause('t', 's');
+  const skip = () => groups.resolve('t', 's', 'a', { type: 'skip' });
+  expect(await skip()).toEqual({ settled: 1, waiting: 1 });
   await expect(skip()).rejects.toMatchObject({ code: 'GROUP_NOT_PARKED' });
+});
+
+it('resolves the parked messages without a group, and not postponed ones with that head', async () => {
+  const { broker, cluster, groups, consumer, waiting } = await setUp({}, { partitions: 2 });
+  for (const partition of [0, 1]) await cluster.producer().send('t', { partition, value: 'x' });
+  void consumer().run(({ partition }) => Promise.reject(partition === 0 ? new RejectMessage('broken') : new Postpone('1h')));
+  await broker.advance('1s');
+  const discard = () => groups.resolve('t', 's', '', { type: 'discard' }, { headSequence: 1 });
+  expect(await discard()).toMatchObject({ settled: 1 });
+  expect(await waiting()).toMatchObject([{ kind: 'postponed', partition: 1 }]);
+  expect(await discard()).toMatchObject({ settled: 1 });
+});
+
+it('discards a postponed group that has moved only after a pause', async () => {
+  const { broker, cluster, subscriptions, groups, send, consumer } = await setUp({}, { partitions: 2 });
+  void consumer().run(() => Promise.reject(new Postpone('1h')));
+  const [{ partition }] = await send('a1');
+  await broker.advance('1s');
+  await cluster.admin.routes.move('t', ['a'], 1 - partition);
+  await send('a2');
+  const discard = () => groups.resolve('t', 's', 'a', { type: 'discard' });
+  await expect(discard()).rejects.toMatchObject({ code: 'GROUP_NOT_PARKED' });
+  await subscriptions.pause('t', 's', { group: 'a' });
+  expect(await discard()).toEqual({ settled: 2, waiting: 0 });
+});
+
+it('shows and discards a send that is stuck in a later stay, after a reset', async () => {
+  const { broker, cluster, subscriptions, groups, send, consumer, waiting } = await setUp(STEPS, { partitions: 2 });
+  const handled: string[] = [];
+  void consumer().run(({ value }, step) => {
+    if (handled.push(`${value}`) === 2) step.emit('full', { group: 'y', value: 'y' });
+  });
+  const [{ partition }] = await send('a1');
+  await broker.drain();
+  await cluster.admin.routes.move('t', ['a'], 1 - partition);
+  await send('a2');
+  await broker.advance('20s');
+  await subscriptions.reset('t', 's', 'earliest', { state: 'keep' });
+  await broker.advance('20s');
+  expect(await waiting()).toMatchObject([{ kind: 'blocked', partition: 1 - partition }]);
+  expect(await groups.get('t', 's', 'a')).toMatchObject({ partition, steps: { stuckSend: { group: 'y' } } });
+  expect(await groups.discardSends('t', 's', 'a')).toBe(1);
+  await broker.advance('20s');
+  expect(handled).toEqual(['a1', 'a2', 'a1', 'a2']);
 });
 
 it('skips the message of a handler that hangs, after a pause', async () => {
@@ -274,21 +348,35 @@ describe('postponing', () => {
     expect([calls, await waiting()]).toEqual([70, []]);
   });
 
-  it('delivers a postponed step of several messages one by one, after the delay', async () => {
-    const { broker, send, consumer } = await setUp(STEPS);
-    const tasks: string[] = [];
+  it('holds up only the message that has to wait, in a step of several', async () => {
+    const { broker, groups, send, consumer, waiting } = await setUp(STEPS);
+    const handled: string[] = [];
     await send('a1 a2 a3');
     void consumer().run(
       (messages) => {
-        tasks.push(messages.map(({ value }) => value).join());
-        if (messages.length > 1) throw new Postpone('10s');
+        const values = messages.map(({ value }) => `${value}`);
+        if (values.includes('a2')) throw new Postpone('1h');
+        handled.push(...values);
       },
       { messagesPerTask: 3 },
     );
-    await broker.advance('9s');
-    expect(tasks).toEqual(['a1,a2,a3']);
-    await broker.advance('2s');
-    expect(tasks).toEqual(['a1,a2,a3', 'a1', 'a2', 'a3']);
+    await broker.advance('1s');
+    expect(await waiting()).toMatchObject([{ kind: 'postponed', headSequence: 2 }]);
+    await groups.resolve('t', 's', 'a', { type: 'skip' });
+    await broker.advance('1s');
+    expect(handled).toEqual(['a1', 'a3']);
+  });
+
+  it('leaves the list when its delay is over, even without a consumer', async () => {
+    const { broker, send, consumer, waiting } = await setUp();
+    const one = consumer();
+    void one.run(() => Promise.reject(new Postpone('10s')));
+    await send('a1');
+    await broker.advance('1s');
+    await one.close();
+    expect(await waiting()).toHaveLength(1);
+    await broker.advance('20s');
+    expect(await waiting()).toEqual([]);
   });
 });
 

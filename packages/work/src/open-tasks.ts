@@ -98,6 +98,8 @@ export class OpenTasks {
           `done_messages is ${doneMessages}, but task ${id} has ${messages.length} messages`,
         );
       messages[doneMessages - 1]?.ack();
+      // A step can't end early, so only a task of one message shows which message has to wait.
+      if (outcome === TASK_OUTCOME_POSTPONED && task.step !== null) task.first.splitTask(task.last);
       if (outcome === TASK_OUTCOME_POSTPONED) failed.postpone(postponeMs, reason);
       else if (outcome === TASK_OUTCOME_PARKED) failed.park(reason);
       else task.first.splitTask(task.last);

@@ -153,9 +153,9 @@ export interface ConsumerSink {
   event(event: ConsumerEvent): void;
   /**
    * Asks the consumer to begin no further message of a lease. The returned function says whether
-   * the consumer has confirmed that. Missing: it never does.
+   * the consumer has confirmed that. Without a function, it never does.
    */
-  recall?(lease: Lease): () => boolean;
+  recall?(lease: Lease): (() => boolean) | undefined;
 }
 
 /** A lease that a consumer resumes. */

@@ -174,7 +174,8 @@ export type GroupAction =
   | (Actor & { readonly type: 'discard-sends' })
   /** For feature level 8. `stored` is an encoded StoredState, and the group must be parked. */
   | (Actor & { readonly type: 'set-state'; readonly stored: Uint8Array; readonly headSequence: number })
-  | (Resolution & { readonly headSequence: number });
+  /** `anyWaiting` needs feature level 9. Without it, the group must be parked. */
+  | (Resolution & { readonly headSequence: number; readonly anyWaiting?: boolean });
 
 export interface GroupActionResult {
   /** Messages that were settled without delivery. After `discard-sends`, the dropped sends. */

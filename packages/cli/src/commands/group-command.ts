@@ -72,11 +72,12 @@ export async function explainGroup(terminal: Terminal, options: GroupOptions): P
   const head = settled + 1;
   // The broker also gives no value if it can't read the message.
   const noValue = found.headReplaced ? '(empty)' : "(empty, or it can't be read)";
-  const hasFailed = failures > 0 || (headValue.length > 0 && !found.postponed);
+  const hasFailed = failures > 0;
+  const isBlocked = Boolean(steps?.stuckSend);
   await writeFields(terminal, {
     Group: found.group,
     Partition: found.partition,
-    State: stateText(found),
+    State: isBlocked ? blockedText(found) : stateText(found),
     Progress: `${settled.toLocaleString('en')} of ${count(last, 'message')} settled`,
     Lost: prose(settled > 0 ? await lossText(options) : ''),
     'Held by': prose(
@@ -84,13 +85,14 @@ export async function explainGroup(terminal: Terminal, options: GroupOptions): P
     ),
     Replaced: prose(found.headReplaced ? `An operator replaced message ${head} for this subscription.` : ''),
     'Failed message': prose(hasFailed ? `${head}: ${shortened(headValue) || noValue}` : ''),
+    'Next message': prose(!hasFailed && headValue.length > 0 ? `${head}: ${shortened(headValue)}` : ''),
     Reason: prose(why),
     Failures: failures === 0 ? '' : failures,
     Next: prose(found.next),
     Timers: prose(found.timersUnknown ? UNKNOWN : timersText(options.topic, found)),
     ...(steps && stepFields(steps)),
   });
-  const commands = commandsFor(options, found, Boolean(steps?.stuckSend));
+  const commands = commandsFor(options, found, isBlocked);
   // Not with `note`, which would break long commands into lines.
   if (commands !== '') terminal.stderr.write(`\n${commands}\n`);
 }
@@ -166,6 +168,10 @@ function stateText({ state, postponed, sinceMs, untilMs }: Shown): string {
   return `${postponed ? 'postponed' : state.replaceAll('-', ' ')}${since}${until}`;
 }
 
+function blockedText(found: Shown): string {
+  return found.state === 'ready' || found.state === 'drained' ? 'blocked' : `${stateText(found)}, and blocked`;
+}
+
 function shortened(value: Uint8Array): string {
   const bytes = Buffer.from(value);
   // The broker may have cut the value within a character.
@@ -193,8 +199,10 @@ function commandsFor(
     const discard = commandText('group discard-sends', [topic, subscription, group]);
     lines.push('To give up its stuck messages, which their targets then never get:', `  ${discard}`);
   }
+  // The head keeps a command that is pasted twice from hitting the next message.
+  const head = state === 'parked' ? {} : { head: String(settledSequence + 1) };
   const resolve = (options: Readonly<Record<string, string | true>>): string =>
-    `  ${commandText('group resolve', [topic, subscription, group], options)}`;
+    `  ${commandText('group resolve', [topic, subscription, group], { ...options, ...head })}`;
   const waits = (state === 'paused' || postponed || isBlocked) && lastSequence > settledSequence;
   if (state === 'parked' || postponed) lines.push('To deliver the message again:', resolve({ retry: true }));
   if (state === 'parked' || waits) {
@@ -320,7 +328,7 @@ export async function resolveGroup(
   ];
   const text = [
     `the group continues: ${facts.join(', ')}`,
-    `A paused or blocked group still waits, and any may be parked again. To check: ${commandText('group explain', [topic, subscription, group])}`,
+    `A pause or a block has to end first, and the group may be parked again. To check: ${commandText('group explain', [topic, subscription, group])}`,
     `To see all repairs: ${commandText('subscription actions', [topic, subscription])}`,
   ].join('\n');
   await say(terminal, options, { group, resolution: resolution.type, ...result }, text);
@@ -338,7 +346,7 @@ export async function retryAllGroups(terminal: Terminal, options: ResolveCommand
     for await (const { group } of admin.groups.listParked(topic, subscription, call)) groups.add(group);
     for (const group of groups) {
       try {
-        await admin.groups.resolve(topic, subscription, group, resolution, actorOf(terminal, options));
+        await admin.groups.resolve(topic, subscription, group, resolution, { ...actorOf(terminal, options), parkedOnly: true });
         retried++;
       } catch (error) {
         if (!(error instanceof SeriatimError)) throw error;

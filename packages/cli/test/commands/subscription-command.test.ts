@@ -308,6 +308,15 @@ describe('seriatim subscription', () => {
     expect(requests().at(-1)).toMatchObject({ group: 'b', why: 'obsolete' });
   });
 
+  it('calls a group blocked, and names its head in the commands to paste', async () => {
+    const stuckSend = { topic: 'mail', group: 'bob', messages: 2, code: 'OVERLOADED' };
+    const waits = { state: 1, failures: 0, settledSequence: 3, lastSequence: 5, steps: { stuckSend } };
+    broker.answers.set('ExplainGroup', { ...EXPLAINED, ...waits });
+    const { out, err } = await seriatim('group', 'explain', 't', 's', 'b');
+    expect(out).toMatch(/State\W+blocked/);
+    expect(err).toContain('group resolve t s b --skip --head 4');
+  });
+
   it('deletes, and lists who did what', async () => {
     expect((await seriatim('subscription', 'delete', 't', 's', '--json')).json).toEqual([{ deleted: 's' }]);
     const { out } = await seriatim('subscription', 'actions', 't', 's', '--group', 'g');

@@ -3,7 +3,7 @@
 import { STATE_CHOICE_CLEAR, STATE_CHOICE_KEEP } from '@seriatim/protocol';
 import { CALL_OPTIONS, optionsReader } from '../connection/cluster-client.ts';
 import type { CallOptions } from '../connection/cluster-connection.ts';
-import { type Checks, choice, optional } from '../contracts/arguments.ts';
+import { type Checks, choice, flag, optional } from '../contracts/arguments.ts';
 import { remark, uint64 } from '../contracts/request-checks.ts';
 
 /**
@@ -29,6 +29,12 @@ export interface ResolveOptions extends ActorOptions {
   readonly headSequence?: number | undefined;
 }
 
+/** Options of `groups.resolve`. */
+export interface GroupResolveOptions extends ResolveOptions {
+  /** Fails with GROUP_NOT_PARKED for any group that is not parked. Default: false. */
+  readonly parkedOnly?: boolean | undefined;
+}
+
 /** The numbers of {@link RewindOptions.state} in a request. */
 export const STATE_CHOICES: Readonly<Record<'keep' | 'clear' | 'unspecified', number>> = {
   keep: STATE_CHOICE_KEEP,
@@ -38,7 +44,7 @@ export const STATE_CHOICES: Readonly<Record<'keep' | 'clear' | 'unspecified', nu
 export const ACTOR: Checks<ActorOptions> = { ...CALL_OPTIONS, who: optional(remark), why: optional(remark) };
 export const actorOptions: (given: unknown) => ActorOptions = optionsReader<ActorOptions>(ACTOR);
 export const REWIND: Checks<RewindOptions> = { ...ACTOR, state: optional(choice('keep', 'clear')) };
-export const resolveOptions: (given: unknown) => ResolveOptions = optionsReader<ResolveOptions>({
-  ...ACTOR,
-  headSequence: optional(uint64('HEAD_CHANGED')),
-});
+const RESOLVE: Checks<ResolveOptions> = { ...ACTOR, headSequence: optional(uint64('HEAD_CHANGED')) };
+export const resolveOptions: (given: unknown) => ResolveOptions = optionsReader<ResolveOptions>(RESOLVE);
+export const groupResolveOptions: (given: unknown) => GroupResolveOptions =
+  optionsReader<GroupResolveOptions>({ ...RESOLVE, parkedOnly: optional(flag) });

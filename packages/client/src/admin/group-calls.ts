@@ -10,9 +10,9 @@ import {
   type ActorOptions,
   actorOptions,
   REWIND,
-  type ResolveOptions,
+  type GroupResolveOptions,
   type RewindOptions,
-  resolveOptions,
+  groupResolveOptions,
   STATE_CHOICES,
 } from './action-options.ts';
 import { type GroupResolution, RESOLUTION, resolutionFields } from './group-resolution.ts';
@@ -53,14 +53,15 @@ export interface GroupCalls {
    * Acts on the head of a group that is parked, paused, postponed or blocked. The group continues,
    * unless it is paused or blocked. Resolves with the number of messages that were settled without
    * delivery, and the number that wait now. Throws UNKNOWN_GROUP, GROUP_NOT_PARKED or HEAD_CHANGED,
-   * and for a replacement also INVALID_MESSAGE, MESSAGE_TOO_LARGE or OVERLOADED.
+   * and for a replacement also INVALID_MESSAGE, MESSAGE_TOO_LARGE or OVERLOADED. A group that is
+   * neither parked nor postponed needs `headSequence`.
    */
   resolve(
     topic: string,
     name: string,
     group: string,
     resolution: GroupResolution,
-    options?: ResolveOptions,
+    options?: GroupResolveOptions,
   ): Promise<{ readonly settled: number; readonly waiting: number }>;
 
   /**
@@ -153,10 +154,11 @@ export function groupCalls(sender: RequestSender): GroupCalls {
     },
 
     async resolve(topic, name, group, resolution, options = {}) {
-      const { who = '', why = '', headSequence = 0, ...call } = resolveOptions(options);
+      const { who = '', why = '', headSequence = 0, parkedOnly, ...call } = groupResolveOptions(options);
       const request = {
         ...groupIn(topic, name, group),
         headSequence,
+        anyWaiting: parkedOnly !== true,
         who,
         why,
         ...resolutionFields(group, RESOLUTION(resolution, 'resolution')),

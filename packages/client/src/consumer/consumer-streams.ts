@@ -584,6 +584,7 @@ function openOf(
   return {
     ...identity,
     announces: true,
+    obeysRecalls: true,
     exactBytes: true,
     node: typeof node === 'number' ? node : 0,
     unlistedPartitions,

@@ -236,6 +236,11 @@ export class DeliveredMessage implements ConsumedMessage {
     return lease.ended || lease.ackTo >= this.sequence;
   }
 
+  /** True if its group was paused after the delivery. Not for applications. */
+  get recalled(): boolean {
+    return this.#run.lease.recalled;
+  }
+
   /** Its encoded size. Not for applications. */
   get bytes(): number {
     return bytesOf(this.#run.response, this.#run.row + this.#step, 1);
@@ -313,7 +318,7 @@ export class DeliveredMessage implements ConsumedMessage {
 
   /**
    * Parks the group whatever the poison policy is, and counts no failure. Call it on the first
-   * message that is not settled. A node of an earlier release gets a rejection instead. Returns
+   * message that is not settled. A node of an earlier release postpones the group instead. Returns
    * false if the lease is lost. Not for applications.
    */
   park(reason: unknown): boolean {

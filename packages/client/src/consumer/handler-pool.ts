@@ -322,6 +322,8 @@ export class HandlerPool {
     const { ackTo } = (group.run as DeliveredRun).lease;
     const message = task.find((one) => one.sequence > ackTo) ?? lastOf(task);
     if (isPostpone(error)) {
+      // A step can't end early, so only a task of one message shows which message has to wait.
+      if (group.step !== null) task[0].splitTask(lastOf(task));
       if (!message.settled) message.postpone(error.delayMilliseconds, error);
       return;
     }

@@ -206,6 +206,11 @@ export class Lease {
     return { offset: run.offset + step, attempt: step === 0 ? run.attempt : 1 };
   }
 
+  /** True after a pause has recalled the lease. */
+  get recalled(): boolean {
+    return this.#recalled;
+  }
+
   /** True if the application has taken a message and not settled it. */
   get inHand(): boolean {
     return !this.#ended && this.taken > this.ackTo;
@@ -247,8 +252,6 @@ export class Lease {
    */
   ack(sequence: number): boolean {
     if (this.#ended) return false;
-    // A batch acknowledges whole runs, but the application has not got the recalled messages.
-    if (this.#recalled && sequence > this.taken) return this.ack(this.taken);
     if (sequence <= this.ackTo) return true;
     const { unreadable } = this;
     this.ackTo = unreadable === null ? sequence : Math.min(sequence, unreadable.after);

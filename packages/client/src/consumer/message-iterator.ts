@@ -149,17 +149,19 @@ function cursorOf(delivery: Delivery | null): Cursor | null {
 export class ConsumedBatch implements Iterable<ConsumedMessage> {
   readonly partition: number;
   readonly messages: readonly ConsumedMessage[];
-  readonly #delivery: Delivery;
+  /** The runs that gave messages. The others were dropped, and must not be acknowledged. */
+  readonly #runs: DeliveredRun[] = [];
 
   /** `now`: monotonic milliseconds. */
   constructor(delivery: Delivery, now: number) {
     const messages: DeliveredMessage[] = [];
     for (const run of delivery.runs) {
+      const before = messages.length;
       for (let message = run.take(now); message !== null; message = run.take(now)) messages.push(message);
+      if (messages.length > before) this.#runs.push(run);
     }
     this.partition = delivery.partition;
     this.messages = messages;
-    this.#delivery = delivery;
     if (receiveChannel.hasSubscribers) for (const message of messages) received(message);
   }
 
@@ -174,7 +176,7 @@ export class ConsumedBatch implements Iterable<ConsumedMessage> {
   ack(): void {
     // Each message has its own trace, and each trace shows the acknowledgement.
     if (settleChannel.hasSubscribers) for (const message of this.messages) message.ack();
-    for (const run of this.#delivery.runs) run.lease.ack(run.lastSequence);
+    for (const run of this.#runs) run.lease.ack(run.lastSequence);
   }
 }
 

@@ -32,6 +32,9 @@ import { endsLease, type SentRow, SettlementLedger, settles } from './settlement
 import { LeaseSteps } from './steps/lease-steps.ts';
 import { firstUnreadable } from './unreadable-message.ts';
 
+/** How long a group waits in place of being parked, at a node that does not know PARK. */
+const UNPARKED_MILLISECONDS = 10_000;
+
 /** With this many collected settlements, the stream sends them without lingering. */
 const LINGER_ROWS_MAX = 1_024;
 /** Pause before rows are sent again that the broker refused with OVERLOADED. */
@@ -129,7 +132,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
 
   failed(lease: Lease, failure: Failure): void {
     this.#options.leases.failing.add(lease);
-    this.#ledger.failed(lease, { ...failure, kind: this.#knownKind(failure.kind) });
+    this.#ledger.failed(lease, this.#known(failure));
     this.#schedule();
   }
 
@@ -236,10 +239,15 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     if (this.#wait !== null && !this.hasUnansweredRows) this.#options.owner.answered();
   }
 
-  /** The nearest kind of settlement that the node knows. */
-  #knownKind(kind: number): number {
-    if (kind === SETTLEMENT_KIND_POSTPONE && !this.#knowsPostpone) return SETTLEMENT_KIND_NACK;
-    return kind === SETTLEMENT_KIND_PARK && !this.#knowsPark ? SETTLEMENT_KIND_REJECT : kind;
+  /** The nearest settlement that the node knows. */
+  #known(failure: Failure): Failure {
+    if (failure.kind === SETTLEMENT_KIND_POSTPONE && !this.#knowsPostpone)
+      return { ...failure, kind: SETTLEMENT_KIND_NACK };
+    if (failure.kind !== SETTLEMENT_KIND_PARK || this.#knowsPark) return failure;
+    // A rejection could move a good message to the dead letters. Each node with steps can postpone.
+    return this.#knowsPostpone
+      ? { ...failure, kind: SETTLEMENT_KIND_POSTPONE, milliseconds: UNPARKED_MILLISECONDS }
+      : { ...failure, kind: SETTLEMENT_KIND_REJECT };
   }
 
   #tell(event: ConsumeEvent): void {

@@ -170,6 +170,7 @@ describe('requests for subscriptions and groups', () => {
       name: 's',
       group: 'g',
       headSequence: 0,
+      anyWaiting: true,
       who: '',
       why: '',
       replacement: null,

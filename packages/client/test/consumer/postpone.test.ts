@@ -53,12 +53,16 @@ it.each([
   await clock.until(Promise.all([member.close(), running]));
 });
 
-it('sends a REJECT in place of a PARK to a node of an earlier release', async () => {
+it.each([
+  [true, { kind: SETTLEMENT_KIND_POSTPONE, milliseconds: 10_000 }],
+  [false, { kind: SETTLEMENT_KIND_REJECT }],
+])('replaces a PARK for a node of an earlier release; it can postpone: %s', async (fillsTasks, row) => {
   const { clock, subscriptions, consumer, publish } = setUp(1);
+  subscriptions.fillsTasks = fillsTasks;
   publish(1, 1);
   const member = consumer();
   const running = member.run((message) => void message.park('bad state'));
   await clock.pass(500);
-  expect(subscriptions.rows).toMatchObject([{ kind: SETTLEMENT_KIND_REJECT, reason: 'bad state' }]);
+  expect(subscriptions.rows).toMatchObject([{ ...row, reason: 'bad state' }]);
   await clock.until(Promise.all([member.close(), running]));
 });

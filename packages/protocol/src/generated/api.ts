@@ -299,9 +299,9 @@ export interface SubscriptionsService extends ServiceDefinition {
    */
   readonly ListWaitingGroups: MethodDefinition<ListWaitingGroupsRequest, ListWaitingGroupsResponse>;
   /**
-   * Acts on the head of a group that is parked, paused, postponed or blocked. The group's lease and
-   * its delay end, but a pause and a stuck send stay. NOT_FOUND: UNKNOWN_GROUP.
-   * FAILED_PRECONDITION: GROUP_NOT_PARKED (it is none of these), HEAD_CHANGED. INVALID_ARGUMENT:
+   * Acts on the head of a parked group; with `any_waiting`, also of a paused, postponed or blocked
+   * one. The group's lease and its delay end, but a pause and a stuck send stay. NOT_FOUND:
+   * UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED, HEAD_CHANGED. INVALID_ARGUMENT:
    * INVALID_MESSAGE, INVALID_GROUP, MESSAGE_TOO_LARGE (all about the replacement).
    * RESOURCE_EXHAUSTED: OVERLOADED (this partition has too many replacements).
    */
@@ -921,7 +921,8 @@ export const TASK_OUTCOME_POSTPONED = 4;
 /**
  * The message is not to blame, but the group can't go on, for example because its state can't be
  * decoded. The group is parked whatever the poison policy is, and no failure is counted. Send it
- * only for a task with `can_park`; otherwise send REJECTED.
+ * only for a task with `can_park`; otherwise send REJECTED. If the partition's leader has an
+ * earlier release, the group is postponed for 10 s instead.
  */
 export const TASK_OUTCOME_PARKED = 5;
 
@@ -1919,6 +1920,8 @@ export interface ConsumeOpen {
    * stream ends with INVALID_SUBSCRIPTION.
    */
   readonly steps: boolean;
+  /** The consumer confirms each RECALLED event. A pause does not wait for other consumers. */
+  readonly obeysRecalls?: boolean;
 }
 
 /**
@@ -2345,7 +2348,10 @@ export interface ExplainGroupResponse {
   readonly why: string;
   /** What happens next, a sentence for people. */
   readonly next: string;
-  /** If the head has failed: the first 1,024 bytes of its value. */
+  /**
+   * The first 1,024 bytes of the head's value, if the head has failed, or if the group is parked,
+   * paused, postponed or blocked.
+   */
   readonly headValue: Uint8Array;
   /**
    * An operator has replaced the head, so `head_value` is the value of the replacement. Always
@@ -2467,12 +2473,17 @@ export interface ResolveGroupRequest {
   readonly resolution: number;
   /**
    * The head that the caller saw. If the head is another one, the call fails with HEAD_CHANGED. 0:
-   * any. Messages without a group need it unless they are parked.
+   * any, but only in a group that is parked, or that has a name and is postponed.
    */
   readonly headSequence: number;
   /** Who asks and why, each up to 256 bytes. The broker stores them with the action. */
   readonly who: string;
   readonly why: string;
+  /**
+   * The group may also be paused, postponed or blocked. Otherwise it must be parked, and so it must
+   * below feature level 9.
+   */
+  readonly anyWaiting?: boolean;
   /** Only with REPLACE. It has the same group, or no group; the broker then sets it. */
   readonly replacement: Message | null;
 }
@@ -3180,8 +3191,8 @@ export interface TaskResult {
    * All but DONE: this many messages at the start of the task are done. The outcome is about the
    * next message, so the number must be below the number of the task's messages. With 0, a task of
    * several messages counts no failure, and its messages come again one by one. A task that reaches
-   * `task_timeout_ms` does the same. POSTPONED with 0 postpones the whole task. With `steps`, its
-   * messages then come one by one too.
+   * `task_timeout_ms` does the same. POSTPONED with 0 postpones the whole task. With `steps`, a
+   * task of several messages is not postponed: they come again at once, one by one.
    */
   readonly doneMessages: number;
   /** POSTPONED: how long the group waits, 1 to 86,400,000 milliseconds. */

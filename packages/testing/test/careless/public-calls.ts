@@ -245,7 +245,7 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
       resolve: refused('GROUP_NOT_PARKED', () => ({
         ...group,
         resolution: replacement(),
-        options: { ...actor(), headSequence: 1 },
+        options: { ...actor(), headSequence: 1, parkedOnly: true },
       })),
       rewind: () => ({ ...group, sequence: 1, options: actor() }),
     },

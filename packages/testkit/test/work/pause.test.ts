@@ -77,6 +77,7 @@ it('a batch does not acknowledge the messages that a pause has recalled', () =>
       ['b1'],
     ]);
     second.value?.ack();
+    expect(first.value?.messages[0]?.settled).toBe(false);
     first.value?.ack();
     await consumer.close();
     expect(await groups.get(topic, subscription, 'a')).toMatchObject({ settledSequence: 1 });

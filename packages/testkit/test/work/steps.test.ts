@@ -53,11 +53,11 @@ it('a failed task has no effects and no done messages', () =>
     expect([one.tasks[1]?.values, one.tasks[1]?.state.length]).toEqual([['a1'], 0]);
   }));
 
-it('a task that is always postponed at its fourth message comes one by one', () =>
+it('a task that is always postponed at its fourth message comes at once, one by one', () =>
   withWorkScene(STEPS, async ({ worker, send, until }) => {
     await send(Array.from({ length: 10 }, (_, at) => `a${at}`));
     const one = worker(1, { messagesPerTask: 10 });
-    const postponed = { outcome: TASK_OUTCOME_POSTPONED, doneMessages: 3, postponeMs: 200 };
+    const postponed = { outcome: TASK_OUTCOME_POSTPONED, doneMessages: 3, postponeMs: 3_600_000 };
     one.onTask = (task) => one.answer(task, task.values.length > 3 ? postponed : {});
     await until(() => one.seen.length >= 20);
     expect(one.tasks.map(({ values }) => values.length)).toEqual([10, ...Array(10).fill(1)]);

@@ -16,6 +16,7 @@ import type { SubscriptionView } from '../../contracts/subscription.ts';
 import { placeOfGroup } from '../../partition-calls/sleeping-groups.ts';
 import type { ApiContext } from '../context.ts';
 import { AbsentError, requireGroupName, requirePartition } from '../look-up.ts';
+import { withStuckSendOfStays } from './stuck-send.ts';
 import { requireSubscription } from './subscription-requests.ts';
 
 export const NO_STATE: StoredState = decodeStoredState(new Uint8Array(0));
@@ -68,7 +69,10 @@ export async function withSteps(
   const { administration, clock, state: meta } = context;
   const { subscription } = requireSubscription(meta, request.topic, request.name);
   const [outbox, read] = await Promise.all([
-    administration.at(shard).groupOutbox(subscription.id, request.group, deadline),
+    administration
+      .at(shard)
+      .groupOutbox(subscription.id, request.group, deadline)
+      .then((here) => (hasMoved ? withStuckSendOfStays(context, request, here, deadline) : here)),
     // A state that can't be read must leave time for the rest of the answer.
     committedState(context, request, (clock.now() + deadline) / 2).then(
       ({ state }) => ({ state, stateCode: '' }),

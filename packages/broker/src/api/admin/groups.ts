@@ -29,6 +29,7 @@ import type { ApiContext, Handlers } from '../context.ts';
 import { AbsentError, requireGroupName, requireTopic, throwNotApplied } from '../look-up.ts';
 import { catchUpIfPossible } from './catch-up-if-possible.ts';
 import { committedState, NO_STATE, requireSteps, withSteps } from './group-state.ts';
+import { findStuckSend } from './stuck-send.ts';
 import { requireSubscription, resolutionOf, stateChoiceOf } from './subscription-requests.ts';
 import { groupTimers } from './timers.ts';
 import { firstByName, requirePageLimit, requireWaitingGroups } from './waiting-groups.ts';
@@ -123,18 +124,27 @@ export const GROUP_HANDLERS: Handlers<GroupCall> = {
 
   async ResolveGroup(context, request, deadline) {
     const action = { ...resolutionOf(context.limits, request), headSequence: request.headSequence };
-    const result =
-      request.group === ''
-        ? await actWithoutGroup(context, request, action, deadline)
-        : await actOnGroup(context, request, action, deadline);
+    const takesAny = request.anyWaiting === true && context.state.featureLevel >= WAITING_GROUPS_LEVEL;
+    const widest = takesAny ? { ...action, anyWaiting: true } : action;
+    // Several partitions can have the same head, so parked messages without a group come first.
+    const result = await (request.group === ''
+      ? actWithoutGroup(context, request, action, deadline).catch((error: unknown) => {
+          if (!takesAny || weight(error) >= OF_ALL) throw error;
+          return actWithoutGroup(context, request, widest, deadline);
+        })
+      : actOnGroup(context, request, widest, deadline));
     return { settledMessages: result.settled, waitingMessages: result.waiting };
   },
 
   async DiscardSends(context, request, deadline) {
     const action = { type: 'discard-sends', ...actorOf(request) } as const;
     await requireWaitingGroups(context, 'discarding sends', deadline);
-    const act = request.group === '' ? actWithoutGroup : actOnGroup;
-    return { discarded: (await act(context, request, action, deadline)).settled };
+    if (request.group === '')
+      return { discarded: (await actWithoutGroup(context, request, action, deadline)).settled };
+    const { subscription, partition, hasMoved } = await placeOf(context, request, deadline);
+    const found = hasMoved ? await findStuckSend(context, request, deadline).catch(throwNotApplied) : null;
+    const leader = context.administration.at(found?.shard ?? partition.shard);
+    return { discarded: (await leader.act(subscription.id, request.group, action, deadline)).settled };
   },
 };
 

@@ -9,7 +9,7 @@ import type { PartitionView } from '../../contracts/cluster.ts';
 import type { SubscriptionId } from '../../contracts/subscription.ts';
 import { actorOf } from '../../contracts/subscription-check.ts';
 import { WAITING_GROUPS_LEVEL } from '../../meta/model.ts';
-import { pause } from '../../runtime/deadline.ts';
+import { pause as sleep } from '../../runtime/deadline.ts';
 import type { ApiContext } from '../context.ts';
 import { catchUpAll } from './catch-up-all.ts';
 import { placeOf } from './groups.ts';
@@ -72,15 +72,16 @@ async function recallAt(
   end: number,
   deadline: number,
 ): Promise<readonly string[]> {
-  const latest = Math.min(end + TRIP_MILLISECONDS, (end + deadline) / 2);
+  // The answer may come after `end`, but must leave time to answer the caller.
+  const answerBy = Math.min(end + TRIP_MILLISECONDS, (end + deadline) / 2);
   for (;;) {
     try {
-      const consumers = await administration.at(shard).recall(subscription, group, end - clock.now(), latest);
+      const consumers = await administration.at(shard).recall(subscription, group, end - clock.now(), answerBy);
       return consumers.map((name) => `consumer ${name}`);
     } catch (error) {
       const hasTime = clock.now() + RETRY_MILLISECONDS < end;
       if (!hasTime || !ERRORS[toRefusal(error).code].retryable) return [`partition ${partition}`];
     }
-    await pause(clock, RETRY_MILLISECONDS);
+    await sleep(clock, RETRY_MILLISECONDS);
   }
 }

@@ -83,6 +83,7 @@ export class ConsumeSession implements ConsumerStream {
   #leases = new Map<number, ResumedLease[]>();
   /** Counts the events RECALLED. The consumer obeys them in order. */
   readonly #recalls = { sent: 0, obeyed: 0 };
+  #obeysRecalls = false;
   /** The stream is about to end, so further requests are ignored. */
   #leaving = false;
   #over = false;
@@ -168,10 +169,10 @@ export class ConsumeSession implements ConsumerStream {
     this.#responses.event(consumeEvent(partition, event, this.#leaderOf(partition), answers.lastRow));
   }
 
-  recall(partition: number, lease: Lease): () => boolean {
+  recall(partition: number, lease: Lease): (() => boolean) | undefined {
     const number = ++this.#recalls.sent;
     this.#responses.event({ kind: CONSUME_EVENT_KIND_RECALLED, partition, ...lease });
-    return () => this.#recalls.obeyed >= number;
+    return this.#obeysRecalls ? () => this.#recalls.obeyed >= number : undefined;
   }
 
   attached(partition: number, awaitsResume: boolean): void {
@@ -245,6 +246,7 @@ export class ConsumeSession implements ConsumerStream {
     checkName('consumer', open.consumer, TOPIC_NAME, '1 to 128 of [A-Za-z0-9._-]');
     checkName('session', open.session, /^[A-Za-z0-9-]{8,64}$/, '8 to 64 of [A-Za-z0-9-]');
     const { consumer, session, announces, exactBytes, groupMessagesMax } = open;
+    this.#obeysRecalls = open.obeysRecalls === true;
     this.credit.exactBytes = exactBytes;
     this.#leases = leasesToResume(topic, open);
     this.#opened = {

@@ -54,6 +54,7 @@ export class GroupIntake {
     // The part that was cut off is already settled.
     window.pass(run.offset);
     if (group.phase === 'ordinary') window.open(run.offset, run.count, run.key);
+    if (group.empty) this.#replaceHead(group, run);
     this.#push(group, run);
     this.#pass(end);
     this.#groups.offer(group);

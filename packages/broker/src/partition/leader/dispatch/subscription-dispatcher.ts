@@ -298,8 +298,8 @@ export class SubscriptionDispatcher {
     const lease = group?.lease ?? null;
     const isPaused = (row.flags & FLAG_PAUSED) !== 0;
     if (restarts) groups.delays.cancel(key);
-    // A paused group is not read, so it cannot find the messages of a resumed lease.
-    const isOver = restarts || (isPaused && group?.located === false);
+    // A resumed lease that has not found its messages has no position from which to read on.
+    const isOver = restarts || group?.located === false;
     if (lease !== null && isOver) groups.tellLost(lease, restarts ? 'GROUP_REWOUND' : 'LEASE_EXPIRED');
     if (group !== undefined && (lease === null || isOver)) {
       groups.leaveToIndex(group);

@@ -167,7 +167,7 @@ export class GroupAdministration implements PartitionAdministration {
     return this.#byAwake([group], deadline, async () => {
       const dispatcher = this.#dispatcher(subscription);
       const key = this.#key(dispatcher, group);
-      const explanation = await explain(dispatcher, key);
+      const explanation = await explain(dispatcher, key, this.#options.outboxes.isStuck(subscription, key));
       await this.#untilStateCommitted(dispatcher, key);
       const later = (await this.#later.messages([key])).get(key) ?? 0;
       return { ...explanation, lastSequence: explanation.lastSequence + later };
@@ -458,6 +458,7 @@ export class GroupAdministration implements PartitionAdministration {
     };
     progress.answerLater({ lastNumber: 0, handledCount: 0, answered });
     await waitUntil(this.#options, COMMIT_MILLISECONDS_MAX, () => isCommitted);
+    if (!isCommitted) throw new RefusalError('NOT_READY', "the group's last steps are not stored yet; try again");
   }
 
   /** The key of the group's first stay that has a stuck send. */

@@ -14,31 +14,33 @@ import {
 import { count } from '@seriatim/protocol/words';
 import type { GroupExplanation } from '../../../contracts/subscription.ts';
 import { type GroupKey, UNGROUPED_KEY } from '../../state/group-key.ts';
-import { FLAG_POSTPONED, FLAG_REPLACED, type Row } from '../../state/subscription-rows.ts';
+import { FLAG_POSTPONED, FLAG_REPLACED, FLAGS_WAITING, type Row } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { isHeadGone, standingOf, stateOf } from './group-standing.ts';
 import { headAhead } from './timer-ahead.ts';
 
-/** A failed head, and which messages retention removed with it; empty: it is stored. */
-interface FailedHead {
+/** A group's head, and which messages retention removed with it; empty: it is stored. */
+interface ShownHead {
   readonly message: Uint8Array;
   readonly removed: string;
 }
-const NO_HEAD: FailedHead = { message: new Uint8Array(0), removed: '' };
+const NO_HEAD: ShownHead = { message: new Uint8Array(0), removed: '' };
 const NEXT_IF_POSTPONED =
   'A consumer postponed it. After the delay it continues with its first waiting message.';
 const NEXT_IF_TIMER_IS_DUE =
   "It continues when its handler's timer changes are stored, and the timers that come first have fired.";
 
 /** See PartitionAdministration.explain. */
-export async function explain(dispatcher: SubscriptionDispatcher, key: GroupKey): Promise<GroupExplanation> {
+export async function explain(dispatcher: SubscriptionDispatcher, key: GroupKey, isStuck: boolean = false): Promise<GroupExplanation> {
   let row = await standingOf(dispatcher, key);
   // Other groups' messages leave gaps in the sequences of messages without a group. So only a read
   // shows whether one of them is left.
   const mayBeEmpty = key === UNGROUPED_KEY && stateOf(dispatcher, key, row) === GROUP_STATE_READY;
   if (mayBeEmpty && (await dispatcher.log.head(key, row.next)) === null)
     row = { ...row, settled: dispatcher.state.lastSequenceOf(key) };
-  const head = row.failures === 0 ? NO_HEAD : await headOf(dispatcher, key, row);
+  const waits = isStuck || (row.flags & FLAGS_WAITING) !== 0 || dispatcher.settings().paused;
+  const showsHead = row.failures > 0 || (waits && row.settled < dispatcher.state.lastSequenceOf(key));
+  const head = showsHead ? await headOf(dispatcher, key, row) : NO_HEAD;
   const state = stateOf(dispatcher, key, row);
   const group = dispatcher.groups.active.get(key);
   const postponed = state === GROUP_STATE_DELAYED && (row.flags & FLAG_POSTPONED) !== 0;
@@ -71,7 +73,7 @@ export async function explain(dispatcher: SubscriptionDispatcher, key: GroupKey)
 }
 
 /** The message that consumers get as the group's head. It is empty if it can't be read now. */
-async function headOf(dispatcher: SubscriptionDispatcher, key: GroupKey, row: Row): Promise<FailedHead> {
+async function headOf(dispatcher: SubscriptionDispatcher, key: GroupKey, row: Row): Promise<ShownHead> {
   const { applied, log, state } = dispatcher;
   const timer = await headAhead(dispatcher, key, row).catch(() => undefined);
   if (timer !== null) return { ...NO_HEAD, message: applied.rows.replacements.get(key) ?? timer?.message ?? NO_HEAD.message };
@@ -79,6 +81,7 @@ async function headOf(dispatcher: SubscriptionDispatcher, key: GroupKey, row: Ro
   if (first === undefined || !isHeadGone(key, row, first, state.lowWatermark)) {
     return { message: applied.rows.replacements.get(key) ?? first?.message ?? NO_HEAD.message, removed: '' };
   }
+  if (row.failures === 0) return NO_HEAD;
   const last = first === null ? dispatcher.state.lastSequenceOf(key) : first.sequence - 1;
   const later = key === UNGROUPED_KEY ? 0 : last - row.settled - 1;
   return {

@@ -137,8 +137,8 @@ export class GroupOperator {
       action.type === 'correct-state'
         ? new StateCorrection(this.#options, dispatcher, key, action.stored)
         : null;
-    const isBlocked = (): boolean => this.#options.outboxes.isStuck(dispatcher.applied.id, key);
-    return { dispatcher, key, action, target, correction, isBlocked, seen: null, ungrouped: null };
+    const isStuck = (): boolean => this.#options.outboxes.isStuck(dispatcher.applied.id, key);
+    return { dispatcher, key, action, target, correction, isStuck, seen: null, ungrouped: null };
   }
 
   /**
@@ -241,16 +241,10 @@ export class GroupOperator {
     const rows = new SubscriptionRows();
     rows.setRow(rows.add(key), outcome.row);
     const time = this.#options.clock.wallTime();
-    // The row of a failed head keeps the reason of the failure. If such a group is paused, only the
-    // list of actions has the reason of the pause.
-    const failed = (outcome.row.flags & FLAGS_FAILED) !== 0;
     const { who, why, type } = action;
-    // So does a group whose head the action leaves alone, or that stays paused after a resolution.
-    const stays = isResolution(action)
-      ? (before.flags & (FLAG_PAUSED | FLAGS_FAILED)) === FLAG_PAUSED
-      : type === 'correct-state' || type === 'discard-sends';
-    const keepsReason = failed || stays;
-    const reason = keepsReason ? (progress.rows.details.get(key)?.reason ?? '') : type === 'pause' ? why : '';
+    const keepsReason = leavesReason(action, before, outcome.row);
+    const newReason = type === 'pause' ? why : '';
+    const reason = keepsReason ? (progress.rows.details.get(key)?.reason ?? '') : newReason;
     if (reason !== '') rows.details.set(key, { reason, time });
     const replacement = type === 'replace' ? action.replacement : new Uint8Array(0);
     const number = ACTION_NAMES.indexOf(recordedName(action));
@@ -275,6 +269,14 @@ export class GroupOperator {
   }
 }
 
+/** True if the group still waits for the reason that its row has. */
+function leavesReason(action: GroupAction, before: Row, after: Row): boolean {
+  // If a group with a failed head is paused, only the list of actions has the reason of the pause.
+  if ((after.flags & FLAGS_FAILED) !== 0) return true;
+  if (isResolution(action)) return (before.flags & (FLAG_PAUSED | FLAGS_FAILED)) === FLAG_PAUSED;
+  return action.type === 'correct-state' || action.type === 'discard-sends';
+}
+
 function recordedName(action: GroupAction): (typeof ACTION_NAMES)[number] {
   if (isResolution(action)) return `resolve-${action.type}`;
   return action.type === 'correct-state' ? 'set-state' : action.type;
@@ -289,8 +291,8 @@ function requireServing({ ended }: SubscriptionDispatcher): void {
  * True if the group has left this partition, and nothing holds up its delivery in the next one. A
  * rewind here would then deliver earlier messages beside later ones.
  */
-function hasMovedOn({ dispatcher, key, isBlocked }: Operation, { settled, flags }: Row): boolean {
-  if (!dispatcher.state.former.has(groupOfKey(key)) || isBlocked()) return false;
+function hasMovedOn({ dispatcher, key, isStuck }: Operation, { settled, flags }: Row): boolean {
+  if (!dispatcher.state.former.has(groupOfKey(key)) || isStuck()) return false;
   return settled >= dispatcher.state.lastSequenceOf(key) && (flags & FLAGS_BLOCKING) === 0;
 }
 

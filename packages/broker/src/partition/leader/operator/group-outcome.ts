@@ -49,7 +49,7 @@ export interface Operation {
   /** Only for `correct-state`. */
   readonly correction: StateCorrection | null;
   /** True while the group gets no lease, because one of its sends is stuck. */
-  readonly isBlocked: () => boolean;
+  readonly isStuck: () => boolean;
   seen: Seen | null;
   ungrouped: Ungrouped | null;
 }
@@ -85,6 +85,7 @@ export function outcomeOf(operation: Operation, before: Row): Outcome {
   // The leader drops what it has read of the group, so the group must read through its index.
   const unsettled = dispatcher.state.lastSequenceOf(key) > before.settled ? FLAG_BEHIND : 0;
   const unchanged = { settled: 0, reopened: 0 };
+  const readsAgain = { row: { ...before, flags: before.flags | unsettled }, ...unchanged };
   switch (action.type) {
     case 'pause':
       return { row: { ...before, flags: before.flags | FLAG_PAUSED | unsettled }, ...unchanged };
@@ -113,10 +114,10 @@ export function outcomeOf(operation: Operation, before: Row): Outcome {
       return { row: before, ...unchanged };
     case 'correct-state':
       requireHead(operation, action, before);
-      return { row: { ...before, flags: before.flags | unsettled }, ...unchanged };
+      return readsAgain;
     case 'discard-sends':
-      if (!operation.isBlocked()) throw notParked('the group has no stuck send');
-      return { row: { ...before, flags: before.flags | unsettled }, ...unchanged };
+      if (!operation.isStuck()) throw notParked('the group has no stuck send');
+      return readsAgain;
     default: {
       const refusal = whyNotResolvable(operation, action, before);
       if (refusal !== null) throw notParked(refusal);
@@ -131,21 +132,27 @@ export function outcomeOf(operation: Operation, before: Row): Outcome {
 
 /** Null if the group is parked, or has a head and is paused, postponed or blocked. */
 function whyNotResolvable(
-  { dispatcher, key, isBlocked }: Operation,
-  { headSequence, type }: ResolvingAction,
+  { dispatcher, key, isStuck }: Operation,
+  { anyWaiting, headSequence, type }: ResolvingAction,
   { flags, settled }: Row,
 ): string | null {
   if ((flags & FLAG_PARKED) !== 0) return null;
+  if (anyWaiting !== true) return 'the group is not parked';
   // The letter in progress would settle the wrong message.
   if ((flags & FLAG_DEAD_LETTERING) !== 0) return "the group's head is on its way to the dead-letter topic";
-  // A call for the messages without a group goes to all partitions, and must not hit them all.
-  if (key === UNGROUPED_KEY && headSequence === 0)
-    return 'the messages without a group are not parked; to resolve them anyway, name their head';
   const isPaused = (flags & FLAG_PAUSED) !== 0 || (key !== UNGROUPED_KEY && dispatcher.settings().paused);
-  if (!isPaused && (flags & FLAG_POSTPONED) === 0 && !isBlocked())
+  const isPostponed = (flags & FLAG_POSTPONED) !== 0;
+  if (!isPaused && !isPostponed && !isStuck())
     return 'the group is not parked, paused, postponed or blocked; to resolve it anyway, pause it first';
+  // A pause or a block outlasts the action, so a repeated call would hit the next message. And a
+  // call for the messages without a group goes to all partitions.
+  if (headSequence === 0 && (!isPostponed || key === UNGROUPED_KEY))
+    return 'the group is not parked; to resolve it anyway, name its head (headSequence, or --head)';
+  const hasMoved = dispatcher.state.former.has(groupOfKey(key));
+  // Its later stays are discarded first, and the group must not continue here meanwhile.
+  if (hasMoved && type === 'discard' && !isPaused) return 'the group has moved; to discard it, pause it first';
   if (settled < dispatcher.state.lastSequenceOf(key)) return null;
-  if (!dispatcher.state.former.has(groupOfKey(key))) return 'the group has no message that waits';
+  if (!hasMoved) return 'the group has no message that waits';
   // A discard reaches the later stays too.
   return type === 'discard' ? null : "the group has moved, and can't be resolved while it waits here";
 }

@@ -1,5 +1,7 @@
 /** Makes a pause reach the messages that consumers hold, and have not begun to handle. */
 import { RefusalError } from '@seriatim/protocol';
+import { groupNumbers } from '../../state/former-groups.ts';
+import { keyOfGroup } from '../../state/group-key.ts';
 import type { Lease } from '../dispatch/lease.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
@@ -22,7 +24,8 @@ export async function recallLeases(
         recalls.set(lease, recall(dispatcher, lease));
     }
     unconfirmed = leases.filter((lease) => recalls.get(lease)?.() !== true);
-    return unconfirmed.length === 0 && !dispatcher.recovery.open;
+    const neverConfirms = (lease: Lease): boolean => recalls.has(lease) && recalls.get(lease) === undefined;
+    return unconfirmed.every(neverConfirms) && !dispatcher.recovery.open;
   });
   if (dispatcher.recovery.open)
     throw new RefusalError('NOT_READY', 'the new leader does not know all leases yet; try again');
@@ -32,10 +35,13 @@ export async function recallLeases(
 /** The leases that the pause concerns, and whose holders have messages. */
 function pausedLeases({ groups, settings, state }: SubscriptionDispatcher, name: string | null): Lease[] {
   if (name === null && !settings().paused) return [];
-  return [...groups.leases.values()].filter(({ group, paused }) => {
-    const isMeant = name === null || (paused && state.nameOf(group.key) === name);
-    return isMeant && group.inFlightMessages + group.missingMessages > 0;
-  });
+  const leases =
+    name === null
+      ? [...groups.leases.values()]
+      : groupNumbers(state, name)
+          .flatMap((stay) => groups.active.get(keyOfGroup(stay))?.lease ?? [])
+          .filter(({ paused }) => paused);
+  return leases.filter(({ group }) => group.inFlightMessages + group.missingMessages > 0);
 }
 
 function recall(

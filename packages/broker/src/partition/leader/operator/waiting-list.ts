@@ -53,7 +53,7 @@ export async function waitingList(
 }
 
 async function firstGroups(
-  { applied: { rows }, clock, state }: SubscriptionDispatcher,
+  { applied: { rows }, clock, groups, state }: SubscriptionDispatcher,
   blocked: ReadonlySet<GroupKey>,
   filter: WaitingFilter,
   limit: number,
@@ -61,7 +61,9 @@ async function firstGroups(
   const first = new FirstItems<Found>(limit, byGroupName);
   const byName = { ...filter, cause: '' };
   const take = (key: GroupKey): void => {
-    const kinds = kindsOf(rows.flagsOf(key), blocked.has(key));
+    // The flag outlasts the delay, until a consumer takes the group.
+    const over = groups.delays.get(key) === undefined ? FLAG_POSTPONED : 0;
+    const kinds = kindsOf(rows.flagsOf(key) & ~over, blocked.has(key));
     const [kind] = kinds;
     if (kind === undefined || (filter.kind !== WAIT_KIND_UNSPECIFIED && !kinds.includes(filter.kind))) return;
     // After a reset these rows are old, and the group may have left memory.
@@ -95,15 +97,16 @@ async function statusOf(
   stuck: StuckSend | undefined,
 ): Promise<WaitingGroupStatus> {
   const { applied, clock, groups } = dispatcher;
-  const row = await standingOf(dispatcher, key);
+  // List the group even if its head can't be read now.
+  const row = await standingOf(dispatcher, key).catch(() => null);
   const blockedAt = stuck === undefined ? 0 : Math.round(clock.wallTime() - stuck.milliseconds);
   const detail = kind === WAIT_KIND_BLOCKED ? { reason: '', time: blockedAt } : applied.rows.details.get(key);
   return {
     group,
     kind,
-    headSequence: timerAhead(dispatcher, key, row)?.fired.sequence ?? row.settled + 1,
-    waiting: Math.max(0, waiting(dispatcher, key, row)),
-    failures: row.failures,
+    headSequence: row === null ? 0 : (timerAhead(dispatcher, key, row)?.fired.sequence ?? row.settled + 1),
+    waiting: row === null ? 0 : Math.max(0, waiting(dispatcher, key, row)),
+    failures: row?.failures ?? 0,
     reason: detail?.reason ?? '',
     sinceMs: detail?.time ?? 0,
     untilMs: groups.delays.get(key) === undefined ? 0 : untilOf(dispatcher, key, GROUP_STATE_DELAYED),

@@ -133,12 +133,21 @@ describe("an operator's action", () => {
     setup.shard.confirmed = true;
     await turn(setup);
     expect(await first).toEqual({ settled: 1, waiting: 2 });
-    // The group is paused by then, so only the head keeps the second skip from taking a message.
-    await expect(second).rejects.toMatchObject({ code: 'HEAD_CHANGED' });
+    await expect(second).rejects.toMatchObject({ code: 'GROUP_NOT_PARKED' });
     // It had nothing to read, and so came first.
     expect(await third).toEqual({ settled: 0, waiting: 3 });
     await progress(setup);
     expect(row(setup, 2)).toMatchObject({ settled: 1, flags: 5 });
+  });
+
+  it('names at once a consumer that never confirms a recall', async () => {
+    const setup = await subscribed();
+    await produce(setup, 'a1');
+    await consumer(setup, 'one');
+    await act(setup, 'a', { type: 'pause', ...ACTOR });
+    const silent = setup.partition.administration.recall(ID, 'a', 2_500, setup.clock.time + 5_000);
+    await turn(setup);
+    expect(await silent).toEqual(['one']);
   });
 
   it('is not answered as done while the one that did it may still be lost', async () => {

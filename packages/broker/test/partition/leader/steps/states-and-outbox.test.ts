@@ -145,6 +145,25 @@ describe('a state', () => {
     expect(texts(runs)).toEqual(['x1']);
   });
 
+  it('is corrected without setting back a resumed lease that has not found its messages', async () => {
+    const { setup, one, call, done } = await withSteps();
+    await produce(setup, 'a1');
+    one.step(encodeStoredState({ state: Buffer.from('A'), timers: [] }));
+    await progress(setup);
+    await produce(setup, 'a2');
+    const leases = one.leases();
+    setup.definitions.change(1, { paused: true });
+    setup.partition.definitionsChanged();
+    await nextLeader(setup);
+    await done(one.attach(setup.partition, 1, leases));
+    await call('act', 1, 'a', { ...ACTOR, type: 'correct-state', stored: Buffer.from('new'), headSequence: 2 });
+    setup.definitions.change(1, { paused: false });
+    setup.partition.definitionsChanged();
+    await progress(setup);
+    expect(await call('explain', 1, 'a')).toMatchObject({ settledSequence: 1 });
+    expect(one.contents()).toEqual(['a:1', 'a:2', 'a:2']);
+  });
+
   it('is committed when an explanation counts its step', async () => {
     const { setup, one, state } = await withSteps();
     await produce(setup, 'a1');
