@@ -22,7 +22,12 @@ export type {
   SubscriptionAction,
   TopicInfo,
 } from '@seriatim/protocol';
-export type { ActorOptions, GroupResolveOptions, ResolveOptions, RewindOptions } from './admin/action-options.ts';
+export type {
+  ActorOptions,
+  GroupResolveOptions,
+  ResolveOptions,
+  RewindOptions,
+} from './admin/action-options.ts';
 export type { AuditCalls } from './admin/audit-calls.ts';
 export type { ClusterAdmin } from './admin/cluster-admin.ts';
 export type { ClusterCalls } from './admin/cluster-calls.ts';

@@ -191,7 +191,9 @@ export function askForState(
           gone on since you opened this, nothing is changed. A parked group stays parked.
         </p>
         {(steps?.stateCode || textOf(steps?.state ?? '') == null) && (
-          <p class="notice warning">The stored state can't be shown as text. Your value replaces all of it.</p>
+          <p class="notice warning">
+            The stored state can't be shown as text. Your value replaces all of it.
+          </p>
         )}
         <ValueField label="New state" text={textOf(steps?.state ?? '') ?? ''} />
         <ActorFields />

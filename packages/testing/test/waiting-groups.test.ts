@@ -96,7 +96,8 @@ it('resolves no group that flows, and no paused one without a message', async ()
 it('delivers a replacement that lies behind a backlog of other groups', async () => {
   const { broker, cluster, subscriptions, groups, send, consumer } = await setUp();
   await subscriptions.pause('t', 's');
-  for (let at = 0; at < 64; at++) await cluster.producer().send('t', { group: `g${at}`, value: 'x'.repeat(65_536) });
+  for (let at = 0; at < 64; at++)
+    await cluster.producer().send('t', { group: `g${at}`, value: 'x'.repeat(65_536) });
   await send('a1 a2');
   await groups.resolve('t', 's', 'a', { type: 'replace', value: 'new' }, { headSequence: 1 });
   const handled: string[] = [];
@@ -120,7 +121,9 @@ it('refuses to repeat the skip of a parked head in a paused subscription', async
 it('resolves the parked messages without a group, and not postponed ones with that head', async () => {
   const { broker, cluster, groups, consumer, waiting } = await setUp({}, { partitions: 2 });
   for (const partition of [0, 1]) await cluster.producer().send('t', { partition, value: 'x' });
-  void consumer().run(({ partition }) => Promise.reject(partition === 0 ? new RejectMessage('broken') : new Postpone('1h')));
+  void consumer().run(({ partition }) =>
+    Promise.reject(partition === 0 ? new RejectMessage('broken') : new Postpone('1h')),
+  );
   await broker.advance('1s');
   const discard = () => groups.resolve('t', 's', '', { type: 'discard' }, { headSequence: 1 });
   expect(await discard()).toMatchObject({ settled: 1 });
@@ -142,7 +145,9 @@ it('discards a postponed group that has moved only after a pause', async () => {
 });
 
 it('shows and discards a send that is stuck in a later stay, after a reset', async () => {
-  const { broker, cluster, subscriptions, groups, send, consumer, waiting } = await setUp(STEPS, { partitions: 2 });
+  const { broker, cluster, subscriptions, groups, send, consumer, waiting } = await setUp(STEPS, {
+    partitions: 2,
+  });
   const handled: string[] = [];
   void consumer().run(({ value }, step) => {
     if (handled.push(`${value}`) === 2) step.emit('full', { group: 'y', value: 'y' });

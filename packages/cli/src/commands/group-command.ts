@@ -156,7 +156,10 @@ async function lossText(options: GroupOptions): Promise<string> {
 function timersText(topic: string, { group, timers }: Shown): string {
   const lines = timers
     .slice(0, TIMERS_SHOWN)
-    .map(({ name, dueMs, subscription }) => `${quoted(name)}${subscription ? ` of ${subscription}` : ''}, due ${fromNow(dueMs)}`);
+    .map(
+      ({ name, dueMs, subscription }) =>
+        `${quoted(name)}${subscription ? ` of ${subscription}` : ''}, due ${fromNow(dueMs)}`,
+    );
   if (timers.length > TIMERS_SHOWN)
     lines.push(`To see all ${timers.length}: ${commandText('timer list', [topic], { group })}`);
   return lines.join('\n');
@@ -169,7 +172,9 @@ function stateText({ state, postponed, sinceMs, untilMs }: Shown): string {
 }
 
 function blockedText(found: Shown): string {
-  return found.state === 'ready' || found.state === 'drained' ? 'blocked' : `${stateText(found)}, and blocked`;
+  return found.state === 'ready' || found.state === 'drained'
+    ? 'blocked'
+    : `${stateText(found)}, and blocked`;
 }
 
 function shortened(value: Uint8Array): string {
@@ -346,7 +351,10 @@ export async function retryAllGroups(terminal: Terminal, options: ResolveCommand
     for await (const { group } of admin.groups.listParked(topic, subscription, call)) groups.add(group);
     for (const group of groups) {
       try {
-        await admin.groups.resolve(topic, subscription, group, resolution, { ...actorOf(terminal, options), parkedOnly: true });
+        await admin.groups.resolve(topic, subscription, group, resolution, {
+          ...actorOf(terminal, options),
+          parkedOnly: true,
+        });
         retried++;
       } catch (error) {
         if (!(error instanceof SeriatimError)) throw error;

@@ -307,7 +307,8 @@ export class HandlerPool {
     const step = group.step?.finish();
     const { lease } = group.run as DeliveredRun;
     // A timer of this step belongs between its messages, so they come again one by one.
-    if (step !== undefined && lease.steps?.isTimerBefore(last.timestamp, step.firstDue)) task[0].splitTask(last);
+    if (step !== undefined && lease.steps?.isTimerBefore(last.timestamp, step.firstDue))
+      task[0].splitTask(last);
     if (step !== undefined && !last.settled) {
       lease.steps?.add(step);
       if (step.bytes >= COUNTED_STEP_BYTES_MIN)

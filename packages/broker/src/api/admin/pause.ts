@@ -76,7 +76,9 @@ async function recallAt(
   const answerBy = Math.min(end + TRIP_MILLISECONDS, (end + deadline) / 2);
   for (;;) {
     try {
-      const consumers = await administration.at(shard).recall(subscription, group, end - clock.now(), answerBy);
+      const consumers = await administration
+        .at(shard)
+        .recall(subscription, group, end - clock.now(), answerBy);
       return consumers.map((name) => `consumer ${name}`);
     } catch (error) {
       const hasTime = clock.now() + RETRY_MILLISECONDS < end;

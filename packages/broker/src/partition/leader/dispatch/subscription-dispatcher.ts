@@ -158,7 +158,13 @@ export class SubscriptionDispatcher {
     };
     const timers = options.settings().steps ? new TimerTurns({ ...shared, wake }) : null;
     this.timers = timers;
-    const letters = new DeadLetterSender({ ...context, kept, timers: timers?.list ?? null, progress, onContinued });
+    const letters = new DeadLetterSender({
+      ...context,
+      kept,
+      timers: timers?.list ?? null,
+      progress,
+      onContinued,
+    });
     const settlements = new Settlements({ ...shared, timers, onDeadLetter: (key) => letters.add(key) });
     this.letters = letters;
     this.settlements = settlements;
@@ -388,7 +394,10 @@ export class SubscriptionDispatcher {
     for (const group of groups.active.values()) {
       const isHeld = group.lease !== null;
       const waits = this.recovery.waitsUntil(group.key) > 0 || this.earlier.waits(group.key);
-      const waitsForSteps = this.#states?.isDelayed(group.key) || this.timers?.waits(group.key) || this.#context.isStuck(group.key);
+      const waitsForSteps =
+        this.#states?.isDelayed(group.key) ||
+        this.timers?.waits(group.key) ||
+        this.#context.isStuck(group.key);
       if (isHeld || waits || waitsForSteps) groups.dropReadAhead(group);
       if (isHeld) groups.readOn(group);
     }

@@ -458,7 +458,8 @@ export class GroupAdministration implements PartitionAdministration {
     };
     progress.answerLater({ lastNumber: 0, handledCount: 0, answered });
     await waitUntil(this.#options, COMMIT_MILLISECONDS_MAX, () => isCommitted);
-    if (!isCommitted) throw new RefusalError('NOT_READY', "the group's last steps are not stored yet; try again");
+    if (!isCommitted)
+      throw new RefusalError('NOT_READY', "the group's last steps are not stored yet; try again");
   }
 
   /** The key of the group's first stay that has a stuck send. */

@@ -31,7 +31,11 @@ const NEXT_IF_TIMER_IS_DUE =
   "It continues when its handler's timer changes are stored, and the timers that come first have fired.";
 
 /** See PartitionAdministration.explain. */
-export async function explain(dispatcher: SubscriptionDispatcher, key: GroupKey, isStuck: boolean = false): Promise<GroupExplanation> {
+export async function explain(
+  dispatcher: SubscriptionDispatcher,
+  key: GroupKey,
+  isStuck: boolean = false,
+): Promise<GroupExplanation> {
   let row = await standingOf(dispatcher, key);
   // Other groups' messages leave gaps in the sequences of messages without a group. So only a read
   // shows whether one of them is left.
@@ -76,7 +80,8 @@ export async function explain(dispatcher: SubscriptionDispatcher, key: GroupKey,
 async function headOf(dispatcher: SubscriptionDispatcher, key: GroupKey, row: Row): Promise<ShownHead> {
   const { applied, log, state } = dispatcher;
   const timer = await headAhead(dispatcher, key, row).catch(() => undefined);
-  if (timer !== null) return { ...NO_HEAD, message: applied.rows.replacements.get(key) ?? timer?.message ?? NO_HEAD.message };
+  if (timer !== null)
+    return { ...NO_HEAD, message: applied.rows.replacements.get(key) ?? timer?.message ?? NO_HEAD.message };
   const first = await log.head(key, row.next).catch(() => undefined);
   if (first === undefined || !isHeadGone(key, row, first, state.lowWatermark)) {
     return { message: applied.rows.replacements.get(key) ?? first?.message ?? NO_HEAD.message, removed: '' };

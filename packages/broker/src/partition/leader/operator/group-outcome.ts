@@ -150,14 +150,19 @@ function whyNotResolvable(
     return 'the group is not parked; to resolve it anyway, name its head (headSequence, or --head)';
   const hasMoved = dispatcher.state.former.has(groupOfKey(key));
   // Its later stays are discarded first, and the group must not continue here meanwhile.
-  if (hasMoved && type === 'discard' && !isPaused) return 'the group has moved; to discard it, pause it first';
+  if (hasMoved && type === 'discard' && !isPaused)
+    return 'the group has moved; to discard it, pause it first';
   if (settled < dispatcher.state.lastSequenceOf(key)) return null;
   if (!hasMoved) return 'the group has no message that waits';
   // A discard reaches the later stays too.
   return type === 'discard' ? null : "the group has moved, and can't be resolved while it waits here";
 }
 
-function requireHead({ dispatcher, key }: Operation, { headSequence }: { readonly headSequence: number }, row: Row): void {
+function requireHead(
+  { dispatcher, key }: Operation,
+  { headSequence }: { readonly headSequence: number },
+  row: Row,
+): void {
   // An explanation gives only the settled sequence, so the next one also stands for a timer.
   const head = timerAhead(dispatcher, key, row)?.fired.sequence ?? row.settled + 1;
   if ([0, head, row.settled + 1].includes(headSequence)) return;

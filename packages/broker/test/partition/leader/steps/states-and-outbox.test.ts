@@ -31,6 +31,7 @@ class Stepper extends FakeConsumer {
       checksum: crc32(this.states.get(groupOf(message))),
       stored: Buffer.from(state),
       sends: sends.map((text) => ({ topic: 2, group: text[0], isTimers: false, bytes: Buffer.from(text) })),
+      timers: [],
       problem,
     };
     this.states.set(groupOf(message), state);
@@ -156,7 +157,12 @@ describe('a state', () => {
     setup.partition.definitionsChanged();
     await nextLeader(setup);
     await done(one.attach(setup.partition, 1, leases));
-    await call('act', 1, 'a', { ...ACTOR, type: 'correct-state', stored: Buffer.from('new'), headSequence: 2 });
+    await call('act', 1, 'a', {
+      ...ACTOR,
+      type: 'correct-state',
+      stored: Buffer.from('new'),
+      headSequence: 2,
+    });
     setup.definitions.change(1, { paused: false });
     setup.partition.definitionsChanged();
     await progress(setup);
