@@ -77,6 +77,7 @@ const anyRequest: fc.Arbitrary<ConsumeRequest> = fc
             consumer: names[2],
             session: names[3],
             announces,
+            obeysRecalls: announces,
             groupMessagesMax: messages,
             node: messages,
             steps: leave,

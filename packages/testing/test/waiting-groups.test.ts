@@ -120,7 +120,7 @@ it('refuses to repeat the skip of a parked head in a paused subscription', async
 
 it('resolves the parked messages without a group, and not postponed ones with that head', async () => {
   const { broker, cluster, groups, consumer, waiting } = await setUp({}, { partitions: 2 });
-  for (const partition of [0, 1]) await cluster.producer().send('t', { partition, value: 'x' });
+  for (const partition of [0, 1]) await cluster.partitionProducer().send('t', partition, [{ value: 'x' }]);
   void consumer().run(({ partition }) =>
     Promise.reject(partition === 0 ? new RejectMessage('broken') : new Postpone('1h')),
   );
