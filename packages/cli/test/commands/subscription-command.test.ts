@@ -434,7 +434,15 @@ describe('seriatim group', () => {
     const { json } = await seriatim(...resolve, '--head', '7', '--why', 'look', '--json');
     expect(json).toEqual([{ group: 'g', resolution: way, settled: 1, waiting: 4 }]);
     expect((await seriatim(...resolve)).err).toContain('the group continues: 1 message left out');
-    const request = { ...WHOLE, group: 'g', resolution, headSequence: 7, why: 'look', replacement: null };
+    const request = {
+      ...WHOLE,
+      group: 'g',
+      resolution,
+      anyWaiting: true,
+      headSequence: 7,
+      why: 'look',
+      replacement: null,
+    };
     expect(requests()[0]).toEqual(request);
     expect(requests()[1]).toEqual({ ...request, headSequence: 0, why: '' });
   });
