@@ -307,7 +307,8 @@ export class HandlerPool {
     const step = group.step?.finish();
     const { lease } = group.run as DeliveredRun;
     // A timer of this step belongs between its messages, so they come again one by one.
-    if (step !== undefined && lease.steps?.isTimerBefore(last.timestamp, step.firstDue)) task[0].splitTask(last);
+    if (step !== undefined && lease.steps?.isTimerBefore(last.timestamp, step.firstDue))
+      task[0].splitTask(last);
     if (step !== undefined && !last.settled) {
       lease.steps?.add(step);
       if (step.bytes >= COUNTED_STEP_BYTES_MIN)
@@ -322,6 +323,8 @@ export class HandlerPool {
     const { ackTo } = (group.run as DeliveredRun).lease;
     const message = task.find((one) => one.sequence > ackTo) ?? lastOf(task);
     if (isPostpone(error)) {
+      // A step can't end early, so only a task of one message shows which message has to wait.
+      if (group.step !== null) task[0].splitTask(lastOf(task));
       if (!message.settled) message.postpone(error.delayMilliseconds, error);
       return;
     }

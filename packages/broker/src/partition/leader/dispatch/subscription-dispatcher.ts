@@ -158,7 +158,13 @@ export class SubscriptionDispatcher {
     };
     const timers = options.settings().steps ? new TimerTurns({ ...shared, wake }) : null;
     this.timers = timers;
-    const letters = new DeadLetterSender({ ...context, kept, timers: timers?.list ?? null, progress, onContinued });
+    const letters = new DeadLetterSender({
+      ...context,
+      kept,
+      timers: timers?.list ?? null,
+      progress,
+      onContinued,
+    });
     const settlements = new Settlements({ ...shared, timers, onDeadLetter: (key) => letters.add(key) });
     this.letters = letters;
     this.settlements = settlements;
@@ -298,8 +304,8 @@ export class SubscriptionDispatcher {
     const lease = group?.lease ?? null;
     const isPaused = (row.flags & FLAG_PAUSED) !== 0;
     if (restarts) groups.delays.cancel(key);
-    // A paused group is not read, so it cannot find the messages of a resumed lease.
-    const isOver = restarts || (isPaused && group?.located === false);
+    // A resumed lease that has not found its messages has no position from which to read on.
+    const isOver = restarts || group?.located === false;
     if (lease !== null && isOver) groups.tellLost(lease, restarts ? 'GROUP_REWOUND' : 'LEASE_EXPIRED');
     if (group !== undefined && (lease === null || isOver)) {
       groups.leaveToIndex(group);
@@ -388,7 +394,10 @@ export class SubscriptionDispatcher {
     for (const group of groups.active.values()) {
       const isHeld = group.lease !== null;
       const waits = this.recovery.waitsUntil(group.key) > 0 || this.earlier.waits(group.key);
-      const waitsForSteps = this.#states?.isDelayed(group.key) || this.timers?.waits(group.key) || this.#context.isStuck(group.key);
+      const waitsForSteps =
+        this.#states?.isDelayed(group.key) ||
+        this.timers?.waits(group.key) ||
+        this.#context.isStuck(group.key);
       if (isHeld || waits || waitsForSteps) groups.dropReadAhead(group);
       if (isHeld) groups.readOn(group);
     }

@@ -31,6 +31,7 @@ class Stepper extends FakeConsumer {
       checksum: crc32(this.states.get(groupOf(message))),
       stored: Buffer.from(state),
       sends: sends.map((text) => ({ topic: 2, group: text[0], isTimers: false, bytes: Buffer.from(text) })),
+      timers: [],
       problem,
     };
     this.states.set(groupOf(message), state);
@@ -143,6 +144,30 @@ describe('a state', () => {
     await progress(setup);
     expect(Buffer.from((await call('storedState', 1, 'a')).stored)).toEqual(stored('new'));
     expect(texts(runs)).toEqual(['x1']);
+  });
+
+  it('is corrected without setting back a resumed lease that has not found its messages', async () => {
+    const { setup, one, call, done } = await withSteps();
+    await produce(setup, 'a1');
+    one.step(encodeStoredState({ state: Buffer.from('A'), timers: [] }));
+    await progress(setup);
+    await produce(setup, 'a2');
+    const leases = one.leases();
+    setup.definitions.change(1, { paused: true });
+    setup.partition.definitionsChanged();
+    await nextLeader(setup);
+    await done(one.attach(setup.partition, 1, leases));
+    await call('act', 1, 'a', {
+      ...ACTOR,
+      type: 'correct-state',
+      stored: Buffer.from('new'),
+      headSequence: 2,
+    });
+    setup.definitions.change(1, { paused: false });
+    setup.partition.definitionsChanged();
+    await progress(setup);
+    expect(await call('explain', 1, 'a')).toMatchObject({ settledSequence: 1 });
+    expect(one.contents()).toEqual(['a:1', 'a:2', 'a:2']);
   });
 
   it('is committed when an explanation counts its step', async () => {
