@@ -4,7 +4,7 @@ import type { AppendAnswer, AppendBatch, Offset, TopicId, WriterOpening, WriterP
 import type { PartitionDispatch } from './consume.ts';
 import type { FoundGroups, GroupPage } from './sleep.ts';
 import type { PartitionAdministration, SubscriptionId } from './subscription.ts';
-import type { PartitionTimers, TimerFigures } from './timers.ts';
+import type { PartitionTimers, TimerFigures } from './partition-timers.ts';
 
 /** A partition's replica on this node. */
 export interface Partition {

@@ -1,7 +1,8 @@
 /** Calls PartitionTimers at a partition's leader. All calls need at least feature level 8. */
 import type { CancelTimerResponse } from '@seriatim/protocol';
 import type { GroupRoute } from '../contracts/move.ts';
-import type { Timer, TimerPage } from '../contracts/timers.ts';
+import type { TimerPage } from '../contracts/partition-timers.ts';
+import type { Timer } from '../contracts/timers.ts';
 import { CALL_KINDS } from '../peer/call.ts';
 import { binary, json } from '../peer/codec.ts';
 import { type LeaderCall, replicaOf, type ShardRequest } from './leader-call.ts';

@@ -438,8 +438,8 @@ export const mutants: readonly OperationMutant[] = [
     seed: 1,
     edits: edit(
       'broker/src/partition/leader/timers/timer-batch.ts',
-      '({ name, cancel: true,',
-      '({ name: timers[0].name, cancel: true,',
+      'removalOf(name, origin)',
+      'removalOf(timers[0].name, timers[0].origin)',
     ),
   },
   {

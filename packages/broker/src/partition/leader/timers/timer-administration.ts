@@ -1,6 +1,7 @@
 import { type PendingTimer, RefusalError } from '@seriatim/protocol';
 import type { GroupRoute } from '../../../contracts/move.ts';
-import { ownerOf, type PartitionTimers, type Timer, type TimerPage } from '../../../contracts/timers.ts';
+import type { PartitionTimers, TimerPage } from '../../../contracts/partition-timers.ts';
+import { ownerOf, type Timer } from '../../../contracts/timers.ts';
 import { FirstItems } from '../../../runtime/first-items.ts';
 import { timeSlices } from '../../../runtime/time-slices.ts';
 import { groupAt } from '../../state/former-groups.ts';

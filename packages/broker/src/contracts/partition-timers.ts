@@ -1,0 +1,25 @@
+import type { ListTimersResponse } from '@seriatim/protocol';
+import type { GroupRoute } from './move.ts';
+import type { Timer } from './timers.ts';
+
+export type TimerPage = Omit<ListTimersResponse, 'held'>;
+
+/** Serves operators at a partition's leader. Rejects with NOT_LEADER, or STALE_ROUTE in a move. */
+export interface PartitionTimers {
+  /** The earliest timers of one group, or with null of all groups. */
+  list(route: GroupRoute | null, limit: number, deadline: number): Promise<TimerPage>;
+  /** The pending and fired timers of one subscription's handlers. Since feature level 9. */
+  ofHandlers(route: GroupRoute, subscription: number, deadline: number): Promise<readonly Timer[]>;
+  /** False: the group has no such timer. Also rejects with the codes of an append. */
+  cancel(route: GroupRoute, name: string, deadline: number): Promise<boolean>;
+}
+
+/** A replica's timers, for the metrics page. */
+export interface TimerFigures {
+  readonly pending: number;
+  readonly bytes: number;
+  /** By this replica as the leader, since it was opened. */
+  readonly fired: number;
+  /** How long the earliest timer has been due. */
+  readonly overdueMilliseconds: number;
+}
