@@ -325,3 +325,13 @@ groups:
             Subscription {{ $labels.subscription }} of topic {{ $labels.topic }} can't send its emits.
             Partitions that deliver nothing: {{ $value }}.
           runbook_url: docs/operating/runbooks/topics.md#20-an-outbox-is-blocked
+
+      - alert: SeriatimEmitsStuck
+        expr: sum by (job, topic, subscription) (seriatim_outbox_stuck_groups) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Subscription {{ $labels.subscription }} of topic {{ $labels.topic }} can't send some emits.
+            Groups that wait: {{ $value }}.
+          runbook_url: docs/operating/runbooks/topics.md#20-an-outbox-is-blocked

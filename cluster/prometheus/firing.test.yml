@@ -455,3 +455,20 @@ tests:
                 Partitions that deliver nothing: 1.
               runbook_url: docs/operating/runbooks/topics.md#20-an-outbox-is-blocked
       - { alertname: SeriatimOutboxBlocked, eval_time: 8m, exp_alerts: [] }
+
+  - name: groups that wait for their emits for minutes
+    interval: 1m
+    input_series:
+      - series: 'seriatim_outbox_stuck_groups{job="seriatim", instance="1", topic="accounts", subscription="ledger"}'
+        values: "2x6 0 0"
+    alert_rule_test:
+      - alertname: SeriatimEmitsStuck
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: seriatim, topic: accounts, subscription: ledger }
+            exp_annotations:
+              summary: >-
+                Subscription ledger of topic accounts can't send some emits.
+                Groups that wait: 2.
+              runbook_url: docs/operating/runbooks/topics.md#20-an-outbox-is-blocked
+      - { alertname: SeriatimEmitsStuck, eval_time: 8m, exp_alerts: [] }

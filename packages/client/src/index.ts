@@ -49,7 +49,13 @@ export type {
   SubscriptionStart,
 } from './admin/subscription-info.ts';
 export type { TimerCalls, TimerListOptions } from './admin/timer-calls.ts';
-export type { NewTopic, RetentionChange, TopicCalls, TopicChanges } from './admin/topic-calls.ts';
+export type {
+  DeleteTopicOptions,
+  NewTopic,
+  RetentionChange,
+  TopicCalls,
+  TopicChanges,
+} from './admin/topic-calls.ts';
 export { Cluster } from './cluster.ts';
 export type { CreateOptions } from './connection/cluster-client.ts';
 export {

@@ -28,6 +28,7 @@ const READ_BY_HAND = new Set(['OrderedProduceRequest', 'ProduceRequest', 'Ordere
 const WITH_RAW_MESSAGE = new Set(['TimerChange', 'Emit']);
 /** Fields that a request got after its release. Programs that leave them out must still compile. */
 const OPTIONAL = new Set([
+  'DeleteTopicRequest.discardEmits',
   'ListRoutesRequest.awakeOnly',
   'CreateTopicRequest.holdTimers',
   'OrderedProduceRequest.timers',

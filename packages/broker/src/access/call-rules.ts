@@ -51,6 +51,7 @@ export const CALL_RULES: { readonly [Name in MethodName]: CallRule<RequestOf<Nam
   DescribeTopic: call(onNamedTopic(...RIGHTS)),
   AlterTopic: action(onNamedTopic('admin')),
   DeleteTopic: action(onNamedTopic('admin')),
+  DiscardEmits: action(onNamedTopic('admin')),
   InitProducer: call(() => need(null, 'produce')),
   // Opening a name fences its producer in all topics. So a name belongs to its first topic.
   OpenWriter: call(({ topic, producerName }, view) => [

@@ -33,6 +33,7 @@ const REFUSED_WHILE_CLOSING: ReadonlySet<MethodName> = new Set<MethodName>([
   'CreateTopic',
   'AlterTopic',
   'DeleteTopic',
+  'DiscardEmits',
   'MoveGroups',
   'PinGroup',
 ]);

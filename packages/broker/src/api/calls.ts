@@ -4,7 +4,7 @@ import type { MethodDefinition } from '@grpc/grpc-js';
 import { type Methods, REQUEST_TYPES, type SmallCalls } from '@seriatim/protocol';
 import type { Caller } from '../access/caller.ts';
 import type { BackupAnswers } from '../backup/service.ts';
-import { RELAY_LEVEL, STEPS_LEVEL, TIMERS_LEVEL } from '../meta/model.ts';
+import { RELAY_LEVEL, STEPS_LEVEL, STUCK_SENDS_LEVEL, TIMERS_LEVEL } from '../meta/model.ts';
 import { serveLeader } from '../partition-calls/leader-call.ts';
 import { VERSION } from '../runtime/version.ts';
 import { DESCRIBE_HANDLERS } from './admin/describe.ts';
@@ -16,6 +16,7 @@ import { previewRetention, RETENTION_PREVIEW } from './admin/retention-preview.t
 import { listRoutes } from './admin/routes.ts';
 import { SUBSCRIPTION_HANDLERS } from './admin/subscriptions.ts';
 import { TIMER_HANDLERS } from './admin/timers.ts';
+import { TOPIC_DELETION_HANDLERS } from './admin/topic-deletion.ts';
 import { TOPIC_HANDLERS } from './admin/topics.ts';
 import type { ApiContext, Handlers } from './context.ts';
 import { serveFetch } from './fetch/group-fetch.ts';
@@ -28,6 +29,7 @@ const EVENTS_DEFAULT = 100;
 const FIRST_EPOCH = 1;
 /** Request types that a node lists only from a feature level on. */
 const REQUEST_LEVELS: Readonly<Record<number, number>> = {
+  [REQUEST_TYPES.DISCARD_EMITS]: STUCK_SENDS_LEVEL,
   [REQUEST_TYPES.RELAY]: RELAY_LEVEL,
   [REQUEST_TYPES.WORK]: RELAY_LEVEL,
   [REQUEST_TYPES.LIST_TIMERS]: TIMERS_LEVEL,
@@ -95,6 +97,7 @@ function bind<Name extends keyof SmallCalls>(context: ApiContext, handlers: Hand
 const HANDLERS: Handlers<Exclude<keyof SmallCalls, keyof BackupAnswers | 'GetOverview'>> = {
   // The service Broker.
   ...TOPIC_HANDLERS,
+  ...TOPIC_DELETION_HANDLERS,
   ...DESCRIBE_HANDLERS,
   ...MOVE_HANDLERS,
   ...TIMER_HANDLERS,

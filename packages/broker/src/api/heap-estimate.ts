@@ -36,7 +36,7 @@ const partitionBytes = (partitions: number, replicas: number, subscriptions: num
 /** The bytes of what exists. */
 export function presentBytes(state: MetaState): HeapBytes {
   let bytes: HeapBytes = { fixed: state.nodes().length * NODE_BYTES, moving: 0 };
-  for (const { id, partitions, replicas } of state.topics())
+  for (const { id, partitions, replicas } of state.placedTopics())
     bytes = sumOf(bytes, partitionBytes(partitions.length, replicas, state.subscriptions(id).length));
   return bytes;
 }

@@ -77,7 +77,7 @@ export async function createBackup(
       await directory.commit(manifest);
       const bytes = filesOf(manifest).reduce((sum, file) => sum + file.bytes, 0);
       const topics = state.topics().map(({ name }) => name);
-      const deletedTopics = pass.deleted.map(({ name }) => name);
+      const deletedTopics = pass.deleted.flatMap(({ isSending, name }) => (isSending ? [] : name));
       const { transferredBytes, damage: repaired } = copier;
       return { timeMs, topics, bytes, transferredBytes, repaired, deletedTopics };
     }
@@ -159,7 +159,7 @@ async function copyToCut(run: Run, state: MetaState, cut: TakeCutResponse, isExa
   const unfinished: TopicRecord[] = [];
   let missed: string | undefined;
   // The youngest topics come first, because temporary topics are among them.
-  for (const topic of state.topics().toSorted((a, b) => b.id - a.id)) {
+  for (const topic of state.placedTopics().toSorted((a, b) => b.id - a.id)) {
     if (!topic.ready && topic.partitions.some(({ shard }) => !positions.has(shard))) {
       unfinished.push(topic);
       continue;

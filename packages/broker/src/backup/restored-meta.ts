@@ -68,8 +68,10 @@ export function restoredMeta(image: Iterable<Uint8Array>, order: RestoreOrder): 
   for (const [id, routes] of old.routes) if (tables.topics.has(id)) tables.routes.set(id, routes);
   for (const operation of old.operations.values()) {
     if (operation.kind === 'replaceReplicas' || operation.kind === 'moveReplica') continue;
-    if (tables.topics.has(operation.topic)) tables.putOperation(operation);
+    if (tables.topics.has(operation.topic) || tables.sendingTopics.has(operation.topic))
+      tables.putOperation(operation);
   }
+  for (const [id, deleted] of old.deletedNames) tables.deletedNames.set(id, deleted);
   for (const [id, repair] of old.repairs) {
     if (tables.subscriptions.get(repair.subscriptionId) === undefined) continue;
     // Somebody may have cancelled it after the backup, and a discard can't be undone.
@@ -95,7 +97,7 @@ export function restoredMeta(image: Iterable<Uint8Array>, order: RestoreOrder): 
 /** The named topics with their dead-letter topics and emit targets, in the order of the backup. */
 function chosenTopics(old: MetaTables, names: readonly string[]): readonly TopicRecord[] {
   const all = [...old.topics.values()];
-  if (names.length === 0) return all;
+  if (names.length === 0) return old.placedTopics();
   const unknown = names.find((name) => !old.topicsByName.has(name));
   if (unknown !== undefined) {
     throw new BackupError(

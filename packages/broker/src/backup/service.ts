@@ -92,7 +92,7 @@ export function serveBackups(ports: BackupPorts): BackupAnswers {
       const nodes = state.nodes().map(({ id }) => id);
       // Writes that are acknowledged while the cut is taken may be missing from it.
       const timeMs = clock.wallTime();
-      const shards = shardNames(state.topics());
+      const shards = shardNames(state.placedTopics());
       const isDeleted = (shard: ShardId): boolean => !hasShard(state, shard);
       const positions = await takeCut({ clock, nodes, shards, isDeleted, ask });
       return { clusterId: state.clusterId, timeMs, positions };
@@ -158,7 +158,7 @@ async function readLog(ports: BackupPorts, request: ReadShardLogRequest): Promis
     const kept = partitions.get(shard)?.state.firstIndex;
     if (kept === undefined && shard !== META_SHARD) throw notLeader(ports, shard);
     if (kept === undefined || first < kept) return new Uint8Array(0);
-    const name = shardNames(state.topics()).get(shard);
+    const name = shardNames(state.placedTopics()).get(shard);
     throw new RefusalError('RECORDS_DAMAGED', `no replica that answers can read entry ${first} of ${name}`);
   }
   const entries = read.entries.slice(0, Math.min(last - first + 1, PIECE_ENTRIES_MAX));

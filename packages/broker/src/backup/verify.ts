@@ -24,7 +24,7 @@ export async function verifyBackup(
   const meta = new MetaState();
   meta.restore(await directory.read(manifest.meta));
   const topics: VerifiedTopic[] = [];
-  for (const topic of meta.topics()) {
+  for (const topic of meta.placedTopics()) {
     const { id, name } = topic;
     const problems: string[] = [];
     let messages = 0;

@@ -10,8 +10,9 @@ export function withoutTopics(state: MetaState, topics: readonly TopicRecord[]):
   while (result.done !== true) result = reading.next();
   const { tables, applied } = result.value;
   for (const topic of topics) tables.dropTopic(topic);
+  const staying = new Set(tables.placedTopics().map(({ id }) => id));
   for (const [id, operation] of tables.operations) {
-    if ('topic' in operation && !tables.topics.has(operation.topic)) tables.operations.delete(id);
+    if ('topic' in operation && !staying.has(operation.topic)) tables.operations.delete(id);
   }
   const rest = new MetaState();
   rest.restore([...writeImage(tables, applied)]);

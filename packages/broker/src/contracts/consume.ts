@@ -7,7 +7,7 @@
 import type { ErrorCode, RefusalError } from '@seriatim/protocol';
 import type { TopicId } from './cluster.ts';
 import type { KeptMessages, SubscriptionFigures } from './repair.ts';
-import type { CheckedStep, StepFigures } from './steps.ts';
+import type { CheckedStep, OutboxFigures, StepFigures } from './steps.ts';
 import type { SubscriptionId } from './subscription.ts';
 
 /**
@@ -263,6 +263,8 @@ export interface PartitionDispatch {
   standings(): Iterable<SubscriptionStanding>;
   /** The same with rates and causes, for an overview. */
   figures(): Promise<readonly SubscriptionFigures[]>;
+  /** Each outbox while this replica leads, also if its subscription is deleted. */
+  outboxFigures(): readonly OutboxFigures[];
   /**
    * Calls `listener` when {@link leads} changes, so that streams can attach. The returned function
    * removes the listener.

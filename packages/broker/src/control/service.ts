@@ -194,7 +194,7 @@ export class MetaService {
       .operations()
       .some((one) => one.kind === 'replaceReplicas' && one.node === node && one.state === 'running');
     if (isReplacing || !this.ready || !isMember(shard(META_SHARD), metaReplica, state)) return false;
-    for (const topic of state.topics()) {
+    for (const topic of state.placedTopics()) {
       for (const { shard: id, replicas } of placedPartitions(topic)) {
         const own = replicas.find((placed) => placed.node === node);
         if (own !== undefined && !isMember(shard(id), own.replica, state)) return false;
@@ -209,7 +209,7 @@ export class MetaService {
    */
   get needsNoOldData(): boolean {
     const { leaders, state } = this.#options;
-    const partitions = state.topics().flatMap(placedPartitions);
+    const partitions = state.placedTopics().flatMap(placedPartitions);
     return (
       this.isWhole &&
       partitions.every(({ shard, leaving }) => leaving === undefined && leaders.leader(shard) !== undefined)

@@ -20,5 +20,6 @@ export {
   pauseSubscription,
   resetSubscription,
 } from './commands/subscriptions.ts';
+export { deleteTopic, discardEmits } from './commands/topic-deletion.ts';
 export * from './commands/topics.ts';
 export * from './commands/writers.ts';

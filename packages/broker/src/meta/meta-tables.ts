@@ -6,6 +6,7 @@ import type { PartitionView, ReplicaPlacement, TopicId } from '../contracts/clus
 import { AccessTable } from './access-table.ts';
 import type { Member, Membership } from './membership.ts';
 import {
+  type DeletedName,
   ENDED_OPERATIONS_MAX,
   FIRST_REPLICA,
   FIRST_SHARD,
@@ -69,6 +70,10 @@ export class MetaTables {
   readonly nodes: Map<NodeId, NodeRecord> = new Map();
   readonly topics: Map<TopicId, TopicRecord> = new Map();
   readonly topicsByName: Map<string, TopicRecord> = new Map();
+  /** Deleted topics that still send their outboxes. Their shards have owners, but no routes. */
+  readonly sendingTopics: Map<TopicId, TopicRecord> = new Map();
+  /** The topics that were deleted last, oldest first. */
+  readonly deletedNames: Map<TopicId, DeletedName> = new Map();
   readonly owners: Map<ShardId, ShardOwner> = new Map();
   readonly operations: Map<number, Operation> = new Map();
   readonly routes: Map<TopicId, RouteTable> = new Map();
@@ -124,14 +129,15 @@ export class MetaTables {
 
   /** Adds a topic or puts its new record in place of the old one. */
   putTopic(topic: TopicRecord): void {
-    this.topics.set(topic.id, topic);
-    this.topicsByName.set(topic.name, topic);
+    (topic.isSending ? this.sendingTopics : this.topics).set(topic.id, topic);
+    if (!topic.isSending) this.topicsByName.set(topic.name, topic);
     for (const partition of placedPartitions(topic)) this.owners.set(partition.shard, { topic, partition });
   }
 
   /** Forgets a topic with its routes and subscriptions; its name is free again. */
   dropTopic(topic: TopicRecord): void {
     this.topics.delete(topic.id);
+    this.sendingTopics.delete(topic.id);
     this.topicsByName.delete(topic.name);
     this.routes.delete(topic.id);
     for (const partition of placedPartitions(topic)) this.owners.delete(partition.shard);
@@ -163,9 +169,14 @@ export class MetaTables {
     );
   }
 
+  /** The topics that have replicas on nodes: also deleted ones that are still sending. */
+  placedTopics(): TopicRecord[] {
+    return [...this.topics.values(), ...this.sendingTopics.values()];
+  }
+
   /** Every partition of every topic. */
   *partitions(): Iterable<PartitionView> {
-    for (const topic of this.topics.values()) yield* placedPartitions(topic);
+    for (const topic of this.placedTopics()) yield* placedPartitions(topic);
   }
 
   /**

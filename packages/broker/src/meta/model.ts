@@ -74,6 +74,8 @@ export const FIRST_SHARD = 2;
 export const NAMED_WRITERS_MAX = 100_000;
 /** Ended operations kept for operators to see. */
 export const ENDED_OPERATIONS_MAX = 64;
+/** Deleted topics whose names are kept, for the emits that still wait for them. */
+export const DELETED_NAMES_MAX = 1_024;
 
 /** A node as registered, with the feature level its program knows. */
 export interface NodeRecord extends NodeView, Labels {
@@ -107,6 +109,17 @@ export interface TopicRecord extends TopicView {
   readonly groupsMax: number;
   /** Set when the traffic, and not the number of groups, decides where new groups go. */
   readonly traffic?: TrafficLoads | undefined;
+  /** A subscription with steps was deleted, so the topic can have outboxes without one. */
+  readonly hadSteps?: true;
+  /** The topic is deleted, and its shards only send their outboxes. */
+  readonly isSending?: true;
+}
+
+/** What is known of a deleted topic. Since feature level 9. */
+export interface DeletedName {
+  readonly name: string;
+  /** True if an operator has given up the emits to it. */
+  readonly discardsEmits: boolean;
 }
 
 /** All partitions that are placed on nodes, with those that are being added. */
@@ -172,6 +185,10 @@ export interface GrowTopicOperation extends TopicOperation {
   readonly kind: 'growTopic';
   readonly partitions: number;
 }
+/** Waits until the outboxes of a deleted topic are empty. A DeleteTopicOperation follows. */
+export interface SendEmitsOperation extends TopicOperation {
+  readonly kind: 'sendEmits';
+}
 /** Waits until every node has closed the replicas of a deleted topic and removed their files. */
 export interface DeleteTopicOperation extends TopicOperation {
   readonly kind: 'deleteTopic';
@@ -219,6 +236,7 @@ export interface MoveReplicaOperation extends TopicOperation {
 export type Operation =
   | CreateTopicOperation
   | GrowTopicOperation
+  | SendEmitsOperation
   | DeleteTopicOperation
   | ReplaceReplicasOperation
   | SubscriptionOperation

@@ -129,7 +129,7 @@ export class NodePartitions implements LocalPartitions {
       clock,
       clockTrusted,
       holdsTimers: () =>
-        state.featureLevel < TIMERS_LEVEL || Boolean(state.topicById(wanted.topic.id)?.holdTimers),
+        state.featureLevel < TIMERS_LEVEL || Boolean(state.shardOwner(shard)?.topic.holdTimers),
       paceTimers: (count) => {
         this.#pacedUntil =
           Math.max(this.#pacedUntil, clock.now()) + (1_000 * count) / this.#context.timersPerSecondMax;
@@ -172,7 +172,7 @@ export class NodePartitions implements LocalPartitions {
       },
       onLateHandOver: () =>
         this.#warnings.note('hand-over', LATE_HAND_OVER, { topic: wanted.topic.name, partition }),
-      settings: () => state.topicById(wanted.topic.id) ?? wanted.topic,
+      settings: () => state.shardOwner(shard)?.topic ?? wanted.topic,
       openShard: (stateMachine) =>
         host.open({
           shard,
@@ -188,12 +188,18 @@ export class NodePartitions implements LocalPartitions {
     this.#open.set(shard, opened);
   }
 
-  async #forwardedFloor(source: ShardId, subscription: number, topic: TopicId, deadline: number): Promise<ForwardedFloor> {
+  async #forwardedFloor(
+    source: ShardId,
+    subscription: number,
+    topic: TopicId,
+    deadline: number,
+  ): Promise<ForwardedFloor> {
     const { catchUp, movesAt, state } = this.#context;
     if (state.shardOwner(source) === undefined) await catchUp(deadline);
     // The shards of a deleted topic have an owner for as long as they can send.
     if (state.shardOwner(source) === undefined) return { position: POSITION_MAX, exceptions: [] };
-    if (state.featureLevel >= STUCK_SENDS_LEVEL) return movesAt(source).forwardedFloor(subscription, topic, deadline);
+    if (state.featureLevel >= STUCK_SENDS_LEVEL)
+      return movesAt(source).forwardedFloor(subscription, topic, deadline);
     return { position: await movesAt(source).forwardedTo(subscription, deadline), exceptions: [] };
   }
 

@@ -55,7 +55,7 @@ export function watchReadiness(
 async function whyBehind(ports: ApiContext, goals: Goals): Promise<string | null> {
   const isOwn = ({ node }: { readonly node: number }): boolean => node === ports.node;
   const pending = ports.state
-    .topics()
+    .placedTopics()
     .flatMap(({ name, partitions }) => partitions.map((partition) => ({ ...partition, name })))
     .filter(({ shard, replicas }) => goals.get(shard) !== 'reached' && replicas.some(isOwn));
   const shards = pending.map(({ shard }) => shard);

@@ -1,5 +1,6 @@
 import type { Attachment, PartitionDispatch, SubscriptionStanding } from '../contracts/consume.ts';
 import type { SubscriptionFigures } from '../contracts/repair.ts';
+import type { OutboxFigures } from '../contracts/steps.ts';
 import type { SubscriptionId } from '../contracts/subscription.ts';
 import { Listeners } from '../runtime/listeners.ts';
 import type { SubscriptionDispatcher } from './leader/dispatch/subscription-dispatcher.ts';
@@ -44,6 +45,10 @@ export class ReplicaDispatch implements PartitionDispatch {
 
   async figures(): Promise<readonly SubscriptionFigures[]> {
     return this.#leader?.reports.figures() ?? [];
+  }
+
+  outboxFigures(): readonly OutboxFigures[] {
+    return this.#leader?.outboxes.outboxFigures() ?? [];
   }
 
   onDispatchChange(listener: (leads: boolean) => void): () => void {

@@ -1,5 +1,5 @@
-import type { NewTopic, TopicChanges } from '@seriatim/client';
-import type { PartitionInfo, TopicInfo } from '@seriatim/protocol';
+import { type NewTopic, SeriatimError, type TopicChanges } from '@seriatim/client';
+import type { DeleteTopicResponse, PartitionInfo, TopicInfo } from '@seriatim/protocol';
 import { count, size, span } from '@seriatim/protocol/words';
 import { say, withAdmin } from '../options/clients.ts';
 import { type CommonOptions, type TopicOptions, UsageError } from '../options/usage.ts';
@@ -9,6 +9,9 @@ import { type ConfirmOptions, confirm, note, type Terminal, write, writeJson } f
 import { isSilent, noneText, noteSilent, reading, unknownField } from './outage.ts';
 import { confirmRemoval, storedText } from './removal-notice.ts';
 import { heldText } from './timer-command.ts';
+
+/** From this feature level on, the unsent emits of a deleted topic are still sent. */
+const KEEPS_EMITS_LEVEL = 9;
 
 const TOPICS: Columns<TopicInfo> = {
   Topic: ({ name }) => name,
@@ -97,16 +100,72 @@ export function describeTopic(terminal: Terminal, options: TopicOptions): Promis
 }
 
 /** `topic delete` */
-export async function deleteTopic(terminal: Terminal, options: TopicOptions & ConfirmOptions): Promise<void> {
+export async function deleteTopic(
+  terminal: Terminal,
+  options: TopicOptions & ConfirmOptions & { readonly discardEmits?: boolean },
+): Promise<void> {
+  const { topic: name, discardEmits = false } = options;
+  await confirm(terminal, options, () =>
+    deletionText(options, discardEmits).catch((error: unknown) => {
+      if (discardEmits && error instanceof SeriatimError && error.code === 'UNKNOWN_TOPIC')
+        return discardText(name);
+      throw error;
+    }),
+  );
+  const reports: DeleteTopicResponse[] = [];
+  const onUnsentEmits = (report: DeleteTopicResponse): void => void reports.push(report);
+  await withAdmin(options, (admin, call) =>
+    admin.topics.delete(name, { ...call, discardEmits, onUnsentEmits }),
+  );
+  const [report] = reports;
+  const emits = report === undefined ? '' : `\n${unsentText(name, report, discardEmits)}`;
+  await say(terminal, options, { deleted: name, ...report }, `topic ${name} deleted${emits}`);
+}
+
+/** `topic discard-emits` */
+export async function discardEmits(
+  terminal: Terminal,
+  options: TopicOptions & ConfirmOptions,
+): Promise<void> {
   const name = options.topic;
-  await confirm(terminal, options, async () => {
-    const described = await withAdmin(options, (admin, call) => admin.topics.get(name, call));
-    const subscriptions = await withAdmin(options, (admin, call) => admin.subscriptions.list(name, call));
-    const hasSteps = subscriptions.some(({ steps }) => steps);
-    return `This deletes topic ${name} with ${storedText(described)} and all its subscriptions.${hasSteps ? ' Their states and unsent emits are lost too.' : ''}`;
+  await confirm(terminal, options, async () => discardText(name));
+  await withAdmin(options, (admin, call) => admin.topics.discardEmits(name, call));
+  await say(
+    terminal,
+    options,
+    { discardedEmits: name },
+    `unsent emits of the deleted topic ${name} discarded`,
+  );
+}
+
+const discardText = (name: string): string =>
+  `This drops the unsent emits from and to the deleted topic ${name}.`;
+
+function deletionText(options: TopicOptions, discardsEmits: boolean): Promise<string> {
+  const name = options.topic;
+  return withAdmin(options, async (admin, call) => {
+    const text = `This deletes topic ${name} with ${storedText(await admin.topics.get(name, call))} and all its subscriptions.`;
+    const hasSteps = (await admin.subscriptions.list(name, call)).some(({ steps }) => steps);
+    if (discardsEmits)
+      return `${text}${hasSteps ? ' Their states are lost too.' : ''} Unsent emits from and to the topic are dropped.`;
+    if (!hasSteps) return text;
+    const keepsEmits = (await admin.cluster.capabilities(call)).featureLevel >= KEEPS_EMITS_LEVEL;
+    return `${text} Their states ${keepsEmits ? 'are lost too. Their unsent emits are still sent.' : 'and unsent emits are lost too.'}`;
   });
-  await withAdmin(options, (admin, call) => admin.topics.delete(name, call));
-  await say(terminal, options, { deleted: name }, `topic ${name} deleted`);
+}
+
+function unsentText(
+  name: string,
+  { unsentEmits, uncountedPartitions }: DeleteTopicResponse,
+  isDiscarded: boolean,
+): string {
+  const more =
+    uncountedPartitions === 0
+      ? ''
+      : `, and may have had more in ${count(uncountedPartitions, 'silent partition')}`;
+  const had = `It had ${count(unsentEmits, 'unsent emit')}${more}.`;
+  if (isDiscarded) return `${had} All are discarded.`;
+  return `${had} The broker keeps sending, and doctor shows what is left. To give up: npx seriatim topic discard-emits ${name}`;
 }
 
 /** Says how many groups a topic has and may have, and when one sleeps or ends. */

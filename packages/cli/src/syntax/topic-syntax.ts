@@ -41,6 +41,13 @@ export function addTopicCommands({ root, leaf, run, terminal }: CommandLine): vo
     'Show the partitions of a topic, and which replicas are behind and why.',
   ).action(run(commands, 'describeTopic'));
   leaf(topic, 'delete <topic>', 'Delete a topic with all its messages.')
+    .option(
+      '--discard-emits',
+      'also give up the unsent emits from and to the topic (default: keep sending them)',
+    )
     .option(...YES)
     .action(run(commands, 'deleteTopic'));
+  leaf(topic, 'discard-emits <topic>', 'Give up the unsent emits from and to a deleted topic.')
+    .option(...YES)
+    .action(run(commands, 'discardEmits'));
 }

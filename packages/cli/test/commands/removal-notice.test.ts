@@ -47,6 +47,7 @@ async function seriatim(
     DescribeTopic: unaryHandler(async () => ({ topic, partitions: [{ leader: 1, highWatermark: 1_500 }] })),
     AlterTopic: change('alter', { topic }),
     DeleteTopic: change('delete'),
+    DiscardEmits: change('discard'),
   });
   const subscription = { topic: 't', name: 's' };
   server.addService(subscriptionsService, {
@@ -123,6 +124,11 @@ describe('on a terminal', () => {
       'topic delete ledger',
       'This deletes topic ledger with 1,500 messages and all its subscriptions. Their states and unsent emits are lost too.\n',
     ],
+    [
+      'topic delete t --discard-emits',
+      'This deletes topic t with 1,500 messages and all its subscriptions. Unsent emits from and to the topic are dropped.\n',
+    ],
+    ['topic discard-emits t', 'This drops the unsent emits from and to the deleted topic t.\n'],
     ['subscription alter t s --no-retain-unread', REMOVAL],
     ['subscription delete t s', REMOVAL],
   ])('%s asks first, unless --yes or --json is given', async (line, effect) => {

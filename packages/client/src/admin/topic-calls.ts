@@ -1,5 +1,6 @@
 import {
   type CreateTopicRequest,
+  type DeleteTopicResponse,
   type DescribeTopicResponse,
   type DescribeTrafficResponse,
   type PreviewRetentionResponse,
@@ -10,18 +11,42 @@ import {
   topicSettings,
 } from '@seriatim/protocol';
 import {
+  CALL_OPTIONS,
   type CreateOptions,
   callOptions,
   createOptions,
+  optionsReader,
   present,
   tellHint,
 } from '../connection/cluster-client.ts';
 import type { CallOptions } from '../connection/cluster-connection.ts';
 import type { RequestSender } from '../connection/request-sender.ts';
-import { type Checks, fields, flag, object, optional, withLongNames } from '../contracts/arguments.ts';
+import {
+  type Checks,
+  callback,
+  fields,
+  flag,
+  object,
+  optional,
+  withLongNames,
+} from '../contracts/arguments.ts';
 import { toSeriatimError } from '../contracts/error.ts';
 import type { LegacyRetentionOption } from '../contracts/legacy.ts';
 import { nameText, rounded, uint32, uint64 } from '../contracts/request-checks.ts';
+
+/** The options of {@link TopicCalls.delete}. */
+export interface DeleteTopicOptions extends CallOptions {
+  /** Gives up the unsent emits from and to the topic. Default: the broker keeps and sends them. */
+  readonly discardEmits?: boolean | undefined;
+  /** Called if the topic had unsent emits, or if some partitions could not count theirs. */
+  readonly onUnsentEmits?: ((report: DeleteTopicResponse) => void) | undefined;
+}
+
+const deleteOptions = optionsReader<DeleteTopicOptions>({
+  ...CALL_OPTIONS,
+  discardEmits: optional(flag),
+  onUnsentEmits: optional(callback()),
+});
 
 /** Creates, describes and changes topics. */
 export interface TopicCalls {
@@ -46,8 +71,17 @@ export interface TopicCalls {
    */
   alter(name: string, changes: TopicChanges, options?: CallOptions): Promise<TopicInfo>;
 
-  /** Deletes a topic with all its messages. Throws UNKNOWN_TOPIC. */
-  delete(name: string, options?: CallOptions): Promise<void>;
+  /**
+   * Deletes a topic with all its messages. Its unsent emits are still sent, and unsent emits to it
+   * wait for a new topic of its name. Throws UNKNOWN_TOPIC.
+   */
+  delete(name: string, options?: DeleteTopicOptions): Promise<void>;
+
+  /**
+   * Gives up the unsent emits from and to the deleted topics of this name. It does not touch a
+   * topic that exists. Throws UNKNOWN_TOPIC if no such topic can have any, and UNSUPPORTED.
+   */
+  discardEmits(name: string, options?: CallOptions): Promise<void>;
 
   /**
    * Says what the partitions of a topic receive, which groups send most (up to 1,000), and which
@@ -168,12 +202,15 @@ export function topicCalls(sender: RequestSender): TopicCalls {
     },
 
     async delete(name, options = {}) {
-      await sender.remove(
-        'DeleteTopic',
-        { name: nameText(name, 'name') },
-        callOptions(options),
-        'UNKNOWN_TOPIC',
-      );
+      const topic = nameText(name, 'name');
+      const { discardEmits = false, onUnsentEmits, ...call } = deleteOptions(options);
+      await sender.remove('DeleteTopic', { name: topic, discardEmits }, call, 'UNKNOWN_TOPIC', (report) => {
+        if (report.unsentEmits + report.uncountedPartitions > 0) onUnsentEmits?.(report);
+      });
+    },
+
+    async discardEmits(name, options = {}) {
+      await sender.call('DiscardEmits', { name: nameText(name, 'name') }, callOptions(options));
     },
 
     async traffic(topic, topGroups, options = {}) {

@@ -63,19 +63,26 @@ export class RequestSender {
   /**
    * Deletes something. `missing` is the error code for "does not exist". That error counts as
    * success after an attempt with an unknown outcome, because that attempt might have succeeded.
+   * `onAnswer` is not called then.
    */
   async remove<Name extends keyof SmallCalls>(
     name: Name,
     request: SmallCalls[Name][0],
     options: CallOptions,
     missing: SeriatimErrorCode,
+    onAnswer?: (answer: SmallCalls[Name][1]) => void,
   ): Promise<void> {
     let earlier = false;
     try {
-      await this.cluster.retrying(name, options, ({ connection, timeoutMilliseconds, earlierUnknown }) => {
-        earlier = earlierUnknown;
-        return connection.call(name, request, timeoutMilliseconds, options.signal);
-      });
+      const answer = await this.cluster.retrying(
+        name,
+        options,
+        ({ connection, timeoutMilliseconds, earlierUnknown }) => {
+          earlier = earlierUnknown;
+          return connection.call(name, request, timeoutMilliseconds, options.signal);
+        },
+      );
+      onAnswer?.(answer);
     } catch (error) {
       if (!(earlier && error instanceof SeriatimError && error.code === missing)) throw error;
     }

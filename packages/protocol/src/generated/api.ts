@@ -61,9 +61,17 @@ export interface BrokerService extends ServiceDefinition {
   /**
    * Deletes a topic with its messages and routes; its name may be used again. NOT_FOUND:
    * UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with outcome unknown.
-   * INVALID_ARGUMENT: INVALID_REQUEST (a subscription of another topic has it in `emits_to`).
+   * INVALID_ARGUMENT: INVALID_REQUEST (a subscription of another topic has it in `emits_to`). From
+   * feature level 9 on, the topic's unsent emits are still sent, and unsent emits to it wait for a
+   * new topic of its name.
    */
   readonly DeleteTopic: MethodDefinition<DeleteTopicRequest, DeleteTopicResponse>;
+  /**
+   * Gives up the unsent emits from and to the deleted topics of a name. It does not touch a topic
+   * that exists. NOT_FOUND: UNKNOWN_TOPIC (no such topic can have any). UNIMPLEMENTED: UNSUPPORTED
+   * below feature level 9. UNAVAILABLE: as for DeleteTopic.
+   */
+  readonly DiscardEmits: MethodDefinition<DiscardEmitsRequest, DiscardEmitsResponse>;
   /**
    * Gives a new producer id. An idempotent producer needs one: see OrderedProduceRequest.
    * UNAVAILABLE: NO_META_LEADER, NOT_COMMITTED. A repeated call only uses up another id.
@@ -167,7 +175,7 @@ export interface BrokerService extends ServiceDefinition {
 }
 
 /** Any RPC of Broker. */
-export type BrokerMethod = 'GetCapabilities' | 'DescribeCluster' | 'CreateTopic' | 'ListTopics' | 'DescribeTopic' | 'AlterTopic' | 'DeleteTopic' | 'InitProducer' | 'OpenWriter' | 'OrderedProduce' | 'OrderedProduceStream' | 'Produce' | 'Fetch' | 'GetRoute' | 'ListRoutes' | 'MoveGroups' | 'PinGroup' | 'DescribeTraffic' | 'ListOperations' | 'ListTimers' | 'CancelTimer';
+export type BrokerMethod = 'GetCapabilities' | 'DescribeCluster' | 'CreateTopic' | 'ListTopics' | 'DescribeTopic' | 'AlterTopic' | 'DeleteTopic' | 'DiscardEmits' | 'InitProducer' | 'OpenWriter' | 'OrderedProduce' | 'OrderedProduceStream' | 'Produce' | 'Fetch' | 'GetRoute' | 'ListRoutes' | 'MoveGroups' | 'PinGroup' | 'DescribeTraffic' | 'ListOperations' | 'ListTimers' | 'CancelTimer';
 
 /** For clients, and for `server.addService`. */
 export const brokerService: BrokerService = {
@@ -178,6 +186,7 @@ export const brokerService: BrokerService = {
   DescribeTopic: smallMethod(BROKER_SERVICE_NAME, 'DescribeTopic'),
   AlterTopic: smallMethod(BROKER_SERVICE_NAME, 'AlterTopic'),
   DeleteTopic: smallMethod(BROKER_SERVICE_NAME, 'DeleteTopic'),
+  DiscardEmits: smallMethod(BROKER_SERVICE_NAME, 'DiscardEmits'),
   InitProducer: smallMethod(BROKER_SERVICE_NAME, 'InitProducer'),
   OpenWriter: smallMethod(BROKER_SERVICE_NAME, 'OpenWriter'),
   OrderedProduce: opaqueMethod(BROKER_SERVICE_NAME, 'OrderedProduce'),
@@ -584,6 +593,7 @@ export interface SmallCalls {
   readonly DescribeTopic: [DescribeTopicRequest, DescribeTopicResponse];
   readonly AlterTopic: [AlterTopicRequest, AlterTopicResponse];
   readonly DeleteTopic: [DeleteTopicRequest, DeleteTopicResponse];
+  readonly DiscardEmits: [DiscardEmitsRequest, DiscardEmitsResponse];
   readonly InitProducer: [InitProducerRequest, InitProducerResponse];
   readonly OpenWriter: [OpenWriterRequest, OpenWriterResponse];
   readonly GetRoute: [GetRouteRequest, GetRouteResponse];
@@ -694,6 +704,7 @@ export const REQUEST_TYPES = {
   TAKE_CUT: 60,
   READ_SHARD_LOG: 61,
   READ_SHARD_IMAGE: 62,
+  DISCARD_EMITS: 63,
 } as const;
 
 // MessageStatus
@@ -1078,9 +1089,23 @@ export interface AlterTopicResponse {
 
 export interface DeleteTopicRequest {
   readonly name: string;
+  /** Also does what DiscardEmits does. The topic may then be deleted already. */
+  readonly discardEmits?: boolean;
 }
 
-export type DeleteTopicResponse = Record<never, never>;
+/** Below feature level 9, a deletion drops unsent emits, and both fields are 0. */
+export interface DeleteTopicResponse {
+  /** The topic's emits to other topics that were unsent just before the deletion. */
+  readonly unsentEmits: number;
+  /** Partitions that did not answer in time, and may have more. */
+  readonly uncountedPartitions: number;
+}
+
+export interface DiscardEmitsRequest {
+  readonly name: string;
+}
+
+export type DiscardEmitsResponse = Record<never, never>;
 
 export type InitProducerRequest = Record<never, never>;
 

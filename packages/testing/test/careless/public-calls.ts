@@ -205,6 +205,7 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
       list: onlyOptions,
       alter: () => ({ name: topic, changes: topicSettings(), options: call() }),
       delete: () => ({ name: topic, options: call() }),
+      discardEmits: { given: () => ({ name: topic, options: call() }), refusal: 'UNKNOWN_TOPIC' },
       traffic: () => ({ topic, topGroups: 5, options: call() }),
       previewRetention: () => ({
         change: { topic, retentionMs: 1, retentionBytes: 1, subscription: 's', deleted: false },

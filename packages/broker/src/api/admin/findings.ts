@@ -7,7 +7,6 @@ import { about, count, size } from '@seriatim/protocol/words';
 import type { TopicView } from '../../contracts/cluster.ts';
 import { aheadOrBehind, type ClockHealth, SKEW_MILLISECONDS_MAX } from '../../contracts/node-time.ts';
 import type { KeptMessages, StuckGroups } from '../../contracts/repair.ts';
-import type { StuckSend } from '../../contracts/steps.ts';
 import type { MetaState } from '../../meta/state.ts';
 import type { NodeHealth } from './node-report.ts';
 
@@ -223,23 +222,6 @@ export function* subscriptionFindings(
       'Look at its slowest groups, or add consumers.',
     );
   }
-}
-
-export function* outboxFindings(
-  { topic, name }: SubscriptionSummary,
-  send: StuckSend | undefined,
-  state: MetaState,
-): Generator<Finding> {
-  if (send === undefined) return;
-  const { group, code, milliseconds } = send;
-  const target =
-    group &&
-    ` to group ${JSON.stringify(group)} of ${state.topicById(send.topic)?.name ?? 'a deleted topic'}`;
-  yield finding(
-    20,
-    `Subscription ${name} of ${topic} has tried for ${about(milliseconds)} to send a message${target}${code && ` (${code})`}.`,
-    'Remove the cause before its outbox is full, because delivery stops then. The broker keeps trying.',
-  );
 }
 
 /** Warns before the size limit or a full disk removes messages that wait for an operator. */

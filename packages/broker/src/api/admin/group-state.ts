@@ -75,12 +75,15 @@ export async function withSteps(
   ]);
   const named = (to: UnsentToGroup): UnsentMessages => ({
     ...to,
-    topic: meta.topicById(to.topic)?.name ?? '',
+    topic: (meta.topicById(to.topic) ?? meta.deletedName(to.topic))?.name ?? '',
   });
   const blockedBy = outbox.blockedBy && named(outbox.blockedBy);
   const steps = { ...read, unsent: outbox.unsent.map(named), blockedBy };
-  const explanation =
-    hasMoved && given.state === GROUP_STATE_DRAINED ? { ...given, ...WAITS_FOR_OUTBOX } : given;
+  // While the group moves, its route still leads here, and only later messages show the move.
+  const isElsewhere = hasMoved || (given.lastSequence > given.settledSequence && outbox.unsent.length > 0);
+  const moving =
+    isElsewhere && given.state === GROUP_STATE_DRAINED ? { ...given, ...WAITS_FOR_OUTBOX } : given;
+  const explanation = outbox.stuck === undefined ? moving : withStuckSend(moving, named(outbox.stuck));
   if (blockedBy === null) return { ...explanation, steps };
   const { topic, group, code } = blockedBy;
   const waits =
@@ -89,4 +92,13 @@ export async function withSteps(
       : `The outbox is full, so delivery in this partition waits until group ${JSON.stringify(group)} of topic "${topic}" accepts its messages${code && ` (${code})`}.`;
   const next = explanation.state === GROUP_STATE_READY ? waits : `${explanation.next} ${waits}`;
   return { ...explanation, steps, next };
+}
+
+function withStuckSend(
+  given: ExplainGroupResponse,
+  { topic, group, code }: UnsentMessages,
+): ExplainGroupResponse {
+  const waits = `It gets no further message until group ${JSON.stringify(group)} of topic "${topic}" accepts its unsent messages${code && ` (${code})`}.`;
+  const hasNoOtherCause = given.state === GROUP_STATE_READY || given.state === GROUP_STATE_DRAINED;
+  return { ...given, next: hasNoOtherCause ? waits : `${given.next} ${waits}` };
 }

@@ -3,6 +3,7 @@ import { addCause, largestCauses } from '../../contracts/causes.ts';
 import type { PathReport } from '../../contracts/cluster.ts';
 import type { ClockHealth } from '../../contracts/node-time.ts';
 import type { KeptMessages, StuckGroups, SubscriptionFigures } from '../../contracts/repair.ts';
+import type { OutboxFigures } from '../../contracts/steps.ts';
 import { partitionStatus } from '../../partition-calls/status.ts';
 import { CALL_KINDS, type PeerCall } from '../../peer/call.ts';
 import { empty, jsonAnswer } from '../../peer/codec.ts';
@@ -42,6 +43,8 @@ export interface NodeReport extends NodeHealth {
     readonly messages: number;
     /** Nodes of earlier releases do not report it. */
     readonly sleepingGroups?: number;
+    /** Nodes of earlier releases do not report them. */
+    readonly outboxes?: readonly OutboxFigures[];
     /** Nodes whose replica is not in sync. */
     readonly behind: readonly number[];
   }[];
@@ -74,6 +77,7 @@ export async function reportOf(
       shard,
       messages: partition.highWatermark - partition.lowWatermark,
       sleepingGroups: partition.sleepingCount(),
+      outboxes: partition.dispatch.outboxFigures(),
       behind,
     });
     figures.push(...(await partition.dispatch.figures()));

@@ -63,11 +63,13 @@ export class OverviewService {
     const names = new Set(topics.map(({ name }) => name));
     const isShown = (topic: string, name: string): boolean =>
       names.has(topic) && name === (request.name || name);
+    // A finding can also be about a deleted topic.
+    const isAbout = (topic: string): boolean => maySee(identity, topic) && topic === (request.topic || topic);
     return {
       ...all,
       node,
       topics,
-      findings: all.findings.filter(({ topic }) => topic === '' || names.has(topic)).slice(0, ITEMS_MAX),
+      findings: all.findings.filter(({ topic }) => topic === '' || isAbout(topic)).slice(0, ITEMS_MAX),
       subscriptions: all.subscriptions.filter(({ topic, name }) => isShown(topic, name)),
       causes: largestCauses(
         all.causes.filter(({ topic, subscription }) => isShown(topic, subscription)),

@@ -11,7 +11,6 @@ import type { MetaState } from '../../meta/state.ts';
 import {
   clusterFindings,
   nodeFindings,
-  outboxFindings,
   retentionFindings,
   silentNodeFinding,
   subscriptionFindings,
@@ -19,6 +18,7 @@ import {
 } from './findings.ts';
 import { isBehindCutLink, linkFindings } from './link-findings.ts';
 import { type NodeReport, sumFigures } from './node-report.ts';
+import { leftOutboxFindings, outboxFindings, sendingTopicFindings } from './outbox-findings.ts';
 
 const NO_FIGURES: SubscriptionFigures = {
   id: 0,
@@ -66,7 +66,7 @@ export function overviewOf(
     const report = reports.find(({ node }) => node === summary.id);
     if (report !== undefined) findings.push(...nodeFindings(summary, report, timeMs));
   }
-  findings.push(...clusterFindings(nodes, state));
+  findings.push(...clusterFindings(nodes, state), ...sendingTopicFindings(led, state));
   const subscriptions: SubscriptionSummary[] = [];
   const causes: Cause[] = [];
   const topics = state.topics().map((record): TopicSummary => {
@@ -79,7 +79,7 @@ export function overviewOf(
       groups: state.routeCount(id),
       sleepingGroups: partitions.reduce((sum, { shard }) => sum + (led.get(shard)?.sleepingGroups ?? 0), 0),
     };
-    const found = [...topicFindings(summary, record)];
+    const found = [...topicFindings(summary, record), ...leftOutboxFindings(record, led, state)];
     for (const { id: subscription, name, paused } of state.subscriptions(id)) {
       const { stuck, kept, stuckSend, ...sum } = figures.get(subscription) ?? NO_FIGURES;
       const rates = {

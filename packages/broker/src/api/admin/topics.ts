@@ -3,7 +3,7 @@ import type { Handlers } from '../context.ts';
 import { topicInfo } from './describe.ts';
 
 /** The RPCs that change and list topics. */
-export const TOPIC_HANDLERS: Handlers<'CreateTopic' | 'AlterTopic' | 'DeleteTopic' | 'ListTopics'> = {
+export const TOPIC_HANDLERS: Handlers<'CreateTopic' | 'AlterTopic' | 'ListTopics'> = {
   /** If the topic exists with other settings, the hint says how to change them. */
   async CreateTopic({ admin }, request, deadline) {
     const topic = topicInfo(await admin.createTopic(request, deadline));
@@ -18,8 +18,6 @@ export const TOPIC_HANDLERS: Handlers<'CreateTopic' | 'AlterTopic' | 'DeleteTopi
     const changes = Object.fromEntries(settings.map((one) => [topicSettingNamed(one.name), one.value]));
     return { topic: topicInfo(await admin.alterTopic(name, { ...changes, partitions }, deadline)) };
   },
-
-  DeleteTopic: ({ admin }, { name }, deadline) => admin.deleteTopic(name, deadline).then(() => ({})),
 
   async ListTopics({ state }, _request, _deadline, caller) {
     const visible = state.topics().filter(({ name }) => caller.sees(name));

@@ -20,7 +20,7 @@ export function progressOfNodes(
   running: readonly MoveProgress[],
   now: number,
 ): (node: NodeId) => Pick<NodeDetails, 'movesLeft' | 'copiedPercent' | 'timeLeftMs'> {
-  const counts = countReplicas(state.topics().flatMap(placedPartitions));
+  const counts = countReplicas(state.placedTopics().flatMap(placedPartitions));
   const active = (state.membership?.members ?? []).flatMap((one) => (one.state === 'active' ? one.id : []));
   const share = Math.floor(sum([...counts.values()]) / active.length);
   const durations = [

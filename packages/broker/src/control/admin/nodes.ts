@@ -37,7 +37,7 @@ export class MetaNodeAdmin {
     );
     if (state.clusterId === '') throw new RefusalError('NOT_READY', 'this node is starting; try again');
     const progressOf = progressOfNodes(state, await this.#runningMoves(), clock.wallTime());
-    const partitions = state.topics().flatMap(placedPartitions);
+    const partitions = state.placedTopics().flatMap(placedPartitions);
     const held = countReplicas(partitions.map((one) => ({ replicas: heldReplicas(one) })));
     const voters = wantedMembers(state, META_SHARD)?.voters ?? [];
     const nodes = state.metaReplicas.map(({ node: id, replica }) => {
@@ -120,7 +120,7 @@ export class MetaNodeAdmin {
   /** A replica can't be copied without a majority, and it may hold the last copy of messages. */
   #requireMajorities(id: number): void {
     const hasMajority = majorityCheck(this.#context);
-    for (const topic of this.#context.state.topics()) {
+    for (const topic of this.#context.state.placedTopics()) {
       for (const { partition, shard, replicas } of placedPartitions(topic)) {
         if (replicas.every(({ node }) => node !== id) || hasMajority(shard)) continue;
         throw new RefusalError(

@@ -45,7 +45,7 @@ export async function recoverCluster(
       context,
       lost,
       state
-        .topics()
+        .placedTopics()
         .flatMap(placedPartitions)
         .map(({ shard }) => shard),
     );

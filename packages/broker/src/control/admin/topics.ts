@@ -127,12 +127,29 @@ export class MetaAdmin {
 
   /**
    * Deletes a topic. When this resolves, it is gone for clients; its files are removed later.
-   * Rejects with UNKNOWN_TOPIC.
+   * Rejects with UNKNOWN_TOPIC. meta/commands/topic-deletion.ts says what becomes of unsent emits.
    */
-  async deleteTopic(name: string, deadline: number): Promise<void> {
+  async deleteTopic(
+    name: string,
+    deadline: number,
+    emits: { readonly hasUnsent?: boolean; readonly discardsEmits?: boolean } = {},
+  ): Promise<void> {
     checkTopicName(name);
     const { clock, submitChecked, token } = this.#context;
-    await submitChecked({ type: 'deleteTopic', name, token: token(), time: clock.wallTime() }, deadline);
+    await submitChecked(
+      { type: 'deleteTopic', name, ...emits, token: token(), time: clock.wallTime() },
+      deadline,
+    );
+  }
+
+  /**
+   * Gives up the unsent emits from and to the deleted topics of a name. Rejects with UNKNOWN_TOPIC
+   * if there is none. Call it only from feature level 9 on.
+   */
+  async discardEmits(name: string, deadline: number): Promise<void> {
+    checkTopicName(name);
+    const { clock, submitChecked } = this.#context;
+    await submitChecked({ type: 'discardEmits', name, time: clock.wallTime() }, deadline);
   }
 
   /**

@@ -110,7 +110,7 @@ export class Controller {
   /** The partitions whose leaders may move, each with the replica that shall lead first. */
   #wantedLeaders(): readonly PartitionView[] {
     const { clock, gathering, leaders, node, state } = this.#context;
-    const topics = state.topics().map((topic) => ({
+    const topics = state.placedTopics().map((topic) => ({
       id: topic.id,
       partitions: placedPartitions(topic).filter(({ leaving }) => leaving === undefined),
     }));

@@ -53,7 +53,7 @@ export class NodeBalancer {
       state.replicaMoves().length === 0 &&
       this.#nextChange(nodes) === undefined &&
       this.#hasWantedMembers() &&
-      isSameSet(voters, chooseVoters(nodes, voters, state.topics()))
+      isSameSet(voters, chooseVoters(nodes, voters, state.placedTopics()))
     );
   }
 
@@ -70,7 +70,7 @@ export class NodeBalancer {
 
   async #arrangeMeta({ version, members }: Membership, nodes: readonly PlannedNode[]): Promise<void> {
     const { ask, clock, node, state } = this.#context;
-    const voters = chooseVoters(nodes, this.#voters(), state.topics());
+    const voters = chooseVoters(nodes, this.#voters(), state.placedTopics());
     if (members.some(({ id, votes }) => votes !== voters.includes(id))) {
       return this.#submit({ type: 'setMetaVoters', version, voters });
     }
@@ -88,7 +88,7 @@ export class NodeBalancer {
     if (key === this.#idleWith) return undefined;
     const change = nextChange({
       nodes,
-      topics: state.topics(),
+      topics: state.placedTopics(),
       moving: new Map(state.replicaMoves().map(({ shard, to }) => [shard, to])),
       isLed: (shard) => leaders.leader(shard) !== undefined,
     });

@@ -55,6 +55,16 @@ export class OperationJobs {
           .filter(({ partition }) => partition < partitions)
           .map(({ shard }) => this.#ofShard(shard, (deadline) => this.#prepare(topic, shard, deadline)));
       }
+      case 'sendEmits': {
+        const { administration, state } = this.#context;
+        const partitions = state.placedTopics().find(({ id }) => id === operation.topic)?.partitions ?? [];
+        return partitions.map(({ shard }) =>
+          this.#ofShard(
+            shard,
+            async (deadline) => (await administration.at(shard).outboxesStatus(deadline)).isDone,
+          ),
+        );
+      }
       case 'deleteTopic': {
         const question = { type: 'holds', shards: operation.shards } as const;
         const members = operation.nodes.filter((node) => this.#context.state.node(node) !== undefined);

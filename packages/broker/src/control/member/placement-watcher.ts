@@ -166,7 +166,7 @@ export class PlacementWatcher {
     const { metaReplica, node, state } = this.#options;
     const replicaMin = metaReplica >= FIRST_REPLICA ? metaReplica : 0;
     const wanted = new Map<ShardId, LocalReplica>();
-    for (const topic of state.topics()) {
+    for (const topic of state.placedTopics()) {
       for (const partition of placedPartitions(topic)) {
         const placed = heldReplicas(partition).find((candidate) => candidate.node === node);
         if (placed === undefined || placed.replica < replicaMin) continue;

@@ -50,7 +50,7 @@ export function setNodeState(
   // A node that has never started holds nothing.
   if (state !== 'active' && tables.nodes.has(node)) {
     const left = tables.members.filter((one) => one.id !== node && one.state === 'active').length;
-    const topic = [...tables.topics.values()].find(({ replicas }) => replicas > left);
+    const topic = tables.placedTopics().find(({ replicas }) => replicas > left);
     if (left === 0) return conflict(`node ${node} is the last active node; add another one first`);
     if (topic !== undefined) {
       return conflict(

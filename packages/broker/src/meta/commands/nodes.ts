@@ -145,7 +145,7 @@ export function replaceReplicas(
   // Replace the meta replica first, so that it has the lowest id of this operation. The node uses
   // that id to tell its new replicas from the lost ones.
   tables.metaReplicas = replace(META_SHARD, tables.metaReplicas);
-  for (const topic of [...tables.topics.values()]) {
+  for (const topic of tables.placedTopics()) {
     const replaceIn = (partition: PartitionRecord): PartitionRecord => ({
       ...partition,
       replicas: replace(partition.shard, partition.replicas),

@@ -18,6 +18,7 @@ import {
   type OperationBase,
   type Refused,
   refused,
+  STUCK_SENDS_LEVEL,
   type Stamp,
   type SubscriptionOperation,
   type SubscriptionRecord,
@@ -182,6 +183,10 @@ export function endSubscriptionOperation(tables: MetaTables, operation: Subscrip
   if (known === undefined) return;
   if (operation.kind === 'deleteSubscription') tables.subscriptions.drop(known);
   else tables.subscriptions.put({ ...known, ready: true });
+  const topic = tables.topics.get(known.topic);
+  const leavesOutbox = operation.kind === 'deleteSubscription' && known.steps;
+  if (leavesOutbox && topic !== undefined && tables.featureLevel >= STUCK_SENDS_LEVEL)
+    tables.putTopic({ ...topic, hadSteps: true });
 }
 
 function targetFault(

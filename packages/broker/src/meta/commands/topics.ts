@@ -1,4 +1,4 @@
-/** Creating, changing and deleting topics, and the last stage of every operation. */
+/** Creating and changing topics, and the last stage of every operation. */
 
 import type { NodeId, ShardId } from '@seriatim/multiraft';
 import { DEFAULT_TOPIC_SETTINGS, type TopicSettings, topicSettings } from '@seriatim/protocol';
@@ -8,7 +8,6 @@ import type { MetaTables } from '../meta-tables.ts';
 import {
   DONE,
   type Done,
-  heldReplicas,
   PARTITIONS_MAX,
   type PartitionRecord,
   placedPartitions,
@@ -20,6 +19,7 @@ import {
 import { placeReplicas } from '../placement.ts';
 import { RouteTable } from '../route-table.ts';
 import { endSubscriptionOperation } from './subscriptions.ts';
+import { endSending } from './topic-deletion.ts';
 
 interface NewTopic extends TopicSettings, Stamp {
   readonly name: string;
@@ -113,40 +113,6 @@ function newPartition(tables: MetaTables, nodes: readonly NodeId[], partition: n
   return { partition, shard, replicas, founders: replicas.map(({ replica }) => replica) };
 }
 
-/**
- * First stage of deleting a topic. It is gone for clients and its name is free. The nodes begin to
- * remove its files.
- */
-export function deleteTopic(tables: MetaTables, command: { readonly name: string } & Stamp): Done | Refused {
-  if (tables.operationOf('deleteTopic', command.token) !== undefined) return DONE;
-  const topic = tables.topicsByName.get(command.name);
-  if (topic === undefined) return unknown(command.name);
-  for (const { name, topic: source, emitsTo } of tables.subscriptions.all()) {
-    if (source === topic.id || !emitsTo?.includes(topic.id)) continue;
-    const message = `topic "${topic.name}" can't be deleted: subscription "${name}" of topic "${tables.topics.get(source)?.name}" emits to it; change its --emits-to, or delete it first`;
-    return refused('INVALID_REQUEST', message);
-  }
-  tables.dropTopic(topic);
-  for (const operation of tables.operations.values()) {
-    if (operation.kind === 'deleteTopic' || operation.kind === 'replaceReplicas') continue;
-    // Without its topic, the operation has nothing left to wait for.
-    if (operation.topic === topic.id && operation.state === 'running') {
-      tables.endOperation(operation, command.time);
-    }
-  }
-  const partitions = placedPartitions(topic);
-  const nodes = new Set(partitions.flatMap(heldReplicas).map(({ node }) => node));
-  tables.putOperation({
-    kind: 'deleteTopic',
-    ...tables.newOperation(command),
-    topic: topic.id,
-    name: topic.name,
-    shards: partitions.map(({ shard }) => shard),
-    nodes: [...nodes].sort((left, right) => left - right),
-  });
-  return DONE;
-}
-
 /** Changes some settings of a topic. */
 export function alterTopic(
   tables: MetaTables,
@@ -231,6 +197,7 @@ export function endOperation(
   if (operation.kind === 'moveReplica') tables.changePartition(operation.shard, { leaving: undefined });
   if ('subscription' in operation) endSubscriptionOperation(tables, operation);
   tables.endOperation(operation, command.time);
+  if (operation.kind === 'sendEmits') endSending(tables, operation, command.time);
   return DONE;
 }
 

@@ -57,6 +57,11 @@ export function subscriptionMetrics(node: OpenNode): PulledMetric[] {
       'Partitions led here in which the subscription delivers nothing, because its outbox or the disk is full.',
       bySubscription(node, ({ steps }) => steps && Number(steps.isBlocked)),
     ),
+    gauge(
+      'seriatim_outbox_stuck_groups',
+      'Message groups that get no messages, because a send of them is stuck, in partitions led here.',
+      bySubscription(node, ({ steps }) => steps?.stuckGroups),
+    ),
     gauge('seriatim_consume_streams', "Consumers' streams that are open.", () => consumed.streams),
     gauge('seriatim_relayed_streams', 'Streams that this node relays to others.', () => relay.streams),
     counter(

@@ -51,6 +51,7 @@ export class Leader {
   readonly administration: GroupAdministration;
   readonly timers: TimerAdministration;
   readonly retention: RetentionCheck;
+  readonly outboxes: Outboxes;
   readonly reports: SubscriptionReports;
   readonly #options: LeaderOptions;
   readonly #sleep: GroupSleep;
@@ -87,6 +88,7 @@ export class Leader {
     this.subscriptions = subscriptions;
     this.administration = administration;
     this.retention = retention;
+    this.outboxes = outboxes;
     this.#options = options;
     this.#sleep = sleep;
     term.onConfirmed(() => {

@@ -234,7 +234,8 @@ export const COMMANDS: readonly CommandRow[] = [
     hasRecords: false,
     decode: ({ data }) => decodeReleaseMarks(data),
     apply: (state, releases) => {
-      for (const { source, forwardedTo } of releases) state.steps.marks.release(source, { position: forwardedTo, exceptions: [] });
+      for (const { source, forwardedTo } of releases)
+        state.steps.marks.release(source, { position: forwardedTo, exceptions: [] });
     },
   }),
   row({

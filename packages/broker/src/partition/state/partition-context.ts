@@ -23,7 +23,12 @@ export interface NodeServices {
   readonly deadLetters: DeadLetterWriter;
   readonly emits: EmitWriter;
   /** Calls PartitionSteps.forwardedFloor. A partition that is gone is done with all positions. */
-  readonly forwardedFloor: (shard: ShardId, subscription: number, topic: TopicId, deadline: number) => Promise<ForwardedFloor>;
+  readonly forwardedFloor: (
+    shard: ShardId,
+    subscription: number,
+    topic: TopicId,
+    deadline: number,
+  ) => Promise<ForwardedFloor>;
   /** True when all nodes know the command that copies or discards the sends of an outbox. */
   readonly canCarrySends: () => boolean;
   /** The routes that lead to this partition. */

@@ -85,3 +85,23 @@ it('names that target also for a moved group that has nothing left in its earlie
     next: expect.stringMatching(/new partition.*The outbox is full.*group "b"/),
   });
 });
+
+it('does not call a group drained while it moves, and its later messages wait for its emits', async () => {
+  const { leader, call } = setUp();
+  const target = { topic: definition(1).topic, group: 'b', messages: 1, code: 'TOO_MANY_GROUPS' };
+  leader.explanation = {
+    ...leader.explanation,
+    state: GROUP_STATE_DRAINED,
+    settledSequence: 1,
+    lastSequence: 2,
+  };
+  leader.groupOutbox.mockResolvedValue({
+    unsent: [target],
+    blockedBy: null,
+    stuck: { ...target, milliseconds: 15_000 },
+  });
+  expect(await call('ExplainGroup', GROUP)).toMatchObject({
+    state: GROUP_STATE_MOVING,
+    next: expect.stringMatching(/new partition.*until group "b" of topic "orders".*TOO_MANY_GROUPS/),
+  });
+});

@@ -67,6 +67,7 @@ export class FakeDispatch implements PartitionDispatch {
   recordsRead = 0;
   *standings(): IterableIterator<never> {}
   figures = async () => [];
+  outboxFigures = () => [];
   /** Refuses whoever attaches. */
   refusal: RefusalError | null = null;
   readonly attachments: FakeAttachment[] = [];

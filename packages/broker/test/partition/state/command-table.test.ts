@@ -5,12 +5,13 @@ import {
   SAFEGUARDS_LEVEL,
   SLEEP_LEVEL,
   STEPS_LEVEL,
+  STUCK_SENDS_LEVEL,
   SUBSCRIPTIONS_LEVEL,
   TIMERS_LEVEL,
 } from '../../../src/meta/model.ts';
 import { commandKind } from '../../../src/partition/state/command.ts';
 import { COMMANDS, hasRecords } from '../../../src/partition/state/command-table.ts';
-import { COMMAND_SAMPLES, commandBytes, entryOf } from './samples.ts';
+import { COMMAND_SAMPLES, commandBytes, entryOf, stateAfter } from './samples.ts';
 
 const golden = JSON.parse(readFileSync(new URL('golden-bytes.json', import.meta.url), 'utf8'));
 
@@ -23,6 +24,7 @@ const GATES: [number, string[]][] = [
   [SLEEP_LEVEL, ['sleep', 'wake', 'sleepAgain']],
   [TIMERS_LEVEL, ['dropTimers']],
   [STEPS_LEVEL, ['steps', 'carryStates', 'dropStates', 'forwarded', 'releaseMarks']],
+  [STUCK_SENDS_LEVEL, ['carrySends', 'releaseMarksExcept']],
 ];
 
 it('has one row for each kind, and one sample for each row', () => {
@@ -39,11 +41,17 @@ describe.each(COMMANDS)('the command $name', ({ kind, name, level }) => {
     expect(commandBytes(log)).toEqual(golden.commands[name]);
   });
 
+  it('gives an image that comes back as it is', () => {
+    const [state, copy] = [stateAfter(...log), stateAfter()];
+    copy.restore([...state.image()]);
+    expect(copy.hash()).toBe(state.hash());
+  });
+
   it('has the feature level of its feature', () => {
     expect(GATES.find(([, names]) => names.includes(name))?.[0]).toBe(level);
   });
 
   it('is kept off a full disk only if it carries data of users', () => {
-    expect(hasRecords(entryOf(data))).toBe(['append', 'steps', 'carryStates'].includes(name));
+    expect(hasRecords(entryOf(data))).toBe(['append', 'steps', 'carryStates', 'carrySends'].includes(name));
   });
 });

@@ -21,11 +21,13 @@ import {
   encodeSleep,
   encodeWake,
 } from '../../../src/partition/state/sleep-command.ts';
+import { encodeCarry } from '../../../src/partition/state/steps/carry-command.ts';
 import {
   COMMAND_CARRY_STATES,
   COMMAND_DROP_STATES,
   encodeForwarded,
   encodeReleaseMarks,
+  encodeReleaseMarksExcept,
   encodeSteps,
   encodeValues,
 } from '../../../src/partition/state/steps/step-command.ts';
@@ -159,6 +161,14 @@ const SLEEP = sleepOf(stateAfter(append()));
 const SLEPT = [append(), SLEEP];
 /** The steps command has the index 3. */
 const STORED = [{ ...VALUE, replaces: 3 }];
+const SEND = { key: 1, topic: 2 as never, group: 'h', isTimers: false, bytes: Uint8Array.of(9), source: 's' };
+/** Of three sends, the second one has arrived. */
+const CARRY = encodeCarry({
+  subscription: 1,
+  first: 1,
+  last: 3,
+  sends: [1, 3].map((position) => ({ ...SEND, position })),
+});
 
 /** For each command, a log that ends with it. */
 export const COMMAND_SAMPLES: Record<string, Uint8Array[]> = {
@@ -182,6 +192,11 @@ export const COMMAND_SAMPLES: Record<string, Uint8Array[]> = {
   dropStates: [append(), STEPS, encodeValues(COMMAND_DROP_STATES, 1, STORED)],
   forwarded: [append(), STEPS, encodeForwarded(1, 1)],
   releaseMarks: [append((builder) => builder.mark('s', 6)), encodeReleaseMarks(new Map([['s', 6]]))],
+  carrySends: [append(), STEPS, STEPS, STEPS, CARRY],
+  releaseMarksExcept: [
+    append((builder) => builder.mark('s', 6)),
+    encodeReleaseMarksExcept('s', { position: 9, exceptions: [['g', 5]] }),
+  ],
 };
 
 /** The last command of a log, and the image after it. */

@@ -382,7 +382,8 @@ export class SubscriptionDispatcher {
     for (const group of groups.active.values()) {
       const isHeld = group.lease !== null;
       const waits = this.recovery.waitsUntil(group.key) > 0 || this.earlier.waits(group.key);
-      if (isHeld || waits || this.#states?.isDelayed(group.key) || this.#context.isStuck(group.key)) groups.dropReadAhead(group);
+      if (isHeld || waits || this.#states?.isDelayed(group.key) || this.#context.isStuck(group.key))
+        groups.dropReadAhead(group);
       if (isHeld) groups.readOn(group);
     }
     return groups.readAheadBytes < before;

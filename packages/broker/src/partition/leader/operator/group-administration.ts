@@ -14,7 +14,13 @@ import type {
   SubscriptionGeneration,
 } from '../../../contracts/move.ts';
 import type { GroupResult, PartitionPlan, PlannedGroup } from '../../../contracts/repair.ts';
-import type { ForwardedFloor, GroupOutbox, OutboxesStatus, StayQuestion, StayState } from '../../../contracts/steps.ts';
+import type {
+  ForwardedFloor,
+  GroupOutbox,
+  OutboxesStatus,
+  StayQuestion,
+  StayState,
+} from '../../../contracts/steps.ts';
 import {
   type ActionRecord,
   type Actor,

@@ -43,7 +43,7 @@ export class StateCarrier {
       : (segments.findLast(({ lastIndex }) => lastIndex < first)?.lastIndex ?? -1) + 1;
   }
 
-  /** Copies states and sends that lie before `wanted`, if that frees enough. A later call retries. */
+  /** Copies states and sends from before `wanted`, if that frees enough. A later call retries. */
   async carry(segments: readonly SegmentView[], wanted: number): Promise<void> {
     if (this.#isCarrying) return;
     const { outboxes, state } = this.#options;
@@ -52,7 +52,9 @@ export class StateCarrier {
     const end = this.#worthwhileEnd(segments.slice(0, -1).filter(({ lastIndex }) => lastIndex < limit));
     if (end === 0) return;
     this.#isCarrying = true;
-    const tables = [...state.steps.tables].map(([id, table]) => this.#carryTable(id, table, end).catch(asRefusal));
+    const tables = [...state.steps.tables].map(([id, table]) =>
+      this.#carryTable(id, table, end).catch(asRefusal),
+    );
     await Promise.all([...tables, outboxes.carryBefore(end)]);
     this.#isCarrying = false;
   }

@@ -75,7 +75,8 @@ export class Forwarder implements EmitSender {
 
   /** Call it when the outbox has got an entry of this source. */
   added(source: string): void {
-    if (source !== this.#newest.source) this.#newest = { source, after: this.outbox.replicated.at(-2)?.last ?? 0 };
+    if (source !== this.#newest.source)
+      this.#newest = { source, after: this.outbox.replicated.at(-2)?.last ?? 0 };
     this.check();
   }
 
@@ -129,7 +130,10 @@ export class Forwarder implements EmitSender {
     const { queues, replicated, unloaded } = this.outbox;
     const keptBytes = canCarrySends() ? 0 : (state.steps.outboxes.get(subscription)?.bytes ?? 0);
     return (
-      this.#reachesLimit({ sends: queues.flowing.sends + unloaded.sends, bytes: queues.flowing.bytes + unloaded.bytes }) ||
+      this.#reachesLimit({
+        sends: queues.flowing.sends + unloaded.sends,
+        bytes: queues.flowing.bytes + unloaded.bytes,
+      }) ||
       Math.max(queues.open.sends, replicated.length) >= SENDS_TIMES * config.outboxSendsMax ||
       Math.max(queues.open.bytes, keptBytes) >= BYTES_TIMES * config.outboxBytesMax
     );

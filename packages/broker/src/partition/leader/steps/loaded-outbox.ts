@@ -12,7 +12,8 @@ import { type QueuedSend, type SendTotals, type TargetQueue, TargetQueues } from
 /** The most targets that a floor excepts. The floor ends before the send to a further one. */
 export const EXCEPTIONS_MAX = 2_048;
 
-export interface LoadedOutboxOptions extends Pick<LeaderContext, 'canCarrySends' | 'clock' | 'config' | 'state'> {
+export interface LoadedOutboxOptions
+  extends Pick<LeaderContext, 'canCarrySends' | 'clock' | 'config' | 'state'> {
   readonly subscription: number;
   readonly entries: StepEntries;
   readonly onNewQueue: (queue: TargetQueue) => void;
@@ -70,17 +71,19 @@ export class LoadedOutbox {
     invariant(entry.first > this.loadedTo, 'the entries of an outbox are loaded in order, and once');
     const { clock, onNewQueue } = this.#options;
     const now = clock.now();
-    const list = sendsIn(data, entry.first).map(({ key, source, position, isTimers, topic, group, bytes }) => ({
-      key,
-      source,
-      position,
-      isTimers,
-      length: bytes.length,
-      queue: this.queues.of(topic, group, now, onNewQueue),
-      index: entry.index,
-      start: bytes.byteOffset - data.byteOffset,
-      isOpen: true,
-    }));
+    const list = sendsIn(data, entry.first).map(
+      ({ key, source, position, isTimers, topic, group, bytes }) => ({
+        key,
+        source,
+        position,
+        isTimers,
+        length: bytes.length,
+        queue: this.queues.of(topic, group, now, onNewQueue),
+        index: entry.index,
+        start: bytes.byteOffset - data.byteOffset,
+        isOpen: true,
+      }),
+    );
     this.entries.push(this.#remember({ ...entry, list, open: list.length }, data));
     this.loadedTo = entry.last;
     for (const send of list) this.queues.add(send);
@@ -91,7 +94,7 @@ export class LoadedOutbox {
     return this.#cache.cached(index)?.subarray(start, start + length);
   }
 
-  /** Reads the entry of a send, and keeps it in memory for a while. Rejects like StepEntries.read. */
+  /** Reads a send, and keeps its entry in memory for a while. Rejects like StepEntries.read. */
   async read({ index, start, length }: QueuedSend): Promise<Uint8Array> {
     return (await this.#cache.read(index)).subarray(start, start + length);
   }

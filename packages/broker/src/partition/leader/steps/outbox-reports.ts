@@ -33,7 +33,13 @@ export function oldestTarget({ outbox, readFailure }: Forwarder, own: TopicId, n
   const queue = longestWaiting(outbox.queues.all());
   if (queue !== undefined && readFailure === null) return described(queue, queue.sends.length, now);
   const { code = '', since = now } = readFailure ?? {};
-  return { topic: own, group: '', messages: outbox.unloaded.sends, code, milliseconds: Math.round(now - since) };
+  return {
+    topic: own,
+    group: '',
+    messages: outbox.unloaded.sends,
+    code,
+    milliseconds: Math.round(now - since),
+  };
 }
 
 /** The sends that go to other topics than `own`. Sends that are not loaded count too. */
@@ -46,10 +52,15 @@ export function unsentToOthers({ outbox }: Forwarder, own: TopicId): number {
 function longestWaiting(queues: Iterable<TargetQueue>): TargetQueue | undefined {
   let longest: TargetQueue | undefined;
   for (const queue of queues)
-    if (queue.sends.length > 0 && (longest === undefined || queue.progressAt < longest.progressAt)) longest = queue;
+    if (queue.sends.length > 0 && (longest === undefined || queue.progressAt < longest.progressAt))
+      longest = queue;
   return longest;
 }
 
-function described({ topic, group, code, progressAt }: TargetQueue, messages: number, now: number): StuckSend {
+function described(
+  { topic, group, code, progressAt }: TargetQueue,
+  messages: number,
+  now: number,
+): StuckSend {
   return { topic, group, messages, code, milliseconds: Math.round(now - progressAt) };
 }

@@ -32,7 +32,8 @@ export class Outboxes {
    * Notified once in this term for each send with timer changes: when its target has confirmed it,
    * or an operator has discarded it. The sends of one group come in their order.
    */
-  readonly timersConfirmed: Listeners<[subscription: number, key: GroupKey, source: string]> = new Listeners();
+  readonly timersConfirmed: Listeners<[subscription: number, key: GroupKey, source: string]> =
+    new Listeners();
   readonly #options: OutboxesOptions;
   readonly #forwarders = new Map<number, Forwarder>();
 
@@ -48,7 +49,8 @@ export class Outboxes {
         entries.add(index, data);
         if (sends > 0) (this.#forwarders.get(subscription) ?? this.#open(subscription)).added(source);
       },
-      sendsCarried: (entry, command) => this.#forwarders.get(command.subscription)?.outbox.followCarry(entry, command),
+      sendsCarried: (entry, command) =>
+        this.#forwarders.get(command.subscription)?.outbox.followCarry(entry, command),
       forwarded: () => this.#followForwarded(),
     });
     for (const subscription of state.steps.outboxes.keys()) this.#open(subscription).check();
@@ -81,7 +83,8 @@ export class Outboxes {
    * attempt can have arrived. Rejects with UNSUPPORTED below feature level 9, and like Term.commit.
    */
   async discard(subscription: number, key: GroupKey): Promise<number> {
-    if (this.#options.canCarrySends()) return (await this.#forwarders.get(subscription)?.carrier.discard(key)) ?? 0;
+    if (this.#options.canCarrySends())
+      return (await this.#forwarders.get(subscription)?.carrier.discard(key)) ?? 0;
     throw new RefusalError(
       'UNSUPPORTED',
       'discarding unsent messages needs feature level 9; upgrade all nodes, then run: seriatim cluster upgrade --finish',
@@ -109,7 +112,10 @@ export class Outboxes {
 
   /** The unsent emits of all outboxes to other topics. */
   get unsentToOthers(): number {
-    return [...this.#forwarders.values()].reduce((sum, one) => sum + unsentToOthers(one, this.#options.topic), 0);
+    return [...this.#forwarders.values()].reduce(
+      (sum, one) => sum + unsentToOthers(one, this.#options.topic),
+      0,
+    );
   }
 
   /** See PartitionSteps.forwardedFloor. */
@@ -123,7 +129,8 @@ export class Outboxes {
     const canCarry = this.#options.canCarrySends();
     let first = Number.POSITIVE_INFINITY;
     for (const { outbox } of this.#forwarders.values())
-      for (const { index } of outbox.replicated.slice(canCarry ? outbox.entries.length : 0)) first = Math.min(first, index);
+      for (const { index } of outbox.replicated.slice(canCarry ? outbox.entries.length : 0))
+        first = Math.min(first, index);
     return first;
   }
 
@@ -159,15 +166,23 @@ export class Outboxes {
   }
 
   figures(subscription: number): StepFigures {
-    const { count: states = 0, bytes: stateBytes = 0 } = this.#options.state.steps.tables.get(subscription) ?? {};
+    const { count: states = 0, bytes: stateBytes = 0 } =
+      this.#options.state.steps.tables.get(subscription) ?? {};
     const stuckGroups = this.#forwarders.get(subscription)?.outbox.queues.stuck.size ?? 0;
-    return { states, stateBytes, unsent: this.unsent(subscription), stuckGroups, isBlocked: this.isBlocked(subscription) };
+    return {
+      states,
+      stateBytes,
+      unsent: this.unsent(subscription),
+      stuckGroups,
+      isBlocked: this.isBlocked(subscription),
+    };
   }
 
   #blockedBy(subscription: number): UnsentToGroup | null {
     const { clock, diskHasReserve, topic } = this.#options;
     const forwarder = this.#forwarders.get(subscription);
-    if (!forwarder?.isFull) return diskHasReserve() ? null : { topic, group: '', messages: 0, code: 'DISK_FULL' };
+    if (!forwarder?.isFull)
+      return diskHasReserve() ? null : { topic, group: '', messages: 0, code: 'DISK_FULL' };
     const { milliseconds: _, ...target } = oldestTarget(forwarder, topic, clock.now());
     return target;
   }

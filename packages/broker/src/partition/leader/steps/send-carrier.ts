@@ -33,7 +33,9 @@ export class SendCarrier {
   /** Drops the confirmed sends up to a position that delayed sends keep in the outbox. */
   dropConfirmed(upTo: number): Promise<void> {
     const isFlowing = ({ isOpen, queue }: QueuedSend): boolean => isOpen && queue.pace === 'flowing';
-    return this.#carry(({ last, list, open, sends }) => last <= upTo && open < sends && !list.some(isFlowing));
+    return this.#carry(
+      ({ last, list, open, sends }) => last <= upTo && open < sends && !list.some(isFlowing),
+    );
   }
 
   /** Frees the log before an index, so that retention can remove it. */
@@ -78,8 +80,9 @@ export class SendCarrier {
     for (const send of open)
       if (!leftOut.has(send)) copies.push([send, outbox.bytesOf(send) ?? (await outbox.read(send))]);
     // A send that was confirmed during the reads may have left the outbox.
-    const sends = copies.flatMap(([{ isOpen, key, source, position, isTimers, queue }, bytes]): PlacedSend[] =>
-      isOpen ? [{ key, source, position, isTimers, topic: queue.topic, group: queue.group, bytes }] : [],
+    const sends = copies.flatMap(
+      ([{ isOpen, key, source, position, isTimers, queue }, bytes]): PlacedSend[] =>
+        isOpen ? [{ key, source, position, isTimers, topic: queue.topic, group: queue.group, bytes }] : [],
     );
     if (sends.length > 0 && !diskHasReserve())
       throw new RefusalError('DISK_FULL', 'the disk has no space for a copy of the other unsent messages');
@@ -100,11 +103,17 @@ export class SendCarrier {
  * Divides the wanted entries into ranges, one for each command. A range also has the entries
  * between its wanted ones.
  */
-function rangesOf(entries: readonly LoadedEntry[], isWanted: (entry: LoadedEntry) => boolean): LoadedEntry[][] {
+function rangesOf(
+  entries: readonly LoadedEntry[],
+  isWanted: (entry: LoadedEntry) => boolean,
+): LoadedEntry[][] {
   const ranges: { readonly start: number; end: number }[] = [];
   let bytes = Number.POSITIVE_INFINITY;
   for (const [at, entry] of entries.entries()) {
-    const size = entry.list.reduce((sum, { isOpen, length }) => (isOpen ? sum + length + SEND_BYTES : sum), 0);
+    const size = entry.list.reduce(
+      (sum, { isOpen, length }) => (isOpen ? sum + length + SEND_BYTES : sum),
+      0,
+    );
     bytes += size;
     if (!isWanted(entry)) continue;
     const range = ranges.at(-1);

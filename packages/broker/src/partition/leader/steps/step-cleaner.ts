@@ -47,7 +47,12 @@ export class StepCleaner {
     const positions = new Map<string, number>();
     const ask = async (source: string): Promise<void> => {
       const { shard, subscription, topic = this.#options.topic } = outboxOf(source);
-      const floor = await forwardedFloor(shard as ShardId, subscription, topic, clock.now() + ANSWER_MILLISECONDS);
+      const floor = await forwardedFloor(
+        shard as ShardId,
+        subscription,
+        topic,
+        clock.now() + ANSWER_MILLISECONDS,
+      );
       if (!state.steps.marks.isNews(source, floor)) return;
       if (floor.exceptions.length === 0) positions.set(source, floor.position);
       else term.propose(encodeReleaseMarksExcept(source, floor));

@@ -58,7 +58,9 @@ export class ForwardMarks {
 
   /** The sources that have marks or exceptions. A newer floor can remove these. */
   sources(): string[] {
-    const excepting = [...this.#floors].flatMap(([source, { exceptions }]) => (exceptions.size > 0 ? source : []));
+    const excepting = [...this.#floors].flatMap(([source, { exceptions }]) =>
+      exceptions.size > 0 ? source : [],
+    );
     return [...new Set([...this.#marks.keys(), ...excepting])];
   }
 
@@ -88,7 +90,10 @@ export class ForwardMarks {
   isNews(source: string, { position, exceptions }: ForwardedFloor): boolean {
     const known = this.#floors.get(source) ?? NO_FLOOR;
     const told = new Map(exceptions);
-    return position > known.position || [...known.exceptions].some(([name, at]) => (told.get(name) ?? position) > at);
+    return (
+      position > known.position ||
+      [...known.exceptions].some(([name, at]) => (told.get(name) ?? position) > at)
+    );
   }
 
   /** No group's floor ever falls, even if a new leader of the source knows less than the last. */

@@ -113,7 +113,10 @@ export function encodeReleaseMarks(forwardedTo: ReadonlyMap<string, number>): Ui
   return writer.copy();
 }
 
-export function encodeReleaseMarksExcept(source: string, { position, exceptions }: ForwardedFloor): Uint8Array {
+export function encodeReleaseMarksExcept(
+  source: string,
+  { position, exceptions }: ForwardedFloor,
+): Uint8Array {
   const writer = beginCommand(COMMAND_RELEASE_MARKS_EXCEPT).string(source).varint(position);
   for (const [group, lower] of exceptions) writer.string(group).varint(lower);
   return writer.copy();

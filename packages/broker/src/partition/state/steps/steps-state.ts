@@ -75,7 +75,8 @@ export class StepsState {
   /** The lowest log index that an outbox needs. Infinity: there is no outbox. */
   get firstOutboxIndex(): number {
     let first = Number.POSITIVE_INFINITY;
-    for (const { entries } of this.outboxes.values()) for (const { index } of entries) first = Math.min(first, index);
+    for (const { entries } of this.outboxes.values())
+      for (const { index } of entries) first = Math.min(first, index);
     return first;
   }
 
@@ -95,7 +96,8 @@ export class StepsState {
     }
     const first = this.#lastPosition + 1;
     this.#lastPosition += sends;
-    if (sends > 0) this.#push(subscription, { index, first, last: this.#lastPosition, sends, bytes: data.length });
+    if (sends > 0)
+      this.#push(subscription, { index, first, last: this.#lastPosition, sends, bytes: data.length });
   }
 
   /** Replaces entries of an outbox with this one, or with nothing if it has no sends. */
@@ -105,7 +107,13 @@ export class StepsState {
     this.outboxes.delete(subscription);
     for (const entry of entries) if (entry.last < first) this.#push(subscription, entry);
     if (head !== undefined && tail !== undefined)
-      this.#push(subscription, { index, first: head.position, last: tail.position, sends: sends.length, bytes: data.length });
+      this.#push(subscription, {
+        index,
+        first: head.position,
+        last: tail.position,
+        sends: sends.length,
+        bytes: data.length,
+      });
     for (const entry of entries) if (entry.last > last) this.#push(subscription, entry);
   }
 

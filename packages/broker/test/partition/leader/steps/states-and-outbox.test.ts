@@ -3,62 +3,11 @@ import { RefusalError } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
 import { PartitionState } from '../../../../src/partition/state/partition-state.ts';
 import { batch } from '../../batches.ts';
-import { definition } from '../../fake-definitions.ts';
-import { replay, setUp } from '../../setup.ts';
-import { FakeConsumer, groupOf } from '../dispatch/fake-consumer.ts';
+import { replay } from '../../setup.ts';
 import { nextLeader, pass, pin, produce, progress, turn } from '../dispatch/subscribed.ts';
+import { texts, withSteps } from './stepper.ts';
 
 const ACTOR = { who: 'operator', why: 'test' };
-
-/** Remembers each group's state, as the SDK does. */
-class Stepper extends FakeConsumer {
-  states = new Map();
-  rows = 0;
-
-  deliver(delivery) {
-    super.deliver(delivery);
-    delivery.stateRuns.forEach((run, at) => {
-      const first = this.all.findLast(({ offset }) => offset === delivery.runOffsets[run]);
-      this.states.set(groupOf(first), Buffer.from(delivery.states[at]).toString());
-    });
-  }
-
-  /** Handles the oldest open message. A send is the target group's letter and a value. */
-  step(state, sends = [], problem = '') {
-    const message = this.open.shift();
-    const step = {
-      firstSequence: message.sequence,
-      checksum: crc32(this.states.get(groupOf(message))),
-      stored: Buffer.from(state),
-      sends: sends.map((text) => ({ topic: 2, group: text[0], isTimers: false, bytes: Buffer.from(text) })),
-      problem,
-    };
-    this.states.set(groupOf(message), state);
-    const token = { tokenEpochs: [message.epoch], tokenCounters: [message.counter] };
-    const row = { numbers: [++this.rows], kinds: [0], sequences: [message.sequence], milliseconds: [0] };
-    this.attachment.settle({ rows: 1, ...row, ...token, reasons: [], steps: [step] });
-  }
-}
-
-async function withSteps(config = {}, others = {}) {
-  const runs = [];
-  const write = (batch, sender) =>
-    runs.push(...batch.runs.map((run) => ({ ...run, done: (result) => sender.answer(run, result) })));
-  const setup = await setUp(config, {}, {}, { emits: { write }, ...others });
-  setup.shard.leadConfirmed();
-  setup.definitions.set(definition(1, { steps: true, retainUnread: true }));
-  await pin(setup);
-  const done = async (promise) => (await Promise.all([promise, turn(setup)]))[0];
-  const call = (method, ...values) =>
-    done(setup.partition.administration[method](...values, setup.clock.time + 1_000));
-  const attach = async () => {
-    const attached = await done(new Stepper('one').attach(setup.partition));
-    await turn(setup);
-    return attached;
-  };
-  const state = async (group) => Buffer.from((await call('storedState', 1, group)).stored).toString();
-  return { setup, runs, done, call, attach, state, one: await attach() };
-}
 
 /** Groups a and b have the states A and B, and a new leader has none of them in memory. */
 async function withColdStates() {
@@ -71,8 +20,6 @@ async function withColdStates() {
   await nextLeader(scene.setup);
   return { ...scene, one: await scene.attach() };
 }
-
-const texts = (runs) => runs.map(({ sends }) => sends.map(({ bytes }) => Buffer.from(bytes)).join(' '));
 
 describe('a state', () => {
   it('reaches the next holder at once, but readers only after its commit', async () => {
@@ -176,20 +123,18 @@ describe('an outbox', () => {
     expect([await call('forwardedTo', 1), (await call('lag', 1, 0)).unsent]).toEqual([2, 0]);
   });
 
-  it('stops deliveries at its limit, and names the target that refuses', async () => {
+  it('stops deliveries while its limit of sends is under way, and names the oldest target', async () => {
     const { setup, one, runs, call } = await withSteps({ outboxSendsMax: 2 });
     await produce(setup, 'a1');
     one.step('A', ['x1', 'y1', 'y2']);
     await progress(setup);
     runs[0].done(1);
-    runs[1].done('NO_LEADER');
     await produce(setup, 'b1');
-    const target = { topic: 2, group: 'y', messages: 2, code: 'NO_LEADER' };
+    const target = { topic: 2, group: 'y', messages: 2, code: '' };
     expect(await call('groupOutbox', 1, 'a')).toEqual({ unsent: [target], blockedBy: target });
     expect(one.open).toEqual([]);
-    await pass(setup, 50);
     // One unsent message is below the limit, although its entry stays in the outbox.
-    runs[2].done(2);
+    runs[1].done(2);
     await pass(setup, 50);
     expect(one.contents()).toEqual(['a:1', 'b:1']);
   });
@@ -275,7 +220,10 @@ describe('an outbox', () => {
 
 describe('a target', () => {
   it('refuses a repeat by a run in flight, by a mark, and by the floor after that', async () => {
-    const { setup, done } = await withSteps({}, { forwardedTo: async () => 7 });
+    const { setup, done } = await withSteps(
+      {},
+      { forwardedFloor: async () => ({ position: 7, exceptions: [] }) },
+    );
     const send = async (first, last, source = '9/1/1/1') => {
       const forwarded = { source, first: [first], last: [last] };
       const run = { ...batch([{ group: 'x', values: [':1'] }]), forwarded };
@@ -293,4 +241,37 @@ describe('a target', () => {
     expect(setup.partition.state.steps.keeps(0)).toBe(false);
     expect([await done(send(6, 6)), setup.partition.highWatermark]).toEqual([7, 3]);
   });
+});
+
+it('a target keeps the marks of excepted groups, and takes their earlier sends', async () => {
+  let floor = {
+    position: 9,
+    exceptions: [
+      ['x', 1],
+      ['y', 4],
+    ],
+  };
+  const { setup, done } = await withSteps({}, { forwardedFloor: async () => floor });
+  const send = async (group, position) => {
+    const forwarded = { source: '9/1/1/1', first: [position], last: [position] };
+    const run = { ...batch([{ group, values: [':1'] }]), forwarded };
+    const { errors } = await done(setup.partition.append(run, setup.clock.time + 1_000));
+    return errors[0]?.currentSequence ?? 'stored';
+  };
+  expect([await send('x', 2), await send('z', 3)]).toEqual(['stored', 'stored']);
+  await pass(setup, 10_000);
+  const { steps } = setup.partition.state;
+  expect([steps.keeps(0), steps.keeps(1)]).toEqual([true, false]);
+  // A new leader of the source knows less at first.
+  floor = { position: 1, exceptions: [] };
+  await pass(setup, 10_000);
+  expect([await send('x', 2), await send('z', 3), await send('y', 4), await send('y', 5)]).toEqual([
+    2,
+    9,
+    4,
+    'stored',
+  ]);
+  floor = { position: 9, exceptions: [] };
+  await pass(setup, 10_000);
+  expect([steps.marks.sources(), await send('y', 5)]).toEqual([[], 9]);
 });

@@ -1,0 +1,55 @@
+import { RefusalError } from '@seriatim/protocol';
+import type { PartitionView } from '../../contracts/cluster.ts';
+import { STUCK_SENDS_LEVEL } from '../../meta/model.ts';
+import type { ApiContext, Handlers } from '../context.ts';
+import { AbsentError } from '../look-up.ts';
+
+/** A deletion waits at most this long for the partitions to count their unsent emits. */
+const COUNT_MILLISECONDS_MAX = 500;
+
+/** The RPCs that delete topics, and give up their unsent emits. */
+export const TOPIC_DELETION_HANDLERS: Handlers<'DeleteTopic' | 'DiscardEmits'> = {
+  async DeleteTopic(context, { name, discardEmits = false }, deadline) {
+    const { admin, clock, state } = context;
+    if (state.featureLevel < STUCK_SENDS_LEVEL) {
+      await admin.deleteTopic(name, deadline, { discardsEmits: discardEmits });
+      return { unsentEmits: 0, uncountedPartitions: 0 };
+    }
+    const topic = state.topic(name);
+    const hasSteps =
+      topic !== undefined && (topic.hadSteps || state.subscriptions(topic.id).some(({ steps }) => steps));
+    const until = clock.now() + Math.min(COUNT_MILLISECONDS_MAX, (deadline - clock.now()) / 2);
+    // Ask also without steps: a subscription that was deleted at level 8 can have left an outbox.
+    const counts = await Promise.all((topic?.partitions ?? []).map((one) => unsentIn(context, one, until)));
+    const unsentEmits = counts.reduce((sum: number, count) => sum + (count ?? 0), 0);
+    await admin.deleteTopic(name, deadline, { hasUnsent: unsentEmits > 0, discardsEmits: discardEmits });
+    return {
+      unsentEmits,
+      uncountedPartitions: hasSteps ? counts.filter((count) => count === null).length : 0,
+    };
+  },
+
+  async DiscardEmits({ admin, state }, { name }, deadline) {
+    if (state.featureLevel < STUCK_SENDS_LEVEL) {
+      const message = `discarding emits needs feature level ${STUCK_SENDS_LEVEL}, and the cluster has ${state.featureLevel}; upgrade all nodes, then run: seriatim cluster upgrade --finish`;
+      throw new AbsentError('UNSUPPORTED', message);
+    }
+    await admin.discardEmits(name, deadline);
+    return {};
+  },
+};
+
+/** Null: the partition's leader does not answer. */
+async function unsentIn(
+  { administration, leaders }: ApiContext,
+  { shard }: PartitionView,
+  deadline: number,
+): Promise<number | null> {
+  if (leaders.leader(shard) === undefined) return null;
+  try {
+    return (await administration.at(shard).outboxesStatus(deadline)).unsent;
+  } catch (error) {
+    if (error instanceof RefusalError) return null;
+    throw error;
+  }
+}

@@ -1,0 +1,124 @@
+/**
+ * Deleting topics. From feature level 9 on, a deletion drops unsent emits only if it is told to:
+ * - A topic that may have some is *sending*. Clients don't see it, but its shards stay until their
+ *   outboxes are empty.
+ * - Emits to a deleted topic stay in their outboxes, and go to the next topic of that name.
+ */
+import type { TopicId } from '../../contracts/cluster.ts';
+import type { MetaTables } from '../meta-tables.ts';
+import {
+  DELETED_NAMES_MAX,
+  DONE,
+  type Done,
+  heldReplicas,
+  placedPartitions,
+  type Refused,
+  refused,
+  STUCK_SENDS_LEVEL,
+  type Stamp,
+  type TopicRecord,
+} from '../model.ts';
+
+interface Deletion extends Stamp {
+  readonly name: string;
+  /** A partition has reported unsent emits. */
+  readonly hasUnsent?: boolean;
+  /** See {@link discardEmits}. */
+  readonly discardsEmits?: boolean;
+}
+
+/** First stage of deleting a topic. It is gone for clients and its name is free. */
+export function deleteTopic(tables: MetaTables, command: Deletion): Done | Refused {
+  const { name, token, hasUnsent, discardsEmits } = command;
+  if ((tables.operationOf('deleteTopic', token) ?? tables.operationOf('sendEmits', token)) !== undefined)
+    return DONE;
+  const topic = tables.topicsByName.get(name);
+  if (topic === undefined) {
+    const wasDiscarded = discardsEmits === true && discardEmits(tables, command).type === 'done';
+    return wasDiscarded ? DONE : refused('UNKNOWN_TOPIC', `topic "${name}" does not exist`);
+  }
+  for (const { name: subscription, topic: source, emitsTo } of tables.subscriptions.all()) {
+    if (source === topic.id || !emitsTo?.includes(topic.id)) continue;
+    const message = `topic "${name}" can't be deleted: subscription "${subscription}" of topic "${tables.topics.get(source)?.name}" emits to it; change its --emits-to, or delete it first`;
+    return refused('INVALID_REQUEST', message);
+  }
+  const keepsEmits = tables.featureLevel >= STUCK_SENDS_LEVEL;
+  // Without steps in the cluster, no emit waits for this topic.
+  if (keepsEmits && (hasUnsent || tables.placedTopics().some((one) => mayHaveOutbox(tables, one))))
+    rememberName(tables, topic);
+  if (keepsEmits && !discardsEmits && (hasUnsent || mayHaveOutbox(tables, topic)))
+    beginSending(tables, topic, command);
+  else beginRemoval(tables, topic, command);
+  if (discardsEmits) discardEmits(tables, command);
+  return DONE;
+}
+
+/** Gives up the unsent emits from and to all deleted topics of a name. */
+export function discardEmits(
+  tables: MetaTables,
+  { name, time }: { readonly name: string; readonly time: number },
+): Done | Refused {
+  const deleted = [...tables.deletedNames].filter(([, one]) => one.name === name);
+  for (const [id] of deleted) tables.deletedNames.set(id, { name, discardsEmits: true });
+  const sending = [...tables.operations.values()].flatMap((one) =>
+    one.kind === 'sendEmits' && one.state === 'running' && one.name === name ? one : [],
+  );
+  for (const operation of sending) endSending(tables, operation, time);
+  if (deleted.length + sending.length > 0) return DONE;
+  return refused('UNKNOWN_TOPIC', `no deleted topic "${name}" is known that can have unsent emits`);
+}
+
+/** Lets the nodes remove a topic that was sending. That also ends the operation. */
+export function endSending(
+  tables: MetaTables,
+  { topic: id, name, token }: { readonly topic: TopicId; readonly name: string; readonly token: string },
+  time: number,
+): void {
+  const topic = tables.sendingTopics.get(id);
+  if (topic !== undefined) beginRemoval(tables, topic, { name, token, time });
+}
+
+function mayHaveOutbox({ subscriptions }: MetaTables, { hadSteps, id, isSending }: TopicRecord): boolean {
+  return hadSteps ?? isSending ?? subscriptions.of(id).some(({ steps }) => steps);
+}
+
+function rememberName({ deletedNames }: MetaTables, { id, name }: TopicRecord): void {
+  deletedNames.set(id, { name, discardsEmits: false });
+  const [oldest = id] = deletedNames.keys();
+  if (deletedNames.size > DELETED_NAMES_MAX) deletedNames.delete(oldest);
+}
+
+function beginSending(tables: MetaTables, topic: TopicRecord, command: Deletion): void {
+  const { id, name } = topic;
+  tables.dropTopic(topic);
+  // The shards stay, so their replicas must finish moving.
+  endOperations(tables, id, command.time, 'moveReplica');
+  // Retention frees the space of the messages meanwhile.
+  tables.putTopic({ ...topic, name: `${name} (deleted)`, isSending: true, retentionMs: 1, holdTimers: 1 });
+  tables.putOperation({ kind: 'sendEmits', ...tables.newOperation(command), topic: id, name });
+}
+
+/** The nodes begin to remove the topic's files. */
+function beginRemoval(tables: MetaTables, topic: TopicRecord, command: Deletion): void {
+  tables.dropTopic(topic);
+  endOperations(tables, topic.id, command.time);
+  const partitions = placedPartitions(topic);
+  const nodes = new Set(partitions.flatMap(heldReplicas).map(({ node }) => node));
+  tables.putOperation({
+    kind: 'deleteTopic',
+    ...tables.newOperation(command),
+    topic: topic.id,
+    name: command.name,
+    shards: partitions.map(({ shard }) => shard),
+    nodes: [...nodes].sort((left, right) => left - right),
+  });
+}
+
+/** Without its topic, an operation has nothing left to wait for. */
+function endOperations(tables: MetaTables, topic: TopicId, time: number, except?: 'moveReplica'): void {
+  for (const operation of tables.operations.values()) {
+    if (operation.kind === 'deleteTopic' || operation.kind === 'replaceReplicas') continue;
+    if (operation.topic === topic && operation.state === 'running' && operation.kind !== except)
+      tables.endOperation(operation, time);
+  }
+}
