@@ -9,6 +9,7 @@ const SIMULATIONS = {
   nodes: 'simulate-nodes',
   operations: 'simulate-operations',
   steps: 'simulate-steps',
+  outbox: 'simulate-outbox',
 };
 
 const [program, args] = choose('simulation', SIMULATIONS, process.argv.slice(2), 'raft');
