@@ -29,6 +29,8 @@ export interface Partition {
   readonly highWatermark: Offset;
   /** First offset still stored. */
   readonly lowWatermark: Offset;
+  /** True if this replica knows of unsent emits or timer changes. */
+  readonly hasOutbox: boolean;
   /**
    * Resolves with a high watermark that a quorum has confirmed since this call. Refuses if this
    * replica does not lead.

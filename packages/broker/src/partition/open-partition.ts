@@ -193,6 +193,9 @@ class LocalPartition implements OpenPartition {
   get lowWatermark(): Offset {
     return this.state.lowWatermark as Offset;
   }
+  get hasOutbox(): boolean {
+    return this.state.steps.outboxes.size > 0;
+  }
 
   append(batch: AppendBatch, deadline: number): Promise<AppendAnswer> {
     return (

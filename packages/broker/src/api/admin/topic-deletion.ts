@@ -19,8 +19,8 @@ export const TOPIC_DELETION_HANDLERS: Handlers<'DeleteTopic' | 'DiscardEmits'> =
     const hasSteps =
       topic !== undefined && (topic.hadSteps || state.subscriptions(topic.id).some(({ steps }) => steps));
     const until = clock.now() + Math.min(COUNT_MILLISECONDS_MAX, (deadline - clock.now()) / 2);
-    // Ask also without steps: a subscription that was deleted at level 8 can have left an outbox.
-    const counts = await Promise.all((topic?.partitions ?? []).map((one) => unsentIn(context, one, until)));
+    const asked = (topic?.partitions ?? []).filter((one) => hasSteps || mayHaveOldOutbox(context, one));
+    const counts = await Promise.all(asked.map((one) => unsentIn(context, one, until)));
     const unsentEmits = counts.reduce((sum: number, count) => sum + (count ?? 0), 0);
     await admin.deleteTopic(name, deadline, { hasUnsent: unsentEmits > 0, discardsEmits: discardEmits });
     return {
@@ -38,6 +38,11 @@ export const TOPIC_DELETION_HANDLERS: Handlers<'DeleteTopic' | 'DiscardEmits'> =
     return {};
   },
 };
+
+/** Meta has no note of a subscription with steps that was deleted below feature level 9. */
+function mayHaveOldOutbox({ node, partitions }: ApiContext, { replicas, shard }: PartitionView): boolean {
+  return partitions.get(shard)?.hasOutbox === true || replicas.every((one) => one.node !== node);
+}
 
 /** Null: the partition's leader does not answer. */
 async function unsentIn(
