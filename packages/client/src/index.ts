@@ -56,6 +56,7 @@ export type {
   TopicCalls,
   TopicChanges,
 } from './admin/topic-calls.ts';
+export type { WaitingGroup, WaitingGroupsOptions, WaitKind } from './admin/waiting-groups.ts';
 export { Cluster } from './cluster.ts';
 export type { CreateOptions } from './connection/cluster-client.ts';
 export {

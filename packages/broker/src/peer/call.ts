@@ -30,10 +30,12 @@ export const CALL_KINDS = {
   listGroups: 65,
   listTimers: 66,
   cancelTimer: 67,
+  handlerTimers: 79,
   heapUse: 68,
   laterStream: 69,
   forwardedProduce: 70,
   forwardedList: 71,
+  catchUp: 80,
 } as const;
 
 /** One kind of call, and how its request and its answer travel. */

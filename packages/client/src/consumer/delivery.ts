@@ -12,6 +12,7 @@ import {
   MESSAGE_GROUP_TAG,
   NACK_BACKOFF,
   SETTLEMENT_KIND_NACK,
+  SETTLEMENT_KIND_PARK,
   SETTLEMENT_KIND_POSTPONE,
   SETTLEMENT_KIND_REJECT,
   varintSize,
@@ -101,6 +102,11 @@ export class DeliveredRun {
     return Math.max(0, Math.min(this.length, unreadable.after + 1 - this.sequence) - this.#next);
   }
 
+  /** True if a timer of an earlier step may have to come first. Only the broker can deliver it. */
+  get followsTimer(): boolean {
+    return this.stored === null && this.lease.steps?.isTimerBefore(this.timestamp) === true;
+  }
+
   /** True if its node keeps to {@link Lease.groupMessages}. */
   get takesTurns(): boolean {
     return this.#account.takesTurns;
@@ -133,6 +139,7 @@ export class DeliveredRun {
     // Another consumer may be far ahead in this group by now.
     const { doubtfulAt } = this.lease;
     if (this.left > 0 && doubtfulAt !== null && now >= doubtfulAt) this.lease.release();
+    if (this.left > 0 && this.followsTimer) this.lease.release();
     if (this.left === 0) {
       this.#release();
       return null;
@@ -140,7 +147,7 @@ export class DeliveredRun {
     const message = new DeliveredMessage(this, this.#next++);
     this.lease.taken = message.sequence;
     if (this.stored !== null && this.lease.steps !== null) {
-      this.lease.steps.stored = this.stored;
+      this.lease.steps.begin(this.stored);
       this.stored = null;
     }
     if (this.left === 0) this.#release();
@@ -302,6 +309,16 @@ export class DeliveredMessage implements ConsumedMessage {
 
   extend(milliseconds = 0): boolean {
     return this.#run.lease.extend(extension(milliseconds, 'milliseconds'));
+  }
+
+  /**
+   * Parks the group whatever the poison policy is, and counts no failure. Call it on the first
+   * message that is not settled. A node of an earlier release gets a rejection instead. Returns
+   * false if the lease is lost. Not for applications.
+   */
+  park(reason: unknown): boolean {
+    const row = { sequence: this.sequence, milliseconds: 0, reason: detailedReasonOf(reason) };
+    return this.#fail('reject', { kind: SETTLEMENT_KIND_PARK, ...row });
   }
 
   /** Aborts the message's signal. Not for applications. */

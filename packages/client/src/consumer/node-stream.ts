@@ -4,6 +4,7 @@ import {
   CONSUME_EVENT_KIND_ATTACHED,
   CONSUME_EVENT_KIND_BEGUN,
   CONSUME_EVENT_KIND_LEADER_CHANGED,
+  CONSUME_EVENT_KIND_RECALLED,
   type ConsumeEvent,
   type ConsumeOpen,
   type DecodedConsumeResponse,
@@ -15,7 +16,9 @@ import {
   SETTLEMENT_KIND_BEGIN,
   SETTLEMENT_KIND_EXTEND,
   SETTLEMENT_KIND_NACK,
+  SETTLEMENT_KIND_PARK,
   SETTLEMENT_KIND_POSTPONE,
+  SETTLEMENT_KIND_REJECT,
 } from '@seriatim/protocol';
 import type { BrokerConnection, ClientClock, ConsumeCall, ConsumeListener } from '../contracts/ports.ts';
 import { AnswerWait } from './answer-wait.ts';
@@ -94,6 +97,10 @@ export class NodeStream implements LeaseStream, ConsumeListener {
   #wait: AnswerWait | null = null;
   /** False for a node of an earlier release, which would end the stream at a POSTPONE row. */
   #knowsPostpone = false;
+  /** The same for a PARK row. */
+  #knowsPark = false;
+  /** The events RECALLED that the next request confirms. */
+  #recallsObeyed = 0;
   #cancelTimer: (() => void) | null = null;
   #soon = false;
   /** When the last response came, in monotonic milliseconds. */
@@ -122,8 +129,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
 
   failed(lease: Lease, failure: Failure): void {
     this.#options.leases.failing.add(lease);
-    const isUnknown = failure.kind === SETTLEMENT_KIND_POSTPONE && !this.#knowsPostpone;
-    this.#ledger.failed(lease, isUnknown ? { ...failure, kind: SETTLEMENT_KIND_NACK } : failure);
+    this.#ledger.failed(lease, { ...failure, kind: this.#knownKind(failure.kind) });
     this.#schedule();
   }
 
@@ -144,7 +150,8 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     this.#cancelTimer = null;
     this.#soon = false;
     if (this.#over || this.#leaving || this.#wait?.isPaused) return;
-    while (this.#ledger.ready || this.#options.account.look()) if (!this.#send(null)) return;
+    while (this.#ledger.ready || this.#recallsObeyed > 0 || this.#options.account.look())
+      if (!this.#send(null)) return;
   }
 
   get hasUnansweredRows(): boolean {
@@ -229,17 +236,32 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     if (this.#wait !== null && !this.hasUnansweredRows) this.#options.owner.answered();
   }
 
+  /** The nearest kind of settlement that the node knows. */
+  #knownKind(kind: number): number {
+    if (kind === SETTLEMENT_KIND_POSTPONE && !this.#knowsPostpone) return SETTLEMENT_KIND_NACK;
+    return kind === SETTLEMENT_KIND_PARK && !this.#knowsPark ? SETTLEMENT_KIND_REJECT : kind;
+  }
+
   #tell(event: ConsumeEvent): void {
     const { partition, tokenEpoch, tokenCounter } = event;
     const { account } = this.#options;
     // Filling tasks and postponing belong to the same release.
     if (event.fillsTasks) this.#knowsPostpone = true;
+    if (event.parks) this.#knowsPark = true;
     if (event.takesTurns) account.takesTurns = true;
     if (event.kind === CONSUME_EVENT_KIND_ATTACHED) account.attached(event.fillsTasks);
     if (event.kind === CONSUME_EVENT_KIND_LEADER_CHANGED)
       this.#ledger.answeredInPartition(partition, event.decidedRows, (sent) => this.#durable(sent));
-    if (event.kind !== CONSUME_EVENT_KIND_BEGUN) this.#options.owner.event(this, event);
+    if (event.kind === CONSUME_EVENT_KIND_RECALLED) this.#recall(event);
+    else if (event.kind !== CONSUME_EVENT_KIND_BEGUN) this.#options.owner.event(this, event);
     else this.#options.leases.find(partition, tokenEpoch, tokenCounter)?.trial?.begun();
+  }
+
+  /** Confirms without lingering, because an operator's pause waits for it. */
+  #recall({ partition, tokenEpoch, tokenCounter }: ConsumeEvent): void {
+    this.#options.leases.find(partition, tokenEpoch, tokenCounter)?.recall();
+    this.#recallsObeyed++;
+    this.#sendSoon();
   }
 
   /** Delivers each suspect separately, because it waits for its turn. Quiet groups may go first. */
@@ -391,7 +413,9 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     const settle = this.#ledger.take(clock.now());
     const isDue = account.look();
     const credit = isDue ? account.grant() : { messages: 0, bytes: 0 };
-    if (open === null && settle.settleKinds.length === 0 && !isDue && !ping) return false;
+    const recallsObeyed = this.#recallsObeyed;
+    if (open === null && settle.settleKinds.length + recallsObeyed === 0 && !isDue && !ping) return false;
+    this.#recallsObeyed = 0;
     const { reservedMessages, seeksQuiet, groupMessages, taskMessages } = account;
     this.#call.send(
       encodeConsumeRequest({
@@ -407,6 +431,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
         settleGroupMessages: groupMessages === 0 ? [] : settle.settleGroupMessages,
         leave: false,
         ping,
+        recallsObeyed,
       }),
     );
     return true;
@@ -422,7 +447,8 @@ export class NodeStream implements LeaseStream, ConsumeListener {
   }
 }
 
-function giveStates({ stateRuns, states }: DecodedConsumeResponse, runs: readonly DeliveredRun[]): void {
+function giveStates(response: DecodedConsumeResponse, runs: readonly DeliveredRun[]): void {
+  const { stateRuns, states, timerKeeping } = response;
   let next = 0;
   runs.forEach((run, index) => {
     const { lease } = run;
@@ -430,5 +456,6 @@ function giveStates({ stateRuns, states }: DecodedConsumeResponse, runs: readonl
     // The consumer forgets a lease when all is answered, but more messages might be on their way.
     if (lease.steps === null && run.stored === null && lease.group !== '') lease.release();
     lease.steps ??= new LeaseSteps();
+    lease.steps.timerKeeping = timerKeeping;
   });
 }

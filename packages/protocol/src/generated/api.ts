@@ -240,10 +240,11 @@ export interface SubscriptionsService extends ServiceDefinition {
   readonly Consume: MethodDefinition<Buffer, Buffer>;
   /**
    * Creates a subscription; answers when every partition has stored its start. A subscription that
-   * exists stays as it is; `hint` says how to change it. INVALID_ARGUMENT: INVALID_SUBSCRIPTION
-   * (name or a setting). ALREADY_EXISTS: SUBSCRIPTION_EXISTS (created with another start; only a
-   * reset changes that). RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions).
-   * UNAVAILABLE: NOT_READY (a node of the cluster does not support subscriptions yet).
+   * exists stays as it is; `hint` says how to change it. But from feature level 9 on, it gets the
+   * topics of `emits_to` that it lacks. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting).
+   * ALREADY_EXISTS: SUBSCRIPTION_EXISTS (created with another start; only a reset changes that).
+   * RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions). UNAVAILABLE: NOT_READY (a
+   * node of the cluster does not support subscriptions yet).
    */
   readonly CreateSubscription: MethodDefinition<CreateSubscriptionRequest, CreateSubscriptionResponse>;
   /**
@@ -273,9 +274,9 @@ export interface SubscriptionsService extends ServiceDefinition {
   readonly ResetSubscription: MethodDefinition<ResetSubscriptionRequest, ResetSubscriptionResponse>;
   /**
    * Stops delivery of the whole subscription or of one group. Consumers may still settle messages
-   * that they hold. A pause of the whole subscription is answered when it is stored; each node
-   * stops delivering when it learns of it. A repeated call changes nothing. NOT_FOUND:
-   * UNKNOWN_GROUP.
+   * that they hold. From feature level 9 on, it also recalls the messages whose handling has not
+   * begun, and waits up to 2.5 seconds until the consumers have confirmed that. A repeated call
+   * changes nothing, but waits again. NOT_FOUND: UNKNOWN_GROUP.
    */
   readonly PauseSubscription: MethodDefinition<PauseSubscriptionRequest, PauseSubscriptionResponse>;
   /**
@@ -292,7 +293,7 @@ export interface SubscriptionsService extends ServiceDefinition {
   /**
    * Explains the state of one group in a subscription, and what happens next. NOT_FOUND:
    * UNKNOWN_GROUP. INVALID_ARGUMENT: INVALID_GROUP (the name is empty). Every partition has a group
-   * with the empty name; only ListParkedGroups and ResolveGroup work with it.
+   * with the empty name; only the two lists, ResolveGroup and DiscardSends work with it.
    */
   readonly ExplainGroup: MethodDefinition<ExplainGroupRequest, ExplainGroupResponse>;
   /**
@@ -302,11 +303,24 @@ export interface SubscriptionsService extends ServiceDefinition {
    */
   readonly ListParkedGroups: MethodDefinition<ListParkedGroupsRequest, ListParkedGroupsResponse>;
   /**
-   * Lets a parked group continue. NOT_FOUND: UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED,
-   * HEAD_CHANGED. INVALID_ARGUMENT: INVALID_MESSAGE, INVALID_GROUP, MESSAGE_TOO_LARGE (all about
-   * the replacement). RESOURCE_EXHAUSTED: OVERLOADED (this partition has too many replacements).
+   * Gives one page of the groups that are parked, paused by name, postponed or blocked, sorted by
+   * name. Errors as ListParkedGroups. UNIMPLEMENTED: UNSUPPORTED (the feature level is below 9).
+   */
+  readonly ListWaitingGroups: MethodDefinition<ListWaitingGroupsRequest, ListWaitingGroupsResponse>;
+  /**
+   * Acts on the head of a group that is parked, paused, postponed or blocked. The group's lease and
+   * its delay end, but a pause and a stuck send stay. NOT_FOUND: UNKNOWN_GROUP.
+   * FAILED_PRECONDITION: GROUP_NOT_PARKED (it is none of these), HEAD_CHANGED. INVALID_ARGUMENT:
+   * INVALID_MESSAGE, INVALID_GROUP, MESSAGE_TOO_LARGE (all about the replacement).
+   * RESOURCE_EXHAUSTED: OVERLOADED (this partition has too many replacements).
    */
   readonly ResolveGroup: MethodDefinition<ResolveGroupRequest, ResolveGroupResponse>;
+  /**
+   * Drops the stuck sends of a blocked group for good, and records that as an action. NOT_FOUND:
+   * UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED (it has no stuck send). UNIMPLEMENTED:
+   * UNSUPPORTED (the feature level is below 9).
+   */
+  readonly DiscardSends: MethodDefinition<DiscardSendsRequest, DiscardSendsResponse>;
   /**
    * Lists who did what to a subscription and its groups, and why; newest first. The broker keeps
    * the newest 1,000 actions of each partition, and of the whole subscription.
@@ -319,14 +333,15 @@ export interface SubscriptionsService extends ServiceDefinition {
    */
   readonly GetState: MethodDefinition<GetStateRequest, GetStateResponse>;
   /**
-   * Corrects the state of a parked group, and records that as an action. The group stays parked.
-   * Errors as GetState and ResolveGroup.
+   * Corrects the state of a group, and records that as an action. A step that began with the old
+   * state has no effect, and runs again. A parked group stays parked. Below feature level 9, the
+   * group must be parked. Errors as GetState and ResolveGroup.
    */
   readonly SetState: MethodDefinition<SetStateRequest, SetStateResponse>;
 }
 
 /** Any RPC of Subscriptions. */
-export type SubscriptionsMethod = 'Consume' | 'CreateSubscription' | 'AlterSubscription' | 'ListSubscriptions' | 'DescribeSubscription' | 'DeleteSubscription' | 'ResetSubscription' | 'PauseSubscription' | 'ResumeSubscription' | 'RewindGroup' | 'ExplainGroup' | 'ListParkedGroups' | 'ResolveGroup' | 'ListSubscriptionActions' | 'GetState' | 'SetState';
+export type SubscriptionsMethod = 'Consume' | 'CreateSubscription' | 'AlterSubscription' | 'ListSubscriptions' | 'DescribeSubscription' | 'DeleteSubscription' | 'ResetSubscription' | 'PauseSubscription' | 'ResumeSubscription' | 'RewindGroup' | 'ExplainGroup' | 'ListParkedGroups' | 'ListWaitingGroups' | 'ResolveGroup' | 'DiscardSends' | 'ListSubscriptionActions' | 'GetState' | 'SetState';
 
 /** For clients, and for `server.addService`. */
 export const subscriptionsService: SubscriptionsService = {
@@ -342,7 +357,9 @@ export const subscriptionsService: SubscriptionsService = {
   RewindGroup: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'RewindGroup'),
   ExplainGroup: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'ExplainGroup'),
   ListParkedGroups: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'ListParkedGroups'),
+  ListWaitingGroups: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'ListWaitingGroups'),
   ResolveGroup: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'ResolveGroup'),
+  DiscardSends: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'DiscardSends'),
   ListSubscriptionActions: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'ListSubscriptionActions'),
   GetState: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'GetState'),
   SetState: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'SetState'),
@@ -613,7 +630,9 @@ export interface SmallCalls {
   readonly ResumeSubscription: [ResumeSubscriptionRequest, ResumeSubscriptionResponse];
   readonly RewindGroup: [RewindGroupRequest, RewindGroupResponse];
   readonly ExplainGroup: [ExplainGroupRequest, ExplainGroupResponse];
+  readonly ListWaitingGroups: [ListWaitingGroupsRequest, ListWaitingGroupsResponse];
   readonly ResolveGroup: [ResolveGroupRequest, ResolveGroupResponse];
+  readonly DiscardSends: [DiscardSendsRequest, DiscardSendsResponse];
   readonly ListSubscriptionActions: [ListSubscriptionActionsRequest, ListSubscriptionActionsResponse];
   readonly GetState: [GetStateRequest, GetStateResponse];
   readonly SetState: [SetStateRequest, SetStateResponse];
@@ -701,6 +720,8 @@ export const REQUEST_TYPES = {
   RECOVER_CLUSTER: 55,
   GET_STATE: 56,
   SET_STATE: 57,
+  LIST_WAITING_GROUPS: 58,
+  DISCARD_SENDS: 59,
   TAKE_CUT: 60,
   READ_SHARD_LOG: 61,
   READ_SHARD_IMAGE: 62,
@@ -757,11 +778,30 @@ export const SETTLEMENT_KIND_BEGIN = 4;
  */
 export const SETTLEMENT_KIND_RELEASE = 5;
 /**
- * As NACK with a delay, but it counts no failure, and the head is no longer a suspect. Send it only
- * after an ATTACHED event with `fills_tasks`. Below feature level 8, the node refuses the row with
- * UNSUPPORTED, and the lease continues.
+ * As NACK with a delay, but the head's failures are forgotten, and it is no longer a suspect. With
+ * `steps`, the next `task_messages` messages then come one by one. Send it only after an ATTACHED
+ * event with `fills_tasks`. Below feature level 8, the node refuses the row with UNSUPPORTED, and
+ * the lease continues.
  */
 export const SETTLEMENT_KIND_POSTPONE = 6;
+/**
+ * The head is not to blame, but the group can't go on, for example because its state can't be
+ * decoded. The group is parked whatever the poison policy is, and no failure is counted. Send it
+ * only after an ATTACHED event with `parks`; otherwise send REJECT.
+ */
+export const SETTLEMENT_KIND_PARK = 7;
+
+// TimerKeeping
+
+/** Below feature level 9: the consumer lists its timers, see StoredState. */
+export const TIMER_KEEPING_CONSUMER = 0;
+/** The broker delivers no stale timer. The message of a handler's timer has a lease of its own. */
+export const TIMER_KEEPING_BROKER = 1;
+/**
+ * The same, with `timers_in_order`. After a step has set a timer, release the lease before the
+ * first message with a time stamp at or after its due time. The broker would refuse that step.
+ */
+export const TIMER_KEEPING_IN_ORDER = 2;
 
 // ConsumeEventKind
 
@@ -788,6 +828,12 @@ export const CONSUME_EVENT_KIND_LEADER_CHANGED = 5;
 export const CONSUME_EVENT_KIND_ATTACHED = 6;
 /** The node has noted that the handling of a suspect begins: handle it now. */
 export const CONSUME_EVENT_KIND_BEGUN = 7;
+/**
+ * An operator has paused the group or the subscription. Begin no further message of this lease, and
+ * count the event in `recalls_obeyed`, even if the lease is unknown. Settle what has begun, then
+ * send RELEASE. A consumer that ignores the event keeps its lease.
+ */
+export const CONSUME_EVENT_KIND_RECALLED = 8;
 
 // SubscriptionStart
 
@@ -837,6 +883,17 @@ export const GROUP_STATE_WAITING_FOR_HOLDER = 7;
  */
 export const GROUP_STATE_MOVING = 8;
 
+// WaitKind
+
+export const WAIT_KIND_UNSPECIFIED = 0;
+export const WAIT_KIND_PARKED = 1;
+/** An operator has paused it by name. */
+export const WAIT_KIND_PAUSED = 2;
+/** A consumer has postponed its head, and no consumer got it since. */
+export const WAIT_KIND_POSTPONED = 3;
+/** One of its steps has committed a send that the target does not store. */
+export const WAIT_KIND_BLOCKED = 4;
+
 // GroupResolution
 
 export const GROUP_RESOLUTION_UNSPECIFIED = 0;
@@ -868,10 +925,16 @@ export const TASK_OUTCOME_FAILED = 2;
 /** The message can never be handled. The subscription's poison policy applies at once. */
 export const TASK_OUTCOME_REJECTED = 3;
 /**
- * The message comes again after `postpone_ms`, and no failure is counted. The later messages of its
- * group wait. Below feature level 8 the delay is the same, but it counts as a failure.
+ * The message comes again after `postpone_ms`, and its failures are forgotten. The later messages
+ * of its group wait. Below feature level 8 the delay is the same, but it counts as a failure.
  */
 export const TASK_OUTCOME_POSTPONED = 4;
+/**
+ * The message is not to blame, but the group can't go on, for example because its state can't be
+ * decoded. The group is parked whatever the poison policy is, and no failure is counted. Send it
+ * only for a task with `can_park`; otherwise send REJECTED.
+ */
+export const TASK_OUTCOME_PARKED = 5;
 
 export type GetCapabilitiesRequest = Record<never, never>;
 
@@ -1632,6 +1695,11 @@ export interface PendingTimer {
   readonly dueMs: number;
   /** The size of its encoded Message. */
   readonly messageBytes: number;
+  /**
+   * The subscription whose handler has set it. Empty for a producer's timer, and for a timer that
+   * was set below feature level 9.
+   */
+  readonly subscription: string;
 }
 
 /**
@@ -1642,6 +1710,11 @@ export interface PendingTimer {
  * A group has at most 256 timers with 128 KiB. A partition has at most 1,000,000 with 256 MiB. A
  * change beyond that is refused with TOO_MANY_TIMERS, together with the group's messages and other
  * changes in the request. A wrong change makes the whole request fail with INVALID_TIMER.
+ *
+ * A producer's change also removes the pending timers of that name that handlers have set. Unless
+ * it has `timers_only`, it removes those for earlier messages however late their handlers run. It
+ * belongs to the last message of its group that precedes it in the encoded request, or else to the
+ * first one.
  */
 export interface TimerChange {
   /** The request must have a message of this group. */
@@ -1689,8 +1762,9 @@ export interface Effects {
    */
   readonly emits: readonly Emit[];
   /**
-   * Changes of the own group's timers; `group` and `timers_only` are ignored. The handlers of a
-   * group can have 32 pending timers, each with a message of up to 2 KiB.
+   * Changes of the own group's timers; `group` and `timers_only` are ignored. Each subscription has
+   * its own names, but a change also removes a producer's timer of that name. A message has up to 2
+   * KiB. The timers count for the limits of their group; below feature level 9, for 32.
    */
   readonly timers: readonly TimerChange[];
 }
@@ -1736,8 +1810,8 @@ export interface ConsumeRequest {
    */
   readonly settleMilliseconds: readonly number[];
   /**
-   * The reason of each NACK, REJECT and POSTPONE row, in order, for people. Reasons over 1,024
-   * bytes are cut.
+   * The reason of each NACK, REJECT, POSTPONE and PARK row, in order, for people. Reasons over
+   * 1,024 bytes are cut.
    */
   readonly settleReasons: readonly string[];
   /**
@@ -1788,6 +1862,8 @@ export interface ConsumeRequest {
   readonly ping: boolean;
   /** On a stream with `steps`: one for each ACK row, in order. */
   readonly steps: readonly Step[];
+  /** How many RECALLED events the consumer has obeyed since its last request. */
+  readonly recallsObeyed: number;
 }
 
 /**
@@ -1912,7 +1988,7 @@ export interface ConsumeResponse {
   readonly refusedRows: readonly number[];
   /**
    * LEASE_LOST (the token is no longer valid: another may have the group), SETTLEMENT_OUT_OF_ORDER
-   * (NACK, REJECT or POSTPONE not of the head, or a sequence that did not come with this lease),
+   * (a row with a reason is not of the head, or a sequence did not come with this lease),
    * NOT_LEADER (resume at the leader; the outcome is unknown, unless the partition's LEADER_CHANGED
    * has the code HANDED_OVER), OVERLOADED (too many rows without an answer: send it again),
    * UNSUPPORTED (POSTPONE below feature level 8), INVALID_REQUEST.
@@ -1944,16 +2020,20 @@ export interface ConsumeResponse {
    * for `credit_bytes`.
    */
   readonly states: readonly Uint8Array[];
+  /**
+   * On a stream with `steps`: who knows which timers are stale. It holds for the response's runs.
+   */
+  readonly timerKeeping: number;
 }
 
 export interface ConsumeEvent {
   readonly kind: number;
   /** Set for all kinds except DRAINING. */
   readonly partition: number;
-  /** Set for HELD, LEASE_LOST, FELL_BEHIND and BEGUN. */
+  /** Set for HELD, LEASE_LOST, FELL_BEHIND, BEGUN and RECALLED. */
   readonly group: string;
   readonly routeEpoch: number;
-  /** HELD: the new token. LEASE_LOST: the lost one. BEGUN: the suspect's token. */
+  /** HELD: the new token. LEASE_LOST: the lost one. BEGUN and RECALLED: the lease's token. */
   readonly tokenEpoch: number;
   readonly tokenCounter: number;
   /**
@@ -1967,7 +2047,7 @@ export interface ConsumeEvent {
   /**
    * Depends on the kind. Treat an unknown code of LEADER_CHANGED or DRAINING as an empty one.
    * - LEASE_LOST: the reason. LEASE_EXPIRED, LEASE_TAKEN (another holds it), NOT_LEADER,
-   *   GROUP_PARKED, GENERATION_CHANGED (a reset), GROUP_REWOUND.
+   *   GROUP_PARKED, GENERATION_CHANGED (a reset), GROUP_REWOUND (a rewind or a resolution).
    * - LEADER_CHANGED: empty, or HANDED_OVER after a planned hand-over. Then the partition's rows
    *   that were refused with NOT_LEADER, and its rows after `decided_rows`, have had no effect.
    * - DRAINING: empty, or ALL_ANSWERED just before the stream ends. Then the node has answered all
@@ -2000,6 +2080,8 @@ export interface ConsumeEvent {
    * because it also waits for the stream's other partitions. 0: no news.
    */
   readonly decidedRows: number;
+  /** ATTACHED: the node knows SETTLEMENT_KIND_PARK. */
+  readonly parks: boolean;
 }
 
 export interface CreateSubscriptionRequest {
@@ -2040,6 +2122,14 @@ export interface CreateSubscriptionRequest {
    * consumer need the right to produce to them. A topic can't be deleted while it is named here.
    */
   readonly emitsTo?: readonly string[];
+  /**
+   * Only with `steps`: a handler gets its timer before each message of the group that was stored at
+   * or after the due time, also in a backlog. So the timer's message can come ahead of its place,
+   * with a higher sequence than the next message has. Its time stamp is its due time. Without the
+   * setting, that happens only while a group has about 768 fired and pending timers. Needs feature
+   * level 9.
+   */
+  readonly timersInOrder: boolean;
 }
 
 export interface CreateSubscriptionResponse {
@@ -2093,6 +2183,7 @@ export interface SubscriptionInfo {
   readonly ready: boolean;
   readonly steps: boolean;
   readonly emitsTo: readonly string[];
+  readonly timersInOrder: boolean;
 }
 
 export interface ListSubscriptionsRequest {
@@ -2148,6 +2239,8 @@ export interface PartitionLag {
   readonly consumerNames: readonly string[];
   /** Committed emits and timer changes that are not known to be stored at their targets. */
   readonly unsent: number;
+  /** Groups that get no lease, because one of their sends is stuck. */
+  readonly groupsBlocked: number;
 }
 
 export interface GroupLag {
@@ -2207,7 +2300,12 @@ export interface PauseSubscriptionRequest {
   readonly why: string;
 }
 
-export type PauseSubscriptionResponse = Record<never, never>;
+export interface PauseSubscriptionResponse {
+  /**
+   * Set if consumers or partitions have not confirmed the pause in time: names them, for people.
+   */
+  readonly hint: string;
+}
 
 export interface ResumeSubscriptionRequest {
   readonly topic: string;
@@ -2334,6 +2432,59 @@ export interface ParkedGroup {
   readonly sinceMs: number;
 }
 
+export interface ListWaitingGroupsRequest {
+  readonly topic: string;
+  readonly name: string;
+  /** Only groups to which this kind applies, even if another one counts first; UNSPECIFIED: all. */
+  readonly kind: number;
+  /** As in ListParkedGroupsRequest. */
+  readonly prefix: string;
+  readonly after: string;
+  /** As in ListParkedGroupsRequest, but 0 means 1,000. */
+  readonly limit: number;
+}
+
+export interface ListWaitingGroupsResponse {
+  readonly groups: readonly WaitingGroup[];
+}
+
+export interface WaitingGroup {
+  readonly group: string;
+  readonly partition: number;
+  readonly kind: number;
+  /** Its first message that is not settled, even if that is not stored yet. */
+  readonly headSequence: number;
+  /** Messages that wait, the head included. Those without a group count as at most 1. */
+  readonly waiting: number;
+  /** Failures of the head. */
+  readonly failures: number;
+  /** Why it waits, for people. */
+  readonly reason: string;
+  /** Milliseconds since 1970-01-01 UTC; 0: not known. */
+  readonly sinceMs: number;
+  /** When its delay ends, in the same unit; 0: it has none. */
+  readonly untilMs: number;
+  /** Set if the group is blocked. */
+  readonly stuckSend: UnsentMessages | null;
+}
+
+export interface DiscardSendsRequest {
+  readonly topic: string;
+  /** The subscription. */
+  readonly name: string;
+  /**
+   * The group whose steps made the sends. Empty: the messages without a group, in all partitions.
+   */
+  readonly group: string;
+  readonly who: string;
+  readonly why: string;
+}
+
+export interface DiscardSendsResponse {
+  /** Emits and timer changes that were dropped. */
+  readonly discarded: number;
+}
+
 export interface ResolveGroupRequest {
   readonly topic: string;
   readonly name: string;
@@ -2341,7 +2492,7 @@ export interface ResolveGroupRequest {
   readonly resolution: number;
   /**
    * The head that the caller saw. If the head is another one, the call fails with HEAD_CHANGED. 0:
-   * any.
+   * any. Messages without a group need it unless they are parked.
    */
   readonly headSequence: number;
   /** Who asks and why, each up to 256 bytes. The broker stores them with the action. */
@@ -2377,7 +2528,7 @@ export interface SubscriptionAction {
   /**
    * create, alter, reset, pause, resume, rewind, park, dead-letter, resolve-retry, resolve-skip,
    * resolve-replace, resolve-discard, repair-started, repair-paused, repair-continued,
-   * repair-cancelled, set-state.
+   * repair-cancelled, set-state, discard-sends.
    */
   readonly action: string;
   /** Empty: the whole subscription. */
@@ -2400,15 +2551,18 @@ export interface Step {
   readonly checksum: number;
   /** Here `state` is an encoded StoredState, and `clears_state` stands for an empty one. */
   readonly effects: Effects | null;
+  /** The step has not listed its timers, because `timer_keeping` was not CONSUMER. */
+  readonly listsNoTimers: boolean;
 }
 
 /**
  * What the broker keeps for one group in a subscription with `steps`.
  *
- * A timer can fire before the step that cancels it is committed. So a consumer gives the message of
- * each timer the header `seriatim-step` with the value `SUBSCRIPTION:SEQUENCE`, and lists the timer
- * here. SEQUENCE is the step's last one. Such a message of its subscription is live if SEQUENCE is
- * at least the listed sequence. Otherwise, or if it is not listed, it is acknowledged unseen.
+ * Below feature level 9, the broker does not know who has set a timer. So a consumer gives the
+ * message of each timer the header `seriatim-step` with the value `SUBSCRIPTION:SEQUENCE`, and
+ * lists the timer here. SEQUENCE is the step's last one. Such a message of its subscription is live
+ * if SEQUENCE is at least the listed sequence. Otherwise it is acknowledged unseen. At each level,
+ * a step removes a timer from the list when it handles, cancels or replaces that timer.
  */
 export interface StoredState {
   /** The application's state; empty: none. */
@@ -2453,6 +2607,8 @@ export interface GroupSteps {
    * partition, for example DISK_FULL.
    */
   readonly blockedBy: UnsentMessages | null;
+  /** Set while this group is blocked: the target that does not store its sends. */
+  readonly stuckSend: UnsentMessages | null;
 }
 
 export interface GetStateRequest {
@@ -2474,7 +2630,10 @@ export interface SetStateRequest {
   readonly group: string;
   /** Up to 64 KiB; empty: none. */
   readonly state: Uint8Array;
-  /** As in ResolveGroupRequest. */
+  /**
+   * As in ResolveGroupRequest. Give it if the new state is derived from the old one, so that it
+   * overwrites no later step.
+   */
   readonly headSequence: number;
   readonly who: string;
   readonly why: string;
@@ -2678,6 +2837,8 @@ export interface SubscriptionSummary {
    * before feature level 8 report such a rate as 0, and do not set this field.
    */
   readonly ratesUnknown: boolean;
+  /** As in PartitionLag. */
+  readonly groupsBlocked: number;
 }
 
 export interface Cause {
@@ -3019,6 +3180,8 @@ export interface Task {
   readonly token: FencingToken | null;
   /** Only for a subscription with `steps`: the group's state before these messages; empty: none. */
   readonly state: Uint8Array;
+  /** Only for a subscription with `steps`: the node knows TASK_OUTCOME_PARKED. */
+  readonly canPark: boolean;
 }
 
 /**
@@ -3042,7 +3205,8 @@ export interface TaskResult {
    * All but DONE: this many messages at the start of the task are done. The outcome is about the
    * next message, so the number must be below the number of the task's messages. With 0, a task of
    * several messages counts no failure, and its messages come again one by one. A task that reaches
-   * `task_timeout_ms` does the same. POSTPONED with 0 postpones the whole task.
+   * `task_timeout_ms` does the same. POSTPONED with 0 postpones the whole task. With `steps`, its
+   * messages then come one by one too.
    */
   readonly doneMessages: number;
   /** POSTPONED: how long the group waits, 1 to 86,400,000 milliseconds. */

@@ -427,6 +427,7 @@ export function writeConsumeRequest(writer: WireWriter, from: Fields<ConsumeRequ
   writer.varintField(17, from.taskMessages ?? 0);
   writer.varintField(18, from.ping ? 1 : 0);
   if (from.steps?.length) for (const one of from.steps) messageField(writer, 19, one, writeStep);
+  writer.varintField(20, from.recallsObeyed ?? 0);
 }
 
 /** Reads ConsumeRequest. Throws a RangeError where the bytes are none. */
@@ -450,6 +451,7 @@ export function readConsumeRequest(reader: WireReader): ConsumeRequest {
   let taskMessages: number = 0;
   let ping: boolean = false;
   const steps: Step[] = [];
+  let recallsObeyed: number = 0;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -472,10 +474,11 @@ export function readConsumeRequest(reader: WireReader): ConsumeRequest {
       case 136: taskMessages = reader.varint(); break;
       case 144: ping = reader.varint() !== 0; break;
       case 154: steps.push(readStep(innerReader(reader))); break;
+      case 160: recallsObeyed = reader.varint(); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { open, creditMessages, creditBytes, settleKinds, settlePartitions, settleTokenEpochs, settleTokenCounters, settleSequences, settleMilliseconds, settleReasons, leave, withdrawMessages, groupMessages, reservedMessages, settleGroupMessages, seeksQuiet, taskMessages, ping, steps };
+  return { open, creditMessages, creditBytes, settleKinds, settlePartitions, settleTokenEpochs, settleTokenCounters, settleSequences, settleMilliseconds, settleReasons, leave, withdrawMessages, groupMessages, reservedMessages, settleGroupMessages, seeksQuiet, taskMessages, ping, steps, recallsObeyed };
 }
 
 /** Appends the fields of ConsumeOpen. */
@@ -571,6 +574,7 @@ export function writeConsumeResponse(writer: WireWriter, from: Fields<ConsumeRes
   writer.varintField(18, from.quietRuns ?? 0);
   writer.packedField(19, from.stateRuns ?? NONE);
   if (from.states?.length) for (const one of from.states) bytesField(writer, 20, one);
+  writer.varintField(21, from.timerKeeping ?? 0);
 }
 
 /** {@link ConsumeResponse} as read. */
@@ -597,6 +601,7 @@ export function readConsumeResponse(reader: WireReader): DecodedConsumeResponse 
   let quietRuns: number = 0;
   const stateRuns: number[] = [];
   const states: Uint8Array[] = [];
+  let timerKeeping: number = 0;
   const messageStarts: number[] = [];
   const messageEnds: number[] = [];
   while (!reader.done) {
@@ -628,10 +633,11 @@ export function readConsumeResponse(reader: WireReader): DecodedConsumeResponse 
       case 144: quietRuns = reader.varint(); break;
       case 154: case 152: reader.repeated(tag & 7, stateRuns); break;
       case 162: states.push(reader.delimited()); break;
+      case 168: timerKeeping = reader.varint(); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { partition, runLengths, runOffsets, runSequences, runRouteEpochs, runTimestampsMs, runAttempts, runTokenCounters, tokenEpoch, leaseMilliseconds, settledRows, refusedRows, refusedCodes, events, suspectRuns, generation, quietRuns, stateRuns, states, bytes: reader.bytes, messageStarts, messageEnds };
+  return { partition, runLengths, runOffsets, runSequences, runRouteEpochs, runTimestampsMs, runAttempts, runTokenCounters, tokenEpoch, leaseMilliseconds, settledRows, refusedRows, refusedCodes, events, suspectRuns, generation, quietRuns, stateRuns, states, timerKeeping, bytes: reader.bytes, messageStarts, messageEnds };
 }
 
 /** The bytes of ConsumeResponse. `messages` holds its messages as they are stored: tag, length, bytes. */
@@ -658,6 +664,7 @@ function writeConsumeEvent(writer: WireWriter, from: Fields<ConsumeEvent>): void
   writer.varintField(14, from.fillsTasks ? 1 : 0);
   writer.stringField(15, from.stepProblem ?? '');
   writer.varintField(16, from.decidedRows ?? 0);
+  writer.varintField(17, from.parks ? 1 : 0);
 }
 
 /** Reads ConsumeEvent. Throws a RangeError where the bytes are none. */
@@ -678,6 +685,7 @@ function readConsumeEvent(reader: WireReader): ConsumeEvent {
   let fillsTasks: boolean = false;
   let stepProblem: string = '';
   let decidedRows: number = 0;
+  let parks: boolean = false;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -697,10 +705,11 @@ function readConsumeEvent(reader: WireReader): ConsumeEvent {
       case 112: fillsTasks = reader.varint() !== 0; break;
       case 122: stepProblem = reader.string(); break;
       case 128: decidedRows = reader.varint(); break;
+      case 136: parks = reader.varint() !== 0; break;
       default: reader.skip(tag & 7);
     }
   }
-  return { kind, partition, group, routeEpoch, tokenEpoch, tokenCounter, firstSequence, lastSequence, leaderAddress, code, awaitsResume, takesTurns, leaderNode, fillsTasks, stepProblem, decidedRows };
+  return { kind, partition, group, routeEpoch, tokenEpoch, tokenCounter, firstSequence, lastSequence, leaderAddress, code, awaitsResume, takesTurns, leaderNode, fillsTasks, stepProblem, decidedRows, parks };
 }
 
 /** Appends the fields of Step. */
@@ -708,6 +717,7 @@ function writeStep(writer: WireWriter, from: Fields<Step>): void {
   writer.varintField(1, from.firstSequence ?? 0);
   writer.varintField(2, from.checksum ?? 0);
   if (from.effects) messageField(writer, 3, from.effects, writeEffects);
+  writer.varintField(4, from.listsNoTimers ? 1 : 0);
 }
 
 /** Reads Step. Throws a RangeError where the bytes are none. */
@@ -715,16 +725,18 @@ function readStep(reader: WireReader): Step {
   let firstSequence: number = 0;
   let checksum: number = 0;
   let effects: Effects | null = null;
+  let listsNoTimers: boolean = false;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
       case 8: firstSequence = reader.varint(); break;
       case 16: checksum = reader.varint(); break;
       case 26: effects = readEffects(innerReader(reader)); break;
+      case 32: listsNoTimers = reader.varint() !== 0; break;
       default: reader.skip(tag & 7);
     }
   }
-  return { firstSequence, checksum, effects };
+  return { firstSequence, checksum, effects, listsNoTimers };
 }
 
 /** Appends the fields of StoredState. */
@@ -873,6 +885,7 @@ export function writeTask(writer: WireWriter, from: Fields<Task>): void {
   writer.varintField(8, from.attempt ?? 0);
   if (from.token) messageField(writer, 9, from.token, writeFencingToken);
   if (from.state?.length) bytesField(writer, 10, from.state);
+  writer.varintField(11, from.canPark ? 1 : 0);
 }
 
 /** {@link Task} as read. */
@@ -889,6 +902,7 @@ export function readTask(reader: WireReader): DecodedTask {
   let attempt: number = 0;
   let token: FencingToken | null = null;
   let state: Uint8Array = NO_BYTES;
+  let canPark: boolean = false;
   const messageStarts: number[] = [];
   const messageEnds: number[] = [];
   while (!reader.done) {
@@ -910,10 +924,11 @@ export function readTask(reader: WireReader): DecodedTask {
       case 64: attempt = reader.varint(); break;
       case 74: token = readFencingToken(innerReader(reader)); break;
       case 82: state = reader.delimited(); break;
+      case 88: canPark = reader.varint() !== 0; break;
       default: reader.skip(tag & 7);
     }
   }
-  return { id, group, sequences, offsets, timestampsMs, partition, attempt, token, state, bytes: reader.bytes, messageStarts, messageEnds };
+  return { id, group, sequences, offsets, timestampsMs, partition, attempt, token, state, canPark, bytes: reader.bytes, messageStarts, messageEnds };
 }
 
 /** Appends the fields of FencingToken. */

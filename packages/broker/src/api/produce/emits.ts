@@ -7,7 +7,7 @@ import type { AppendBatch, RunTimers } from '../../contracts/cluster.ts';
 import type { EmitBatch, EmitRun, EmitSender } from '../../contracts/steps.ts';
 import { STUCK_SENDS_LEVEL } from '../../meta/model.ts';
 import { outboxOf, redirectedSource } from '../../partition/index.ts';
-import { RUN_TIMERS } from '../../partition-calls/append-codec.ts';
+import { RUN_TIMERS } from '../../peer/timer-codec.ts';
 import { appendToLeader } from '../../partition-calls/partition-appender.ts';
 import type { ApiContext } from '../context.ts';
 import { readyTopic, withoutRoute } from '../look-up.ts';

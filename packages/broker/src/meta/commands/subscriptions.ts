@@ -15,6 +15,7 @@ import type { MetaTables } from '../meta-tables.ts';
 import {
   DONE,
   type Done,
+  HANDLER_TIMERS_LEVEL,
   type OperationBase,
   type Refused,
   refused,
@@ -85,13 +86,16 @@ export function alterSubscription(
   command: {
     readonly subscription: SubscriptionId;
     readonly settings: SubscriptionChanges;
+    /** Topics to add to `emitsTo`. Since feature level 9. */
+    readonly moreTargets?: readonly TopicId[];
     readonly time: number;
   } & Actor,
 ): Done | Refused {
-  const { subscription: id, settings, time, who, why } = command;
+  const { subscription: id, settings, moreTargets, time, who, why } = command;
   const known = tables.subscriptions.get(id);
   if (known === undefined) return unknown(id);
-  const altered = { ...known, ...settings };
+  const widened = moreTargets && { emitsTo: [...new Set([...(known.emitsTo ?? []), ...moreTargets])] };
+  const altered = { ...known, ...settings, ...widened };
   if (isDeepStrictEqual(altered, known)) return DONE;
   const fault = subscriptionFault(known.name, altered) ?? targetFault(tables, known.topic, altered);
   if (fault !== null) return invalid(`subscription "${known.name}" can't be changed: ${fault}`);
@@ -132,7 +136,9 @@ export function resetSubscription(
     );
   }
   const generation = known.generation + 1;
-  tables.subscriptions.put({ ...known, start: command.start, generation, ready: false });
+  const clearsTimers = command.start.clearsState === true && tables.featureLevel >= HANDLER_TIMERS_LEVEL;
+  const cleared = clearsTimers ? { clearedIn: generation } : {};
+  tables.subscriptions.put({ ...known, ...cleared, start: command.start, generation, ready: false });
   tables.subscriptions.addAction(id, { time, action: 'reset', group: '', sequence: 0, who, why });
   const { topic, name } = known;
   return start(tables, command, { kind: 'resetSubscription', topic, name, subscription: id, generation });

@@ -34,6 +34,7 @@ import { StateLoader } from './state-loader.ts';
 import { admitLater, noteInHand } from './suspects.ts';
 import { Turns } from './turns.ts';
 import { UncommittedProgress } from './uncommitted-progress.ts';
+import { TimerTurns } from './timers/timer-turns.ts';
 
 /** After this many rounds of reading and delivering, a pump lets other events be handled. */
 const ROUNDS_MAX = 8;
@@ -42,8 +43,8 @@ const TIMER_SLACK = 1;
 
 /** What an operator's command changes besides the group's row. */
 export interface OperatorCommand {
-  /** True if the command rewound the group, which ends the group's lease. */
-  readonly rewound: boolean;
+  /** True for a rewind or a resolution. It ends the group's lease and its delay. */
+  readonly restarts: boolean;
   /** The message to deliver in place of the head. Empty if there is no replacement. */
   readonly replacement: Uint8Array;
   readonly totals: Totals;
@@ -60,6 +61,7 @@ export interface OperatorCommand {
  * Raft ◀─ UncommittedProgress ◀─ GroupPositions ◀─ Settlements ◀─ ConsumerAttachment
  * ```
  *
+ * With steps, TimerTurns puts a handler's timers in order with its messages.
  * LeaseRecovery and EarlierPartitions hold groups back. DeadLetterSender settles heads that failed
  * too often, and SessionRegister replicates which consumers are attached. KeptRuns lets groups that
  * are behind share reads. The constructor connects these parts. Of the parts, only
@@ -100,6 +102,8 @@ export class SubscriptionDispatcher {
   readonly earlier: EarlierPartitions;
   readonly settlements: Settlements;
   readonly letters: DeadLetterSender;
+  /** Null for a subscription without steps. */
+  readonly timers: TimerTurns | null;
   readonly #context: DispatchContext;
   readonly #term: Term;
   readonly #positions: GroupPositions;
@@ -152,14 +156,16 @@ export class SubscriptionDispatcher {
       groups.wake(key);
       wake();
     };
-    const letters = new DeadLetterSender({ ...context, kept, progress, onContinued });
-    const settlements = new Settlements({ ...shared, onDeadLetter: (key) => letters.add(key) });
+    const timers = options.settings().steps ? new TimerTurns({ ...shared, wake }) : null;
+    this.timers = timers;
+    const letters = new DeadLetterSender({ ...context, kept, timers: timers?.list ?? null, progress, onContinued });
+    const settlements = new Settlements({ ...shared, timers, onDeadLetter: (key) => letters.add(key) });
     this.letters = letters;
     this.settlements = settlements;
     this.#states = options.settings().steps ? new StateLoader({ ...shared, settlements, wake }) : null;
     // The applied effects make room for further steps.
     if (this.#states !== null) progress.commandApplied.add(wake);
-    this.#turns = new Turns({ ...shared, states: this.#states });
+    this.#turns = new Turns({ ...shared, states: this.#states, timers });
     this.#sessions = new SessionRegister(context);
     this.recovery = new LeaseRecovery({
       ...shared,
@@ -286,15 +292,15 @@ export class SubscriptionDispatcher {
   }
 
   /** Updates the group after an operator's command was proposed. `row` is the group's new row. */
-  takeRow(key: GroupKey, row: Row, { rewound, replacement, totals }: OperatorCommand): void {
+  takeRow(key: GroupKey, row: Row, { restarts, replacement, totals }: OperatorCommand): void {
     const { groups, progress } = this;
     const group = groups.active.get(key);
     const lease = group?.lease ?? null;
     const isPaused = (row.flags & FLAG_PAUSED) !== 0;
-    if (rewound) groups.delays.cancel(key);
+    if (restarts) groups.delays.cancel(key);
     // A paused group is not read, so it cannot find the messages of a resumed lease.
-    const isOver = rewound || (isPaused && group?.located === false);
-    if (lease !== null && isOver) groups.tellLost(lease, rewound ? 'GROUP_REWOUND' : 'LEASE_EXPIRED');
+    const isOver = restarts || (isPaused && group?.located === false);
+    if (lease !== null && isOver) groups.tellLost(lease, restarts ? 'GROUP_REWOUND' : 'LEASE_EXPIRED');
     if (group !== undefined && (lease === null || isOver)) {
       groups.leaveToIndex(group);
     } else if (group !== undefined && (row.flags & FLAG_BEHIND) !== 0) {
@@ -382,8 +388,8 @@ export class SubscriptionDispatcher {
     for (const group of groups.active.values()) {
       const isHeld = group.lease !== null;
       const waits = this.recovery.waitsUntil(group.key) > 0 || this.earlier.waits(group.key);
-      if (isHeld || waits || this.#states?.isDelayed(group.key) || this.#context.isStuck(group.key))
-        groups.dropReadAhead(group);
+      const waitsForSteps = this.#states?.isDelayed(group.key) || this.timers?.waits(group.key) || this.#context.isStuck(group.key);
+      if (isHeld || waits || waitsForSteps) groups.dropReadAhead(group);
       if (isHeld) groups.readOn(group);
     }
     return groups.readAheadBytes < before;

@@ -1,19 +1,16 @@
 import { crc32 } from '@seriatim/bytes';
 import type { ShardId } from '@seriatim/multiraft';
-import {
-  encodeGroupField,
-  encodeMessage,
-  messageSize,
-  TIMER_DUE_HEADER,
-  TIMER_HEADER,
-  WireWriter,
-} from '@seriatim/protocol';
+import { encodeGroupField, WireWriter } from '@seriatim/protocol';
 import type { AppendBatch } from '../../../contracts/cluster.ts';
 import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
-import type { Timer } from '../../state/timers/timer-list.ts';
+import { removalOf, type Timer } from '../../../contracts/timers.ts';
+import { PHASE_ARRIVED } from '../../state/timers/timer-table.ts';
+import type { Appender } from '../append/appender.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
+import { writeFired } from '../../state/timers/fired-message.ts';
 
-/** Builds the batch that removes these timers. `fire` also stores their messages. */
+/** Builds the batch that fires or removes these timers. */
 export function timerBatch(
   state: PartitionState,
   groups: ReadonlyMap<GroupNumber, readonly Timer[]>,
@@ -24,19 +21,14 @@ export function timerBatch(
     const start = body.length;
     const field = encodeGroupField(state.nameOf(keyOfGroup(group)));
     let nameEnd = 0;
-    for (const { name, due, message } of timers) {
-      const headers = [
-        { name: TIMER_HEADER, value: name },
-        { name: TIMER_DUE_HEADER, value: `${due}` },
-      ];
-      const content = { value: '', headers };
-      // The timer's own fields follow the group, so the two headers come last.
-      const size = messageSize(content, field.length + message.length);
-      encodeMessage(body, content, Buffer.concat([field, message]), size);
+    // A run that only removes timers needs one placeholder.
+    const messages = action === 'fire' ? timers : timers.slice(0, 1);
+    for (const timer of messages) {
+      const size = writeFired(body, field, timer);
       nameEnd ||= body.length - size + field.length;
     }
-    const changes = timers.map(({ name }) => ({ name, cancel: true, afterMs: 0, atMs: 0, message: null }));
-    return { group, start, end: body.length, nameEnd, changes };
+    const changes = timers.map(({ name, origin }) => removalOf(name, origin));
+    return { group, start, end: body.length, nameEnd, changes, count: messages.length };
   });
   return {
     // The batch never leaves its partition.
@@ -47,11 +39,22 @@ export function timerBatch(
     groupStart: runs.map(({ group, nameEnd }) => nameEnd - state.names.view(group).length),
     groupEnd: runs.map(({ nameEnd }) => nameEnd),
     routeEpoch: runs.map(({ group }) => state.records.routeEpoch(group)),
-    count: runs.map(({ changes }) => changes.length),
+    count: runs.map(({ count }) => count),
     producerSequence: runs.map(() => 0),
     checksum: runs.map(({ start, end }) => crc32(body.view(start, end))),
     bodyEnd: runs.map(({ end }) => end),
     body: body.view(),
     timers: runs.map(({ changes }) => ({ changes, timersOnly: action === 'cancel', byLeader: true })),
   };
+}
+
+/** An unfinished move may install the group again, which it can't do after an append. */
+export function mayChangeTimers(
+  options: Pick<LeaderContext, 'routeEpochOf' | 'state'> & { readonly appender: Pick<Appender, 'isClosing'> },
+  group: GroupNumber,
+): boolean {
+  const { appender, routeEpochOf, state } = options;
+  if (appender.isClosing(group)) return false;
+  if (state.timers.phaseOf(group) !== PHASE_ARRIVED || state.records.lastOffset(group) >= 0) return true;
+  return routeEpochOf(state.names.view(group)) === state.records.routeEpoch(group);
 }

@@ -1,0 +1,39 @@
+/** What operators see and do when a group's head is a timer that has come ahead of its place. */
+import { ALL_NAMES, type FiredTimer } from '../../../contracts/timers.ts';
+import type { GroupAction } from '../../../contracts/subscription.ts';
+import type { Head } from '../../read/log-reader.ts';
+import type { GroupKey } from '../../state/group-key.ts';
+import { FLAG_TIMER_AHEAD, type Row } from '../../state/subscription-rows.ts';
+import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
+
+/** Null: the head is a stored message. Undefined: not known until {@link headAhead} has resolved. */
+export function timerAhead(
+  { timers }: SubscriptionDispatcher,
+  key: GroupKey,
+  { flags, settled }: Row,
+): FiredTimer | null | undefined {
+  return timers === null || (flags & FLAG_TIMER_AHEAD) === 0 ? null : timers.list.aheadOf(key, settled);
+}
+
+/** The timer as a message. Rejects with NOT_READY if the group's timers are not known now. */
+export async function headAhead(
+  { timers }: SubscriptionDispatcher,
+  key: GroupKey,
+  { flags, settled }: Row,
+): Promise<Head | null> {
+  return timers === null || (flags & FLAG_TIMER_AHEAD) === 0 ? null : timers.list.headAhead(key, settled);
+}
+
+/** The names of the timers that end with an action. FiredTimerCleaner ends those of a discard. */
+export function timersEndedBy(
+  dispatcher: SubscriptionDispatcher,
+  key: GroupKey,
+  action: GroupAction,
+  before: Row,
+): string[] {
+  const { timers } = dispatcher;
+  if (timers === null || !timers.order.isKept) return [];
+  if (action.type === 'rewind' && action.clearsState) return [ALL_NAMES];
+  if (action.type !== 'skip') return [];
+  return timers.list.namesAt(key, timerAhead(dispatcher, key, before)?.fired.sequence ?? before.settled + 1);
+}
