@@ -155,24 +155,18 @@ it.each(['with the deletion', 'by a second deletion', 'later'])(
   },
 );
 
-it.each([false, true])(
-  'keeps emits to a deleted target for its successor; discarded: %s',
-  async (discards) => {
-    const { admin, broker, send, unsent, groupsOf, doctor } = await setUp();
-    await send(['ann', 'full/bob']);
-    await admin.subscriptions.alter('t', 's', { emitsTo: ['healthy'] });
-    await admin.topics.delete('full');
-    await broker.advance('20s');
-    expect(await unsent()).toBe(1);
-    expect(await doctor()).toEqual([
-      expect.stringMatching(/of the deleted topic full \(UNKNOWN_TOPIC\).*Create full again/),
-    ]);
-    if (discards) await admin.topics.discardEmits('full');
-    await admin.topics.create({ name: 'full', partitions: 1 });
-    await broker.advance('3s');
-    expect([await unsent(), await groupsOf('full')]).toEqual([0, discards ? [] : ['bob']]);
-  },
-);
+it('gives up the emits to a deleted target, so its successor gets only new ones', async () => {
+  const { admin, broker, send, unsent, handled, groupsOf, doctor } = await setUp();
+  await send(['ann', 'full/bob']);
+  await broker.advance('20s');
+  await admin.subscriptions.alter('t', 's', { emitsTo: ['healthy'] });
+  await admin.topics.delete('full');
+  await admin.topics.create({ name: 'full', partitions: 1 });
+  await broker.advance('3s');
+  await send(['ann', 'healthy/ann']);
+  expect([await unsent(), await groupsOf('full'), await doctor()]).toEqual([0, [], []]);
+  expect(handled).toEqual(['ann', 'ann']);
+});
 
 it('does not wait for the emits of a deleted topic to itself', async () => {
   const { admin, broker, producer, send, unsent, groupsOf } = await setUp();

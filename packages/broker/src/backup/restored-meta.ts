@@ -71,7 +71,6 @@ export function restoredMeta(image: Iterable<Uint8Array>, order: RestoreOrder): 
     if (tables.topics.has(operation.topic) || tables.sendingTopics.has(operation.topic))
       tables.putOperation(operation);
   }
-  for (const [id, deleted] of old.deletedNames) tables.deletedNames.set(id, deleted);
   for (const [id, repair] of old.repairs) {
     if (tables.subscriptions.get(repair.subscriptionId) === undefined) continue;
     // Somebody may have cancelled it after the backup, and a discard can't be undone.

@@ -116,9 +116,8 @@ function documentOf(tables: MetaTables, applied: Index) {
       ...rest,
       holdTimers: holdTimers || undefined,
     })),
-    // Both are absent below feature level 9.
+    // Absent below feature level 9.
     sendingTopics: tables.sendingTopics.size === 0 ? undefined : [...tables.sendingTopics.values()],
-    deletedNames: tables.deletedNames.size === 0 ? undefined : [...tables.deletedNames],
     // Images store the sleep progress under this name.
     sleepMarks: progress.length === 0 ? undefined : Object.fromEntries(progress),
     operations: [...operations.values()],
@@ -149,7 +148,6 @@ function readDocument(document: Document): MetaTables {
     tables.putTopic({ ...topic, holdTimers: 0, ...settings });
   }
   for (const topic of document.sendingTopics ?? []) tables.putTopic(topic);
-  for (const [id, deleted] of document.deletedNames ?? []) tables.deletedNames.set(id, deleted);
   for (const operation of document.operations) tables.operations.set(operation.id, operation);
   for (const { name, ...writer } of document.writers) tables.writers.set(name, writer);
   for (const { actions, ...record } of document.subscriptions) tables.subscriptions.restore(record, actions);

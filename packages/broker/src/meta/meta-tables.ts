@@ -6,7 +6,6 @@ import type { PartitionView, ReplicaPlacement, TopicId } from '../contracts/clus
 import { AccessTable } from './access-table.ts';
 import type { Member, Membership } from './membership.ts';
 import {
-  type DeletedName,
   ENDED_OPERATIONS_MAX,
   FIRST_REPLICA,
   FIRST_SHARD,
@@ -72,8 +71,6 @@ export class MetaTables {
   readonly topicsByName: Map<string, TopicRecord> = new Map();
   /** Deleted topics that still send their outboxes. Their shards have owners, but no routes. */
   readonly sendingTopics: Map<TopicId, TopicRecord> = new Map();
-  /** The topics that were deleted last, oldest first. */
-  readonly deletedNames: Map<TopicId, DeletedName> = new Map();
   readonly owners: Map<ShardId, ShardOwner> = new Map();
   readonly operations: Map<number, Operation> = new Map();
   readonly routes: Map<TopicId, RouteTable> = new Map();

@@ -74,8 +74,6 @@ export const FIRST_SHARD = 2;
 export const NAMED_WRITERS_MAX = 100_000;
 /** Ended operations kept for operators to see. */
 export const ENDED_OPERATIONS_MAX = 64;
-/** Deleted topics whose names are kept, for the emits that still wait for them. */
-export const DELETED_NAMES_MAX = 1_024;
 
 /** A node as registered, with the feature level its program knows. */
 export interface NodeRecord extends NodeView, Labels {
@@ -113,13 +111,6 @@ export interface TopicRecord extends TopicView {
   readonly hadSteps?: true;
   /** The topic is deleted, and its shards only send their outboxes. */
   readonly isSending?: true;
-}
-
-/** What is known of a deleted topic. Since feature level 9. */
-export interface DeletedName {
-  readonly name: string;
-  /** True if an operator has given up the emits to it. */
-  readonly discardsEmits: boolean;
 }
 
 /** All partitions that are placed on nodes, with those that are being added. */

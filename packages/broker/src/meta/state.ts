@@ -11,7 +11,6 @@ import { readImage, writeImage } from './image.ts';
 import type { Membership } from './membership.ts';
 import { MetaTables, type ShardOwner } from './meta-tables.ts';
 import {
-  type DeletedName,
   heldReplicas,
   type MoveGroupsOperation,
   type MoveReplicaOperation,
@@ -268,10 +267,6 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   /** Like {@link topics}, with the deleted topics whose shards still send their outboxes. */
   placedTopics(): readonly TopicRecord[] {
     return this.#tables.sendingTopics.size === 0 ? this.topics() : this.#tables.placedTopics();
-  }
-  /** Undefined: the topic exists, is not known yet, or was deleted long ago. */
-  deletedName(topic: TopicId): DeletedName | undefined {
-    return this.#tables.deletedNames.get(topic);
   }
   /** The next shard id: those below it were given out. */
   get nextShard(): number {

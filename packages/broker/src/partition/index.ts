@@ -7,4 +7,3 @@ export { type OpenPartition, openPartition, type PartitionOptions } from './open
 export type { RecordSource } from './read/record-source.ts';
 export { shardPrefix } from './sleep/index-table.ts';
 export { defaultPartitionConfig, type PartitionConfig } from './state/config.ts';
-export { outboxOf, redirectedSource } from './state/steps/forward-marks.ts';

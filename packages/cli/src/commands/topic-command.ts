@@ -139,7 +139,7 @@ export async function discardEmits(
 }
 
 const discardText = (name: string): string =>
-  `This drops the unsent emits from and to the deleted topic ${name}.`;
+  `This drops the unsent emits of the deleted topic ${name}.`;
 
 function deletionText(options: TopicOptions, discardsEmits: boolean): Promise<string> {
   const name = options.topic;
@@ -147,7 +147,7 @@ function deletionText(options: TopicOptions, discardsEmits: boolean): Promise<st
     const text = `This deletes topic ${name} with ${storedText(await admin.topics.get(name, call))} and all its subscriptions.`;
     const hasSteps = (await admin.subscriptions.list(name, call)).some(({ steps }) => steps);
     if (discardsEmits)
-      return `${text}${hasSteps ? ' Their states are lost too.' : ''} Unsent emits from and to the topic are dropped.`;
+      return `${text}${hasSteps ? ' Their states are lost too.' : ''} Its unsent emits are dropped.`;
     if (!hasSteps) return text;
     const keepsEmits = (await admin.cluster.capabilities(call)).featureLevel >= KEEPS_EMITS_LEVEL;
     return `${text} Their states ${keepsEmits ? 'are lost too. Their unsent emits are still sent.' : 'and unsent emits are lost too.'}`;

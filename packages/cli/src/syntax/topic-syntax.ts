@@ -43,11 +43,11 @@ export function addTopicCommands({ root, leaf, run, terminal }: CommandLine): vo
   leaf(topic, 'delete <topic>', 'Delete a topic with all its messages.')
     .option(
       '--discard-emits',
-      'also give up the unsent emits from and to the topic (default: keep sending them)',
+      'also give up the unsent emits of the topic (default: keep sending them)',
     )
     .option(...YES)
     .action(run(commands, 'deleteTopic'));
-  leaf(topic, 'discard-emits <topic>', 'Give up the unsent emits from and to a deleted topic.')
+  leaf(topic, 'discard-emits <topic>', 'Give up the unsent emits of a deleted topic.')
     .option(...YES)
     .action(run(commands, 'discardEmits'));
 }

@@ -126,9 +126,9 @@ describe('on a terminal', () => {
     ],
     [
       'topic delete t --discard-emits',
-      'This deletes topic t with 1,500 messages and all its subscriptions. Unsent emits from and to the topic are dropped.\n',
+      'This deletes topic t with 1,500 messages and all its subscriptions. Its unsent emits are dropped.\n',
     ],
-    ['topic discard-emits t', 'This drops the unsent emits from and to the deleted topic t.\n'],
+    ['topic discard-emits t', 'This drops the unsent emits of the deleted topic t.\n'],
     ['subscription alter t s --no-retain-unread', REMOVAL],
     ['subscription delete t s', REMOVAL],
   ])('%s asks first, unless --yes or --json is given', async (line, effect) => {

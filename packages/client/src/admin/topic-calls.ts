@@ -36,7 +36,7 @@ import { nameText, rounded, uint32, uint64 } from '../contracts/request-checks.t
 
 /** The options of {@link TopicCalls.delete}. */
 export interface DeleteTopicOptions extends CallOptions {
-  /** Gives up the unsent emits from and to the topic. Default: the broker keeps and sends them. */
+  /** Gives up the unsent emits of the topic. Default: the broker keeps and sends them. */
   readonly discardEmits?: boolean | undefined;
   /** Called if the topic had unsent emits, or if some partitions could not count theirs. */
   readonly onUnsentEmits?: ((report: DeleteTopicResponse) => void) | undefined;
@@ -72,14 +72,14 @@ export interface TopicCalls {
   alter(name: string, changes: TopicChanges, options?: CallOptions): Promise<TopicInfo>;
 
   /**
-   * Deletes a topic with all its messages. Its unsent emits are still sent, and unsent emits to it
-   * wait for a new topic of its name. Throws UNKNOWN_TOPIC.
+   * Deletes a topic with all its messages. Its unsent emits are still sent, but unsent emits to it
+   * go with it. Throws UNKNOWN_TOPIC.
    */
   delete(name: string, options?: DeleteTopicOptions): Promise<void>;
 
   /**
-   * Gives up the unsent emits from and to the deleted topics of this name. It does not touch a
-   * topic that exists. Throws UNKNOWN_TOPIC if no such topic can have any, and UNSUPPORTED.
+   * Gives up the unsent emits of the deleted topics of this name. It does not touch a
+   * topic that exists. Throws UNKNOWN_TOPIC if no such topic has any, and UNSUPPORTED.
    */
   discardEmits(name: string, options?: CallOptions): Promise<void>;
 
@@ -210,7 +210,7 @@ export function topicCalls(sender: RequestSender): TopicCalls {
     },
 
     async discardEmits(name, options = {}) {
-      await sender.call('DiscardEmits', { name: nameText(name, 'name') }, callOptions(options));
+      await sender.remove('DiscardEmits', { name: nameText(name, 'name') }, callOptions(options), 'UNKNOWN_TOPIC');
     },
 
     async traffic(topic, topGroups, options = {}) {

@@ -123,9 +123,8 @@ export abstract class ClusterClient {
     request: SmallCalls[Name][0],
     options: CallOptions,
     missing: SeriatimErrorCode,
-    onAnswer?: (answer: SmallCalls[Name][1]) => void,
   ): Promise<void> {
-    return this.#sender.remove(name, request, options, missing, onAnswer);
+    return this.#sender.remove(name, request, options, missing);
   }
 
   /** See {@link RequestSender.majorityView}. */

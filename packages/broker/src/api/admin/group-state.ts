@@ -77,7 +77,7 @@ export async function withSteps(
   ]);
   const named = (to: UnsentToGroup): UnsentMessages => ({
     ...to,
-    topic: (meta.topicById(to.topic) ?? meta.deletedName(to.topic))?.name ?? '',
+    topic: meta.topicById(to.topic)?.name ?? '',
   });
   const blockedBy = outbox.blockedBy && named(outbox.blockedBy);
   const stuckSend = outbox.stuck === undefined ? null : named(outbox.stuck);

@@ -22,7 +22,7 @@ export function* outboxFindings(
   yield finding(
     RUNBOOK,
     `Subscription ${name} of ${topic} ${attemptText(send, state)}.`,
-    `Its outbox keeps the message, and the group that sent it waits. ${adviceFor(send, state)}`,
+    `Its outbox keeps the message, and the group that sent it waits. ${REMOVE_CAUSE}`,
   );
 }
 
@@ -34,7 +34,7 @@ export function* leftOutboxFindings(topic: TopicView, led: Led, state: MetaState
   const send = left.find(({ stuckSend }) => stuckSend !== undefined)?.stuckSend;
   if (send === undefined) return;
   const problem = `The outbox of a deleted subscription of ${topic.name} ${attemptText(send, state)}.`;
-  yield finding(RUNBOOK, problem, adviceFor(send, state));
+  yield finding(RUNBOOK, problem, REMOVE_CAUSE);
 }
 
 /** Deleted topics that still have emits to send, or can't say that they have none. */
@@ -65,16 +65,7 @@ const outboxesOf = ({ partitions }: TopicView, led: Led): OutboxFigures[] =>
   partitions.flatMap(({ shard }) => led.get(shard)?.outboxes ?? []);
 
 function attemptText({ topic, group, code, milliseconds }: StuckSend, state: MetaState): string {
-  const deleted = state.deletedName(topic)?.name;
-  const name =
-    state.topicById(topic)?.name ??
-    (deleted === undefined ? 'a deleted topic' : `the deleted topic ${deleted}`);
+  const name = state.topicById(topic)?.name ?? 'a deleted topic';
   const target = group && ` to group ${JSON.stringify(group)} of ${name}`;
   return `has tried for ${about(milliseconds)} to send a message${target}${code && ` (${code})`}`;
-}
-
-function adviceFor({ topic, code }: StuckSend, state: MetaState): string {
-  const deleted = state.deletedName(topic)?.name;
-  if (deleted === undefined || code !== 'UNKNOWN_TOPIC') return REMOVE_CAUSE;
-  return `Create ${deleted} again, or give up the messages for it: npx seriatim topic discard-emits ${deleted}`;
 }

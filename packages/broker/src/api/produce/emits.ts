@@ -5,8 +5,6 @@ import type { ShardId } from '@seriatim/multiraft';
 import { bytesField, encodeGroupField, RefusalError, WireWriter } from '@seriatim/protocol';
 import type { AppendBatch, RunTimers } from '../../contracts/cluster.ts';
 import type { EmitBatch, EmitRun, EmitSender } from '../../contracts/steps.ts';
-import { STUCK_SENDS_LEVEL } from '../../meta/model.ts';
-import { outboxOf, redirectedSource } from '../../partition/index.ts';
 import { RUN_TIMERS } from '../../peer/timer-codec.ts';
 import { appendToLeader } from '../../partition-calls/partition-appender.ts';
 import type { ApiContext } from '../context.ts';
@@ -21,17 +19,18 @@ interface RoutedRun {
 }
 
 /** See EmitWriter.write. Groups with a route wait for no other group. */
-export async function writeEmits(context: ApiContext, given: EmitBatch, sender: EmitSender): Promise<void> {
+export async function writeEmits(context: ApiContext, batch: EmitBatch, sender: EmitSender): Promise<void> {
   const { assigner, catchUp, clock, state } = context;
   const deadline = clock.now() + ATTEMPT_MILLISECONDS;
-  let left = given.runs;
+  let left = batch.runs;
   try {
-    if (state.topicById(given.topic) === undefined) await catchUp(deadline);
-    if (isGivenUp(context, given)) {
+    if (state.topicById(batch.topic) === undefined) await catchUp(deadline);
+    const name = state.topicById(batch.topic)?.name;
+    if (name === undefined) {
+      // An operator has deleted the topic with all its messages.
       for (const run of left) sender.answer(run, lastOf(run));
       return;
     }
-    const { name, batch } = addressed(context, given);
     left = appendRouted(context, batch, sender, left, deadline);
     if (left.length === 0) return;
     const names = left.map(({ group }) => Buffer.from(group, 'utf8'));
@@ -41,29 +40,6 @@ export async function writeEmits(context: ApiContext, given: EmitBatch, sender: 
   } catch (error) {
     fail(sender, left, error);
   }
-}
-
-/** True if the batch's topic is deleted, and its sends go with it. */
-function isGivenUp({ state }: ApiContext, { source, topic }: EmitBatch): boolean {
-  if (state.topicById(topic) !== undefined) return false;
-  const isOwnTopic = state.shardOwner(outboxOf(source).shard as ShardId)?.topic.id === topic;
-  // Below that level, nobody could discard them. A restored cluster has no level at first.
-  const cannotKeep = state.featureLevel > 0 && state.featureLevel < STUCK_SENDS_LEVEL;
-  return isOwnTopic || cannotKeep || state.deletedName(topic)?.discardsEmits === true;
-}
-
-/** Sends for a deleted topic go to the next topic of its name. Throws UNKNOWN_TOPIC until then. */
-function addressed(
-  { state }: ApiContext,
-  batch: EmitBatch,
-): { readonly name: string; readonly batch: EmitBatch } {
-  const topic = state.topicById(batch.topic) ?? state.topic(state.deletedName(batch.topic)?.name ?? '');
-  if (topic === undefined) throw new RefusalError('UNKNOWN_TOPIC', 'the topic was deleted');
-  if (topic.id === batch.topic) return { name: topic.name, batch };
-  return {
-    name: topic.name,
-    batch: { ...batch, topic: topic.id, source: redirectedSource(batch.source, batch.topic) },
-  };
 }
 
 /** Starts the appends of the runs that have a route, and returns the others. */

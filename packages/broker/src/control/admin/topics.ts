@@ -143,7 +143,7 @@ export class MetaAdmin {
   }
 
   /**
-   * Gives up the unsent emits from and to the deleted topics of a name. Rejects with UNKNOWN_TOPIC
+   * Gives up the unsent emits of the deleted topics of a name. Rejects with UNKNOWN_TOPIC
    * if there is none. Call it only from feature level 9 on.
    */
   async discardEmits(name: string, deadline: number): Promise<void> {

@@ -1,13 +1,10 @@
 /**
- * Deleting topics. From feature level 9 on, a deletion drops unsent emits only if it is told to:
- * - A topic that may have some is *sending*. Clients don't see it, but its shards stay until their
- *   outboxes are empty.
- * - Emits to a deleted topic stay in their outboxes, and go to the next topic of that name.
+ * Deleting topics. From feature level 9 on, a topic that may have unsent emits is *sending* first.
+ * Clients don't see it, but its shards stay until their outboxes are empty.
  */
 import type { TopicId } from '../../contracts/cluster.ts';
 import type { MetaTables } from '../meta-tables.ts';
 import {
-  DELETED_NAMES_MAX,
   DONE,
   type Done,
   heldReplicas,
@@ -18,6 +15,7 @@ import {
   type Stamp,
   type TopicRecord,
 } from '../model.ts';
+import { asSending, hasUsedSteps } from '../sending-topic.ts';
 
 interface Deletion extends Stamp {
   readonly name: string;
@@ -42,30 +40,25 @@ export function deleteTopic(tables: MetaTables, command: Deletion): Done | Refus
     const message = `topic "${name}" can't be deleted: subscription "${subscription}" of topic "${tables.topics.get(source)?.name}" emits to it; change its --emits-to, or delete it first`;
     return refused('INVALID_REQUEST', message);
   }
-  const keepsEmits = tables.featureLevel >= STUCK_SENDS_LEVEL;
-  // Without steps in the cluster, no emit waits for this topic.
-  if (keepsEmits && (hasUnsent || tables.placedTopics().some((one) => mayHaveOutbox(tables, one))))
-    rememberName(tables, topic);
-  if (keepsEmits && !discardsEmits && (hasUnsent || mayHaveOutbox(tables, topic)))
+  const keepsEmits = tables.featureLevel >= STUCK_SENDS_LEVEL && !discardsEmits;
+  if (keepsEmits && (hasUnsent || hasUsedSteps(topic, tables.subscriptions.of(topic.id))))
     beginSending(tables, topic, command);
   else beginRemoval(tables, topic, command);
   if (discardsEmits) discardEmits(tables, command);
   return DONE;
 }
 
-/** Gives up the unsent emits from and to all deleted topics of a name. */
+/** Gives up the unsent emits of all deleted topics of a name. */
 export function discardEmits(
   tables: MetaTables,
   { name, time }: { readonly name: string; readonly time: number },
 ): Done | Refused {
-  const deleted = [...tables.deletedNames].filter(([, one]) => one.name === name);
-  for (const [id] of deleted) tables.deletedNames.set(id, { name, discardsEmits: true });
   const sending = [...tables.operations.values()].flatMap((one) =>
     one.kind === 'sendEmits' && one.state === 'running' && one.name === name ? one : [],
   );
   for (const operation of sending) endSending(tables, operation, time);
-  if (deleted.length + sending.length > 0) return DONE;
-  return refused('UNKNOWN_TOPIC', `no deleted topic "${name}" is known that can have unsent emits`);
+  if (sending.length > 0) return DONE;
+  return refused('UNKNOWN_TOPIC', `no deleted topic "${name}" has unsent emits`);
 }
 
 /** Lets the nodes remove a topic that was sending. That also ends the operation. */
@@ -78,23 +71,12 @@ export function endSending(
   if (topic !== undefined) beginRemoval(tables, topic, { name, token, time });
 }
 
-function mayHaveOutbox({ subscriptions }: MetaTables, { hadSteps, id, isSending }: TopicRecord): boolean {
-  return hadSteps ?? isSending ?? subscriptions.of(id).some(({ steps }) => steps);
-}
-
-function rememberName({ deletedNames }: MetaTables, { id, name }: TopicRecord): void {
-  deletedNames.set(id, { name, discardsEmits: false });
-  const [oldest = id] = deletedNames.keys();
-  if (deletedNames.size > DELETED_NAMES_MAX) deletedNames.delete(oldest);
-}
-
 function beginSending(tables: MetaTables, topic: TopicRecord, command: Deletion): void {
   const { id, name } = topic;
   tables.dropTopic(topic);
   // The shards stay, so their replicas must finish moving.
   endOperations(tables, id, command.time, 'moveReplica');
-  // Retention frees the space of the messages meanwhile.
-  tables.putTopic({ ...topic, name: `${name} (deleted)`, isSending: true, retentionMs: 1, holdTimers: 1 });
+  tables.putTopic(asSending(topic));
   tables.putOperation({ kind: 'sendEmits', ...tables.newOperation(command), topic: id, name });
 }
 

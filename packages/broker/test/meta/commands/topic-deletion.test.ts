@@ -35,9 +35,6 @@ test.each([
   expect(meta.run({ ...DELETION, ...more })).toEqual({ type: 'done' });
   expect([state.topics(), state.topic('t'), state.subscriptions(topic.id)]).toEqual([[], undefined, []]);
   expect([running().map((one) => one.kind), hasShards()]).toEqual([[kind], kind === 'sendEmits']);
-  expect(state.deletedName(topic.id)?.name).toBe(
-    level === 9 && (steps || kind === 'sendEmits') ? 't' : undefined,
-  );
 });
 
 test('neither a repeated deletion nor the end of the sending touches the next topic of the name', () => {
@@ -57,20 +54,20 @@ test('neither a repeated deletion nor the end of the sending touches the next to
 });
 
 test('a sending topic is in an image, gets new replicas for a lost disk, and is restored', () => {
-  const { meta, state, topic, hasShards } = setUp(9, true);
+  const { meta, state, hasShards } = setUp(9, true);
   meta.apply(DELETION);
   meta.apply({ type: 'replaceReplicas', node: 3 as NodeId, token: 'disk', time: 60 });
   expect(state.unfilledReplicas()).toHaveLength(3);
   const copy = new MetaState();
   copy.restore([...state.image()]);
-  expect([hasShards(copy), copy.topics(), copy.deletedName(topic.id)?.name]).toEqual([true, [], 't']);
+  expect([hasShards(copy), copy.topics()]).toEqual([true, []]);
   const { tables } = restoredMeta([...state.image()], {
     backup: 'b',
     nodes: [1 as NodeId],
     labels: new Map(),
     topics: [],
   });
-  expect([tables.topics.size, tables.owners.size, tables.deletedNames.size]).toEqual([0, 2, 1]);
+  expect([tables.topics.size, tables.owners.size]).toEqual([0, 2]);
   expect([...tables.operations.values()].at(-1)).toMatchObject({ kind: 'sendEmits', state: 'running' });
 });
 

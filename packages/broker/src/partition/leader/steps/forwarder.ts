@@ -283,7 +283,7 @@ export class Forwarder implements EmitSender {
     for (const queue of queues.all()) {
       const waited = now - queue.progressAt;
       if (queue.pace === 'flowing' && waited >= SLOW_MILLISECONDS) queues.setPace(queue, 'slow');
-      const isStuck = isCrowded || waited >= STUCK_MILLISECONDS || queue.code === 'UNKNOWN_TOPIC';
+      const isStuck = isCrowded || waited >= STUCK_MILLISECONDS;
       if (queue.pace === 'slow' && isStuck) queues.setPace(queue, 'stuck');
     }
   }

@@ -43,10 +43,10 @@ export class StepCleaner {
   }
 
   async #releaseMarks(): Promise<void> {
-    const { clock, forwardedFloor, term, state } = this.#options;
+    const { clock, forwardedFloor, term, state, topic } = this.#options;
     const positions = new Map<string, number>();
     const ask = async (source: string): Promise<void> => {
-      const { shard, subscription, topic = this.#options.topic } = outboxOf(source);
+      const { shard, subscription } = outboxOf(source);
       const floor = await forwardedFloor(
         shard as ShardId,
         subscription,

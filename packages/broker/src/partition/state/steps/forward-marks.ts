@@ -1,5 +1,4 @@
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
-import type { TopicId } from '../../../contracts/cluster.ts';
 import type { ForwardedFloor } from '../../../contracts/steps.ts';
 import type { GroupNumber } from '../group-key.ts';
 
@@ -13,20 +12,9 @@ const SOURCES_MAX = 4_096;
 export const sourceName = (shard: number, subscription: number, tokenEpoch: number, time: number): string =>
   `${shard}/${subscription}/${tokenEpoch}/${time}`;
 
-/**
- * The source of sends whose topic was deleted, and that go to a new topic of the same name. They
- * need marks of their own, because later sends to the new topic can arrive before them.
- */
-export const redirectedSource = (source: string, deleted: TopicId): string => `${source}/${deleted}`;
-
-/** `topic` is set only for a {@link redirectedSource}. */
-export function outboxOf(source: string): {
-  readonly shard: number;
-  readonly subscription: number;
-  readonly topic: TopicId | undefined;
-} {
-  const [shard = 0, subscription = 0, , , topic] = source.split('/').map(Number);
-  return { shard, subscription, topic: topic as TopicId | undefined };
+export function outboxOf(source: string): { readonly shard: number; readonly subscription: number } {
+  const [shard = 0, subscription = 0] = source.split('/').map(Number);
+  return { shard, subscription };
 }
 
 /** A ForwardedFloor. Each exception is below `position`. */
@@ -146,6 +134,7 @@ export class ForwardMarks {
     }
   }
 
+  /** It looks up the names of groups, so an image must have those before the marks. */
   read(reader: ByteReader): void {
     for (let left = reader.varint(); left > 0; left--) this.#floors.set(reader.string(), readFloor(reader));
     for (let sources = reader.varint(); sources > 0; sources--) {
