@@ -77,7 +77,7 @@ export async function createBackup(
       await directory.commit(manifest);
       const bytes = filesOf(manifest).reduce((sum, file) => sum + file.bytes, 0);
       const topics = state.topics().map(({ name }) => name);
-      const deletedTopics = pass.deleted.flatMap(({ isSending, name }) => (isSending ? [] : name));
+      const deletedTopics = pass.deleted.map(({ name }) => name);
       const { transferredBytes, damage: repaired } = copier;
       return { timeMs, topics, bytes, transferredBytes, repaired, deletedTopics };
     }

@@ -27,6 +27,8 @@ export interface CutOptions {
   readonly shards: ReadonlyMap<ShardId, string>;
   /** The cut can do without a shard whose topic was deleted meanwhile. */
   readonly isDeleted: (shard: ShardId) => boolean;
+  /** Ends the text of the refusal for a shard without a leader. */
+  readonly adviceFor?: (shard: ShardId) => string;
   /** Runs {@link answerCut} on a node. */
   readonly ask: (node: NodeId, phase: CutPhase, deadline: number) => Promise<readonly ShardPosition[]>;
 }
@@ -42,7 +44,8 @@ export async function takeCut(options: CutOptions): Promise<readonly ShardPositi
   const { nodes, positions } = await round(options, 'look', clock.now() + ANSWER_MILLISECONDS);
   for (const [shard, name] of shards) {
     if (positions.has(shard) || isDeleted(shard)) continue;
-    throw new RefusalError('NO_LEADER', `${name} has no leader, or its node is too old for backups`);
+    const advice = options.adviceFor?.(shard) ?? '';
+    throw new RefusalError('NO_LEADER', `${name} has no leader, or its node is too old for backups${advice}`);
   }
   const answering = { ...options, nodes };
   const cut = await untilStill(answering);

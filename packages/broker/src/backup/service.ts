@@ -25,6 +25,7 @@ import { json, jsonAnswer, opaque } from '../peer/codec.ts';
 import { answerCut, type CutOptions, type CutPhase, shardNames, takeCut } from './cut.ts';
 import { ImagePages } from './image-pages.ts';
 import type { WritePause } from './write-pause.ts';
+import { sendingAdvice } from '../meta/sending-topic.ts';
 
 /** About this many bytes of entries are in an answer, but at least one entry. */
 const PIECE_BYTES = 1024 * 1024;
@@ -94,7 +95,8 @@ export function serveBackups(ports: BackupPorts): BackupAnswers {
       const timeMs = clock.wallTime();
       const shards = shardNames(state.placedTopics());
       const isDeleted = (shard: ShardId): boolean => !hasShard(state, shard);
-      const positions = await takeCut({ clock, nodes, shards, isDeleted, ask });
+      const adviceFor = (shard: ShardId): string => sendingAdvice(state.shardOwner(shard)?.topic);
+      const positions = await takeCut({ clock, nodes, shards, isDeleted, adviceFor, ask });
       return { clusterId: state.clusterId, timeMs, positions };
     },
     ReadShardLog: async (request, deadline) => {

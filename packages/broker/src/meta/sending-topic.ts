@@ -23,3 +23,10 @@ export function asSending(topic: TopicRecord): TopicRecord {
     holdTimers: 1,
   };
 }
+
+/** Ends the text of a refusal that this topic causes. It is empty unless the topic is sending. */
+export function sendingAdvice(topic: TopicRecord | undefined): string {
+  if (topic?.isSending !== true) return '';
+  const name = topic.name.slice(0, -NAME_SUFFIX.length);
+  return `. Or give up the unsent emits of that deleted topic: seriatim topic discard-emits ${name}`;
+}

@@ -95,6 +95,31 @@ test('a lost node that is added again keeps its old data while a partition has n
     expect(await world.nodes.get(two)?.storage.setAside()).toHaveLength(0);
   }));
 
+test('a deleted topic that still sends stops no recovery, and refusals name its remedy', () =>
+  simulate(async (simulation) => {
+    const { world, clients } = simulation;
+    await clients.stop();
+    await world.call(({ meta }, end) =>
+      meta.admin.createTopic({ name: 'thin', partitions: 3, replicas: 2 }, end),
+    );
+    world.kill(two);
+    await world.scheduler.sleep(5_000);
+    await world.call(({ meta }, end) => meta.admin.deleteTopic('thin', end, { hasUnsent: true }));
+    const removal = world.call(({ meta }, end) => meta.nodes.setState(2, 'leaving', end));
+    await expect(removal).rejects.toThrow(/last safe replica.*topic discard-emits thin$/);
+
+    const { host, state } = world.nodes.get(one) ?? expect.unreachable();
+    const broken = [...host.shards()].filter(({ id }) => state.shardOwner(id)?.topic.isSending);
+    const spies = broken.map((shard) => {
+      const status = shard.status();
+      return vi.spyOn(shard, 'status').mockReturnValue({ ...status, awaitsImage: true });
+    });
+    const { shards } = await recover(simulation, 2);
+    for (const spy of spies) spy.mockRestore();
+    expect(shards).toContainEqual(expect.objectContaining({ topic: 'thin (deleted)', node: 0 }));
+    await world.call(({ meta }, end) => meta.admin.discardEmits('thin', end));
+  }));
+
 test('a recovery says what to do with nodes that run with empty disks', () =>
   simulate(async (simulation) => {
     const { world, clients } = simulation;

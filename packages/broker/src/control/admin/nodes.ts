@@ -14,6 +14,7 @@ import { fillingNodes, majorityCheck } from '../leader/filling.ts';
 import { countReplicas } from '../leader/plan.ts';
 import { type MoveProgress, progressOfNodes } from './move-progress.ts';
 import { recoverCluster } from './recovery.ts';
+import { sendingAdvice } from '../../meta/sending-topic.ts';
 
 /** A listing waits this long for other nodes. Then it shows what this node knows. */
 const LIST_MILLISECONDS = 1_000;
@@ -125,7 +126,7 @@ export class MetaNodeAdmin {
         if (replicas.every(({ node }) => node !== id) || hasMajority(shard)) continue;
         throw new RefusalError(
           'NODE_CONFLICT',
-          `partition ${partition} of topic "${topic.name}" has no majority, so node ${id} may have its last safe replica; start the nodes that are down, or see: seriatim cluster recover --help`,
+          `partition ${partition} of topic "${topic.name}" has no majority, so node ${id} may have its last safe replica; start the nodes that are down, or see: seriatim cluster recover --help${sendingAdvice(topic)}`,
         );
       }
     }

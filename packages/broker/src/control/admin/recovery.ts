@@ -91,11 +91,12 @@ async function findRescues(
 
 /** The replicas on a node. Refuses if the node is not in the state that the operator has named. */
 async function survey(
-  { alive, ask, clock, state }: Context,
+  context: Context,
   node: NodeId,
   shards: readonly ShardId[],
   isLost: boolean,
 ): Promise<readonly Survivor[]> {
+  const { alive, ask, clock, state } = context;
   const answer = await ask(node, { type: 'survey', shards }, clock.now() + ANSWER_MILLISECONDS).catch(
     () => null,
   );
@@ -107,8 +108,13 @@ async function survey(
     throw new RefusalError('NODE_CONFLICT', `node ${node} ${reason}. ${advice}`);
   }
   for (const shard of answer?.shards ?? []) {
-    const topic = state.shardOwner(shard)?.topic.name;
-    const what = topic === undefined ? 'the meta shard' : `topic "${topic}"`;
+    const topic = state.shardOwner(shard)?.topic;
+    // Deleting its topic is the remedy for an unusable replica, so this one counts as lost.
+    if (topic?.isSending) {
+      const others = shards.filter((other) => other !== shard);
+      return survey(context, node, others, isLost);
+    }
+    const what = topic === undefined ? 'the meta shard' : `topic "${topic.name}"`;
     throw new RefusalError('NOT_READY', `node ${node} can't use a replica of ${what}; its log says why`);
   }
   return (answer?.replicas ?? []).flatMap((report) => (hasMoved(state, report) ? [] : { ...report, node }));

@@ -4,6 +4,7 @@ import type { ReplicaPlacement } from '../../contracts/cluster.ts';
 import { type Member, memberOf, NODES_MAX } from '../membership.ts';
 import type { MetaTables, NextIds } from '../meta-tables.ts';
 import { DONE, type Done, heldReplicas, type Refused, refused, type Stamp } from '../model.ts';
+import { sendingAdvice } from '../sending-topic.ts';
 
 /** Lost nodes may have given out ids that no other node knows. New ids skip this many. */
 const LOST_IDS = 1_000_000;
@@ -54,7 +55,7 @@ export function setNodeState(
     if (left === 0) return conflict(`node ${node} is the last active node; add another one first`);
     if (topic !== undefined) {
       return conflict(
-        `topic "${topic.name}" needs ${topic.replicas} nodes, and only ${left} would be left without node ${node}; add a node first`,
+        `topic "${topic.name}" needs ${topic.replicas} nodes, and only ${left} would be left without node ${node}; add a node first${sendingAdvice(topic)}`,
       );
     }
   }
