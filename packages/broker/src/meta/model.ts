@@ -109,6 +109,8 @@ export interface TopicRecord extends TopicView {
   readonly traffic?: TrafficLoads | undefined;
   /** A subscription with steps was deleted, so the topic can have outboxes without one. */
   readonly hadSteps?: true;
+  /** Some subscription was deleted below feature level 9. It may have left an outbox here. */
+  readonly mayHaveOldOutbox?: true;
   /** The topic is deleted, and its shards only send their outboxes. */
   readonly isSending?: true;
 }

@@ -1,8 +1,9 @@
 import { RefusalError } from '@seriatim/protocol';
 import type { PartitionView } from '../../contracts/cluster.ts';
-import { STUCK_SENDS_LEVEL } from '../../meta/model.ts';
+import { STUCK_SENDS_LEVEL, type TopicRecord } from '../../meta/model.ts';
 import type { ApiContext, Handlers } from '../context.ts';
 import { AbsentError } from '../look-up.ts';
+import { hasUsedSteps } from '../../meta/sending-topic.ts';
 
 /** A deletion waits at most this long for the partitions to count their unsent emits. */
 const COUNT_MILLISECONDS_MAX = 500;
@@ -16,17 +17,14 @@ export const TOPIC_DELETION_HANDLERS: Handlers<'DeleteTopic' | 'DiscardEmits'> =
       return { unsentEmits: 0, uncountedPartitions: 0 };
     }
     const topic = state.topic(name);
-    const hasSteps =
-      topic !== undefined && (topic.hadSteps || state.subscriptions(topic.id).some(({ steps }) => steps));
+    const asked = topic === undefined ? [] : withPossibleOutbox(context, topic);
     const until = clock.now() + Math.min(COUNT_MILLISECONDS_MAX, (deadline - clock.now()) / 2);
-    const asked = (topic?.partitions ?? []).filter((one) => hasSteps || mayHaveOldOutbox(context, one));
     const counts = await Promise.all(asked.map((one) => unsentIn(context, one, until)));
     const unsentEmits = counts.reduce((sum: number, count) => sum + (count ?? 0), 0);
-    await admin.deleteTopic(name, deadline, { hasUnsent: unsentEmits > 0, discardsEmits: discardEmits });
-    return {
-      unsentEmits,
-      uncountedPartitions: hasSteps ? counts.filter((count) => count === null).length : 0,
-    };
+    const uncountedPartitions = counts.filter((count) => count === null).length;
+    const hasUnsent = unsentEmits + uncountedPartitions > 0;
+    await admin.deleteTopic(name, deadline, { hasUnsent, discardsEmits: discardEmits });
+    return { unsentEmits, uncountedPartitions };
   },
 
   async DiscardEmits({ admin, state }, { name }, deadline) {
@@ -39,9 +37,13 @@ export const TOPIC_DELETION_HANDLERS: Handlers<'DeleteTopic' | 'DiscardEmits'> =
   },
 };
 
-/** Meta has no note of a subscription with steps that was deleted below feature level 9. */
-function mayHaveOldOutbox({ node, partitions }: ApiContext, { replicas, shard }: PartitionView): boolean {
-  return partitions.get(shard)?.hasOutbox === true || replicas.every((one) => one.node !== node);
+function withPossibleOutbox({ node, partitions, state }: ApiContext, topic: TopicRecord): readonly PartitionView[] {
+  if (hasUsedSteps(topic, state.subscriptions(topic.id))) return topic.partitions;
+  if (!topic.mayHaveOldOutbox) return [];
+  // A replica on this node knows whether there is one.
+  return topic.partitions.filter(
+    ({ replicas, shard }) => partitions.get(shard)?.hasOutbox || replicas.every((one) => one.node !== node),
+  );
 }
 
 /** Null: the partition's leader does not answer. */

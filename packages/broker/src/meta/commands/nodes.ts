@@ -12,6 +12,7 @@ import type { MetaTables } from '../meta-tables.ts';
 import {
   DONE,
   type Done,
+  STUCK_SENDS_LEVEL,
   FEATURE_LEVEL,
   NODE_ID_MAX,
   NODES_LEVEL,
@@ -23,6 +24,7 @@ import {
   type Stamp,
 } from '../model.ts';
 import { raiseTokens } from './members.ts';
+import { noteOldOutboxes } from './topic-deletion.ts';
 
 /** Names the cluster and the first members of the meta shard; the first such command wins. */
 export function form(
@@ -85,6 +87,7 @@ export function raiseFeatureLevel(tables: MetaTables, { level }: { readonly leve
       `the cluster's feature level is ${level}, this program knows ${FEATURE_LEVEL}: upgrade this node`,
     );
   }
+  if (tables.featureLevel < STUCK_SENDS_LEVEL && level >= STUCK_SENDS_LEVEL) noteOldOutboxes(tables);
   tables.featureLevel = Math.max(tables.featureLevel, level);
   if (level >= NODES_LEVEL && tables.membership === null) {
     tables.putMembers(

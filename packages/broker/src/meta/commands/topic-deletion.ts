@@ -19,7 +19,7 @@ import { asSending, hasUsedSteps } from '../sending-topic.ts';
 
 interface Deletion extends Stamp {
   readonly name: string;
-  /** A partition has reported unsent emits. */
+  /** A partition has reported unsent emits, or may have some and did not answer. */
   readonly hasUnsent?: boolean;
   /** See {@link discardEmits}. */
   readonly discardsEmits?: boolean;
@@ -69,6 +69,13 @@ export function endSending(
 ): void {
   const topic = tables.sendingTopics.get(id);
   if (topic !== undefined) beginRemoval(tables, topic, { name, token, time });
+}
+
+/** Below feature level 9, meta keeps no note of a deleted subscription's topic or its steps. */
+export function noteOldOutboxes(tables: MetaTables): void {
+  const created = tables.next.subscription - 1;
+  if (created === [...tables.subscriptions.all()].length) return;
+  for (const topic of [...tables.topics.values()]) tables.putTopic({ ...topic, mayHaveOldOutbox: true });
 }
 
 function beginSending(tables: MetaTables, topic: TopicRecord, command: Deletion): void {
