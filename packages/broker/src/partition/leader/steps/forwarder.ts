@@ -6,13 +6,14 @@ import type { GroupKey } from '../../state/group-key.ts';
 import { encodeForwarded } from '../../state/steps/step-command.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { asRefusal } from '../term/refusals.ts';
-import { EXCEPTIONS_MAX, LoadedOutbox, type LoadedOutboxOptions } from './loaded-outbox.ts';
+import { LoadedOutbox, type LoadedOutboxOptions } from './loaded-outbox.ts';
 import { SendCarrier } from './send-carrier.ts';
 import type { QueuedSend, SendTotals, TargetQueue } from './target-queues.ts';
 
-/** A batch takes no further send at this size. Each send counts with SEND_BYTES more. */
+/** A batch takes no further send at this size. */
 const BATCH_BYTES = 512 * 1024;
-const SEND_BYTES = 128;
+/** About what a send takes in a batch besides its bytes. */
+const SEND_HEADER_BYTES = 128;
 /** Target queues that get their answers within this time share their next batches. */
 const GATHER_MILLISECONDS = 5;
 /** How often the forwarder repeats what has failed, and commits how far it has come. */
@@ -22,12 +23,9 @@ const RETRY_PART = 1 / 8;
 const RETRY_MILLISECONDS_MAX = 1_000;
 /** Failed target queues that one tick tries again. */
 const RETRIED_QUEUES_MAX = 1_024;
-/**
- * Only so many queues ask a full topic for room, the oldest ones. The floor passes their sends, so
- * a group that gets in can sleep again, and make room for the next one.
- */
-const QUEUES_AT_FULL_TOPIC_MAX = EXCEPTIONS_MAX / 2;
-/** Queues that read their bytes from the log at the same time. Others wait for a later tick. */
+/** Retries read about this much a second, if the open sends don't fit into memory. */
+const REREAD_BYTES_PER_SECOND = 8 * 1024 * 1024;
+/** Queues that read their bytes from the log at the same time. Others wait in line. */
 const READS_AT_ONCE = 16;
 /** A target that is silent for this long is slow. Confirmed sends stay behind it about as long. */
 const SLOW_MILLISECONDS = 1_000;
@@ -49,7 +47,8 @@ export interface ForwarderOptions
  * Sends one subscription's committed outbox to its targets, during one term. A new leader sends all
  * of the outbox again, and the marks of the targets refuse what these already have.
  *
- * A target queue is ready, has failed, reads its bytes, or has one run in flight.
+ * A target queue is in one place at a time: `#ready`, `#held`, `#unread`, a read, `#inFlight` or
+ * `#failed`.
  */
 export class Forwarder implements EmitSender {
   readonly outbox: LoadedOutbox;
@@ -58,12 +57,18 @@ export class Forwarder implements EmitSender {
   readFailure: { readonly code: string; readonly since: number } | null = null;
   readonly #options: ForwarderOptions;
   readonly #ready: TargetQueue[] = [];
+  /** The queues that lie beyond a topic's window, and where that ended then. */
+  readonly #held = new Map<TopicId, { readonly end: number; readonly queues: TargetQueue[] }>();
+  /** The queues that wait for a read, in the order of their arrival. */
+  readonly #unread = new Set<TargetQueue>();
   readonly #inFlight = new Map<EmitRun, TargetQueue>();
+  /** In the order of their failures. */
+  readonly #failed = new Set<TargetQueue>();
   readonly #running = new Set<'load' | 'gather' | 'tick' | 'commit' | 'carry'>();
   #reads = 0;
-  /** The source of the newest entry, and the last position of other sources. Empty: unknown. */
+  /** All entries after this position come from this source, so none of them needs a look. */
   #newest = { source: '', after: 0 };
-  /** When the last look for confirmed sends began, and how far the outbox was loaded then. */
+  /** When `#dropConfirmed` last ran. An entry that was loaded then, and still is, is delayed. */
   #lastLook: { readonly at: number; readonly loadedTo: number };
 
   constructor(options: ForwarderOptions) {
@@ -185,8 +190,14 @@ export class Forwarder implements EmitSender {
         this.outbox.queues.remove(queue);
         continue;
       }
+      const end = this.outbox.windowEnd(topic);
+      if (head.position >= end) {
+        if (!this.#held.has(topic)) this.#held.set(topic, { end, queues: [] });
+        this.#held.get(topic)?.queues.push(queue);
+        continue;
+      }
       if (this.outbox.bytesOf(head) === undefined) {
-        void this.#read(queue, head);
+        this.#unread.add(queue);
         continue;
       }
       const { source, isTimers } = head;
@@ -199,8 +210,8 @@ export class Forwarder implements EmitSender {
       for (const send of queue.sends) {
         if (batch.bytes >= BATCH_BYTES || send.source !== source || send.isTimers !== isTimers) break;
         const bytes = this.outbox.bytesOf(send);
-        if (bytes === undefined) break;
-        batch.bytes += bytes.length + SEND_BYTES;
+        if (bytes === undefined || send.position >= end) break;
+        batch.bytes += bytes.length + SEND_HEADER_BYTES;
         if (sends.push({ position: send.position, bytes }) === queue.runMax) break;
       }
       const run = { source, group, isTimers, sends };
@@ -208,24 +219,28 @@ export class Forwarder implements EmitSender {
       this.#inFlight.set(run, queue);
     }
     for (const batch of batches) this.#options.emits.write(batch, this);
+    this.#startReads();
+  }
+
+  #startReads(): void {
+    for (const queue of this.#unread) {
+      if (this.#reads === READS_AT_ONCE) return;
+      this.#unread.delete(queue);
+      const [head] = queue.sends;
+      // The read of another queue may have brought its entry.
+      if (head === undefined || this.outbox.bytesOf(head) !== undefined) this.#sendSoon(queue);
+      else void this.#read(queue, head);
+    }
   }
 
   async #read(queue: TargetQueue, head: QueuedSend): Promise<void> {
-    const { clock, term } = this.#options;
-    if (this.#reads === READS_AT_ONCE) {
-      queue.retryAt = clock.now();
-      return;
-    }
     this.#reads++;
     const result = await this.outbox.read(head).catch(asRefusal);
     this.#reads--;
-    if (term.ended) return;
-    if (result instanceof RefusalError) {
-      this.#fail(queue, result.code);
-      return;
-    }
+    if (this.#options.term.ended) return;
+    if (result instanceof RefusalError) this.#fail(queue, result.code);
+    else this.#ready.push(queue);
     // At once, because further reads can push the entry out of memory again.
-    this.#ready.push(queue);
     this.#send();
   }
 
@@ -235,8 +250,13 @@ export class Forwarder implements EmitSender {
   }
 
   #fail(queue: TargetQueue, code: ErrorCode): void {
-    const now = this.#options.clock.now();
-    const pause = Math.min((now - queue.progressAt) * RETRY_PART, RETRY_MILLISECONDS_MAX);
+    const { clock, config } = this.#options;
+    const { bytes } = this.outbox.queues.open;
+    const now = clock.now();
+    const rereadMilliseconds = bytes > config.outboxBytesMax ? (1_000 * bytes) / REREAD_BYTES_PER_SECOND : 0;
+    const pauseMax = Math.max(RETRY_MILLISECONDS_MAX, rereadMilliseconds);
+    const pause = Math.min((now - queue.progressAt) * RETRY_PART, pauseMax);
+    this.#failed.add(queue);
     queue.code = code;
     queue.retryAt = pause < TICK_MILLISECONDS ? now : now + pause;
     if (queue.pace === 'flowing') this.outbox.queues.setPace(queue, 'slow');
@@ -247,6 +267,7 @@ export class Forwarder implements EmitSender {
     this.#dropConfirmed();
     this.#reviewPaces();
     this.#retry();
+    this.#releaseHeld();
     this.#send();
     this.check();
     this.#options.onTick();
@@ -264,7 +285,7 @@ export class Forwarder implements EmitSender {
     if (result.type === 'accepted') this.#running.add('commit');
   }
 
-  /** Drops the confirmed sends of entries that were there at the last look, and still are. */
+  /** Drops the confirmed sends of entries that a delayed send keeps in the outbox. */
   #dropConfirmed(): void {
     const { canCarrySends, clock } = this.#options;
     const { at, loadedTo } = this.#lastLook;
@@ -280,7 +301,7 @@ export class Forwarder implements EmitSender {
     const now = this.#options.clock.now();
     // The groups that fill the outbox must stop before they reach the limit that stops all groups.
     const isCrowded = this.#reachesLimit(queues.open);
-    for (const queue of queues.all()) {
+    for (const queue of queues.notStuck()) {
       const waited = now - queue.progressAt;
       if (queue.pace === 'flowing' && waited >= SLOW_MILLISECONDS) queues.setPace(queue, 'slow');
       const isStuck = isCrowded || waited >= STUCK_MILLISECONDS;
@@ -288,23 +309,24 @@ export class Forwarder implements EmitSender {
     }
   }
 
-  /** Makes failed queues ready, those first that have been due longest. */
+  /** Makes the failed queues ready whose pause is over. */
   #retry(): void {
     const now = this.#options.clock.now();
-    const atFullTopic = new Map<TopicId, number>();
-    const due: TargetQueue[] = [];
-    for (const queue of this.outbox.queues.all()) {
-      if (queue.code === 'TOO_MANY_GROUPS') {
-        const older = atFullTopic.get(queue.topic) ?? 0;
-        if (older === QUEUES_AT_FULL_TOPIC_MAX) continue;
-        atFullTopic.set(queue.topic, older + 1);
-      }
-      if (queue.retryAt <= now) due.push(queue);
-    }
-    if (due.length > RETRIED_QUEUES_MAX) due.sort((a, b) => a.retryAt - b.retryAt);
-    for (const queue of due.slice(0, RETRIED_QUEUES_MAX)) {
-      queue.retryAt = UNLIMITED;
+    let left = RETRIED_QUEUES_MAX;
+    for (const queue of this.#failed) {
+      if (queue.retryAt > now) continue;
+      this.#failed.delete(queue);
       this.#ready.push(queue);
+      if (--left === 0) return;
+    }
+  }
+
+  /** If a window has moved, its held queues are ready. `#send` holds those beyond it again. */
+  #releaseHeld(): void {
+    for (const [topic, { end, queues }] of this.#held) {
+      if (this.outbox.windowEnd(topic) === end) continue;
+      this.#held.delete(topic);
+      for (const queue of queues) this.#ready.push(queue);
     }
   }
 

@@ -10,7 +10,7 @@ import { StepEntries } from './step-entries.ts';
 import { type QueuedSend, type SendTotals, type TargetQueue, TargetQueues } from './target-queues.ts';
 
 /** The most targets that a floor excepts. The floor ends before the send to a further one. */
-export const EXCEPTIONS_MAX = 2_048;
+export const EXCEPTIONS_MAX = 8_192;
 
 export interface LoadedOutboxOptions
   extends Pick<LeaderContext, 'canCarrySends' | 'clock' | 'config' | 'state'> {
@@ -43,6 +43,8 @@ export class LoadedOutbox {
   readonly #loaded: SendTotals = { sends: 0, bytes: 0 };
   /** The bytes of entries with open sends. Those of stuck sends are the oldest, and go first. */
   readonly #cache: StepEntries;
+  /** The results of {@link windowEnd}, until a send to that topic is loaded or closed. */
+  readonly #windowEnds = new Map<TopicId, number>();
 
   constructor(options: LoadedOutboxOptions) {
     const { config, entries, onStuckChanged } = options;
@@ -86,7 +88,10 @@ export class LoadedOutbox {
     );
     this.entries.push(this.#remember({ ...entry, list, open: list.length }, data));
     this.loadedTo = entry.last;
-    for (const send of list) this.queues.add(send);
+    for (const send of list) {
+      this.queues.add(send);
+      this.#windowEnds.delete(send.queue.topic);
+    }
   }
 
   /** Undefined: the bytes are not in memory, so call {@link read} first. */
@@ -150,7 +155,31 @@ export class LoadedOutbox {
     return floorAt(state.steps.forwardedTo(subscription, end));
   }
 
-  #closed({ index, isTimers, key, source }: QueuedSend): void {
+  /**
+   * The first position that a floor can't pass if all open sends to the topic get stuck. Sends from
+   * there on must wait, because their marks could keep every place of a full topic taken for ever.
+   */
+  windowEnd(topic: TopicId): number {
+    if (this.queues.countTo(topic) <= EXCEPTIONS_MAX || !this.#options.canCarrySends())
+      return Number.POSITIVE_INFINITY;
+    const end = this.#windowEnds.get(topic) ?? this.#findWindowEnd(topic);
+    this.#windowEnds.set(topic, end);
+    return end;
+  }
+
+  #findWindowEnd(topic: TopicId): number {
+    const targets = new Set<TargetQueue>();
+    for (const { list } of this.entries) {
+      for (const { isOpen, position, queue } of list) {
+        if (isOpen && queue.topic === topic) targets.add(queue);
+        if (targets.size > EXCEPTIONS_MAX) return position;
+      }
+    }
+    return Number.POSITIVE_INFINITY;
+  }
+
+  #closed({ index, isTimers, key, queue, source }: QueuedSend): void {
+    this.#windowEnds.delete(queue.topic);
     const entry = this.#byIndex.get(index);
     // The entry of a discarded send has been replaced.
     if (entry !== undefined && --entry.open === 0) {

@@ -40,7 +40,7 @@ export interface TargetQueue {
   progressAt: number;
   /** The error of the last attempt. */
   code: string;
-  /** When a failed queue is tried again. Infinity while it is ready, or has a run in flight. */
+  /** When the queue is tried again after its last failure. */
   retryAt: number;
   /** The most sends in its next run. */
   runMax: number;
@@ -64,6 +64,8 @@ export class TargetQueues {
   readonly flowing: SendTotals = { sends: 0, bytes: 0 };
   readonly #options: TargetQueuesOptions;
   readonly #queues = new Map<string, TargetQueue>();
+  readonly #notStuck = new Set<TargetQueue>();
+  readonly #queuesByTopic = new Map<TopicId, number>();
   readonly #counts = new Map<GroupKey, number>();
   /** How many open timer changes each group has from each source. */
   readonly #timers = new NestedCounts<string>();
@@ -79,12 +81,21 @@ export class TargetQueues {
     return this.#queues.values();
   }
 
+  /** The flowing and the slow queues. */
+  notStuck(): Iterable<TargetQueue> {
+    return this.#notStuck;
+  }
+
+  /** The number of queues to the groups of a topic. */
+  countTo(topic: TopicId): number {
+    return this.#queuesByTopic.get(topic) ?? 0;
+  }
+
   /** Finds a target's queue. `onNew` gets a queue that had to be made. */
   of(topic: TopicId, group: string, now: number, onNew: (queue: TargetQueue) => void): TargetQueue {
     const id = `${topic} ${group}`;
     const known = this.#queues.get(id);
     if (known !== undefined) return known;
-    const never = Number.POSITIVE_INFINITY;
     const queue: TargetQueue = {
       id,
       topic,
@@ -94,10 +105,12 @@ export class TargetQueues {
       pace: 'flowing',
       progressAt: now,
       code: '',
-      retryAt: never,
-      runMax: never,
+      retryAt: now,
+      runMax: Number.POSITIVE_INFINITY,
     };
     this.#queues.set(id, queue);
+    this.#notStuck.add(queue);
+    addTo(this.#queuesByTopic, topic, 1);
     onNew(queue);
     return queue;
   }
@@ -124,12 +137,16 @@ export class TargetQueues {
   remove(queue: TargetQueue): void {
     invariant(queue.sends.length === 0, 'only an empty queue is removed');
     this.#queues.delete(queue.id);
+    this.#notStuck.delete(queue);
+    addTo(this.#queuesByTopic, queue.topic, -1);
   }
 
   setPace(queue: TargetQueue, pace: QueuePace): void {
     const flows = Number(pace === 'flowing') - Number(queue.pace === 'flowing');
     const sticks = Number(pace === 'stuck') - Number(queue.pace === 'stuck');
     queue.pace = pace;
+    if (pace === 'stuck') this.#notStuck.delete(queue);
+    else this.#notStuck.add(queue);
     this.flowing.sends += flows * queue.sends.length;
     this.flowing.bytes += flows * queue.bytes;
     if (sticks !== 0) for (const { key } of queue.sends) this.#countStuck(key, queue, sticks);

@@ -148,9 +148,46 @@ describe('an outbox with a stuck send', () => {
     for (const run of runs.splice(0)) run.done('TOO_MANY_GROUPS');
     const { position, exceptions } = await call('forwardedFloor', 1, 2);
     expect([position, exceptions.length]).toEqual([EXCEPTIONS_MAX, EXCEPTIONS_MAX]);
-    // A target beyond the floor would take a place in the full topic, and could not sleep again.
-    for (let tick = 0; tick < 3; tick++) await pass(setup, 50);
-    expect(Math.max(...runs.map(({ sends }) => sends[0].position))).toBeLessThan(position);
+  });
+
+  it('gives a full topic no mark that the floor does not pass, so a repeated fan-out ends', async () => {
+    const { setup, runs, step, call } = await withTargets('');
+    const places = EXCEPTIONS_MAX / 2;
+    const users = Array.from({ length: EXCEPTIONS_MAX + places + 5 }, (_, at) => String.fromCharCode(0x4e00 + at));
+    await step('a1', ...users, ...users);
+    const marks = new Map<string, number>();
+    let stored = 0;
+    for (let round = 0; round < 12 && stored < 2 * users.length; round++) {
+      for (let tick = 0; tick < 12; tick++) {
+        // The youngest sends win the free places.
+        for (const { group, sends, done } of runs.splice(0).reverse()) {
+          const hasPlace = marks.has(group) || marks.size < places;
+          if (hasPlace) marks.set(group, sends.at(-1).position);
+          if (hasPlace) stored += sends.length;
+          done(hasPlace ? sends.at(-1).position : 'TOO_MANY_GROUPS');
+        }
+        await pass(setup, 250);
+      }
+      const { position, exceptions } = await call('forwardedFloor', 1, 2);
+      const lower = new Map<string, number>(exceptions);
+      for (const [group, mark] of marks) if (mark <= (lower.get(group) ?? position)) marks.delete(group);
+    }
+    expect(stored).toBe(2 * users.length);
+  });
+
+  it('lets all queues take turns that must read their bytes', async () => {
+    const groups = Array.from({ length: 400 }, (_, at) => String.fromCharCode(0x4e00 + at));
+    const { setup, one, targets, wait } = await withTargets(groups.join(''), { outboxBytesMax: 2_000 });
+    one.grant(groups.length);
+    await produce(setup, groups.map((group) => `${group}1`).join(' '));
+    for (const group of groups) {
+      one.step('', [`${group}1`]);
+      await progress(setup);
+    }
+    await wait(10_000);
+    targets.refused.length = 0;
+    await wait(2_000);
+    expect(new Set(targets.refused.map(({ group }) => group)).size).toBe(groups.length);
   });
 
   it.each([
