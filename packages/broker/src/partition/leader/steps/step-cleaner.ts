@@ -12,6 +12,7 @@ import { ANSWER_MILLISECONDS } from '../moves/ask-remainders.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { asRefusal } from '../term/refusals.ts';
 import { askStays, byVersion, type MovedStatesOptions } from './moved-states.ts';
+import type { ForwardedFloor } from '../../../contracts/steps.ts';
 
 /** Stays that one round asks other partitions about. */
 const STAYS_AT_ONCE = 64;
@@ -45,17 +46,20 @@ export class StepCleaner {
   async #releaseMarks(): Promise<void> {
     const { clock, forwardedFloor, term, state, topic } = this.#options;
     const positions = new Map<string, number>();
+    // The sources of one outbox share its floor.
+    const floors = new Map<string, Promise<ForwardedFloor>>();
     const ask = async (source: string): Promise<void> => {
       const { shard, subscription } = outboxOf(source);
-      const floor = await forwardedFloor(
-        shard as ShardId,
-        subscription,
-        topic,
-        clock.now() + ANSWER_MILLISECONDS,
-      );
+      const outbox = `${shard}/${subscription}`;
+      const answer =
+        floors.get(outbox) ??
+        forwardedFloor(shard as ShardId, subscription, topic, clock.now() + ANSWER_MILLISECONDS);
+      floors.set(outbox, answer);
+      const floor = await answer;
       if (!state.steps.marks.isNews(source, floor)) return;
       if (floor.exceptions.length === 0) positions.set(source, floor.position);
-      else term.propose(encodeReleaseMarksExcept(source, floor));
+      // The list can be long, so it is written only if a group gains from it.
+      else if (state.steps.marks.passesMark(source, floor)) term.propose(encodeReleaseMarksExcept(source, floor));
     };
     await Promise.all(state.steps.marks.sources().map((source) => ask(source).catch(asRefusal)));
     if (positions.size > 0) term.propose(encodeReleaseMarks(positions));

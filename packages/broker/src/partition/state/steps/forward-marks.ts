@@ -84,6 +84,12 @@ export class ForwardMarks {
     );
   }
 
+  /** True if the floor would replace a mark. */
+  passesMark(source: string, { position, exceptions }: ForwardedFloor): boolean {
+    const floor = { position, exceptions: new Map(exceptions) };
+    return [...(this.#marks.get(source) ?? [])].some(([group, mark]) => mark <= this.#floorOf(floor, group));
+  }
+
   /** No group's floor ever falls, even if a new leader of the source knows less than the last. */
   release(source: string, told: ForwardedFloor): void {
     if (!this.isNews(source, told)) return;

@@ -309,3 +309,16 @@ it('a target keeps the marks of excepted groups, and takes their earlier sends',
   await pass(setup, 10_000);
   expect([steps.marks.sources(), await send('y', 5)]).toEqual([[], 9]);
 });
+
+it('a target asks an outbox once a round, and writes exceptions only to remove a mark', async () => {
+  let asked = 0;
+  const forwardedFloor = async () => ({ position: 10 + ++asked, exceptions: [['y', 1]] });
+  const { setup, done } = await withSteps({}, { forwardedFloor });
+  for (const source of ['9/1/1/1', '9/1/2/2']) {
+    const run = { ...batch([{ group: 'x', values: [':1'] }]), forwarded: { source, first: [2], last: [2] } };
+    await done(setup.partition.append(run, setup.clock.time + 1_000));
+  }
+  for (let round = 0; round < 3; round++) await pass(setup, 10_000);
+  expect(asked).toBe(3);
+  expect(setup.partition.state.steps.marks.of('9/1/1/1', 0)).toBe(11);
+});
