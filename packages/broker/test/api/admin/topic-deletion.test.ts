@@ -11,11 +11,16 @@ function upgraded(deletesSubscription: boolean) {
   meta.apply({ type: 'raiseFeatureLevel', level: 8 });
   meta.apply(topicCommand('t', 2, 3));
   const { id } = state.topic('t');
-  if (deletesSubscription) {
-    meta.apply(createCommand(id, 's', 'creation', { steps: true, retainUnread: true, emitsTo: [] }));
-    meta.apply({ type: 'deleteSubscription', topic: id, name: 's', token: 'deletion', time: 40 });
+  const endOperations = () => {
     for (const operation of state.operations().filter((one) => one.state === 'running'))
       meta.apply({ type: 'endOperation', operation: operation.id, time: 45 });
+  };
+  if (deletesSubscription) {
+    meta.apply(createCommand(id, 's', 'creation', { steps: true, retainUnread: true, emitsTo: [] }));
+    const subscription = state.subscriptions(id)[0].id;
+    endOperations();
+    meta.apply({ type: 'deleteSubscription', subscription, token: 'deletion', time: 40, who: '', why: '' });
+    endOperations();
     expect(state.subscriptions(id)).toEqual([]);
   }
   meta.apply({ type: 'raiseFeatureLevel', level: 9 });

@@ -30,7 +30,8 @@ export class Outboxes {
   readonly stuckChanged: Listeners<[subscription: number, key: GroupKey]> = new Listeners();
   /**
    * Notified once in this term for each send with timer changes: when its target has confirmed it,
-   * or an operator has discarded it. The sends of one group come in their order.
+   * or an operator has discarded it. The sends of one group come in their order, but a discarded
+   * one can come before a removal that stays.
    */
   readonly timersConfirmed: Listeners<[subscription: number, key: GroupKey, source: string]> =
     new Listeners();
@@ -79,8 +80,9 @@ export class Outboxes {
 
   /**
    * Drops a group's stuck sends for good, and resolves with their number when that is committed.
-   * Its other sends stay. A target may have a discarded send all the same, because an earlier
-   * attempt can have arrived. Rejects with UNSUPPORTED below feature level 9, and like Term.commit.
+   * Its other sends stay, and so do those that only remove timers. A target may have a discarded
+   * send all the same, because an earlier attempt can have arrived. Rejects with UNSUPPORTED below
+   * feature level 9, and like Term.commit.
    */
   async discard(subscription: number, key: GroupKey): Promise<number> {
     if (this.#options.canCarrySends())

@@ -1,4 +1,6 @@
+import { ByteReader } from '@seriatim/bytes';
 import { RefusalError } from '@seriatim/protocol';
+import { RUN_TIMERS } from '../../../peer/timer-codec.ts';
 import type { GroupKey } from '../../state/group-key.ts';
 import { encodeCarry, type PlacedSend } from '../../state/steps/carry-command.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
@@ -46,10 +48,13 @@ export class SendCarrier {
   /** See Outboxes.discard. */
   discard(key: GroupKey): Promise<number> {
     return this.#inTurn(async () => {
-      const { entries, queues } = this.#options.outbox;
-      const stuck = [...(queues.stuck.get(key)?.keys() ?? [])];
+      const { outbox } = this.#options;
+      const stuck = [...(outbox.queues.stuck.get(key)?.keys() ?? [])];
       const sends = new Set(stuck.flatMap((queue) => queue.sends.filter((send) => send.key === key)));
-      const ranges = rangesOf(entries, ({ list }) => list.some((send) => sends.has(send)));
+      // Without its removal, a timer that was handled would come again.
+      for (const send of sends)
+        if (send.isTimers && onlyRemoves(await outbox.read(send))) sends.delete(send);
+      const ranges = rangesOf(outbox.entries, ({ list }) => list.some((send) => sends.has(send)));
       let discarded = 0;
       for (const range of ranges) {
         discarded += await this.#replace(range, sends).catch((error: unknown) => {
@@ -97,6 +102,10 @@ export class SendCarrier {
     this.#idle = result.catch(() => {});
     return result;
   }
+}
+
+function onlyRemoves(timerSend: Uint8Array): boolean {
+  return RUN_TIMERS.read(new ByteReader(timerSend))?.changes.every(({ cancel }) => cancel) === true;
 }
 
 /**

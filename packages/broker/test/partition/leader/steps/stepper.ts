@@ -4,6 +4,8 @@ import { setUp } from '../../setup.ts';
 import { FakeConsumer, groupOf } from '../dispatch/fake-consumer.ts';
 import { pin, turn } from '../dispatch/subscribed.ts';
 
+const sendOf = (text) => ({ topic: 2, group: text[0], isTimers: text[0] === 'T', bytes: Buffer.from(text) });
+
 /** Remembers each group's state, as the SDK does. */
 class Stepper extends FakeConsumer {
   states = new Map();
@@ -24,12 +26,7 @@ class Stepper extends FakeConsumer {
       firstSequence: message.sequence,
       checksum: crc32(this.states.get(groupOf(message))),
       stored: Buffer.from(state),
-      sends: sends.map((text) => ({
-        topic: 2,
-        group: text[0],
-        isTimers: text[0] === 'T',
-        bytes: Buffer.from(text),
-      })),
+      sends: sends.map((send) => (typeof send === 'string' ? sendOf(send) : send)),
       problem,
     };
     this.states.set(groupOf(message), state);

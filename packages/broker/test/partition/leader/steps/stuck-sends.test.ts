@@ -1,6 +1,8 @@
+import { ByteWriter } from '@seriatim/bytes';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { EXCEPTIONS_MAX } from '../../../../src/partition/leader/steps/loaded-outbox.ts';
 import { Outboxes } from '../../../../src/partition/leader/steps/outboxes.ts';
+import { RUN_TIMERS } from '../../../../src/peer/timer-codec.ts';
 import { replay } from '../../setup.ts';
 import { nextLeader, pass, produce, progress } from '../dispatch/subscribed.ts';
 import { texts, withSteps } from './stepper.ts';
@@ -9,6 +11,14 @@ import { texts, withSteps } from './stepper.ts';
 const [A, B] = [1, 2];
 
 afterEach(() => vi.restoreAllMocks());
+
+/** A send that sets or removes one timer. */
+function timerSend(cancel: boolean) {
+  const writer = new ByteWriter(64);
+  const change = { name: 't', cancel, afterMs: 0, atMs: 0, message: null };
+  RUN_TIMERS.write(writer, { timersOnly: true, changes: [change] });
+  return { topic: 2, group: '', isTimers: true, bytes: writer.view() };
+}
 
 /** The targets in `refusing` refuse each run. `stored` has what the others took. */
 async function withTargets(refusing: string, config = {}, others = {}) {
@@ -27,7 +37,7 @@ async function withTargets(refusing: string, config = {}, others = {}) {
       await pass(setup, 250);
     }
   };
-  const step = async (message: string, ...sends: string[]) => {
+  const step = async (message: string, ...sends: (string | object)[]) => {
     await produce(setup, message);
     one.step('', sends);
     await progress(setup);
@@ -229,6 +239,17 @@ describe('discarding', () => {
     expect(targets.stored).toEqual(['y1', 'x3']);
   });
 
+  it('keeps a send that only removes timers', async () => {
+    const { targets, wait, step, done, outboxes } = await withTargets('a');
+    await step('a1', timerSend(false));
+    await step('a2', timerSend(true));
+    await wait(15_250);
+    expect(await done(outboxes().discard(1, A))).toBe(1);
+    targets.refusing = '';
+    await wait(1_500);
+    expect(targets.stored).toEqual([`${Buffer.from(timerSend(true).bytes)}`]);
+  });
+
   it('needs feature level 9', async () => {
     const { outboxes } = await withTargets('x', {}, { canCarrySends: () => false });
     await expect(outboxes().discard(1, A)).rejects.toMatchObject({ code: 'UNSUPPORTED' });
@@ -240,8 +261,8 @@ describe('timer changes', () => {
     const { targets, wait, step, done, outboxes } = await withTargets('a');
     const heard = vi.fn();
     outboxes().timersConfirmed.add(heard);
-    await step('a1', 'T1', 'y1');
-    await step('a2', 'T2');
+    await step('a1', timerSend(false), 'y1');
+    await step('a2', timerSend(false));
     await wait(15_250);
     const { source } = targets.refused[0];
     const unsent = (except: string) => outboxes().hasUnsentTimers(1, A, except);
