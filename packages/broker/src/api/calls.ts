@@ -4,7 +4,13 @@ import type { MethodDefinition } from '@grpc/grpc-js';
 import { type Methods, REQUEST_TYPES, type SmallCalls } from '@seriatim/protocol';
 import type { Caller } from '../access/caller.ts';
 import type { BackupAnswers } from '../backup/service.ts';
-import { RELAY_LEVEL, STEPS_LEVEL, STUCK_SENDS_LEVEL, TIMERS_LEVEL, WAITING_GROUPS_LEVEL } from '../meta/model.ts';
+import {
+  RELAY_LEVEL,
+  STEPS_LEVEL,
+  STUCK_SENDS_LEVEL,
+  TIMERS_LEVEL,
+  WAITING_GROUPS_LEVEL,
+} from '../meta/model.ts';
 import { serveLeader } from '../partition-calls/leader-call.ts';
 import { VERSION } from '../runtime/version.ts';
 import { serveCatchUp } from './admin/catch-up-all.ts';

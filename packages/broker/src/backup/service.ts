@@ -10,6 +10,7 @@ import {
 } from '@seriatim/protocol';
 import type { Index } from '@seriatim/raft';
 import { encodePiece } from '@seriatim/storage';
+import { sendingAdvice } from '../meta/sending-topic.ts';
 import type { MetaState } from '../meta/state.ts';
 import type { OpenPartition } from '../partition/index.ts';
 import {
@@ -25,7 +26,6 @@ import { json, jsonAnswer, opaque } from '../peer/codec.ts';
 import { answerCut, type CutOptions, type CutPhase, shardNames, takeCut } from './cut.ts';
 import { ImagePages } from './image-pages.ts';
 import type { WritePause } from './write-pause.ts';
-import { sendingAdvice } from '../meta/sending-topic.ts';
 
 /** About this many bytes of entries are in an answer, but at least one entry. */
 const PIECE_BYTES = 1024 * 1024;

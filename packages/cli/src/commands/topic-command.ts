@@ -138,8 +138,7 @@ export async function discardEmits(
   );
 }
 
-const discardText = (name: string): string =>
-  `This drops the unsent emits of the deleted topic ${name}.`;
+const discardText = (name: string): string => `This drops the unsent emits of the deleted topic ${name}.`;
 
 function deletionText(options: TopicOptions, discardsEmits: boolean): Promise<string> {
   const name = options.topic;

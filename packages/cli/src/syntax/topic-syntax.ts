@@ -41,10 +41,7 @@ export function addTopicCommands({ root, leaf, run, terminal }: CommandLine): vo
     'Show the partitions of a topic, and which replicas are behind and why.',
   ).action(run(commands, 'describeTopic'));
   leaf(topic, 'delete <topic>', 'Delete a topic with all its messages.')
-    .option(
-      '--discard-emits',
-      'also give up the unsent emits of the topic (default: keep sending them)',
-    )
+    .option('--discard-emits', 'also give up the unsent emits of the topic (default: keep sending them)')
     .option(...YES)
     .action(run(commands, 'deleteTopic'));
   leaf(topic, 'discard-emits <topic>', 'Give up the unsent emits of a deleted topic.')

@@ -210,7 +210,12 @@ export function topicCalls(sender: RequestSender): TopicCalls {
     },
 
     async discardEmits(name, options = {}) {
-      await sender.remove('DiscardEmits', { name: nameText(name, 'name') }, callOptions(options), 'UNKNOWN_TOPIC');
+      await sender.remove(
+        'DiscardEmits',
+        { name: nameText(name, 'name') },
+        callOptions(options),
+        'UNKNOWN_TOPIC',
+      );
     },
 
     async traffic(topic, topGroups, options = {}) {

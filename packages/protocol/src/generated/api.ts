@@ -62,14 +62,13 @@ export interface BrokerService extends ServiceDefinition {
    * Deletes a topic with its messages and routes; its name may be used again. NOT_FOUND:
    * UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with outcome unknown.
    * INVALID_ARGUMENT: INVALID_REQUEST (a subscription of another topic has it in `emits_to`). From
-   * feature level 9 on, the topic's unsent emits are still sent, and unsent emits to it wait for a
-   * new topic of its name.
+   * feature level 9 on, the topic's unsent emits are still sent. Unsent emits to it go with it.
    */
   readonly DeleteTopic: MethodDefinition<DeleteTopicRequest, DeleteTopicResponse>;
   /**
-   * Gives up the unsent emits from and to the deleted topics of a name. It does not touch a topic
-   * that exists. NOT_FOUND: UNKNOWN_TOPIC (no such topic can have any). UNIMPLEMENTED: UNSUPPORTED
-   * below feature level 9. UNAVAILABLE: as for DeleteTopic.
+   * Gives up the unsent emits of the deleted topics of a name. It does not touch a topic that
+   * exists. NOT_FOUND: UNKNOWN_TOPIC (no such topic has any). UNIMPLEMENTED: UNSUPPORTED below
+   * feature level 9. UNAVAILABLE: as for DeleteTopic.
    */
   readonly DiscardEmits: MethodDefinition<DiscardEmitsRequest, DiscardEmitsResponse>;
   /**

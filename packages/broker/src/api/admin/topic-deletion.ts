@@ -1,9 +1,9 @@
 import { RefusalError } from '@seriatim/protocol';
 import type { PartitionView } from '../../contracts/cluster.ts';
 import { STUCK_SENDS_LEVEL, type TopicRecord } from '../../meta/model.ts';
+import { hasUsedSteps } from '../../meta/sending-topic.ts';
 import type { ApiContext, Handlers } from '../context.ts';
 import { AbsentError } from '../look-up.ts';
-import { hasUsedSteps } from '../../meta/sending-topic.ts';
 
 /** A deletion waits at most this long for the partitions to count their unsent emits. */
 const COUNT_MILLISECONDS_MAX = 500;
@@ -37,7 +37,10 @@ export const TOPIC_DELETION_HANDLERS: Handlers<'DeleteTopic' | 'DiscardEmits'> =
   },
 };
 
-function withPossibleOutbox({ node, partitions, state }: ApiContext, topic: TopicRecord): readonly PartitionView[] {
+function withPossibleOutbox(
+  { node, partitions, state }: ApiContext,
+  topic: TopicRecord,
+): readonly PartitionView[] {
   if (hasUsedSteps(topic, state.subscriptions(topic.id))) return topic.partitions;
   if (!topic.mayHaveOldOutbox) return [];
   // A replica on this node knows whether there is one.

@@ -5,8 +5,8 @@ import type { ShardId } from '@seriatim/multiraft';
 import { bytesField, encodeGroupField, RefusalError, WireWriter } from '@seriatim/protocol';
 import type { AppendBatch, RunTimers } from '../../contracts/cluster.ts';
 import type { EmitBatch, EmitRun, EmitSender } from '../../contracts/steps.ts';
-import { RUN_TIMERS } from '../../peer/timer-codec.ts';
 import { appendToLeader } from '../../partition-calls/partition-appender.ts';
+import { RUN_TIMERS } from '../../peer/timer-codec.ts';
 import type { ApiContext } from '../context.ts';
 import { readyTopic, withoutRoute } from '../look-up.ts';
 

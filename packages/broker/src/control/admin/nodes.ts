@@ -8,13 +8,13 @@ import {
 } from '@seriatim/protocol';
 import { type Member, memberOf, wantedMembers } from '../../meta/membership.ts';
 import { FEATURE_LEVEL, heldReplicas, NODE_ID_MAX, NODES_LEVEL, placedPartitions } from '../../meta/model.ts';
+import { sendingAdvice } from '../../meta/sending-topic.ts';
 import { addressSchema } from '../../net/address.ts';
 import type { ControlContext } from '../context.ts';
 import { fillingNodes, majorityCheck } from '../leader/filling.ts';
 import { countReplicas } from '../leader/plan.ts';
 import { type MoveProgress, progressOfNodes } from './move-progress.ts';
 import { recoverCluster } from './recovery.ts';
-import { sendingAdvice } from '../../meta/sending-topic.ts';
 
 /** A listing waits this long for other nodes. Then it shows what this node knows. */
 const LIST_MILLISECONDS = 1_000;

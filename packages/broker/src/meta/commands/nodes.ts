@@ -12,7 +12,6 @@ import type { MetaTables } from '../meta-tables.ts';
 import {
   DONE,
   type Done,
-  STUCK_SENDS_LEVEL,
   FEATURE_LEVEL,
   NODE_ID_MAX,
   NODES_LEVEL,
@@ -21,6 +20,7 @@ import {
   type Refused,
   type Replacement,
   refused,
+  STUCK_SENDS_LEVEL,
   type Stamp,
 } from '../model.ts';
 import { raiseTokens } from './members.ts';

@@ -32,9 +32,9 @@ import { SessionRegister } from './session-register.ts';
 import { Settlements } from './settlements.ts';
 import { StateLoader } from './state-loader.ts';
 import { admitLater, noteInHand } from './suspects.ts';
+import { TimerTurns } from './timers/timer-turns.ts';
 import { Turns } from './turns.ts';
 import { UncommittedProgress } from './uncommitted-progress.ts';
-import { TimerTurns } from './timers/timer-turns.ts';
 
 /** After this many rounds of reading and delivering, a pump lets other events be handled. */
 const ROUNDS_MAX = 8;
@@ -158,7 +158,13 @@ export class SubscriptionDispatcher {
     };
     const timers = options.settings().steps ? new TimerTurns({ ...shared, wake }) : null;
     this.timers = timers;
-    const letters = new DeadLetterSender({ ...context, kept, timers: timers?.list ?? null, progress, onContinued });
+    const letters = new DeadLetterSender({
+      ...context,
+      kept,
+      timers: timers?.list ?? null,
+      progress,
+      onContinued,
+    });
     const settlements = new Settlements({ ...shared, timers, onDeadLetter: (key) => letters.add(key) });
     this.letters = letters;
     this.settlements = settlements;
@@ -388,7 +394,10 @@ export class SubscriptionDispatcher {
     for (const group of groups.active.values()) {
       const isHeld = group.lease !== null;
       const waits = this.recovery.waitsUntil(group.key) > 0 || this.earlier.waits(group.key);
-      const waitsForSteps = this.#states?.isDelayed(group.key) || this.timers?.waits(group.key) || this.#context.isStuck(group.key);
+      const waitsForSteps =
+        this.#states?.isDelayed(group.key) ||
+        this.timers?.waits(group.key) ||
+        this.#context.isStuck(group.key);
       if (isHeld || waits || waitsForSteps) groups.dropReadAhead(group);
       if (isHeld) groups.readOn(group);
     }

@@ -52,8 +52,7 @@ export class SendCarrier {
       const stuck = [...(outbox.queues.stuck.get(key)?.keys() ?? [])];
       const sends = new Set(stuck.flatMap((queue) => queue.sends.filter((send) => send.key === key)));
       // Without its removal, a timer that was handled would come again.
-      for (const send of sends)
-        if (send.isTimers && onlyRemoves(await outbox.read(send))) sends.delete(send);
+      for (const send of sends) if (send.isTimers && onlyRemoves(await outbox.read(send))) sends.delete(send);
       const ranges = rangesOf(outbox.entries, ({ list }) => list.some((send) => sends.has(send)));
       let discarded = 0;
       for (const range of ranges) {

@@ -1,4 +1,5 @@
 import type { ShardId } from '@seriatim/multiraft';
+import type { ForwardedFloor } from '../../../contracts/steps.ts';
 import type { GroupNumber } from '../../state/group-key.ts';
 import { outboxOf } from '../../state/steps/forward-marks.ts';
 import {
@@ -12,7 +13,6 @@ import { ANSWER_MILLISECONDS } from '../moves/ask-remainders.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { asRefusal } from '../term/refusals.ts';
 import { askStays, byVersion, type MovedStatesOptions } from './moved-states.ts';
-import type { ForwardedFloor } from '../../../contracts/steps.ts';
 
 /** Stays that one round asks other partitions about. */
 const STAYS_AT_ONCE = 64;
@@ -59,7 +59,8 @@ export class StepCleaner {
       if (!state.steps.marks.isNews(source, floor)) return;
       if (floor.exceptions.length === 0) positions.set(source, floor.position);
       // The list can be long, so it is written only if a group gains from it.
-      else if (state.steps.marks.passesMark(source, floor)) term.propose(encodeReleaseMarksExcept(source, floor));
+      else if (state.steps.marks.passesMark(source, floor))
+        term.propose(encodeReleaseMarksExcept(source, floor));
     };
     await Promise.all(state.steps.marks.sources().map((source) => ask(source).catch(asRefusal)));
     if (positions.size > 0) term.propose(encodeReleaseMarks(positions));

@@ -163,7 +163,9 @@ describe('an outbox with a stuck send', () => {
   it('gives a full topic no mark that the floor does not pass, so a repeated fan-out ends', async () => {
     const { setup, runs, step, call } = await withTargets('');
     const places = EXCEPTIONS_MAX / 2;
-    const users = Array.from({ length: EXCEPTIONS_MAX + places + 5 }, (_, at) => String.fromCharCode(0x4e00 + at));
+    const users = Array.from({ length: EXCEPTIONS_MAX + places + 5 }, (_, at) =>
+      String.fromCharCode(0x4e00 + at),
+    );
     await step('a1', ...users, ...users);
     const marks = new Map<string, number>();
     let stored = 0;
