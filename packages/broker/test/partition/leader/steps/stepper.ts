@@ -27,6 +27,7 @@ class Stepper extends FakeConsumer {
       checksum: crc32(this.states.get(groupOf(message))),
       stored: Buffer.from(state),
       sends: sends.map((send) => (typeof send === 'string' ? sendOf(send) : send)),
+      timers: [],
       problem,
     };
     this.states.set(groupOf(message), state);

@@ -150,7 +150,7 @@ describe('an outbox with a stuck send', () => {
   });
 
   it('ends its floor before the first target that the list of exceptions has no place for', async () => {
-    const { setup, runs, step, call } = await withTargets('');
+    const { runs, step, call } = await withTargets('');
     await step(
       'a1',
       ...Array.from({ length: EXCEPTIONS_MAX + 5 }, (_, at) => String.fromCharCode(0x4e00 + at)),
