@@ -123,8 +123,9 @@ export abstract class ClusterClient {
     request: SmallCalls[Name][0],
     options: CallOptions,
     missing: SeriatimErrorCode,
+    onAnswer?: (answer: SmallCalls[Name][1]) => void,
   ): Promise<void> {
-    return this.#sender.remove(name, request, options, missing);
+    return this.#sender.remove(name, request, options, missing, onAnswer);
   }
 
   /** See {@link RequestSender.majorityView}. */
