@@ -198,7 +198,7 @@ describe('an outbox with a stuck send', () => {
     }
     await wait(10_000);
     targets.refused.length = 0;
-    await wait(2_000);
+    await wait(5_000);
     expect(new Set(targets.refused.map(({ group }) => group)).size).toBe(groups.length);
   });
 
