@@ -107,6 +107,12 @@ export interface TopicRecord extends TopicView {
   readonly groupsMax: number;
   /** Set when the traffic, and not the number of groups, decides where new groups go. */
   readonly traffic?: TrafficLoads | undefined;
+  /** A subscription with steps was deleted, so the topic can have outboxes without one. */
+  readonly hadSteps?: true;
+  /** Some subscription was deleted below feature level 9. It may have left an outbox here. */
+  readonly mayHaveOldOutbox?: true;
+  /** The topic is deleted, and its shards only send their outboxes. */
+  readonly isSending?: true;
 }
 
 /** All partitions that are placed on nodes, with those that are being added. */
@@ -172,6 +178,10 @@ export interface GrowTopicOperation extends TopicOperation {
   readonly kind: 'growTopic';
   readonly partitions: number;
 }
+/** Waits until the outboxes of a deleted topic are empty. A DeleteTopicOperation follows. */
+export interface SendEmitsOperation extends TopicOperation {
+  readonly kind: 'sendEmits';
+}
 /** Waits until every node has closed the replicas of a deleted topic and removed their files. */
 export interface DeleteTopicOperation extends TopicOperation {
   readonly kind: 'deleteTopic';
@@ -219,6 +229,7 @@ export interface MoveReplicaOperation extends TopicOperation {
 export type Operation =
   | CreateTopicOperation
   | GrowTopicOperation
+  | SendEmitsOperation
   | DeleteTopicOperation
   | ReplaceReplicasOperation
   | SubscriptionOperation

@@ -264,6 +264,10 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   get repairs(): ReadonlyMap<number, Repair> {
     return this.#tables.repairs;
   }
+  /** Like {@link topics}, with the deleted topics whose shards still send their outboxes. */
+  placedTopics(): readonly TopicRecord[] {
+    return this.#tables.sendingTopics.size === 0 ? this.topics() : this.#tables.placedTopics();
+  }
   /** The next shard id: those below it were given out. */
   get nextShard(): number {
     return this.#tables.next.shard;

@@ -30,11 +30,11 @@ export const CALL_KINDS = {
   listGroups: 65,
   listTimers: 66,
   cancelTimer: 67,
-  handlerTimers: 79,
   heapUse: 68,
   laterStream: 69,
   forwardedProduce: 70,
   forwardedList: 71,
+  handlerTimers: 79,
   catchUp: 80,
 } as const;
 

@@ -86,8 +86,11 @@ export async function withSteps(
   const blockedBy = outbox.blockedBy && named(outbox.blockedBy);
   const stuckSend = outbox.stuck === undefined ? null : named(outbox.stuck);
   const steps = { ...read, unsent: outbox.unsent.map(named), blockedBy, stuckSend };
-  const explanation =
-    hasMoved && given.state === GROUP_STATE_DRAINED ? { ...given, ...WAITS_FOR_OUTBOX } : given;
+  // While the group moves, its route still leads here, and only later messages show the move.
+  const isElsewhere = hasMoved || (given.lastSequence > given.settledSequence && outbox.unsent.length > 0);
+  const moving =
+    isElsewhere && given.state === GROUP_STATE_DRAINED ? { ...given, ...WAITS_FOR_OUTBOX } : given;
+  const explanation = stuckSend === null ? moving : withStuckSend(moving, stuckSend);
   if (blockedBy === null) return { ...explanation, steps };
   const { topic, group, code } = blockedBy;
   const waits =
@@ -96,4 +99,13 @@ export async function withSteps(
       : `The outbox is full, so delivery in this partition waits until group ${JSON.stringify(group)} of topic "${topic}" accepts its messages${code && ` (${code})`}.`;
   const next = explanation.state === GROUP_STATE_READY ? waits : `${explanation.next} ${waits}`;
   return { ...explanation, steps, next };
+}
+
+function withStuckSend(
+  given: ExplainGroupResponse,
+  { topic, group, code }: UnsentMessages,
+): ExplainGroupResponse {
+  const waits = `It gets no further message until group ${JSON.stringify(group)} of topic "${topic}" accepts its unsent messages${code && ` (${code})`}.`;
+  const hasNoOtherCause = given.state === GROUP_STATE_READY || given.state === GROUP_STATE_DRAINED;
+  return { ...given, next: hasNoOtherCause ? waits : `${given.next} ${waits}` };
 }

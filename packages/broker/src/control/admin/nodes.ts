@@ -8,6 +8,7 @@ import {
 } from '@seriatim/protocol';
 import { type Member, memberOf, wantedMembers } from '../../meta/membership.ts';
 import { FEATURE_LEVEL, heldReplicas, NODE_ID_MAX, NODES_LEVEL, placedPartitions } from '../../meta/model.ts';
+import { sendingAdvice } from '../../meta/sending-topic.ts';
 import { addressSchema } from '../../net/address.ts';
 import type { ControlContext } from '../context.ts';
 import { fillingNodes, majorityCheck } from '../leader/filling.ts';
@@ -37,7 +38,7 @@ export class MetaNodeAdmin {
     );
     if (state.clusterId === '') throw new RefusalError('NOT_READY', 'this node is starting; try again');
     const progressOf = progressOfNodes(state, await this.#runningMoves(), clock.wallTime());
-    const partitions = state.topics().flatMap(placedPartitions);
+    const partitions = state.placedTopics().flatMap(placedPartitions);
     const held = countReplicas(partitions.map((one) => ({ replicas: heldReplicas(one) })));
     const voters = wantedMembers(state, META_SHARD)?.voters ?? [];
     const nodes = state.metaReplicas.map(({ node: id, replica }) => {
@@ -120,12 +121,12 @@ export class MetaNodeAdmin {
   /** A replica can't be copied without a majority, and it may hold the last copy of messages. */
   #requireMajorities(id: number): void {
     const hasMajority = majorityCheck(this.#context);
-    for (const topic of this.#context.state.topics()) {
+    for (const topic of this.#context.state.placedTopics()) {
       for (const { partition, shard, replicas } of placedPartitions(topic)) {
         if (replicas.every(({ node }) => node !== id) || hasMajority(shard)) continue;
         throw new RefusalError(
           'NODE_CONFLICT',
-          `partition ${partition} of topic "${topic.name}" has no majority, so node ${id} may have its last safe replica; start the nodes that are down, or see: seriatim cluster recover --help`,
+          `partition ${partition} of topic "${topic.name}" has no majority, so node ${id} may have its last safe replica; start the nodes that are down, or see: seriatim cluster recover --help${sendingAdvice(topic)}`,
         );
       }
     }

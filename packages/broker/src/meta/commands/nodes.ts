@@ -20,9 +20,11 @@ import {
   type Refused,
   type Replacement,
   refused,
+  STUCK_SENDS_LEVEL,
   type Stamp,
 } from '../model.ts';
 import { raiseTokens } from './members.ts';
+import { noteOldOutboxes } from './topic-deletion.ts';
 
 /** Names the cluster and the first members of the meta shard; the first such command wins. */
 export function form(
@@ -85,6 +87,7 @@ export function raiseFeatureLevel(tables: MetaTables, { level }: { readonly leve
       `the cluster's feature level is ${level}, this program knows ${FEATURE_LEVEL}: upgrade this node`,
     );
   }
+  if (tables.featureLevel < STUCK_SENDS_LEVEL && level >= STUCK_SENDS_LEVEL) noteOldOutboxes(tables);
   tables.featureLevel = Math.max(tables.featureLevel, level);
   if (level >= NODES_LEVEL && tables.membership === null) {
     tables.putMembers(
@@ -145,7 +148,7 @@ export function replaceReplicas(
   // Replace the meta replica first, so that it has the lowest id of this operation. The node uses
   // that id to tell its new replicas from the lost ones.
   tables.metaReplicas = replace(META_SHARD, tables.metaReplicas);
-  for (const topic of [...tables.topics.values()]) {
+  for (const topic of tables.placedTopics()) {
     const replaceIn = (partition: PartitionRecord): PartitionRecord => ({
       ...partition,
       replicas: replace(partition.shard, partition.replicas),

@@ -52,6 +52,7 @@ export class Leader {
   readonly administration: GroupAdministration;
   readonly timers: TimerAdministration;
   readonly retention: RetentionCheck;
+  readonly outboxes: Outboxes;
   readonly reports: SubscriptionReports;
   readonly #options: LeaderOptions;
   readonly #sleep: GroupSleep;
@@ -90,6 +91,7 @@ export class Leader {
     this.subscriptions = subscriptions;
     this.administration = administration;
     this.retention = retention;
+    this.outboxes = outboxes;
     this.#options = options;
     this.#sleep = sleep;
     term.onConfirmed(() => {

@@ -1,4 +1,6 @@
+import { ByteReader } from '@seriatim/bytes';
 import { RefusalError } from '@seriatim/protocol';
+import { RUN_TIMERS } from '../../../peer/timer-codec.ts';
 import type { GroupKey } from '../../state/group-key.ts';
 import { encodeCarry, type PlacedSend } from '../../state/steps/carry-command.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
@@ -33,7 +35,9 @@ export class SendCarrier {
   /** Drops the confirmed sends up to a position that delayed sends keep in the outbox. */
   dropConfirmed(upTo: number): Promise<void> {
     const isFlowing = ({ isOpen, queue }: QueuedSend): boolean => isOpen && queue.pace === 'flowing';
-    return this.#carry(({ last, list, open, sends }) => last <= upTo && open < sends && !list.some(isFlowing));
+    return this.#carry(
+      ({ last, list, open, sends }) => last <= upTo && open < sends && !list.some(isFlowing),
+    );
   }
 
   /** Frees the log before an index, so that retention can remove it. */
@@ -44,10 +48,12 @@ export class SendCarrier {
   /** See Outboxes.discard. */
   discard(key: GroupKey): Promise<number> {
     return this.#inTurn(async () => {
-      const { entries, queues } = this.#options.outbox;
-      const stuck = [...(queues.stuck.get(key)?.keys() ?? [])];
+      const { outbox } = this.#options;
+      const stuck = [...(outbox.queues.stuck.get(key)?.keys() ?? [])];
       const sends = new Set(stuck.flatMap((queue) => queue.sends.filter((send) => send.key === key)));
-      const ranges = rangesOf(entries, ({ list }) => list.some((send) => sends.has(send)));
+      // Without its removal, a timer that was handled would come again.
+      for (const send of sends) if (send.isTimers && onlyRemoves(await outbox.read(send))) sends.delete(send);
+      const ranges = rangesOf(outbox.entries, ({ list }) => list.some((send) => sends.has(send)));
       let discarded = 0;
       for (const range of ranges) {
         discarded += await this.#replace(range, sends).catch((error: unknown) => {
@@ -78,8 +84,9 @@ export class SendCarrier {
     for (const send of open)
       if (!leftOut.has(send)) copies.push([send, outbox.bytesOf(send) ?? (await outbox.read(send))]);
     // A send that was confirmed during the reads may have left the outbox.
-    const sends = copies.flatMap(([{ isOpen, key, source, position, isTimers, queue }, bytes]): PlacedSend[] =>
-      isOpen ? [{ key, source, position, isTimers, topic: queue.topic, group: queue.group, bytes }] : [],
+    const sends = copies.flatMap(
+      ([{ isOpen, key, source, position, isTimers, queue }, bytes]): PlacedSend[] =>
+        isOpen ? [{ key, source, position, isTimers, topic: queue.topic, group: queue.group, bytes }] : [],
     );
     if (sends.length > 0 && !diskHasReserve())
       throw new RefusalError('DISK_FULL', 'the disk has no space for a copy of the other unsent messages');
@@ -96,15 +103,25 @@ export class SendCarrier {
   }
 }
 
+function onlyRemoves(timerSend: Uint8Array): boolean {
+  return RUN_TIMERS.read(new ByteReader(timerSend))?.changes.every(({ cancel }) => cancel) === true;
+}
+
 /**
  * Divides the wanted entries into ranges, one for each command. A range also has the entries
  * between its wanted ones.
  */
-function rangesOf(entries: readonly LoadedEntry[], isWanted: (entry: LoadedEntry) => boolean): LoadedEntry[][] {
+function rangesOf(
+  entries: readonly LoadedEntry[],
+  isWanted: (entry: LoadedEntry) => boolean,
+): LoadedEntry[][] {
   const ranges: { readonly start: number; end: number }[] = [];
   let bytes = Number.POSITIVE_INFINITY;
   for (const [at, entry] of entries.entries()) {
-    const size = entry.list.reduce((sum, { isOpen, length }) => (isOpen ? sum + length + SEND_BYTES : sum), 0);
+    const size = entry.list.reduce(
+      (sum, { isOpen, length }) => (isOpen ? sum + length + SEND_BYTES : sum),
+      0,
+    );
     bytes += size;
     if (!isWanted(entry)) continue;
     const range = ranges.at(-1);
