@@ -1,4 +1,6 @@
-/** Which stored values `set` of a typed step recognises, and what it does when it can't keep one. */
+/**
+ * Which stored values `set` of a typed step recognises, and what it does when it can't keep one.
+ */
 import type { StandardSchema } from '@seriatim/client';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { z } from 'zod';

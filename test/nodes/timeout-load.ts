@@ -11,7 +11,9 @@ const PATIENCE_MILLISECONDS = 60_000;
 
 type State = { opened: number; expired: number; stale: number; open: string[] };
 
-/** Handlers set and cancel timers without a break. The workers of several builds share the groups. */
+/**
+ * Handlers set and cancel timers without a break. The workers of several builds share the groups.
+ */
 export class TimeoutLoad {
   readonly #cluster: Cluster;
   #workers: Program[] = [];
@@ -59,7 +61,10 @@ export class TimeoutLoad {
 
   async #send(): Promise<void> {
     const producer = this.#cluster.producer();
-    const message = (action: string, round: number) => ({ group: `g${round % GROUPS}`, value: `${action} ${round}` });
+    const message = (action: string, round: number) => ({
+      group: `g${round % GROUPS}`,
+      value: `${action} ${round}`,
+    });
     for (; !this.#isStopped; this.#rounds++) {
       const old = this.#rounds - ROUNDS_TO_CLOSE;
       const closing = old >= 0 && old % 2 === 0 ? [message('close', old)] : [];

@@ -1,6 +1,7 @@
 /**
  * A worker with steps that uses the SDK of any build. Variables: BUILD, and ENDPOINTS with commas.
- * `open N` sets a timer, and `close N` cancels it. The state shows each timer that is lost or stale.
+ * `open N` sets a timer, and `close N` cancels it. The state shows each timer that is lost or
+ * stale.
  */
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';

@@ -42,7 +42,10 @@ const timeout: Handler = ({ value, timestamp }, step) => {
 describe('one record', () => {
   it.each([60, 1_200])('loses no timer of a backlog of %d, and parks nothing', async (count) => {
     const { broker, producer, work } = await setUp();
-    await producer.send('t', Array.from({ length: count }, (_, at) => ({ group, value: `${at}` })));
+    await producer.send(
+      't',
+      Array.from({ length: count }, (_, at) => ({ group, value: `${at}` })),
+    );
     const seen = work(({ timer, value }, step) => {
       if (!timer) step.setTimer(`check-${value}`, { after: 200, value: `check-${value}` });
     });
@@ -63,7 +66,10 @@ describe('one record', () => {
     const { timers } = await admin.timers.list('t');
     expect(timers.map(({ subscription }) => subscription).sort()).toEqual(['mail', 's']);
     await broker.advance('1m');
-    expect(seen).toEqual([['created', 's'], ['created', 'mail']]);
+    expect(seen).toEqual([
+      ['created', 's'],
+      ['created', 'mail'],
+    ]);
     expect(await broker.messages('t')).toHaveLength(3);
   });
 
@@ -81,24 +87,30 @@ describe('one record', () => {
     expect(seen).toEqual(['created', 'expired', 'copy', 'forged', 'more', 'timer']);
   });
 
-  it.each(['a producer', 'an operator', 'a discard', 'a deletion'])('lets a group sleep after %s', async (end) => {
-    const { admin, broker, producer, send, work } = await setUp({}, { groupTtl: '2s', cleanupInterval: '1s' });
-    work((message, step) => {
-      if (message.timer) throw new RejectMessage('no');
-      timeout(message, step);
-    });
-    await send('created');
-    await broker.drain();
-    if (end === 'a producer') await producer.cancelTimer('t', { group, name: 'unpaid' });
-    if (end === 'an operator') await admin.timers.cancel('t', group, 'unpaid');
-    await broker.advance('1m');
-    if (end === 'a discard') await admin.groups.resolve('t', 's', group, { type: 'discard' });
-    if (end === 'a deletion') await admin.subscriptions.delete('t', 's');
-    await broker.advance('5m');
-    const awake = [];
-    for await (const route of admin.routes.list({ topic: 't', awakeOnly: true })) awake.push(route);
-    expect(awake).toEqual([]);
-  });
+  it.each(['a producer', 'an operator', 'a discard', 'a deletion'])(
+    'lets a group sleep after %s',
+    async (end) => {
+      const { admin, broker, producer, send, work } = await setUp(
+        {},
+        { groupTtl: '2s', cleanupInterval: '1s' },
+      );
+      work((message, step) => {
+        if (message.timer) throw new RejectMessage('no');
+        timeout(message, step);
+      });
+      await send('created');
+      await broker.drain();
+      if (end === 'a producer') await producer.cancelTimer('t', { group, name: 'unpaid' });
+      if (end === 'an operator') await admin.timers.cancel('t', group, 'unpaid');
+      await broker.advance('1m');
+      if (end === 'a discard') await admin.groups.resolve('t', 's', group, { type: 'discard' });
+      if (end === 'a deletion') await admin.subscriptions.delete('t', 's');
+      await broker.advance('5m');
+      const awake = [];
+      for await (const route of admin.routes.list({ topic: 't', awakeOnly: true })) awake.push(route);
+      expect(awake).toEqual([]);
+    },
+  );
 
   it("lets a step cancel a producer's timer, but not that of a later message", async () => {
     const { broker, send, work } = await setUp();
@@ -162,7 +174,11 @@ describe.each([false, true])('with timersInOrder: %s', (timersInOrder) => {
   });
 
   it('applies the cancel of a message that goes to the dead letters', async () => {
-    const { broker, send, work } = await setUp({ timersInOrder, poisonPolicy: 'skip', deadLetterTopic: 'dead' });
+    const { broker, send, work } = await setUp({
+      timersInOrder,
+      poisonPolicy: 'skip',
+      deadLetterTopic: 'dead',
+    });
     await send('created');
     await send('paid', { timers: { unpaid: null } });
     const seen = work((message, step) => {

@@ -2,9 +2,9 @@
 import type { Shard, ShardId } from '@seriatim/multiraft';
 import type { AppendAnswer, AppendBatch, Offset, TopicId, WriterOpening, WriterPosition } from './cluster.ts';
 import type { PartitionDispatch } from './consume.ts';
+import type { PartitionTimers, TimerFigures } from './partition-timers.ts';
 import type { FoundGroups, GroupPage } from './sleep.ts';
 import type { PartitionAdministration, SubscriptionId } from './subscription.ts';
-import type { PartitionTimers, TimerFigures } from './partition-timers.ts';
 
 /** A partition's replica on this node. */
 export interface Partition {

@@ -32,7 +32,9 @@ export interface Timer {
   /** The fields of a Message, without its group. */
   readonly message: Uint8Array;
   readonly origin?: TimerOrigin | undefined;
-  /** A handler's timer stays in the list after it has fired, until its subscription has ended it. */
+  /**
+   * A handler's timer stays in the list after it has fired, until its subscription has ended it.
+   */
   readonly fired?: FiredAt | undefined;
 }
 

@@ -10,7 +10,13 @@ import type { EmitWriter, ForwardedFloor, PartitionSteps } from '../contracts/st
 import type { ControlContext } from '../control/context.ts';
 import type { LocalReplica } from '../control/member/placement-watcher.ts';
 import type { MetaService } from '../control/service.ts';
-import { HANDLER_TIMERS_LEVEL, SAFEGUARDS_LEVEL, SLEEP_LEVEL, STUCK_SENDS_LEVEL, TIMERS_LEVEL } from '../meta/model.ts';
+import {
+  HANDLER_TIMERS_LEVEL,
+  SAFEGUARDS_LEVEL,
+  SLEEP_LEVEL,
+  STUCK_SENDS_LEVEL,
+  TIMERS_LEVEL,
+} from '../meta/model.ts';
 import {
   defaultPartitionConfig,
   type OpenPartition,

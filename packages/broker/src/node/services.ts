@@ -5,6 +5,7 @@ import { AuditLog } from '../access/audit-log.ts';
 import { Caller } from '../access/caller.ts';
 import { ANYBODY } from '../access/guard.ts';
 import { Quota } from '../access/quota.ts';
+import { handlerTimers } from '../api/admin/timers.ts';
 import { Api } from '../api/api.ts';
 import type { ApiContext } from '../api/context.ts';
 import { DeadLetterProducer } from '../api/produce/dead-letters.ts';
@@ -18,7 +19,6 @@ import { VERSION } from '../runtime/version.ts';
 import type { NodeConfig } from './config/config.ts';
 import { tellLostState } from './disk/lost-state.ts';
 import { NodePartitions, type PartitionPorts, type PartitionStorage } from './node-partitions.ts';
-import { handlerTimers } from '../api/admin/timers.ts';
 
 /** What the services get from consensus and storage. */
 interface Foundation

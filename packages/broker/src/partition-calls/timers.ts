@@ -5,8 +5,8 @@ import type { TimerPage } from '../contracts/partition-timers.ts';
 import type { Timer } from '../contracts/timers.ts';
 import { CALL_KINDS } from '../peer/call.ts';
 import { binary, json } from '../peer/codec.ts';
-import { type LeaderCall, replicaOf, type ShardRequest } from './leader-call.ts';
 import { TIMER_LIST } from '../peer/timer-codec.ts';
+import { type LeaderCall, replicaOf, type ShardRequest } from './leader-call.ts';
 
 type ListRequest = ShardRequest & { readonly route: GroupRoute | null; readonly limit: number };
 type CancelRequest = ShardRequest & { readonly route: GroupRoute; readonly name: string };

@@ -18,9 +18,9 @@ import type {
   RetentionPreview,
   StayStatus,
 } from '../contracts/partition.ts';
+import type { PartitionTimers, TimerFigures } from '../contracts/partition-timers.ts';
 import type { FoundGroups, GroupPage } from '../contracts/sleep.ts';
 import type { PartitionAdministration } from '../contracts/subscription.ts';
-import type { PartitionTimers, TimerFigures } from '../contracts/partition-timers.ts';
 import { refusalWithoutLeader } from './leader/append/appender.ts';
 import { defaultSubscriptionLimits, type SubscriptionLimits } from './leader/dispatch/limits.ts';
 import { Leader } from './leader/leader.ts';

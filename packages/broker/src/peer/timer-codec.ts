@@ -19,7 +19,13 @@ function optional<Value>(field: Field<Value>): Field<Value | undefined> {
 }
 
 const ORIGIN = optional(
-  record<TimerOrigin>({ subscription: varint, generation: varint, first: varint, last: varint, inOrder: flag }),
+  record<TimerOrigin>({
+    subscription: varint,
+    generation: varint,
+    first: varint,
+    last: varint,
+    inOrder: flag,
+  }),
 );
 const CHANGE = { name: text, cancel: flag, afterMs: varint, atMs: varint, message: nullable(bytes) };
 const plain = record<Changes>({

@@ -47,7 +47,13 @@ export const stepMistakes: readonly Mistake<Library>[] = [
       await library.progress(setup);
       expect(await afterFailover(library, setup)).toEqual({ state: '', delivered: ['a:1', 'a:2'] });
     },
-    mutants: [{ file: 'partition/leader/dispatch/settlements.ts', find: 'beginsAtHead && knowsState', replace: 'knowsState' }],
+    mutants: [
+      {
+        file: 'partition/leader/dispatch/settlements.ts',
+        find: 'beginsAtHead && knowsState',
+        replace: 'knowsState',
+      },
+    ],
   },
   {
     title: "an operator's action does not settle a step whose effects are not proposed",

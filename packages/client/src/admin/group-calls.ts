@@ -9,10 +9,10 @@ import { nameText, uint32, uint64 } from '../contracts/request-checks.ts';
 import {
   type ActorOptions,
   actorOptions,
-  REWIND,
   type GroupResolveOptions,
-  type RewindOptions,
   groupResolveOptions,
+  REWIND,
+  type RewindOptions,
   STATE_CHOICES,
 } from './action-options.ts';
 import { type GroupResolution, RESOLUTION, resolutionFields } from './group-resolution.ts';

@@ -9,7 +9,9 @@ export const TIMER_NAMES: readonly string[] = ['a', 'b', 'c'];
 const DEPTH_MAX = 2;
 const DELAY_MILLISECONDS_MAX = 400;
 
-/** The value of a message or of a timer. `cancels`: the producer has cancelled this timer with it. */
+/**
+ * The value of a message or of a timer. `cancels`: the producer has cancelled this timer with it.
+ */
 export interface Event {
   readonly id: string;
   readonly depth: number;

@@ -1,4 +1,6 @@
-/** Handles the same stored messages live, as a backlog and in a replay, and compares the results. */
+/**
+ * Handles the same stored messages live, as a backlog and in a replay, and compares the results.
+ */
 import type { Cluster, ConsumedMessage, Consumer, Step } from '@seriatim/client';
 import { Random } from '../simulation/random.ts';
 import { decide, type Event, expectedStates, type StoredEvent, TIMER_NAMES } from './deadline-handler.ts';
@@ -60,7 +62,9 @@ class DeadlineScenario {
     this.#work('late');
     await this.#compare('late', 1);
     if (this.#world.moves) await subscriptions.reset(this.#topic, 'late', 'earliest', { state: 'clear' });
-    else for (const group of this.#stored.keys()) await groups.rewind(this.#topic, 'late', group, 1, { state: 'clear' });
+    else
+      for (const group of this.#stored.keys())
+        await groups.rewind(this.#topic, 'late', group, 1, { state: 'clear' });
     await this.#compare('late', 2);
     return this.#ahead;
   }
@@ -93,7 +97,10 @@ class DeadlineScenario {
         const { group, sequence } = message;
         const { state, timers } = decide(this.#seed, `${step.state ?? ''}`, eventOf(message));
         step.set(state);
-        step.emit(this.#out, { group: `${subscription}/${group}`, value: JSON.stringify({ state, sequence }) });
+        step.emit(this.#out, {
+          group: `${subscription}/${group}`,
+          value: JSON.stringify({ state, sequence }),
+        });
         for (const { name, at, event } of timers) {
           if (at === undefined) step.cancelTimer(name);
           else step.setTimer(name, { at, value: JSON.stringify(event) });
@@ -127,7 +134,8 @@ class DeadlineScenario {
         return { group, value: JSON.stringify({ ...event, cancels }), timers: { [cancels]: null } };
       });
       await producer.send(this.#topic, messages);
-      if (moves && random.chance(0.15)) await cluster.admin.routes.move(this.#topic, [group], random.below(PARTITIONS));
+      if (moves && random.chance(0.15))
+        await cluster.admin.routes.move(this.#topic, [group], random.below(PARTITIONS));
       await this.#world.pass(random.pick([0, 1, random.below(60)]));
       await this.#world.disturb?.(random);
     }
@@ -146,11 +154,15 @@ class DeadlineScenario {
       await this.#until(name, () => {
         const wrong = inOrder(emitted).findIndex(({ state }, at) => state !== expected[at]);
         if (wrong < 0) return emitted.size === expected.length;
-        throw new Error(`late is live: ${name}: ${inOrder(emitted)[wrong]?.state} in place of ${expected[wrong]}`);
+        throw new Error(
+          `late is live: ${name}: ${inOrder(emitted)[wrong]?.state} in place of ${expected[wrong]}`,
+        );
       });
       const state = await subscriptions.state(this.#topic, subscription, group);
       if (`${state}` !== once.at(-1)) throw new Error(`state: ${name} ends with ${state}`);
-      const sequences = inOrder(emitted).map(({ sequence }) => sequence).slice(-once.length);
+      const sequences = inOrder(emitted)
+        .map(({ sequence }) => sequence)
+        .slice(-once.length);
       if (new Set(sequences).size < sequences.length) throw new Error(`sequence: ${name} repeats one`);
       this.#ahead += sequences.filter((sequence, at) => sequence > (sequences[at + 1] ?? sequence)).length;
     }

@@ -2,12 +2,12 @@
 import { GROUP_TIMERS_MAX, LISTED_TIMERS_MAX, type PendingTimer, RefusalError } from '@seriatim/protocol';
 import type { TopicId, TopicView } from '../../contracts/cluster.ts';
 import type { GroupRoute } from '../../contracts/move.ts';
+import type { Timer } from '../../contracts/timers.ts';
 import { askLeader, type ShardRequest } from '../../partition-calls/leader-call.ts';
 import { placeOfGroup } from '../../partition-calls/sleeping-groups.ts';
 import { CANCEL_TIMER, HANDLER_TIMERS, LIST_TIMERS } from '../../partition-calls/timers.ts';
 import type { ApiContext, Handlers } from '../context.ts';
 import { requirePartition, requireTimers, requireTopic, throwNotApplied } from '../look-up.ts';
-import type { Timer } from '../../contracts/timers.ts';
 
 export const TIMER_HANDLERS: Handlers<'ListTimers' | 'CancelTimer'> = {
   async ListTimers(context, { topic: name, group, limit: wanted }, deadline) {

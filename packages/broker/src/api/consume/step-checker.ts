@@ -107,7 +107,10 @@ export class StepChecker {
     }
     // No group could ever take more. Only the last change of each name counts.
     const sets = [...new Map(changes.map((one) => [one.name, one])).values()].filter(({ cancel }) => !cancel);
-    const bytes = sets.reduce((sum, { name, message }) => sum + Buffer.byteLength(name) + (message?.length ?? 0), 0);
+    const bytes = sets.reduce(
+      (sum, { name, message }) => sum + Buffer.byteLength(name) + (message?.length ?? 0),
+      0,
+    );
     atMost(sets.length, 'new timers', GROUP_TIMERS_MAX);
     atMost(bytes, 'bytes of new timers', GROUP_TIMER_BYTES_MAX);
   }

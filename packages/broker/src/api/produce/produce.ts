@@ -9,6 +9,7 @@ import {
 } from '@seriatim/protocol';
 import type { Origin } from '../../access/caller.ts';
 import { type AppendReceipt, RUN_REFUSED, RUN_STORED, type TopicView } from '../../contracts/cluster.ts';
+import { HANDLER_TIMERS_LEVEL } from '../../meta/model.ts';
 import { appendToLeader } from '../../partition-calls/partition-appender.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import type { ApiContext } from '../context.ts';
@@ -25,7 +26,6 @@ import { type PlannedBatch, planBatches } from './batch-builder.ts';
 import { ProduceAnswer } from './produce-answer.ts';
 import { type RequestRuns, RunBuilder, routeAgain, UNROUTED } from './request-runs.ts';
 import { timersOfRuns } from './request-timers.ts';
-import { HANDLER_TIMERS_LEVEL } from '../../meta/model.ts';
 
 /** Runs that are copied into batches without a break: a few milliseconds of work. */
 const RUNS_AT_ONCE = 4_096;
@@ -83,7 +83,15 @@ export class ProduceHandler {
     const runs =
       walked.timers === undefined
         ? plain
-        : { ...plain, timers: timersOfRuns(walked, plain, this.#context.clock.wallTime(), this.#context.state.featureLevel >= HANDLER_TIMERS_LEVEL) };
+        : {
+            ...plain,
+            timers: timersOfRuns(
+              walked,
+              plain,
+              this.#context.clock.wallTime(),
+              this.#context.state.featureLevel >= HANDLER_TIMERS_LEVEL,
+            ),
+          };
     const answer = new ProduceAnswer(walked.count, runs, (node) => leaderAddress(this.#context.state, node));
     const routed: number[] = [];
     const unrouted: number[] = [];

@@ -1,12 +1,7 @@
-import {
-  TIMER_MILLISECONDS_MAX,
-  varintSize,
-  WalkError,
-  type WalkedOrderedProduce,
-} from '@seriatim/protocol';
+import { TIMER_MILLISECONDS_MAX, varintSize, WalkError, type WalkedOrderedProduce } from '@seriatim/protocol';
 import type { RunTimers } from '../../contracts/cluster.ts';
-import type { RequestRuns } from './request-runs.ts';
 import type { WantedChange } from '../../contracts/timers.ts';
+import type { RequestRuns } from './request-runs.ts';
 
 /**
  * Gives each run of a request the timer changes of its group, or null. `time` is in milliseconds

@@ -12,7 +12,8 @@ import type {
 import { actorOf, startFault, subscriptionFault } from '../../contracts/subscription-check.ts';
 import type { MetaCommand } from '../../meta/execute.ts';
 import {
-  ALTERATIONS_LEVEL, HANDLER_TIMERS_LEVEL,
+  ALTERATIONS_LEVEL,
+  HANDLER_TIMERS_LEVEL,
   STEPS_LEVEL,
   type Stamp,
   SUBSCRIPTIONS_LEVEL,

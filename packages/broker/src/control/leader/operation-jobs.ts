@@ -220,7 +220,8 @@ export class OperationJobs {
     }
     await submit({ type: 'groupsMoved', operation, routeEpoch, groups }, deadline);
     // The records of all groups were too large for one answer.
-    if (groups.length < routes.length) await this.#moveFrom(shard, move, routes.slice(groups.length), deadline);
+    if (groups.length < routes.length)
+      await this.#moveFrom(shard, move, routes.slice(groups.length), deadline);
   }
 
   /** The groups' routes by the shard that they lead to; undefined: they have none. */

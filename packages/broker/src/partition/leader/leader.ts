@@ -27,9 +27,9 @@ import { StepCleaner } from './steps/step-cleaner.ts';
 import { StepEntries } from './steps/step-entries.ts';
 import type { LeaderContext } from './term/leader-context.ts';
 import type { Term } from './term/term.ts';
+import { FiredTimerCleaner } from './timers/fired-timer-cleaner.ts';
 import { TimerAdministration } from './timers/timer-administration.ts';
 import { TimerFiring } from './timers/timer-firing.ts';
-import { FiredTimerCleaner } from './timers/fired-timer-cleaner.ts';
 
 /** What a leader gets from its replica. */
 export interface LeaderOptions extends LeaderContext {

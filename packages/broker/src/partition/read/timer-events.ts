@@ -32,7 +32,11 @@ interface WholeRun {
 }
 
 /** The events of a run, in the order of their sequences. */
-export function timerEventsOf(changes: readonly Timer[], run: WholeRun, hasNoProducer: boolean): TimerEvent[] {
+export function timerEventsOf(
+  changes: readonly Timer[],
+  run: WholeRun,
+  hasNoProducer: boolean,
+): TimerEvent[] {
   const isFiring = hasNoProducer && changes.length === run.count && changes.every(mayBeFiring);
   if (isFiring) return firedIn(changes, run);
   return changes.flatMap(({ name, origin }) =>
@@ -51,7 +55,8 @@ function firedIn(changes: readonly Timer[], { sequence, data, start, end }: Whol
     const message = Buffer.from(data.buffer, data.byteOffset + from, to - from);
     from = to;
     const { name, origin } = change;
-    const isOfHandler = origin === undefined ? message.includes(STEP_HEADER) : origin.subscription !== PRODUCER;
+    const isOfHandler =
+      origin === undefined ? message.includes(STEP_HEADER) : origin.subscription !== PRODUCER;
     if (!isOfHandler) continue;
     events.push({ type: 'fired', sequence: sequence + at, name, origin, message: Buffer.from(message) });
   }

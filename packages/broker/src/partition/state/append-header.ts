@@ -1,10 +1,10 @@
 /** The parsed header of an append command, in columns. The layout is in command.ts. */
 import { ByteReader } from '@seriatim/bytes';
+import type { Timer } from '../../contracts/timers.ts';
 import { COMMAND_APPEND, commandKind } from './command.ts';
 import { type GroupKey, type GroupNumber, groupOfKey, NO_GROUP } from './group-key.ts';
 import { mustHold } from './shard-fault.ts';
 import { readTimers } from './timers/timer-list.ts';
-import type { Timer } from '../../contracts/timers.ts';
 
 interface LoggedChanges {
   /** Messages that count for the run's producer, but are not stored. */

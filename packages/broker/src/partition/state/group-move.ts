@@ -27,7 +27,9 @@ export const COMMAND_SEAL = 5;
 /** Kind: groups arrive, see above. */
 export const COMMAND_INSTALL = 6;
 
-/** An answer to a seal takes no further group at this size. Only fired timers can make it so large. */
+/**
+ * An answer to a seal takes no further group at this size. Only fired timers can make it so large.
+ */
 const SEALED_BYTES = 12 * 1024 * 1024;
 
 /** A group that arrives. */

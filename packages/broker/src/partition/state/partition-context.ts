@@ -7,9 +7,9 @@ import type { PartitionMoves } from '../../contracts/move.ts';
 import type { FoundGroups } from '../../contracts/sleep.ts';
 import type { EmitWriter, ForwardedFloor, PartitionSteps } from '../../contracts/steps.ts';
 import type { SubscriptionDefinitions } from '../../contracts/subscription.ts';
+import type { Timer } from '../../contracts/timers.ts';
 import type { PartitionConfig } from './config.ts';
 import type { PartitionState } from './partition-state.ts';
-import type { Timer } from '../../contracts/timers.ts';
 
 /** What a partition's replica gets from its node. */
 export interface NodeServices {

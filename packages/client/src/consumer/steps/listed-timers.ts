@@ -1,6 +1,6 @@
 /**
- * Below feature level 9, the broker does not know who has set a timer, so the consumer lists its own
- * beside the state. `StoredState` in the proto file has the rules.
+ * Below feature level 9, the broker does not know who has set a timer, so the consumer lists its
+ * own beside the state. `StoredState` in the proto file has the rules.
  */
 import { LIVE_TIMERS_MAX, STEP_TIMERS_MAX, type StoredTimer } from '@seriatim/protocol';
 import { SeriatimError } from '../../contracts/error.ts';

@@ -42,7 +42,9 @@ const NO_FIELD = new Uint8Array(0);
 
 /** Collects the effects of a handler that runs. */
 export class OpenStep implements Step {
-  /** Below feature level 9: true for a timer that was cancelled or replaced. No handler may get it. */
+  /**
+   * Below feature level 9: true for a timer that was cancelled or replaced. No handler may get it.
+   */
   readonly isStale: boolean = false;
   readonly #clock: ClientClock;
   readonly #first: DeliveredMessage;
@@ -63,7 +65,12 @@ export class OpenStep implements Step {
   #bytes = 0;
   #hasEnded = false;
 
-  constructor({ stored, timerKeeping }: Pick<LeaseSteps, 'stored' | 'timerKeeping'>, first: DeliveredMessage, lastSequence: number, clock: ClientClock) {
+  constructor(
+    { stored, timerKeeping }: Pick<LeaseSteps, 'stored' | 'timerKeeping'>,
+    first: DeliveredMessage,
+    lastSequence: number,
+    clock: ClientClock,
+  ) {
     const { state, timers } = decodeStoredState(stored);
     this.#clock = clock;
     this.#first = first;
@@ -230,7 +237,9 @@ export class OpenStep implements Step {
   /** Refuses a timer if no group could take it together with the others of this step. */
   #checkRoom(name: string, message: Buffer): void {
     const others = this.#timers.filter((one) => !one.cancel && one.name !== name);
-    const sizes = [...others, { name, message }].map((one) => Buffer.byteLength(one.name) + (one.message?.length ?? 0));
+    const sizes = [...others, { name, message }].map(
+      (one) => Buffer.byteLength(one.name) + (one.message?.length ?? 0),
+    );
     checkLimit('TOO_MANY_TIMERS', sizes.length, 'new timers in one step', GROUP_TIMERS_MAX);
     const bytes = sizes.reduce((sum, size) => sum + size, 0);
     checkLimit('TOO_MANY_TIMERS', bytes, 'bytes of new timers in one step', GROUP_TIMER_BYTES_MAX);

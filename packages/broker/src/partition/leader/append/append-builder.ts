@@ -1,9 +1,9 @@
 /** Writes append commands; the layout is in command.ts. */
 import { ByteWriter } from '@seriatim/bytes';
+import type { Timer } from '../../../contracts/timers.ts';
 import { COMMAND_APPEND, COMMAND_VERSION } from '../../state/command.ts';
 import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
 import { writeTimers } from '../../state/timers/timer-list.ts';
-import type { Timer } from '../../../contracts/timers.ts';
 
 /**
  * Builds one log entry. Call {@link begin}, add producers, groups, runs and bodies, then call

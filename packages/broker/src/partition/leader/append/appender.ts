@@ -22,7 +22,17 @@ import { PendingTimers } from './pending-timers.ts';
 const OUTCOMES = { applied: OUTCOME_CONFIRMED, overwritten: OUTCOME_VOID, unknown: OUTCOME_UNKNOWN } as const;
 
 export interface AppenderOptions
-  extends Pick<LeaderContext, 'acrossTerms' | 'clock' | 'config' | 'definitions' | 'diskHasRoom' | 'keepsHandlerTimers' | 'term' | 'state'> {
+  extends Pick<
+    LeaderContext,
+    | 'acrossTerms'
+    | 'clock'
+    | 'config'
+    | 'definitions'
+    | 'diskHasRoom'
+    | 'keepsHandlerTimers'
+    | 'term'
+    | 'state'
+  > {
   /** Called with routes that clients still use although their groups ended here. */
   readonly onOldRoutes: (routes: readonly OldRoute[]) => void;
 }

@@ -1,12 +1,12 @@
 import { GROUP_TIMER_BYTES_MAX, GROUP_TIMERS_MAX } from '@seriatim/protocol';
 import type { RunError, RunTimers } from '../../../contracts/cluster.ts';
 import { timerStart } from '../../../contracts/node-time.ts';
+import type { SubscriptionId } from '../../../contracts/subscription.ts';
+import type { Timer } from '../../../contracts/timers.ts';
 import type { GroupNumber } from '../../state/group-key.ts';
 import { isPending, timerBytes, withChanges } from '../../state/timers/timer-list.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
-import type { Timer } from '../../../contracts/timers.ts';
 import { type RunPlace, storedChanges } from './timer-changes.ts';
-import type { SubscriptionId } from '../../../contracts/subscription.ts';
 
 /** The weight of the timer lists that runs in flight rewrite. More would block the event loops. */
 const WEIGHT_MAX = 32_768;
@@ -18,7 +18,10 @@ const NO_TIME = {
   message: "no timer can start while the nodes' clocks disagree",
 } as const;
 
-type PendingTimersOptions = Pick<LeaderContext, 'clock' | 'config' | 'definitions' | 'keepsHandlerTimers' | 'state'>;
+type PendingTimersOptions = Pick<
+  LeaderContext,
+  'clock' | 'config' | 'definitions' | 'keepsHandlerTimers' | 'state'
+>;
 
 /** One run in flight that changes timers. */
 interface Flight {
@@ -66,12 +69,7 @@ export class PendingTimers {
   }
 
   /** Notes the changes of a run, and returns them as the log stores them. Or it refuses them. */
-  add(
-    run: number,
-    group: GroupNumber,
-    wanted: RunTimers,
-    place: RunPlace,
-  ): Timer[] | Omit<RunError, 'run'> {
+  add(run: number, group: GroupNumber, wanted: RunTimers, place: RunPlace): Timer[] | Omit<RunError, 'run'> {
     const weight = Math.max(0, this.#options.state.timers.weightOf(group) - LIGHT_WEIGHT);
     if (weight > 0 && this.#weight + this.#refusedWeight >= WEIGHT_MAX && !wanted.byLeader) return TOO_HEAVY;
     if (wanted.changes.some(({ cancel, atMs }) => !cancel && atMs === 0)) {
@@ -82,13 +80,25 @@ export class PendingTimers {
     const { definitions, keepsHandlerTimers } = this.#options;
     const hasOrigins = keepsHandlerTimers();
     const wasDeleted = (id: number): boolean => definitions.wasDeleted(id as SubscriptionId);
-    const changes = storedChanges(before, wanted, { ...place, start: this.#start ?? 0, hasOrigins, wasDeleted });
+    const changes = storedChanges(before, wanted, {
+      ...place,
+      start: this.#start ?? 0,
+      hasOrigins,
+      wasDeleted,
+    });
     const timers = withChanges(before, changes);
     // Only timers that have not fired count for the limits.
     const pendingBefore = before.filter(isPending);
     const pending = timers.filter(isPending);
     const addedBytes = timerBytes(pending) - timerBytes(pendingBefore);
-    const flight = { run, group, timers, weight, addedCount: pending.length - pendingBefore.length, addedBytes };
+    const flight = {
+      run,
+      group,
+      timers,
+      weight,
+      addedCount: pending.length - pendingBefore.length,
+      addedBytes,
+    };
     const excess = this.#excess(pending, flight);
     if (excess !== null) {
       this.#refusedWeight += weight;

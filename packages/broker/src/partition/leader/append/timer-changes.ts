@@ -21,13 +21,15 @@ interface Run extends RunPlace {
 }
 
 /**
- * A stored change has one owner. So where a change also reaches the timers of others, the result has
- * a removal for each of these. `before` are the group's timers.
+ * A stored change has one owner. So where a change also reaches the timers of others, the result
+ * has a removal for each of these. `before` are the group's timers.
  */
 export function storedChanges(before: readonly Timer[], wanted: RunTimers, run: Run): Timer[] {
   const timers = new Map(before.map((timer) => [timerId(timer), timer]));
   if (wanted.byLeader && !wanted.timersOnly)
-    return wanted.changes.map((change, at) => firing(timers.get(timerId(change)) ?? removal(change), run, at));
+    return wanted.changes.map((change, at) =>
+      firing(timers.get(timerId(change)) ?? removal(change), run, at),
+    );
   const owners = new Set(before.map(ownerOf));
   const changes: Timer[] = [];
   const store = (change: Timer): void => {
@@ -41,7 +43,9 @@ export function storedChanges(before: readonly Timer[], wanted: RunTimers, run: 
       continue;
     }
     for (const subscription of owners) {
-      const other = timers.get(timerId({ name: change.name, origin: { ...producerOrigin(0), subscription } }));
+      const other = timers.get(
+        timerId({ name: change.name, origin: { ...producerOrigin(0), subscription } }),
+      );
       if (other !== undefined && reaches(change, other, wanted, run)) store(removal(other));
     }
     store(ownChange(change, run));
@@ -76,5 +80,10 @@ function firing(timer: Timer, { sequence, offset }: Run, at: number): Timer {
 }
 
 function removal({ name, origin }: Pick<Timer, 'name' | 'origin'>): Timer {
-  return { name, due: 0, message: NO_MESSAGE, origin: origin?.subscription === PRODUCER ? undefined : origin };
+  return {
+    name,
+    due: 0,
+    message: NO_MESSAGE,
+    origin: origin?.subscription === PRODUCER ? undefined : origin,
+  };
 }

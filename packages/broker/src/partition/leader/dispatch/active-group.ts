@@ -1,7 +1,7 @@
+import type { TimerEvent } from '../../read/timer-events.ts';
 import type { GroupKey } from '../../state/group-key.ts';
 import { NO_RUN, type RunList } from './collections/run-pool.ts';
 import type { Lease } from './lease.ts';
-import type { TimerEvent } from '../../read/timer-events.ts';
 
 /**
  * How the dispatcher reads a group's messages. SubscriptionDispatcher explains the terms.

@@ -2,12 +2,17 @@ import type { ErrorCode } from '@seriatim/protocol';
 import type { DeadLetter, DeadLetterResult } from '../../../contracts/consume.ts';
 import type { Head } from '../../read/log-reader.ts';
 import type { GroupKey } from '../../state/group-key.ts';
-import { FLAG_DEAD_LETTERING, FLAG_PARKED, FLAG_TIMER_AHEAD, type Row } from '../../state/subscription-rows.ts';
+import {
+  FLAG_DEAD_LETTERING,
+  FLAG_PARKED,
+  FLAG_TIMER_AHEAD,
+  type Row,
+} from '../../state/subscription-rows.ts';
 import { NumberQueue } from './collections/queues.ts';
 import type { DispatchContext } from './dispatch-context.ts';
 import type { KeptRuns } from './kept-runs.ts';
-import type { UncommittedProgress } from './uncommitted-progress.ts';
 import type { HandlerTimers } from './timers/handler-timers.ts';
+import type { UncommittedProgress } from './uncommitted-progress.ts';
 
 /** Letters that are written at the same time. Other groups wait in a queue. */
 const LETTERS_MAX = 8;

@@ -97,7 +97,9 @@ export class DeliveryBuilder {
     this.#draft.quietRuns = this.#draft.runLengths.length;
   }
 
-  finish(fields: Pick<Delivery, 'generation' | 'tokenEpoch' | 'leaseMilliseconds' | 'timerKeeping'>): Delivery {
+  finish(
+    fields: Pick<Delivery, 'generation' | 'tokenEpoch' | 'leaseMilliseconds' | 'timerKeeping'>,
+  ): Delivery {
     this.#flush();
     return Object.assign(this.#draft, fields);
   }

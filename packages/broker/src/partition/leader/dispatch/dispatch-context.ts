@@ -4,12 +4,12 @@ import type { SleepingGroups } from '../../sleep/sleeping-groups.ts';
 import type { GroupKey } from '../../state/group-key.ts';
 import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
 import type { GroupSleep } from '../sleep/group-sleep.ts';
+import type { Outboxes } from '../steps/outboxes.ts';
 import type { StepEntries } from '../steps/step-entries.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import type { OffsetWindow } from './collections/offset-window.ts';
 import type { RunPool } from './collections/run-pool.ts';
 import type { SubscriptionLimits } from './limits.ts';
-import type { Outboxes } from '../steps/outboxes.ts';
 
 /** What the dispatchers of a partition share. */
 export interface SubscriptionsContext

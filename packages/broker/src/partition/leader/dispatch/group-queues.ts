@@ -1,4 +1,5 @@
 import type { LeaseLossReason, RefusedStep } from '../../../contracts/consume.ts';
+import type { FiredTimer } from '../../../contracts/timers.ts';
 import type { GroupKey } from '../../state/group-key.ts';
 import {
   FLAG_BEHIND,
@@ -18,7 +19,6 @@ import type { GroupPositions } from './group-positions.ts';
 import { isAheadCounter, Lease, LeaseDeadlines } from './lease.ts';
 import type { LeaseHolder } from './lease-holder.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
-import type { FiredTimer } from '../../../contracts/timers.ts';
 
 export interface GroupQueuesOptions
   extends Pick<

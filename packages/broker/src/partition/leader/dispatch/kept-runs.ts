@@ -164,7 +164,19 @@ export class KeptRuns {
     while (entryEnd <= window.end && cursor.next()) {
       const { key, routeEpoch, offset, sequence, count, timestamp, data, start, end, timerEvents } = cursor;
       if (offset < state.lowWatermark || offset + count <= this.#unsettledFrom(key)) continue;
-      runs.push({ key, routeEpoch, offset, sequence, count, timestamp, data, start, end, timerEvents, entryEnd });
+      runs.push({
+        key,
+        routeEpoch,
+        offset,
+        sequence,
+        count,
+        timestamp,
+        data,
+        start,
+        end,
+        timerEvents,
+        entryEnd,
+      });
     }
     return runs;
   }

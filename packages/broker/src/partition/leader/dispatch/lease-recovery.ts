@@ -22,7 +22,17 @@ import type { UncommittedProgress } from './uncommitted-progress.ts';
 export interface LeaseRecoveryOptions
   extends Pick<
     DispatchContext,
-    'applied' | 'clock' | 'limits' | 'pool' | 'state' | 'sessionSilence' | 'term' | 'tokenEpoch' | 'window' | 'keepsHandlerTimers' | 'settings'
+    | 'applied'
+    | 'clock'
+    | 'limits'
+    | 'pool'
+    | 'state'
+    | 'sessionSilence'
+    | 'term'
+    | 'tokenEpoch'
+    | 'window'
+    | 'keepsHandlerTimers'
+    | 'settings'
   > {
   readonly groups: GroupQueues;
   readonly positions: GroupPositions;

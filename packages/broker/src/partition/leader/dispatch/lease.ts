@@ -1,8 +1,8 @@
 import type { ResumedLease } from '../../../contracts/consume.ts';
+import type { FiredTimer } from '../../../contracts/timers.ts';
 import type { Time } from '../../../runtime/time.ts';
 import type { ActiveGroup } from './active-group.ts';
 import type { LeaseHolder } from './lease-holder.ts';
-import type { FiredTimer } from '../../../contracts/timers.ts';
 
 /** A consumer's temporary exclusive right to a group, with all state that ends with the lease. */
 export class Lease {

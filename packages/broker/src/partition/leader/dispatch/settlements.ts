@@ -24,8 +24,8 @@ import type { GroupPositions } from './group-positions.ts';
 import type { GroupQueues } from './group-queues.ts';
 import type { Lease } from './lease.ts';
 import type { LeaseHolder } from './lease-holder.ts';
-import type { UncommittedProgress } from './uncommitted-progress.ts';
 import type { TimerTurns } from './timers/timer-turns.ts';
+import type { UncommittedProgress } from './uncommitted-progress.ts';
 
 /** SKIP in the API's PoisonPolicy. */
 const POLICY_SKIP = 1;

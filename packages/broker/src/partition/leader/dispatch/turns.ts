@@ -6,8 +6,8 @@ import type { GroupQueues } from './group-queues.ts';
 import type { Lease } from './lease.ts';
 import type { LeaseHolder } from './lease-holder.ts';
 import type { StateLoader } from './state-loader.ts';
-import type { UncommittedProgress } from './uncommitted-progress.ts';
 import type { TimerTurns } from './timers/timer-turns.ts';
+import type { UncommittedProgress } from './uncommitted-progress.ts';
 
 /** A newly leased group gets at most 1/16 of a consumer's credit, but at least one message. */
 const GROUPS_TOGETHER = 16;
@@ -144,7 +144,9 @@ export class Turns {
     const { applied, settings, timers, tokenEpoch } = this.#options;
     const { leaseMilliseconds } = settings();
     const timerKeeping = timers?.order.keeping ?? 0;
-    sink.deliver(builder.finish({ generation: applied.generation, tokenEpoch, leaseMilliseconds, timerKeeping }));
+    sink.deliver(
+      builder.finish({ generation: applied.generation, tokenEpoch, leaseMilliseconds, timerKeeping }),
+    );
     return true;
   }
 

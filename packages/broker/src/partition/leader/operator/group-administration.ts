@@ -82,9 +82,9 @@ import { recallLeases } from './lease-recall.ts';
 import { eachParked, type Parking } from './parked-groups.ts';
 import { positionPreview } from './position-preview.ts';
 import { subscriptionLag } from './subscription-lag.ts';
+import { headAhead } from './timer-ahead.ts';
 import { waitUntil } from './wait-until.ts';
 import { waitingList } from './waiting-list.ts';
-import { headAhead } from './timer-ahead.ts';
 
 const QUICK_RECORDS_MAX = 4_096;
 /** How long an explanation waits for the commit of the steps that it counts. */

@@ -1,12 +1,15 @@
 /** What operators see and do when a group's head is a timer that has come ahead of its place. */
-import { ALL_NAMES, type FiredTimer } from '../../../contracts/timers.ts';
+
 import type { GroupAction } from '../../../contracts/subscription.ts';
+import { ALL_NAMES, type FiredTimer } from '../../../contracts/timers.ts';
 import type { Head } from '../../read/log-reader.ts';
 import type { GroupKey } from '../../state/group-key.ts';
 import { FLAG_TIMER_AHEAD, type Row } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 
-/** Null: the head is a stored message. Undefined: not known until {@link headAhead} has resolved. */
+/**
+ * Null: the head is a stored message. Undefined: not known until {@link headAhead} has resolved.
+ */
 export function timerAhead(
   { timers }: SubscriptionDispatcher,
   key: GroupKey,

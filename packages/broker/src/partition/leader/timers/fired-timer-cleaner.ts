@@ -20,7 +20,8 @@ export interface FiredTimerCleanerOptions
 }
 
 /**
- * Removes the fired timers that no step will end: their messages were discarded, or their subscription was cleared or deleted. They would keep their groups awake.
+ * Removes the fired timers that no step will end: their messages were discarded, or their
+ * subscription was cleared or deleted. They would keep their groups awake.
  */
 export class FiredTimerCleaner {
   readonly #options: FiredTimerCleanerOptions;

@@ -1,18 +1,18 @@
 import { type PendingTimer, RefusalError } from '@seriatim/protocol';
 import type { GroupRoute } from '../../../contracts/move.ts';
 import type { PartitionTimers, TimerPage } from '../../../contracts/partition-timers.ts';
+import type { SubscriptionId } from '../../../contracts/subscription.ts';
 import { ownerOf, type Timer } from '../../../contracts/timers.ts';
 import { FirstItems } from '../../../runtime/first-items.ts';
 import { timeSlices } from '../../../runtime/time-slices.ts';
 import { groupAt } from '../../state/former-groups.ts';
 import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
 import { NEVER } from '../../state/timers/due-tree.ts';
+import { isPending } from '../../state/timers/timer-list.ts';
 import type { Appender } from '../append/appender.ts';
 import { confirmBy } from '../term/confirm-by.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { timerBatch } from './timer-batch.ts';
-import type { SubscriptionId } from '../../../contracts/subscription.ts';
-import { isPending } from '../../state/timers/timer-list.ts';
 
 export interface TimerAdministrationOptions
   extends Pick<LeaderContext, 'acrossTerms' | 'clock' | 'definitions' | 'state' | 'term'> {
@@ -47,7 +47,9 @@ export class TimerAdministration implements PartitionTimers {
 
   async ofHandlers(route: GroupRoute, subscription: number, deadline: number): Promise<readonly Timer[]> {
     await confirmBy(this.#options, deadline, () => {});
-    return this.#options.state.timers.of(this.#numberOf(route)).filter((one) => ownerOf(one) === subscription);
+    return this.#options.state.timers
+      .of(this.#numberOf(route))
+      .filter((one) => ownerOf(one) === subscription);
   }
 
   async cancel(route: GroupRoute, name: string, deadline: number): Promise<boolean> {

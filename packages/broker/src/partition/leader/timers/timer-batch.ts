@@ -2,13 +2,13 @@ import { crc32 } from '@seriatim/bytes';
 import type { ShardId } from '@seriatim/multiraft';
 import { encodeGroupField, WireWriter } from '@seriatim/protocol';
 import type { AppendBatch } from '../../../contracts/cluster.ts';
+import { removalOf, type Timer } from '../../../contracts/timers.ts';
 import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
-import { removalOf, type Timer } from '../../../contracts/timers.ts';
+import { writeFired } from '../../state/timers/fired-message.ts';
 import { PHASE_ARRIVED } from '../../state/timers/timer-table.ts';
 import type { Appender } from '../append/appender.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
-import { writeFired } from '../../state/timers/fired-message.ts';
 
 /** Builds the batch that fires or removes these timers. */
 export function timerBatch(

@@ -1,8 +1,8 @@
 import { agreedTime } from '../../../contracts/node-time.ts';
+import type { Timer } from '../../../contracts/timers.ts';
 import { Waiters } from '../../../runtime/deadline.ts';
 import { invariant } from '../../../runtime/invariant.ts';
 import type { GroupNumber } from '../../state/group-key.ts';
-import type { Timer } from '../../../contracts/timers.ts';
 import { isPending } from '../../state/timers/timer-list.ts';
 import type { Appender } from '../append/appender.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
@@ -29,7 +29,8 @@ export interface TimerFiringOptions
 
 /**
  * Fires due timers at the partition's leader, one entry at a time. The entry appends the messages
- * and removes the timers or notes that they have fired, so a timer fires once whatever happens to the leader.
+ * and removes the timers or notes that they have fired, so a timer fires once whatever happens to
+ * the leader.
  */
 export class TimerFiring {
   readonly #options: TimerFiringOptions;

@@ -1,5 +1,12 @@
 /** The message that a timer sends when it fires. */
-import { encodeGroupField, encodeMessage, messageSize, TIMER_DUE_HEADER, TIMER_HEADER, WireWriter } from '@seriatim/protocol';
+import {
+  encodeGroupField,
+  encodeMessage,
+  messageSize,
+  TIMER_DUE_HEADER,
+  TIMER_HEADER,
+  WireWriter,
+} from '@seriatim/protocol';
 import type { Timer } from '../../../contracts/timers.ts';
 
 /** The Message that a timer sends to its group, without tag and length. */
@@ -10,7 +17,11 @@ export function firedMessage(group: string, timer: Timer): Uint8Array {
 }
 
 /** Writes it with tag and length. Returns the size of the Message. */
-export function writeFired(writer: WireWriter, groupField: Uint8Array, { name, due, message }: Timer): number {
+export function writeFired(
+  writer: WireWriter,
+  groupField: Uint8Array,
+  { name, due, message }: Timer,
+): number {
   const headers = [
     { name: TIMER_HEADER, value: name },
     { name: TIMER_DUE_HEADER, value: `${due}` },

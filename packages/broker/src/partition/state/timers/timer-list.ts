@@ -29,7 +29,8 @@ export function withChanges(timers: readonly Timer[], changes: readonly Timer[])
   const [only] = changes;
   // Most groups have one timer, which needs no map and no sort.
   if (changes.length === 1 && only !== undefined && isPending(only)) {
-    const isReplaced = (timer: Timer): boolean => timer.name === only.name && ownerOf(timer) === ownerOf(only);
+    const isReplaced = (timer: Timer): boolean =>
+      timer.name === only.name && ownerOf(timer) === ownerOf(only);
     if (timers.every(isReplaced)) return only.due > 0 ? [only] : [];
   }
   const byId = new Map<string, Timer>();

@@ -1,12 +1,12 @@
 import { ByteReader, ByteWriter } from '@seriatim/bytes';
 import { KEY_BYTES_MAX, KeySlab, PagedMap } from '@seriatim/storage';
+import type { Timer } from '../../../contracts/timers.ts';
 import { invariant } from '../../../runtime/invariant.ts';
 import type { GroupNumber } from '../group-key.ts';
 import type { GroupNames } from '../group-names.ts';
 import { mustHold } from '../shard-fault.ts';
 import { DueTree, NEVER } from './due-tree.ts';
 import { isPending, readTimers, timerBytes, withChanges, writeTimers } from './timer-list.ts';
-import type { Timer } from '../../../contracts/timers.ts';
 
 /** An append has changed the timers last, so the group's route leads here. */
 const PHASE_ACTIVE = 0;

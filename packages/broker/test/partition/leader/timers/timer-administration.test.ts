@@ -32,7 +32,9 @@ describe("an operator's calls on timers", () => {
   test('cancel one timer, store no message, and leave the others to fire', async () => {
     const { setup, list, cancel } = await withTimers();
     const dueMs = setup.clock.wall + 10;
-    expect((await list(null, 1)).timers).toEqual([{ group: 'c', name: 'c', dueMs, messageBytes: 3, subscription: '' }]);
+    expect((await list(null, 1)).timers).toEqual([
+      { group: 'c', name: 'c', dueMs, messageBytes: 3, subscription: '' },
+    ]);
     expect([await cancel('a', 'z'), await cancel('a', 'z'), await cancel('x', 'z')]).toEqual([
       true,
       false,

@@ -1,6 +1,11 @@
 import { ByteReader, ByteWriter } from '@seriatim/bytes';
 import { expect, test } from 'vitest';
-import { producerOrigin, readTimers, withChanges, writeTimers } from '../../../../src/partition/state/timers/timer-list.ts';
+import {
+  producerOrigin,
+  readTimers,
+  withChanges,
+  writeTimers,
+} from '../../../../src/partition/state/timers/timer-list.ts';
 
 const message = Buffer.from('m');
 const origin = { subscription: 3, generation: 1, first: 4, last: 5, inOrder: true };

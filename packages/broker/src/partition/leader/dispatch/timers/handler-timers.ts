@@ -1,27 +1,27 @@
 import { ByteWriter } from '@seriatim/bytes';
+import type { Fate } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
+import type { ProposeResult } from '@seriatim/raft';
 import type { Send } from '../../../../contracts/steps.ts';
 import {
   ALL_NAMES,
   type FiredTimer,
   hasFired,
   isCleared,
-  removalOf,
-  type TimerOrigin,
   ownerOf,
+  removalOf,
   type Timer,
+  type TimerOrigin,
   type WantedChange,
 } from '../../../../contracts/timers.ts';
 import { RUN_TIMERS } from '../../../../peer/timer-codec.ts';
+import type { Head } from '../../../read/log-reader.ts';
 import { type GroupKey, groupOfKey } from '../../../state/group-key.ts';
+import { firedMessage } from '../../../state/timers/fired-message.ts';
 import { NO_MESSAGE, withChanges } from '../../../state/timers/timer-list.ts';
-import type { DispatchContext } from '../dispatch-context.ts';
 import { ANSWER_MILLISECONDS } from '../../moves/ask-remainders.ts';
 import { asRefusal } from '../../term/refusals.ts';
-import type { Fate } from '@seriatim/multiraft';
-import type { ProposeResult } from '@seriatim/raft';
-import type { Head } from '../../../read/log-reader.ts';
-import { firedMessage } from '../../../state/timers/fired-message.ts';
+import type { DispatchContext } from '../dispatch-context.ts';
 import type { UncommittedProgress } from '../uncommitted-progress.ts';
 
 const NO_TIMERS: readonly Timer[] = [];
@@ -67,13 +67,15 @@ export class HandlerTimers {
   }
 
   /**
-   * The group's pending and fired timers, by due time. Undefined: not known now. An earlier leader's
-   * changes may be on their way, or the group has moved and {@link fetch} must ask for its list.
+   * The group's pending and fired timers, by due time. Undefined: not known now. An earlier
+   * leader's changes may be on their way, or the group has moved and {@link fetch} must ask for its
+   * list.
    */
   of(key: GroupKey): readonly Timer[] | undefined {
     const { applied, outboxes, progress, settings, state } = this.#options;
     const unconfirmed = this.#unconfirmed.get(key)?.newest;
-    if (unconfirmed?.has(ALL_NAMES) || outboxes.hasUnsentTimers(applied.id, key, progress.effects.source)) return undefined;
+    if (unconfirmed?.has(ALL_NAMES) || outboxes.hasUnsentTimers(applied.id, key, progress.effects.source))
+      return undefined;
     const isRemote = this.isRemote(key);
     if (!isRemote && this.#last?.key === key) return this.#last.timers;
     const stored = isRemote ? this.#remote.get(key)?.timers : state.timers.of(groupOfKey(key));
@@ -245,8 +247,8 @@ export class HandlerTimers {
 }
 
 /**
- * Removals get a send of their own, before the new timers. A full list can refuse only these, and an
- * operator can discard only these. Below feature level 9, the changes stay as they are.
+ * Removals get a send of their own, before the new timers. A full list can refuse only these, and
+ * an operator can discard only these. Below feature level 9, the changes stay as they are.
  */
 function inSends(changes: readonly WantedChange[]): (readonly WantedChange[])[] {
   if (changes.length === 0) return [];

@@ -1,23 +1,29 @@
 import { TIMER_KEEPING_BROKER, TIMER_KEEPING_CONSUMER, TIMER_KEEPING_IN_ORDER } from '@seriatim/protocol';
+import { isFuture } from '../../../../contracts/node-time.ts';
 import type { CheckedStep } from '../../../../contracts/steps.ts';
-import { type FiredTimer, hasFired, removalOf, type TimerOrigin, type WantedChange } from '../../../../contracts/timers.ts';
+import {
+  type FiredTimer,
+  hasFired,
+  removalOf,
+  type TimerOrigin,
+  type WantedChange,
+} from '../../../../contracts/timers.ts';
 import type { Fired, TimerEvent } from '../../../read/timer-events.ts';
 import { type GroupKey, UNGROUPED_KEY } from '../../../state/group-key.ts';
 import { FLAG_REPLACED, FLAG_TIMER_AHEAD } from '../../../state/subscription-rows.ts';
 import { timerBytes } from '../../../state/timers/timer-list.ts';
-import type { HandlerTimers } from './handler-timers.ts';
-import { isListed, isLive, settingSequence } from './live-timers.ts';
 import type { ActiveGroup } from '../active-group.ts';
 import { NO_RUN } from '../collections/run-pool.ts';
 import type { DispatchContext } from '../dispatch-context.ts';
 import type { Lease } from '../lease.ts';
 import type { UncommittedProgress } from '../uncommitted-progress.ts';
-import { isFuture } from '../../../../contracts/node-time.ts';
+import type { HandlerTimers } from './handler-timers.ts';
+import { isListed, isLive, settingSequence } from './live-timers.ts';
 
 /**
  * In a backlog, fired timers wait behind the messages that set further ones. From this weight on,
- * they come ahead of their place in every subscription, so that the list stays short. Pending timers
- * alone weigh at most 512. See TimerTable.weightOf.
+ * they come ahead of their place in every subscription, so that the list stays short. Pending
+ * timers alone weigh at most 512. See TimerTable.weightOf.
  */
 const CROWDED_WEIGHT = 768;
 /** The steps of messages in flight are still accepted, up to this weight. */
@@ -44,7 +50,10 @@ const SKIP: Next = { type: 'skip' };
 const WAIT: Next = { type: 'wait' };
 
 export interface TimerOrderOptions
-  extends Pick<DispatchContext, 'applied' | 'clock' | 'holdsTimers' | 'keepsHandlerTimers' | 'pool' | 'settings'> {
+  extends Pick<
+    DispatchContext,
+    'applied' | 'clock' | 'holdsTimers' | 'keepsHandlerTimers' | 'pool' | 'settings'
+  > {
   readonly progress: UncommittedProgress;
   readonly timers: HandlerTimers;
 }
@@ -98,7 +107,8 @@ export class TimerOrder {
   changesOf(lease: Lease, step: CheckedStep, last: number): readonly WantedChange[] | 'again' | 'split' {
     const { group, ahead } = lease;
     if (!this.isKept) return step.listsNoTimers ? 'again' : step.timers;
-    if (ahead !== null) return this.#withOrigin(step, [ahead.name], this.#options.timers.originOf(0, group.settled));
+    if (ahead !== null)
+      return this.#withOrigin(step, [ahead.name], this.#options.timers.originOf(0, group.settled));
     const next = this.#next(group, group.inFlight.first, DELIVERED, FULL_WEIGHT);
     if (next.type !== 'messages' && next.type !== 'timer') return 'again';
     const events = this.#eventsOf(group);
@@ -151,7 +161,8 @@ export class TimerOrder {
       if (timer !== null) return timer === undefined ? WAIT : { type: 'ahead', timer };
     }
     const event = this.#eventsOf(group)[0];
-    const next = event?.type === 'fired' && event.sequence === head ? this.#fired(key, event, stored) : MESSAGES;
+    const next =
+      event?.type === 'fired' && event.sequence === head ? this.#fired(key, event, stored) : MESSAGES;
     // A head that has failed stays the head, so that an operator resolves what the handler got.
     const hasFailed = row >= 0 && (progress.rows.failures(row) > 0 || (flags & FLAG_REPLACED) !== 0);
     if (next === SKIP || next === WAIT || hasFailed) return next;
@@ -164,7 +175,8 @@ export class TimerOrder {
   #fired(key: GroupKey, event: Fired, stored: Uint8Array | typeof DELIVERED): Next {
     const { applied, settings } = this.#options;
     const { name, origin } = event;
-    if (origin !== undefined) return origin.subscription === applied.id ? this.#own(key, event, origin) : SKIP;
+    if (origin !== undefined)
+      return origin.subscription === applied.id ? this.#own(key, event, origin) : SKIP;
     const sequence = settingSequence(event, settings().name);
     if (sequence === null) return MESSAGES;
     if (stored === DELIVERED || isListed(stored, name, sequence)) return { type: 'timer', name };

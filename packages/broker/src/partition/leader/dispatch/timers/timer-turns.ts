@@ -1,3 +1,4 @@
+import type { GroupKey } from '../../../state/group-key.ts';
 import { FLAG_TIMER_AHEAD } from '../../../state/subscription-rows.ts';
 import { firedMessage } from '../../../state/timers/fired-message.ts';
 import type { ActiveGroup } from '../active-group.ts';
@@ -7,10 +8,9 @@ import { withTagAndLength } from '../group-intake.ts';
 import type { GroupPositions } from '../group-positions.ts';
 import type { Lease } from '../lease.ts';
 import type { LeaseHolder } from '../lease-holder.ts';
+import { HandlerTimers, type HandlerTimersOptions } from './handler-timers.ts';
 import { type Next, TimerOrder, type TimerOrderOptions } from './timer-order.ts';
 import { TimerWaits, type TimerWaitsOptions } from './timer-waits.ts';
-import type { GroupKey } from '../../../state/group-key.ts';
-import { HandlerTimers, type HandlerTimersOptions } from './handler-timers.ts';
 
 export interface TimerTurnsOptions
   extends Omit<HandlerTimersOptions, 'progress'>,
@@ -53,7 +53,9 @@ export class TimerTurns {
     return groups.grantLease(group, consumer, ahead);
   }
 
-  /** For a lease without a message in flight. Returns it, or replaces it like {@link grantLease}. */
+  /**
+   * For a lease without a message in flight. Returns it, or replaces it like {@link grantLease}.
+   */
   reviewLease(lease: Lease, stored: Uint8Array): Lease | null {
     const { group, holder } = lease;
     if (group.readAheadMessages === 0) return lease;
@@ -66,7 +68,9 @@ export class TimerTurns {
     return this.grantLease(group, holder, stored);
   }
 
-  /** Applies the cancels that are stored with the head, so that they hold even if the head fails. */
+  /**
+   * Applies the cancels that are stored with the head, so that they hold even if the head fails.
+   */
   applyCancels(group: ActiveGroup): void {
     const names = this.order.cancelled(group, group.settled + 1);
     if (names.length === 0) return;
@@ -92,7 +96,9 @@ export class TimerTurns {
     pool.releaseAll(list);
   }
 
-  /** Settles the heads that no handler gets. Returns `skip` only if no message is left to look at. */
+  /**
+   * Settles the heads that no handler gets. Returns `skip` only if no message is left to look at.
+   */
   #skipStale(group: ActiveGroup, stored: Uint8Array): Next {
     const { groups, pool, positions } = this.#options;
     for (;;) {

@@ -1,8 +1,8 @@
 import { type GroupKey, keyOfGroup } from '../../../state/group-key.ts';
-import type { HandlerTimers } from './handler-timers.ts';
 import type { DispatchContext } from '../dispatch-context.ts';
 import type { GroupQueues } from '../group-queues.ts';
 import type { UncommittedProgress } from '../uncommitted-progress.ts';
+import type { HandlerTimers } from './handler-timers.ts';
 
 /** All waiting groups are offered again this often, because some causes end without an event. */
 const RETRY_MILLISECONDS = 250;
