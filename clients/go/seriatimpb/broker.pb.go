@@ -85,11 +85,16 @@ const (
 	RequestType_REQUEST_TYPE_FINISH_UPGRADE  RequestType = 54
 	RequestType_REQUEST_TYPE_RECOVER_CLUSTER RequestType = 55
 	// A node lists these two from feature level 8 on. It then accepts subscriptions with steps too.
-	RequestType_REQUEST_TYPE_GET_STATE        RequestType = 56
-	RequestType_REQUEST_TYPE_SET_STATE        RequestType = 57
-	RequestType_REQUEST_TYPE_TAKE_CUT         RequestType = 60
-	RequestType_REQUEST_TYPE_READ_SHARD_LOG   RequestType = 61
-	RequestType_REQUEST_TYPE_READ_SHARD_IMAGE RequestType = 62
+	RequestType_REQUEST_TYPE_GET_STATE RequestType = 56
+	RequestType_REQUEST_TYPE_SET_STATE RequestType = 57
+	// A node lists these two from feature level 9 on.
+	RequestType_REQUEST_TYPE_LIST_WAITING_GROUPS RequestType = 58
+	RequestType_REQUEST_TYPE_DISCARD_SENDS       RequestType = 59
+	RequestType_REQUEST_TYPE_TAKE_CUT            RequestType = 60
+	RequestType_REQUEST_TYPE_READ_SHARD_LOG      RequestType = 61
+	RequestType_REQUEST_TYPE_READ_SHARD_IMAGE    RequestType = 62
+	// It needs feature level 9.
+	RequestType_REQUEST_TYPE_DISCARD_EMITS RequestType = 63
 )
 
 // Enum value maps for RequestType.
@@ -153,9 +158,12 @@ var (
 		55: "REQUEST_TYPE_RECOVER_CLUSTER",
 		56: "REQUEST_TYPE_GET_STATE",
 		57: "REQUEST_TYPE_SET_STATE",
+		58: "REQUEST_TYPE_LIST_WAITING_GROUPS",
+		59: "REQUEST_TYPE_DISCARD_SENDS",
 		60: "REQUEST_TYPE_TAKE_CUT",
 		61: "REQUEST_TYPE_READ_SHARD_LOG",
 		62: "REQUEST_TYPE_READ_SHARD_IMAGE",
+		63: "REQUEST_TYPE_DISCARD_EMITS",
 	}
 	RequestType_value = map[string]int32{
 		"REQUEST_TYPE_UNSPECIFIED":               0,
@@ -216,9 +224,12 @@ var (
 		"REQUEST_TYPE_RECOVER_CLUSTER":           55,
 		"REQUEST_TYPE_GET_STATE":                 56,
 		"REQUEST_TYPE_SET_STATE":                 57,
+		"REQUEST_TYPE_LIST_WAITING_GROUPS":       58,
+		"REQUEST_TYPE_DISCARD_SENDS":             59,
 		"REQUEST_TYPE_TAKE_CUT":                  60,
 		"REQUEST_TYPE_READ_SHARD_LOG":            61,
 		"REQUEST_TYPE_READ_SHARD_IMAGE":          62,
+		"REQUEST_TYPE_DISCARD_EMITS":             63,
 	}
 )
 
@@ -1608,8 +1619,10 @@ func (x *AlterTopicResponse) GetTopic() *TopicInfo {
 }
 
 type DeleteTopicRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Also does what DiscardEmits does. The topic may then be deleted already.
+	DiscardEmits  bool `protobuf:"varint,2,opt,name=discard_emits,json=discardEmits,proto3" json:"discard_emits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1651,10 +1664,22 @@ func (x *DeleteTopicRequest) GetName() string {
 	return ""
 }
 
+func (x *DeleteTopicRequest) GetDiscardEmits() bool {
+	if x != nil {
+		return x.DiscardEmits
+	}
+	return false
+}
+
+// Below feature level 9, a deletion drops unsent emits, and both fields are 0.
 type DeleteTopicResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The topic's emits to other topics that were unsent just before the deletion.
+	UnsentEmits uint64 `protobuf:"varint,1,opt,name=unsent_emits,json=unsentEmits,proto3" json:"unsent_emits,omitempty"`
+	// Partitions that did not answer in time, and may have more.
+	UncountedPartitions uint32 `protobuf:"varint,2,opt,name=uncounted_partitions,json=uncountedPartitions,proto3" json:"uncounted_partitions,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *DeleteTopicResponse) Reset() {
@@ -1687,6 +1712,100 @@ func (*DeleteTopicResponse) Descriptor() ([]byte, []int) {
 	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{19}
 }
 
+func (x *DeleteTopicResponse) GetUnsentEmits() uint64 {
+	if x != nil {
+		return x.UnsentEmits
+	}
+	return 0
+}
+
+func (x *DeleteTopicResponse) GetUncountedPartitions() uint32 {
+	if x != nil {
+		return x.UncountedPartitions
+	}
+	return 0
+}
+
+type DiscardEmitsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DiscardEmitsRequest) Reset() {
+	*x = DiscardEmitsRequest{}
+	mi := &file_seriatim_v1_broker_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DiscardEmitsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DiscardEmitsRequest) ProtoMessage() {}
+
+func (x *DiscardEmitsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_broker_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DiscardEmitsRequest.ProtoReflect.Descriptor instead.
+func (*DiscardEmitsRequest) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *DiscardEmitsRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+type DiscardEmitsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DiscardEmitsResponse) Reset() {
+	*x = DiscardEmitsResponse{}
+	mi := &file_seriatim_v1_broker_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DiscardEmitsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DiscardEmitsResponse) ProtoMessage() {}
+
+func (x *DiscardEmitsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_broker_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DiscardEmitsResponse.ProtoReflect.Descriptor instead.
+func (*DiscardEmitsResponse) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{21}
+}
+
 type InitProducerRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1695,7 +1814,7 @@ type InitProducerRequest struct {
 
 func (x *InitProducerRequest) Reset() {
 	*x = InitProducerRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[20]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1707,7 +1826,7 @@ func (x *InitProducerRequest) String() string {
 func (*InitProducerRequest) ProtoMessage() {}
 
 func (x *InitProducerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[20]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1720,7 +1839,7 @@ func (x *InitProducerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InitProducerRequest.ProtoReflect.Descriptor instead.
 func (*InitProducerRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{20}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{22}
 }
 
 type InitProducerResponse struct {
@@ -1736,7 +1855,7 @@ type InitProducerResponse struct {
 
 func (x *InitProducerResponse) Reset() {
 	*x = InitProducerResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[21]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1748,7 +1867,7 @@ func (x *InitProducerResponse) String() string {
 func (*InitProducerResponse) ProtoMessage() {}
 
 func (x *InitProducerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[21]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1761,7 +1880,7 @@ func (x *InitProducerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InitProducerResponse.ProtoReflect.Descriptor instead.
 func (*InitProducerResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{21}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *InitProducerResponse) GetProducerId() uint64 {
@@ -1815,7 +1934,7 @@ type OpenWriterRequest struct {
 
 func (x *OpenWriterRequest) Reset() {
 	*x = OpenWriterRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[22]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1827,7 +1946,7 @@ func (x *OpenWriterRequest) String() string {
 func (*OpenWriterRequest) ProtoMessage() {}
 
 func (x *OpenWriterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[22]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1840,7 +1959,7 @@ func (x *OpenWriterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenWriterRequest.ProtoReflect.Descriptor instead.
 func (*OpenWriterRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{22}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *OpenWriterRequest) GetTopic() string {
@@ -1918,7 +2037,7 @@ type OpenWriterResponse struct {
 
 func (x *OpenWriterResponse) Reset() {
 	*x = OpenWriterResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[23]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1930,7 +2049,7 @@ func (x *OpenWriterResponse) String() string {
 func (*OpenWriterResponse) ProtoMessage() {}
 
 func (x *OpenWriterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[23]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1943,7 +2062,7 @@ func (x *OpenWriterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenWriterResponse.ProtoReflect.Descriptor instead.
 func (*OpenWriterResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{23}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *OpenWriterResponse) GetProducerId() uint64 {
@@ -2039,7 +2158,7 @@ type OrderedProduceRequest struct {
 
 func (x *OrderedProduceRequest) Reset() {
 	*x = OrderedProduceRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[24]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2051,7 +2170,7 @@ func (x *OrderedProduceRequest) String() string {
 func (*OrderedProduceRequest) ProtoMessage() {}
 
 func (x *OrderedProduceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[24]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2064,7 +2183,7 @@ func (x *OrderedProduceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderedProduceRequest.ProtoReflect.Descriptor instead.
 func (*OrderedProduceRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{24}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *OrderedProduceRequest) GetTopic() string {
@@ -2136,7 +2255,7 @@ type ListTimersRequest struct {
 
 func (x *ListTimersRequest) Reset() {
 	*x = ListTimersRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[25]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2148,7 +2267,7 @@ func (x *ListTimersRequest) String() string {
 func (*ListTimersRequest) ProtoMessage() {}
 
 func (x *ListTimersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[25]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2161,7 +2280,7 @@ func (x *ListTimersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTimersRequest.ProtoReflect.Descriptor instead.
 func (*ListTimersRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{25}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ListTimersRequest) GetTopic() string {
@@ -2198,7 +2317,7 @@ type ListTimersResponse struct {
 
 func (x *ListTimersResponse) Reset() {
 	*x = ListTimersResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[26]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2210,7 +2329,7 @@ func (x *ListTimersResponse) String() string {
 func (*ListTimersResponse) ProtoMessage() {}
 
 func (x *ListTimersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[26]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2223,7 +2342,7 @@ func (x *ListTimersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTimersResponse.ProtoReflect.Descriptor instead.
 func (*ListTimersResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{26}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ListTimersResponse) GetTimers() []*PendingTimer {
@@ -2258,7 +2377,7 @@ type CancelTimerRequest struct {
 
 func (x *CancelTimerRequest) Reset() {
 	*x = CancelTimerRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[27]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2270,7 +2389,7 @@ func (x *CancelTimerRequest) String() string {
 func (*CancelTimerRequest) ProtoMessage() {}
 
 func (x *CancelTimerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[27]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2283,7 +2402,7 @@ func (x *CancelTimerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelTimerRequest.ProtoReflect.Descriptor instead.
 func (*CancelTimerRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{27}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *CancelTimerRequest) GetTopic() string {
@@ -2317,7 +2436,7 @@ type CancelTimerResponse struct {
 
 func (x *CancelTimerResponse) Reset() {
 	*x = CancelTimerResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[28]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2329,7 +2448,7 @@ func (x *CancelTimerResponse) String() string {
 func (*CancelTimerResponse) ProtoMessage() {}
 
 func (x *CancelTimerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[28]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2342,7 +2461,7 @@ func (x *CancelTimerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelTimerResponse.ProtoReflect.Descriptor instead.
 func (*CancelTimerResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{28}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *CancelTimerResponse) GetCancelled() bool {
@@ -2377,7 +2496,7 @@ type OrderedProduceResponse struct {
 
 func (x *OrderedProduceResponse) Reset() {
 	*x = OrderedProduceResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[29]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2389,7 +2508,7 @@ func (x *OrderedProduceResponse) String() string {
 func (*OrderedProduceResponse) ProtoMessage() {}
 
 func (x *OrderedProduceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[29]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2402,7 +2521,7 @@ func (x *OrderedProduceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderedProduceResponse.ProtoReflect.Descriptor instead.
 func (*OrderedProduceResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{29}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *OrderedProduceResponse) GetPartitionResponses() []*PartitionResponse {
@@ -2475,7 +2594,7 @@ type OrderedProduceCall struct {
 
 func (x *OrderedProduceCall) Reset() {
 	*x = OrderedProduceCall{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[30]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2487,7 +2606,7 @@ func (x *OrderedProduceCall) String() string {
 func (*OrderedProduceCall) ProtoMessage() {}
 
 func (x *OrderedProduceCall) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[30]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2500,7 +2619,7 @@ func (x *OrderedProduceCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderedProduceCall.ProtoReflect.Descriptor instead.
 func (*OrderedProduceCall) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{30}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *OrderedProduceCall) GetCall() uint64 {
@@ -2537,7 +2656,7 @@ type OrderedProduceReply struct {
 
 func (x *OrderedProduceReply) Reset() {
 	*x = OrderedProduceReply{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[31]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2549,7 +2668,7 @@ func (x *OrderedProduceReply) String() string {
 func (*OrderedProduceReply) ProtoMessage() {}
 
 func (x *OrderedProduceReply) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[31]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2562,7 +2681,7 @@ func (x *OrderedProduceReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderedProduceReply.ProtoReflect.Descriptor instead.
 func (*OrderedProduceReply) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{31}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *OrderedProduceReply) GetCall() uint64 {
@@ -2606,7 +2725,7 @@ type CallError struct {
 
 func (x *CallError) Reset() {
 	*x = CallError{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[32]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2618,7 +2737,7 @@ func (x *CallError) String() string {
 func (*CallError) ProtoMessage() {}
 
 func (x *CallError) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[32]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2631,7 +2750,7 @@ func (x *CallError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallError.ProtoReflect.Descriptor instead.
 func (*CallError) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{32}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *CallError) GetCode() string {
@@ -2693,7 +2812,7 @@ type PartitionResponse struct {
 
 func (x *PartitionResponse) Reset() {
 	*x = PartitionResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[33]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2705,7 +2824,7 @@ func (x *PartitionResponse) String() string {
 func (*PartitionResponse) ProtoMessage() {}
 
 func (x *PartitionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[33]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2718,7 +2837,7 @@ func (x *PartitionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionResponse.ProtoReflect.Descriptor instead.
 func (*PartitionResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{33}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *PartitionResponse) GetPartition() uint32 {
@@ -2780,7 +2899,7 @@ type PartitionError struct {
 
 func (x *PartitionError) Reset() {
 	*x = PartitionError{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[34]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2792,7 +2911,7 @@ func (x *PartitionError) String() string {
 func (*PartitionError) ProtoMessage() {}
 
 func (x *PartitionError) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[34]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2805,7 +2924,7 @@ func (x *PartitionError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionError.ProtoReflect.Descriptor instead.
 func (*PartitionError) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{34}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *PartitionError) GetPartition() uint32 {
@@ -2870,7 +2989,7 @@ type ProduceRequest struct {
 
 func (x *ProduceRequest) Reset() {
 	*x = ProduceRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[35]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2882,7 +3001,7 @@ func (x *ProduceRequest) String() string {
 func (*ProduceRequest) ProtoMessage() {}
 
 func (x *ProduceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[35]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2895,7 +3014,7 @@ func (x *ProduceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProduceRequest.ProtoReflect.Descriptor instead.
 func (*ProduceRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{35}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ProduceRequest) GetTopic() string {
@@ -2934,7 +3053,7 @@ type ProduceResponse struct {
 
 func (x *ProduceResponse) Reset() {
 	*x = ProduceResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[36]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2946,7 +3065,7 @@ func (x *ProduceResponse) String() string {
 func (*ProduceResponse) ProtoMessage() {}
 
 func (x *ProduceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[36]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2959,7 +3078,7 @@ func (x *ProduceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProduceResponse.ProtoReflect.Descriptor instead.
 func (*ProduceResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{36}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ProduceResponse) GetPartition() uint32 {
@@ -3018,7 +3137,7 @@ type FetchRequest struct {
 
 func (x *FetchRequest) Reset() {
 	*x = FetchRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[37]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3030,7 +3149,7 @@ func (x *FetchRequest) String() string {
 func (*FetchRequest) ProtoMessage() {}
 
 func (x *FetchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[37]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3043,7 +3162,7 @@ func (x *FetchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchRequest.ProtoReflect.Descriptor instead.
 func (*FetchRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{37}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *FetchRequest) GetTopic() string {
@@ -3144,7 +3263,7 @@ type FetchResponse struct {
 
 func (x *FetchResponse) Reset() {
 	*x = FetchResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[38]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3156,7 +3275,7 @@ func (x *FetchResponse) String() string {
 func (*FetchResponse) ProtoMessage() {}
 
 func (x *FetchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[38]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3169,7 +3288,7 @@ func (x *FetchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchResponse.ProtoReflect.Descriptor instead.
 func (*FetchResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{38}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *FetchResponse) GetPartition() uint32 {
@@ -3253,7 +3372,7 @@ type GetRouteRequest struct {
 
 func (x *GetRouteRequest) Reset() {
 	*x = GetRouteRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[39]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3265,7 +3384,7 @@ func (x *GetRouteRequest) String() string {
 func (*GetRouteRequest) ProtoMessage() {}
 
 func (x *GetRouteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[39]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3278,7 +3397,7 @@ func (x *GetRouteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRouteRequest.ProtoReflect.Descriptor instead.
 func (*GetRouteRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{39}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *GetRouteRequest) GetTopic() string {
@@ -3304,7 +3423,7 @@ type GetRouteResponse struct {
 
 func (x *GetRouteResponse) Reset() {
 	*x = GetRouteResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[40]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3316,7 +3435,7 @@ func (x *GetRouteResponse) String() string {
 func (*GetRouteResponse) ProtoMessage() {}
 
 func (x *GetRouteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[40]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3329,7 +3448,7 @@ func (x *GetRouteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRouteResponse.ProtoReflect.Descriptor instead.
 func (*GetRouteResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{40}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *GetRouteResponse) GetRoute() *Route {
@@ -3365,7 +3484,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[41]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3377,7 +3496,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[41]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3390,7 +3509,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{41}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Route) GetTopic() string {
@@ -3479,7 +3598,7 @@ type ListRoutesRequest struct {
 
 func (x *ListRoutesRequest) Reset() {
 	*x = ListRoutesRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[42]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3491,7 +3610,7 @@ func (x *ListRoutesRequest) String() string {
 func (*ListRoutesRequest) ProtoMessage() {}
 
 func (x *ListRoutesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[42]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3504,7 +3623,7 @@ func (x *ListRoutesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRoutesRequest.ProtoReflect.Descriptor instead.
 func (*ListRoutesRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{42}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ListRoutesRequest) GetTopic() string {
@@ -3554,7 +3673,7 @@ type MoveGroupsRequest struct {
 
 func (x *MoveGroupsRequest) Reset() {
 	*x = MoveGroupsRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[43]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3566,7 +3685,7 @@ func (x *MoveGroupsRequest) String() string {
 func (*MoveGroupsRequest) ProtoMessage() {}
 
 func (x *MoveGroupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[43]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3579,7 +3698,7 @@ func (x *MoveGroupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveGroupsRequest.ProtoReflect.Descriptor instead.
 func (*MoveGroupsRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{43}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *MoveGroupsRequest) GetTopic() string {
@@ -3616,7 +3735,7 @@ type PinGroupRequest struct {
 
 func (x *PinGroupRequest) Reset() {
 	*x = PinGroupRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[44]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3628,7 +3747,7 @@ func (x *PinGroupRequest) String() string {
 func (*PinGroupRequest) ProtoMessage() {}
 
 func (x *PinGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[44]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3641,7 +3760,7 @@ func (x *PinGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinGroupRequest.ProtoReflect.Descriptor instead.
 func (*PinGroupRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{44}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *PinGroupRequest) GetTopic() string {
@@ -3680,7 +3799,7 @@ type PinGroupResponse struct {
 
 func (x *PinGroupResponse) Reset() {
 	*x = PinGroupResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[45]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3692,7 +3811,7 @@ func (x *PinGroupResponse) String() string {
 func (*PinGroupResponse) ProtoMessage() {}
 
 func (x *PinGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[45]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3705,7 +3824,7 @@ func (x *PinGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinGroupResponse.ProtoReflect.Descriptor instead.
 func (*PinGroupResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{45}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{47}
 }
 
 type MoveGroupsResponse struct {
@@ -3719,7 +3838,7 @@ type MoveGroupsResponse struct {
 
 func (x *MoveGroupsResponse) Reset() {
 	*x = MoveGroupsResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[46]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3731,7 +3850,7 @@ func (x *MoveGroupsResponse) String() string {
 func (*MoveGroupsResponse) ProtoMessage() {}
 
 func (x *MoveGroupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[46]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3744,7 +3863,7 @@ func (x *MoveGroupsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveGroupsResponse.ProtoReflect.Descriptor instead.
 func (*MoveGroupsResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{46}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *MoveGroupsResponse) GetMovedGroups() uint32 {
@@ -3765,7 +3884,7 @@ type DescribeTrafficRequest struct {
 
 func (x *DescribeTrafficRequest) Reset() {
 	*x = DescribeTrafficRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[47]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3777,7 +3896,7 @@ func (x *DescribeTrafficRequest) String() string {
 func (*DescribeTrafficRequest) ProtoMessage() {}
 
 func (x *DescribeTrafficRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[47]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3790,7 +3909,7 @@ func (x *DescribeTrafficRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeTrafficRequest.ProtoReflect.Descriptor instead.
 func (*DescribeTrafficRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{47}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *DescribeTrafficRequest) GetTopic() string {
@@ -3822,7 +3941,7 @@ type DescribeTrafficResponse struct {
 
 func (x *DescribeTrafficResponse) Reset() {
 	*x = DescribeTrafficResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[48]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3834,7 +3953,7 @@ func (x *DescribeTrafficResponse) String() string {
 func (*DescribeTrafficResponse) ProtoMessage() {}
 
 func (x *DescribeTrafficResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[48]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3847,7 +3966,7 @@ func (x *DescribeTrafficResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeTrafficResponse.ProtoReflect.Descriptor instead.
 func (*DescribeTrafficResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{48}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *DescribeTrafficResponse) GetPartitions() []*PartitionTraffic {
@@ -3888,7 +4007,7 @@ type PartitionTraffic struct {
 
 func (x *PartitionTraffic) Reset() {
 	*x = PartitionTraffic{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[49]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3900,7 +4019,7 @@ func (x *PartitionTraffic) String() string {
 func (*PartitionTraffic) ProtoMessage() {}
 
 func (x *PartitionTraffic) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[49]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3913,7 +4032,7 @@ func (x *PartitionTraffic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionTraffic.ProtoReflect.Descriptor instead.
 func (*PartitionTraffic) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{49}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *PartitionTraffic) GetPartition() uint32 {
@@ -3963,7 +4082,7 @@ type GroupTraffic struct {
 
 func (x *GroupTraffic) Reset() {
 	*x = GroupTraffic{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[50]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3975,7 +4094,7 @@ func (x *GroupTraffic) String() string {
 func (*GroupTraffic) ProtoMessage() {}
 
 func (x *GroupTraffic) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[50]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3988,7 +4107,7 @@ func (x *GroupTraffic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupTraffic.ProtoReflect.Descriptor instead.
 func (*GroupTraffic) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{50}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *GroupTraffic) GetGroup() string {
@@ -4030,7 +4149,7 @@ type PlannedMove struct {
 
 func (x *PlannedMove) Reset() {
 	*x = PlannedMove{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[51]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4042,7 +4161,7 @@ func (x *PlannedMove) String() string {
 func (*PlannedMove) ProtoMessage() {}
 
 func (x *PlannedMove) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[51]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4055,7 +4174,7 @@ func (x *PlannedMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlannedMove.ProtoReflect.Descriptor instead.
 func (*PlannedMove) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{51}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *PlannedMove) GetGroup() string {
@@ -4087,7 +4206,7 @@ type ListOperationsRequest struct {
 
 func (x *ListOperationsRequest) Reset() {
 	*x = ListOperationsRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[52]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4099,7 +4218,7 @@ func (x *ListOperationsRequest) String() string {
 func (*ListOperationsRequest) ProtoMessage() {}
 
 func (x *ListOperationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[52]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4112,7 +4231,7 @@ func (x *ListOperationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOperationsRequest.ProtoReflect.Descriptor instead.
 func (*ListOperationsRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{52}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{54}
 }
 
 type ListOperationsResponse struct {
@@ -4125,7 +4244,7 @@ type ListOperationsResponse struct {
 
 func (x *ListOperationsResponse) Reset() {
 	*x = ListOperationsResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[53]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4137,7 +4256,7 @@ func (x *ListOperationsResponse) String() string {
 func (*ListOperationsResponse) ProtoMessage() {}
 
 func (x *ListOperationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[53]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4150,7 +4269,7 @@ func (x *ListOperationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOperationsResponse.ProtoReflect.Descriptor instead.
 func (*ListOperationsResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{53}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ListOperationsResponse) GetOperations() []*OperationInfo {
@@ -4182,7 +4301,7 @@ type OperationInfo struct {
 
 func (x *OperationInfo) Reset() {
 	*x = OperationInfo{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[54]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4194,7 +4313,7 @@ func (x *OperationInfo) String() string {
 func (*OperationInfo) ProtoMessage() {}
 
 func (x *OperationInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[54]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4207,7 +4326,7 @@ func (x *OperationInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OperationInfo.ProtoReflect.Descriptor instead.
 func (*OperationInfo) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{54}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *OperationInfo) GetId() uint64 {
@@ -4276,7 +4395,7 @@ type ListRoutesResponse struct {
 
 func (x *ListRoutesResponse) Reset() {
 	*x = ListRoutesResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[55]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4288,7 +4407,7 @@ func (x *ListRoutesResponse) String() string {
 func (*ListRoutesResponse) ProtoMessage() {}
 
 func (x *ListRoutesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[55]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4301,7 +4420,7 @@ func (x *ListRoutesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRoutesResponse.ProtoReflect.Descriptor instead.
 func (*ListRoutesResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{55}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ListRoutesResponse) GetRoutes() []*Route {
@@ -4421,10 +4540,16 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"partitions\x18\x03 \x01(\rR\n" +
 	"partitions\"B\n" +
 	"\x12AlterTopicResponse\x12,\n" +
-	"\x05topic\x18\x01 \x01(\v2\x16.seriatim.v1.TopicInfoR\x05topic\"(\n" +
+	"\x05topic\x18\x01 \x01(\v2\x16.seriatim.v1.TopicInfoR\x05topic\"M\n" +
 	"\x12DeleteTopicRequest\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"\x15\n" +
-	"\x13DeleteTopicResponse\"\x15\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12#\n" +
+	"\rdiscard_emits\x18\x02 \x01(\bR\fdiscardEmits\"k\n" +
+	"\x13DeleteTopicResponse\x12!\n" +
+	"\funsent_emits\x18\x01 \x01(\x04R\vunsentEmits\x121\n" +
+	"\x14uncounted_partitions\x18\x02 \x01(\rR\x13uncountedPartitions\")\n" +
+	"\x13DiscardEmitsRequest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"\x16\n" +
+	"\x14DiscardEmitsResponse\"\x15\n" +
 	"\x13InitProducerRequest\"M\n" +
 	"\x14InitProducerResponse\x12\x1f\n" +
 	"\vproducer_id\x18\x01 \x01(\x04R\n" +
@@ -4632,7 +4757,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x05total\x18\a \x01(\x04R\x05total\x12\x1b\n" +
 	"\twaits_for\x18\b \x03(\tR\bwaitsFor\"@\n" +
 	"\x12ListRoutesResponse\x12*\n" +
-	"\x06routes\x18\x01 \x03(\v2\x12.seriatim.v1.RouteR\x06routes*\xbe\x0f\n" +
+	"\x06routes\x18\x01 \x03(\v2\x12.seriatim.v1.RouteR\x06routes*\xa4\x10\n" +
 	"\vRequestType\x12\x1c\n" +
 	"\x18REQUEST_TYPE_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14REQUEST_TYPE_PRODUCE\x10\x01\x12\x16\n" +
@@ -4692,10 +4817,13 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x1bREQUEST_TYPE_FINISH_UPGRADE\x106\x12 \n" +
 	"\x1cREQUEST_TYPE_RECOVER_CLUSTER\x107\x12\x1a\n" +
 	"\x16REQUEST_TYPE_GET_STATE\x108\x12\x1a\n" +
-	"\x16REQUEST_TYPE_SET_STATE\x109\x12\x19\n" +
+	"\x16REQUEST_TYPE_SET_STATE\x109\x12$\n" +
+	" REQUEST_TYPE_LIST_WAITING_GROUPS\x10:\x12\x1e\n" +
+	"\x1aREQUEST_TYPE_DISCARD_SENDS\x10;\x12\x19\n" +
 	"\x15REQUEST_TYPE_TAKE_CUT\x10<\x12\x1f\n" +
 	"\x1bREQUEST_TYPE_READ_SHARD_LOG\x10=\x12!\n" +
-	"\x1dREQUEST_TYPE_READ_SHARD_IMAGE\x10>*\x84\x01\n" +
+	"\x1dREQUEST_TYPE_READ_SHARD_IMAGE\x10>\x12\x1e\n" +
+	"\x1aREQUEST_TYPE_DISCARD_EMITS\x10?*\x84\x01\n" +
 	"\rMessageStatus\x12\x19\n" +
 	"\x15MESSAGE_STATUS_STORED\x10\x00\x12\x1c\n" +
 	"\x18MESSAGE_STATUS_DUPLICATE\x10\x01\x12\x1e\n" +
@@ -4704,7 +4832,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\tFetchFrom\x12\x15\n" +
 	"\x11FETCH_FROM_OFFSET\x10\x00\x12\x17\n" +
 	"\x13FETCH_FROM_EARLIEST\x10\x01\x12\x15\n" +
-	"\x11FETCH_FROM_LATEST\x10\x022\xd0\r\n" +
+	"\x11FETCH_FROM_LATEST\x10\x022\xa5\x0e\n" +
 	"\x06Broker\x12\\\n" +
 	"\x0fGetCapabilities\x12#.seriatim.v1.GetCapabilitiesRequest\x1a$.seriatim.v1.GetCapabilitiesResponse\x12\\\n" +
 	"\x0fDescribeCluster\x12#.seriatim.v1.DescribeClusterRequest\x1a$.seriatim.v1.DescribeClusterResponse\x12P\n" +
@@ -4715,6 +4843,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\n" +
 	"AlterTopic\x12\x1e.seriatim.v1.AlterTopicRequest\x1a\x1f.seriatim.v1.AlterTopicResponse\x12P\n" +
 	"\vDeleteTopic\x12\x1f.seriatim.v1.DeleteTopicRequest\x1a .seriatim.v1.DeleteTopicResponse\x12S\n" +
+	"\fDiscardEmits\x12 .seriatim.v1.DiscardEmitsRequest\x1a!.seriatim.v1.DiscardEmitsResponse\x12S\n" +
 	"\fInitProducer\x12 .seriatim.v1.InitProducerRequest\x1a!.seriatim.v1.InitProducerResponse\x12M\n" +
 	"\n" +
 	"OpenWriter\x12\x1e.seriatim.v1.OpenWriterRequest\x1a\x1f.seriatim.v1.OpenWriterResponse\x12Y\n" +
@@ -4747,7 +4876,7 @@ func file_seriatim_v1_broker_proto_rawDescGZIP() []byte {
 }
 
 var file_seriatim_v1_broker_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_seriatim_v1_broker_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
+var file_seriatim_v1_broker_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
 var file_seriatim_v1_broker_proto_goTypes = []any{
 	(RequestType)(0),                // 0: seriatim.v1.RequestType
 	(MessageStatus)(0),              // 1: seriatim.v1.MessageStatus
@@ -4772,45 +4901,47 @@ var file_seriatim_v1_broker_proto_goTypes = []any{
 	(*AlterTopicResponse)(nil),      // 20: seriatim.v1.AlterTopicResponse
 	(*DeleteTopicRequest)(nil),      // 21: seriatim.v1.DeleteTopicRequest
 	(*DeleteTopicResponse)(nil),     // 22: seriatim.v1.DeleteTopicResponse
-	(*InitProducerRequest)(nil),     // 23: seriatim.v1.InitProducerRequest
-	(*InitProducerResponse)(nil),    // 24: seriatim.v1.InitProducerResponse
-	(*OpenWriterRequest)(nil),       // 25: seriatim.v1.OpenWriterRequest
-	(*OpenWriterResponse)(nil),      // 26: seriatim.v1.OpenWriterResponse
-	(*OrderedProduceRequest)(nil),   // 27: seriatim.v1.OrderedProduceRequest
-	(*ListTimersRequest)(nil),       // 28: seriatim.v1.ListTimersRequest
-	(*ListTimersResponse)(nil),      // 29: seriatim.v1.ListTimersResponse
-	(*CancelTimerRequest)(nil),      // 30: seriatim.v1.CancelTimerRequest
-	(*CancelTimerResponse)(nil),     // 31: seriatim.v1.CancelTimerResponse
-	(*OrderedProduceResponse)(nil),  // 32: seriatim.v1.OrderedProduceResponse
-	(*OrderedProduceCall)(nil),      // 33: seriatim.v1.OrderedProduceCall
-	(*OrderedProduceReply)(nil),     // 34: seriatim.v1.OrderedProduceReply
-	(*CallError)(nil),               // 35: seriatim.v1.CallError
-	(*PartitionResponse)(nil),       // 36: seriatim.v1.PartitionResponse
-	(*PartitionError)(nil),          // 37: seriatim.v1.PartitionError
-	(*ProduceRequest)(nil),          // 38: seriatim.v1.ProduceRequest
-	(*ProduceResponse)(nil),         // 39: seriatim.v1.ProduceResponse
-	(*FetchRequest)(nil),            // 40: seriatim.v1.FetchRequest
-	(*FetchResponse)(nil),           // 41: seriatim.v1.FetchResponse
-	(*GetRouteRequest)(nil),         // 42: seriatim.v1.GetRouteRequest
-	(*GetRouteResponse)(nil),        // 43: seriatim.v1.GetRouteResponse
-	(*Route)(nil),                   // 44: seriatim.v1.Route
-	(*ListRoutesRequest)(nil),       // 45: seriatim.v1.ListRoutesRequest
-	(*MoveGroupsRequest)(nil),       // 46: seriatim.v1.MoveGroupsRequest
-	(*PinGroupRequest)(nil),         // 47: seriatim.v1.PinGroupRequest
-	(*PinGroupResponse)(nil),        // 48: seriatim.v1.PinGroupResponse
-	(*MoveGroupsResponse)(nil),      // 49: seriatim.v1.MoveGroupsResponse
-	(*DescribeTrafficRequest)(nil),  // 50: seriatim.v1.DescribeTrafficRequest
-	(*DescribeTrafficResponse)(nil), // 51: seriatim.v1.DescribeTrafficResponse
-	(*PartitionTraffic)(nil),        // 52: seriatim.v1.PartitionTraffic
-	(*GroupTraffic)(nil),            // 53: seriatim.v1.GroupTraffic
-	(*PlannedMove)(nil),             // 54: seriatim.v1.PlannedMove
-	(*ListOperationsRequest)(nil),   // 55: seriatim.v1.ListOperationsRequest
-	(*ListOperationsResponse)(nil),  // 56: seriatim.v1.ListOperationsResponse
-	(*OperationInfo)(nil),           // 57: seriatim.v1.OperationInfo
-	(*ListRoutesResponse)(nil),      // 58: seriatim.v1.ListRoutesResponse
-	(*TimerChange)(nil),             // 59: seriatim.v1.TimerChange
-	(*Message)(nil),                 // 60: seriatim.v1.Message
-	(*PendingTimer)(nil),            // 61: seriatim.v1.PendingTimer
+	(*DiscardEmitsRequest)(nil),     // 23: seriatim.v1.DiscardEmitsRequest
+	(*DiscardEmitsResponse)(nil),    // 24: seriatim.v1.DiscardEmitsResponse
+	(*InitProducerRequest)(nil),     // 25: seriatim.v1.InitProducerRequest
+	(*InitProducerResponse)(nil),    // 26: seriatim.v1.InitProducerResponse
+	(*OpenWriterRequest)(nil),       // 27: seriatim.v1.OpenWriterRequest
+	(*OpenWriterResponse)(nil),      // 28: seriatim.v1.OpenWriterResponse
+	(*OrderedProduceRequest)(nil),   // 29: seriatim.v1.OrderedProduceRequest
+	(*ListTimersRequest)(nil),       // 30: seriatim.v1.ListTimersRequest
+	(*ListTimersResponse)(nil),      // 31: seriatim.v1.ListTimersResponse
+	(*CancelTimerRequest)(nil),      // 32: seriatim.v1.CancelTimerRequest
+	(*CancelTimerResponse)(nil),     // 33: seriatim.v1.CancelTimerResponse
+	(*OrderedProduceResponse)(nil),  // 34: seriatim.v1.OrderedProduceResponse
+	(*OrderedProduceCall)(nil),      // 35: seriatim.v1.OrderedProduceCall
+	(*OrderedProduceReply)(nil),     // 36: seriatim.v1.OrderedProduceReply
+	(*CallError)(nil),               // 37: seriatim.v1.CallError
+	(*PartitionResponse)(nil),       // 38: seriatim.v1.PartitionResponse
+	(*PartitionError)(nil),          // 39: seriatim.v1.PartitionError
+	(*ProduceRequest)(nil),          // 40: seriatim.v1.ProduceRequest
+	(*ProduceResponse)(nil),         // 41: seriatim.v1.ProduceResponse
+	(*FetchRequest)(nil),            // 42: seriatim.v1.FetchRequest
+	(*FetchResponse)(nil),           // 43: seriatim.v1.FetchResponse
+	(*GetRouteRequest)(nil),         // 44: seriatim.v1.GetRouteRequest
+	(*GetRouteResponse)(nil),        // 45: seriatim.v1.GetRouteResponse
+	(*Route)(nil),                   // 46: seriatim.v1.Route
+	(*ListRoutesRequest)(nil),       // 47: seriatim.v1.ListRoutesRequest
+	(*MoveGroupsRequest)(nil),       // 48: seriatim.v1.MoveGroupsRequest
+	(*PinGroupRequest)(nil),         // 49: seriatim.v1.PinGroupRequest
+	(*PinGroupResponse)(nil),        // 50: seriatim.v1.PinGroupResponse
+	(*MoveGroupsResponse)(nil),      // 51: seriatim.v1.MoveGroupsResponse
+	(*DescribeTrafficRequest)(nil),  // 52: seriatim.v1.DescribeTrafficRequest
+	(*DescribeTrafficResponse)(nil), // 53: seriatim.v1.DescribeTrafficResponse
+	(*PartitionTraffic)(nil),        // 54: seriatim.v1.PartitionTraffic
+	(*GroupTraffic)(nil),            // 55: seriatim.v1.GroupTraffic
+	(*PlannedMove)(nil),             // 56: seriatim.v1.PlannedMove
+	(*ListOperationsRequest)(nil),   // 57: seriatim.v1.ListOperationsRequest
+	(*ListOperationsResponse)(nil),  // 58: seriatim.v1.ListOperationsResponse
+	(*OperationInfo)(nil),           // 59: seriatim.v1.OperationInfo
+	(*ListRoutesResponse)(nil),      // 60: seriatim.v1.ListRoutesResponse
+	(*TimerChange)(nil),             // 61: seriatim.v1.TimerChange
+	(*Message)(nil),                 // 62: seriatim.v1.Message
+	(*PendingTimer)(nil),            // 63: seriatim.v1.PendingTimer
 }
 var file_seriatim_v1_broker_proto_depIdxs = []int32{
 	7,  // 0: seriatim.v1.DescribeClusterResponse.nodes:type_name -> seriatim.v1.NodeInfo
@@ -4823,25 +4954,25 @@ var file_seriatim_v1_broker_proto_depIdxs = []int32{
 	9,  // 7: seriatim.v1.DescribeTopicResponse.partitions:type_name -> seriatim.v1.PartitionInfo
 	18, // 8: seriatim.v1.AlterTopicRequest.settings:type_name -> seriatim.v1.TopicSetting
 	13, // 9: seriatim.v1.AlterTopicResponse.topic:type_name -> seriatim.v1.TopicInfo
-	37, // 10: seriatim.v1.OpenWriterResponse.partition_errors:type_name -> seriatim.v1.PartitionError
-	59, // 11: seriatim.v1.OrderedProduceRequest.timers:type_name -> seriatim.v1.TimerChange
-	60, // 12: seriatim.v1.OrderedProduceRequest.messages:type_name -> seriatim.v1.Message
-	61, // 13: seriatim.v1.ListTimersResponse.timers:type_name -> seriatim.v1.PendingTimer
-	36, // 14: seriatim.v1.OrderedProduceResponse.partition_responses:type_name -> seriatim.v1.PartitionResponse
-	37, // 15: seriatim.v1.OrderedProduceResponse.partition_errors:type_name -> seriatim.v1.PartitionError
+	39, // 10: seriatim.v1.OpenWriterResponse.partition_errors:type_name -> seriatim.v1.PartitionError
+	61, // 11: seriatim.v1.OrderedProduceRequest.timers:type_name -> seriatim.v1.TimerChange
+	62, // 12: seriatim.v1.OrderedProduceRequest.messages:type_name -> seriatim.v1.Message
+	63, // 13: seriatim.v1.ListTimersResponse.timers:type_name -> seriatim.v1.PendingTimer
+	38, // 14: seriatim.v1.OrderedProduceResponse.partition_responses:type_name -> seriatim.v1.PartitionResponse
+	39, // 15: seriatim.v1.OrderedProduceResponse.partition_errors:type_name -> seriatim.v1.PartitionError
 	1,  // 16: seriatim.v1.OrderedProduceResponse.statuses:type_name -> seriatim.v1.MessageStatus
-	27, // 17: seriatim.v1.OrderedProduceCall.request:type_name -> seriatim.v1.OrderedProduceRequest
-	32, // 18: seriatim.v1.OrderedProduceReply.response:type_name -> seriatim.v1.OrderedProduceResponse
-	35, // 19: seriatim.v1.OrderedProduceReply.error:type_name -> seriatim.v1.CallError
-	60, // 20: seriatim.v1.ProduceRequest.messages:type_name -> seriatim.v1.Message
+	29, // 17: seriatim.v1.OrderedProduceCall.request:type_name -> seriatim.v1.OrderedProduceRequest
+	34, // 18: seriatim.v1.OrderedProduceReply.response:type_name -> seriatim.v1.OrderedProduceResponse
+	37, // 19: seriatim.v1.OrderedProduceReply.error:type_name -> seriatim.v1.CallError
+	62, // 20: seriatim.v1.ProduceRequest.messages:type_name -> seriatim.v1.Message
 	2,  // 21: seriatim.v1.FetchRequest.from:type_name -> seriatim.v1.FetchFrom
-	60, // 22: seriatim.v1.FetchResponse.messages:type_name -> seriatim.v1.Message
-	44, // 23: seriatim.v1.GetRouteResponse.route:type_name -> seriatim.v1.Route
-	52, // 24: seriatim.v1.DescribeTrafficResponse.partitions:type_name -> seriatim.v1.PartitionTraffic
-	53, // 25: seriatim.v1.DescribeTrafficResponse.groups:type_name -> seriatim.v1.GroupTraffic
-	54, // 26: seriatim.v1.DescribeTrafficResponse.moves:type_name -> seriatim.v1.PlannedMove
-	57, // 27: seriatim.v1.ListOperationsResponse.operations:type_name -> seriatim.v1.OperationInfo
-	44, // 28: seriatim.v1.ListRoutesResponse.routes:type_name -> seriatim.v1.Route
+	62, // 22: seriatim.v1.FetchResponse.messages:type_name -> seriatim.v1.Message
+	46, // 23: seriatim.v1.GetRouteResponse.route:type_name -> seriatim.v1.Route
+	54, // 24: seriatim.v1.DescribeTrafficResponse.partitions:type_name -> seriatim.v1.PartitionTraffic
+	55, // 25: seriatim.v1.DescribeTrafficResponse.groups:type_name -> seriatim.v1.GroupTraffic
+	56, // 26: seriatim.v1.DescribeTrafficResponse.moves:type_name -> seriatim.v1.PlannedMove
+	59, // 27: seriatim.v1.ListOperationsResponse.operations:type_name -> seriatim.v1.OperationInfo
+	46, // 28: seriatim.v1.ListRoutesResponse.routes:type_name -> seriatim.v1.Route
 	3,  // 29: seriatim.v1.Broker.GetCapabilities:input_type -> seriatim.v1.GetCapabilitiesRequest
 	5,  // 30: seriatim.v1.Broker.DescribeCluster:input_type -> seriatim.v1.DescribeClusterRequest
 	11, // 31: seriatim.v1.Broker.CreateTopic:input_type -> seriatim.v1.CreateTopicRequest
@@ -4849,43 +4980,45 @@ var file_seriatim_v1_broker_proto_depIdxs = []int32{
 	16, // 33: seriatim.v1.Broker.DescribeTopic:input_type -> seriatim.v1.DescribeTopicRequest
 	19, // 34: seriatim.v1.Broker.AlterTopic:input_type -> seriatim.v1.AlterTopicRequest
 	21, // 35: seriatim.v1.Broker.DeleteTopic:input_type -> seriatim.v1.DeleteTopicRequest
-	23, // 36: seriatim.v1.Broker.InitProducer:input_type -> seriatim.v1.InitProducerRequest
-	25, // 37: seriatim.v1.Broker.OpenWriter:input_type -> seriatim.v1.OpenWriterRequest
-	27, // 38: seriatim.v1.Broker.OrderedProduce:input_type -> seriatim.v1.OrderedProduceRequest
-	33, // 39: seriatim.v1.Broker.OrderedProduceStream:input_type -> seriatim.v1.OrderedProduceCall
-	38, // 40: seriatim.v1.Broker.Produce:input_type -> seriatim.v1.ProduceRequest
-	40, // 41: seriatim.v1.Broker.Fetch:input_type -> seriatim.v1.FetchRequest
-	42, // 42: seriatim.v1.Broker.GetRoute:input_type -> seriatim.v1.GetRouteRequest
-	45, // 43: seriatim.v1.Broker.ListRoutes:input_type -> seriatim.v1.ListRoutesRequest
-	46, // 44: seriatim.v1.Broker.MoveGroups:input_type -> seriatim.v1.MoveGroupsRequest
-	47, // 45: seriatim.v1.Broker.PinGroup:input_type -> seriatim.v1.PinGroupRequest
-	50, // 46: seriatim.v1.Broker.DescribeTraffic:input_type -> seriatim.v1.DescribeTrafficRequest
-	55, // 47: seriatim.v1.Broker.ListOperations:input_type -> seriatim.v1.ListOperationsRequest
-	28, // 48: seriatim.v1.Broker.ListTimers:input_type -> seriatim.v1.ListTimersRequest
-	30, // 49: seriatim.v1.Broker.CancelTimer:input_type -> seriatim.v1.CancelTimerRequest
-	4,  // 50: seriatim.v1.Broker.GetCapabilities:output_type -> seriatim.v1.GetCapabilitiesResponse
-	6,  // 51: seriatim.v1.Broker.DescribeCluster:output_type -> seriatim.v1.DescribeClusterResponse
-	12, // 52: seriatim.v1.Broker.CreateTopic:output_type -> seriatim.v1.CreateTopicResponse
-	15, // 53: seriatim.v1.Broker.ListTopics:output_type -> seriatim.v1.ListTopicsResponse
-	17, // 54: seriatim.v1.Broker.DescribeTopic:output_type -> seriatim.v1.DescribeTopicResponse
-	20, // 55: seriatim.v1.Broker.AlterTopic:output_type -> seriatim.v1.AlterTopicResponse
-	22, // 56: seriatim.v1.Broker.DeleteTopic:output_type -> seriatim.v1.DeleteTopicResponse
-	24, // 57: seriatim.v1.Broker.InitProducer:output_type -> seriatim.v1.InitProducerResponse
-	26, // 58: seriatim.v1.Broker.OpenWriter:output_type -> seriatim.v1.OpenWriterResponse
-	32, // 59: seriatim.v1.Broker.OrderedProduce:output_type -> seriatim.v1.OrderedProduceResponse
-	34, // 60: seriatim.v1.Broker.OrderedProduceStream:output_type -> seriatim.v1.OrderedProduceReply
-	39, // 61: seriatim.v1.Broker.Produce:output_type -> seriatim.v1.ProduceResponse
-	41, // 62: seriatim.v1.Broker.Fetch:output_type -> seriatim.v1.FetchResponse
-	43, // 63: seriatim.v1.Broker.GetRoute:output_type -> seriatim.v1.GetRouteResponse
-	58, // 64: seriatim.v1.Broker.ListRoutes:output_type -> seriatim.v1.ListRoutesResponse
-	49, // 65: seriatim.v1.Broker.MoveGroups:output_type -> seriatim.v1.MoveGroupsResponse
-	48, // 66: seriatim.v1.Broker.PinGroup:output_type -> seriatim.v1.PinGroupResponse
-	51, // 67: seriatim.v1.Broker.DescribeTraffic:output_type -> seriatim.v1.DescribeTrafficResponse
-	56, // 68: seriatim.v1.Broker.ListOperations:output_type -> seriatim.v1.ListOperationsResponse
-	29, // 69: seriatim.v1.Broker.ListTimers:output_type -> seriatim.v1.ListTimersResponse
-	31, // 70: seriatim.v1.Broker.CancelTimer:output_type -> seriatim.v1.CancelTimerResponse
-	50, // [50:71] is the sub-list for method output_type
-	29, // [29:50] is the sub-list for method input_type
+	23, // 36: seriatim.v1.Broker.DiscardEmits:input_type -> seriatim.v1.DiscardEmitsRequest
+	25, // 37: seriatim.v1.Broker.InitProducer:input_type -> seriatim.v1.InitProducerRequest
+	27, // 38: seriatim.v1.Broker.OpenWriter:input_type -> seriatim.v1.OpenWriterRequest
+	29, // 39: seriatim.v1.Broker.OrderedProduce:input_type -> seriatim.v1.OrderedProduceRequest
+	35, // 40: seriatim.v1.Broker.OrderedProduceStream:input_type -> seriatim.v1.OrderedProduceCall
+	40, // 41: seriatim.v1.Broker.Produce:input_type -> seriatim.v1.ProduceRequest
+	42, // 42: seriatim.v1.Broker.Fetch:input_type -> seriatim.v1.FetchRequest
+	44, // 43: seriatim.v1.Broker.GetRoute:input_type -> seriatim.v1.GetRouteRequest
+	47, // 44: seriatim.v1.Broker.ListRoutes:input_type -> seriatim.v1.ListRoutesRequest
+	48, // 45: seriatim.v1.Broker.MoveGroups:input_type -> seriatim.v1.MoveGroupsRequest
+	49, // 46: seriatim.v1.Broker.PinGroup:input_type -> seriatim.v1.PinGroupRequest
+	52, // 47: seriatim.v1.Broker.DescribeTraffic:input_type -> seriatim.v1.DescribeTrafficRequest
+	57, // 48: seriatim.v1.Broker.ListOperations:input_type -> seriatim.v1.ListOperationsRequest
+	30, // 49: seriatim.v1.Broker.ListTimers:input_type -> seriatim.v1.ListTimersRequest
+	32, // 50: seriatim.v1.Broker.CancelTimer:input_type -> seriatim.v1.CancelTimerRequest
+	4,  // 51: seriatim.v1.Broker.GetCapabilities:output_type -> seriatim.v1.GetCapabilitiesResponse
+	6,  // 52: seriatim.v1.Broker.DescribeCluster:output_type -> seriatim.v1.DescribeClusterResponse
+	12, // 53: seriatim.v1.Broker.CreateTopic:output_type -> seriatim.v1.CreateTopicResponse
+	15, // 54: seriatim.v1.Broker.ListTopics:output_type -> seriatim.v1.ListTopicsResponse
+	17, // 55: seriatim.v1.Broker.DescribeTopic:output_type -> seriatim.v1.DescribeTopicResponse
+	20, // 56: seriatim.v1.Broker.AlterTopic:output_type -> seriatim.v1.AlterTopicResponse
+	22, // 57: seriatim.v1.Broker.DeleteTopic:output_type -> seriatim.v1.DeleteTopicResponse
+	24, // 58: seriatim.v1.Broker.DiscardEmits:output_type -> seriatim.v1.DiscardEmitsResponse
+	26, // 59: seriatim.v1.Broker.InitProducer:output_type -> seriatim.v1.InitProducerResponse
+	28, // 60: seriatim.v1.Broker.OpenWriter:output_type -> seriatim.v1.OpenWriterResponse
+	34, // 61: seriatim.v1.Broker.OrderedProduce:output_type -> seriatim.v1.OrderedProduceResponse
+	36, // 62: seriatim.v1.Broker.OrderedProduceStream:output_type -> seriatim.v1.OrderedProduceReply
+	41, // 63: seriatim.v1.Broker.Produce:output_type -> seriatim.v1.ProduceResponse
+	43, // 64: seriatim.v1.Broker.Fetch:output_type -> seriatim.v1.FetchResponse
+	45, // 65: seriatim.v1.Broker.GetRoute:output_type -> seriatim.v1.GetRouteResponse
+	60, // 66: seriatim.v1.Broker.ListRoutes:output_type -> seriatim.v1.ListRoutesResponse
+	51, // 67: seriatim.v1.Broker.MoveGroups:output_type -> seriatim.v1.MoveGroupsResponse
+	50, // 68: seriatim.v1.Broker.PinGroup:output_type -> seriatim.v1.PinGroupResponse
+	53, // 69: seriatim.v1.Broker.DescribeTraffic:output_type -> seriatim.v1.DescribeTrafficResponse
+	58, // 70: seriatim.v1.Broker.ListOperations:output_type -> seriatim.v1.ListOperationsResponse
+	31, // 71: seriatim.v1.Broker.ListTimers:output_type -> seriatim.v1.ListTimersResponse
+	33, // 72: seriatim.v1.Broker.CancelTimer:output_type -> seriatim.v1.CancelTimerResponse
+	51, // [51:73] is the sub-list for method output_type
+	29, // [29:51] is the sub-list for method input_type
 	29, // [29:29] is the sub-list for extension type_name
 	29, // [29:29] is the sub-list for extension extendee
 	0,  // [0:29] is the sub-list for field type_name
@@ -4903,7 +5036,7 @@ func file_seriatim_v1_broker_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_seriatim_v1_broker_proto_rawDesc), len(file_seriatim_v1_broker_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   56,
+			NumMessages:   58,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -25,6 +25,7 @@ const (
 	Broker_DescribeTopic_FullMethodName        = "/seriatim.v1.Broker/DescribeTopic"
 	Broker_AlterTopic_FullMethodName           = "/seriatim.v1.Broker/AlterTopic"
 	Broker_DeleteTopic_FullMethodName          = "/seriatim.v1.Broker/DeleteTopic"
+	Broker_DiscardEmits_FullMethodName         = "/seriatim.v1.Broker/DiscardEmits"
 	Broker_InitProducer_FullMethodName         = "/seriatim.v1.Broker/InitProducer"
 	Broker_OpenWriter_FullMethodName           = "/seriatim.v1.Broker/OpenWriter"
 	Broker_OrderedProduce_FullMethodName       = "/seriatim.v1.Broker/OrderedProduce"
@@ -89,7 +90,13 @@ type BrokerClient interface {
 	// Deletes a topic with its messages and routes; its name may be used again. NOT_FOUND:
 	// UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with outcome unknown.
 	// INVALID_ARGUMENT: INVALID_REQUEST (a subscription of another topic has it in `emits_to`).
+	// From feature level 9 on, the topic's unsent emits are still sent. Unsent emits to it go with
+	// it.
 	DeleteTopic(ctx context.Context, in *DeleteTopicRequest, opts ...grpc.CallOption) (*DeleteTopicResponse, error)
+	// Gives up the unsent emits of the deleted topics of a name. It does not touch a topic
+	// that exists. NOT_FOUND: UNKNOWN_TOPIC (no such topic has any). UNIMPLEMENTED:
+	// UNSUPPORTED below feature level 9. UNAVAILABLE: as for DeleteTopic.
+	DiscardEmits(ctx context.Context, in *DiscardEmitsRequest, opts ...grpc.CallOption) (*DiscardEmitsResponse, error)
 	// Gives a new producer id. An idempotent producer needs one: see OrderedProduceRequest.
 	// UNAVAILABLE: NO_META_LEADER, NOT_COMMITTED. A repeated call only uses up another id.
 	InitProducer(ctx context.Context, in *InitProducerRequest, opts ...grpc.CallOption) (*InitProducerResponse, error)
@@ -236,6 +243,16 @@ func (c *brokerClient) DeleteTopic(ctx context.Context, in *DeleteTopicRequest, 
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(DeleteTopicResponse)
 	err := c.cc.Invoke(ctx, Broker_DeleteTopic_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *brokerClient) DiscardEmits(ctx context.Context, in *DiscardEmitsRequest, opts ...grpc.CallOption) (*DiscardEmitsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(DiscardEmitsResponse)
+	err := c.cc.Invoke(ctx, Broker_DiscardEmits_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -451,7 +468,13 @@ type BrokerServer interface {
 	// Deletes a topic with its messages and routes; its name may be used again. NOT_FOUND:
 	// UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with outcome unknown.
 	// INVALID_ARGUMENT: INVALID_REQUEST (a subscription of another topic has it in `emits_to`).
+	// From feature level 9 on, the topic's unsent emits are still sent. Unsent emits to it go with
+	// it.
 	DeleteTopic(context.Context, *DeleteTopicRequest) (*DeleteTopicResponse, error)
+	// Gives up the unsent emits of the deleted topics of a name. It does not touch a topic
+	// that exists. NOT_FOUND: UNKNOWN_TOPIC (no such topic has any). UNIMPLEMENTED:
+	// UNSUPPORTED below feature level 9. UNAVAILABLE: as for DeleteTopic.
+	DiscardEmits(context.Context, *DiscardEmitsRequest) (*DiscardEmitsResponse, error)
 	// Gives a new producer id. An idempotent producer needs one: see OrderedProduceRequest.
 	// UNAVAILABLE: NO_META_LEADER, NOT_COMMITTED. A repeated call only uses up another id.
 	InitProducer(context.Context, *InitProducerRequest) (*InitProducerResponse, error)
@@ -554,6 +577,9 @@ func (UnimplementedBrokerServer) AlterTopic(context.Context, *AlterTopicRequest)
 }
 func (UnimplementedBrokerServer) DeleteTopic(context.Context, *DeleteTopicRequest) (*DeleteTopicResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method DeleteTopic not implemented")
+}
+func (UnimplementedBrokerServer) DiscardEmits(context.Context, *DiscardEmitsRequest) (*DiscardEmitsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method DiscardEmits not implemented")
 }
 func (UnimplementedBrokerServer) InitProducer(context.Context, *InitProducerRequest) (*InitProducerResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method InitProducer not implemented")
@@ -740,6 +766,24 @@ func _Broker_DeleteTopic_Handler(srv interface{}, ctx context.Context, dec func(
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(BrokerServer).DeleteTopic(ctx, req.(*DeleteTopicRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Broker_DiscardEmits_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(DiscardEmitsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(BrokerServer).DiscardEmits(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Broker_DiscardEmits_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(BrokerServer).DiscardEmits(ctx, req.(*DiscardEmitsRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -1005,6 +1049,10 @@ var Broker_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "DeleteTopic",
 			Handler:    _Broker_DeleteTopic_Handler,
+		},
+		{
+			MethodName: "DiscardEmits",
+			Handler:    _Broker_DiscardEmits_Handler,
 		},
 		{
 			MethodName: "InitProducer",

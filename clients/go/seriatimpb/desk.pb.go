@@ -603,7 +603,9 @@ type SubscriptionSummary struct {
 	// True: the two rates leave out partitions that have not measured them yet. This happens if the
 	// previous overview was more than a minute ago, and after a change of leaders. Nodes of a release
 	// before feature level 8 report such a rate as 0, and do not set this field.
-	RatesUnknown  bool `protobuf:"varint,12,opt,name=rates_unknown,json=ratesUnknown,proto3" json:"rates_unknown,omitempty"`
+	RatesUnknown bool `protobuf:"varint,12,opt,name=rates_unknown,json=ratesUnknown,proto3" json:"rates_unknown,omitempty"`
+	// As in PartitionLag.
+	GroupsBlocked uint64 `protobuf:"varint,13,opt,name=groups_blocked,json=groupsBlocked,proto3" json:"groups_blocked,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -720,6 +722,13 @@ func (x *SubscriptionSummary) GetRatesUnknown() bool {
 		return x.RatesUnknown
 	}
 	return false
+}
+
+func (x *SubscriptionSummary) GetGroupsBlocked() uint64 {
+	if x != nil {
+		return x.GroupsBlocked
+	}
+	return 0
 }
 
 type Cause struct {
@@ -1710,7 +1719,7 @@ const file_seriatim_v1_desk_proto_rawDesc = "" +
 	"\x11silent_partitions\x18\x03 \x01(\rR\x10silentPartitions\x12\x1a\n" +
 	"\bmessages\x18\x04 \x01(\x04R\bmessages\x12\x16\n" +
 	"\x06groups\x18\x05 \x01(\x04R\x06groups\x12'\n" +
-	"\x0fsleeping_groups\x18\x06 \x01(\x04R\x0esleepingGroups\"\xa4\x03\n" +
+	"\x0fsleeping_groups\x18\x06 \x01(\x04R\x0esleepingGroups\"\xcb\x03\n" +
 	"\x13SubscriptionSummary\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -1724,7 +1733,8 @@ const file_seriatim_v1_desk_proto_rawDesc = "" +
 	"\x11stored_per_second\x18\n" +
 	" \x01(\x04R\x0fstoredPerSecond\x12,\n" +
 	"\x12settled_per_second\x18\v \x01(\x04R\x10settledPerSecond\x12#\n" +
-	"\rrates_unknown\x18\f \x01(\bR\fratesUnknown\"\xe7\x01\n" +
+	"\rrates_unknown\x18\f \x01(\bR\fratesUnknown\x12%\n" +
+	"\x0egroups_blocked\x18\r \x01(\x04R\rgroupsBlocked\"\xe7\x01\n" +
 	"\x05Cause\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\"\n" +
 	"\fsubscription\x18\x02 \x01(\tR\fsubscription\x12\x0e\n" +

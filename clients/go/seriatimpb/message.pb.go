@@ -178,7 +178,10 @@ type PendingTimer struct {
 	// Milliseconds since 1970-01-01 UTC.
 	DueMs uint64 `protobuf:"varint,3,opt,name=due_ms,json=dueMs,proto3" json:"due_ms,omitempty"`
 	// The size of its encoded Message.
-	MessageBytes  uint32 `protobuf:"varint,4,opt,name=message_bytes,json=messageBytes,proto3" json:"message_bytes,omitempty"`
+	MessageBytes uint32 `protobuf:"varint,4,opt,name=message_bytes,json=messageBytes,proto3" json:"message_bytes,omitempty"`
+	// The subscription whose handler has set it. Empty for a producer's timer, and for a timer that
+	// was set below feature level 9.
+	Subscription  string `protobuf:"bytes,5,opt,name=subscription,proto3" json:"subscription,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -241,6 +244,13 @@ func (x *PendingTimer) GetMessageBytes() uint32 {
 	return 0
 }
 
+func (x *PendingTimer) GetSubscription() string {
+	if x != nil {
+		return x.Subscription
+	}
+	return ""
+}
+
 // Sets, replaces or cancels a named timer of a group. When a timer is due, the broker appends its
 // message to the group, once. It adds two headers at the end: `seriatim-timer` with the name, and
 // `seriatim-timer-due` with the due time in decimal milliseconds since 1970-01-01 UTC.
@@ -248,6 +258,11 @@ func (x *PendingTimer) GetMessageBytes() uint32 {
 // A group has at most 256 timers with 128 KiB. A partition has at most 1,000,000 with 256 MiB. A
 // change beyond that is refused with TOO_MANY_TIMERS, together with the group's messages and other
 // changes in the request. A wrong change makes the whole request fail with INVALID_TIMER.
+//
+// A producer's change also removes the pending timers of that name that handlers have set. Unless it
+// has `timers_only`, it removes those for earlier messages however late their handlers run. It
+// belongs to the last message of its group that precedes it in the encoded request, or else to the
+// first one.
 type TimerChange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The request must have a message of this group.
@@ -364,8 +379,9 @@ type Effects struct {
 	// The broker stores each of these messages once. Messages from one group to one target group keep
 	// their order. A step has at most 1,024 emits and timer changes, with 2 MiB.
 	Emits []*Emit `protobuf:"bytes,3,rep,name=emits,proto3" json:"emits,omitempty"`
-	// Changes of the own group's timers; `group` and `timers_only` are ignored. The handlers of a
-	// group can have 32 pending timers, each with a message of up to 2 KiB.
+	// Changes of the own group's timers; `group` and `timers_only` are ignored. Each subscription
+	// has its own names, but a change also removes a producer's timer of that name. A message has up
+	// to 2 KiB. The timers count for the limits of their group; below feature level 9, for 32.
 	Timers        []*TimerChange `protobuf:"bytes,4,rep,name=timers,proto3" json:"timers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -496,12 +512,13 @@ const file_seriatim_v1_message_proto_rawDesc = "" +
 	"\aheaders\x18\x05 \x03(\v2\x13.seriatim.v1.HeaderR\aheaders\"2\n" +
 	"\x06Header\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\fR\x05value\"t\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value\"\x98\x01\n" +
 	"\fPendingTimer\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x15\n" +
 	"\x06due_ms\x18\x03 \x01(\x04R\x05dueMs\x12#\n" +
-	"\rmessage_bytes\x18\x04 \x01(\rR\fmessageBytes\"\xd0\x01\n" +
+	"\rmessage_bytes\x18\x04 \x01(\rR\fmessageBytes\x12\"\n" +
+	"\fsubscription\x18\x05 \x01(\tR\fsubscription\"\xd0\x01\n" +
 	"\vTimerChange\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x19\n" +

@@ -39,10 +39,15 @@ const (
 	// The consumer gives the group back. The lease ends, nothing counts as a failure, and other
 	// consumers get the unsettled messages at once.
 	SettlementKind_SETTLEMENT_KIND_RELEASE SettlementKind = 5
-	// As NACK with a delay, but it counts no failure, and the head is no longer a suspect. Send it
-	// only after an ATTACHED event with `fills_tasks`. Below feature level 8, the node refuses the
-	// row with UNSUPPORTED, and the lease continues.
+	// As NACK with a delay, but the head's failures are forgotten, and it is no longer a suspect.
+	// With `steps`, the next `task_messages` messages then come one by one. Send it only after an
+	// ATTACHED event with `fills_tasks`. Below feature level 8, the node refuses the row with
+	// UNSUPPORTED, and the lease continues.
 	SettlementKind_SETTLEMENT_KIND_POSTPONE SettlementKind = 6
+	// The head is not to blame, but the group can't go on, for example because its state can't be
+	// decoded. The group is parked whatever the poison policy is, and no failure is counted. Send it
+	// only after an ATTACHED event with `parks`; otherwise send REJECT.
+	SettlementKind_SETTLEMENT_KIND_PARK SettlementKind = 7
 )
 
 // Enum value maps for SettlementKind.
@@ -55,6 +60,7 @@ var (
 		4: "SETTLEMENT_KIND_BEGIN",
 		5: "SETTLEMENT_KIND_RELEASE",
 		6: "SETTLEMENT_KIND_POSTPONE",
+		7: "SETTLEMENT_KIND_PARK",
 	}
 	SettlementKind_value = map[string]int32{
 		"SETTLEMENT_KIND_ACK":      0,
@@ -64,6 +70,7 @@ var (
 		"SETTLEMENT_KIND_BEGIN":    4,
 		"SETTLEMENT_KIND_RELEASE":  5,
 		"SETTLEMENT_KIND_POSTPONE": 6,
+		"SETTLEMENT_KIND_PARK":     7,
 	}
 )
 
@@ -94,6 +101,59 @@ func (SettlementKind) EnumDescriptor() ([]byte, []int) {
 	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{0}
 }
 
+type TimerKeeping int32
+
+const (
+	// Below feature level 9: the consumer lists its timers, see StoredState.
+	TimerKeeping_TIMER_KEEPING_CONSUMER TimerKeeping = 0
+	// The broker delivers no stale timer. The message of a handler's timer has a lease of its own.
+	TimerKeeping_TIMER_KEEPING_BROKER TimerKeeping = 1
+	// The same, with `timers_in_order`. After a step has set a timer, release the lease before the
+	// first message with a time stamp at or after its due time. The broker would refuse that step.
+	TimerKeeping_TIMER_KEEPING_IN_ORDER TimerKeeping = 2
+)
+
+// Enum value maps for TimerKeeping.
+var (
+	TimerKeeping_name = map[int32]string{
+		0: "TIMER_KEEPING_CONSUMER",
+		1: "TIMER_KEEPING_BROKER",
+		2: "TIMER_KEEPING_IN_ORDER",
+	}
+	TimerKeeping_value = map[string]int32{
+		"TIMER_KEEPING_CONSUMER": 0,
+		"TIMER_KEEPING_BROKER":   1,
+		"TIMER_KEEPING_IN_ORDER": 2,
+	}
+)
+
+func (x TimerKeeping) Enum() *TimerKeeping {
+	p := new(TimerKeeping)
+	*p = x
+	return p
+}
+
+func (x TimerKeeping) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (TimerKeeping) Descriptor() protoreflect.EnumDescriptor {
+	return file_seriatim_v1_subscription_proto_enumTypes[1].Descriptor()
+}
+
+func (TimerKeeping) Type() protoreflect.EnumType {
+	return &file_seriatim_v1_subscription_proto_enumTypes[1]
+}
+
+func (x TimerKeeping) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use TimerKeeping.Descriptor instead.
+func (TimerKeeping) EnumDescriptor() ([]byte, []int) {
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{1}
+}
+
 type ConsumeEventKind int32
 
 const (
@@ -116,6 +176,10 @@ const (
 	ConsumeEventKind_CONSUME_EVENT_KIND_ATTACHED ConsumeEventKind = 6
 	// The node has noted that the handling of a suspect begins: handle it now.
 	ConsumeEventKind_CONSUME_EVENT_KIND_BEGUN ConsumeEventKind = 7
+	// An operator has paused the group or the subscription. Begin no further message of this lease,
+	// and count the event in `recalls_obeyed`, even if the lease is unknown. Settle what has begun,
+	// then send RELEASE. A consumer that ignores the event keeps its lease.
+	ConsumeEventKind_CONSUME_EVENT_KIND_RECALLED ConsumeEventKind = 8
 )
 
 // Enum value maps for ConsumeEventKind.
@@ -129,6 +193,7 @@ var (
 		5: "CONSUME_EVENT_KIND_LEADER_CHANGED",
 		6: "CONSUME_EVENT_KIND_ATTACHED",
 		7: "CONSUME_EVENT_KIND_BEGUN",
+		8: "CONSUME_EVENT_KIND_RECALLED",
 	}
 	ConsumeEventKind_value = map[string]int32{
 		"CONSUME_EVENT_KIND_UNSPECIFIED":    0,
@@ -139,6 +204,7 @@ var (
 		"CONSUME_EVENT_KIND_LEADER_CHANGED": 5,
 		"CONSUME_EVENT_KIND_ATTACHED":       6,
 		"CONSUME_EVENT_KIND_BEGUN":          7,
+		"CONSUME_EVENT_KIND_RECALLED":       8,
 	}
 )
 
@@ -153,11 +219,11 @@ func (x ConsumeEventKind) String() string {
 }
 
 func (ConsumeEventKind) Descriptor() protoreflect.EnumDescriptor {
-	return file_seriatim_v1_subscription_proto_enumTypes[1].Descriptor()
+	return file_seriatim_v1_subscription_proto_enumTypes[2].Descriptor()
 }
 
 func (ConsumeEventKind) Type() protoreflect.EnumType {
-	return &file_seriatim_v1_subscription_proto_enumTypes[1]
+	return &file_seriatim_v1_subscription_proto_enumTypes[2]
 }
 
 func (x ConsumeEventKind) Number() protoreflect.EnumNumber {
@@ -166,7 +232,7 @@ func (x ConsumeEventKind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ConsumeEventKind.Descriptor instead.
 func (ConsumeEventKind) EnumDescriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{1}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{2}
 }
 
 // Where a subscription begins, in every partition.
@@ -210,11 +276,11 @@ func (x SubscriptionStart) String() string {
 }
 
 func (SubscriptionStart) Descriptor() protoreflect.EnumDescriptor {
-	return file_seriatim_v1_subscription_proto_enumTypes[2].Descriptor()
+	return file_seriatim_v1_subscription_proto_enumTypes[3].Descriptor()
 }
 
 func (SubscriptionStart) Type() protoreflect.EnumType {
-	return &file_seriatim_v1_subscription_proto_enumTypes[2]
+	return &file_seriatim_v1_subscription_proto_enumTypes[3]
 }
 
 func (x SubscriptionStart) Number() protoreflect.EnumNumber {
@@ -223,7 +289,7 @@ func (x SubscriptionStart) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SubscriptionStart.Descriptor instead.
 func (SubscriptionStart) EnumDescriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{2}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{3}
 }
 
 type PoisonPolicy int32
@@ -259,11 +325,11 @@ func (x PoisonPolicy) String() string {
 }
 
 func (PoisonPolicy) Descriptor() protoreflect.EnumDescriptor {
-	return file_seriatim_v1_subscription_proto_enumTypes[3].Descriptor()
+	return file_seriatim_v1_subscription_proto_enumTypes[4].Descriptor()
 }
 
 func (PoisonPolicy) Type() protoreflect.EnumType {
-	return &file_seriatim_v1_subscription_proto_enumTypes[3]
+	return &file_seriatim_v1_subscription_proto_enumTypes[4]
 }
 
 func (x PoisonPolicy) Number() protoreflect.EnumNumber {
@@ -272,7 +338,7 @@ func (x PoisonPolicy) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use PoisonPolicy.Descriptor instead.
 func (PoisonPolicy) EnumDescriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{3}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{4}
 }
 
 // State of a group in a subscription.
@@ -338,11 +404,11 @@ func (x GroupState) String() string {
 }
 
 func (GroupState) Descriptor() protoreflect.EnumDescriptor {
-	return file_seriatim_v1_subscription_proto_enumTypes[4].Descriptor()
+	return file_seriatim_v1_subscription_proto_enumTypes[5].Descriptor()
 }
 
 func (GroupState) Type() protoreflect.EnumType {
-	return &file_seriatim_v1_subscription_proto_enumTypes[4]
+	return &file_seriatim_v1_subscription_proto_enumTypes[5]
 }
 
 func (x GroupState) Number() protoreflect.EnumNumber {
@@ -351,7 +417,66 @@ func (x GroupState) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use GroupState.Descriptor instead.
 func (GroupState) EnumDescriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{4}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{5}
+}
+
+// Why a group waits. If several kinds apply, the first one in this order counts.
+type WaitKind int32
+
+const (
+	WaitKind_WAIT_KIND_UNSPECIFIED WaitKind = 0
+	WaitKind_WAIT_KIND_PARKED      WaitKind = 1
+	// An operator has paused it by name.
+	WaitKind_WAIT_KIND_PAUSED WaitKind = 2
+	// A consumer has postponed its head, and no consumer got it since.
+	WaitKind_WAIT_KIND_POSTPONED WaitKind = 3
+	// One of its steps has committed a send that the target does not store.
+	WaitKind_WAIT_KIND_BLOCKED WaitKind = 4
+)
+
+// Enum value maps for WaitKind.
+var (
+	WaitKind_name = map[int32]string{
+		0: "WAIT_KIND_UNSPECIFIED",
+		1: "WAIT_KIND_PARKED",
+		2: "WAIT_KIND_PAUSED",
+		3: "WAIT_KIND_POSTPONED",
+		4: "WAIT_KIND_BLOCKED",
+	}
+	WaitKind_value = map[string]int32{
+		"WAIT_KIND_UNSPECIFIED": 0,
+		"WAIT_KIND_PARKED":      1,
+		"WAIT_KIND_PAUSED":      2,
+		"WAIT_KIND_POSTPONED":   3,
+		"WAIT_KIND_BLOCKED":     4,
+	}
+)
+
+func (x WaitKind) Enum() *WaitKind {
+	p := new(WaitKind)
+	*p = x
+	return p
+}
+
+func (x WaitKind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (WaitKind) Descriptor() protoreflect.EnumDescriptor {
+	return file_seriatim_v1_subscription_proto_enumTypes[6].Descriptor()
+}
+
+func (WaitKind) Type() protoreflect.EnumType {
+	return &file_seriatim_v1_subscription_proto_enumTypes[6]
+}
+
+func (x WaitKind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use WaitKind.Descriptor instead.
+func (WaitKind) EnumDescriptor() ([]byte, []int) {
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{6}
 }
 
 type GroupResolution int32
@@ -397,11 +522,11 @@ func (x GroupResolution) String() string {
 }
 
 func (GroupResolution) Descriptor() protoreflect.EnumDescriptor {
-	return file_seriatim_v1_subscription_proto_enumTypes[5].Descriptor()
+	return file_seriatim_v1_subscription_proto_enumTypes[7].Descriptor()
 }
 
 func (GroupResolution) Type() protoreflect.EnumType {
-	return &file_seriatim_v1_subscription_proto_enumTypes[5]
+	return &file_seriatim_v1_subscription_proto_enumTypes[7]
 }
 
 func (x GroupResolution) Number() protoreflect.EnumNumber {
@@ -410,7 +535,7 @@ func (x GroupResolution) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use GroupResolution.Descriptor instead.
 func (GroupResolution) EnumDescriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{5}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{7}
 }
 
 // What a rewind or a reset does to the state. A subscription with `steps` needs KEEP or CLEAR.
@@ -447,11 +572,11 @@ func (x StateChoice) String() string {
 }
 
 func (StateChoice) Descriptor() protoreflect.EnumDescriptor {
-	return file_seriatim_v1_subscription_proto_enumTypes[6].Descriptor()
+	return file_seriatim_v1_subscription_proto_enumTypes[8].Descriptor()
 }
 
 func (StateChoice) Type() protoreflect.EnumType {
-	return &file_seriatim_v1_subscription_proto_enumTypes[6]
+	return &file_seriatim_v1_subscription_proto_enumTypes[8]
 }
 
 func (x StateChoice) Number() protoreflect.EnumNumber {
@@ -460,7 +585,7 @@ func (x StateChoice) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use StateChoice.Descriptor instead.
 func (StateChoice) EnumDescriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{6}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{8}
 }
 
 // A request from the consumer. Only the first request of a stream has `open`. The `settle_*` arrays
@@ -487,8 +612,8 @@ type ConsumeRequest struct {
 	// back-off. EXTEND: the lease lasts at least this many milliseconds from now, up to 3,600,000; 0:
 	// the subscription's lease time. POSTPONE: the delay, 1 to 86,400,000. Otherwise 0.
 	SettleMilliseconds []uint32 `protobuf:"varint,9,rep,packed,name=settle_milliseconds,json=settleMilliseconds,proto3" json:"settle_milliseconds,omitempty"`
-	// The reason of each NACK, REJECT and POSTPONE row, in order, for people. Reasons over 1,024
-	// bytes are cut.
+	// The reason of each NACK, REJECT, POSTPONE and PARK row, in order, for people. Reasons over
+	// 1,024 bytes are cut.
 	SettleReasons []string `protobuf:"bytes,10,rep,name=settle_reasons,json=settleReasons,proto3" json:"settle_reasons,omitempty"`
 	// The consumer leaves. The broker makes its settlements durable, frees its leases on this node at
 	// once, and ends the stream. After LEADER_CHANGED, also attach to the new leader and leave it.
@@ -521,7 +646,9 @@ type ConsumeRequest struct {
 	// stream open after its node has failed. Set it only if GetCapabilities lists REQUEST_TYPE_RELAY.
 	Ping bool `protobuf:"varint,18,opt,name=ping,proto3" json:"ping,omitempty"`
 	// On a stream with `steps`: one for each ACK row, in order.
-	Steps         []*Step `protobuf:"bytes,19,rep,name=steps,proto3" json:"steps,omitempty"`
+	Steps []*Step `protobuf:"bytes,19,rep,name=steps,proto3" json:"steps,omitempty"`
+	// How many RECALLED events the consumer has obeyed since its last request.
+	RecallsObeyed uint32 `protobuf:"varint,20,opt,name=recalls_obeyed,json=recallsObeyed,proto3" json:"recalls_obeyed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -689,6 +816,13 @@ func (x *ConsumeRequest) GetSteps() []*Step {
 	return nil
 }
 
+func (x *ConsumeRequest) GetRecallsObeyed() uint32 {
+	if x != nil {
+		return x.RecallsObeyed
+	}
+	return 0
+}
+
 // Opens a stream. The `resume_*` arrays are parallel: they name the leases that this consumer wants
 // to keep after a broken stream or a leader change. The broker answers each lease with HELD or
 // LEASE_LOST. For 2 seconds it gives these groups to nobody else.
@@ -745,7 +879,9 @@ type ConsumeOpen struct {
 	UnlistedPartitions []uint32 `protobuf:"varint,18,rep,packed,name=unlisted_partitions,json=unlistedPartitions,proto3" json:"unlisted_partitions,omitempty"`
 	// The consumer sends a Step with each ACK. If the subscription's setting `steps` differs, the
 	// stream ends with INVALID_SUBSCRIPTION.
-	Steps         bool `protobuf:"varint,19,opt,name=steps,proto3" json:"steps,omitempty"`
+	Steps bool `protobuf:"varint,19,opt,name=steps,proto3" json:"steps,omitempty"`
+	// The consumer confirms each RECALLED event. A pause does not wait for other consumers.
+	ObeysRecalls  bool `protobuf:"varint,20,opt,name=obeys_recalls,json=obeysRecalls,proto3" json:"obeys_recalls,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -913,6 +1049,13 @@ func (x *ConsumeOpen) GetSteps() bool {
 	return false
 }
 
+func (x *ConsumeOpen) GetObeysRecalls() bool {
+	if x != nil {
+		return x.ObeysRecalls
+	}
+	return false
+}
+
 // A response to the consumer: messages of one partition, answers to settlements, and events. Each
 // part may be absent. Adjacent messages of one group form a run. The `run_*` arrays are packed and
 // parallel, one value per run. Offsets and sequences in a run have no gaps.
@@ -945,7 +1088,7 @@ type ConsumeResponse struct {
 	// when `settled_rows` reaches it.
 	RefusedRows []uint64 `protobuf:"varint,12,rep,packed,name=refused_rows,json=refusedRows,proto3" json:"refused_rows,omitempty"`
 	// LEASE_LOST (the token is no longer valid: another may have the group), SETTLEMENT_OUT_OF_ORDER
-	// (NACK, REJECT or POSTPONE not of the head, or a sequence that did not come with this lease),
+	// (a row with a reason is not of the head, or a sequence did not come with this lease),
 	// NOT_LEADER (resume at the leader; the outcome is unknown, unless the partition's LEADER_CHANGED
 	// has the code HANDED_OVER), OVERLOADED (too many rows without an answer: send it again),
 	// UNSUPPORTED (POSTPONE below feature level 8), INVALID_REQUEST.
@@ -967,7 +1110,9 @@ type ConsumeResponse struct {
 	StateRuns []uint32 `protobuf:"varint,19,rep,packed,name=state_runs,json=stateRuns,proto3" json:"state_runs,omitempty"`
 	// For each of these runs, the encoded StoredState before its first message. States do not count
 	// for `credit_bytes`.
-	States        [][]byte `protobuf:"bytes,20,rep,name=states,proto3" json:"states,omitempty"`
+	States [][]byte `protobuf:"bytes,20,rep,name=states,proto3" json:"states,omitempty"`
+	// On a stream with `steps`: who knows which timers are stale. It holds for the response's runs.
+	TimerKeeping  TimerKeeping `protobuf:"varint,21,opt,name=timer_keeping,json=timerKeeping,proto3,enum=seriatim.v1.TimerKeeping" json:"timer_keeping,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1142,15 +1287,22 @@ func (x *ConsumeResponse) GetStates() [][]byte {
 	return nil
 }
 
+func (x *ConsumeResponse) GetTimerKeeping() TimerKeeping {
+	if x != nil {
+		return x.TimerKeeping
+	}
+	return TimerKeeping_TIMER_KEEPING_CONSUMER
+}
+
 type ConsumeEvent struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Kind  ConsumeEventKind       `protobuf:"varint,1,opt,name=kind,proto3,enum=seriatim.v1.ConsumeEventKind" json:"kind,omitempty"`
 	// Set for all kinds except DRAINING.
 	Partition uint32 `protobuf:"varint,2,opt,name=partition,proto3" json:"partition,omitempty"`
-	// Set for HELD, LEASE_LOST, FELL_BEHIND and BEGUN.
+	// Set for HELD, LEASE_LOST, FELL_BEHIND, BEGUN and RECALLED.
 	Group      string `protobuf:"bytes,3,opt,name=group,proto3" json:"group,omitempty"`
 	RouteEpoch uint64 `protobuf:"varint,4,opt,name=route_epoch,json=routeEpoch,proto3" json:"route_epoch,omitempty"`
-	// HELD: the new token. LEASE_LOST: the lost one. BEGUN: the suspect's token.
+	// HELD: the new token. LEASE_LOST: the lost one. BEGUN and RECALLED: the lease's token.
 	TokenEpoch   uint64 `protobuf:"varint,5,opt,name=token_epoch,json=tokenEpoch,proto3" json:"token_epoch,omitempty"`
 	TokenCounter uint64 `protobuf:"varint,6,opt,name=token_counter,json=tokenCounter,proto3" json:"token_counter,omitempty"`
 	// FELL_BEHIND: first and last sequence that retention removed before delivery. With an empty
@@ -1161,7 +1313,7 @@ type ConsumeEvent struct {
 	LeaderAddress string `protobuf:"bytes,9,opt,name=leader_address,json=leaderAddress,proto3" json:"leader_address,omitempty"`
 	// Depends on the kind. Treat an unknown code of LEADER_CHANGED or DRAINING as an empty one.
 	//   - LEASE_LOST: the reason. LEASE_EXPIRED, LEASE_TAKEN (another holds it), NOT_LEADER,
-	//     GROUP_PARKED, GENERATION_CHANGED (a reset), GROUP_REWOUND.
+	//     GROUP_PARKED, GENERATION_CHANGED (a reset), GROUP_REWOUND (a rewind or a resolution).
 	//   - LEADER_CHANGED: empty, or HANDED_OVER after a planned hand-over. Then the partition's rows
 	//     that were refused with NOT_LEADER, and its rows after `decided_rows`, have had no effect.
 	//   - DRAINING: empty, or ALL_ANSWERED just before the stream ends. Then the node has answered all
@@ -1182,7 +1334,9 @@ type ConsumeEvent struct {
 	// LEADER_CHANGED: this partition's rows up to this number are decided. They are durable, unless
 	// `refused_rows` names them in this response or an earlier one. `settled_rows` can be lower,
 	// because it also waits for the stream's other partitions. 0: no news.
-	DecidedRows   uint64 `protobuf:"varint,16,opt,name=decided_rows,json=decidedRows,proto3" json:"decided_rows,omitempty"`
+	DecidedRows uint64 `protobuf:"varint,16,opt,name=decided_rows,json=decidedRows,proto3" json:"decided_rows,omitempty"`
+	// ATTACHED: the node knows SETTLEMENT_KIND_PARK.
+	Parks         bool `protobuf:"varint,17,opt,name=parks,proto3" json:"parks,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1329,6 +1483,13 @@ func (x *ConsumeEvent) GetDecidedRows() uint64 {
 	return 0
 }
 
+func (x *ConsumeEvent) GetParks() bool {
+	if x != nil {
+		return x.Parks
+	}
+	return false
+}
+
 type CreateSubscriptionRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Topic string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
@@ -1359,7 +1520,13 @@ type CreateSubscriptionRequest struct {
 	Steps bool `protobuf:"varint,13,opt,name=steps,proto3" json:"steps,omitempty"`
 	// Only with `steps`: up to 64 existing topics that handlers can emit to. The creator and each
 	// consumer need the right to produce to them. A topic can't be deleted while it is named here.
-	EmitsTo       []string `protobuf:"bytes,14,rep,name=emits_to,json=emitsTo,proto3" json:"emits_to,omitempty"`
+	EmitsTo []string `protobuf:"bytes,14,rep,name=emits_to,json=emitsTo,proto3" json:"emits_to,omitempty"`
+	// Only with `steps`: a handler gets its timer before each message of the group that was stored at
+	// or after the due time, also in a backlog. So the timer's message can come ahead of its place,
+	// with a higher sequence than the next message has. Its time stamp is its due time. Without the
+	// setting, that happens only while a group has about 768 fired and pending timers. Needs feature
+	// level 9.
+	TimersInOrder bool `protobuf:"varint,15,opt,name=timers_in_order,json=timersInOrder,proto3" json:"timers_in_order,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1490,6 +1657,13 @@ func (x *CreateSubscriptionRequest) GetEmitsTo() []string {
 		return x.EmitsTo
 	}
 	return nil
+}
+
+func (x *CreateSubscriptionRequest) GetTimersInOrder() bool {
+	if x != nil {
+		return x.TimersInOrder
+	}
+	return false
 }
 
 type CreateSubscriptionResponse struct {
@@ -1688,6 +1862,7 @@ type SubscriptionInfo struct {
 	Ready         bool     `protobuf:"varint,16,opt,name=ready,proto3" json:"ready,omitempty"`
 	Steps         bool     `protobuf:"varint,17,opt,name=steps,proto3" json:"steps,omitempty"`
 	EmitsTo       []string `protobuf:"bytes,18,rep,name=emits_to,json=emitsTo,proto3" json:"emits_to,omitempty"`
+	TimersInOrder bool     `protobuf:"varint,19,opt,name=timers_in_order,json=timersInOrder,proto3" json:"timers_in_order,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1846,6 +2021,13 @@ func (x *SubscriptionInfo) GetEmitsTo() []string {
 		return x.EmitsTo
 	}
 	return nil
+}
+
+func (x *SubscriptionInfo) GetTimersInOrder() bool {
+	if x != nil {
+		return x.TimersInOrder
+	}
+	return false
 }
 
 type ListSubscriptionsRequest struct {
@@ -2092,7 +2274,9 @@ type PartitionLag struct {
 	// Names of the consumers, sorted; several may have the same.
 	ConsumerNames []string `protobuf:"bytes,12,rep,name=consumer_names,json=consumerNames,proto3" json:"consumer_names,omitempty"`
 	// Committed emits and timer changes that are not known to be stored at their targets.
-	Unsent        uint64 `protobuf:"varint,13,opt,name=unsent,proto3" json:"unsent,omitempty"`
+	Unsent uint64 `protobuf:"varint,13,opt,name=unsent,proto3" json:"unsent,omitempty"`
+	// Groups that get no lease, because one of their sends is stuck.
+	GroupsBlocked uint64 `protobuf:"varint,14,opt,name=groups_blocked,json=groupsBlocked,proto3" json:"groups_blocked,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2214,6 +2398,13 @@ func (x *PartitionLag) GetConsumerNames() []string {
 func (x *PartitionLag) GetUnsent() uint64 {
 	if x != nil {
 		return x.Unsent
+	}
+	return 0
+}
+
+func (x *PartitionLag) GetGroupsBlocked() uint64 {
+	if x != nil {
+		return x.GroupsBlocked
 	}
 	return 0
 }
@@ -2697,7 +2888,9 @@ func (x *PauseSubscriptionRequest) GetWhy() string {
 }
 
 type PauseSubscriptionResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Set if consumers or partitions have not confirmed the pause in time: names them, for people.
+	Hint          string `protobuf:"bytes,1,opt,name=hint,proto3" json:"hint,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2730,6 +2923,13 @@ func (x *PauseSubscriptionResponse) ProtoReflect() protoreflect.Message {
 // Deprecated: Use PauseSubscriptionResponse.ProtoReflect.Descriptor instead.
 func (*PauseSubscriptionResponse) Descriptor() ([]byte, []int) {
 	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *PauseSubscriptionResponse) GetHint() string {
+	if x != nil {
+		return x.Hint
+	}
+	return ""
 }
 
 type ResumeSubscriptionRequest struct {
@@ -3070,7 +3270,8 @@ type ExplainGroupResponse struct {
 	Why string `protobuf:"bytes,14,opt,name=why,proto3" json:"why,omitempty"`
 	// What happens next, a sentence for people.
 	Next string `protobuf:"bytes,15,opt,name=next,proto3" json:"next,omitempty"`
-	// If the head has failed: the first 1,024 bytes of its value.
+	// The first 1,024 bytes of the head's value, if the head has failed, or if the group is parked,
+	// paused, postponed or blocked.
 	HeadValue []byte `protobuf:"bytes,16,opt,name=head_value,json=headValue,proto3" json:"head_value,omitempty"`
 	// An operator has replaced the head, so `head_value` is the value of the replacement. Always
 	// false if the answering node or the partition's leader has a release before feature level 8.
@@ -3521,6 +3722,383 @@ func (x *ParkedGroup) GetSinceMs() uint64 {
 	return 0
 }
 
+type ListWaitingGroupsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Topic string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	Name  string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// Only groups to which this kind applies, even if another one counts first; UNSPECIFIED: all.
+	Kind WaitKind `protobuf:"varint,3,opt,name=kind,proto3,enum=seriatim.v1.WaitKind" json:"kind,omitempty"`
+	// As in ListParkedGroupsRequest.
+	Prefix string `protobuf:"bytes,4,opt,name=prefix,proto3" json:"prefix,omitempty"`
+	After  string `protobuf:"bytes,5,opt,name=after,proto3" json:"after,omitempty"`
+	// As in ListParkedGroupsRequest, but 0 means 1,000.
+	Limit         uint32 `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListWaitingGroupsRequest) Reset() {
+	*x = ListWaitingGroupsRequest{}
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListWaitingGroupsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListWaitingGroupsRequest) ProtoMessage() {}
+
+func (x *ListWaitingGroupsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListWaitingGroupsRequest.ProtoReflect.Descriptor instead.
+func (*ListWaitingGroupsRequest) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *ListWaitingGroupsRequest) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *ListWaitingGroupsRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ListWaitingGroupsRequest) GetKind() WaitKind {
+	if x != nil {
+		return x.Kind
+	}
+	return WaitKind_WAIT_KIND_UNSPECIFIED
+}
+
+func (x *ListWaitingGroupsRequest) GetPrefix() string {
+	if x != nil {
+		return x.Prefix
+	}
+	return ""
+}
+
+func (x *ListWaitingGroupsRequest) GetAfter() string {
+	if x != nil {
+		return x.After
+	}
+	return ""
+}
+
+func (x *ListWaitingGroupsRequest) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+type ListWaitingGroupsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Groups        []*WaitingGroup        `protobuf:"bytes,1,rep,name=groups,proto3" json:"groups,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListWaitingGroupsResponse) Reset() {
+	*x = ListWaitingGroupsResponse{}
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListWaitingGroupsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListWaitingGroupsResponse) ProtoMessage() {}
+
+func (x *ListWaitingGroupsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListWaitingGroupsResponse.ProtoReflect.Descriptor instead.
+func (*ListWaitingGroupsResponse) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *ListWaitingGroupsResponse) GetGroups() []*WaitingGroup {
+	if x != nil {
+		return x.Groups
+	}
+	return nil
+}
+
+type WaitingGroup struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Group     string                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
+	Partition uint32                 `protobuf:"varint,2,opt,name=partition,proto3" json:"partition,omitempty"`
+	Kind      WaitKind               `protobuf:"varint,3,opt,name=kind,proto3,enum=seriatim.v1.WaitKind" json:"kind,omitempty"`
+	// Its first message that is not settled, even if that is not stored yet.
+	HeadSequence uint64 `protobuf:"varint,4,opt,name=head_sequence,json=headSequence,proto3" json:"head_sequence,omitempty"`
+	// Messages that wait, the head included. Those without a group count as at most 1.
+	Waiting uint64 `protobuf:"varint,5,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	// Failures of the head.
+	Failures uint32 `protobuf:"varint,6,opt,name=failures,proto3" json:"failures,omitempty"`
+	// Why it waits, for people.
+	Reason string `protobuf:"bytes,7,opt,name=reason,proto3" json:"reason,omitempty"`
+	// Milliseconds since 1970-01-01 UTC; 0: not known.
+	SinceMs uint64 `protobuf:"varint,8,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
+	// When its delay ends, in the same unit; 0: it has none.
+	UntilMs uint64 `protobuf:"varint,9,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"`
+	// Set if the group is blocked.
+	StuckSend     *UnsentMessages `protobuf:"bytes,10,opt,name=stuck_send,json=stuckSend,proto3" json:"stuck_send,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WaitingGroup) Reset() {
+	*x = WaitingGroup{}
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WaitingGroup) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WaitingGroup) ProtoMessage() {}
+
+func (x *WaitingGroup) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WaitingGroup.ProtoReflect.Descriptor instead.
+func (*WaitingGroup) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *WaitingGroup) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *WaitingGroup) GetPartition() uint32 {
+	if x != nil {
+		return x.Partition
+	}
+	return 0
+}
+
+func (x *WaitingGroup) GetKind() WaitKind {
+	if x != nil {
+		return x.Kind
+	}
+	return WaitKind_WAIT_KIND_UNSPECIFIED
+}
+
+func (x *WaitingGroup) GetHeadSequence() uint64 {
+	if x != nil {
+		return x.HeadSequence
+	}
+	return 0
+}
+
+func (x *WaitingGroup) GetWaiting() uint64 {
+	if x != nil {
+		return x.Waiting
+	}
+	return 0
+}
+
+func (x *WaitingGroup) GetFailures() uint32 {
+	if x != nil {
+		return x.Failures
+	}
+	return 0
+}
+
+func (x *WaitingGroup) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *WaitingGroup) GetSinceMs() uint64 {
+	if x != nil {
+		return x.SinceMs
+	}
+	return 0
+}
+
+func (x *WaitingGroup) GetUntilMs() uint64 {
+	if x != nil {
+		return x.UntilMs
+	}
+	return 0
+}
+
+func (x *WaitingGroup) GetStuckSend() *UnsentMessages {
+	if x != nil {
+		return x.StuckSend
+	}
+	return nil
+}
+
+type DiscardSendsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Topic string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	// The subscription.
+	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// The group whose steps made the sends. Empty: the messages without a group, in all partitions.
+	Group         string `protobuf:"bytes,3,opt,name=group,proto3" json:"group,omitempty"`
+	Who           string `protobuf:"bytes,4,opt,name=who,proto3" json:"who,omitempty"`
+	Why           string `protobuf:"bytes,5,opt,name=why,proto3" json:"why,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DiscardSendsRequest) Reset() {
+	*x = DiscardSendsRequest{}
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DiscardSendsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DiscardSendsRequest) ProtoMessage() {}
+
+func (x *DiscardSendsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DiscardSendsRequest.ProtoReflect.Descriptor instead.
+func (*DiscardSendsRequest) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *DiscardSendsRequest) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *DiscardSendsRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *DiscardSendsRequest) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *DiscardSendsRequest) GetWho() string {
+	if x != nil {
+		return x.Who
+	}
+	return ""
+}
+
+func (x *DiscardSendsRequest) GetWhy() string {
+	if x != nil {
+		return x.Why
+	}
+	return ""
+}
+
+type DiscardSendsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Emits and timer changes that were dropped.
+	Discarded     uint64 `protobuf:"varint,1,opt,name=discarded,proto3" json:"discarded,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DiscardSendsResponse) Reset() {
+	*x = DiscardSendsResponse{}
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[35]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DiscardSendsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DiscardSendsResponse) ProtoMessage() {}
+
+func (x *DiscardSendsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[35]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DiscardSendsResponse.ProtoReflect.Descriptor instead.
+func (*DiscardSendsResponse) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{35}
+}
+
+func (x *DiscardSendsResponse) GetDiscarded() uint64 {
+	if x != nil {
+		return x.Discarded
+	}
+	return 0
+}
+
 type ResolveGroupRequest struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Topic      string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
@@ -3528,11 +4106,14 @@ type ResolveGroupRequest struct {
 	Group      string                 `protobuf:"bytes,3,opt,name=group,proto3" json:"group,omitempty"`
 	Resolution GroupResolution        `protobuf:"varint,4,opt,name=resolution,proto3,enum=seriatim.v1.GroupResolution" json:"resolution,omitempty"`
 	// The head that the caller saw. If the head is another one, the call fails with HEAD_CHANGED. 0:
-	// any.
+	// any, but only in a group that is parked, or that has a name and is postponed.
 	HeadSequence uint64 `protobuf:"varint,5,opt,name=head_sequence,json=headSequence,proto3" json:"head_sequence,omitempty"`
 	// Who asks and why, each up to 256 bytes. The broker stores them with the action.
 	Who string `protobuf:"bytes,6,opt,name=who,proto3" json:"who,omitempty"`
 	Why string `protobuf:"bytes,7,opt,name=why,proto3" json:"why,omitempty"`
+	// The group may also be paused, postponed or blocked. Otherwise it must be parked, and so it must
+	// below feature level 9.
+	AnyWaiting bool `protobuf:"varint,8,opt,name=any_waiting,json=anyWaiting,proto3" json:"any_waiting,omitempty"`
 	// Only with REPLACE. It has the same group, or no group; the broker then sets it.
 	Replacement   *Message `protobuf:"bytes,15,opt,name=replacement,proto3" json:"replacement,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3541,7 +4122,7 @@ type ResolveGroupRequest struct {
 
 func (x *ResolveGroupRequest) Reset() {
 	*x = ResolveGroupRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[31]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3553,7 +4134,7 @@ func (x *ResolveGroupRequest) String() string {
 func (*ResolveGroupRequest) ProtoMessage() {}
 
 func (x *ResolveGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[31]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3566,7 +4147,7 @@ func (x *ResolveGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveGroupRequest.ProtoReflect.Descriptor instead.
 func (*ResolveGroupRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{31}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ResolveGroupRequest) GetTopic() string {
@@ -3618,6 +4199,13 @@ func (x *ResolveGroupRequest) GetWhy() string {
 	return ""
 }
 
+func (x *ResolveGroupRequest) GetAnyWaiting() bool {
+	if x != nil {
+		return x.AnyWaiting
+	}
+	return false
+}
+
 func (x *ResolveGroupRequest) GetReplacement() *Message {
 	if x != nil {
 		return x.Replacement
@@ -3637,7 +4225,7 @@ type ResolveGroupResponse struct {
 
 func (x *ResolveGroupResponse) Reset() {
 	*x = ResolveGroupResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[32]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3649,7 +4237,7 @@ func (x *ResolveGroupResponse) String() string {
 func (*ResolveGroupResponse) ProtoMessage() {}
 
 func (x *ResolveGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[32]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3662,7 +4250,7 @@ func (x *ResolveGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveGroupResponse.ProtoReflect.Descriptor instead.
 func (*ResolveGroupResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{32}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ResolveGroupResponse) GetSettledMessages() uint64 {
@@ -3693,7 +4281,7 @@ type ListSubscriptionActionsRequest struct {
 
 func (x *ListSubscriptionActionsRequest) Reset() {
 	*x = ListSubscriptionActionsRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[33]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3705,7 +4293,7 @@ func (x *ListSubscriptionActionsRequest) String() string {
 func (*ListSubscriptionActionsRequest) ProtoMessage() {}
 
 func (x *ListSubscriptionActionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[33]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3718,7 +4306,7 @@ func (x *ListSubscriptionActionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSubscriptionActionsRequest.ProtoReflect.Descriptor instead.
 func (*ListSubscriptionActionsRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{33}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ListSubscriptionActionsRequest) GetTopic() string {
@@ -3758,7 +4346,7 @@ type ListSubscriptionActionsResponse struct {
 
 func (x *ListSubscriptionActionsResponse) Reset() {
 	*x = ListSubscriptionActionsResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[34]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3770,7 +4358,7 @@ func (x *ListSubscriptionActionsResponse) String() string {
 func (*ListSubscriptionActionsResponse) ProtoMessage() {}
 
 func (x *ListSubscriptionActionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[34]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3783,7 +4371,7 @@ func (x *ListSubscriptionActionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSubscriptionActionsResponse.ProtoReflect.Descriptor instead.
 func (*ListSubscriptionActionsResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{34}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ListSubscriptionActionsResponse) GetActions() []*SubscriptionAction {
@@ -3799,7 +4387,7 @@ type SubscriptionAction struct {
 	TimeMs uint64 `protobuf:"varint,1,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
 	// create, alter, reset, pause, resume, rewind, park, dead-letter, resolve-retry, resolve-skip,
 	// resolve-replace, resolve-discard, repair-started, repair-paused, repair-continued,
-	// repair-cancelled, set-state.
+	// repair-cancelled, set-state, discard-sends.
 	Action string `protobuf:"bytes,2,opt,name=action,proto3" json:"action,omitempty"`
 	// Empty: the whole subscription.
 	Group string `protobuf:"bytes,3,opt,name=group,proto3" json:"group,omitempty"`
@@ -3814,7 +4402,7 @@ type SubscriptionAction struct {
 
 func (x *SubscriptionAction) Reset() {
 	*x = SubscriptionAction{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[35]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3826,7 +4414,7 @@ func (x *SubscriptionAction) String() string {
 func (*SubscriptionAction) ProtoMessage() {}
 
 func (x *SubscriptionAction) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[35]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3839,7 +4427,7 @@ func (x *SubscriptionAction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscriptionAction.ProtoReflect.Descriptor instead.
 func (*SubscriptionAction) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{35}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *SubscriptionAction) GetTimeMs() uint64 {
@@ -3893,14 +4481,16 @@ type Step struct {
 	// CRC-32 (as in gzip) of the encoded StoredState that the step began with.
 	Checksum uint32 `protobuf:"varint,2,opt,name=checksum,proto3" json:"checksum,omitempty"`
 	// Here `state` is an encoded StoredState, and `clears_state` stands for an empty one.
-	Effects       *Effects `protobuf:"bytes,3,opt,name=effects,proto3" json:"effects,omitempty"`
+	Effects *Effects `protobuf:"bytes,3,opt,name=effects,proto3" json:"effects,omitempty"`
+	// The step has not listed its timers, because `timer_keeping` was not CONSUMER.
+	ListsNoTimers bool `protobuf:"varint,4,opt,name=lists_no_timers,json=listsNoTimers,proto3" json:"lists_no_timers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[36]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3912,7 +4502,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[36]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3925,7 +4515,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{36}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Step) GetFirstSequence() uint64 {
@@ -3949,12 +4539,20 @@ func (x *Step) GetEffects() *Effects {
 	return nil
 }
 
+func (x *Step) GetListsNoTimers() bool {
+	if x != nil {
+		return x.ListsNoTimers
+	}
+	return false
+}
+
 // What the broker keeps for one group in a subscription with `steps`.
 //
-// A timer can fire before the step that cancels it is committed. So a consumer gives the message of
-// each timer the header `seriatim-step` with the value `SUBSCRIPTION:SEQUENCE`, and lists the timer
-// here. SEQUENCE is the step's last one. Such a message of its subscription is live if SEQUENCE is
-// at least the listed sequence. Otherwise, or if it is not listed, it is acknowledged unseen.
+// Below feature level 9, the broker does not know who has set a timer. So a consumer gives the
+// message of each timer the header `seriatim-step` with the value `SUBSCRIPTION:SEQUENCE`, and lists
+// the timer here. SEQUENCE is the step's last one. Such a message of its subscription is live if
+// SEQUENCE is at least the listed sequence. Otherwise it is acknowledged unseen. At each level, a
+// step removes a timer from the list when it handles, cancels or replaces that timer.
 type StoredState struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The application's state; empty: none.
@@ -3969,7 +4567,7 @@ type StoredState struct {
 
 func (x *StoredState) Reset() {
 	*x = StoredState{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[37]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3981,7 +4579,7 @@ func (x *StoredState) String() string {
 func (*StoredState) ProtoMessage() {}
 
 func (x *StoredState) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[37]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3994,7 +4592,7 @@ func (x *StoredState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredState.ProtoReflect.Descriptor instead.
 func (*StoredState) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{37}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *StoredState) GetState() []byte {
@@ -4024,7 +4622,7 @@ type StoredTimer struct {
 
 func (x *StoredTimer) Reset() {
 	*x = StoredTimer{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[38]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4036,7 +4634,7 @@ func (x *StoredTimer) String() string {
 func (*StoredTimer) ProtoMessage() {}
 
 func (x *StoredTimer) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[38]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4049,7 +4647,7 @@ func (x *StoredTimer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredTimer.ProtoReflect.Descriptor instead.
 func (*StoredTimer) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{38}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *StoredTimer) GetName() string {
@@ -4088,7 +4686,7 @@ type UnsentMessages struct {
 
 func (x *UnsentMessages) Reset() {
 	*x = UnsentMessages{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[39]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4100,7 +4698,7 @@ func (x *UnsentMessages) String() string {
 func (*UnsentMessages) ProtoMessage() {}
 
 func (x *UnsentMessages) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[39]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4113,7 +4711,7 @@ func (x *UnsentMessages) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnsentMessages.ProtoReflect.Descriptor instead.
 func (*UnsentMessages) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{39}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *UnsentMessages) GetTopic() string {
@@ -4156,14 +4754,16 @@ type GroupSteps struct {
 	// Set while the subscription delivers nothing in this partition, because too many messages are
 	// unsent: the target that has waited longest. If its group is empty, the cause lies in this
 	// partition, for example DISK_FULL.
-	BlockedBy     *UnsentMessages `protobuf:"bytes,4,opt,name=blocked_by,json=blockedBy,proto3" json:"blocked_by,omitempty"`
+	BlockedBy *UnsentMessages `protobuf:"bytes,4,opt,name=blocked_by,json=blockedBy,proto3" json:"blocked_by,omitempty"`
+	// Set while this group is blocked: the target that does not store its sends.
+	StuckSend     *UnsentMessages `protobuf:"bytes,5,opt,name=stuck_send,json=stuckSend,proto3" json:"stuck_send,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GroupSteps) Reset() {
 	*x = GroupSteps{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[40]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4175,7 +4775,7 @@ func (x *GroupSteps) String() string {
 func (*GroupSteps) ProtoMessage() {}
 
 func (x *GroupSteps) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[40]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4188,7 +4788,7 @@ func (x *GroupSteps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupSteps.ProtoReflect.Descriptor instead.
 func (*GroupSteps) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{40}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *GroupSteps) GetState() []byte {
@@ -4219,6 +4819,13 @@ func (x *GroupSteps) GetBlockedBy() *UnsentMessages {
 	return nil
 }
 
+func (x *GroupSteps) GetStuckSend() *UnsentMessages {
+	if x != nil {
+		return x.StuckSend
+	}
+	return nil
+}
+
 type GetStateRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Topic string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
@@ -4231,7 +4838,7 @@ type GetStateRequest struct {
 
 func (x *GetStateRequest) Reset() {
 	*x = GetStateRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[41]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4243,7 +4850,7 @@ func (x *GetStateRequest) String() string {
 func (*GetStateRequest) ProtoMessage() {}
 
 func (x *GetStateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[41]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4256,7 +4863,7 @@ func (x *GetStateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStateRequest.ProtoReflect.Descriptor instead.
 func (*GetStateRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{41}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *GetStateRequest) GetTopic() string {
@@ -4290,7 +4897,7 @@ type GetStateResponse struct {
 
 func (x *GetStateResponse) Reset() {
 	*x = GetStateResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[42]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4302,7 +4909,7 @@ func (x *GetStateResponse) String() string {
 func (*GetStateResponse) ProtoMessage() {}
 
 func (x *GetStateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[42]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4315,7 +4922,7 @@ func (x *GetStateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStateResponse.ProtoReflect.Descriptor instead.
 func (*GetStateResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{42}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *GetStateResponse) GetState() []byte {
@@ -4333,7 +4940,8 @@ type SetStateRequest struct {
 	Group string `protobuf:"bytes,3,opt,name=group,proto3" json:"group,omitempty"`
 	// Up to 64 KiB; empty: none.
 	State []byte `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`
-	// As in ResolveGroupRequest.
+	// As in ResolveGroupRequest. Give it if the new state is derived from the old one, so that it
+	// overwrites no later step.
 	HeadSequence  uint64 `protobuf:"varint,5,opt,name=head_sequence,json=headSequence,proto3" json:"head_sequence,omitempty"`
 	Who           string `protobuf:"bytes,6,opt,name=who,proto3" json:"who,omitempty"`
 	Why           string `protobuf:"bytes,7,opt,name=why,proto3" json:"why,omitempty"`
@@ -4343,7 +4951,7 @@ type SetStateRequest struct {
 
 func (x *SetStateRequest) Reset() {
 	*x = SetStateRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[43]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4355,7 +4963,7 @@ func (x *SetStateRequest) String() string {
 func (*SetStateRequest) ProtoMessage() {}
 
 func (x *SetStateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[43]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4368,7 +4976,7 @@ func (x *SetStateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetStateRequest.ProtoReflect.Descriptor instead.
 func (*SetStateRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{43}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *SetStateRequest) GetTopic() string {
@@ -4428,7 +5036,7 @@ type SetStateResponse struct {
 
 func (x *SetStateResponse) Reset() {
 	*x = SetStateResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[44]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4440,7 +5048,7 @@ func (x *SetStateResponse) String() string {
 func (*SetStateResponse) ProtoMessage() {}
 
 func (x *SetStateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[44]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4453,14 +5061,14 @@ func (x *SetStateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetStateResponse.ProtoReflect.Descriptor instead.
 func (*SetStateResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{44}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{49}
 }
 
 var File_seriatim_v1_subscription_proto protoreflect.FileDescriptor
 
 const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\n" +
-	"\x1eseriatim/v1/subscription.proto\x12\vseriatim.v1\x1a\x19seriatim/v1/message.proto\"\xac\x06\n" +
+	"\x1eseriatim/v1/subscription.proto\x12\vseriatim.v1\x1a\x19seriatim/v1/message.proto\"\xd3\x06\n" +
 	"\x0eConsumeRequest\x12,\n" +
 	"\x04open\x18\x01 \x01(\v2\x18.seriatim.v1.ConsumeOpenR\x04open\x12'\n" +
 	"\x0fcredit_messages\x18\x02 \x01(\rR\x0ecreditMessages\x12!\n" +
@@ -4482,7 +5090,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"seeksQuiet\x12#\n" +
 	"\rtask_messages\x18\x11 \x01(\rR\ftaskMessages\x12\x12\n" +
 	"\x04ping\x18\x12 \x01(\bR\x04ping\x12'\n" +
-	"\x05steps\x18\x13 \x03(\v2\x11.seriatim.v1.StepR\x05steps\"\xf2\x05\n" +
+	"\x05steps\x18\x13 \x03(\v2\x11.seriatim.v1.StepR\x05steps\x12%\n" +
+	"\x0erecalls_obeyed\x18\x14 \x01(\rR\rrecallsObeyed\"\x97\x06\n" +
 	"\vConsumeOpen\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\"\n" +
 	"\fsubscription\x18\x02 \x01(\tR\fsubscription\x12\x1a\n" +
@@ -4504,7 +5113,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x12group_messages_max\x18\x10 \x01(\rR\x10groupMessagesMax\x12\x12\n" +
 	"\x04node\x18\x11 \x01(\rR\x04node\x12/\n" +
 	"\x13unlisted_partitions\x18\x12 \x03(\rR\x12unlistedPartitions\x12\x14\n" +
-	"\x05steps\x18\x13 \x01(\bR\x05steps\"\xf6\x05\n" +
+	"\x05steps\x18\x13 \x01(\bR\x05steps\x12#\n" +
+	"\robeys_recalls\x18\x14 \x01(\bR\fobeysRecalls\"\xb6\x06\n" +
 	"\x0fConsumeResponse\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x1f\n" +
 	"\vrun_lengths\x18\x02 \x03(\rR\n" +
@@ -4533,7 +5143,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"quiet_runs\x18\x12 \x01(\rR\tquietRuns\x12\x1d\n" +
 	"\n" +
 	"state_runs\x18\x13 \x03(\rR\tstateRuns\x12\x16\n" +
-	"\x06states\x18\x14 \x03(\fR\x06states\"\xb1\x04\n" +
+	"\x06states\x18\x14 \x03(\fR\x06states\x12>\n" +
+	"\rtimer_keeping\x18\x15 \x01(\x0e2\x19.seriatim.v1.TimerKeepingR\ftimerKeeping\"\xc7\x04\n" +
 	"\fConsumeEvent\x121\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1d.seriatim.v1.ConsumeEventKindR\x04kind\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\rR\tpartition\x12\x14\n" +
@@ -4556,7 +5167,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\vfills_tasks\x18\x0e \x01(\bR\n" +
 	"fillsTasks\x12!\n" +
 	"\fstep_problem\x18\x0f \x01(\tR\vstepProblem\x12!\n" +
-	"\fdecided_rows\x18\x10 \x01(\x04R\vdecidedRows\"\x8b\x04\n" +
+	"\fdecided_rows\x18\x10 \x01(\x04R\vdecidedRows\x12\x14\n" +
+	"\x05parks\x18\x11 \x01(\bR\x05parks\"\xb3\x04\n" +
 	"\x19CreateSubscriptionRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x124\n" +
@@ -4573,7 +5185,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"backoff_ms\x18\v \x01(\rR\tbackoffMs\x12$\n" +
 	"\x0ebackoff_max_ms\x18\f \x01(\rR\fbackoffMaxMs\x12\x14\n" +
 	"\x05steps\x18\r \x01(\bR\x05steps\x12\x19\n" +
-	"\bemits_to\x18\x0e \x03(\tR\aemitsTo\"s\n" +
+	"\bemits_to\x18\x0e \x03(\tR\aemitsTo\x12&\n" +
+	"\x0ftimers_in_order\x18\x0f \x01(\bR\rtimersInOrder\"s\n" +
 	"\x1aCreateSubscriptionResponse\x12A\n" +
 	"\fsubscription\x18\x01 \x01(\v2\x1d.seriatim.v1.SubscriptionInfoR\fsubscription\x12\x12\n" +
 	"\x04hint\x18\x02 \x01(\tR\x04hint\"\xa4\x01\n" +
@@ -4583,7 +5196,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x03who\x18\x03 \x01(\tR\x03who\x12\x10\n" +
 	"\x03why\x18\x04 \x01(\tR\x03why\"^\n" +
 	"\x19AlterSubscriptionResponse\x12A\n" +
-	"\fsubscription\x18\x01 \x01(\v2\x1d.seriatim.v1.SubscriptionInfoR\fsubscription\"\xe0\x04\n" +
+	"\fsubscription\x18\x01 \x01(\v2\x1d.seriatim.v1.SubscriptionInfoR\fsubscription\"\x88\x05\n" +
 	"\x10SubscriptionInfo\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x0e\n" +
@@ -4606,7 +5219,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x06paused\x18\x0f \x01(\bR\x06paused\x12\x14\n" +
 	"\x05ready\x18\x10 \x01(\bR\x05ready\x12\x14\n" +
 	"\x05steps\x18\x11 \x01(\bR\x05steps\x12\x19\n" +
-	"\bemits_to\x18\x12 \x03(\tR\aemitsTo\"0\n" +
+	"\bemits_to\x18\x12 \x03(\tR\aemitsTo\x12&\n" +
+	"\x0ftimers_in_order\x18\x13 \x01(\bR\rtimersInOrder\"0\n" +
 	"\x18ListSubscriptionsRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\"`\n" +
 	"\x19ListSubscriptionsResponse\x12C\n" +
@@ -4622,7 +5236,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\n" +
 	"partitions\x18\x02 \x03(\v2\x19.seriatim.v1.PartitionLagR\n" +
 	"partitions\x12-\n" +
-	"\x06groups\x18\x03 \x03(\v2\x15.seriatim.v1.GroupLagR\x06groups\"\xa7\x03\n" +
+	"\x06groups\x18\x03 \x03(\v2\x15.seriatim.v1.GroupLagR\x06groups\"\xce\x03\n" +
 	"\fPartitionLag\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x1c\n" +
 	"\tunsettled\x18\x02 \x01(\x04R\tunsettled\x12\x14\n" +
@@ -4638,7 +5252,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	" \x01(\x04R\x04lost\x12\x12\n" +
 	"\x04code\x18\v \x01(\tR\x04code\x12%\n" +
 	"\x0econsumer_names\x18\f \x03(\tR\rconsumerNames\x12\x16\n" +
-	"\x06unsent\x18\r \x01(\x04R\x06unsent\"\x8b\x01\n" +
+	"\x06unsent\x18\r \x01(\x04R\x06unsent\x12%\n" +
+	"\x0egroups_blocked\x18\x0e \x01(\x04R\rgroupsBlocked\"\x8b\x01\n" +
 	"\bGroupLag\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\rR\tpartition\x12\x1c\n" +
@@ -4677,8 +5292,9 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
 	"\x05group\x18\x03 \x01(\tR\x05group\x12\x10\n" +
 	"\x03who\x18\x04 \x01(\tR\x03who\x12\x10\n" +
-	"\x03why\x18\x05 \x01(\tR\x03why\"\x1b\n" +
-	"\x19PauseSubscriptionResponse\"\x7f\n" +
+	"\x03why\x18\x05 \x01(\tR\x03why\"/\n" +
+	"\x19PauseSubscriptionResponse\x12\x12\n" +
+	"\x04hint\x18\x01 \x01(\tR\x04hint\"\x7f\n" +
 	"\x19ResumeSubscriptionRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -4747,7 +5363,37 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\awaiting\x18\x06 \x01(\x04R\awaiting\x12\x1a\n" +
 	"\bfailures\x18\a \x01(\rR\bfailures\x12\x16\n" +
 	"\x06reason\x18\b \x01(\tR\x06reason\x12\x19\n" +
-	"\bsince_ms\x18\t \x01(\x04R\asinceMs\"\x94\x02\n" +
+	"\bsince_ms\x18\t \x01(\x04R\asinceMs\"\xb3\x01\n" +
+	"\x18ListWaitingGroupsRequest\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12)\n" +
+	"\x04kind\x18\x03 \x01(\x0e2\x15.seriatim.v1.WaitKindR\x04kind\x12\x16\n" +
+	"\x06prefix\x18\x04 \x01(\tR\x06prefix\x12\x14\n" +
+	"\x05after\x18\x05 \x01(\tR\x05after\x12\x14\n" +
+	"\x05limit\x18\x06 \x01(\rR\x05limit\"N\n" +
+	"\x19ListWaitingGroupsResponse\x121\n" +
+	"\x06groups\x18\x01 \x03(\v2\x19.seriatim.v1.WaitingGroupR\x06groups\"\xd2\x02\n" +
+	"\fWaitingGroup\x12\x14\n" +
+	"\x05group\x18\x01 \x01(\tR\x05group\x12\x1c\n" +
+	"\tpartition\x18\x02 \x01(\rR\tpartition\x12)\n" +
+	"\x04kind\x18\x03 \x01(\x0e2\x15.seriatim.v1.WaitKindR\x04kind\x12#\n" +
+	"\rhead_sequence\x18\x04 \x01(\x04R\fheadSequence\x12\x18\n" +
+	"\awaiting\x18\x05 \x01(\x04R\awaiting\x12\x1a\n" +
+	"\bfailures\x18\x06 \x01(\rR\bfailures\x12\x16\n" +
+	"\x06reason\x18\a \x01(\tR\x06reason\x12\x19\n" +
+	"\bsince_ms\x18\b \x01(\x04R\asinceMs\x12\x19\n" +
+	"\buntil_ms\x18\t \x01(\x04R\auntilMs\x12:\n" +
+	"\n" +
+	"stuck_send\x18\n" +
+	" \x01(\v2\x1b.seriatim.v1.UnsentMessagesR\tstuckSend\"y\n" +
+	"\x13DiscardSendsRequest\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
+	"\x05group\x18\x03 \x01(\tR\x05group\x12\x10\n" +
+	"\x03who\x18\x04 \x01(\tR\x03who\x12\x10\n" +
+	"\x03why\x18\x05 \x01(\tR\x03why\"4\n" +
+	"\x14DiscardSendsResponse\x12\x1c\n" +
+	"\tdiscarded\x18\x01 \x01(\x04R\tdiscarded\"\xb5\x02\n" +
 	"\x13ResolveGroupRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -4757,7 +5403,9 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"resolution\x12#\n" +
 	"\rhead_sequence\x18\x05 \x01(\x04R\fheadSequence\x12\x10\n" +
 	"\x03who\x18\x06 \x01(\tR\x03who\x12\x10\n" +
-	"\x03why\x18\a \x01(\tR\x03why\x126\n" +
+	"\x03why\x18\a \x01(\tR\x03why\x12\x1f\n" +
+	"\vany_waiting\x18\b \x01(\bR\n" +
+	"anyWaiting\x126\n" +
 	"\vreplacement\x18\x0f \x01(\v2\x14.seriatim.v1.MessageR\vreplacement\"l\n" +
 	"\x14ResolveGroupResponse\x12)\n" +
 	"\x10settled_messages\x18\x01 \x01(\x04R\x0fsettledMessages\x12)\n" +
@@ -4775,11 +5423,12 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x05group\x18\x03 \x01(\tR\x05group\x12\x1a\n" +
 	"\bsequence\x18\x04 \x01(\x04R\bsequence\x12\x10\n" +
 	"\x03who\x18\x05 \x01(\tR\x03who\x12\x10\n" +
-	"\x03why\x18\x06 \x01(\tR\x03why\"y\n" +
+	"\x03why\x18\x06 \x01(\tR\x03why\"\xa1\x01\n" +
 	"\x04Step\x12%\n" +
 	"\x0efirst_sequence\x18\x01 \x01(\x04R\rfirstSequence\x12\x1a\n" +
 	"\bchecksum\x18\x02 \x01(\rR\bchecksum\x12.\n" +
-	"\aeffects\x18\x03 \x01(\v2\x14.seriatim.v1.EffectsR\aeffects\"U\n" +
+	"\aeffects\x18\x03 \x01(\v2\x14.seriatim.v1.EffectsR\aeffects\x12&\n" +
+	"\x0flists_no_timers\x18\x04 \x01(\bR\rlistsNoTimers\"U\n" +
 	"\vStoredState\x12\x14\n" +
 	"\x05state\x18\x01 \x01(\fR\x05state\x120\n" +
 	"\x06timers\x18\x02 \x03(\v2\x18.seriatim.v1.StoredTimerR\x06timers\"T\n" +
@@ -4791,7 +5440,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12\x1a\n" +
 	"\bmessages\x18\x03 \x01(\x04R\bmessages\x12\x12\n" +
-	"\x04code\x18\x04 \x01(\tR\x04code\"\xb2\x01\n" +
+	"\x04code\x18\x04 \x01(\tR\x04code\"\xee\x01\n" +
 	"\n" +
 	"GroupSteps\x12\x14\n" +
 	"\x05state\x18\x01 \x01(\fR\x05state\x12\x1d\n" +
@@ -4799,7 +5448,9 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"state_code\x18\x02 \x01(\tR\tstateCode\x123\n" +
 	"\x06unsent\x18\x03 \x03(\v2\x1b.seriatim.v1.UnsentMessagesR\x06unsent\x12:\n" +
 	"\n" +
-	"blocked_by\x18\x04 \x01(\v2\x1b.seriatim.v1.UnsentMessagesR\tblockedBy\"Q\n" +
+	"blocked_by\x18\x04 \x01(\v2\x1b.seriatim.v1.UnsentMessagesR\tblockedBy\x12:\n" +
+	"\n" +
+	"stuck_send\x18\x05 \x01(\v2\x1b.seriatim.v1.UnsentMessagesR\tstuckSend\"Q\n" +
 	"\x0fGetStateRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -4814,7 +5465,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\rhead_sequence\x18\x05 \x01(\x04R\fheadSequence\x12\x10\n" +
 	"\x03who\x18\x06 \x01(\tR\x03who\x12\x10\n" +
 	"\x03why\x18\a \x01(\tR\x03why\"\x12\n" +
-	"\x10SetStateResponse*\xd1\x01\n" +
+	"\x10SetStateResponse*\xeb\x01\n" +
 	"\x0eSettlementKind\x12\x17\n" +
 	"\x13SETTLEMENT_KIND_ACK\x10\x00\x12\x18\n" +
 	"\x14SETTLEMENT_KIND_NACK\x10\x01\x12\x1a\n" +
@@ -4822,7 +5473,12 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x16SETTLEMENT_KIND_EXTEND\x10\x03\x12\x19\n" +
 	"\x15SETTLEMENT_KIND_BEGIN\x10\x04\x12\x1b\n" +
 	"\x17SETTLEMENT_KIND_RELEASE\x10\x05\x12\x1c\n" +
-	"\x18SETTLEMENT_KIND_POSTPONE\x10\x06*\xa1\x02\n" +
+	"\x18SETTLEMENT_KIND_POSTPONE\x10\x06\x12\x18\n" +
+	"\x14SETTLEMENT_KIND_PARK\x10\a*`\n" +
+	"\fTimerKeeping\x12\x1a\n" +
+	"\x16TIMER_KEEPING_CONSUMER\x10\x00\x12\x18\n" +
+	"\x14TIMER_KEEPING_BROKER\x10\x01\x12\x1a\n" +
+	"\x16TIMER_KEEPING_IN_ORDER\x10\x02*\xc2\x02\n" +
 	"\x10ConsumeEventKind\x12\"\n" +
 	"\x1eCONSUME_EVENT_KIND_UNSPECIFIED\x10\x00\x12\x1b\n" +
 	"\x17CONSUME_EVENT_KIND_HELD\x10\x01\x12!\n" +
@@ -4831,7 +5487,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x1bCONSUME_EVENT_KIND_DRAINING\x10\x04\x12%\n" +
 	"!CONSUME_EVENT_KIND_LEADER_CHANGED\x10\x05\x12\x1f\n" +
 	"\x1bCONSUME_EVENT_KIND_ATTACHED\x10\x06\x12\x1c\n" +
-	"\x18CONSUME_EVENT_KIND_BEGUN\x10\a*\x8f\x01\n" +
+	"\x18CONSUME_EVENT_KIND_BEGUN\x10\a\x12\x1f\n" +
+	"\x1bCONSUME_EVENT_KIND_RECALLED\x10\b*\x8f\x01\n" +
 	"\x11SubscriptionStart\x12\x1f\n" +
 	"\x1bSUBSCRIPTION_START_EARLIEST\x10\x00\x12\x1d\n" +
 	"\x19SUBSCRIPTION_START_LATEST\x10\x01\x12\x1d\n" +
@@ -4850,7 +5507,13 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x12GROUP_STATE_PAUSED\x10\x05\x12\x1e\n" +
 	"\x1aGROUP_STATE_DEAD_LETTERING\x10\x06\x12\"\n" +
 	"\x1eGROUP_STATE_WAITING_FOR_HOLDER\x10\a\x12\x16\n" +
-	"\x12GROUP_STATE_MOVING\x10\b*\xa6\x01\n" +
+	"\x12GROUP_STATE_MOVING\x10\b*\x81\x01\n" +
+	"\bWaitKind\x12\x19\n" +
+	"\x15WAIT_KIND_UNSPECIFIED\x10\x00\x12\x14\n" +
+	"\x10WAIT_KIND_PARKED\x10\x01\x12\x14\n" +
+	"\x10WAIT_KIND_PAUSED\x10\x02\x12\x17\n" +
+	"\x13WAIT_KIND_POSTPONED\x10\x03\x12\x15\n" +
+	"\x11WAIT_KIND_BLOCKED\x10\x04*\xa6\x01\n" +
 	"\x0fGroupResolution\x12 \n" +
 	"\x1cGROUP_RESOLUTION_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16GROUP_RESOLUTION_RETRY\x10\x01\x12\x19\n" +
@@ -4860,7 +5523,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\vStateChoice\x12\x1c\n" +
 	"\x18STATE_CHOICE_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11STATE_CHOICE_KEEP\x10\x01\x12\x16\n" +
-	"\x12STATE_CHOICE_CLEAR\x10\x022\xf2\v\n" +
+	"\x12STATE_CHOICE_CLEAR\x10\x022\xab\r\n" +
 	"\rSubscriptions\x12H\n" +
 	"\aConsume\x12\x1b.seriatim.v1.ConsumeRequest\x1a\x1c.seriatim.v1.ConsumeResponse(\x010\x01\x12e\n" +
 	"\x12CreateSubscription\x12&.seriatim.v1.CreateSubscriptionRequest\x1a'.seriatim.v1.CreateSubscriptionResponse\x12b\n" +
@@ -4873,8 +5536,10 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x12ResumeSubscription\x12&.seriatim.v1.ResumeSubscriptionRequest\x1a'.seriatim.v1.ResumeSubscriptionResponse\x12P\n" +
 	"\vRewindGroup\x12\x1f.seriatim.v1.RewindGroupRequest\x1a .seriatim.v1.RewindGroupResponse\x12S\n" +
 	"\fExplainGroup\x12 .seriatim.v1.ExplainGroupRequest\x1a!.seriatim.v1.ExplainGroupResponse\x12a\n" +
-	"\x10ListParkedGroups\x12$.seriatim.v1.ListParkedGroupsRequest\x1a%.seriatim.v1.ListParkedGroupsResponse0\x01\x12S\n" +
-	"\fResolveGroup\x12 .seriatim.v1.ResolveGroupRequest\x1a!.seriatim.v1.ResolveGroupResponse\x12t\n" +
+	"\x10ListParkedGroups\x12$.seriatim.v1.ListParkedGroupsRequest\x1a%.seriatim.v1.ListParkedGroupsResponse0\x01\x12b\n" +
+	"\x11ListWaitingGroups\x12%.seriatim.v1.ListWaitingGroupsRequest\x1a&.seriatim.v1.ListWaitingGroupsResponse\x12S\n" +
+	"\fResolveGroup\x12 .seriatim.v1.ResolveGroupRequest\x1a!.seriatim.v1.ResolveGroupResponse\x12S\n" +
+	"\fDiscardSends\x12 .seriatim.v1.DiscardSendsRequest\x1a!.seriatim.v1.DiscardSendsResponse\x12t\n" +
 	"\x17ListSubscriptionActions\x12+.seriatim.v1.ListSubscriptionActionsRequest\x1a,.seriatim.v1.ListSubscriptionActionsResponse\x12G\n" +
 	"\bGetState\x12\x1c.seriatim.v1.GetStateRequest\x1a\x1d.seriatim.v1.GetStateResponse\x12G\n" +
 	"\bSetState\x12\x1c.seriatim.v1.SetStateRequest\x1a\x1d.seriatim.v1.SetStateResponseB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
@@ -4891,136 +5556,153 @@ func file_seriatim_v1_subscription_proto_rawDescGZIP() []byte {
 	return file_seriatim_v1_subscription_proto_rawDescData
 }
 
-var file_seriatim_v1_subscription_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_seriatim_v1_subscription_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
+var file_seriatim_v1_subscription_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
+var file_seriatim_v1_subscription_proto_msgTypes = make([]protoimpl.MessageInfo, 50)
 var file_seriatim_v1_subscription_proto_goTypes = []any{
 	(SettlementKind)(0),                     // 0: seriatim.v1.SettlementKind
-	(ConsumeEventKind)(0),                   // 1: seriatim.v1.ConsumeEventKind
-	(SubscriptionStart)(0),                  // 2: seriatim.v1.SubscriptionStart
-	(PoisonPolicy)(0),                       // 3: seriatim.v1.PoisonPolicy
-	(GroupState)(0),                         // 4: seriatim.v1.GroupState
-	(GroupResolution)(0),                    // 5: seriatim.v1.GroupResolution
-	(StateChoice)(0),                        // 6: seriatim.v1.StateChoice
-	(*ConsumeRequest)(nil),                  // 7: seriatim.v1.ConsumeRequest
-	(*ConsumeOpen)(nil),                     // 8: seriatim.v1.ConsumeOpen
-	(*ConsumeResponse)(nil),                 // 9: seriatim.v1.ConsumeResponse
-	(*ConsumeEvent)(nil),                    // 10: seriatim.v1.ConsumeEvent
-	(*CreateSubscriptionRequest)(nil),       // 11: seriatim.v1.CreateSubscriptionRequest
-	(*CreateSubscriptionResponse)(nil),      // 12: seriatim.v1.CreateSubscriptionResponse
-	(*AlterSubscriptionRequest)(nil),        // 13: seriatim.v1.AlterSubscriptionRequest
-	(*AlterSubscriptionResponse)(nil),       // 14: seriatim.v1.AlterSubscriptionResponse
-	(*SubscriptionInfo)(nil),                // 15: seriatim.v1.SubscriptionInfo
-	(*ListSubscriptionsRequest)(nil),        // 16: seriatim.v1.ListSubscriptionsRequest
-	(*ListSubscriptionsResponse)(nil),       // 17: seriatim.v1.ListSubscriptionsResponse
-	(*DescribeSubscriptionRequest)(nil),     // 18: seriatim.v1.DescribeSubscriptionRequest
-	(*DescribeSubscriptionResponse)(nil),    // 19: seriatim.v1.DescribeSubscriptionResponse
-	(*PartitionLag)(nil),                    // 20: seriatim.v1.PartitionLag
-	(*GroupLag)(nil),                        // 21: seriatim.v1.GroupLag
-	(*DeleteSubscriptionRequest)(nil),       // 22: seriatim.v1.DeleteSubscriptionRequest
-	(*DeleteSubscriptionResponse)(nil),      // 23: seriatim.v1.DeleteSubscriptionResponse
-	(*ResetSubscriptionRequest)(nil),        // 24: seriatim.v1.ResetSubscriptionRequest
-	(*ResetSubscriptionResponse)(nil),       // 25: seriatim.v1.ResetSubscriptionResponse
-	(*PartitionReset)(nil),                  // 26: seriatim.v1.PartitionReset
-	(*PauseSubscriptionRequest)(nil),        // 27: seriatim.v1.PauseSubscriptionRequest
-	(*PauseSubscriptionResponse)(nil),       // 28: seriatim.v1.PauseSubscriptionResponse
-	(*ResumeSubscriptionRequest)(nil),       // 29: seriatim.v1.ResumeSubscriptionRequest
-	(*ResumeSubscriptionResponse)(nil),      // 30: seriatim.v1.ResumeSubscriptionResponse
-	(*RewindGroupRequest)(nil),              // 31: seriatim.v1.RewindGroupRequest
-	(*RewindGroupResponse)(nil),             // 32: seriatim.v1.RewindGroupResponse
-	(*ExplainGroupRequest)(nil),             // 33: seriatim.v1.ExplainGroupRequest
-	(*ExplainGroupResponse)(nil),            // 34: seriatim.v1.ExplainGroupResponse
-	(*ListParkedGroupsRequest)(nil),         // 35: seriatim.v1.ListParkedGroupsRequest
-	(*ListParkedGroupsResponse)(nil),        // 36: seriatim.v1.ListParkedGroupsResponse
-	(*ParkedGroup)(nil),                     // 37: seriatim.v1.ParkedGroup
-	(*ResolveGroupRequest)(nil),             // 38: seriatim.v1.ResolveGroupRequest
-	(*ResolveGroupResponse)(nil),            // 39: seriatim.v1.ResolveGroupResponse
-	(*ListSubscriptionActionsRequest)(nil),  // 40: seriatim.v1.ListSubscriptionActionsRequest
-	(*ListSubscriptionActionsResponse)(nil), // 41: seriatim.v1.ListSubscriptionActionsResponse
-	(*SubscriptionAction)(nil),              // 42: seriatim.v1.SubscriptionAction
-	(*Step)(nil),                            // 43: seriatim.v1.Step
-	(*StoredState)(nil),                     // 44: seriatim.v1.StoredState
-	(*StoredTimer)(nil),                     // 45: seriatim.v1.StoredTimer
-	(*UnsentMessages)(nil),                  // 46: seriatim.v1.UnsentMessages
-	(*GroupSteps)(nil),                      // 47: seriatim.v1.GroupSteps
-	(*GetStateRequest)(nil),                 // 48: seriatim.v1.GetStateRequest
-	(*GetStateResponse)(nil),                // 49: seriatim.v1.GetStateResponse
-	(*SetStateRequest)(nil),                 // 50: seriatim.v1.SetStateRequest
-	(*SetStateResponse)(nil),                // 51: seriatim.v1.SetStateResponse
-	(*Message)(nil),                         // 52: seriatim.v1.Message
-	(*PendingTimer)(nil),                    // 53: seriatim.v1.PendingTimer
-	(*Effects)(nil),                         // 54: seriatim.v1.Effects
+	(TimerKeeping)(0),                       // 1: seriatim.v1.TimerKeeping
+	(ConsumeEventKind)(0),                   // 2: seriatim.v1.ConsumeEventKind
+	(SubscriptionStart)(0),                  // 3: seriatim.v1.SubscriptionStart
+	(PoisonPolicy)(0),                       // 4: seriatim.v1.PoisonPolicy
+	(GroupState)(0),                         // 5: seriatim.v1.GroupState
+	(WaitKind)(0),                           // 6: seriatim.v1.WaitKind
+	(GroupResolution)(0),                    // 7: seriatim.v1.GroupResolution
+	(StateChoice)(0),                        // 8: seriatim.v1.StateChoice
+	(*ConsumeRequest)(nil),                  // 9: seriatim.v1.ConsumeRequest
+	(*ConsumeOpen)(nil),                     // 10: seriatim.v1.ConsumeOpen
+	(*ConsumeResponse)(nil),                 // 11: seriatim.v1.ConsumeResponse
+	(*ConsumeEvent)(nil),                    // 12: seriatim.v1.ConsumeEvent
+	(*CreateSubscriptionRequest)(nil),       // 13: seriatim.v1.CreateSubscriptionRequest
+	(*CreateSubscriptionResponse)(nil),      // 14: seriatim.v1.CreateSubscriptionResponse
+	(*AlterSubscriptionRequest)(nil),        // 15: seriatim.v1.AlterSubscriptionRequest
+	(*AlterSubscriptionResponse)(nil),       // 16: seriatim.v1.AlterSubscriptionResponse
+	(*SubscriptionInfo)(nil),                // 17: seriatim.v1.SubscriptionInfo
+	(*ListSubscriptionsRequest)(nil),        // 18: seriatim.v1.ListSubscriptionsRequest
+	(*ListSubscriptionsResponse)(nil),       // 19: seriatim.v1.ListSubscriptionsResponse
+	(*DescribeSubscriptionRequest)(nil),     // 20: seriatim.v1.DescribeSubscriptionRequest
+	(*DescribeSubscriptionResponse)(nil),    // 21: seriatim.v1.DescribeSubscriptionResponse
+	(*PartitionLag)(nil),                    // 22: seriatim.v1.PartitionLag
+	(*GroupLag)(nil),                        // 23: seriatim.v1.GroupLag
+	(*DeleteSubscriptionRequest)(nil),       // 24: seriatim.v1.DeleteSubscriptionRequest
+	(*DeleteSubscriptionResponse)(nil),      // 25: seriatim.v1.DeleteSubscriptionResponse
+	(*ResetSubscriptionRequest)(nil),        // 26: seriatim.v1.ResetSubscriptionRequest
+	(*ResetSubscriptionResponse)(nil),       // 27: seriatim.v1.ResetSubscriptionResponse
+	(*PartitionReset)(nil),                  // 28: seriatim.v1.PartitionReset
+	(*PauseSubscriptionRequest)(nil),        // 29: seriatim.v1.PauseSubscriptionRequest
+	(*PauseSubscriptionResponse)(nil),       // 30: seriatim.v1.PauseSubscriptionResponse
+	(*ResumeSubscriptionRequest)(nil),       // 31: seriatim.v1.ResumeSubscriptionRequest
+	(*ResumeSubscriptionResponse)(nil),      // 32: seriatim.v1.ResumeSubscriptionResponse
+	(*RewindGroupRequest)(nil),              // 33: seriatim.v1.RewindGroupRequest
+	(*RewindGroupResponse)(nil),             // 34: seriatim.v1.RewindGroupResponse
+	(*ExplainGroupRequest)(nil),             // 35: seriatim.v1.ExplainGroupRequest
+	(*ExplainGroupResponse)(nil),            // 36: seriatim.v1.ExplainGroupResponse
+	(*ListParkedGroupsRequest)(nil),         // 37: seriatim.v1.ListParkedGroupsRequest
+	(*ListParkedGroupsResponse)(nil),        // 38: seriatim.v1.ListParkedGroupsResponse
+	(*ParkedGroup)(nil),                     // 39: seriatim.v1.ParkedGroup
+	(*ListWaitingGroupsRequest)(nil),        // 40: seriatim.v1.ListWaitingGroupsRequest
+	(*ListWaitingGroupsResponse)(nil),       // 41: seriatim.v1.ListWaitingGroupsResponse
+	(*WaitingGroup)(nil),                    // 42: seriatim.v1.WaitingGroup
+	(*DiscardSendsRequest)(nil),             // 43: seriatim.v1.DiscardSendsRequest
+	(*DiscardSendsResponse)(nil),            // 44: seriatim.v1.DiscardSendsResponse
+	(*ResolveGroupRequest)(nil),             // 45: seriatim.v1.ResolveGroupRequest
+	(*ResolveGroupResponse)(nil),            // 46: seriatim.v1.ResolveGroupResponse
+	(*ListSubscriptionActionsRequest)(nil),  // 47: seriatim.v1.ListSubscriptionActionsRequest
+	(*ListSubscriptionActionsResponse)(nil), // 48: seriatim.v1.ListSubscriptionActionsResponse
+	(*SubscriptionAction)(nil),              // 49: seriatim.v1.SubscriptionAction
+	(*Step)(nil),                            // 50: seriatim.v1.Step
+	(*StoredState)(nil),                     // 51: seriatim.v1.StoredState
+	(*StoredTimer)(nil),                     // 52: seriatim.v1.StoredTimer
+	(*UnsentMessages)(nil),                  // 53: seriatim.v1.UnsentMessages
+	(*GroupSteps)(nil),                      // 54: seriatim.v1.GroupSteps
+	(*GetStateRequest)(nil),                 // 55: seriatim.v1.GetStateRequest
+	(*GetStateResponse)(nil),                // 56: seriatim.v1.GetStateResponse
+	(*SetStateRequest)(nil),                 // 57: seriatim.v1.SetStateRequest
+	(*SetStateResponse)(nil),                // 58: seriatim.v1.SetStateResponse
+	(*Message)(nil),                         // 59: seriatim.v1.Message
+	(*PendingTimer)(nil),                    // 60: seriatim.v1.PendingTimer
+	(*Effects)(nil),                         // 61: seriatim.v1.Effects
 }
 var file_seriatim_v1_subscription_proto_depIdxs = []int32{
-	8,  // 0: seriatim.v1.ConsumeRequest.open:type_name -> seriatim.v1.ConsumeOpen
+	10, // 0: seriatim.v1.ConsumeRequest.open:type_name -> seriatim.v1.ConsumeOpen
 	0,  // 1: seriatim.v1.ConsumeRequest.settle_kinds:type_name -> seriatim.v1.SettlementKind
-	43, // 2: seriatim.v1.ConsumeRequest.steps:type_name -> seriatim.v1.Step
-	10, // 3: seriatim.v1.ConsumeResponse.events:type_name -> seriatim.v1.ConsumeEvent
-	52, // 4: seriatim.v1.ConsumeResponse.messages:type_name -> seriatim.v1.Message
-	1,  // 5: seriatim.v1.ConsumeEvent.kind:type_name -> seriatim.v1.ConsumeEventKind
-	2,  // 6: seriatim.v1.CreateSubscriptionRequest.start:type_name -> seriatim.v1.SubscriptionStart
-	3,  // 7: seriatim.v1.CreateSubscriptionRequest.poison_policy:type_name -> seriatim.v1.PoisonPolicy
-	15, // 8: seriatim.v1.CreateSubscriptionResponse.subscription:type_name -> seriatim.v1.SubscriptionInfo
-	11, // 9: seriatim.v1.AlterSubscriptionRequest.subscription:type_name -> seriatim.v1.CreateSubscriptionRequest
-	15, // 10: seriatim.v1.AlterSubscriptionResponse.subscription:type_name -> seriatim.v1.SubscriptionInfo
-	2,  // 11: seriatim.v1.SubscriptionInfo.start:type_name -> seriatim.v1.SubscriptionStart
-	3,  // 12: seriatim.v1.SubscriptionInfo.poison_policy:type_name -> seriatim.v1.PoisonPolicy
-	15, // 13: seriatim.v1.ListSubscriptionsResponse.subscriptions:type_name -> seriatim.v1.SubscriptionInfo
-	15, // 14: seriatim.v1.DescribeSubscriptionResponse.subscription:type_name -> seriatim.v1.SubscriptionInfo
-	20, // 15: seriatim.v1.DescribeSubscriptionResponse.partitions:type_name -> seriatim.v1.PartitionLag
-	21, // 16: seriatim.v1.DescribeSubscriptionResponse.groups:type_name -> seriatim.v1.GroupLag
-	4,  // 17: seriatim.v1.GroupLag.state:type_name -> seriatim.v1.GroupState
-	2,  // 18: seriatim.v1.ResetSubscriptionRequest.start:type_name -> seriatim.v1.SubscriptionStart
-	6,  // 19: seriatim.v1.ResetSubscriptionRequest.state:type_name -> seriatim.v1.StateChoice
-	26, // 20: seriatim.v1.ResetSubscriptionResponse.partitions:type_name -> seriatim.v1.PartitionReset
-	6,  // 21: seriatim.v1.RewindGroupRequest.state:type_name -> seriatim.v1.StateChoice
-	4,  // 22: seriatim.v1.ExplainGroupResponse.state:type_name -> seriatim.v1.GroupState
-	53, // 23: seriatim.v1.ExplainGroupResponse.timers:type_name -> seriatim.v1.PendingTimer
-	47, // 24: seriatim.v1.ExplainGroupResponse.steps:type_name -> seriatim.v1.GroupSteps
-	37, // 25: seriatim.v1.ListParkedGroupsResponse.groups:type_name -> seriatim.v1.ParkedGroup
-	5,  // 26: seriatim.v1.ResolveGroupRequest.resolution:type_name -> seriatim.v1.GroupResolution
-	52, // 27: seriatim.v1.ResolveGroupRequest.replacement:type_name -> seriatim.v1.Message
-	42, // 28: seriatim.v1.ListSubscriptionActionsResponse.actions:type_name -> seriatim.v1.SubscriptionAction
-	54, // 29: seriatim.v1.Step.effects:type_name -> seriatim.v1.Effects
-	45, // 30: seriatim.v1.StoredState.timers:type_name -> seriatim.v1.StoredTimer
-	46, // 31: seriatim.v1.GroupSteps.unsent:type_name -> seriatim.v1.UnsentMessages
-	46, // 32: seriatim.v1.GroupSteps.blocked_by:type_name -> seriatim.v1.UnsentMessages
-	7,  // 33: seriatim.v1.Subscriptions.Consume:input_type -> seriatim.v1.ConsumeRequest
-	11, // 34: seriatim.v1.Subscriptions.CreateSubscription:input_type -> seriatim.v1.CreateSubscriptionRequest
-	13, // 35: seriatim.v1.Subscriptions.AlterSubscription:input_type -> seriatim.v1.AlterSubscriptionRequest
-	16, // 36: seriatim.v1.Subscriptions.ListSubscriptions:input_type -> seriatim.v1.ListSubscriptionsRequest
-	18, // 37: seriatim.v1.Subscriptions.DescribeSubscription:input_type -> seriatim.v1.DescribeSubscriptionRequest
-	22, // 38: seriatim.v1.Subscriptions.DeleteSubscription:input_type -> seriatim.v1.DeleteSubscriptionRequest
-	24, // 39: seriatim.v1.Subscriptions.ResetSubscription:input_type -> seriatim.v1.ResetSubscriptionRequest
-	27, // 40: seriatim.v1.Subscriptions.PauseSubscription:input_type -> seriatim.v1.PauseSubscriptionRequest
-	29, // 41: seriatim.v1.Subscriptions.ResumeSubscription:input_type -> seriatim.v1.ResumeSubscriptionRequest
-	31, // 42: seriatim.v1.Subscriptions.RewindGroup:input_type -> seriatim.v1.RewindGroupRequest
-	33, // 43: seriatim.v1.Subscriptions.ExplainGroup:input_type -> seriatim.v1.ExplainGroupRequest
-	35, // 44: seriatim.v1.Subscriptions.ListParkedGroups:input_type -> seriatim.v1.ListParkedGroupsRequest
-	38, // 45: seriatim.v1.Subscriptions.ResolveGroup:input_type -> seriatim.v1.ResolveGroupRequest
-	40, // 46: seriatim.v1.Subscriptions.ListSubscriptionActions:input_type -> seriatim.v1.ListSubscriptionActionsRequest
-	48, // 47: seriatim.v1.Subscriptions.GetState:input_type -> seriatim.v1.GetStateRequest
-	50, // 48: seriatim.v1.Subscriptions.SetState:input_type -> seriatim.v1.SetStateRequest
-	9,  // 49: seriatim.v1.Subscriptions.Consume:output_type -> seriatim.v1.ConsumeResponse
-	12, // 50: seriatim.v1.Subscriptions.CreateSubscription:output_type -> seriatim.v1.CreateSubscriptionResponse
-	14, // 51: seriatim.v1.Subscriptions.AlterSubscription:output_type -> seriatim.v1.AlterSubscriptionResponse
-	17, // 52: seriatim.v1.Subscriptions.ListSubscriptions:output_type -> seriatim.v1.ListSubscriptionsResponse
-	19, // 53: seriatim.v1.Subscriptions.DescribeSubscription:output_type -> seriatim.v1.DescribeSubscriptionResponse
-	23, // 54: seriatim.v1.Subscriptions.DeleteSubscription:output_type -> seriatim.v1.DeleteSubscriptionResponse
-	25, // 55: seriatim.v1.Subscriptions.ResetSubscription:output_type -> seriatim.v1.ResetSubscriptionResponse
-	28, // 56: seriatim.v1.Subscriptions.PauseSubscription:output_type -> seriatim.v1.PauseSubscriptionResponse
-	30, // 57: seriatim.v1.Subscriptions.ResumeSubscription:output_type -> seriatim.v1.ResumeSubscriptionResponse
-	32, // 58: seriatim.v1.Subscriptions.RewindGroup:output_type -> seriatim.v1.RewindGroupResponse
-	34, // 59: seriatim.v1.Subscriptions.ExplainGroup:output_type -> seriatim.v1.ExplainGroupResponse
-	36, // 60: seriatim.v1.Subscriptions.ListParkedGroups:output_type -> seriatim.v1.ListParkedGroupsResponse
-	39, // 61: seriatim.v1.Subscriptions.ResolveGroup:output_type -> seriatim.v1.ResolveGroupResponse
-	41, // 62: seriatim.v1.Subscriptions.ListSubscriptionActions:output_type -> seriatim.v1.ListSubscriptionActionsResponse
-	49, // 63: seriatim.v1.Subscriptions.GetState:output_type -> seriatim.v1.GetStateResponse
-	51, // 64: seriatim.v1.Subscriptions.SetState:output_type -> seriatim.v1.SetStateResponse
-	49, // [49:65] is the sub-list for method output_type
-	33, // [33:49] is the sub-list for method input_type
-	33, // [33:33] is the sub-list for extension type_name
-	33, // [33:33] is the sub-list for extension extendee
-	0,  // [0:33] is the sub-list for field type_name
+	50, // 2: seriatim.v1.ConsumeRequest.steps:type_name -> seriatim.v1.Step
+	12, // 3: seriatim.v1.ConsumeResponse.events:type_name -> seriatim.v1.ConsumeEvent
+	59, // 4: seriatim.v1.ConsumeResponse.messages:type_name -> seriatim.v1.Message
+	1,  // 5: seriatim.v1.ConsumeResponse.timer_keeping:type_name -> seriatim.v1.TimerKeeping
+	2,  // 6: seriatim.v1.ConsumeEvent.kind:type_name -> seriatim.v1.ConsumeEventKind
+	3,  // 7: seriatim.v1.CreateSubscriptionRequest.start:type_name -> seriatim.v1.SubscriptionStart
+	4,  // 8: seriatim.v1.CreateSubscriptionRequest.poison_policy:type_name -> seriatim.v1.PoisonPolicy
+	17, // 9: seriatim.v1.CreateSubscriptionResponse.subscription:type_name -> seriatim.v1.SubscriptionInfo
+	13, // 10: seriatim.v1.AlterSubscriptionRequest.subscription:type_name -> seriatim.v1.CreateSubscriptionRequest
+	17, // 11: seriatim.v1.AlterSubscriptionResponse.subscription:type_name -> seriatim.v1.SubscriptionInfo
+	3,  // 12: seriatim.v1.SubscriptionInfo.start:type_name -> seriatim.v1.SubscriptionStart
+	4,  // 13: seriatim.v1.SubscriptionInfo.poison_policy:type_name -> seriatim.v1.PoisonPolicy
+	17, // 14: seriatim.v1.ListSubscriptionsResponse.subscriptions:type_name -> seriatim.v1.SubscriptionInfo
+	17, // 15: seriatim.v1.DescribeSubscriptionResponse.subscription:type_name -> seriatim.v1.SubscriptionInfo
+	22, // 16: seriatim.v1.DescribeSubscriptionResponse.partitions:type_name -> seriatim.v1.PartitionLag
+	23, // 17: seriatim.v1.DescribeSubscriptionResponse.groups:type_name -> seriatim.v1.GroupLag
+	5,  // 18: seriatim.v1.GroupLag.state:type_name -> seriatim.v1.GroupState
+	3,  // 19: seriatim.v1.ResetSubscriptionRequest.start:type_name -> seriatim.v1.SubscriptionStart
+	8,  // 20: seriatim.v1.ResetSubscriptionRequest.state:type_name -> seriatim.v1.StateChoice
+	28, // 21: seriatim.v1.ResetSubscriptionResponse.partitions:type_name -> seriatim.v1.PartitionReset
+	8,  // 22: seriatim.v1.RewindGroupRequest.state:type_name -> seriatim.v1.StateChoice
+	5,  // 23: seriatim.v1.ExplainGroupResponse.state:type_name -> seriatim.v1.GroupState
+	60, // 24: seriatim.v1.ExplainGroupResponse.timers:type_name -> seriatim.v1.PendingTimer
+	54, // 25: seriatim.v1.ExplainGroupResponse.steps:type_name -> seriatim.v1.GroupSteps
+	39, // 26: seriatim.v1.ListParkedGroupsResponse.groups:type_name -> seriatim.v1.ParkedGroup
+	6,  // 27: seriatim.v1.ListWaitingGroupsRequest.kind:type_name -> seriatim.v1.WaitKind
+	42, // 28: seriatim.v1.ListWaitingGroupsResponse.groups:type_name -> seriatim.v1.WaitingGroup
+	6,  // 29: seriatim.v1.WaitingGroup.kind:type_name -> seriatim.v1.WaitKind
+	53, // 30: seriatim.v1.WaitingGroup.stuck_send:type_name -> seriatim.v1.UnsentMessages
+	7,  // 31: seriatim.v1.ResolveGroupRequest.resolution:type_name -> seriatim.v1.GroupResolution
+	59, // 32: seriatim.v1.ResolveGroupRequest.replacement:type_name -> seriatim.v1.Message
+	49, // 33: seriatim.v1.ListSubscriptionActionsResponse.actions:type_name -> seriatim.v1.SubscriptionAction
+	61, // 34: seriatim.v1.Step.effects:type_name -> seriatim.v1.Effects
+	52, // 35: seriatim.v1.StoredState.timers:type_name -> seriatim.v1.StoredTimer
+	53, // 36: seriatim.v1.GroupSteps.unsent:type_name -> seriatim.v1.UnsentMessages
+	53, // 37: seriatim.v1.GroupSteps.blocked_by:type_name -> seriatim.v1.UnsentMessages
+	53, // 38: seriatim.v1.GroupSteps.stuck_send:type_name -> seriatim.v1.UnsentMessages
+	9,  // 39: seriatim.v1.Subscriptions.Consume:input_type -> seriatim.v1.ConsumeRequest
+	13, // 40: seriatim.v1.Subscriptions.CreateSubscription:input_type -> seriatim.v1.CreateSubscriptionRequest
+	15, // 41: seriatim.v1.Subscriptions.AlterSubscription:input_type -> seriatim.v1.AlterSubscriptionRequest
+	18, // 42: seriatim.v1.Subscriptions.ListSubscriptions:input_type -> seriatim.v1.ListSubscriptionsRequest
+	20, // 43: seriatim.v1.Subscriptions.DescribeSubscription:input_type -> seriatim.v1.DescribeSubscriptionRequest
+	24, // 44: seriatim.v1.Subscriptions.DeleteSubscription:input_type -> seriatim.v1.DeleteSubscriptionRequest
+	26, // 45: seriatim.v1.Subscriptions.ResetSubscription:input_type -> seriatim.v1.ResetSubscriptionRequest
+	29, // 46: seriatim.v1.Subscriptions.PauseSubscription:input_type -> seriatim.v1.PauseSubscriptionRequest
+	31, // 47: seriatim.v1.Subscriptions.ResumeSubscription:input_type -> seriatim.v1.ResumeSubscriptionRequest
+	33, // 48: seriatim.v1.Subscriptions.RewindGroup:input_type -> seriatim.v1.RewindGroupRequest
+	35, // 49: seriatim.v1.Subscriptions.ExplainGroup:input_type -> seriatim.v1.ExplainGroupRequest
+	37, // 50: seriatim.v1.Subscriptions.ListParkedGroups:input_type -> seriatim.v1.ListParkedGroupsRequest
+	40, // 51: seriatim.v1.Subscriptions.ListWaitingGroups:input_type -> seriatim.v1.ListWaitingGroupsRequest
+	45, // 52: seriatim.v1.Subscriptions.ResolveGroup:input_type -> seriatim.v1.ResolveGroupRequest
+	43, // 53: seriatim.v1.Subscriptions.DiscardSends:input_type -> seriatim.v1.DiscardSendsRequest
+	47, // 54: seriatim.v1.Subscriptions.ListSubscriptionActions:input_type -> seriatim.v1.ListSubscriptionActionsRequest
+	55, // 55: seriatim.v1.Subscriptions.GetState:input_type -> seriatim.v1.GetStateRequest
+	57, // 56: seriatim.v1.Subscriptions.SetState:input_type -> seriatim.v1.SetStateRequest
+	11, // 57: seriatim.v1.Subscriptions.Consume:output_type -> seriatim.v1.ConsumeResponse
+	14, // 58: seriatim.v1.Subscriptions.CreateSubscription:output_type -> seriatim.v1.CreateSubscriptionResponse
+	16, // 59: seriatim.v1.Subscriptions.AlterSubscription:output_type -> seriatim.v1.AlterSubscriptionResponse
+	19, // 60: seriatim.v1.Subscriptions.ListSubscriptions:output_type -> seriatim.v1.ListSubscriptionsResponse
+	21, // 61: seriatim.v1.Subscriptions.DescribeSubscription:output_type -> seriatim.v1.DescribeSubscriptionResponse
+	25, // 62: seriatim.v1.Subscriptions.DeleteSubscription:output_type -> seriatim.v1.DeleteSubscriptionResponse
+	27, // 63: seriatim.v1.Subscriptions.ResetSubscription:output_type -> seriatim.v1.ResetSubscriptionResponse
+	30, // 64: seriatim.v1.Subscriptions.PauseSubscription:output_type -> seriatim.v1.PauseSubscriptionResponse
+	32, // 65: seriatim.v1.Subscriptions.ResumeSubscription:output_type -> seriatim.v1.ResumeSubscriptionResponse
+	34, // 66: seriatim.v1.Subscriptions.RewindGroup:output_type -> seriatim.v1.RewindGroupResponse
+	36, // 67: seriatim.v1.Subscriptions.ExplainGroup:output_type -> seriatim.v1.ExplainGroupResponse
+	38, // 68: seriatim.v1.Subscriptions.ListParkedGroups:output_type -> seriatim.v1.ListParkedGroupsResponse
+	41, // 69: seriatim.v1.Subscriptions.ListWaitingGroups:output_type -> seriatim.v1.ListWaitingGroupsResponse
+	46, // 70: seriatim.v1.Subscriptions.ResolveGroup:output_type -> seriatim.v1.ResolveGroupResponse
+	44, // 71: seriatim.v1.Subscriptions.DiscardSends:output_type -> seriatim.v1.DiscardSendsResponse
+	48, // 72: seriatim.v1.Subscriptions.ListSubscriptionActions:output_type -> seriatim.v1.ListSubscriptionActionsResponse
+	56, // 73: seriatim.v1.Subscriptions.GetState:output_type -> seriatim.v1.GetStateResponse
+	58, // 74: seriatim.v1.Subscriptions.SetState:output_type -> seriatim.v1.SetStateResponse
+	57, // [57:75] is the sub-list for method output_type
+	39, // [39:57] is the sub-list for method input_type
+	39, // [39:39] is the sub-list for extension type_name
+	39, // [39:39] is the sub-list for extension extendee
+	0,  // [0:39] is the sub-list for field type_name
 }
 
 func init() { file_seriatim_v1_subscription_proto_init() }
@@ -5034,8 +5716,8 @@ func file_seriatim_v1_subscription_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_seriatim_v1_subscription_proto_rawDesc), len(file_seriatim_v1_subscription_proto_rawDesc)),
-			NumEnums:      7,
-			NumMessages:   45,
+			NumEnums:      9,
+			NumMessages:   50,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -30,7 +30,9 @@ const (
 	Subscriptions_RewindGroup_FullMethodName             = "/seriatim.v1.Subscriptions/RewindGroup"
 	Subscriptions_ExplainGroup_FullMethodName            = "/seriatim.v1.Subscriptions/ExplainGroup"
 	Subscriptions_ListParkedGroups_FullMethodName        = "/seriatim.v1.Subscriptions/ListParkedGroups"
+	Subscriptions_ListWaitingGroups_FullMethodName       = "/seriatim.v1.Subscriptions/ListWaitingGroups"
 	Subscriptions_ResolveGroup_FullMethodName            = "/seriatim.v1.Subscriptions/ResolveGroup"
+	Subscriptions_DiscardSends_FullMethodName            = "/seriatim.v1.Subscriptions/DiscardSends"
 	Subscriptions_ListSubscriptionActions_FullMethodName = "/seriatim.v1.Subscriptions/ListSubscriptionActions"
 	Subscriptions_GetState_FullMethodName                = "/seriatim.v1.Subscriptions/GetState"
 	Subscriptions_SetState_FullMethodName                = "/seriatim.v1.Subscriptions/SetState"
@@ -69,10 +71,11 @@ type SubscriptionsClient interface {
 	// (the consumer opened a newer stream with this session).
 	Consume(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[ConsumeRequest, ConsumeResponse], error)
 	// Creates a subscription; answers when every partition has stored its start. A subscription that
-	// exists stays as it is; `hint` says how to change it. INVALID_ARGUMENT: INVALID_SUBSCRIPTION
-	// (name or a setting). ALREADY_EXISTS: SUBSCRIPTION_EXISTS (created with another start; only a
-	// reset changes that). RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions).
-	// UNAVAILABLE: NOT_READY (a node of the cluster does not support subscriptions yet).
+	// exists stays as it is; `hint` says how to change it. But from feature level 9 on, it gets the
+	// topics of `emits_to` that it lacks. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting).
+	// ALREADY_EXISTS: SUBSCRIPTION_EXISTS (created with another start; only a reset changes that).
+	// RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions). UNAVAILABLE: NOT_READY (a
+	// node of the cluster does not support subscriptions yet).
 	CreateSubscription(ctx context.Context, in *CreateSubscriptionRequest, opts ...grpc.CallOption) (*CreateSubscriptionResponse, error)
 	// Changes settings of a subscription; consumers go on. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (a
 	// setting), INVALID_REQUEST (a name in `changed`). UNAVAILABLE: NOT_READY (a node of the cluster
@@ -92,9 +95,9 @@ type SubscriptionsClient interface {
 	// INVALID_SUBSCRIPTION.
 	ResetSubscription(ctx context.Context, in *ResetSubscriptionRequest, opts ...grpc.CallOption) (*ResetSubscriptionResponse, error)
 	// Stops delivery of the whole subscription or of one group. Consumers may still settle messages
-	// that they hold. A pause of the whole subscription is answered when it is stored; each node
-	// stops delivering when it learns of it. A repeated call changes nothing. NOT_FOUND:
-	// UNKNOWN_GROUP.
+	// that they hold. From feature level 9 on, it also recalls the messages whose handling has not
+	// begun, and waits up to 2.5 seconds until the consumers have confirmed that. A repeated call
+	// changes nothing, but waits again. NOT_FOUND: UNKNOWN_GROUP.
 	PauseSubscription(ctx context.Context, in *PauseSubscriptionRequest, opts ...grpc.CallOption) (*PauseSubscriptionResponse, error)
 	// Ends the pause of the whole subscription or of one group. A repeated call changes nothing.
 	// NOT_FOUND: UNKNOWN_GROUP.
@@ -105,16 +108,25 @@ type SubscriptionsClient interface {
 	RewindGroup(ctx context.Context, in *RewindGroupRequest, opts ...grpc.CallOption) (*RewindGroupResponse, error)
 	// Explains the state of one group in a subscription, and what happens next. NOT_FOUND:
 	// UNKNOWN_GROUP. INVALID_ARGUMENT: INVALID_GROUP (the name is empty). Every partition has a group
-	// with the empty name; only ListParkedGroups and ResolveGroup work with it.
+	// with the empty name; only the two lists, ResolveGroup and DiscardSends work with it.
 	ExplainGroup(ctx context.Context, in *ExplainGroupRequest, opts ...grpc.CallOption) (*ExplainGroupResponse, error)
 	// Lists the parked groups, in no particular order, in pages of up to 1,000. With `limit`, it
 	// gives one page that is sorted by name. It fails if a partition can't be asked.
 	// INVALID_ARGUMENT: INVALID_REQUEST (the limit is too high). UNAVAILABLE: NO_LEADER, NOT_LEADER.
 	ListParkedGroups(ctx context.Context, in *ListParkedGroupsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ListParkedGroupsResponse], error)
-	// Lets a parked group continue. NOT_FOUND: UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED,
-	// HEAD_CHANGED. INVALID_ARGUMENT: INVALID_MESSAGE, INVALID_GROUP, MESSAGE_TOO_LARGE (all about
-	// the replacement). RESOURCE_EXHAUSTED: OVERLOADED (this partition has too many replacements).
+	// Gives one page of the groups that are parked, paused by name, postponed or blocked, sorted by
+	// name. Errors as ListParkedGroups. UNIMPLEMENTED: UNSUPPORTED (the feature level is below 9).
+	ListWaitingGroups(ctx context.Context, in *ListWaitingGroupsRequest, opts ...grpc.CallOption) (*ListWaitingGroupsResponse, error)
+	// Acts on the head of a parked group; with `any_waiting`, also of a paused, postponed or blocked
+	// one. The group's lease and its delay end, but a pause and a stuck send stay. NOT_FOUND:
+	// UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED, HEAD_CHANGED. INVALID_ARGUMENT:
+	// INVALID_MESSAGE, INVALID_GROUP, MESSAGE_TOO_LARGE (all about the replacement).
+	// RESOURCE_EXHAUSTED: OVERLOADED (this partition has too many replacements).
 	ResolveGroup(ctx context.Context, in *ResolveGroupRequest, opts ...grpc.CallOption) (*ResolveGroupResponse, error)
+	// Drops the stuck sends of a blocked group for good, and records that as an action. NOT_FOUND:
+	// UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED (it has no stuck send). UNIMPLEMENTED:
+	// UNSUPPORTED (the feature level is below 9).
+	DiscardSends(ctx context.Context, in *DiscardSendsRequest, opts ...grpc.CallOption) (*DiscardSendsResponse, error)
 	// Lists who did what to a subscription and its groups, and why; newest first. The broker keeps
 	// the newest 1,000 actions of each partition, and of the whole subscription.
 	ListSubscriptionActions(ctx context.Context, in *ListSubscriptionActionsRequest, opts ...grpc.CallOption) (*ListSubscriptionActionsResponse, error)
@@ -122,8 +134,9 @@ type SubscriptionsClient interface {
 	// INVALID_ARGUMENT: INVALID_SUBSCRIPTION (it has no steps), INVALID_GROUP. Also RECORDS_DAMAGED,
 	// and the retryable errors of ExplainGroup.
 	GetState(ctx context.Context, in *GetStateRequest, opts ...grpc.CallOption) (*GetStateResponse, error)
-	// Corrects the state of a parked group, and records that as an action. The group stays parked.
-	// Errors as GetState and ResolveGroup.
+	// Corrects the state of a group, and records that as an action. A step that began with the old
+	// state has no effect, and runs again. A parked group stays parked. Below feature level 9, the
+	// group must be parked. Errors as GetState and ResolveGroup.
 	SetState(ctx context.Context, in *SetStateRequest, opts ...grpc.CallOption) (*SetStateResponse, error)
 }
 
@@ -267,10 +280,30 @@ func (c *subscriptionsClient) ListParkedGroups(ctx context.Context, in *ListPark
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Subscriptions_ListParkedGroupsClient = grpc.ServerStreamingClient[ListParkedGroupsResponse]
 
+func (c *subscriptionsClient) ListWaitingGroups(ctx context.Context, in *ListWaitingGroupsRequest, opts ...grpc.CallOption) (*ListWaitingGroupsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListWaitingGroupsResponse)
+	err := c.cc.Invoke(ctx, Subscriptions_ListWaitingGroups_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *subscriptionsClient) ResolveGroup(ctx context.Context, in *ResolveGroupRequest, opts ...grpc.CallOption) (*ResolveGroupResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ResolveGroupResponse)
 	err := c.cc.Invoke(ctx, Subscriptions_ResolveGroup_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *subscriptionsClient) DiscardSends(ctx context.Context, in *DiscardSendsRequest, opts ...grpc.CallOption) (*DiscardSendsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(DiscardSendsResponse)
+	err := c.cc.Invoke(ctx, Subscriptions_DiscardSends_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -340,10 +373,11 @@ type SubscriptionsServer interface {
 	// (the consumer opened a newer stream with this session).
 	Consume(grpc.BidiStreamingServer[ConsumeRequest, ConsumeResponse]) error
 	// Creates a subscription; answers when every partition has stored its start. A subscription that
-	// exists stays as it is; `hint` says how to change it. INVALID_ARGUMENT: INVALID_SUBSCRIPTION
-	// (name or a setting). ALREADY_EXISTS: SUBSCRIPTION_EXISTS (created with another start; only a
-	// reset changes that). RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions).
-	// UNAVAILABLE: NOT_READY (a node of the cluster does not support subscriptions yet).
+	// exists stays as it is; `hint` says how to change it. But from feature level 9 on, it gets the
+	// topics of `emits_to` that it lacks. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting).
+	// ALREADY_EXISTS: SUBSCRIPTION_EXISTS (created with another start; only a reset changes that).
+	// RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions). UNAVAILABLE: NOT_READY (a
+	// node of the cluster does not support subscriptions yet).
 	CreateSubscription(context.Context, *CreateSubscriptionRequest) (*CreateSubscriptionResponse, error)
 	// Changes settings of a subscription; consumers go on. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (a
 	// setting), INVALID_REQUEST (a name in `changed`). UNAVAILABLE: NOT_READY (a node of the cluster
@@ -363,9 +397,9 @@ type SubscriptionsServer interface {
 	// INVALID_SUBSCRIPTION.
 	ResetSubscription(context.Context, *ResetSubscriptionRequest) (*ResetSubscriptionResponse, error)
 	// Stops delivery of the whole subscription or of one group. Consumers may still settle messages
-	// that they hold. A pause of the whole subscription is answered when it is stored; each node
-	// stops delivering when it learns of it. A repeated call changes nothing. NOT_FOUND:
-	// UNKNOWN_GROUP.
+	// that they hold. From feature level 9 on, it also recalls the messages whose handling has not
+	// begun, and waits up to 2.5 seconds until the consumers have confirmed that. A repeated call
+	// changes nothing, but waits again. NOT_FOUND: UNKNOWN_GROUP.
 	PauseSubscription(context.Context, *PauseSubscriptionRequest) (*PauseSubscriptionResponse, error)
 	// Ends the pause of the whole subscription or of one group. A repeated call changes nothing.
 	// NOT_FOUND: UNKNOWN_GROUP.
@@ -376,16 +410,25 @@ type SubscriptionsServer interface {
 	RewindGroup(context.Context, *RewindGroupRequest) (*RewindGroupResponse, error)
 	// Explains the state of one group in a subscription, and what happens next. NOT_FOUND:
 	// UNKNOWN_GROUP. INVALID_ARGUMENT: INVALID_GROUP (the name is empty). Every partition has a group
-	// with the empty name; only ListParkedGroups and ResolveGroup work with it.
+	// with the empty name; only the two lists, ResolveGroup and DiscardSends work with it.
 	ExplainGroup(context.Context, *ExplainGroupRequest) (*ExplainGroupResponse, error)
 	// Lists the parked groups, in no particular order, in pages of up to 1,000. With `limit`, it
 	// gives one page that is sorted by name. It fails if a partition can't be asked.
 	// INVALID_ARGUMENT: INVALID_REQUEST (the limit is too high). UNAVAILABLE: NO_LEADER, NOT_LEADER.
 	ListParkedGroups(*ListParkedGroupsRequest, grpc.ServerStreamingServer[ListParkedGroupsResponse]) error
-	// Lets a parked group continue. NOT_FOUND: UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED,
-	// HEAD_CHANGED. INVALID_ARGUMENT: INVALID_MESSAGE, INVALID_GROUP, MESSAGE_TOO_LARGE (all about
-	// the replacement). RESOURCE_EXHAUSTED: OVERLOADED (this partition has too many replacements).
+	// Gives one page of the groups that are parked, paused by name, postponed or blocked, sorted by
+	// name. Errors as ListParkedGroups. UNIMPLEMENTED: UNSUPPORTED (the feature level is below 9).
+	ListWaitingGroups(context.Context, *ListWaitingGroupsRequest) (*ListWaitingGroupsResponse, error)
+	// Acts on the head of a parked group; with `any_waiting`, also of a paused, postponed or blocked
+	// one. The group's lease and its delay end, but a pause and a stuck send stay. NOT_FOUND:
+	// UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED, HEAD_CHANGED. INVALID_ARGUMENT:
+	// INVALID_MESSAGE, INVALID_GROUP, MESSAGE_TOO_LARGE (all about the replacement).
+	// RESOURCE_EXHAUSTED: OVERLOADED (this partition has too many replacements).
 	ResolveGroup(context.Context, *ResolveGroupRequest) (*ResolveGroupResponse, error)
+	// Drops the stuck sends of a blocked group for good, and records that as an action. NOT_FOUND:
+	// UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED (it has no stuck send). UNIMPLEMENTED:
+	// UNSUPPORTED (the feature level is below 9).
+	DiscardSends(context.Context, *DiscardSendsRequest) (*DiscardSendsResponse, error)
 	// Lists who did what to a subscription and its groups, and why; newest first. The broker keeps
 	// the newest 1,000 actions of each partition, and of the whole subscription.
 	ListSubscriptionActions(context.Context, *ListSubscriptionActionsRequest) (*ListSubscriptionActionsResponse, error)
@@ -393,8 +436,9 @@ type SubscriptionsServer interface {
 	// INVALID_ARGUMENT: INVALID_SUBSCRIPTION (it has no steps), INVALID_GROUP. Also RECORDS_DAMAGED,
 	// and the retryable errors of ExplainGroup.
 	GetState(context.Context, *GetStateRequest) (*GetStateResponse, error)
-	// Corrects the state of a parked group, and records that as an action. The group stays parked.
-	// Errors as GetState and ResolveGroup.
+	// Corrects the state of a group, and records that as an action. A step that began with the old
+	// state has no effect, and runs again. A parked group stays parked. Below feature level 9, the
+	// group must be parked. Errors as GetState and ResolveGroup.
 	SetState(context.Context, *SetStateRequest) (*SetStateResponse, error)
 	mustEmbedUnimplementedSubscriptionsServer()
 }
@@ -442,8 +486,14 @@ func (UnimplementedSubscriptionsServer) ExplainGroup(context.Context, *ExplainGr
 func (UnimplementedSubscriptionsServer) ListParkedGroups(*ListParkedGroupsRequest, grpc.ServerStreamingServer[ListParkedGroupsResponse]) error {
 	return status.Error(codes.Unimplemented, "method ListParkedGroups not implemented")
 }
+func (UnimplementedSubscriptionsServer) ListWaitingGroups(context.Context, *ListWaitingGroupsRequest) (*ListWaitingGroupsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListWaitingGroups not implemented")
+}
 func (UnimplementedSubscriptionsServer) ResolveGroup(context.Context, *ResolveGroupRequest) (*ResolveGroupResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ResolveGroup not implemented")
+}
+func (UnimplementedSubscriptionsServer) DiscardSends(context.Context, *DiscardSendsRequest) (*DiscardSendsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method DiscardSends not implemented")
 }
 func (UnimplementedSubscriptionsServer) ListSubscriptionActions(context.Context, *ListSubscriptionActionsRequest) (*ListSubscriptionActionsResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ListSubscriptionActions not implemented")
@@ -673,6 +723,24 @@ func _Subscriptions_ListParkedGroups_Handler(srv interface{}, stream grpc.Server
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Subscriptions_ListParkedGroupsServer = grpc.ServerStreamingServer[ListParkedGroupsResponse]
 
+func _Subscriptions_ListWaitingGroups_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListWaitingGroupsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SubscriptionsServer).ListWaitingGroups(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Subscriptions_ListWaitingGroups_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SubscriptionsServer).ListWaitingGroups(ctx, req.(*ListWaitingGroupsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Subscriptions_ResolveGroup_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(ResolveGroupRequest)
 	if err := dec(in); err != nil {
@@ -687,6 +755,24 @@ func _Subscriptions_ResolveGroup_Handler(srv interface{}, ctx context.Context, d
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(SubscriptionsServer).ResolveGroup(ctx, req.(*ResolveGroupRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Subscriptions_DiscardSends_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(DiscardSendsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SubscriptionsServer).DiscardSends(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Subscriptions_DiscardSends_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SubscriptionsServer).DiscardSends(ctx, req.(*DiscardSendsRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -793,8 +879,16 @@ var Subscriptions_ServiceDesc = grpc.ServiceDesc{
 			Handler:    _Subscriptions_ExplainGroup_Handler,
 		},
 		{
+			MethodName: "ListWaitingGroups",
+			Handler:    _Subscriptions_ListWaitingGroups_Handler,
+		},
+		{
 			MethodName: "ResolveGroup",
 			Handler:    _Subscriptions_ResolveGroup_Handler,
+		},
+		{
+			MethodName: "DiscardSends",
+			Handler:    _Subscriptions_DiscardSends_Handler,
 		},
 		{
 			MethodName: "ListSubscriptionActions",

@@ -32,9 +32,14 @@ const (
 	TaskOutcome_TASK_OUTCOME_FAILED TaskOutcome = 2
 	// The message can never be handled. The subscription's poison policy applies at once.
 	TaskOutcome_TASK_OUTCOME_REJECTED TaskOutcome = 3
-	// The message comes again after `postpone_ms`, and no failure is counted. The later messages of
-	// its group wait. Below feature level 8 the delay is the same, but it counts as a failure.
+	// The message comes again after `postpone_ms`, and its failures are forgotten. The later messages
+	// of its group wait. Below feature level 8 the delay is the same, but it counts as a failure.
 	TaskOutcome_TASK_OUTCOME_POSTPONED TaskOutcome = 4
+	// The message is not to blame, but the group can't go on, for example because its state can't be
+	// decoded. The group is parked whatever the poison policy is, and no failure is counted. Send it
+	// only for a task with `can_park`; otherwise send REJECTED. If the partition's leader has an
+	// earlier release, the group is postponed for 10 s instead.
+	TaskOutcome_TASK_OUTCOME_PARKED TaskOutcome = 5
 )
 
 // Enum value maps for TaskOutcome.
@@ -45,6 +50,7 @@ var (
 		2: "TASK_OUTCOME_FAILED",
 		3: "TASK_OUTCOME_REJECTED",
 		4: "TASK_OUTCOME_POSTPONED",
+		5: "TASK_OUTCOME_PARKED",
 	}
 	TaskOutcome_value = map[string]int32{
 		"TASK_OUTCOME_UNSPECIFIED": 0,
@@ -52,6 +58,7 @@ var (
 		"TASK_OUTCOME_FAILED":      2,
 		"TASK_OUTCOME_REJECTED":    3,
 		"TASK_OUTCOME_POSTPONED":   4,
+		"TASK_OUTCOME_PARKED":      5,
 	}
 )
 
@@ -333,7 +340,9 @@ type Task struct {
 	Attempt uint32        `protobuf:"varint,8,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	Token   *FencingToken `protobuf:"bytes,9,opt,name=token,proto3" json:"token,omitempty"`
 	// Only for a subscription with `steps`: the group's state before these messages; empty: none.
-	State         []byte `protobuf:"bytes,10,opt,name=state,proto3" json:"state,omitempty"`
+	State []byte `protobuf:"bytes,10,opt,name=state,proto3" json:"state,omitempty"`
+	// Only for a subscription with `steps`: the node knows TASK_OUTCOME_PARKED.
+	CanPark       bool `protobuf:"varint,11,opt,name=can_park,json=canPark,proto3" json:"can_park,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -438,6 +447,13 @@ func (x *Task) GetState() []byte {
 	return nil
 }
 
+func (x *Task) GetCanPark() bool {
+	if x != nil {
+		return x.CanPark
+	}
+	return false
+}
+
 // Tells a newer lease of a group from an older one. Compare the fields in their order. Another
 // system should refuse a write if it has seen a higher token for the group.
 type FencingToken struct {
@@ -518,7 +534,8 @@ type TaskResult struct {
 	// All but DONE: this many messages at the start of the task are done. The outcome is about
 	// the next message, so the number must be below the number of the task's messages. With 0, a task
 	// of several messages counts no failure, and its messages come again one by one. A task that
-	// reaches `task_timeout_ms` does the same. POSTPONED with 0 postpones the whole task.
+	// reaches `task_timeout_ms` does the same. POSTPONED with 0 postpones the whole task. With
+	// `steps`, a task of several messages is not postponed: they come again at once, one by one.
 	DoneMessages uint32 `protobuf:"varint,4,opt,name=done_messages,json=doneMessages,proto3" json:"done_messages,omitempty"`
 	// POSTPONED: how long the group waits, 1 to 86,400,000 milliseconds.
 	PostponeMs uint32 `protobuf:"varint,5,opt,name=postpone_ms,json=postponeMs,proto3" json:"postpone_ms,omitempty"`
@@ -622,7 +639,7 @@ const file_seriatim_v1_work_proto_rawDesc = "" +
 	"\x05tasks\x18\x01 \x03(\v2\x11.seriatim.v1.TaskR\x05tasks\x12\x1d\n" +
 	"\n" +
 	"lost_tasks\x18\x02 \x03(\x04R\tlostTasks\x12\"\n" +
-	"\rextra_wait_ms\x18\x03 \x01(\rR\vextraWaitMs\"\xba\x02\n" +
+	"\rextra_wait_ms\x18\x03 \x01(\rR\vextraWaitMs\"\xd5\x02\n" +
 	"\x04Task\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x120\n" +
@@ -634,7 +651,8 @@ const file_seriatim_v1_work_proto_rawDesc = "" +
 	"\aattempt\x18\b \x01(\rR\aattempt\x12/\n" +
 	"\x05token\x18\t \x01(\v2\x19.seriatim.v1.FencingTokenR\x05token\x12\x14\n" +
 	"\x05state\x18\n" +
-	" \x01(\fR\x05state\"\x7f\n" +
+	" \x01(\fR\x05state\x12\x19\n" +
+	"\bcan_park\x18\v \x01(\bR\acanPark\"\x7f\n" +
 	"\fFencingToken\x12\x1e\n" +
 	"\n" +
 	"generation\x18\x01 \x01(\x04R\n" +
@@ -651,13 +669,14 @@ const file_seriatim_v1_work_proto_rawDesc = "" +
 	"\rdone_messages\x18\x04 \x01(\rR\fdoneMessages\x12\x1f\n" +
 	"\vpostpone_ms\x18\x05 \x01(\rR\n" +
 	"postponeMs\x12.\n" +
-	"\aeffects\x18\x06 \x01(\v2\x14.seriatim.v1.EffectsR\aeffects*\x92\x01\n" +
+	"\aeffects\x18\x06 \x01(\v2\x14.seriatim.v1.EffectsR\aeffects*\xab\x01\n" +
 	"\vTaskOutcome\x12\x1c\n" +
 	"\x18TASK_OUTCOME_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11TASK_OUTCOME_DONE\x10\x01\x12\x17\n" +
 	"\x13TASK_OUTCOME_FAILED\x10\x02\x12\x19\n" +
 	"\x15TASK_OUTCOME_REJECTED\x10\x03\x12\x1a\n" +
-	"\x16TASK_OUTCOME_POSTPONED\x10\x042J\n" +
+	"\x16TASK_OUTCOME_POSTPONED\x10\x04\x12\x17\n" +
+	"\x13TASK_OUTCOME_PARKED\x10\x052J\n" +
 	"\aWorkers\x12?\n" +
 	"\x04Work\x12\x18.seriatim.v1.WorkRequest\x1a\x19.seriatim.v1.WorkResponse(\x010\x01B\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
 

@@ -88,9 +88,14 @@ class _RequestTypeEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._En
     REQUEST_TYPE_GET_STATE: _RequestType.ValueType  # 56
     """A node lists these two from feature level 8 on. It then accepts subscriptions with steps too."""
     REQUEST_TYPE_SET_STATE: _RequestType.ValueType  # 57
+    REQUEST_TYPE_LIST_WAITING_GROUPS: _RequestType.ValueType  # 58
+    """A node lists these two from feature level 9 on."""
+    REQUEST_TYPE_DISCARD_SENDS: _RequestType.ValueType  # 59
     REQUEST_TYPE_TAKE_CUT: _RequestType.ValueType  # 60
     REQUEST_TYPE_READ_SHARD_LOG: _RequestType.ValueType  # 61
     REQUEST_TYPE_READ_SHARD_IMAGE: _RequestType.ValueType  # 62
+    REQUEST_TYPE_DISCARD_EMITS: _RequestType.ValueType  # 63
+    """It needs feature level 9."""
 
 class RequestType(_RequestType, metaclass=_RequestTypeEnumTypeWrapper):
     """The calls that a server may support. GetCapabilities answers with these numbers, so that a client
@@ -159,9 +164,14 @@ REQUEST_TYPE_RECOVER_CLUSTER: RequestType.ValueType  # 55
 REQUEST_TYPE_GET_STATE: RequestType.ValueType  # 56
 """A node lists these two from feature level 8 on. It then accepts subscriptions with steps too."""
 REQUEST_TYPE_SET_STATE: RequestType.ValueType  # 57
+REQUEST_TYPE_LIST_WAITING_GROUPS: RequestType.ValueType  # 58
+"""A node lists these two from feature level 9 on."""
+REQUEST_TYPE_DISCARD_SENDS: RequestType.ValueType  # 59
 REQUEST_TYPE_TAKE_CUT: RequestType.ValueType  # 60
 REQUEST_TYPE_READ_SHARD_LOG: RequestType.ValueType  # 61
 REQUEST_TYPE_READ_SHARD_IMAGE: RequestType.ValueType  # 62
+REQUEST_TYPE_DISCARD_EMITS: RequestType.ValueType  # 63
+"""It needs feature level 9."""
 global___RequestType = RequestType
 
 class _MessageStatus:
@@ -739,6 +749,47 @@ class DeleteTopicRequest(google.protobuf.message.Message):
     DESCRIPTOR: google.protobuf.descriptor.Descriptor
 
     NAME_FIELD_NUMBER: builtins.int
+    DISCARD_EMITS_FIELD_NUMBER: builtins.int
+    name: builtins.str
+    discard_emits: builtins.bool
+    """Also does what DiscardEmits does. The topic may then be deleted already."""
+    def __init__(
+        self,
+        *,
+        name: builtins.str = ...,
+        discard_emits: builtins.bool = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["discard_emits", b"discard_emits", "name", b"name"]) -> None: ...
+
+global___DeleteTopicRequest = DeleteTopicRequest
+
+@typing.final
+class DeleteTopicResponse(google.protobuf.message.Message):
+    """Below feature level 9, a deletion drops unsent emits, and both fields are 0."""
+
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    UNSENT_EMITS_FIELD_NUMBER: builtins.int
+    UNCOUNTED_PARTITIONS_FIELD_NUMBER: builtins.int
+    unsent_emits: builtins.int
+    """The topic's emits to other topics that were unsent just before the deletion."""
+    uncounted_partitions: builtins.int
+    """Partitions that did not answer in time, and may have more."""
+    def __init__(
+        self,
+        *,
+        unsent_emits: builtins.int = ...,
+        uncounted_partitions: builtins.int = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["uncounted_partitions", b"uncounted_partitions", "unsent_emits", b"unsent_emits"]) -> None: ...
+
+global___DeleteTopicResponse = DeleteTopicResponse
+
+@typing.final
+class DiscardEmitsRequest(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    NAME_FIELD_NUMBER: builtins.int
     name: builtins.str
     def __init__(
         self,
@@ -747,17 +798,17 @@ class DeleteTopicRequest(google.protobuf.message.Message):
     ) -> None: ...
     def ClearField(self, field_name: typing.Literal["name", b"name"]) -> None: ...
 
-global___DeleteTopicRequest = DeleteTopicRequest
+global___DiscardEmitsRequest = DiscardEmitsRequest
 
 @typing.final
-class DeleteTopicResponse(google.protobuf.message.Message):
+class DiscardEmitsResponse(google.protobuf.message.Message):
     DESCRIPTOR: google.protobuf.descriptor.Descriptor
 
     def __init__(
         self,
     ) -> None: ...
 
-global___DeleteTopicResponse = DeleteTopicResponse
+global___DiscardEmitsResponse = DiscardEmitsResponse
 
 @typing.final
 class InitProducerRequest(google.protobuf.message.Message):

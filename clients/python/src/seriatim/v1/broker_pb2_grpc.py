@@ -67,6 +67,11 @@ class BrokerStub(object):
                 request_serializer=seriatim_dot_v1_dot_broker__pb2.DeleteTopicRequest.SerializeToString,
                 response_deserializer=seriatim_dot_v1_dot_broker__pb2.DeleteTopicResponse.FromString,
                 )
+        self.DiscardEmits = channel.unary_unary(
+                '/seriatim.v1.Broker/DiscardEmits',
+                request_serializer=seriatim_dot_v1_dot_broker__pb2.DiscardEmitsRequest.SerializeToString,
+                response_deserializer=seriatim_dot_v1_dot_broker__pb2.DiscardEmitsResponse.FromString,
+                )
         self.InitProducer = channel.unary_unary(
                 '/seriatim.v1.Broker/InitProducer',
                 request_serializer=seriatim_dot_v1_dot_broker__pb2.InitProducerRequest.SerializeToString,
@@ -216,6 +221,17 @@ class BrokerServicer(object):
         """Deletes a topic with its messages and routes; its name may be used again. NOT_FOUND:
         UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with outcome unknown.
         INVALID_ARGUMENT: INVALID_REQUEST (a subscription of another topic has it in `emits_to`).
+        From feature level 9 on, the topic's unsent emits are still sent. Unsent emits to it go with
+        it.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def DiscardEmits(self, request, context):
+        """Gives up the unsent emits of the deleted topics of a name. It does not touch a topic
+        that exists. NOT_FOUND: UNKNOWN_TOPIC (no such topic has any). UNIMPLEMENTED:
+        UNSUPPORTED below feature level 9. UNAVAILABLE: as for DeleteTopic.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -400,6 +416,11 @@ def add_BrokerServicer_to_server(servicer, server):
                     servicer.DeleteTopic,
                     request_deserializer=seriatim_dot_v1_dot_broker__pb2.DeleteTopicRequest.FromString,
                     response_serializer=seriatim_dot_v1_dot_broker__pb2.DeleteTopicResponse.SerializeToString,
+            ),
+            'DiscardEmits': grpc.unary_unary_rpc_method_handler(
+                    servicer.DiscardEmits,
+                    request_deserializer=seriatim_dot_v1_dot_broker__pb2.DiscardEmitsRequest.FromString,
+                    response_serializer=seriatim_dot_v1_dot_broker__pb2.DiscardEmitsResponse.SerializeToString,
             ),
             'InitProducer': grpc.unary_unary_rpc_method_handler(
                     servicer.InitProducer,
@@ -615,6 +636,23 @@ class Broker(object):
         return grpc.experimental.unary_unary(request, target, '/seriatim.v1.Broker/DeleteTopic',
             seriatim_dot_v1_dot_broker__pb2.DeleteTopicRequest.SerializeToString,
             seriatim_dot_v1_dot_broker__pb2.DeleteTopicResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def DiscardEmits(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/seriatim.v1.Broker/DiscardEmits',
+            seriatim_dot_v1_dot_broker__pb2.DiscardEmitsRequest.SerializeToString,
+            seriatim_dot_v1_dot_broker__pb2.DiscardEmitsResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 

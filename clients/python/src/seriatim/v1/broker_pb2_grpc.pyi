@@ -96,6 +96,17 @@ class BrokerStub:
     """Deletes a topic with its messages and routes; its name may be used again. NOT_FOUND:
     UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with outcome unknown.
     INVALID_ARGUMENT: INVALID_REQUEST (a subscription of another topic has it in `emits_to`).
+    From feature level 9 on, the topic's unsent emits are still sent. Unsent emits to it go with
+    it.
+    """
+
+    DiscardEmits: grpc.UnaryUnaryMultiCallable[
+        seriatim.v1.broker_pb2.DiscardEmitsRequest,
+        seriatim.v1.broker_pb2.DiscardEmitsResponse,
+    ]
+    """Gives up the unsent emits of the deleted topics of a name. It does not touch a topic
+    that exists. NOT_FOUND: UNKNOWN_TOPIC (no such topic has any). UNIMPLEMENTED:
+    UNSUPPORTED below feature level 9. UNAVAILABLE: as for DeleteTopic.
     """
 
     InitProducer: grpc.UnaryUnaryMultiCallable[
@@ -318,6 +329,17 @@ class BrokerAsyncStub:
     """Deletes a topic with its messages and routes; its name may be used again. NOT_FOUND:
     UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with outcome unknown.
     INVALID_ARGUMENT: INVALID_REQUEST (a subscription of another topic has it in `emits_to`).
+    From feature level 9 on, the topic's unsent emits are still sent. Unsent emits to it go with
+    it.
+    """
+
+    DiscardEmits: grpc.aio.UnaryUnaryMultiCallable[
+        seriatim.v1.broker_pb2.DiscardEmitsRequest,
+        seriatim.v1.broker_pb2.DiscardEmitsResponse,
+    ]
+    """Gives up the unsent emits of the deleted topics of a name. It does not touch a topic
+    that exists. NOT_FOUND: UNKNOWN_TOPIC (no such topic has any). UNIMPLEMENTED:
+    UNSUPPORTED below feature level 9. UNAVAILABLE: as for DeleteTopic.
     """
 
     InitProducer: grpc.aio.UnaryUnaryMultiCallable[
@@ -554,6 +576,19 @@ class BrokerServicer(metaclass=abc.ABCMeta):
         """Deletes a topic with its messages and routes; its name may be used again. NOT_FOUND:
         UNKNOWN_TOPIC. UNAVAILABLE: NO_META_LEADER; NOT_COMMITTED with outcome unknown.
         INVALID_ARGUMENT: INVALID_REQUEST (a subscription of another topic has it in `emits_to`).
+        From feature level 9 on, the topic's unsent emits are still sent. Unsent emits to it go with
+        it.
+        """
+
+    @abc.abstractmethod
+    def DiscardEmits(
+        self,
+        request: seriatim.v1.broker_pb2.DiscardEmitsRequest,
+        context: _ServicerContext,
+    ) -> typing.Union[seriatim.v1.broker_pb2.DiscardEmitsResponse, collections.abc.Awaitable[seriatim.v1.broker_pb2.DiscardEmitsResponse]]:
+        """Gives up the unsent emits of the deleted topics of a name. It does not touch a topic
+        that exists. NOT_FOUND: UNKNOWN_TOPIC (no such topic has any). UNIMPLEMENTED:
+        UNSUPPORTED below feature level 9. UNAVAILABLE: as for DeleteTopic.
         """
 
     @abc.abstractmethod

@@ -254,6 +254,7 @@ class SubscriptionSummary(google.protobuf.message.Message):
     STORED_PER_SECOND_FIELD_NUMBER: builtins.int
     SETTLED_PER_SECOND_FIELD_NUMBER: builtins.int
     RATES_UNKNOWN_FIELD_NUMBER: builtins.int
+    GROUPS_BLOCKED_FIELD_NUMBER: builtins.int
     topic: builtins.str
     name: builtins.str
     paused: builtins.bool
@@ -274,6 +275,8 @@ class SubscriptionSummary(google.protobuf.message.Message):
     previous overview was more than a minute ago, and after a change of leaders. Nodes of a release
     before feature level 8 report such a rate as 0, and do not set this field.
     """
+    groups_blocked: builtins.int
+    """As in PartitionLag."""
     def __init__(
         self,
         *,
@@ -289,8 +292,9 @@ class SubscriptionSummary(google.protobuf.message.Message):
         stored_per_second: builtins.int = ...,
         settled_per_second: builtins.int = ...,
         rates_unknown: builtins.bool = ...,
+        groups_blocked: builtins.int = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["consumers", b"consumers", "groups_parked", b"groups_parked", "lost", b"lost", "name", b"name", "oldest_unsettled_ms", b"oldest_unsettled_ms", "parked_messages", b"parked_messages", "paused", b"paused", "rates_unknown", b"rates_unknown", "settled_per_second", b"settled_per_second", "stored_per_second", b"stored_per_second", "topic", b"topic", "unsettled", b"unsettled"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["consumers", b"consumers", "groups_blocked", b"groups_blocked", "groups_parked", b"groups_parked", "lost", b"lost", "name", b"name", "oldest_unsettled_ms", b"oldest_unsettled_ms", "parked_messages", b"parked_messages", "paused", b"paused", "rates_unknown", b"rates_unknown", "settled_per_second", b"settled_per_second", "stored_per_second", b"stored_per_second", "topic", b"topic", "unsettled", b"unsettled"]) -> None: ...
 
 global___SubscriptionSummary = SubscriptionSummary
 

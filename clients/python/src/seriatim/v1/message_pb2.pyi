@@ -97,12 +97,17 @@ class PendingTimer(google.protobuf.message.Message):
     NAME_FIELD_NUMBER: builtins.int
     DUE_MS_FIELD_NUMBER: builtins.int
     MESSAGE_BYTES_FIELD_NUMBER: builtins.int
+    SUBSCRIPTION_FIELD_NUMBER: builtins.int
     group: builtins.str
     name: builtins.str
     due_ms: builtins.int
     """Milliseconds since 1970-01-01 UTC."""
     message_bytes: builtins.int
     """The size of its encoded Message."""
+    subscription: builtins.str
+    """The subscription whose handler has set it. Empty for a producer's timer, and for a timer that
+    was set below feature level 9.
+    """
     def __init__(
         self,
         *,
@@ -110,8 +115,9 @@ class PendingTimer(google.protobuf.message.Message):
         name: builtins.str = ...,
         due_ms: builtins.int = ...,
         message_bytes: builtins.int = ...,
+        subscription: builtins.str = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["due_ms", b"due_ms", "group", b"group", "message_bytes", b"message_bytes", "name", b"name"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["due_ms", b"due_ms", "group", b"group", "message_bytes", b"message_bytes", "name", b"name", "subscription", b"subscription"]) -> None: ...
 
 global___PendingTimer = PendingTimer
 
@@ -124,6 +130,11 @@ class TimerChange(google.protobuf.message.Message):
     A group has at most 256 timers with 128 KiB. A partition has at most 1,000,000 with 256 MiB. A
     change beyond that is refused with TOO_MANY_TIMERS, together with the group's messages and other
     changes in the request. A wrong change makes the whole request fail with INVALID_TIMER.
+
+    A producer's change also removes the pending timers of that name that handlers have set. Unless it
+    has `timers_only`, it removes those for earlier messages however late their handlers run. It
+    belongs to the last message of its group that precedes it in the encoded request, or else to the
+    first one.
     """
 
     DESCRIPTOR: google.protobuf.descriptor.Descriptor
@@ -200,8 +211,9 @@ class Effects(google.protobuf.message.Message):
 
     @property
     def timers(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___TimerChange]:
-        """Changes of the own group's timers; `group` and `timers_only` are ignored. The handlers of a
-        group can have 32 pending timers, each with a message of up to 2 KiB.
+        """Changes of the own group's timers; `group` and `timers_only` are ignored. Each subscription
+        has its own names, but a change also removes a producer's timer of that name. A message has up
+        to 2 KiB. The timers count for the limits of their group; below feature level 9, for 32.
         """
 
     def __init__(

@@ -47,9 +47,15 @@ class _SettlementKindEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper.
     consumers get the unsettled messages at once.
     """
     SETTLEMENT_KIND_POSTPONE: _SettlementKind.ValueType  # 6
-    """As NACK with a delay, but it counts no failure, and the head is no longer a suspect. Send it
-    only after an ATTACHED event with `fills_tasks`. Below feature level 8, the node refuses the
-    row with UNSUPPORTED, and the lease continues.
+    """As NACK with a delay, but the head's failures are forgotten, and it is no longer a suspect.
+    With `steps`, the next `task_messages` messages then come one by one. Send it only after an
+    ATTACHED event with `fills_tasks`. Below feature level 8, the node refuses the row with
+    UNSUPPORTED, and the lease continues.
+    """
+    SETTLEMENT_KIND_PARK: _SettlementKind.ValueType  # 7
+    """The head is not to blame, but the group can't go on, for example because its state can't be
+    decoded. The group is parked whatever the poison policy is, and no failure is counted. Send it
+    only after an ATTACHED event with `parks`; otherwise send REJECT.
     """
 
 class SettlementKind(_SettlementKind, metaclass=_SettlementKindEnumTypeWrapper): ...
@@ -75,11 +81,44 @@ SETTLEMENT_KIND_RELEASE: SettlementKind.ValueType  # 5
 consumers get the unsettled messages at once.
 """
 SETTLEMENT_KIND_POSTPONE: SettlementKind.ValueType  # 6
-"""As NACK with a delay, but it counts no failure, and the head is no longer a suspect. Send it
-only after an ATTACHED event with `fills_tasks`. Below feature level 8, the node refuses the
-row with UNSUPPORTED, and the lease continues.
+"""As NACK with a delay, but the head's failures are forgotten, and it is no longer a suspect.
+With `steps`, the next `task_messages` messages then come one by one. Send it only after an
+ATTACHED event with `fills_tasks`. Below feature level 8, the node refuses the row with
+UNSUPPORTED, and the lease continues.
+"""
+SETTLEMENT_KIND_PARK: SettlementKind.ValueType  # 7
+"""The head is not to blame, but the group can't go on, for example because its state can't be
+decoded. The group is parked whatever the poison policy is, and no failure is counted. Send it
+only after an ATTACHED event with `parks`; otherwise send REJECT.
 """
 global___SettlementKind = SettlementKind
+
+class _TimerKeeping:
+    ValueType = typing.NewType("ValueType", builtins.int)
+    V: typing_extensions.TypeAlias = ValueType
+
+class _TimerKeepingEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._EnumTypeWrapper[_TimerKeeping.ValueType], builtins.type):
+    DESCRIPTOR: google.protobuf.descriptor.EnumDescriptor
+    TIMER_KEEPING_CONSUMER: _TimerKeeping.ValueType  # 0
+    """Below feature level 9: the consumer lists its timers, see StoredState."""
+    TIMER_KEEPING_BROKER: _TimerKeeping.ValueType  # 1
+    """The broker delivers no stale timer. The message of a handler's timer has a lease of its own."""
+    TIMER_KEEPING_IN_ORDER: _TimerKeeping.ValueType  # 2
+    """The same, with `timers_in_order`. After a step has set a timer, release the lease before the
+    first message with a time stamp at or after its due time. The broker would refuse that step.
+    """
+
+class TimerKeeping(_TimerKeeping, metaclass=_TimerKeepingEnumTypeWrapper): ...
+
+TIMER_KEEPING_CONSUMER: TimerKeeping.ValueType  # 0
+"""Below feature level 9: the consumer lists its timers, see StoredState."""
+TIMER_KEEPING_BROKER: TimerKeeping.ValueType  # 1
+"""The broker delivers no stale timer. The message of a handler's timer has a lease of its own."""
+TIMER_KEEPING_IN_ORDER: TimerKeeping.ValueType  # 2
+"""The same, with `timers_in_order`. After a step has set a timer, release the lease before the
+first message with a time stamp at or after its due time. The broker would refuse that step.
+"""
+global___TimerKeeping = TimerKeeping
 
 class _ConsumeEventKind:
     ValueType = typing.NewType("ValueType", builtins.int)
@@ -108,6 +147,11 @@ class _ConsumeEventKindEnumTypeWrapper(google.protobuf.internal.enum_type_wrappe
     """This node leads the partition and serves this consumer from now on."""
     CONSUME_EVENT_KIND_BEGUN: _ConsumeEventKind.ValueType  # 7
     """The node has noted that the handling of a suspect begins: handle it now."""
+    CONSUME_EVENT_KIND_RECALLED: _ConsumeEventKind.ValueType  # 8
+    """An operator has paused the group or the subscription. Begin no further message of this lease,
+    and count the event in `recalls_obeyed`, even if the lease is unknown. Settle what has begun,
+    then send RELEASE. A consumer that ignores the event keeps its lease.
+    """
 
 class ConsumeEventKind(_ConsumeEventKind, metaclass=_ConsumeEventKindEnumTypeWrapper): ...
 
@@ -132,6 +176,11 @@ CONSUME_EVENT_KIND_ATTACHED: ConsumeEventKind.ValueType  # 6
 """This node leads the partition and serves this consumer from now on."""
 CONSUME_EVENT_KIND_BEGUN: ConsumeEventKind.ValueType  # 7
 """The node has noted that the handling of a suspect begins: handle it now."""
+CONSUME_EVENT_KIND_RECALLED: ConsumeEventKind.ValueType  # 8
+"""An operator has paused the group or the subscription. Begin no further message of this lease,
+and count the event in `recalls_obeyed`, even if the lease is unknown. Settle what has begun,
+then send RELEASE. A consumer that ignores the event keeps its lease.
+"""
 global___ConsumeEventKind = ConsumeEventKind
 
 class _SubscriptionStart:
@@ -241,6 +290,34 @@ They come first.
 """
 global___GroupState = GroupState
 
+class _WaitKind:
+    ValueType = typing.NewType("ValueType", builtins.int)
+    V: typing_extensions.TypeAlias = ValueType
+
+class _WaitKindEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._EnumTypeWrapper[_WaitKind.ValueType], builtins.type):
+    DESCRIPTOR: google.protobuf.descriptor.EnumDescriptor
+    WAIT_KIND_UNSPECIFIED: _WaitKind.ValueType  # 0
+    WAIT_KIND_PARKED: _WaitKind.ValueType  # 1
+    WAIT_KIND_PAUSED: _WaitKind.ValueType  # 2
+    """An operator has paused it by name."""
+    WAIT_KIND_POSTPONED: _WaitKind.ValueType  # 3
+    """A consumer has postponed its head, and no consumer got it since."""
+    WAIT_KIND_BLOCKED: _WaitKind.ValueType  # 4
+    """One of its steps has committed a send that the target does not store."""
+
+class WaitKind(_WaitKind, metaclass=_WaitKindEnumTypeWrapper):
+    """Why a group waits. If several kinds apply, the first one in this order counts."""
+
+WAIT_KIND_UNSPECIFIED: WaitKind.ValueType  # 0
+WAIT_KIND_PARKED: WaitKind.ValueType  # 1
+WAIT_KIND_PAUSED: WaitKind.ValueType  # 2
+"""An operator has paused it by name."""
+WAIT_KIND_POSTPONED: WaitKind.ValueType  # 3
+"""A consumer has postponed its head, and no consumer got it since."""
+WAIT_KIND_BLOCKED: WaitKind.ValueType  # 4
+"""One of its steps has committed a send that the target does not store."""
+global___WaitKind = WaitKind
+
 class _GroupResolution:
     ValueType = typing.NewType("ValueType", builtins.int)
     V: typing_extensions.TypeAlias = ValueType
@@ -317,6 +394,7 @@ class ConsumeRequest(google.protobuf.message.Message):
     TASK_MESSAGES_FIELD_NUMBER: builtins.int
     PING_FIELD_NUMBER: builtins.int
     STEPS_FIELD_NUMBER: builtins.int
+    RECALLS_OBEYED_FIELD_NUMBER: builtins.int
     credit_messages: builtins.int
     """How many more messages the broker may send; 0: none. The unused credit is at most 1,000,000."""
     credit_bytes: builtins.int
@@ -357,6 +435,8 @@ class ConsumeRequest(google.protobuf.message.Message):
     """Asks for a response, which may be empty. A proxy that answers HTTP/2 pings itself might keep a
     stream open after its node has failed. Set it only if GetCapabilities lists REQUEST_TYPE_RELAY.
     """
+    recalls_obeyed: builtins.int
+    """How many RECALLED events the consumer has obeyed since its last request."""
     @property
     def open(self) -> global___ConsumeOpen: ...
     @property
@@ -384,8 +464,8 @@ class ConsumeRequest(google.protobuf.message.Message):
 
     @property
     def settle_reasons(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]:
-        """The reason of each NACK, REJECT and POSTPONE row, in order, for people. Reasons over 1,024
-        bytes are cut.
+        """The reason of each NACK, REJECT, POSTPONE and PARK row, in order, for people. Reasons over
+        1,024 bytes are cut.
         """
 
     @property
@@ -420,9 +500,10 @@ class ConsumeRequest(google.protobuf.message.Message):
         task_messages: builtins.int = ...,
         ping: builtins.bool = ...,
         steps: collections.abc.Iterable[global___Step] | None = ...,
+        recalls_obeyed: builtins.int = ...,
     ) -> None: ...
     def HasField(self, field_name: typing.Literal["open", b"open"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing.Literal["credit_bytes", b"credit_bytes", "credit_messages", b"credit_messages", "group_messages", b"group_messages", "leave", b"leave", "open", b"open", "ping", b"ping", "reserved_messages", b"reserved_messages", "seeks_quiet", b"seeks_quiet", "settle_group_messages", b"settle_group_messages", "settle_kinds", b"settle_kinds", "settle_milliseconds", b"settle_milliseconds", "settle_partitions", b"settle_partitions", "settle_reasons", b"settle_reasons", "settle_sequences", b"settle_sequences", "settle_token_counters", b"settle_token_counters", "settle_token_epochs", b"settle_token_epochs", "steps", b"steps", "task_messages", b"task_messages", "withdraw_messages", b"withdraw_messages"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["credit_bytes", b"credit_bytes", "credit_messages", b"credit_messages", "group_messages", b"group_messages", "leave", b"leave", "open", b"open", "ping", b"ping", "recalls_obeyed", b"recalls_obeyed", "reserved_messages", b"reserved_messages", "seeks_quiet", b"seeks_quiet", "settle_group_messages", b"settle_group_messages", "settle_kinds", b"settle_kinds", "settle_milliseconds", b"settle_milliseconds", "settle_partitions", b"settle_partitions", "settle_reasons", b"settle_reasons", "settle_sequences", b"settle_sequences", "settle_token_counters", b"settle_token_counters", "settle_token_epochs", b"settle_token_epochs", "steps", b"steps", "task_messages", b"task_messages", "withdraw_messages", b"withdraw_messages"]) -> None: ...
 
 global___ConsumeRequest = ConsumeRequest
 
@@ -461,6 +542,7 @@ class ConsumeOpen(google.protobuf.message.Message):
     NODE_FIELD_NUMBER: builtins.int
     UNLISTED_PARTITIONS_FIELD_NUMBER: builtins.int
     STEPS_FIELD_NUMBER: builtins.int
+    OBEYS_RECALLS_FIELD_NUMBER: builtins.int
     topic: builtins.str
     subscription: builtins.str
     consumer: builtins.str
@@ -492,6 +574,8 @@ class ConsumeOpen(google.protobuf.message.Message):
     """The consumer sends a Step with each ACK. If the subscription's setting `steps` differs, the
     stream ends with INVALID_SUBSCRIPTION.
     """
+    obeys_recalls: builtins.bool
+    """The consumer confirms each RECALLED event. A pause does not wait for other consumers."""
     @property
     def resume_groups(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]: ...
     @property
@@ -552,8 +636,9 @@ class ConsumeOpen(google.protobuf.message.Message):
         node: builtins.int = ...,
         unlisted_partitions: collections.abc.Iterable[builtins.int] | None = ...,
         steps: builtins.bool = ...,
+        obeys_recalls: builtins.bool = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["announces", b"announces", "consumer", b"consumer", "exact_bytes", b"exact_bytes", "group_messages_max", b"group_messages_max", "node", b"node", "resume_groups", b"resume_groups", "resume_head_attempts", b"resume_head_attempts", "resume_head_offsets", b"resume_head_offsets", "resume_partitions", b"resume_partitions", "resume_route_epochs", b"resume_route_epochs", "resume_sequences", b"resume_sequences", "resume_settled_sequences", b"resume_settled_sequences", "resume_token_counters", b"resume_token_counters", "resume_token_epochs", b"resume_token_epochs", "session", b"session", "steps", b"steps", "subscription", b"subscription", "topic", b"topic", "unlisted_partitions", b"unlisted_partitions"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["announces", b"announces", "consumer", b"consumer", "exact_bytes", b"exact_bytes", "group_messages_max", b"group_messages_max", "node", b"node", "obeys_recalls", b"obeys_recalls", "resume_groups", b"resume_groups", "resume_head_attempts", b"resume_head_attempts", "resume_head_offsets", b"resume_head_offsets", "resume_partitions", b"resume_partitions", "resume_route_epochs", b"resume_route_epochs", "resume_sequences", b"resume_sequences", "resume_settled_sequences", b"resume_settled_sequences", "resume_token_counters", b"resume_token_counters", "resume_token_epochs", b"resume_token_epochs", "session", b"session", "steps", b"steps", "subscription", b"subscription", "topic", b"topic", "unlisted_partitions", b"unlisted_partitions"]) -> None: ...
 
 global___ConsumeOpen = ConsumeOpen
 
@@ -586,6 +671,7 @@ class ConsumeResponse(google.protobuf.message.Message):
     QUIET_RUNS_FIELD_NUMBER: builtins.int
     STATE_RUNS_FIELD_NUMBER: builtins.int
     STATES_FIELD_NUMBER: builtins.int
+    TIMER_KEEPING_FIELD_NUMBER: builtins.int
     partition: builtins.int
     token_epoch: builtins.int
     lease_milliseconds: builtins.int
@@ -604,6 +690,8 @@ class ConsumeResponse(google.protobuf.message.Message):
     """The first so many runs are of quiet groups: they have at most 4 unsettled messages, and have
     had no lease since they were last empty.
     """
+    timer_keeping: global___TimerKeeping.ValueType
+    """On a stream with `steps`: who knows which timers are stale. It holds for the response's runs."""
     @property
     def run_lengths(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
         """Number of messages in each run, at least 1. Their sum is the number of messages."""
@@ -643,7 +731,7 @@ class ConsumeResponse(google.protobuf.message.Message):
     @property
     def refused_codes(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]:
         """LEASE_LOST (the token is no longer valid: another may have the group), SETTLEMENT_OUT_OF_ORDER
-        (NACK, REJECT or POSTPONE not of the head, or a sequence that did not come with this lease),
+        (a row with a reason is not of the head, or a sequence did not come with this lease),
         NOT_LEADER (resume at the leader; the outcome is unknown, unless the partition's LEADER_CHANGED
         has the code HANDED_OVER), OVERLOADED (too many rows without an answer: send it again),
         UNSUPPORTED (POSTPONE below feature level 8), INVALID_REQUEST.
@@ -696,8 +784,9 @@ class ConsumeResponse(google.protobuf.message.Message):
         quiet_runs: builtins.int = ...,
         state_runs: collections.abc.Iterable[builtins.int] | None = ...,
         states: collections.abc.Iterable[builtins.bytes] | None = ...,
+        timer_keeping: global___TimerKeeping.ValueType = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["events", b"events", "generation", b"generation", "lease_milliseconds", b"lease_milliseconds", "messages", b"messages", "partition", b"partition", "quiet_runs", b"quiet_runs", "refused_codes", b"refused_codes", "refused_rows", b"refused_rows", "run_attempts", b"run_attempts", "run_lengths", b"run_lengths", "run_offsets", b"run_offsets", "run_route_epochs", b"run_route_epochs", "run_sequences", b"run_sequences", "run_timestamps_ms", b"run_timestamps_ms", "run_token_counters", b"run_token_counters", "settled_rows", b"settled_rows", "state_runs", b"state_runs", "states", b"states", "suspect_runs", b"suspect_runs", "token_epoch", b"token_epoch"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["events", b"events", "generation", b"generation", "lease_milliseconds", b"lease_milliseconds", "messages", b"messages", "partition", b"partition", "quiet_runs", b"quiet_runs", "refused_codes", b"refused_codes", "refused_rows", b"refused_rows", "run_attempts", b"run_attempts", "run_lengths", b"run_lengths", "run_offsets", b"run_offsets", "run_route_epochs", b"run_route_epochs", "run_sequences", b"run_sequences", "run_timestamps_ms", b"run_timestamps_ms", "run_token_counters", b"run_token_counters", "settled_rows", b"settled_rows", "state_runs", b"state_runs", "states", b"states", "suspect_runs", b"suspect_runs", "timer_keeping", b"timer_keeping", "token_epoch", b"token_epoch"]) -> None: ...
 
 global___ConsumeResponse = ConsumeResponse
 
@@ -721,14 +810,15 @@ class ConsumeEvent(google.protobuf.message.Message):
     FILLS_TASKS_FIELD_NUMBER: builtins.int
     STEP_PROBLEM_FIELD_NUMBER: builtins.int
     DECIDED_ROWS_FIELD_NUMBER: builtins.int
+    PARKS_FIELD_NUMBER: builtins.int
     kind: global___ConsumeEventKind.ValueType
     partition: builtins.int
     """Set for all kinds except DRAINING."""
     group: builtins.str
-    """Set for HELD, LEASE_LOST, FELL_BEHIND and BEGUN."""
+    """Set for HELD, LEASE_LOST, FELL_BEHIND, BEGUN and RECALLED."""
     route_epoch: builtins.int
     token_epoch: builtins.int
-    """HELD: the new token. LEASE_LOST: the lost one. BEGUN: the suspect's token."""
+    """HELD: the new token. LEASE_LOST: the lost one. BEGUN and RECALLED: the lease's token."""
     token_counter: builtins.int
     first_sequence: builtins.int
     """FELL_BEHIND: first and last sequence that retention removed before delivery. With an empty
@@ -740,7 +830,7 @@ class ConsumeEvent(google.protobuf.message.Message):
     code: builtins.str
     """Depends on the kind. Treat an unknown code of LEADER_CHANGED or DRAINING as an empty one.
     - LEASE_LOST: the reason. LEASE_EXPIRED, LEASE_TAKEN (another holds it), NOT_LEADER,
-      GROUP_PARKED, GENERATION_CHANGED (a reset), GROUP_REWOUND.
+      GROUP_PARKED, GENERATION_CHANGED (a reset), GROUP_REWOUND (a rewind or a resolution).
     - LEADER_CHANGED: empty, or HANDED_OVER after a planned hand-over. Then the partition's rows
       that were refused with NOT_LEADER, and its rows after `decided_rows`, have had no effect.
     - DRAINING: empty, or ALL_ANSWERED just before the stream ends. Then the node has answered all
@@ -765,6 +855,8 @@ class ConsumeEvent(google.protobuf.message.Message):
     `refused_rows` names them in this response or an earlier one. `settled_rows` can be lower,
     because it also waits for the stream's other partitions. 0: no news.
     """
+    parks: builtins.bool
+    """ATTACHED: the node knows SETTLEMENT_KIND_PARK."""
     def __init__(
         self,
         *,
@@ -784,8 +876,9 @@ class ConsumeEvent(google.protobuf.message.Message):
         fills_tasks: builtins.bool = ...,
         step_problem: builtins.str = ...,
         decided_rows: builtins.int = ...,
+        parks: builtins.bool = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["awaits_resume", b"awaits_resume", "code", b"code", "decided_rows", b"decided_rows", "fills_tasks", b"fills_tasks", "first_sequence", b"first_sequence", "group", b"group", "kind", b"kind", "last_sequence", b"last_sequence", "leader_address", b"leader_address", "leader_node", b"leader_node", "partition", b"partition", "route_epoch", b"route_epoch", "step_problem", b"step_problem", "takes_turns", b"takes_turns", "token_counter", b"token_counter", "token_epoch", b"token_epoch"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["awaits_resume", b"awaits_resume", "code", b"code", "decided_rows", b"decided_rows", "fills_tasks", b"fills_tasks", "first_sequence", b"first_sequence", "group", b"group", "kind", b"kind", "last_sequence", b"last_sequence", "leader_address", b"leader_address", "leader_node", b"leader_node", "parks", b"parks", "partition", b"partition", "route_epoch", b"route_epoch", "step_problem", b"step_problem", "takes_turns", b"takes_turns", "token_counter", b"token_counter", "token_epoch", b"token_epoch"]) -> None: ...
 
 global___ConsumeEvent = ConsumeEvent
 
@@ -807,6 +900,7 @@ class CreateSubscriptionRequest(google.protobuf.message.Message):
     BACKOFF_MAX_MS_FIELD_NUMBER: builtins.int
     STEPS_FIELD_NUMBER: builtins.int
     EMITS_TO_FIELD_NUMBER: builtins.int
+    TIMERS_IN_ORDER_FIELD_NUMBER: builtins.int
     topic: builtins.str
     name: builtins.str
     """1 to 128 of [A-Za-z0-9._-]."""
@@ -836,6 +930,13 @@ class CreateSubscriptionRequest(google.protobuf.message.Message):
     """Handlers keep state, emit messages and set timers in one commit with the acknowledgement, see
     Effects. It implies `retain_unread`, and can't be changed. Needs feature level 8.
     """
+    timers_in_order: builtins.bool
+    """Only with `steps`: a handler gets its timer before each message of the group that was stored at
+    or after the due time, also in a backlog. So the timer's message can come ahead of its place,
+    with a higher sequence than the next message has. Its time stamp is its due time. Without the
+    setting, that happens only while a group has about 768 fired and pending timers. Needs feature
+    level 9.
+    """
     @property
     def emits_to(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]:
         """Only with `steps`: up to 64 existing topics that handlers can emit to. The creator and each
@@ -859,8 +960,9 @@ class CreateSubscriptionRequest(google.protobuf.message.Message):
         backoff_max_ms: builtins.int = ...,
         steps: builtins.bool = ...,
         emits_to: collections.abc.Iterable[builtins.str] | None = ...,
+        timers_in_order: builtins.bool = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["backoff_max_ms", b"backoff_max_ms", "backoff_ms", b"backoff_ms", "dead_letter_topic", b"dead_letter_topic", "emits_to", b"emits_to", "lease_ms", b"lease_ms", "max_deliveries", b"max_deliveries", "name", b"name", "poison_policy", b"poison_policy", "retain_unread", b"retain_unread", "start", b"start", "start_offset", b"start_offset", "start_time_ms", b"start_time_ms", "steps", b"steps", "topic", b"topic"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["backoff_max_ms", b"backoff_max_ms", "backoff_ms", b"backoff_ms", "dead_letter_topic", b"dead_letter_topic", "emits_to", b"emits_to", "lease_ms", b"lease_ms", "max_deliveries", b"max_deliveries", "name", b"name", "poison_policy", b"poison_policy", "retain_unread", b"retain_unread", "start", b"start", "start_offset", b"start_offset", "start_time_ms", b"start_time_ms", "steps", b"steps", "timers_in_order", b"timers_in_order", "topic", b"topic"]) -> None: ...
 
 global___CreateSubscriptionRequest = CreateSubscriptionRequest
 
@@ -961,6 +1063,7 @@ class SubscriptionInfo(google.protobuf.message.Message):
     READY_FIELD_NUMBER: builtins.int
     STEPS_FIELD_NUMBER: builtins.int
     EMITS_TO_FIELD_NUMBER: builtins.int
+    TIMERS_IN_ORDER_FIELD_NUMBER: builtins.int
     topic: builtins.str
     name: builtins.str
     id: builtins.int
@@ -983,6 +1086,7 @@ class SubscriptionInfo(google.protobuf.message.Message):
     ready: builtins.bool
     """False while the subscription is being created, reset or deleted."""
     steps: builtins.bool
+    timers_in_order: builtins.bool
     @property
     def emits_to(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]: ...
     def __init__(
@@ -1006,8 +1110,9 @@ class SubscriptionInfo(google.protobuf.message.Message):
         ready: builtins.bool = ...,
         steps: builtins.bool = ...,
         emits_to: collections.abc.Iterable[builtins.str] | None = ...,
+        timers_in_order: builtins.bool = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["backoff_max_ms", b"backoff_max_ms", "backoff_ms", b"backoff_ms", "dead_letter_topic", b"dead_letter_topic", "emits_to", b"emits_to", "generation", b"generation", "id", b"id", "lease_ms", b"lease_ms", "max_deliveries", b"max_deliveries", "name", b"name", "paused", b"paused", "poison_policy", b"poison_policy", "ready", b"ready", "retain_unread", b"retain_unread", "start", b"start", "start_offset", b"start_offset", "start_time_ms", b"start_time_ms", "steps", b"steps", "topic", b"topic"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["backoff_max_ms", b"backoff_max_ms", "backoff_ms", b"backoff_ms", "dead_letter_topic", b"dead_letter_topic", "emits_to", b"emits_to", "generation", b"generation", "id", b"id", "lease_ms", b"lease_ms", "max_deliveries", b"max_deliveries", "name", b"name", "paused", b"paused", "poison_policy", b"poison_policy", "ready", b"ready", "retain_unread", b"retain_unread", "start", b"start", "start_offset", b"start_offset", "start_time_ms", b"start_time_ms", "steps", b"steps", "timers_in_order", b"timers_in_order", "topic", b"topic"]) -> None: ...
 
 global___SubscriptionInfo = SubscriptionInfo
 
@@ -1117,6 +1222,7 @@ class PartitionLag(google.protobuf.message.Message):
     CODE_FIELD_NUMBER: builtins.int
     CONSUMER_NAMES_FIELD_NUMBER: builtins.int
     UNSENT_FIELD_NUMBER: builtins.int
+    GROUPS_BLOCKED_FIELD_NUMBER: builtins.int
     partition: builtins.int
     unsettled: builtins.int
     """Stored messages that are not settled."""
@@ -1136,6 +1242,8 @@ class PartitionLag(google.protobuf.message.Message):
     """Stable name of the error if the partition's leader could not be asked. The numbers are then 0."""
     unsent: builtins.int
     """Committed emits and timer changes that are not known to be stored at their targets."""
+    groups_blocked: builtins.int
+    """Groups that get no lease, because one of their sends is stuck."""
     @property
     def consumer_names(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]:
         """Names of the consumers, sorted; several may have the same."""
@@ -1156,8 +1264,9 @@ class PartitionLag(google.protobuf.message.Message):
         code: builtins.str = ...,
         consumer_names: collections.abc.Iterable[builtins.str] | None = ...,
         unsent: builtins.int = ...,
+        groups_blocked: builtins.int = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["code", b"code", "consumer_names", b"consumer_names", "consumers", b"consumers", "floor", b"floor", "groups_behind", b"groups_behind", "groups_held", b"groups_held", "groups_parked", b"groups_parked", "high_watermark", b"high_watermark", "lost", b"lost", "oldest_unsettled_ms", b"oldest_unsettled_ms", "partition", b"partition", "unsent", b"unsent", "unsettled", b"unsettled"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["code", b"code", "consumer_names", b"consumer_names", "consumers", b"consumers", "floor", b"floor", "groups_behind", b"groups_behind", "groups_blocked", b"groups_blocked", "groups_held", b"groups_held", "groups_parked", b"groups_parked", "high_watermark", b"high_watermark", "lost", b"lost", "oldest_unsettled_ms", b"oldest_unsettled_ms", "partition", b"partition", "unsent", b"unsent", "unsettled", b"unsettled"]) -> None: ...
 
 global___PartitionLag = PartitionLag
 
@@ -1340,9 +1449,15 @@ global___PauseSubscriptionRequest = PauseSubscriptionRequest
 class PauseSubscriptionResponse(google.protobuf.message.Message):
     DESCRIPTOR: google.protobuf.descriptor.Descriptor
 
+    HINT_FIELD_NUMBER: builtins.int
+    hint: builtins.str
+    """Set if consumers or partitions have not confirmed the pause in time: names them, for people."""
     def __init__(
         self,
+        *,
+        hint: builtins.str = ...,
     ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["hint", b"hint"]) -> None: ...
 
 global___PauseSubscriptionResponse = PauseSubscriptionResponse
 
@@ -1508,7 +1623,9 @@ class ExplainGroupResponse(google.protobuf.message.Message):
     next: builtins.str
     """What happens next, a sentence for people."""
     head_value: builtins.bytes
-    """If the head has failed: the first 1,024 bytes of its value."""
+    """The first 1,024 bytes of the head's value, if the head has failed, or if the group is parked,
+    paused, postponed or blocked.
+    """
     head_replaced: builtins.bool
     """An operator has replaced the head, so `head_value` is the value of the replacement. Always
     false if the answering node or the partition's leader has a release before feature level 8.
@@ -1660,6 +1777,152 @@ class ParkedGroup(google.protobuf.message.Message):
 global___ParkedGroup = ParkedGroup
 
 @typing.final
+class ListWaitingGroupsRequest(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    TOPIC_FIELD_NUMBER: builtins.int
+    NAME_FIELD_NUMBER: builtins.int
+    KIND_FIELD_NUMBER: builtins.int
+    PREFIX_FIELD_NUMBER: builtins.int
+    AFTER_FIELD_NUMBER: builtins.int
+    LIMIT_FIELD_NUMBER: builtins.int
+    topic: builtins.str
+    name: builtins.str
+    kind: global___WaitKind.ValueType
+    """Only groups to which this kind applies, even if another one counts first; UNSPECIFIED: all."""
+    prefix: builtins.str
+    """As in ListParkedGroupsRequest."""
+    after: builtins.str
+    limit: builtins.int
+    """As in ListParkedGroupsRequest, but 0 means 1,000."""
+    def __init__(
+        self,
+        *,
+        topic: builtins.str = ...,
+        name: builtins.str = ...,
+        kind: global___WaitKind.ValueType = ...,
+        prefix: builtins.str = ...,
+        after: builtins.str = ...,
+        limit: builtins.int = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["after", b"after", "kind", b"kind", "limit", b"limit", "name", b"name", "prefix", b"prefix", "topic", b"topic"]) -> None: ...
+
+global___ListWaitingGroupsRequest = ListWaitingGroupsRequest
+
+@typing.final
+class ListWaitingGroupsResponse(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    GROUPS_FIELD_NUMBER: builtins.int
+    @property
+    def groups(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___WaitingGroup]: ...
+    def __init__(
+        self,
+        *,
+        groups: collections.abc.Iterable[global___WaitingGroup] | None = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["groups", b"groups"]) -> None: ...
+
+global___ListWaitingGroupsResponse = ListWaitingGroupsResponse
+
+@typing.final
+class WaitingGroup(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    GROUP_FIELD_NUMBER: builtins.int
+    PARTITION_FIELD_NUMBER: builtins.int
+    KIND_FIELD_NUMBER: builtins.int
+    HEAD_SEQUENCE_FIELD_NUMBER: builtins.int
+    WAITING_FIELD_NUMBER: builtins.int
+    FAILURES_FIELD_NUMBER: builtins.int
+    REASON_FIELD_NUMBER: builtins.int
+    SINCE_MS_FIELD_NUMBER: builtins.int
+    UNTIL_MS_FIELD_NUMBER: builtins.int
+    STUCK_SEND_FIELD_NUMBER: builtins.int
+    group: builtins.str
+    partition: builtins.int
+    kind: global___WaitKind.ValueType
+    head_sequence: builtins.int
+    """Its first message that is not settled, even if that is not stored yet."""
+    waiting: builtins.int
+    """Messages that wait, the head included. Those without a group count as at most 1."""
+    failures: builtins.int
+    """Failures of the head."""
+    reason: builtins.str
+    """Why it waits, for people."""
+    since_ms: builtins.int
+    """Milliseconds since 1970-01-01 UTC; 0: not known."""
+    until_ms: builtins.int
+    """When its delay ends, in the same unit; 0: it has none."""
+    @property
+    def stuck_send(self) -> global___UnsentMessages:
+        """Set if the group is blocked."""
+
+    def __init__(
+        self,
+        *,
+        group: builtins.str = ...,
+        partition: builtins.int = ...,
+        kind: global___WaitKind.ValueType = ...,
+        head_sequence: builtins.int = ...,
+        waiting: builtins.int = ...,
+        failures: builtins.int = ...,
+        reason: builtins.str = ...,
+        since_ms: builtins.int = ...,
+        until_ms: builtins.int = ...,
+        stuck_send: global___UnsentMessages | None = ...,
+    ) -> None: ...
+    def HasField(self, field_name: typing.Literal["stuck_send", b"stuck_send"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing.Literal["failures", b"failures", "group", b"group", "head_sequence", b"head_sequence", "kind", b"kind", "partition", b"partition", "reason", b"reason", "since_ms", b"since_ms", "stuck_send", b"stuck_send", "until_ms", b"until_ms", "waiting", b"waiting"]) -> None: ...
+
+global___WaitingGroup = WaitingGroup
+
+@typing.final
+class DiscardSendsRequest(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    TOPIC_FIELD_NUMBER: builtins.int
+    NAME_FIELD_NUMBER: builtins.int
+    GROUP_FIELD_NUMBER: builtins.int
+    WHO_FIELD_NUMBER: builtins.int
+    WHY_FIELD_NUMBER: builtins.int
+    topic: builtins.str
+    name: builtins.str
+    """The subscription."""
+    group: builtins.str
+    """The group whose steps made the sends. Empty: the messages without a group, in all partitions."""
+    who: builtins.str
+    why: builtins.str
+    def __init__(
+        self,
+        *,
+        topic: builtins.str = ...,
+        name: builtins.str = ...,
+        group: builtins.str = ...,
+        who: builtins.str = ...,
+        why: builtins.str = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["group", b"group", "name", b"name", "topic", b"topic", "who", b"who", "why", b"why"]) -> None: ...
+
+global___DiscardSendsRequest = DiscardSendsRequest
+
+@typing.final
+class DiscardSendsResponse(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    DISCARDED_FIELD_NUMBER: builtins.int
+    discarded: builtins.int
+    """Emits and timer changes that were dropped."""
+    def __init__(
+        self,
+        *,
+        discarded: builtins.int = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["discarded", b"discarded"]) -> None: ...
+
+global___DiscardSendsResponse = DiscardSendsResponse
+
+@typing.final
 class ResolveGroupRequest(google.protobuf.message.Message):
     DESCRIPTOR: google.protobuf.descriptor.Descriptor
 
@@ -1670,6 +1933,7 @@ class ResolveGroupRequest(google.protobuf.message.Message):
     HEAD_SEQUENCE_FIELD_NUMBER: builtins.int
     WHO_FIELD_NUMBER: builtins.int
     WHY_FIELD_NUMBER: builtins.int
+    ANY_WAITING_FIELD_NUMBER: builtins.int
     REPLACEMENT_FIELD_NUMBER: builtins.int
     topic: builtins.str
     name: builtins.str
@@ -1677,11 +1941,15 @@ class ResolveGroupRequest(google.protobuf.message.Message):
     resolution: global___GroupResolution.ValueType
     head_sequence: builtins.int
     """The head that the caller saw. If the head is another one, the call fails with HEAD_CHANGED. 0:
-    any.
+    any, but only in a group that is parked, or that has a name and is postponed.
     """
     who: builtins.str
     """Who asks and why, each up to 256 bytes. The broker stores them with the action."""
     why: builtins.str
+    any_waiting: builtins.bool
+    """The group may also be paused, postponed or blocked. Otherwise it must be parked, and so it must
+    below feature level 9.
+    """
     @property
     def replacement(self) -> seriatim.v1.message_pb2.Message:
         """Only with REPLACE. It has the same group, or no group; the broker then sets it."""
@@ -1696,10 +1964,11 @@ class ResolveGroupRequest(google.protobuf.message.Message):
         head_sequence: builtins.int = ...,
         who: builtins.str = ...,
         why: builtins.str = ...,
+        any_waiting: builtins.bool = ...,
         replacement: seriatim.v1.message_pb2.Message | None = ...,
     ) -> None: ...
     def HasField(self, field_name: typing.Literal["replacement", b"replacement"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing.Literal["group", b"group", "head_sequence", b"head_sequence", "name", b"name", "replacement", b"replacement", "resolution", b"resolution", "topic", b"topic", "who", b"who", "why", b"why"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["any_waiting", b"any_waiting", "group", b"group", "head_sequence", b"head_sequence", "name", b"name", "replacement", b"replacement", "resolution", b"resolution", "topic", b"topic", "who", b"who", "why", b"why"]) -> None: ...
 
 global___ResolveGroupRequest = ResolveGroupRequest
 
@@ -1780,7 +2049,7 @@ class SubscriptionAction(google.protobuf.message.Message):
     action: builtins.str
     """create, alter, reset, pause, resume, rewind, park, dead-letter, resolve-retry, resolve-skip,
     resolve-replace, resolve-discard, repair-started, repair-paused, repair-continued,
-    repair-cancelled, set-state.
+    repair-cancelled, set-state, discard-sends.
     """
     group: builtins.str
     """Empty: the whole subscription."""
@@ -1814,10 +2083,13 @@ class Step(google.protobuf.message.Message):
     FIRST_SEQUENCE_FIELD_NUMBER: builtins.int
     CHECKSUM_FIELD_NUMBER: builtins.int
     EFFECTS_FIELD_NUMBER: builtins.int
+    LISTS_NO_TIMERS_FIELD_NUMBER: builtins.int
     first_sequence: builtins.int
     """The first message that this step has handled. The row has the last one."""
     checksum: builtins.int
     """CRC-32 (as in gzip) of the encoded StoredState that the step began with."""
+    lists_no_timers: builtins.bool
+    """The step has not listed its timers, because `timer_keeping` was not CONSUMER."""
     @property
     def effects(self) -> seriatim.v1.message_pb2.Effects:
         """Here `state` is an encoded StoredState, and `clears_state` stands for an empty one."""
@@ -1828,9 +2100,10 @@ class Step(google.protobuf.message.Message):
         first_sequence: builtins.int = ...,
         checksum: builtins.int = ...,
         effects: seriatim.v1.message_pb2.Effects | None = ...,
+        lists_no_timers: builtins.bool = ...,
     ) -> None: ...
     def HasField(self, field_name: typing.Literal["effects", b"effects"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing.Literal["checksum", b"checksum", "effects", b"effects", "first_sequence", b"first_sequence"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["checksum", b"checksum", "effects", b"effects", "first_sequence", b"first_sequence", "lists_no_timers", b"lists_no_timers"]) -> None: ...
 
 global___Step = Step
 
@@ -1838,10 +2111,11 @@ global___Step = Step
 class StoredState(google.protobuf.message.Message):
     """What the broker keeps for one group in a subscription with `steps`.
 
-    A timer can fire before the step that cancels it is committed. So a consumer gives the message of
-    each timer the header `seriatim-step` with the value `SUBSCRIPTION:SEQUENCE`, and lists the timer
-    here. SEQUENCE is the step's last one. Such a message of its subscription is live if SEQUENCE is
-    at least the listed sequence. Otherwise, or if it is not listed, it is acknowledged unseen.
+    Below feature level 9, the broker does not know who has set a timer. So a consumer gives the
+    message of each timer the header `seriatim-step` with the value `SUBSCRIPTION:SEQUENCE`, and lists
+    the timer here. SEQUENCE is the step's last one. Such a message of its subscription is live if
+    SEQUENCE is at least the listed sequence. Otherwise it is acknowledged unseen. At each level, a
+    step removes a timer from the list when it handles, cancels or replaces that timer.
     """
 
     DESCRIPTOR: google.protobuf.descriptor.Descriptor
@@ -1928,6 +2202,7 @@ class GroupSteps(google.protobuf.message.Message):
     STATE_CODE_FIELD_NUMBER: builtins.int
     UNSENT_FIELD_NUMBER: builtins.int
     BLOCKED_BY_FIELD_NUMBER: builtins.int
+    STUCK_SEND_FIELD_NUMBER: builtins.int
     state: builtins.bytes
     """The committed state; empty: none."""
     state_code: builtins.str
@@ -1943,6 +2218,10 @@ class GroupSteps(google.protobuf.message.Message):
         partition, for example DISK_FULL.
         """
 
+    @property
+    def stuck_send(self) -> global___UnsentMessages:
+        """Set while this group is blocked: the target that does not store its sends."""
+
     def __init__(
         self,
         *,
@@ -1950,9 +2229,10 @@ class GroupSteps(google.protobuf.message.Message):
         state_code: builtins.str = ...,
         unsent: collections.abc.Iterable[global___UnsentMessages] | None = ...,
         blocked_by: global___UnsentMessages | None = ...,
+        stuck_send: global___UnsentMessages | None = ...,
     ) -> None: ...
-    def HasField(self, field_name: typing.Literal["blocked_by", b"blocked_by"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing.Literal["blocked_by", b"blocked_by", "state", b"state", "state_code", b"state_code", "unsent", b"unsent"]) -> None: ...
+    def HasField(self, field_name: typing.Literal["blocked_by", b"blocked_by", "stuck_send", b"stuck_send"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing.Literal["blocked_by", b"blocked_by", "state", b"state", "state_code", b"state_code", "stuck_send", b"stuck_send", "unsent", b"unsent"]) -> None: ...
 
 global___GroupSteps = GroupSteps
 
@@ -2012,7 +2292,9 @@ class SetStateRequest(google.protobuf.message.Message):
     state: builtins.bytes
     """Up to 64 KiB; empty: none."""
     head_sequence: builtins.int
-    """As in ResolveGroupRequest."""
+    """As in ResolveGroupRequest. Give it if the new state is derived from the old one, so that it
+    overwrites no later step.
+    """
     who: builtins.str
     why: builtins.str
     def __init__(

@@ -94,10 +94,20 @@ class SubscriptionsStub(object):
                 request_serializer=seriatim_dot_v1_dot_subscription__pb2.ListParkedGroupsRequest.SerializeToString,
                 response_deserializer=seriatim_dot_v1_dot_subscription__pb2.ListParkedGroupsResponse.FromString,
                 )
+        self.ListWaitingGroups = channel.unary_unary(
+                '/seriatim.v1.Subscriptions/ListWaitingGroups',
+                request_serializer=seriatim_dot_v1_dot_subscription__pb2.ListWaitingGroupsRequest.SerializeToString,
+                response_deserializer=seriatim_dot_v1_dot_subscription__pb2.ListWaitingGroupsResponse.FromString,
+                )
         self.ResolveGroup = channel.unary_unary(
                 '/seriatim.v1.Subscriptions/ResolveGroup',
                 request_serializer=seriatim_dot_v1_dot_subscription__pb2.ResolveGroupRequest.SerializeToString,
                 response_deserializer=seriatim_dot_v1_dot_subscription__pb2.ResolveGroupResponse.FromString,
+                )
+        self.DiscardSends = channel.unary_unary(
+                '/seriatim.v1.Subscriptions/DiscardSends',
+                request_serializer=seriatim_dot_v1_dot_subscription__pb2.DiscardSendsRequest.SerializeToString,
+                response_deserializer=seriatim_dot_v1_dot_subscription__pb2.DiscardSendsResponse.FromString,
                 )
         self.ListSubscriptionActions = channel.unary_unary(
                 '/seriatim.v1.Subscriptions/ListSubscriptionActions',
@@ -153,10 +163,11 @@ class SubscriptionsServicer(object):
 
     def CreateSubscription(self, request, context):
         """Creates a subscription; answers when every partition has stored its start. A subscription that
-        exists stays as it is; `hint` says how to change it. INVALID_ARGUMENT: INVALID_SUBSCRIPTION
-        (name or a setting). ALREADY_EXISTS: SUBSCRIPTION_EXISTS (created with another start; only a
-        reset changes that). RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions).
-        UNAVAILABLE: NOT_READY (a node of the cluster does not support subscriptions yet).
+        exists stays as it is; `hint` says how to change it. But from feature level 9 on, it gets the
+        topics of `emits_to` that it lacks. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting).
+        ALREADY_EXISTS: SUBSCRIPTION_EXISTS (created with another start; only a reset changes that).
+        RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions). UNAVAILABLE: NOT_READY (a
+        node of the cluster does not support subscriptions yet).
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -206,9 +217,9 @@ class SubscriptionsServicer(object):
 
     def PauseSubscription(self, request, context):
         """Stops delivery of the whole subscription or of one group. Consumers may still settle messages
-        that they hold. A pause of the whole subscription is answered when it is stored; each node
-        stops delivering when it learns of it. A repeated call changes nothing. NOT_FOUND:
-        UNKNOWN_GROUP.
+        that they hold. From feature level 9 on, it also recalls the messages whose handling has not
+        begun, and waits up to 2.5 seconds until the consumers have confirmed that. A repeated call
+        changes nothing, but waits again. NOT_FOUND: UNKNOWN_GROUP.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -234,7 +245,7 @@ class SubscriptionsServicer(object):
     def ExplainGroup(self, request, context):
         """Explains the state of one group in a subscription, and what happens next. NOT_FOUND:
         UNKNOWN_GROUP. INVALID_ARGUMENT: INVALID_GROUP (the name is empty). Every partition has a group
-        with the empty name; only ListParkedGroups and ResolveGroup work with it.
+        with the empty name; only the two lists, ResolveGroup and DiscardSends work with it.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -249,10 +260,29 @@ class SubscriptionsServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def ListWaitingGroups(self, request, context):
+        """Gives one page of the groups that are parked, paused by name, postponed or blocked, sorted by
+        name. Errors as ListParkedGroups. UNIMPLEMENTED: UNSUPPORTED (the feature level is below 9).
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def ResolveGroup(self, request, context):
-        """Lets a parked group continue. NOT_FOUND: UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED,
-        HEAD_CHANGED. INVALID_ARGUMENT: INVALID_MESSAGE, INVALID_GROUP, MESSAGE_TOO_LARGE (all about
-        the replacement). RESOURCE_EXHAUSTED: OVERLOADED (this partition has too many replacements).
+        """Acts on the head of a parked group; with `any_waiting`, also of a paused, postponed or blocked
+        one. The group's lease and its delay end, but a pause and a stuck send stay. NOT_FOUND:
+        UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED, HEAD_CHANGED. INVALID_ARGUMENT:
+        INVALID_MESSAGE, INVALID_GROUP, MESSAGE_TOO_LARGE (all about the replacement).
+        RESOURCE_EXHAUSTED: OVERLOADED (this partition has too many replacements).
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def DiscardSends(self, request, context):
+        """Drops the stuck sends of a blocked group for good, and records that as an action. NOT_FOUND:
+        UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED (it has no stuck send). UNIMPLEMENTED:
+        UNSUPPORTED (the feature level is below 9).
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -276,8 +306,9 @@ class SubscriptionsServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def SetState(self, request, context):
-        """Corrects the state of a parked group, and records that as an action. The group stays parked.
-        Errors as GetState and ResolveGroup.
+        """Corrects the state of a group, and records that as an action. A step that began with the old
+        state has no effect, and runs again. A parked group stays parked. Below feature level 9, the
+        group must be parked. Errors as GetState and ResolveGroup.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -346,10 +377,20 @@ def add_SubscriptionsServicer_to_server(servicer, server):
                     request_deserializer=seriatim_dot_v1_dot_subscription__pb2.ListParkedGroupsRequest.FromString,
                     response_serializer=seriatim_dot_v1_dot_subscription__pb2.ListParkedGroupsResponse.SerializeToString,
             ),
+            'ListWaitingGroups': grpc.unary_unary_rpc_method_handler(
+                    servicer.ListWaitingGroups,
+                    request_deserializer=seriatim_dot_v1_dot_subscription__pb2.ListWaitingGroupsRequest.FromString,
+                    response_serializer=seriatim_dot_v1_dot_subscription__pb2.ListWaitingGroupsResponse.SerializeToString,
+            ),
             'ResolveGroup': grpc.unary_unary_rpc_method_handler(
                     servicer.ResolveGroup,
                     request_deserializer=seriatim_dot_v1_dot_subscription__pb2.ResolveGroupRequest.FromString,
                     response_serializer=seriatim_dot_v1_dot_subscription__pb2.ResolveGroupResponse.SerializeToString,
+            ),
+            'DiscardSends': grpc.unary_unary_rpc_method_handler(
+                    servicer.DiscardSends,
+                    request_deserializer=seriatim_dot_v1_dot_subscription__pb2.DiscardSendsRequest.FromString,
+                    response_serializer=seriatim_dot_v1_dot_subscription__pb2.DiscardSendsResponse.SerializeToString,
             ),
             'ListSubscriptionActions': grpc.unary_unary_rpc_method_handler(
                     servicer.ListSubscriptionActions,
@@ -601,6 +642,23 @@ class Subscriptions(object):
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 
     @staticmethod
+    def ListWaitingGroups(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/seriatim.v1.Subscriptions/ListWaitingGroups',
+            seriatim_dot_v1_dot_subscription__pb2.ListWaitingGroupsRequest.SerializeToString,
+            seriatim_dot_v1_dot_subscription__pb2.ListWaitingGroupsResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
     def ResolveGroup(request,
             target,
             options=(),
@@ -614,6 +672,23 @@ class Subscriptions(object):
         return grpc.experimental.unary_unary(request, target, '/seriatim.v1.Subscriptions/ResolveGroup',
             seriatim_dot_v1_dot_subscription__pb2.ResolveGroupRequest.SerializeToString,
             seriatim_dot_v1_dot_subscription__pb2.ResolveGroupResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def DiscardSends(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/seriatim.v1.Subscriptions/DiscardSends',
+            seriatim_dot_v1_dot_subscription__pb2.DiscardSendsRequest.SerializeToString,
+            seriatim_dot_v1_dot_subscription__pb2.DiscardSendsResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 

@@ -58,10 +58,11 @@ class SubscriptionsStub:
         seriatim.v1.subscription_pb2.CreateSubscriptionResponse,
     ]
     """Creates a subscription; answers when every partition has stored its start. A subscription that
-    exists stays as it is; `hint` says how to change it. INVALID_ARGUMENT: INVALID_SUBSCRIPTION
-    (name or a setting). ALREADY_EXISTS: SUBSCRIPTION_EXISTS (created with another start; only a
-    reset changes that). RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions).
-    UNAVAILABLE: NOT_READY (a node of the cluster does not support subscriptions yet).
+    exists stays as it is; `hint` says how to change it. But from feature level 9 on, it gets the
+    topics of `emits_to` that it lacks. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting).
+    ALREADY_EXISTS: SUBSCRIPTION_EXISTS (created with another start; only a reset changes that).
+    RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions). UNAVAILABLE: NOT_READY (a
+    node of the cluster does not support subscriptions yet).
     """
 
     AlterSubscription: grpc.UnaryUnaryMultiCallable[
@@ -110,9 +111,9 @@ class SubscriptionsStub:
         seriatim.v1.subscription_pb2.PauseSubscriptionResponse,
     ]
     """Stops delivery of the whole subscription or of one group. Consumers may still settle messages
-    that they hold. A pause of the whole subscription is answered when it is stored; each node
-    stops delivering when it learns of it. A repeated call changes nothing. NOT_FOUND:
-    UNKNOWN_GROUP.
+    that they hold. From feature level 9 on, it also recalls the messages whose handling has not
+    begun, and waits up to 2.5 seconds until the consumers have confirmed that. A repeated call
+    changes nothing, but waits again. NOT_FOUND: UNKNOWN_GROUP.
     """
 
     ResumeSubscription: grpc.UnaryUnaryMultiCallable[
@@ -138,7 +139,7 @@ class SubscriptionsStub:
     ]
     """Explains the state of one group in a subscription, and what happens next. NOT_FOUND:
     UNKNOWN_GROUP. INVALID_ARGUMENT: INVALID_GROUP (the name is empty). Every partition has a group
-    with the empty name; only ListParkedGroups and ResolveGroup work with it.
+    with the empty name; only the two lists, ResolveGroup and DiscardSends work with it.
     """
 
     ListParkedGroups: grpc.UnaryStreamMultiCallable[
@@ -150,13 +151,32 @@ class SubscriptionsStub:
     INVALID_ARGUMENT: INVALID_REQUEST (the limit is too high). UNAVAILABLE: NO_LEADER, NOT_LEADER.
     """
 
+    ListWaitingGroups: grpc.UnaryUnaryMultiCallable[
+        seriatim.v1.subscription_pb2.ListWaitingGroupsRequest,
+        seriatim.v1.subscription_pb2.ListWaitingGroupsResponse,
+    ]
+    """Gives one page of the groups that are parked, paused by name, postponed or blocked, sorted by
+    name. Errors as ListParkedGroups. UNIMPLEMENTED: UNSUPPORTED (the feature level is below 9).
+    """
+
     ResolveGroup: grpc.UnaryUnaryMultiCallable[
         seriatim.v1.subscription_pb2.ResolveGroupRequest,
         seriatim.v1.subscription_pb2.ResolveGroupResponse,
     ]
-    """Lets a parked group continue. NOT_FOUND: UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED,
-    HEAD_CHANGED. INVALID_ARGUMENT: INVALID_MESSAGE, INVALID_GROUP, MESSAGE_TOO_LARGE (all about
-    the replacement). RESOURCE_EXHAUSTED: OVERLOADED (this partition has too many replacements).
+    """Acts on the head of a parked group; with `any_waiting`, also of a paused, postponed or blocked
+    one. The group's lease and its delay end, but a pause and a stuck send stay. NOT_FOUND:
+    UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED, HEAD_CHANGED. INVALID_ARGUMENT:
+    INVALID_MESSAGE, INVALID_GROUP, MESSAGE_TOO_LARGE (all about the replacement).
+    RESOURCE_EXHAUSTED: OVERLOADED (this partition has too many replacements).
+    """
+
+    DiscardSends: grpc.UnaryUnaryMultiCallable[
+        seriatim.v1.subscription_pb2.DiscardSendsRequest,
+        seriatim.v1.subscription_pb2.DiscardSendsResponse,
+    ]
+    """Drops the stuck sends of a blocked group for good, and records that as an action. NOT_FOUND:
+    UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED (it has no stuck send). UNIMPLEMENTED:
+    UNSUPPORTED (the feature level is below 9).
     """
 
     ListSubscriptionActions: grpc.UnaryUnaryMultiCallable[
@@ -180,8 +200,9 @@ class SubscriptionsStub:
         seriatim.v1.subscription_pb2.SetStateRequest,
         seriatim.v1.subscription_pb2.SetStateResponse,
     ]
-    """Corrects the state of a parked group, and records that as an action. The group stays parked.
-    Errors as GetState and ResolveGroup.
+    """Corrects the state of a group, and records that as an action. A step that began with the old
+    state has no effect, and runs again. A parked group stays parked. Below feature level 9, the
+    group must be parked. Errors as GetState and ResolveGroup.
     """
 
 class SubscriptionsAsyncStub:
@@ -224,10 +245,11 @@ class SubscriptionsAsyncStub:
         seriatim.v1.subscription_pb2.CreateSubscriptionResponse,
     ]
     """Creates a subscription; answers when every partition has stored its start. A subscription that
-    exists stays as it is; `hint` says how to change it. INVALID_ARGUMENT: INVALID_SUBSCRIPTION
-    (name or a setting). ALREADY_EXISTS: SUBSCRIPTION_EXISTS (created with another start; only a
-    reset changes that). RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions).
-    UNAVAILABLE: NOT_READY (a node of the cluster does not support subscriptions yet).
+    exists stays as it is; `hint` says how to change it. But from feature level 9 on, it gets the
+    topics of `emits_to` that it lacks. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting).
+    ALREADY_EXISTS: SUBSCRIPTION_EXISTS (created with another start; only a reset changes that).
+    RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions). UNAVAILABLE: NOT_READY (a
+    node of the cluster does not support subscriptions yet).
     """
 
     AlterSubscription: grpc.aio.UnaryUnaryMultiCallable[
@@ -276,9 +298,9 @@ class SubscriptionsAsyncStub:
         seriatim.v1.subscription_pb2.PauseSubscriptionResponse,
     ]
     """Stops delivery of the whole subscription or of one group. Consumers may still settle messages
-    that they hold. A pause of the whole subscription is answered when it is stored; each node
-    stops delivering when it learns of it. A repeated call changes nothing. NOT_FOUND:
-    UNKNOWN_GROUP.
+    that they hold. From feature level 9 on, it also recalls the messages whose handling has not
+    begun, and waits up to 2.5 seconds until the consumers have confirmed that. A repeated call
+    changes nothing, but waits again. NOT_FOUND: UNKNOWN_GROUP.
     """
 
     ResumeSubscription: grpc.aio.UnaryUnaryMultiCallable[
@@ -304,7 +326,7 @@ class SubscriptionsAsyncStub:
     ]
     """Explains the state of one group in a subscription, and what happens next. NOT_FOUND:
     UNKNOWN_GROUP. INVALID_ARGUMENT: INVALID_GROUP (the name is empty). Every partition has a group
-    with the empty name; only ListParkedGroups and ResolveGroup work with it.
+    with the empty name; only the two lists, ResolveGroup and DiscardSends work with it.
     """
 
     ListParkedGroups: grpc.aio.UnaryStreamMultiCallable[
@@ -316,13 +338,32 @@ class SubscriptionsAsyncStub:
     INVALID_ARGUMENT: INVALID_REQUEST (the limit is too high). UNAVAILABLE: NO_LEADER, NOT_LEADER.
     """
 
+    ListWaitingGroups: grpc.aio.UnaryUnaryMultiCallable[
+        seriatim.v1.subscription_pb2.ListWaitingGroupsRequest,
+        seriatim.v1.subscription_pb2.ListWaitingGroupsResponse,
+    ]
+    """Gives one page of the groups that are parked, paused by name, postponed or blocked, sorted by
+    name. Errors as ListParkedGroups. UNIMPLEMENTED: UNSUPPORTED (the feature level is below 9).
+    """
+
     ResolveGroup: grpc.aio.UnaryUnaryMultiCallable[
         seriatim.v1.subscription_pb2.ResolveGroupRequest,
         seriatim.v1.subscription_pb2.ResolveGroupResponse,
     ]
-    """Lets a parked group continue. NOT_FOUND: UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED,
-    HEAD_CHANGED. INVALID_ARGUMENT: INVALID_MESSAGE, INVALID_GROUP, MESSAGE_TOO_LARGE (all about
-    the replacement). RESOURCE_EXHAUSTED: OVERLOADED (this partition has too many replacements).
+    """Acts on the head of a parked group; with `any_waiting`, also of a paused, postponed or blocked
+    one. The group's lease and its delay end, but a pause and a stuck send stay. NOT_FOUND:
+    UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED, HEAD_CHANGED. INVALID_ARGUMENT:
+    INVALID_MESSAGE, INVALID_GROUP, MESSAGE_TOO_LARGE (all about the replacement).
+    RESOURCE_EXHAUSTED: OVERLOADED (this partition has too many replacements).
+    """
+
+    DiscardSends: grpc.aio.UnaryUnaryMultiCallable[
+        seriatim.v1.subscription_pb2.DiscardSendsRequest,
+        seriatim.v1.subscription_pb2.DiscardSendsResponse,
+    ]
+    """Drops the stuck sends of a blocked group for good, and records that as an action. NOT_FOUND:
+    UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED (it has no stuck send). UNIMPLEMENTED:
+    UNSUPPORTED (the feature level is below 9).
     """
 
     ListSubscriptionActions: grpc.aio.UnaryUnaryMultiCallable[
@@ -346,8 +387,9 @@ class SubscriptionsAsyncStub:
         seriatim.v1.subscription_pb2.SetStateRequest,
         seriatim.v1.subscription_pb2.SetStateResponse,
     ]
-    """Corrects the state of a parked group, and records that as an action. The group stays parked.
-    Errors as GetState and ResolveGroup.
+    """Corrects the state of a group, and records that as an action. A step that began with the old
+    state has no effect, and runs again. A parked group stays parked. Below feature level 9, the
+    group must be parked. Errors as GetState and ResolveGroup.
     """
 
 class SubscriptionsServicer(metaclass=abc.ABCMeta):
@@ -394,10 +436,11 @@ class SubscriptionsServicer(metaclass=abc.ABCMeta):
         context: _ServicerContext,
     ) -> typing.Union[seriatim.v1.subscription_pb2.CreateSubscriptionResponse, collections.abc.Awaitable[seriatim.v1.subscription_pb2.CreateSubscriptionResponse]]:
         """Creates a subscription; answers when every partition has stored its start. A subscription that
-        exists stays as it is; `hint` says how to change it. INVALID_ARGUMENT: INVALID_SUBSCRIPTION
-        (name or a setting). ALREADY_EXISTS: SUBSCRIPTION_EXISTS (created with another start; only a
-        reset changes that). RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions).
-        UNAVAILABLE: NOT_READY (a node of the cluster does not support subscriptions yet).
+        exists stays as it is; `hint` says how to change it. But from feature level 9 on, it gets the
+        topics of `emits_to` that it lacks. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting).
+        ALREADY_EXISTS: SUBSCRIPTION_EXISTS (created with another start; only a reset changes that).
+        RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions). UNAVAILABLE: NOT_READY (a
+        node of the cluster does not support subscriptions yet).
         """
 
     @abc.abstractmethod
@@ -458,9 +501,9 @@ class SubscriptionsServicer(metaclass=abc.ABCMeta):
         context: _ServicerContext,
     ) -> typing.Union[seriatim.v1.subscription_pb2.PauseSubscriptionResponse, collections.abc.Awaitable[seriatim.v1.subscription_pb2.PauseSubscriptionResponse]]:
         """Stops delivery of the whole subscription or of one group. Consumers may still settle messages
-        that they hold. A pause of the whole subscription is answered when it is stored; each node
-        stops delivering when it learns of it. A repeated call changes nothing. NOT_FOUND:
-        UNKNOWN_GROUP.
+        that they hold. From feature level 9 on, it also recalls the messages whose handling has not
+        begun, and waits up to 2.5 seconds until the consumers have confirmed that. A repeated call
+        changes nothing, but waits again. NOT_FOUND: UNKNOWN_GROUP.
         """
 
     @abc.abstractmethod
@@ -492,7 +535,7 @@ class SubscriptionsServicer(metaclass=abc.ABCMeta):
     ) -> typing.Union[seriatim.v1.subscription_pb2.ExplainGroupResponse, collections.abc.Awaitable[seriatim.v1.subscription_pb2.ExplainGroupResponse]]:
         """Explains the state of one group in a subscription, and what happens next. NOT_FOUND:
         UNKNOWN_GROUP. INVALID_ARGUMENT: INVALID_GROUP (the name is empty). Every partition has a group
-        with the empty name; only ListParkedGroups and ResolveGroup work with it.
+        with the empty name; only the two lists, ResolveGroup and DiscardSends work with it.
         """
 
     @abc.abstractmethod
@@ -507,14 +550,37 @@ class SubscriptionsServicer(metaclass=abc.ABCMeta):
         """
 
     @abc.abstractmethod
+    def ListWaitingGroups(
+        self,
+        request: seriatim.v1.subscription_pb2.ListWaitingGroupsRequest,
+        context: _ServicerContext,
+    ) -> typing.Union[seriatim.v1.subscription_pb2.ListWaitingGroupsResponse, collections.abc.Awaitable[seriatim.v1.subscription_pb2.ListWaitingGroupsResponse]]:
+        """Gives one page of the groups that are parked, paused by name, postponed or blocked, sorted by
+        name. Errors as ListParkedGroups. UNIMPLEMENTED: UNSUPPORTED (the feature level is below 9).
+        """
+
+    @abc.abstractmethod
     def ResolveGroup(
         self,
         request: seriatim.v1.subscription_pb2.ResolveGroupRequest,
         context: _ServicerContext,
     ) -> typing.Union[seriatim.v1.subscription_pb2.ResolveGroupResponse, collections.abc.Awaitable[seriatim.v1.subscription_pb2.ResolveGroupResponse]]:
-        """Lets a parked group continue. NOT_FOUND: UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED,
-        HEAD_CHANGED. INVALID_ARGUMENT: INVALID_MESSAGE, INVALID_GROUP, MESSAGE_TOO_LARGE (all about
-        the replacement). RESOURCE_EXHAUSTED: OVERLOADED (this partition has too many replacements).
+        """Acts on the head of a parked group; with `any_waiting`, also of a paused, postponed or blocked
+        one. The group's lease and its delay end, but a pause and a stuck send stay. NOT_FOUND:
+        UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED, HEAD_CHANGED. INVALID_ARGUMENT:
+        INVALID_MESSAGE, INVALID_GROUP, MESSAGE_TOO_LARGE (all about the replacement).
+        RESOURCE_EXHAUSTED: OVERLOADED (this partition has too many replacements).
+        """
+
+    @abc.abstractmethod
+    def DiscardSends(
+        self,
+        request: seriatim.v1.subscription_pb2.DiscardSendsRequest,
+        context: _ServicerContext,
+    ) -> typing.Union[seriatim.v1.subscription_pb2.DiscardSendsResponse, collections.abc.Awaitable[seriatim.v1.subscription_pb2.DiscardSendsResponse]]:
+        """Drops the stuck sends of a blocked group for good, and records that as an action. NOT_FOUND:
+        UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED (it has no stuck send). UNIMPLEMENTED:
+        UNSUPPORTED (the feature level is below 9).
         """
 
     @abc.abstractmethod
@@ -544,8 +610,9 @@ class SubscriptionsServicer(metaclass=abc.ABCMeta):
         request: seriatim.v1.subscription_pb2.SetStateRequest,
         context: _ServicerContext,
     ) -> typing.Union[seriatim.v1.subscription_pb2.SetStateResponse, collections.abc.Awaitable[seriatim.v1.subscription_pb2.SetStateResponse]]:
-        """Corrects the state of a parked group, and records that as an action. The group stays parked.
-        Errors as GetState and ResolveGroup.
+        """Corrects the state of a group, and records that as an action. A step that began with the old
+        state has no effect, and runs again. A parked group stays parked. Below feature level 9, the
+        group must be parked. Errors as GetState and ResolveGroup.
         """
 
 def add_SubscriptionsServicer_to_server(servicer: SubscriptionsServicer, server: typing.Union[grpc.Server, grpc.aio.Server]) -> None: ...

@@ -37,8 +37,14 @@ class _TaskOutcomeEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._En
     TASK_OUTCOME_REJECTED: _TaskOutcome.ValueType  # 3
     """The message can never be handled. The subscription's poison policy applies at once."""
     TASK_OUTCOME_POSTPONED: _TaskOutcome.ValueType  # 4
-    """The message comes again after `postpone_ms`, and no failure is counted. The later messages of
-    its group wait. Below feature level 8 the delay is the same, but it counts as a failure.
+    """The message comes again after `postpone_ms`, and its failures are forgotten. The later messages
+    of its group wait. Below feature level 8 the delay is the same, but it counts as a failure.
+    """
+    TASK_OUTCOME_PARKED: _TaskOutcome.ValueType  # 5
+    """The message is not to blame, but the group can't go on, for example because its state can't be
+    decoded. The group is parked whatever the poison policy is, and no failure is counted. Send it
+    only for a task with `can_park`; otherwise send REJECTED. If the partition's leader has an
+    earlier release, the group is postponed for 10 s instead.
     """
 
 class TaskOutcome(_TaskOutcome, metaclass=_TaskOutcomeEnumTypeWrapper): ...
@@ -54,8 +60,14 @@ wait.
 TASK_OUTCOME_REJECTED: TaskOutcome.ValueType  # 3
 """The message can never be handled. The subscription's poison policy applies at once."""
 TASK_OUTCOME_POSTPONED: TaskOutcome.ValueType  # 4
-"""The message comes again after `postpone_ms`, and no failure is counted. The later messages of
-its group wait. Below feature level 8 the delay is the same, but it counts as a failure.
+"""The message comes again after `postpone_ms`, and its failures are forgotten. The later messages
+of its group wait. Below feature level 8 the delay is the same, but it counts as a failure.
+"""
+TASK_OUTCOME_PARKED: TaskOutcome.ValueType  # 5
+"""The message is not to blame, but the group can't go on, for example because its state can't be
+decoded. The group is parked whatever the poison policy is, and no failure is counted. Send it
+only for a task with `can_park`; otherwise send REJECTED. If the partition's leader has an
+earlier release, the group is postponed for 10 s instead.
 """
 global___TaskOutcome = TaskOutcome
 
@@ -184,6 +196,7 @@ class Task(google.protobuf.message.Message):
     ATTEMPT_FIELD_NUMBER: builtins.int
     TOKEN_FIELD_NUMBER: builtins.int
     STATE_FIELD_NUMBER: builtins.int
+    CAN_PARK_FIELD_NUMBER: builtins.int
     id: builtins.int
     """Unique on this stream, from 1."""
     group: builtins.str
@@ -193,6 +206,8 @@ class Task(google.protobuf.message.Message):
     """1 for the first delivery; higher after failures. A task with a higher attempt has one message."""
     state: builtins.bytes
     """Only for a subscription with `steps`: the group's state before these messages; empty: none."""
+    can_park: builtins.bool
+    """Only for a subscription with `steps`: the node knows TASK_OUTCOME_PARKED."""
     @property
     def messages(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[seriatim.v1.message_pb2.Message]:
         """At least one, in order, as their producers sent them. A task is below 4 MiB, unless its only
@@ -224,9 +239,10 @@ class Task(google.protobuf.message.Message):
         attempt: builtins.int = ...,
         token: global___FencingToken | None = ...,
         state: builtins.bytes = ...,
+        can_park: builtins.bool = ...,
     ) -> None: ...
     def HasField(self, field_name: typing.Literal["token", b"token"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing.Literal["attempt", b"attempt", "group", b"group", "id", b"id", "messages", b"messages", "offsets", b"offsets", "partition", b"partition", "sequences", b"sequences", "state", b"state", "timestamps_ms", b"timestamps_ms", "token", b"token"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["attempt", b"attempt", "can_park", b"can_park", "group", b"group", "id", b"id", "messages", b"messages", "offsets", b"offsets", "partition", b"partition", "sequences", b"sequences", "state", b"state", "timestamps_ms", b"timestamps_ms", "token", b"token"]) -> None: ...
 
 global___Task = Task
 
@@ -277,7 +293,8 @@ class TaskResult(google.protobuf.message.Message):
     """All but DONE: this many messages at the start of the task are done. The outcome is about
     the next message, so the number must be below the number of the task's messages. With 0, a task
     of several messages counts no failure, and its messages come again one by one. A task that
-    reaches `task_timeout_ms` does the same. POSTPONED with 0 postpones the whole task.
+    reaches `task_timeout_ms` does the same. POSTPONED with 0 postpones the whole task. With
+    `steps`, a task of several messages is not postponed: they come again at once, one by one.
     """
     postpone_ms: builtins.int
     """POSTPONED: how long the group waits, 1 to 86,400,000 milliseconds."""
