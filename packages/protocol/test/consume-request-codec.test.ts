@@ -106,6 +106,7 @@ const anyRequest: fc.Arbitrary<ConsumeRequest> = fc
       .map(({ sequence, partition, reason }) => ({
         firstSequence: sequence,
         checksum: partition,
+        listsNoTimers: announces,
         effects: {
           state: Buffer.from(`:${reason}`),
           clearsState: announces,

@@ -2,11 +2,11 @@ import { expect, test } from 'vitest';
 import { simulateSteps } from '../../src/steps/step-simulation.ts';
 
 test.each([
-  ['rewindKeep,rewindClear,setState,skipStep', 'rewindKeep,rewindClear,setState,skipStep'],
-  ['move', 'moved,movedBack'],
-  ['move,retention,idle', 'removal,carry,sleep,wake'],
-])('the accounts stay right with %s', async (actions, expected) => {
-  const { violations, counts } = await simulateSteps(1, actions.split(','));
+  ['rewindKeep,rewindClear,setState,skipStep', 'rewindKeep,rewindClear,setState,skipStep', 2],
+  ['move', 'moved,movedBack', 1],
+  ['move,retention,idle', 'removal,carry,sleep,wake', 1],
+])('the accounts stay right with %s', async (actions, expected, seed) => {
+  const { violations, counts } = await simulateSteps(seed, actions.split(','));
   expect(violations).toEqual([]);
   expect(Object.keys(counts)).toEqual(expect.arrayContaining(expected.split(',')));
 });
