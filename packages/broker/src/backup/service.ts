@@ -93,7 +93,8 @@ export function serveBackups(ports: BackupPorts): BackupAnswers {
       const nodes = state.nodes().map(({ id }) => id);
       // Writes that are acknowledged while the cut is taken may be missing from it.
       const timeMs = clock.wallTime();
-      const shards = shardNames(state.placedTopics());
+      // A topic that is being created has no messages, and may have no leaders yet.
+      const shards = shardNames(state.placedTopics().filter(({ ready }) => ready));
       const isDeleted = (shard: ShardId): boolean => !hasShard(state, shard);
       const adviceFor = (shard: ShardId): string => sendingAdvice(state.shardOwner(shard)?.topic);
       const positions = await takeCut({ clock, nodes, shards, isDeleted, adviceFor, ask });
