@@ -38,6 +38,11 @@ describe.each([
       expect(result).toEqual({ ...stored, n: 2, inner: { ...stored.inner, n: 2 } });
     });
 
+    it('survives another id of the state itself', async () => {
+      const result = await stateAfter(z.object({ id: n }), { id: 1, x: 7 }, () => ({ id: 2 }));
+      expect(result).toEqual({ id: 2, x: 7 });
+    });
+
     it('survives a schema that changes its input', async () => {
       const schema = z.preprocess((state: object) => Reflect.deleteProperty(state, 'x') && state, Counter);
       expect(await stateAfter(schema, { n: 1, x: 7 }, count)).toEqual({ n: 2, x: 7 });

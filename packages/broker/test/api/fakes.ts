@@ -383,6 +383,7 @@ export class FakeCluster {
       nodes: () => [1, 2].map((id) => this.#node(id)),
       node: (id) => this.#node(id),
       topics: () => [this.topic],
+      placedTopics: () => [this.topic],
       topic: (name) => (name === 'orders' && this.topicKnown ? this.topic : undefined),
       topicById: () => this.topic,
       shardOwner: (shard) => {

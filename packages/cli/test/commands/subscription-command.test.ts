@@ -102,6 +102,7 @@ describe('seriatim subscription', () => {
         backoffMs: 0,
         backoffMaxMs: 0,
         steps: false,
+        timersInOrder: false,
         emitsTo: [],
       },
       {
@@ -116,6 +117,7 @@ describe('seriatim subscription', () => {
         backoffMs: 5,
         backoffMaxMs: 2_000,
         steps: false,
+        timersInOrder: false,
         emitsTo: [],
       },
     ]);

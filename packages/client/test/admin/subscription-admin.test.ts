@@ -80,6 +80,7 @@ describe('the calls for subscriptions and groups', () => {
       topic: 't',
       name: 's',
       steps: false,
+      timersInOrder: false,
       emitsTo: [],
       start: 2,
       startOffset: 9,

@@ -26,7 +26,7 @@ it.each<[string, unknown, string, string]>([
   ['seconds', { a: { value: 'v', at: 1.8e9 } }, WRONG, 'not seconds'],
   ['microseconds', { a: { value: 'v', at: 1.8e15 } }, WRONG, 'days ahead'],
   ['no unit', { a: { ...timer, after: '15' } }, WRONG, 'unit'],
-  ['a negative time', { a: { ...timer, after: -1 } }, WRONG, '0 ms to'],
+  ['no number', { a: { ...timer, after: Number.NaN } }, WRONG, 'after'],
   ['too long a time', { a: { ...timer, after: '3661d' } }, WRONG, '3660 days'],
   ['a bad time in an array', [{ value: 'v', at: '08:00' }], WRONG, 'plain object'],
   ['an empty name', { '': null }, WRONG, '1 to 128'],

@@ -37,16 +37,11 @@ export const TOPIC_DELETION_HANDLERS: Handlers<'DeleteTopic' | 'DiscardEmits'> =
   },
 };
 
-function withPossibleOutbox(
-  { node, partitions, state }: ApiContext,
-  topic: TopicRecord,
-): readonly PartitionView[] {
+function withPossibleOutbox({ partitions, state }: ApiContext, topic: TopicRecord): readonly PartitionView[] {
   if (hasUsedSteps(topic, state.subscriptions(topic.id))) return topic.partitions;
   if (!topic.mayHaveOldOutbox) return [];
-  // A replica on this node knows whether there is one.
-  return topic.partitions.filter(
-    ({ replicas, shard }) => partitions.get(shard)?.hasOutbox || replicas.every((one) => one.node !== node),
-  );
+  // An open replica on this node knows whether there is one.
+  return topic.partitions.filter(({ shard }) => partitions.get(shard)?.hasOutbox !== false);
 }
 
 /** Null: the partition's leader does not answer. */

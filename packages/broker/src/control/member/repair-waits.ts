@@ -24,7 +24,7 @@ export interface RepairWaitsOptions extends Pick<NodeContext, 'alive' | 'clock'>
  */
 export class RepairWaits {
   readonly #options: RepairWaitsOptions;
-  /** The wait starts again when its `subject` changes: the term, the replicas or the progress. */
+  /** The wait starts again with a change of the term, the replicas, their nodes or the progress. */
   readonly #waits = new WeakMap<Shard, { readonly subject: string; readonly since: number }>();
 
   constructor(options: RepairWaitsOptions) {
@@ -41,7 +41,8 @@ export class RepairWaits {
     if (nodes.length === 0 || !awaitsRepair(shard.id)) return 'drop';
     if (!diskHasRoom() || nodes.some((node) => !alive(node) && !isRemoved(node))) return 'keep';
     // If the repair makes no progress now, it waits for another replica than these.
-    const subject = `${shard.status().term} ${dropped.join()} ${repairedSegments()}`;
+    const liveness = nodes.map((node) => alive(node));
+    const subject = [shard.status().term, dropped, liveness, repairedSegments()].join(' ');
     const wait = known?.subject === subject ? known : { subject, since: clock.now() };
     this.#waits.set(shard, wait);
     return clock.now() - wait.since < IDLE_MILLISECONDS_MAX ? 'keep' : 'drop';

@@ -30,6 +30,7 @@ function upgraded(deletesSubscription: boolean) {
 test.each([
   { deletesSubscription: true, replica: 'elsewhere', kept: true },
   { deletesSubscription: true, replica: 'here with an outbox', kept: true },
+  { deletesSubscription: true, replica: 'here, but not open', kept: true },
   { deletesSubscription: true, replica: 'here without an outbox', kept: false },
   { deletesSubscription: false, replica: 'elsewhere', kept: false },
 ])(
@@ -42,7 +43,10 @@ test.each([
       node: isHere ? 1 : 4,
       clock: { now: () => 0 },
       leaders: new FakeLeaders(),
-      partitions: { get: () => (isHere ? { hasOutbox: replica === 'here with an outbox' } : undefined) },
+      partitions: {
+        get: () =>
+          replica.includes('outbox') ? { hasOutbox: replica === 'here with an outbox' } : undefined,
+      },
       admin: {
         deleteTopic: async (name, _deadline, emits) =>
           meta.apply({ type: 'deleteTopic', name, ...emits, token: 'topic', time: 50 }),

@@ -48,3 +48,11 @@ test('the wait for a node that is down ends only when an operator removes that n
   node.isRemoved = true;
   expect([after(0), after(150)]).toEqual(['keep', 'drop']);
 });
+
+test('a removed node that comes back gets a whole wait', () => {
+  const { after, node } = waiting();
+  Object.assign(node, { isUp: false, isRemoved: true });
+  after(0);
+  node.isUp = true;
+  expect([after(140), after(149), after(1)]).toEqual(['keep', 'keep', 'drop']);
+});

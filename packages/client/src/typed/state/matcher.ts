@@ -31,8 +31,10 @@ export class Matcher {
     this.#collect(given);
   }
 
+  /** A group has only one state, so another `id` does not make it a new object. */
   matchRoot(given: Snapshot): Match | undefined {
-    return this.#note(given, certain(this.#inPlaceOf(this.#root, given)));
+    const unmoved = this.#referenced.has(this.#root) ? undefined : this.#root;
+    return this.#note(given, certain(this.#inPlaceOf(this.#root, given) ?? unmoved));
   }
 
   /** The matches of the parts of `given`, in their order. `origin` is that of `given` itself. */

@@ -2,7 +2,13 @@ import { ByteWriter } from '@seriatim/bytes';
 import { cutBefore, cutFrom, type RecordRun } from '../../read/run-cursor.ts';
 import { MESSAGE_TAG } from '../../state/field-walk.ts';
 import { UNGROUPED_KEY } from '../../state/group-key.ts';
-import { FLAG_BEHIND, FLAG_REPLACED, FLAG_SUSPECT, FLAGS_BLOCKING } from '../../state/subscription-rows.ts';
+import {
+  FLAG_BEHIND,
+  FLAG_REPLACED,
+  FLAG_SUSPECT,
+  FLAG_TIMER_AHEAD,
+  FLAGS_BLOCKING,
+} from '../../state/subscription-rows.ts';
 import type { ActiveGroup } from './active-group.ts';
 import { NO_RUN } from './collections/run-pool.ts';
 import type { DispatchContext } from './dispatch-context.ts';
@@ -194,7 +200,8 @@ export class GroupIntake {
     const row = rows.find(group.key);
     const replacement = rows.replacements.get(group.key);
     if (replacement === undefined || (rows.flags(row) & FLAG_REPLACED) === 0) return;
-    if (run.sequence !== group.settled + 1) return;
+    // The replacement of a timer that came ahead is not meant for the next message.
+    if ((rows.flags(row) & FLAG_TIMER_AHEAD) !== 0 || run.sequence !== group.settled + 1) return;
     const data = withTagAndLength(replacement);
     this.#push(group, { ...run, count: 1, data, start: 0, end: data.length });
     cutBefore(run, run.offset + 1);
