@@ -150,8 +150,8 @@ export const Head = ({ of: found }: { of: Json<ExplainGroupResponse> }) => (
   <>
     {found.headReplaced && (
       <p class="notice warning">
-        <strong>Replaced message.</strong> An operator has replaced message{' '}
-        {number(found.settledSequence + 1)} of this group.{' '}
+        <strong>Replaced message.</strong> An operator has replaced message {number(found.headSequence)} of
+        this group.{' '}
         {found.failures > 0
           ? 'The replacement has failed too. Below is the replacement, not the original.'
           : 'Consumers get the replacement.'}{' '}

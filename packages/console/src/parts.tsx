@@ -141,7 +141,7 @@ export const Facts = ({ facts }: { facts: Readonly<Record<string, ComponentChild
 );
 
 /** A failed message beside its error. */
-export const Failure = ({ of: { why, headValue, settledSequence } }: { of: Json<ExplainGroupResponse> }) => (
+export const Failure = ({ of: { why, headValue, headSequence } }: { of: Json<ExplainGroupResponse> }) => (
   <div class="pair">
     <figure>
       <figcaption>Error</figcaption>
@@ -149,7 +149,7 @@ export const Failure = ({ of: { why, headValue, settledSequence } }: { of: Json<
     </figure>
     <figure>
       <figcaption>
-        Failed message: number {number(settledSequence + 1)} of its group
+        Failed message: number {number(headSequence)} of its group
         {isCut(headValue) && ', first 1,024 bytes'}
       </figcaption>
       <pre>{indented(decoded(headValue, isCut(headValue))) || '(empty, or not stored any more)'}</pre>

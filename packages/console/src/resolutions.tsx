@@ -10,44 +10,43 @@ import { GROUP_STATES, isCut } from './parts.tsx';
 
 const GROUPS_MAX = 10_000;
 
-/** With their numbers as a GroupResolution. */
+/** With their numbers as a GroupResolution. `head` is the noun for the group's head. */
 export const RESOLUTIONS = [
   {
     number: 1,
     verb: 'Retry',
-    effect:
-      'Delivers the failed message again, then the later ones in order. Nothing is left out. Fix the cause first.',
+    effect: (head: string) =>
+      `Delivers the ${head} again, then the later ones in order. Nothing is left out. Fix the cause first.`,
   },
   {
     number: 2,
     verb: 'Skip',
-    label: 'Skip the failed message',
+    label: (head: string) => `Skip the ${head}`,
     labelForMany: 'Skip all failed messages',
-    effect:
-      'Leaves the failed message out, so this subscription never handles it. The later ones follow in order.',
+    effect: (head: string) =>
+      `Leaves the ${head} out, so this subscription never handles it. The later ones follow in order.`,
   },
   {
     number: 3,
     verb: 'Replace',
-    label: 'Replace it',
+    label: () => 'Replace it',
     labelForMany: 'Replace them',
-    effect:
-      'Delivers this value, without key and headers, in place of the failed message. Other subscriptions keep the original.',
+    effect: (head: string) =>
+      `Delivers this value, without key and headers, in place of the ${head}. Other subscriptions keep the original.`,
   },
   {
     number: 4,
     verb: 'Discard',
-    label: 'Discard all waiting',
+    label: () => 'Discard all waiting',
     labelForMany: 'Discard all waiting',
-    effect:
-      'Leaves out the failed message and all that wait behind it. This subscription never handles them.',
+    effect: (head: string) =>
+      `Leaves out the ${head} and all that wait behind it. This subscription never handles them.`,
   },
 ] as const;
 type Resolution = (typeof RESOLUTIONS)[number];
 
 /** The head of a group that is paused, postponed or blocked need not have failed. */
-const aboutHead = (text: string, hasFailed: boolean): string =>
-  hasFailed ? text : text.replace('failed message', 'first waiting message');
+const headNoun = (hasFailed: boolean): string => (hasFailed ? 'failed message' : 'first waiting message');
 
 export function ResolveButtons({
   topic,
@@ -71,10 +70,10 @@ export function ResolveButtons({
         <button
           type="button"
           class={one.verb !== 'Retry' ? 'risky' : isQuiet ? '' : 'primary'}
-          title={aboutHead(one.effect, hasFailed)}
+          title={one.effect(headNoun(hasFailed))}
           onClick={() => ask(one)}
         >
-          {one.verb === 'Retry' ? retry : isOneGroup ? aboutHead(one.label, hasFailed) : one.labelForMany} …
+          {one.verb === 'Retry' ? retry : isOneGroup ? one.label(headNoun(hasFailed)) : one.labelForMany} …
         </button>
       ))}
     </div>
@@ -103,7 +102,7 @@ export function askForCause(
           Subscription {cause.topic} / {cause.subscription}
         </p>
         <pre>{visible(cause.text)}</pre>
-        <p>{effect}</p>
+        <p>{effect(headNoun(true))}</p>
         {cause.groups > groupsMax && (
           <p class="notice warning">
             One repair takes the oldest 10,000 groups. Start another one for the rest.
@@ -145,7 +144,7 @@ export function askForGroup(
   found: Json<ExplainGroupResponse>,
   resolution: Resolution,
 ): void {
-  const { group, headValue, settledSequence, lastSequence } = found;
+  const { group, headSequence, headValue, settledSequence, lastSequence } = found;
   const { verb, effect } = resolution;
   const messages = count(verb === 'Discard' ? lastSequence - settledSequence : 1, 'message');
   question.value = {
@@ -154,7 +153,7 @@ export function askForGroup(
     isDangerous: verb !== 'Retry',
     body: (
       <>
-        <p>{aboutHead(effect, found.failures > 0)}</p>
+        <p>{effect(headNoun(found.failures > 0))}</p>
         {verb === 'Replace' && (
           <ValueField label="New value" text={isCut(headValue) ? '' : (textOf(headValue) ?? '')} />
         )}
@@ -166,7 +165,7 @@ export function askForGroup(
       const done = await call('ResolveGroup', {
         ...place,
         group,
-        headSequence: settledSequence + 1,
+        headSequence,
         anyWaiting: true,
         ...requestOf(resolution, field),
       });
@@ -178,7 +177,7 @@ export function askForGroup(
 
 export function askForState(
   place: { topic: string; name: string },
-  { group, settledSequence, steps }: Json<ExplainGroupResponse>,
+  { group, headSequence, steps }: Json<ExplainGroupResponse>,
 ): void {
   question.value = {
     title: `Correct the state of group ${visibleName(group)}`,
@@ -200,7 +199,7 @@ export function askForState(
       </>
     ),
     act: async (field) => {
-      const change = { state: toBase64(field('value')), headSequence: settledSequence + 1 };
+      const change = { state: toBase64(field('value')), headSequence };
       await call('SetState', { ...place, group, ...change, who: who(), why: field('why') });
       return 'The state is set.';
     },

@@ -280,6 +280,46 @@ describe('a timer ahead of its place', () => {
     expect(partitions.map(({ unsettled }) => unsettled)).toEqual([0, 0]);
   });
 
+  it.each([
+    ['parked', new RejectMessage('no')],
+    ['postponed', new Postpone('1h')],
+  ])('is all that a repeated skip hits, if it is %s and the group is paused', async (_, error) => {
+    const { admin, broker, work } = await latePayment();
+    const seen = work((message, step) => {
+      if (`${message.value}` === 'expired') throw error;
+      timeout(message, step);
+    });
+    await broker.advance('1s');
+    await admin.subscriptions.pause('t', 's', { group });
+    const found = await admin.groups.get('t', 's', group);
+    expect(found).toMatchObject({ settledSequence: 1, headSequence: 3 });
+    const skip = (headSequence: number) =>
+      admin.groups.resolve('t', 's', group, { type: 'skip' }, { headSequence });
+    await expect(skip(2)).rejects.toMatchObject({ code: 'HEAD_CHANGED' });
+    await skip(found.headSequence);
+    await expect(skip(found.headSequence)).rejects.toMatchObject({ code: 'HEAD_CHANGED' });
+    await admin.subscriptions.resume('t', 's', { group });
+    await broker.advance('1m');
+    expect(seen).toEqual(['created', 'expired', 'paid']);
+  });
+
+  it.each([
+    { isPaused: false, parkedOnly: false },
+    { isPaused: true, parkedOnly: true },
+  ])('is skipped once if it is parked and named as settled + 1: %o', async ({ isPaused, parkedOnly }) => {
+    const { admin, broker, work } = await latePayment();
+    const seen = work(failing);
+    await broker.advance('1s');
+    if (isPaused) await admin.subscriptions.pause('t', 's', { group });
+    const skip = () =>
+      admin.groups.resolve('t', 's', group, { type: 'skip' }, { headSequence: 2, parkedOnly });
+    await skip();
+    await expect(skip()).rejects.toMatchObject({ code: 'GROUP_NOT_PARKED' });
+    if (isPaused) await admin.subscriptions.resume('t', 's', { group });
+    await broker.advance('1m');
+    expect(seen).toEqual(['created', 'expired', 'paid']);
+  });
+
   it('goes to the dead letters, and the next message does not', async () => {
     const { broker, work } = await latePayment({ poisonPolicy: 'skip', deadLetterTopic: 'dead' });
     const seen = work(failing);

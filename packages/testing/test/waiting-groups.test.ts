@@ -118,17 +118,20 @@ it('refuses to repeat the skip of a parked head in a paused subscription', async
   await expect(skip()).rejects.toMatchObject({ code: 'GROUP_NOT_PARKED' });
 });
 
-it('resolves the parked messages without a group, and not postponed ones with that head', async () => {
+it('resolves postponed messages without a group only on request, and not by a repeat', async () => {
   const { broker, cluster, groups, consumer, waiting } = await setUp({}, { partitions: 2 });
   for (const partition of [0, 1]) await cluster.partitionProducer().send('t', partition, [{ value: 'x' }]);
   void consumer().run(({ partition }) =>
     Promise.reject(partition === 0 ? new RejectMessage('broken') : new Postpone('1h')),
   );
   await broker.advance('1s');
-  const discard = () => groups.resolve('t', 's', '', { type: 'discard' }, { headSequence: 1 });
+  const discard = (options = {}) =>
+    groups.resolve('t', 's', '', { type: 'discard' }, { headSequence: 1, ...options });
   expect(await discard()).toMatchObject({ settled: 1 });
-  expect(await waiting()).toMatchObject([{ kind: 'postponed', partition: 1 }]);
-  expect(await discard()).toMatchObject({ settled: 1 });
+  await expect(discard()).rejects.toMatchObject({ code: 'GROUP_NOT_PARKED' });
+  expect(await waiting()).toMatchObject([{ kind: 'postponed', partition: 1, waiting: 1 }]);
+  expect(await discard({ parkedOnly: false })).toMatchObject({ settled: 1 });
+  expect(await waiting()).toEqual([]);
 });
 
 it('discards a postponed group that has moved only after a pause', async () => {

@@ -96,6 +96,7 @@ export class FakeAdministration implements PartitionAdministration {
     state: 2,
     sinceMs: 5,
     settledSequence: 3,
+    headSequence: 4,
     lastSequence: 9,
     failures: 0,
     consumer: 'c',

@@ -38,6 +38,8 @@ export interface ResolveCommandOptions extends GroupsOptions, ReplacementOptions
   readonly replaceWith?: string;
   /** The expected head of the group. */
   readonly head?: number;
+  /** The empty group need not be parked. */
+  readonly anyWaiting?: boolean;
 }
 
 type Shown = Omit<GroupExplanation, 'headValue' | 'steps'>;
@@ -68,8 +70,7 @@ export async function explainGroup(terminal: Terminal, options: GroupOptions): P
   );
   const ofSteps = steps && { steps: { ...steps, state: undefined, ...stateJson(steps.state) } };
   if (options.json) return writeJson(terminal, { ...forScripts(found), ...ofSteps });
-  const { failures, why, consumer, settledSequence: settled, lastSequence: last } = found;
-  const head = settled + 1;
+  const { failures, why, consumer, headSequence: head, settledSequence: settled, lastSequence: last } = found;
   // The broker also gives no value if it can't read the message.
   const noValue = found.headReplaced ? '(empty)' : "(empty, or it can't be read)";
   const hasFailed = failures > 0;
@@ -191,7 +192,7 @@ function shortened(value: Uint8Array): string {
 /** What an operator may do now, as commands to paste. */
 function commandsFor(
   { topic, subscription, group }: GroupOptions,
-  { state, postponed, lastSequence, settledSequence }: Shown,
+  { state, postponed, headSequence, lastSequence, settledSequence }: Shown,
   isBlocked: boolean,
 ): string {
   const lines: string[] = [];
@@ -205,7 +206,7 @@ function commandsFor(
     lines.push('To give up its stuck messages, which their targets then never get:', `  ${discard}`);
   }
   // The head keeps a command that is pasted twice from hitting the next message.
-  const head = state === 'parked' ? {} : { head: String(settledSequence + 1) };
+  const head = state === 'parked' ? {} : { head: String(headSequence) };
   const resolve = (options: Readonly<Record<string, string | true>>): string =>
     `  ${commandText('group resolve', [topic, subscription, group], { ...options, ...head })}`;
   const waits = (state === 'paused' || postponed || isBlocked) && lastSequence > settledSequence;
@@ -324,6 +325,7 @@ export async function resolveGroup(
     admin.groups.resolve(topic, subscription, group, resolution, {
       ...actorOf(terminal, options),
       headSequence: options.head,
+      parkedOnly: options.anyWaiting ? false : undefined,
     }),
   );
   const facts = [

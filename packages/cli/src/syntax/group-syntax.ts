@@ -86,10 +86,12 @@ export function addGroupCommands({ root, leaf, run }: CommandLine): void {
     .option('--rate <n/s>', 'with --cause: groups per second (default: 50/s)', rate)
     .option('--detach', "with --cause: don't wait for the end")
     .option('--head <sequence>', 'only if the group is at this message', wholeNumber(1))
+    .option('--any-waiting', "with the group '' and --head: also if it is postponed or blocked")
     .option(...WHY)
     .action(function (_topic, _subscription, group, options) {
       if ([group, options.all, options.cause].filter((given) => given !== undefined).length !== 1)
         throw new UsageError('give either a group or --all or --cause');
+      if (options.anyWaiting && group === undefined) throw new UsageError('--any-waiting needs a group');
       if (options.cause !== undefined) return run(repairs, 'repairCause').call(this);
       if ((options.trial ?? options.rate ?? options.detach) !== undefined)
         throw new UsageError('--trial, --rate and --detach need --cause');

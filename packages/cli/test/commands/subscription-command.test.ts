@@ -311,10 +311,10 @@ describe('seriatim subscription', () => {
   it('calls a group blocked, and names its head in the commands to paste', async () => {
     const stuckSend = { topic: 'mail', group: 'bob', messages: 2, code: 'OVERLOADED' };
     const waits = { state: 1, failures: 0, settledSequence: 3, lastSequence: 5, steps: { stuckSend } };
-    broker.answers.set('ExplainGroup', { ...EXPLAINED, ...waits });
+    broker.answers.set('ExplainGroup', { ...EXPLAINED, ...waits, headSequence: 5 });
     const { out, err } = await seriatim('group', 'explain', 't', 's', 'b');
     expect(out).toMatch(/State\W+blocked/);
-    expect(err).toContain('group resolve t s b --skip --head 4');
+    expect(err).toContain('group resolve t s b --skip --head 5');
   });
 
   it('deletes, and lists who did what', async () => {
@@ -445,6 +445,13 @@ describe('seriatim group', () => {
     };
     expect(requests()[0]).toEqual(request);
     expect(requests()[1]).toEqual({ ...request, headSequence: 0, why: '' });
+  });
+
+  it('takes messages without a group that are not parked only with --any-waiting', async () => {
+    const resolve = ['group', 'resolve', 't', 's', '', '--discard', '--head', '1'];
+    await seriatim(...resolve);
+    await seriatim(...resolve, '--any-waiting');
+    expect(requests()).toMatchObject([{ anyWaiting: false }, { anyWaiting: true }]);
   });
 
   it('retries all parked groups', async () => {

@@ -71,6 +71,7 @@ export const EXPLAINED = {
   state: 2,
   sinceMs: 1_700_000_000_000,
   settledSequence: 3,
+  headSequence: 4,
   lastSequence: 9,
   failures: 1,
   consumer: 'c1',

@@ -54,7 +54,8 @@ export interface GroupCalls {
    * unless it is paused or blocked. Resolves with the number of messages that were settled without
    * delivery, and the number that wait now. Throws UNKNOWN_GROUP, GROUP_NOT_PARKED or HEAD_CHANGED,
    * and for a replacement also INVALID_MESSAGE, MESSAGE_TOO_LARGE or OVERLOADED. A group that is
-   * neither parked nor postponed needs `headSequence`.
+   * neither parked nor postponed needs the `headSequence` of `get`. The empty group must be parked,
+   * unless `parkedOnly` is false.
    */
   resolve(
     topic: string,
@@ -120,7 +121,9 @@ export function groupCalls(sender: RequestSender): GroupCalls {
   return {
     async get(topic, name, group, options = {}) {
       const answer = await sender.call('ExplainGroup', groupIn(topic, name, group), callOptions(options));
-      return withLife({ ...answer, state: stateName(answer.state) });
+      // A node of an earlier release does not name the head.
+      const headSequence = answer.headSequence || answer.settledSequence + 1;
+      return withLife({ ...answer, headSequence, state: stateName(answer.state) });
     },
 
     listParked(topic, name, options = {}) {
@@ -158,7 +161,8 @@ export function groupCalls(sender: RequestSender): GroupCalls {
       const request = {
         ...groupIn(topic, name, group),
         headSequence,
-        anyWaiting: parkedOnly !== true,
+        // The empty group exists in each partition, and a repeat must not hit another one.
+        anyWaiting: !(parkedOnly ?? group === ''),
         who,
         why,
         ...resolutionFields(group, RESOLUTION(resolution, 'resolution')),

@@ -137,6 +137,7 @@ describe('requests for subscriptions and groups', () => {
     await clock.until(admin.subscriptions.resume('t', 's'));
     expect(await clock.until(admin.groups.get('t', 's', 'g'))).toEqual({
       ...explained,
+      headSequence: explained.settledSequence + 1,
       state: 'held',
       life: explained.routeEpoch,
     });

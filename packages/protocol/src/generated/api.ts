@@ -2353,7 +2353,7 @@ export interface ExplainGroupResponse {
    * it was before the last leader change.
    */
   readonly sinceMs: number;
-  /** Last settled sequence; the head is the next message. */
+  /** Last settled sequence. */
   readonly settledSequence: number;
   readonly lastSequence: number;
   /** Failures of the head. */
@@ -2390,6 +2390,11 @@ export interface ExplainGroupResponse {
   readonly timersUnknown: boolean;
   /** Only for a subscription with `steps`. */
   readonly steps: GroupSteps | null;
+  /**
+   * The head, for ResolveGroup and SetState: the message after `settled_sequence`, or a timer that
+   * has come ahead of it. 0 if the answering node has a release before feature level 9.
+   */
+  readonly headSequence: number;
 }
 
 export interface ListParkedGroupsRequest {
@@ -2505,7 +2510,8 @@ export interface ResolveGroupRequest {
   readonly why: string;
   /**
    * The group may also be paused, postponed or blocked. Otherwise it must be parked, and so it must
-   * below feature level 9.
+   * below feature level 9. For the empty group, parked ones with that head come first, so a repeat
+   * of the call can hit another partition.
    */
   readonly anyWaiting?: boolean;
   /** Only with REPLACE. It has the same group, or no group; the broker then sets it. */

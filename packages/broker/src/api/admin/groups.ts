@@ -70,18 +70,24 @@ export const GROUP_HANDLERS: Handlers<GroupCall> = {
     const { subscription, partition, hasMoved } = await placeOf(context, request, deadline);
     const { shard, partition: number } = partition;
     const asked = timersOf(context, request, deadline).catch(() => null);
-    // Nodes before feature level 4 send no `headMessage`, and before level 8 neither flag.
+    // Nodes before feature level 4 send no `headMessage`, before level 8 neither flag, and before
+    // level 9 no `headSequence`.
     const {
       headMessage = new Uint8Array(0),
       headReplaced = false,
       postponed = false,
+      headSequence = 0,
       ...explanation
     } = await context.administration.at(shard).explain(subscription.id, request.group, deadline);
-    const headValue = beginningOf(headMessage);
+    const head = {
+      headSequence: headSequence || explanation.settledSequence + 1,
+      headValue: beginningOf(headMessage),
+      headReplaced,
+    };
     const timers = await asked;
     const waits = { postponed, timers: timers ?? [], timersUnknown: timers === null };
     const place = { group: request.group, partition: number };
-    const answer = { ...explanation, headValue, headReplaced, ...waits, ...place, steps: null };
+    const answer = { ...explanation, ...head, ...waits, ...place, steps: null };
     return subscription.steps ? withSteps(context, request, { shard, hasMoved }, answer, deadline) : answer;
   },
 

@@ -213,11 +213,12 @@ describe('administration of groups', () => {
 
   it('explains a group of a node that does not know how to tell its head', async () => {
     const { call, partition } = setUp();
-    const { headMessage: _, headReplaced: __, ...known } = partition(1).explanation;
+    const { headMessage: _, headReplaced: __, headSequence: ___, ...known } = partition(1).explanation;
     partition(1).explanation = known as GroupExplanation;
     expect(await call('ExplainGroup', { ...PLACE, group: 'a' })).toMatchObject({
       state: 2,
       headReplaced: false,
+      headSequence: 4,
     });
   });
 

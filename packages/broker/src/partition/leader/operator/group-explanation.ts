@@ -17,7 +17,7 @@ import { type GroupKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import { FLAG_POSTPONED, FLAG_REPLACED, FLAGS_WAITING, type Row } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { isHeadGone, standingOf, stateOf } from './group-standing.ts';
-import { headAhead } from './timer-ahead.ts';
+import { headAhead, headSequenceOf } from './timer-ahead.ts';
 
 /** A group's head, and which messages retention removed with it; empty: it is stored. */
 interface ShownHead {
@@ -61,6 +61,7 @@ export async function explain(
     state,
     sinceMs: lease?.since ?? (blocked || state === GROUP_STATE_DELAYED ? (detail?.time ?? 0) : 0),
     settledSequence: row.settled,
+    headSequence: headSequenceOf(dispatcher, key, row),
     lastSequence: dispatcher.state.lastSequenceOf(key),
     failures: row.failures,
     consumer: lease?.holder.identity.consumer ?? '',

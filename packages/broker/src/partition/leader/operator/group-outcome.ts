@@ -22,7 +22,7 @@ import {
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { isHeadGone, type Seen } from './group-standing.ts';
 import type { StateCorrection } from './state-correction.ts';
-import { timerAhead } from './timer-ahead.ts';
+import { headSequenceOf, timerAhead } from './timer-ahead.ts';
 
 /** The group's new row, and how many messages the action settles. */
 export interface Outcome {
@@ -134,13 +134,14 @@ export function outcomeOf(operation: Operation, before: Row): Outcome {
 function whyNotResolvable(
   { dispatcher, key, isStuck }: Operation,
   { anyWaiting, headSequence, type }: ResolvingAction,
-  { flags, settled }: Row,
+  row: Row,
 ): string | null {
+  const { flags, settled } = row;
   if ((flags & FLAG_PARKED) !== 0) return null;
   if (anyWaiting !== true) return 'the group is not parked';
   // The letter in progress would settle the wrong message.
   if ((flags & FLAG_DEAD_LETTERING) !== 0) return "the group's head is on its way to the dead-letter topic";
-  const isPaused = (flags & FLAG_PAUSED) !== 0 || (key !== UNGROUPED_KEY && dispatcher.settings().paused);
+  const isPaused = isPausedIn(dispatcher, key, row);
   const isPostponed = (flags & FLAG_POSTPONED) !== 0;
   if (!isPaused && !isPostponed && !isStuck())
     return 'the group is not parked, paused, postponed or blocked; to resolve it anyway, pause it first';
@@ -158,15 +159,30 @@ function whyNotResolvable(
   return type === 'discard' ? null : "the group has moved, and can't be resolved while it waits here";
 }
 
+function isPausedIn(dispatcher: SubscriptionDispatcher, key: GroupKey, { flags }: Row): boolean {
+  return (flags & FLAG_PAUSED) !== 0 || (key !== UNGROUPED_KEY && dispatcher.settings().paused);
+}
+
 function requireHead(
-  { dispatcher, key }: Operation,
+  operation: Operation,
   { headSequence }: { readonly headSequence: number },
   row: Row,
 ): void {
-  // An explanation gives only the settled sequence, so the next one also stands for a timer.
-  const head = timerAhead(dispatcher, key, row)?.fired.sequence ?? row.settled + 1;
-  if ([0, head, row.settled + 1].includes(headSequence)) return;
+  const head = headSequenceOf(operation.dispatcher, operation.key, row);
+  if (headSequence === 0 || headSequence === head) return;
+  if (headSequence === row.settled + 1 && takesNextForTimer(operation, row)) return;
   throw new RefusalError('HEAD_CHANGED', `the head is ${head} now, not ${headSequence}; look again`);
+}
+
+/**
+ * Earlier clients name the head as the sequence after the settled one, even if a timer has come
+ * ahead. That number still fits when the timer has ended. So it counts only if a repeat of the call
+ * can't hit the healthy message that has it.
+ */
+function takesNextForTimer({ action, dispatcher, key, isStuck }: Operation, row: Row): boolean {
+  if (!isResolution(action)) return true;
+  if ((row.flags & FLAG_PARKED) === 0) return false;
+  return action.anyWaiting !== true || !(isPausedIn(dispatcher, key, row) || isStuck());
 }
 
 const notParked = (message: string): RefusalError => new RefusalError('GROUP_NOT_PARKED', message);

@@ -18,6 +18,11 @@ export function timerAhead(
   return timers === null || (flags & FLAG_TIMER_AHEAD) === 0 ? null : timers.list.aheadOf(key, settled);
 }
 
+/** The sequence of the group's head. A timer that has come ahead has its own. */
+export function headSequenceOf(dispatcher: SubscriptionDispatcher, key: GroupKey, row: Row): number {
+  return timerAhead(dispatcher, key, row)?.fired.sequence ?? row.settled + 1;
+}
+
 /** The timer as a message. Rejects with NOT_READY if the group's timers are not known now. */
 export async function headAhead(
   { timers }: SubscriptionDispatcher,
@@ -38,5 +43,5 @@ export function timersEndedBy(
   if (timers === null || !timers.order.isKept) return [];
   if (action.type === 'rewind' && action.clearsState) return [ALL_NAMES];
   if (action.type !== 'skip') return [];
-  return timers.list.namesAt(key, timerAhead(dispatcher, key, before)?.fired.sequence ?? before.settled + 1);
+  return timers.list.namesAt(key, headSequenceOf(dispatcher, key, before));
 }

@@ -20,7 +20,7 @@ import type { Outboxes } from '../steps/outboxes.ts';
 import { untilOf } from './group-explanation.ts';
 import { waiting } from './group-outcome.ts';
 import { standingOf } from './group-standing.ts';
-import { timerAhead } from './timer-ahead.ts';
+import { headSequenceOf } from './timer-ahead.ts';
 
 export interface WaitingListOptions {
   readonly later: LaterStays;
@@ -104,7 +104,7 @@ async function statusOf(
   return {
     group,
     kind,
-    headSequence: row === null ? 0 : (timerAhead(dispatcher, key, row)?.fired.sequence ?? row.settled + 1),
+    headSequence: row === null ? 0 : headSequenceOf(dispatcher, key, row),
     waiting: row === null ? 0 : Math.max(0, waiting(dispatcher, key, row)),
     failures: row?.failures ?? 0,
     reason: detail?.reason ?? '',
