@@ -189,6 +189,31 @@ describe.each([false, true])('with timersInOrder: %s', (timersInOrder) => {
     expect(seen).toEqual(['created', 'paid']);
   });
 
+  it.each([
+    ['skip', ['created', 'note', 'reminder']],
+    ['discard', ['created', 'reminder']],
+  ] as const)('applies the cancel of a message that no handler gets after a %s', async (type, expected) => {
+    const { admin, broker, producer, send, work } = await setUp({ timersInOrder });
+    await send('created');
+    await send('slow');
+    await producer.send('t', [
+      { group, value: 'paid', timers: { unpaid: null } },
+      { group, value: 'note' },
+    ]);
+    const seen = work((message, step) => {
+      if (`${message.value}` === 'slow') throw new RejectMessage('no');
+      if (`${message.value}` === 'created') step.setTimer('remind', { after: '2m', value: 'reminder' });
+      timeout(message, step);
+    });
+    await broker.advance('1s');
+    await admin.subscriptions.pause('t', 's', { group });
+    await admin.groups.resolve('t', 's', group, { type: 'skip' }, { headSequence: 2 });
+    await admin.groups.resolve('t', 's', group, { type }, { headSequence: 3 });
+    await admin.subscriptions.resume('t', 's', { group });
+    await broker.advance('5m');
+    expect(seen.filter((value) => value !== 'slow')).toEqual(expected);
+  });
+
   it('applies a cancel at its own message of a run', async () => {
     const { broker, producer, work } = await setUp({ timersInOrder });
     const cancel = (value: string, name: string) => ({ group, value, timers: { [name]: null } });
@@ -248,6 +273,33 @@ describe('a timer ahead of its place', () => {
     const seen = work(timeout);
     await broker.advance('1s');
     expect(seen).toEqual(['created', 'paid']);
+  });
+
+  it('does not overtake a held timer, which a skip would then hit in its place', async () => {
+    const { admin, broker, send, work } = await setUp({ timersInOrder: true });
+    await send('created');
+    await broker.advance('1s');
+    await send('slow');
+    await broker.advance('2m');
+    await send('paid');
+    const seen = work((message, step) => {
+      if (`${message.value}` === 'slow') {
+        if (seen.length === 2) throw new Postpone('10s');
+        step.setTimer('early', { at: message.timestamp + 1_000, value: 'early' });
+      }
+      failing(message, step);
+    });
+    // `expired` fires while `slow` waits. Then `slow` sets an earlier timer, which is held.
+    await broker.advance('2s');
+    await admin.topics.alter('t', { holdTimers: 1 });
+    await broker.advance('20s');
+    expect(await broker.parked()).toMatchObject([{ headSequence: 4 }]);
+    await admin.topics.alter('t', { holdTimers: 0 });
+    await broker.advance('5s');
+    expect(await broker.parked()).toMatchObject([{ headSequence: 4 }]);
+    await admin.groups.resolve('t', 's', group, { type: 'skip' });
+    await broker.advance('1m');
+    expect(seen).toEqual(['created', 'slow', 'slow', 'paid', 'expired', 'early']);
   });
 
   it('stays the head while it is postponed, also over a restart', async () => {

@@ -13,6 +13,7 @@ import type { EntriesFound } from '../state/memory-tail.ts';
 import type { PartitionState } from '../state/partition-state.ts';
 import type { RecordSource } from './record-source.ts';
 import { cutBefore, cutFrom, type RecordRun, RunCursor } from './run-cursor.ts';
+import type { TimerEvent } from './timer-events.ts';
 
 /** Bytes of entries that {@link LogReader.findRun} reads at a time. */
 const FIND_BYTES = 256 * 1024;
@@ -81,9 +82,9 @@ export class LogReader {
     to: number,
     take: (run: RecordRun) => T | undefined,
     read: ReadEntries = (offset) => this.read(offset, FIND_BYTES, key),
+    run: RunCursor = new RunCursor(),
   ): Promise<T | null> {
     const slices = timeSlices(this.#clock);
-    const run = new RunCursor();
     const end = Math.min(to, this.state.nextOffset);
     for (let next = Math.max(from, this.state.lowWatermark); next < end; ) {
       const { entries, nextOffset } = await read(next);
@@ -100,6 +101,21 @@ export class LogReader {
       if (next < end && slices.over) await slices.next();
     }
     return null;
+  }
+
+  /** Passes the timer events of a group's messages in `[from, to)`. Rejects like {@link read}. */
+  async timerEvents(
+    key: GroupKey,
+    from: number,
+    to: number,
+    take: (event: TimerEvent) => void,
+  ): Promise<void> {
+    const takeRun = ({ timerEvents = [], sequence, count }: RecordRun): undefined => {
+      for (const event of timerEvents) {
+        if (event.sequence >= sequence && event.sequence < sequence + count) take(event);
+      }
+    };
+    await this.findRun(key, from, to, takeRun, undefined, new RunCursor(true));
   }
 
   /**

@@ -31,11 +31,16 @@ import {
   waiting,
 } from './group-outcome.ts';
 import { look, standingBy } from './group-standing.ts';
+import { PassedCancels } from './passed-cancels.ts';
 import { StateCorrection } from './state-correction.ts';
 import { headAhead, timerAhead, timersEndedBy } from './timer-ahead.ts';
 
 /** How often an action reads a group that keeps changing before it gives up. */
 const LOOKS_MAX = 20;
+
+interface OperationWithCancels extends Operation {
+  readonly cancels: PassedCancels;
+}
 
 /** What an operator's command needs. */
 export interface GroupOperatorOptions
@@ -132,13 +137,14 @@ export class GroupOperator {
     key: GroupKey,
     action: GroupAction,
     target: Head | null,
-  ): Operation {
+  ): OperationWithCancels {
     const correction =
       action.type === 'correct-state'
         ? new StateCorrection(this.#options, dispatcher, key, action.stored)
         : null;
     const isStuck = (): boolean => this.#options.outboxes.isStuck(dispatcher.applied.id, key);
-    return { dispatcher, key, action, target, correction, isStuck, seen: null, ungrouped: null };
+    const cancels = new PassedCancels();
+    return { dispatcher, key, action, target, correction, cancels, isStuck, seen: null, ungrouped: null };
   }
 
   /**
@@ -146,7 +152,7 @@ export class GroupOperator {
    * while the group waits here. So after a failure the group still waits, and can be discarded
    * again.
    */
-  async #discardMoved(operation: Operation, parked: Row): Promise<GroupActionResult> {
+  async #discardMoved(operation: OperationWithCancels, parked: Row): Promise<GroupActionResult> {
     const { dispatcher, key, action } = operation;
     requireServing(dispatcher);
     // This throws if the group does not wait as the operator saw it.
@@ -166,12 +172,13 @@ export class GroupOperator {
   }
 
   /** Reads what the action needs, then calls `decide` with the group's row. */
-  async #whenSeen<T>(operation: Operation, decide: (before: Row) => Promise<T>): Promise<T> {
+  async #whenSeen<T>(operation: OperationWithCancels, decide: (before: Row) => Promise<T>): Promise<T> {
     for (let looks = 0; looks < LOOKS_MAX; looks++) {
       const before = standingBy(operation.dispatcher, operation.key, operation.seen);
       // Everything up to the proposal is synchronous, so the group can't change in between.
-      if (before !== null && isSeen(operation, before)) return await decide(before);
-      await this.#look(operation, before);
+      if (before === null || !isSeen(operation, before)) await this.#look(operation, before);
+      else if (operation.cancels.mustRead(operation, before)) await operation.cancels.read(operation, before);
+      else return await decide(before);
     }
     throw new RefusalError('OVERLOADED', 'the group changes faster than it can be read; try again');
   }
@@ -204,7 +211,7 @@ export class GroupOperator {
     operation.ungrouped = { from, to, ...found };
   }
 
-  async #decide(operation: Operation, before: Row): Promise<GroupActionResult> {
+  async #decide(operation: OperationWithCancels, before: Row): Promise<GroupActionResult> {
     const { dispatcher, key } = operation;
     requireServing(dispatcher);
     if (hasMovedOn(operation, before)) {
@@ -226,7 +233,7 @@ export class GroupOperator {
     return { settled: outcome.settled, waiting: left };
   }
 
-  #propose(operation: Operation, before: Row, outcome: Outcome): Promise<void> {
+  #propose(operation: OperationWithCancels, before: Row, outcome: Outcome): Promise<void> {
     const { dispatcher, key, action } = operation;
     const { applied, progress } = dispatcher;
     const { id: subscription, generation } = applied;
@@ -253,7 +260,8 @@ export class GroupOperator {
     const { term } = this.#options;
     const cleared = type === 'rewind' && action.clearsState ? NO_STATE : null;
     const stored = type === 'set-state' ? action.stored : (operation.correction?.stored ?? cleared);
-    const ended = timersEndedBy(dispatcher, key, action, before);
+    const cancelled = operation.cancels.names(before, outcome.row);
+    const ended = [...new Set([...timersEndedBy(dispatcher, key, action, before), ...cancelled])];
     const whenApplied = committed((settle) => {
       if (dispatcher.timers === null || (stored === null && ended.length === 0))
         return term.propose(command, settle);

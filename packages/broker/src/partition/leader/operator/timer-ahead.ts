@@ -27,7 +27,10 @@ export async function headAhead(
   return timers === null || (flags & FLAG_TIMER_AHEAD) === 0 ? null : timers.list.headAhead(key, settled);
 }
 
-/** The names of the timers that end with an action. FiredTimerCleaner ends those of a discard. */
+/**
+ * The names of the timers that an action clears or skips. FiredTimerCleaner ends the fired timers
+ * of a discard, and PassedCancels finds those that producers have cancelled.
+ */
 export function timersEndedBy(
   dispatcher: SubscriptionDispatcher,
   key: GroupKey,

@@ -112,7 +112,10 @@ export class HandlerTimers {
     return timers.filter(({ fired }) => fired === undefined || fired.sequence > settled);
   }
 
-  /** The timer that FLAG_TIMER_AHEAD stands for. Null: it is gone. Undefined: not known now. */
+  /**
+   * The timer that FLAG_TIMER_AHEAD stands for. Null: it is gone. Undefined: not known now. Only
+   * the first open timer goes ahead, so no timer that fires later can take its place.
+   */
   aheadOf(key: GroupKey, settled: number): FiredTimer | null | undefined {
     const timers = this.open(key, settled);
     return timers && (timers.find(hasFired) ?? null);
@@ -129,7 +132,10 @@ export class HandlerTimers {
     return { ...timer.fired, routeEpoch: state.routeEpochOf(key), timestamp: timer.due, message };
   }
 
-  /** The name of the fired timer whose message has this sequence, as far as that is known now. */
+  /**
+   * A list with the name of the fired timer whose message has this sequence. It is empty if there
+   * is no such timer, or if the timers are not known now.
+   */
   namesAt(key: GroupKey, sequence: number): string[] {
     return (this.of(key) ?? []).flatMap(({ fired, name }) => (fired?.sequence === sequence ? name : []));
   }
@@ -247,8 +253,9 @@ export class HandlerTimers {
 }
 
 /**
- * Removals get a send of their own, before the new timers. A full list can refuse only these, and
- * an operator can discard only these. Below feature level 9, the changes stay as they are.
+ * Splits changes into two sends: first the removals, then the new timers. So the removals hold even
+ * if a full list refuses the new timers, or an operator discards them. Below feature level 9, the
+ * changes stay in one send.
  */
 function inSends(changes: readonly WantedChange[]): (readonly WantedChange[])[] {
   if (changes.length === 0) return [];

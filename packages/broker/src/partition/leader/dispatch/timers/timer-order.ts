@@ -28,7 +28,10 @@ import { isListed, isLive, settingSequence } from './live-timers.ts';
 const CROWDED_WEIGHT = 768;
 /** The steps of messages in flight are still accepted, up to this weight. */
 const FULL_WEIGHT = 2 * CROWDED_WEIGHT;
-/** In place of a StoredState: the head has been delivered, so its state has listed it. */
+/**
+ * Stands for the StoredState when the head is in flight. If the head is a timer of feature level 8,
+ * the check that the state lists this timer was made before its delivery.
+ */
 const DELIVERED = Symbol('delivered');
 const NO_EVENTS: readonly TimerEvent[] = [];
 
@@ -193,7 +196,10 @@ export class TimerOrder {
     return timers.isUnconfirmed(key, timer) ? WAIT : SKIP;
   }
 
-  /** Says whether a timer must come before a message with this time stamp. */
+  /**
+   * What comes next if the next message has this time stamp: the message, a timer ahead of it, or a
+   * wait for such a timer.
+   */
   #firstOf(group: ActiveGroup, timestamp: number, weightMax: number): Next {
     const { clock, holdsTimers, settings, timers } = this.#options;
     const { key, settled } = group;
@@ -202,14 +208,16 @@ export class TimerOrder {
     if (!inOrder && timers.weightOf(key) < weightMax) return MESSAGES;
     const open = timers.open(key, settled);
     if (open === undefined) return inOrder || group.inFlightMessages === 0 ? WAIT : MESSAGES;
-    // A timer that an operator holds can take any time to fire. So can one before a wrong stamp.
-    const mayWait = !holdsTimers() && !isFuture(clock, timestamp);
-    const first = mayWait ? open[0] : open.find(hasFired);
+    const [first] = open;
     if (first === undefined) return MESSAGES;
-    if (inOrder && first.due <= timestamp) return hasFired(first) ? { type: 'ahead', timer: first } : WAIT;
-    if (open.length + (timerBytes(open) >> 9) < weightMax) return MESSAGES;
-    const timer = open.find(hasFired);
-    return timer === undefined ? WAIT : { type: 'ahead', timer };
+    const isDue = inOrder && first.due <= timestamp;
+    if (!isDue && open.length + (timerBytes(open) >> 9) < weightMax) return MESSAGES;
+    // No timer overtakes a pending one. That one would become the head when it fires, in place of
+    // the timer that the handler got. See HandlerTimers.aheadOf.
+    if (hasFired(first)) return { type: 'ahead', timer: first };
+    // A timer that an operator holds can take any time to fire. So can one before a wrong stamp,
+    // unless a later timer has fired already.
+    return holdsTimers() || (isFuture(clock, timestamp) && !open.some(hasFired)) ? MESSAGES : WAIT;
   }
 
   /** True if the step's messages must be handled one by one to give the same result. */
