@@ -166,7 +166,11 @@ describe('the client reference', () => {
     const created = await broker.cluster.admin.subscriptions.create({ topic: 't', name: 's' });
     const documented = tableUnder(reference, 'Subscription');
     expect(Object.keys(documented)).toHaveLength(11);
-    const steps = { steps: created.steps ?? false, timersInOrder: created.timersInOrder ?? false, emitsTo: created.emitsTo ?? 'none' };
+    const steps = {
+      steps: created.steps ?? false,
+      timersInOrder: created.timersInOrder ?? false,
+      emitsTo: created.emitsTo ?? 'none',
+    };
     expect(
       asDocumented({ ...created, ...steps, deadLetterTopic: created.deadLetterTopic || 'none' }),
     ).toMatchObject(documented);

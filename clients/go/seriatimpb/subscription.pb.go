@@ -3253,7 +3253,7 @@ type ExplainGroupResponse struct {
 	// Since when it has been in this state, milliseconds since 1970-01-01 UTC; 0: not known, because
 	// it was before the last leader change.
 	SinceMs uint64 `protobuf:"varint,5,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
-	// Last settled sequence; the head is the next message.
+	// Last settled sequence.
 	SettledSequence uint64 `protobuf:"varint,6,opt,name=settled_sequence,json=settledSequence,proto3" json:"settled_sequence,omitempty"`
 	LastSequence    uint64 `protobuf:"varint,7,opt,name=last_sequence,json=lastSequence,proto3" json:"last_sequence,omitempty"`
 	// Failures of the head.
@@ -3283,7 +3283,10 @@ type ExplainGroupResponse struct {
 	// The partition that has the group's timers did not answer, so `timers` is empty.
 	TimersUnknown bool `protobuf:"varint,20,opt,name=timers_unknown,json=timersUnknown,proto3" json:"timers_unknown,omitempty"`
 	// Only for a subscription with `steps`.
-	Steps         *GroupSteps `protobuf:"bytes,21,opt,name=steps,proto3" json:"steps,omitempty"`
+	Steps *GroupSteps `protobuf:"bytes,21,opt,name=steps,proto3" json:"steps,omitempty"`
+	// The head, for ResolveGroup and SetState: the message after `settled_sequence`, or a timer that
+	// has come ahead of it. 0 if the answering node has a release before feature level 9.
+	HeadSequence  uint64 `protobuf:"varint,22,opt,name=head_sequence,json=headSequence,proto3" json:"head_sequence,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3463,6 +3466,13 @@ func (x *ExplainGroupResponse) GetSteps() *GroupSteps {
 		return x.Steps
 	}
 	return nil
+}
+
+func (x *ExplainGroupResponse) GetHeadSequence() uint64 {
+	if x != nil {
+		return x.HeadSequence
+	}
+	return 0
 }
 
 type ListParkedGroupsRequest struct {
@@ -4112,7 +4122,8 @@ type ResolveGroupRequest struct {
 	Who string `protobuf:"bytes,6,opt,name=who,proto3" json:"who,omitempty"`
 	Why string `protobuf:"bytes,7,opt,name=why,proto3" json:"why,omitempty"`
 	// The group may also be paused, postponed or blocked. Otherwise it must be parked, and so it must
-	// below feature level 9.
+	// below feature level 9. For the empty group, parked ones with that head come first, so a repeat
+	// of the call can hit another partition.
 	AnyWaiting bool `protobuf:"varint,8,opt,name=any_waiting,json=anyWaiting,proto3" json:"any_waiting,omitempty"`
 	// Only with REPLACE. It has the same group, or no group; the broker then sets it.
 	Replacement   *Message `protobuf:"bytes,15,opt,name=replacement,proto3" json:"replacement,omitempty"`
@@ -4549,10 +4560,10 @@ func (x *Step) GetListsNoTimers() bool {
 // What the broker keeps for one group in a subscription with `steps`.
 //
 // Below feature level 9, the broker does not know who has set a timer. So a consumer gives the
-// message of each timer the header `seriatim-step` with the value `SUBSCRIPTION:SEQUENCE`, and lists
-// the timer here. SEQUENCE is the step's last one. Such a message of its subscription is live if
-// SEQUENCE is at least the listed sequence. Otherwise it is acknowledged unseen. At each level, a
-// step removes a timer from the list when it handles, cancels or replaces that timer.
+// message of each timer the header `seriatim-step` with the value `SUBSCRIPTION:SEQUENCE`, and
+// lists the timer here. SEQUENCE is the step's last one. Such a message of its subscription is live
+// if SEQUENCE is at least the listed sequence. Otherwise it is acknowledged unseen. At each level,
+// a step removes a timer from the list when it handles, cancels or replaces that timer.
 type StoredState struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The application's state; empty: none.
@@ -5315,7 +5326,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x13ExplainGroupRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
-	"\x05group\x18\x03 \x01(\tR\x05group\"\xde\x05\n" +
+	"\x05group\x18\x03 \x01(\tR\x05group\"\x83\x06\n" +
 	"\x14ExplainGroupResponse\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\rR\tpartition\x12\x1f\n" +
@@ -5341,7 +5352,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\tpostponed\x18\x12 \x01(\bR\tpostponed\x121\n" +
 	"\x06timers\x18\x13 \x03(\v2\x19.seriatim.v1.PendingTimerR\x06timers\x12%\n" +
 	"\x0etimers_unknown\x18\x14 \x01(\bR\rtimersUnknown\x12-\n" +
-	"\x05steps\x18\x15 \x01(\v2\x17.seriatim.v1.GroupStepsR\x05steps\"\x9d\x01\n" +
+	"\x05steps\x18\x15 \x01(\v2\x17.seriatim.v1.GroupStepsR\x05steps\x12#\n" +
+	"\rhead_sequence\x18\x16 \x01(\x04R\fheadSequence\"\x9d\x01\n" +
 	"\x17ListParkedGroupsRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +

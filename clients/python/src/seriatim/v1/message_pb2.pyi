@@ -131,8 +131,8 @@ class TimerChange(google.protobuf.message.Message):
     change beyond that is refused with TOO_MANY_TIMERS, together with the group's messages and other
     changes in the request. A wrong change makes the whole request fail with INVALID_TIMER.
 
-    A producer's change also removes the pending timers of that name that handlers have set. Unless it
-    has `timers_only`, it removes those for earlier messages however late their handlers run. It
+    A producer's change also removes the pending timers of that name that handlers have set. Unless
+    it has `timers_only`, it removes those for earlier messages however late their handlers run. It
     belongs to the last message of its group that precedes it in the encoded request, or else to the
     first one.
     """

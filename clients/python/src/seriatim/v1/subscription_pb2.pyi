@@ -1596,6 +1596,7 @@ class ExplainGroupResponse(google.protobuf.message.Message):
     TIMERS_FIELD_NUMBER: builtins.int
     TIMERS_UNKNOWN_FIELD_NUMBER: builtins.int
     STEPS_FIELD_NUMBER: builtins.int
+    HEAD_SEQUENCE_FIELD_NUMBER: builtins.int
     group: builtins.str
     partition: builtins.int
     route_epoch: builtins.int
@@ -1605,7 +1606,7 @@ class ExplainGroupResponse(google.protobuf.message.Message):
     it was before the last leader change.
     """
     settled_sequence: builtins.int
-    """Last settled sequence; the head is the next message."""
+    """Last settled sequence."""
     last_sequence: builtins.int
     failures: builtins.int
     """Failures of the head."""
@@ -1634,6 +1635,10 @@ class ExplainGroupResponse(google.protobuf.message.Message):
     """Only for DELAYED: a consumer postponed the group, and `why` is its reason."""
     timers_unknown: builtins.bool
     """The partition that has the group's timers did not answer, so `timers` is empty."""
+    head_sequence: builtins.int
+    """The head, for ResolveGroup and SetState: the message after `settled_sequence`, or a timer that
+    has come ahead of it. 0 if the answering node has a release before feature level 9.
+    """
     @property
     def timers(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[seriatim.v1.message_pb2.PendingTimer]:
         """The group's timers, the earliest first."""
@@ -1666,9 +1671,10 @@ class ExplainGroupResponse(google.protobuf.message.Message):
         timers: collections.abc.Iterable[seriatim.v1.message_pb2.PendingTimer] | None = ...,
         timers_unknown: builtins.bool = ...,
         steps: global___GroupSteps | None = ...,
+        head_sequence: builtins.int = ...,
     ) -> None: ...
     def HasField(self, field_name: typing.Literal["steps", b"steps"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing.Literal["consumer", b"consumer", "delivered_sequence", b"delivered_sequence", "failures", b"failures", "group", b"group", "head_replaced", b"head_replaced", "head_value", b"head_value", "last_sequence", b"last_sequence", "next", b"next", "partition", b"partition", "postponed", b"postponed", "route_epoch", b"route_epoch", "settled_sequence", b"settled_sequence", "since_ms", b"since_ms", "state", b"state", "steps", b"steps", "timers", b"timers", "timers_unknown", b"timers_unknown", "token_counter", b"token_counter", "token_epoch", b"token_epoch", "until_ms", b"until_ms", "why", b"why"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["consumer", b"consumer", "delivered_sequence", b"delivered_sequence", "failures", b"failures", "group", b"group", "head_replaced", b"head_replaced", "head_sequence", b"head_sequence", "head_value", b"head_value", "last_sequence", b"last_sequence", "next", b"next", "partition", b"partition", "postponed", b"postponed", "route_epoch", b"route_epoch", "settled_sequence", b"settled_sequence", "since_ms", b"since_ms", "state", b"state", "steps", b"steps", "timers", b"timers", "timers_unknown", b"timers_unknown", "token_counter", b"token_counter", "token_epoch", b"token_epoch", "until_ms", b"until_ms", "why", b"why"]) -> None: ...
 
 global___ExplainGroupResponse = ExplainGroupResponse
 
@@ -1948,7 +1954,8 @@ class ResolveGroupRequest(google.protobuf.message.Message):
     why: builtins.str
     any_waiting: builtins.bool
     """The group may also be paused, postponed or blocked. Otherwise it must be parked, and so it must
-    below feature level 9.
+    below feature level 9. For the empty group, parked ones with that head come first, so a repeat
+    of the call can hit another partition.
     """
     @property
     def replacement(self) -> seriatim.v1.message_pb2.Message:
@@ -2112,10 +2119,10 @@ class StoredState(google.protobuf.message.Message):
     """What the broker keeps for one group in a subscription with `steps`.
 
     Below feature level 9, the broker does not know who has set a timer. So a consumer gives the
-    message of each timer the header `seriatim-step` with the value `SUBSCRIPTION:SEQUENCE`, and lists
-    the timer here. SEQUENCE is the step's last one. Such a message of its subscription is live if
-    SEQUENCE is at least the listed sequence. Otherwise it is acknowledged unseen. At each level, a
-    step removes a timer from the list when it handles, cancels or replaces that timer.
+    message of each timer the header `seriatim-step` with the value `SUBSCRIPTION:SEQUENCE`, and
+    lists the timer here. SEQUENCE is the step's last one. Such a message of its subscription is live
+    if SEQUENCE is at least the listed sequence. Otherwise it is acknowledged unseen. At each level,
+    a step removes a timer from the list when it handles, cancels or replaces that timer.
     """
 
     DESCRIPTOR: google.protobuf.descriptor.Descriptor
