@@ -107,7 +107,8 @@ function walked(
     samples: samples.map((fields) => referenceEncode(type, fields)),
     refusal: protocol.WalkError,
     decode,
-    check({ buffer, count, starts, ends, groupStarts, groupEnds, ...fields }, bytes) {
+    check({ buffer, count, starts, ends, groupStarts, groupEnds, timerPlaces = [], ...fields }, bytes) {
+      ok(timerPlaces.every((place) => place >= 0 && place <= count), 'a timer has no place');
       // A consumer must be able to read each message that the broker stores.
       const messages = Array.from({ length: count }, (_, row) => {
         const stored = protocol.decodeFetchResponse(buffer.subarray(starts[row], ends[row]));

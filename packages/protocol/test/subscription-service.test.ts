@@ -34,6 +34,7 @@ describe('subscriptionsService', () => {
       group: 'g',
       resolution: GROUP_RESOLUTION_REPLACE,
       headSequence: 7,
+      anyWaiting: true,
       who: 'w',
       why: 'y',
       replacement: {

@@ -10,7 +10,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { run } from '../../src/program.ts';
 import { Sink } from '../sink.ts';
 
-const TIMER = { group: 'g', name: 'not paid', dueMs: Date.UTC(2100, 0), messageBytes: 9 };
+const TIMER = { group: 'g', name: 'not paid', dueMs: Date.UTC(2100, 0), messageBytes: 9, subscription: '' };
 
 /** Runs a command against a node that gives these answers or refusals, one for each call. */
 async function seriatim(line: string, ...answers: object[]) {

@@ -127,7 +127,7 @@ export class FakeTransport implements BrokerTransport {
       DeleteTopic: ({ name: topic }) => {
         broker.topic(topic);
         broker.topics.delete(topic);
-        return {};
+        return { unsentEmits: 0, uncountedPartitions: 0 };
       },
     };
     const answer = answers[name];
