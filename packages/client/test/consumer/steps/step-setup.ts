@@ -42,7 +42,7 @@ export function setUpSteps(fake = setUp(1)) {
       if (request.open === null) return;
       const held = request.open.resumeGroups.map(() => ({ kind: CONSUME_EVENT_KIND_HELD, ...LEASE }));
       clock.schedule(1, () =>
-        say({ events: [{ kind: CONSUME_EVENT_KIND_ATTACHED, fillsTasks: true }, ...held] }),
+        say({ events: [{ kind: CONSUME_EVENT_KIND_ATTACHED, fillsTasks: true, parks: true }, ...held] }),
       );
     };
     return { send, cancel: () => {} };
