@@ -293,6 +293,19 @@ describe('a state', () => {
     },
   );
 
+  it.each(['new', null])('stays %s if it is set between two moves without a message', async (value) => {
+    const { broker, cluster, send, state, set } = await withState();
+    const { routes } = cluster.admin;
+    const move = async () => routes.move('t', ['a'], 1 - (await routes.get('t', 'a')).partition);
+    await move();
+    await set(value);
+    await move();
+    expect(await state()).toBe(value ?? undefined);
+    await send('a2');
+    await broker.drain();
+    expect(await state()).toBe(`${value ?? ''}a2`);
+  });
+
   it('is set before a step that is under way, which runs again', async () => {
     const { broker, send, finish, state, set } = await withState();
     await send('a2! a3');

@@ -24,7 +24,7 @@ export const moveMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'broker/src/partition/state/group-records.ts',
-        find: 'isPaused || here.lastSequence >= here.firstSequence ? [...stays, here] : stays',
+        find: 'isNeeded || here.lastSequence >= here.firstSequence ? [...stays, here] : stays',
         replace: 'stays',
       },
     ],

@@ -149,7 +149,7 @@ export function sealedRecords(
   state: CommandTarget,
   partition: number,
   routes: readonly GroupRoute[],
-  isPaused: (group: GroupNumber) => boolean,
+  isNeeded: (group: GroupNumber) => boolean,
 ): SealedGroups {
   const writer = new ByteWriter(1024 + routes.length * 256);
   for (const _ of state.fences.write(writer));
@@ -159,7 +159,7 @@ export function sealedRecords(
     groups.push(group);
     const number = groupAt(state, Buffer.from(group, 'utf8'), routeEpoch);
     const record = new ByteWriter(256);
-    const departure = { partition, isPaused: number >= 0 && isPaused(number) };
+    const departure = { partition, isNeeded: number >= 0 && isNeeded(number) };
     const last = GROUP_PARTS.findLastIndex(({ move }) => move?.has(state, number));
     for (const { move } of GROUP_PARTS.slice(0, last + 1)) move?.write(state, number, record, departure);
     writer.delimited(record.view());

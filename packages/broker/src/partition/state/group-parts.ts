@@ -25,7 +25,7 @@ export interface KeepReason {
 /** What only the leader of the old partition knows about a group that moves. */
 interface Departure {
   readonly partition: number;
-  readonly isPaused: boolean;
+  readonly isNeeded: boolean;
 }
 
 /** One part of a group. */
@@ -67,8 +67,8 @@ export const GROUP_PARTS: readonly GroupPart[] = [
     keeps: null,
     move: {
       has: (_state, group) => group >= 0,
-      write({ records }, group, record, { partition, isPaused }) {
-        if (group >= 0) records.write(group, partition, record, isPaused);
+      write({ records }, group, record, { partition, isNeeded }) {
+        if (group >= 0) records.write(group, partition, record, isNeeded);
       },
       read: ({ records }, group, record, routeEpoch) => records.read(group, routeEpoch, record),
     },

@@ -234,15 +234,15 @@ export class GroupRecords {
 
   /**
    * Writes a group's record for the partition that it moves to: v last sequence, v last time stamp,
-   * its stays, its writers. A stay without messages is left out, unless the group `isPaused` here:
-   * later partitions must then wait for it.
+   * its stays, its writers. A stay without messages is left out, unless it `isNeeded`: later
+   * partitions must wait for a pause in it, or ask it for a state.
    */
-  write(group: GroupNumber, partition: number, writer: ByteWriter, isPaused = false): void {
+  write(group: GroupNumber, partition: number, writer: ByteWriter, isNeeded = false): void {
     const stays = this.stays(group);
     const here = this.presentStay(group, partition);
     writer.varint(here.lastSequence);
     writer.varint(this.lastTimestamp(group));
-    writeStays(writer, isPaused || here.lastSequence >= here.firstSequence ? [...stays, here] : stays);
+    writeStays(writer, isNeeded || here.lastSequence >= here.firstSequence ? [...stays, here] : stays);
     this.writeWriters(group, writer);
   }
 

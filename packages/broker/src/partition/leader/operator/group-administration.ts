@@ -306,7 +306,7 @@ export class GroupAdministration implements PartitionAdministration {
           settle,
         ),
       );
-      return sealedRecords(state, partition, groups, (group) => this.#isPaused(keyOfGroup(group)));
+      return sealedRecords(state, partition, groups, (group) => this.#isStayNeeded(group));
     });
   }
 
@@ -510,6 +510,17 @@ export class GroupAdministration implements PartitionAdministration {
       reason: detail?.reason ?? '',
       sinceMs: detail?.time ?? 0,
     };
+  }
+
+  /** Even a stay without messages can be paused, or have a state that an operator has set. */
+  #isStayNeeded(group: GroupNumber): boolean {
+    const { state, subscriptions } = this.#options;
+    const key = keyOfGroup(group);
+    const mayGetState = [...state.subscriptions.all()].some(({ id }) => {
+      const dispatcher = subscriptions.dispatcher(id);
+      return dispatcher?.timers != null && this.#operator.isActing(dispatcher, key);
+    });
+    return this.#isPaused(key) || state.steps.hasState(group) || mayGetState;
   }
 
   /** True if any subscription has paused the group, or has proposed to. */

@@ -113,6 +113,8 @@ export function outcomeOf(operation: Operation, before: Row): Outcome {
       requireHead(operation, action, before);
       return { row: before, ...unchanged };
     case 'correct-state':
+      if (isLeftOut(operation, before))
+        throw new RefusalError('STALE_ROUTE', 'the group is being moved; try again');
       requireHead(operation, action, before);
       return readsAgain;
     case 'discard-sends':
@@ -128,6 +130,12 @@ export function outcomeOf(operation: Operation, before: Row): Outcome {
       return resolution(operation, action, { ...before, flags: before.flags | unsettled | fence });
     }
   }
+}
+
+/** True for a stay that the group has left without a message. Later stays might not know it. */
+function isLeftOut({ dispatcher: { state }, key }: Operation, { flags }: Row): boolean {
+  if (key === UNGROUPED_KEY || (flags & FLAG_PAUSED) !== 0) return false;
+  return state.former.has(groupOfKey(key)) && state.records.lastOffset(groupOfKey(key)) < 0;
 }
 
 /** Null if the group is parked, or has a head and is paused, postponed or blocked. */
