@@ -137,7 +137,14 @@ describe('the screens of parked groups', () => {
     await open('group/orders/billing/order-102');
     await texts('td[data-name=Timer]').toEqual(['<b>unpaid</b>']);
     await texts('td[data-name=Due]').toEqual([expect.stringContaining('(in ')]);
-    changes = { state: 3, postponed: true, untilMs: dueMs, why: 'the partner is busy', timersUnknown: true };
+    changes = {
+      state: 3,
+      postponed: true,
+      failures: 0,
+      untilMs: dueMs,
+      why: 'the partner is busy',
+      timersUnknown: true,
+    };
     await shows('The timers of this group are unknown');
     await texts('.card .badge').toContain('postponed');
     await shows('Postponed until');

@@ -649,6 +649,9 @@ type ConsumeRequest struct {
 	Steps []*Step `protobuf:"bytes,19,rep,name=steps,proto3" json:"steps,omitempty"`
 	// How many RECALLED events the consumer has obeyed since its last request.
 	RecallsObeyed uint32 `protobuf:"varint,20,opt,name=recalls_obeyed,json=recallsObeyed,proto3" json:"recalls_obeyed,omitempty"`
+	// From now on, the consumer confirms each RECALLED event. A pause does not wait for other
+	// consumers. Set it only after an ATTACHED event with `parks`.
+	ObeysRecalls  bool `protobuf:"varint,21,opt,name=obeys_recalls,json=obeysRecalls,proto3" json:"obeys_recalls,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -823,6 +826,13 @@ func (x *ConsumeRequest) GetRecallsObeyed() uint32 {
 	return 0
 }
 
+func (x *ConsumeRequest) GetObeysRecalls() bool {
+	if x != nil {
+		return x.ObeysRecalls
+	}
+	return false
+}
+
 // Opens a stream. The `resume_*` arrays are parallel: they name the leases that this consumer wants
 // to keep after a broken stream or a leader change. The broker answers each lease with HELD or
 // LEASE_LOST. For 2 seconds it gives these groups to nobody else.
@@ -879,9 +889,7 @@ type ConsumeOpen struct {
 	UnlistedPartitions []uint32 `protobuf:"varint,18,rep,packed,name=unlisted_partitions,json=unlistedPartitions,proto3" json:"unlisted_partitions,omitempty"`
 	// The consumer sends a Step with each ACK. If the subscription's setting `steps` differs, the
 	// stream ends with INVALID_SUBSCRIPTION.
-	Steps bool `protobuf:"varint,19,opt,name=steps,proto3" json:"steps,omitempty"`
-	// The consumer confirms each RECALLED event. A pause does not wait for other consumers.
-	ObeysRecalls  bool `protobuf:"varint,20,opt,name=obeys_recalls,json=obeysRecalls,proto3" json:"obeys_recalls,omitempty"`
+	Steps         bool `protobuf:"varint,19,opt,name=steps,proto3" json:"steps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1045,13 +1053,6 @@ func (x *ConsumeOpen) GetUnlistedPartitions() []uint32 {
 func (x *ConsumeOpen) GetSteps() bool {
 	if x != nil {
 		return x.Steps
-	}
-	return false
-}
-
-func (x *ConsumeOpen) GetObeysRecalls() bool {
-	if x != nil {
-		return x.ObeysRecalls
 	}
 	return false
 }
@@ -5079,7 +5080,7 @@ var File_seriatim_v1_subscription_proto protoreflect.FileDescriptor
 
 const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\n" +
-	"\x1eseriatim/v1/subscription.proto\x12\vseriatim.v1\x1a\x19seriatim/v1/message.proto\"\xd3\x06\n" +
+	"\x1eseriatim/v1/subscription.proto\x12\vseriatim.v1\x1a\x19seriatim/v1/message.proto\"\xf8\x06\n" +
 	"\x0eConsumeRequest\x12,\n" +
 	"\x04open\x18\x01 \x01(\v2\x18.seriatim.v1.ConsumeOpenR\x04open\x12'\n" +
 	"\x0fcredit_messages\x18\x02 \x01(\rR\x0ecreditMessages\x12!\n" +
@@ -5102,7 +5103,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\rtask_messages\x18\x11 \x01(\rR\ftaskMessages\x12\x12\n" +
 	"\x04ping\x18\x12 \x01(\bR\x04ping\x12'\n" +
 	"\x05steps\x18\x13 \x03(\v2\x11.seriatim.v1.StepR\x05steps\x12%\n" +
-	"\x0erecalls_obeyed\x18\x14 \x01(\rR\rrecallsObeyed\"\x97\x06\n" +
+	"\x0erecalls_obeyed\x18\x14 \x01(\rR\rrecallsObeyed\x12#\n" +
+	"\robeys_recalls\x18\x15 \x01(\bR\fobeysRecalls\"\xf2\x05\n" +
 	"\vConsumeOpen\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\"\n" +
 	"\fsubscription\x18\x02 \x01(\tR\fsubscription\x12\x1a\n" +
@@ -5124,8 +5126,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x12group_messages_max\x18\x10 \x01(\rR\x10groupMessagesMax\x12\x12\n" +
 	"\x04node\x18\x11 \x01(\rR\x04node\x12/\n" +
 	"\x13unlisted_partitions\x18\x12 \x03(\rR\x12unlistedPartitions\x12\x14\n" +
-	"\x05steps\x18\x13 \x01(\bR\x05steps\x12#\n" +
-	"\robeys_recalls\x18\x14 \x01(\bR\fobeysRecalls\"\xb6\x06\n" +
+	"\x05steps\x18\x13 \x01(\bR\x05steps\"\xb6\x06\n" +
 	"\x0fConsumeResponse\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x1f\n" +
 	"\vrun_lengths\x18\x02 \x03(\rR\n" +

@@ -27,6 +27,7 @@ const NOTHING: ConsumeRequest = {
   taskMessages: 0,
   ping: false,
   recallsObeyed: 0,
+  obeysRecalls: false,
   steps: [],
   settleGroupMessages: [],
 };
@@ -77,7 +78,6 @@ const anyRequest: fc.Arbitrary<ConsumeRequest> = fc
             consumer: names[2],
             session: names[3],
             announces,
-            obeysRecalls: announces,
             groupMessagesMax: messages,
             node: messages,
             steps: leave,
@@ -101,6 +101,7 @@ const anyRequest: fc.Arbitrary<ConsumeRequest> = fc
     taskMessages: messages % 1025,
     ping: !announces,
     recallsObeyed: Number(announces),
+    obeysRecalls: announces,
     steps: rows
       .filter(({ kind }) => leave && kind === 0)
       .map(({ sequence, partition, reason }) => ({

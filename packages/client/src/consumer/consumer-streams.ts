@@ -584,7 +584,6 @@ function openOf(
   return {
     ...identity,
     announces: true,
-    obeysRecalls: true,
     exactBytes: true,
     node: typeof node === 'number' ? node : 0,
     unlistedPartitions,

@@ -1864,6 +1864,11 @@ export interface ConsumeRequest {
   readonly steps: readonly Step[];
   /** How many RECALLED events the consumer has obeyed since its last request. */
   readonly recallsObeyed: number;
+  /**
+   * From now on, the consumer confirms each RECALLED event. A pause does not wait for other
+   * consumers. Set it only after an ATTACHED event with `parks`.
+   */
+  readonly obeysRecalls: boolean;
 }
 
 /**
@@ -1944,8 +1949,6 @@ export interface ConsumeOpen {
    * stream ends with INVALID_SUBSCRIPTION.
    */
   readonly steps: boolean;
-  /** The consumer confirms each RECALLED event. A pause does not wait for other consumers. */
-  readonly obeysRecalls?: boolean;
 }
 
 /**

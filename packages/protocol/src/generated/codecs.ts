@@ -428,6 +428,7 @@ export function writeConsumeRequest(writer: WireWriter, from: Fields<ConsumeRequ
   writer.varintField(18, from.ping ? 1 : 0);
   if (from.steps?.length) for (const one of from.steps) messageField(writer, 19, one, writeStep);
   writer.varintField(20, from.recallsObeyed ?? 0);
+  writer.varintField(21, from.obeysRecalls ? 1 : 0);
 }
 
 /** Reads ConsumeRequest. Throws a RangeError where the bytes are none. */
@@ -452,6 +453,7 @@ export function readConsumeRequest(reader: WireReader): ConsumeRequest {
   let ping: boolean = false;
   const steps: Step[] = [];
   let recallsObeyed: number = 0;
+  let obeysRecalls: boolean = false;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -475,10 +477,11 @@ export function readConsumeRequest(reader: WireReader): ConsumeRequest {
       case 144: ping = reader.varint() !== 0; break;
       case 154: steps.push(readStep(innerReader(reader))); break;
       case 160: recallsObeyed = reader.varint(); break;
+      case 168: obeysRecalls = reader.varint() !== 0; break;
       default: reader.skip(tag & 7);
     }
   }
-  return { open, creditMessages, creditBytes, settleKinds, settlePartitions, settleTokenEpochs, settleTokenCounters, settleSequences, settleMilliseconds, settleReasons, leave, withdrawMessages, groupMessages, reservedMessages, settleGroupMessages, seeksQuiet, taskMessages, ping, steps, recallsObeyed };
+  return { open, creditMessages, creditBytes, settleKinds, settlePartitions, settleTokenEpochs, settleTokenCounters, settleSequences, settleMilliseconds, settleReasons, leave, withdrawMessages, groupMessages, reservedMessages, settleGroupMessages, seeksQuiet, taskMessages, ping, steps, recallsObeyed, obeysRecalls };
 }
 
 /** Appends the fields of ConsumeOpen. */
@@ -502,7 +505,6 @@ function writeConsumeOpen(writer: WireWriter, from: Fields<ConsumeOpen>): void {
   writer.varintField(17, from.node ?? 0);
   writer.packedField(18, from.unlistedPartitions ?? NONE);
   writer.varintField(19, from.steps ? 1 : 0);
-  writer.varintField(20, from.obeysRecalls ? 1 : 0);
 }
 
 /** Reads ConsumeOpen. Throws a RangeError where the bytes are none. */
@@ -526,7 +528,6 @@ function readConsumeOpen(reader: WireReader): ConsumeOpen {
   let node: number = 0;
   const unlistedPartitions: number[] = [];
   let steps: boolean = false;
-  let obeysRecalls: boolean = false;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -549,11 +550,10 @@ function readConsumeOpen(reader: WireReader): ConsumeOpen {
       case 136: node = reader.varint(); break;
       case 146: case 144: reader.repeated(tag & 7, unlistedPartitions); break;
       case 152: steps = reader.varint() !== 0; break;
-      case 160: obeysRecalls = reader.varint() !== 0; break;
       default: reader.skip(tag & 7);
     }
   }
-  return { topic, subscription, consumer, session, resumeGroups, resumePartitions, resumeRouteEpochs, resumeTokenEpochs, resumeTokenCounters, resumeSequences, resumeHeadOffsets, resumeHeadAttempts, resumeSettledSequences, announces, exactBytes, groupMessagesMax, node, unlistedPartitions, steps, obeysRecalls };
+  return { topic, subscription, consumer, session, resumeGroups, resumePartitions, resumeRouteEpochs, resumeTokenEpochs, resumeTokenCounters, resumeSequences, resumeHeadOffsets, resumeHeadAttempts, resumeSettledSequences, announces, exactBytes, groupMessagesMax, node, unlistedPartitions, steps };
 }
 
 /** Appends the fields of ConsumeResponse, except its messages. */

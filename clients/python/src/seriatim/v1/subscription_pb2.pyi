@@ -395,6 +395,7 @@ class ConsumeRequest(google.protobuf.message.Message):
     PING_FIELD_NUMBER: builtins.int
     STEPS_FIELD_NUMBER: builtins.int
     RECALLS_OBEYED_FIELD_NUMBER: builtins.int
+    OBEYS_RECALLS_FIELD_NUMBER: builtins.int
     credit_messages: builtins.int
     """How many more messages the broker may send; 0: none. The unused credit is at most 1,000,000."""
     credit_bytes: builtins.int
@@ -437,6 +438,10 @@ class ConsumeRequest(google.protobuf.message.Message):
     """
     recalls_obeyed: builtins.int
     """How many RECALLED events the consumer has obeyed since its last request."""
+    obeys_recalls: builtins.bool
+    """From now on, the consumer confirms each RECALLED event. A pause does not wait for other
+    consumers. Set it only after an ATTACHED event with `parks`.
+    """
     @property
     def open(self) -> global___ConsumeOpen: ...
     @property
@@ -501,9 +506,10 @@ class ConsumeRequest(google.protobuf.message.Message):
         ping: builtins.bool = ...,
         steps: collections.abc.Iterable[global___Step] | None = ...,
         recalls_obeyed: builtins.int = ...,
+        obeys_recalls: builtins.bool = ...,
     ) -> None: ...
     def HasField(self, field_name: typing.Literal["open", b"open"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing.Literal["credit_bytes", b"credit_bytes", "credit_messages", b"credit_messages", "group_messages", b"group_messages", "leave", b"leave", "open", b"open", "ping", b"ping", "recalls_obeyed", b"recalls_obeyed", "reserved_messages", b"reserved_messages", "seeks_quiet", b"seeks_quiet", "settle_group_messages", b"settle_group_messages", "settle_kinds", b"settle_kinds", "settle_milliseconds", b"settle_milliseconds", "settle_partitions", b"settle_partitions", "settle_reasons", b"settle_reasons", "settle_sequences", b"settle_sequences", "settle_token_counters", b"settle_token_counters", "settle_token_epochs", b"settle_token_epochs", "steps", b"steps", "task_messages", b"task_messages", "withdraw_messages", b"withdraw_messages"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["credit_bytes", b"credit_bytes", "credit_messages", b"credit_messages", "group_messages", b"group_messages", "leave", b"leave", "obeys_recalls", b"obeys_recalls", "open", b"open", "ping", b"ping", "recalls_obeyed", b"recalls_obeyed", "reserved_messages", b"reserved_messages", "seeks_quiet", b"seeks_quiet", "settle_group_messages", b"settle_group_messages", "settle_kinds", b"settle_kinds", "settle_milliseconds", b"settle_milliseconds", "settle_partitions", b"settle_partitions", "settle_reasons", b"settle_reasons", "settle_sequences", b"settle_sequences", "settle_token_counters", b"settle_token_counters", "settle_token_epochs", b"settle_token_epochs", "steps", b"steps", "task_messages", b"task_messages", "withdraw_messages", b"withdraw_messages"]) -> None: ...
 
 global___ConsumeRequest = ConsumeRequest
 
@@ -542,7 +548,6 @@ class ConsumeOpen(google.protobuf.message.Message):
     NODE_FIELD_NUMBER: builtins.int
     UNLISTED_PARTITIONS_FIELD_NUMBER: builtins.int
     STEPS_FIELD_NUMBER: builtins.int
-    OBEYS_RECALLS_FIELD_NUMBER: builtins.int
     topic: builtins.str
     subscription: builtins.str
     consumer: builtins.str
@@ -574,8 +579,6 @@ class ConsumeOpen(google.protobuf.message.Message):
     """The consumer sends a Step with each ACK. If the subscription's setting `steps` differs, the
     stream ends with INVALID_SUBSCRIPTION.
     """
-    obeys_recalls: builtins.bool
-    """The consumer confirms each RECALLED event. A pause does not wait for other consumers."""
     @property
     def resume_groups(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]: ...
     @property
@@ -636,9 +639,8 @@ class ConsumeOpen(google.protobuf.message.Message):
         node: builtins.int = ...,
         unlisted_partitions: collections.abc.Iterable[builtins.int] | None = ...,
         steps: builtins.bool = ...,
-        obeys_recalls: builtins.bool = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["announces", b"announces", "consumer", b"consumer", "exact_bytes", b"exact_bytes", "group_messages_max", b"group_messages_max", "node", b"node", "obeys_recalls", b"obeys_recalls", "resume_groups", b"resume_groups", "resume_head_attempts", b"resume_head_attempts", "resume_head_offsets", b"resume_head_offsets", "resume_partitions", b"resume_partitions", "resume_route_epochs", b"resume_route_epochs", "resume_sequences", b"resume_sequences", "resume_settled_sequences", b"resume_settled_sequences", "resume_token_counters", b"resume_token_counters", "resume_token_epochs", b"resume_token_epochs", "session", b"session", "steps", b"steps", "subscription", b"subscription", "topic", b"topic", "unlisted_partitions", b"unlisted_partitions"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["announces", b"announces", "consumer", b"consumer", "exact_bytes", b"exact_bytes", "group_messages_max", b"group_messages_max", "node", b"node", "resume_groups", b"resume_groups", "resume_head_attempts", b"resume_head_attempts", "resume_head_offsets", b"resume_head_offsets", "resume_partitions", b"resume_partitions", "resume_route_epochs", b"resume_route_epochs", "resume_sequences", b"resume_sequences", "resume_settled_sequences", b"resume_settled_sequences", "resume_token_counters", b"resume_token_counters", "resume_token_epochs", b"resume_token_epochs", "session", b"session", "steps", b"steps", "subscription", b"subscription", "topic", b"topic", "unlisted_partitions", b"unlisted_partitions"]) -> None: ...
 
 global___ConsumeOpen = ConsumeOpen
 

@@ -221,6 +221,7 @@ export class ConsumeSession implements ConsumerStream {
       }
     }
     this.#settle(request);
+    if (request.obeysRecalls) this.#obeysRecalls = true;
     this.#recalls.obeyed = Math.min(this.#recalls.sent, this.#recalls.obeyed + request.recallsObeyed);
     if (request.ping) this.#responses.answerPing();
     if (request.leave) void this.#leave();
@@ -246,7 +247,6 @@ export class ConsumeSession implements ConsumerStream {
     checkName('consumer', open.consumer, TOPIC_NAME, '1 to 128 of [A-Za-z0-9._-]');
     checkName('session', open.session, /^[A-Za-z0-9-]{8,64}$/, '8 to 64 of [A-Za-z0-9-]');
     const { consumer, session, announces, exactBytes, groupMessagesMax } = open;
-    this.#obeysRecalls = open.obeysRecalls === true;
     this.credit.exactBytes = exactBytes;
     this.#leases = leasesToResume(topic, open);
     this.#opened = {
