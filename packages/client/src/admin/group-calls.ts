@@ -167,7 +167,12 @@ export function groupCalls(sender: RequestSender): GroupCalls {
         why,
         ...resolutionFields(group, RESOLUTION(resolution, 'resolution')),
       };
-      const { settledMessages, waitingMessages } = await sender.once('ResolveGroup', request, call);
+      const { settledMessages, waitingMessages } = await sender
+        .once('ResolveGroup', request, call)
+        .catch((error: unknown) => {
+          if (!request.anyWaiting || !isUnknownField(error)) throw error;
+          return sender.once('ResolveGroup', { ...request, anyWaiting: false }, call);
+        });
       return { settled: settledMessages, waiting: waitingMessages };
     },
 
@@ -184,4 +189,13 @@ export function groupCalls(sender: RequestSender): GroupCalls {
       return (await sender.once('RewindGroup', request, call)).repeatedMessages;
     },
   };
+}
+
+/** A node of an earlier release refuses a request with a field that it does not know. */
+function isUnknownField(error: unknown): boolean {
+  return (
+    error instanceof SeriatimError &&
+    error.code === 'INVALID_REQUEST' &&
+    error.message.includes('unknown field')
+  );
 }

@@ -222,3 +222,14 @@ describe('the calls for subscriptions and groups', () => {
     expect((await clock.until(admin.groups.get('t', 's', 'g'))).state).toBe('parked');
   });
 });
+
+it('resolves a parked group at a node of an earlier release, which refuses unknown fields', async () => {
+  const { clock, admin } = setUp({
+    ResolveGroup: ({ anyWaiting }) => {
+      if (!anyWaiting) return { settledMessages: 1, waitingMessages: 2 };
+      throw new RefusalError('INVALID_REQUEST', 'ResolveGroupRequest: unknown field 8 at byte 11');
+    },
+  });
+  const result = await clock.until(admin.groups.resolve('t', 's', 'g', { type: 'skip' }));
+  expect(result).toEqual({ settled: 1, waiting: 2 });
+});
