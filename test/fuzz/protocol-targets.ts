@@ -108,7 +108,10 @@ function walked(
     refusal: protocol.WalkError,
     decode,
     check({ buffer, count, starts, ends, groupStarts, groupEnds, timerPlaces = [], ...fields }, bytes) {
-      ok(timerPlaces.every((place) => place >= 0 && place <= count), 'a timer has no place');
+      ok(
+        timerPlaces.every((place) => place >= 0 && place <= count),
+        'a timer has no place',
+      );
       // A consumer must be able to read each message that the broker stores.
       const messages = Array.from({ length: count }, (_, row) => {
         const stored = protocol.decodeFetchResponse(buffer.subarray(starts[row], ends[row]));

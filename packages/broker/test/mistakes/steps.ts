@@ -91,7 +91,7 @@ export const stepMistakes: readonly Mistake<Library>[] = [
       await library.progress(setup);
       expect(await afterFailover(library, setup)).toEqual({ state: 'first run', delivered: ['a:2'] });
     },
-    mutants: [{ file: 'partition/leader/dispatch/settlements.ts', find: '!knowsState ||', replace: '' }],
+    mutants: [{ file: 'partition/leader/dispatch/settlements.ts', find: 'knowsState && ', replace: '' }],
   },
 ];
 

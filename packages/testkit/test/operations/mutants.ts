@@ -219,7 +219,7 @@ export const mutants: readonly OperationMutant[] = [
     rule: 'paused',
     actions: 'send,move,move,pause,resume',
     seed: 1,
-    edits: edit('broker/src/partition/state/group-move.ts', 'number >= 0 && isPaused(number)', 'false'),
+    edits: edit('broker/src/partition/state/group-move.ts', 'number >= 0 && isNeeded(number)', 'false'),
   },
   {
     name: 'a discard drops only a part of a moved group',
