@@ -119,7 +119,7 @@ function step(holder: FakeConsumer, content: string, before: string, after: stri
     sequences: [message.sequence],
     milliseconds: [0],
     reasons: [],
-    steps: [{ firstSequence: message.sequence, checksum, stored, sends: [], problem: '' }],
+    steps: [{ firstSequence: message.sequence, checksum, stored, sends: [], timers: [], problem: '' }],
   });
 }
 
