@@ -12,8 +12,7 @@ import { FAULT_SERIES } from './partial-faults.ts';
 const NAME_FIELD = Buffer.from('\x0a\x05again');
 
 test('all work goes on with a cut link, and with a leader behind a firewall', {
-  // Each of the two faults first waits for the balancer, which can pause for 5 minutes.
-  timeout: 900_000,
+  timeout: 300_000,
 }, async () => {
   const cluster = await HalfFailingCluster.start({ nodes: 3, tls: true, ownDisks: false });
   onTestFinished(() => cluster.close());
