@@ -36,7 +36,8 @@ import {
   COMMAND_RELEASE_MARKS,
   COMMAND_RELEASE_MARKS_EXCEPT,
   COMMAND_STEPS,
-  decodeForwarded,
+  COMMAND_STUCK,
+  decodeOutboxPosition,
   decodeReleaseMarks,
   decodeReleaseMarksExcept,
   decodeSteps,
@@ -221,7 +222,7 @@ export const COMMANDS: readonly CommandRow[] = [
     name: 'forwarded',
     level: 8,
     hasRecords: false,
-    decode: ({ data }) => decodeForwarded(data),
+    decode: ({ data }) => decodeOutboxPosition(data),
     apply: (state, { subscription, position }) => {
       state.steps.forwarded(subscription, position);
       state.listeners.notify((listener) => listener.forwarded?.());
@@ -257,6 +258,14 @@ export const COMMANDS: readonly CommandRow[] = [
     hasRecords: false,
     decode: ({ data }) => decodeReleaseMarksExcept(data),
     apply: (state, floor) => state.steps.marks.release(floor.source, floor),
+  }),
+  row({
+    kind: COMMAND_STUCK,
+    name: 'stuck',
+    level: 9,
+    hasRecords: false,
+    decode: ({ data }) => decodeOutboxPosition(data),
+    apply: (state, { subscription, position }) => state.steps.stuck(subscription, position),
   }),
 ];
 

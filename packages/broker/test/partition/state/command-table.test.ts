@@ -24,7 +24,7 @@ const GATES: [number, string[]][] = [
   [SLEEP_LEVEL, ['sleep', 'wake', 'sleepAgain']],
   [TIMERS_LEVEL, ['dropTimers']],
   [STEPS_LEVEL, ['steps', 'carryStates', 'dropStates', 'forwarded', 'releaseMarks']],
-  [STUCK_SENDS_LEVEL, ['carrySends', 'releaseMarksExcept']],
+  [STUCK_SENDS_LEVEL, ['carrySends', 'releaseMarksExcept', 'stuck']],
 ];
 
 it('has one row for each kind, and one sample for each row', () => {

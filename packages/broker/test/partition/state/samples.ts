@@ -29,6 +29,7 @@ import {
   encodeReleaseMarks,
   encodeReleaseMarksExcept,
   encodeSteps,
+  encodeStuck,
   encodeValues,
 } from '../../../src/partition/state/steps/step-command.ts';
 import {
@@ -197,6 +198,7 @@ export const COMMAND_SAMPLES: Record<string, Uint8Array[]> = {
     append((builder) => builder.mark('s', 6)),
     encodeReleaseMarksExcept('s', { position: 9, exceptions: [['g', 5]] }),
   ],
+  stuck: [append(), STEPS, encodeStuck(1, 1)],
 };
 
 /** The last command of a log, and the image after it. */

@@ -3,7 +3,7 @@ import type { TopicId } from '../../../contracts/cluster.ts';
 import type { EmitBatch, EmitRun, EmitSender } from '../../../contracts/steps.ts';
 import { invariant } from '../../../runtime/invariant.ts';
 import type { GroupKey } from '../../state/group-key.ts';
-import { encodeForwarded } from '../../state/steps/step-command.ts';
+import { encodeForwarded, encodeStuck } from '../../state/steps/step-command.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { asRefusal } from '../term/refusals.ts';
 import { LoadedOutbox, type LoadedOutboxOptions } from './loaded-outbox.ts';
@@ -64,8 +64,10 @@ export class Forwarder implements EmitSender {
   readonly #inFlight = new Map<EmitRun, TargetQueue>();
   /** In the order of their failures. */
   readonly #failed = new Set<TargetQueue>();
-  readonly #running = new Set<'load' | 'gather' | 'tick' | 'commit' | 'carry'>();
+  readonly #running = new Set<'load' | 'gather' | 'tick' | 'commit' | 'commitStuck' | 'carry'>();
   #reads = 0;
+  /** The highest position at which this leader has found a stuck send. */
+  #stuckTo = 0;
   /** All entries after this position come from this source, so none of them needs a look. */
   #newest = { source: '', after: 0 };
   /** When `#dropConfirmed` last ran. An entry that was loaded then, and still is, is delayed. */
@@ -132,7 +134,9 @@ export class Forwarder implements EmitSender {
   /** True while the subscription must deliver nothing. */
   get isFull(): boolean {
     const { canCarrySends, config, state, subscription } = this.#options;
-    const { queues, replicated, unloaded } = this.outbox;
+    const { next, queues, replicated, stuckTo, unloaded } = this.outbox;
+    // A new leader first finds out which groups have stuck sends.
+    if (next !== undefined && next.first <= stuckTo && this.readFailure === null) return true;
     const keptBytes = canCarrySends() ? 0 : (state.steps.outboxes.get(subscription)?.bytes ?? 0);
     return (
       this.#reachesLimit({
@@ -174,10 +178,21 @@ export class Forwarder implements EmitSender {
         break;
       }
       this.readFailure = null;
-      outbox.load(entry, data);
+      this.#inheritStuck(outbox.load(entry, data));
     }
     this.#running.delete('load');
     this.#send();
+  }
+
+  /** A send that an earlier leader has found stuck is stuck from the start. */
+  #inheritStuck(sends: readonly QueuedSend[]): void {
+    const { queues, stuckTo } = this.outbox;
+    for (const { position, queue } of sends) {
+      if (position > stuckTo) return;
+      if (queue.pace === 'stuck') continue;
+      queue.progressAt = this.#options.clock.now() - STUCK_MILLISECONDS;
+      queues.setPace(queue, 'stuck');
+    }
   }
 
   /** Sends one run of each ready queue. */
@@ -266,6 +281,7 @@ export class Forwarder implements EmitSender {
     this.#commitConfirmed();
     this.#dropConfirmed();
     this.#reviewPaces();
+    this.#commitStuck();
     this.#retry();
     this.#releaseHeld();
     this.#send();
@@ -305,8 +321,19 @@ export class Forwarder implements EmitSender {
       const waited = now - queue.progressAt;
       if (queue.pace === 'flowing' && waited >= SLOW_MILLISECONDS) queues.setPace(queue, 'slow');
       const isStuck = isCrowded || waited >= STUCK_MILLISECONDS;
-      if (queue.pace === 'slow' && isStuck) queues.setPace(queue, 'stuck');
+      if (queue.pace !== 'slow' || !isStuck) continue;
+      queues.setPace(queue, 'stuck');
+      this.#stuckTo = Math.max(this.#stuckTo, queue.sends[0]?.position ?? 0);
     }
+  }
+
+  /** Tells later leaders how far the sends are stuck. */
+  #commitStuck(): void {
+    const { canCarrySends, subscription, term } = this.#options;
+    if (this.#stuckTo <= this.outbox.stuckTo || this.#running.has('commitStuck') || !canCarrySends()) return;
+    const command = encodeStuck(subscription, this.#stuckTo);
+    const result = term.propose(command, () => void this.#running.delete('commitStuck'));
+    if (result.type === 'accepted') this.#running.add('commitStuck');
   }
 
   /** Makes the failed queues ready whose pause is over. */

@@ -57,6 +57,11 @@ export class LoadedOutbox {
     return this.#options.state.steps.outboxes.get(this.#options.subscription)?.entries ?? [];
   }
 
+  /** The replicated position up to which the open sends are stuck. */
+  get stuckTo(): number {
+    return this.#options.state.steps.outboxes.get(this.#options.subscription)?.stuckTo ?? 0;
+  }
+
   /** The first entry that is not loaded. */
   get next(): OutboxEntry | undefined {
     return this.replicated[this.entries.length];
@@ -68,8 +73,8 @@ export class LoadedOutbox {
     return { sends: sends - this.#loaded.sends, bytes: bytes - this.#loaded.bytes };
   }
 
-  /** Queues the sends of {@link next}. `data` is that entry's command. */
-  load(entry: OutboxEntry, data: Uint8Array): void {
+  /** Queues the sends of {@link next}, and returns them. `data` is that entry's command. */
+  load(entry: OutboxEntry, data: Uint8Array): readonly QueuedSend[] {
     invariant(entry.first > this.loadedTo, 'the entries of an outbox are loaded in order, and once');
     const { clock, onNewQueue } = this.#options;
     const now = clock.now();
@@ -92,6 +97,7 @@ export class LoadedOutbox {
       this.queues.add(send);
       this.#windowEnds.delete(send.queue.topic);
     }
+    return list;
   }
 
   /** Undefined: the bytes are not in memory, so call {@link read} first. */

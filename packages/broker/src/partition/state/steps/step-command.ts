@@ -1,10 +1,11 @@
 /**
- * Commands 16 to 20 of a partition's log, since feature level 8, and command 25, since level 9. `v`
- * is a varint. `text` and `bytes` are a length v and that many bytes. After version and kind:
+ * Commands 16 to 20 of a partition's log, since feature level 8, and commands 25 and 26, since
+ * level 9. `v` is a varint. `text` and `bytes` are a length v and that many bytes. After version
+ * and kind:
  * - 16 steps: v subscription, v generation, bytes of a progress or group action command, *values*,
  *   text source, v sends, each (v key, v topic, text group, u8 timers, bytes)
  * - 17 carryStates and 18 dropStates: v subscription, *values*
- * - 19 forwarded: v subscription, v position
+ * - 19 forwarded and 26 stuck: v subscription, v position
  * - 20 releaseMarks: up to the end, each (text source, v position)
  * - 25 releaseMarksExcept: text source, v position; up to the end, each (text group, v position)
  *
@@ -29,6 +30,8 @@ export const COMMAND_FORWARDED = 19;
 export const COMMAND_RELEASE_MARKS = 20;
 /** Kind: the same for one source, but some groups keep a lower position. */
 export const COMMAND_RELEASE_MARKS_EXCEPT = 25;
+/** Kind: the open sends of an outbox are stuck up to a position. A new leader goes by it. */
+export const COMMAND_STUCK = 26;
 
 /** A command takes no further group at this size, because reading one state reads all of it. */
 export const COMMAND_BYTES: number = 64 * 1024;
@@ -107,6 +110,9 @@ export const encodeValues = (kind: number, subscription: number, values: readonl
 export const encodeForwarded = (subscription: number, position: number): Uint8Array =>
   beginCommand(COMMAND_FORWARDED).varint(subscription).varint(position).copy();
 
+export const encodeStuck = (subscription: number, position: number): Uint8Array =>
+  beginCommand(COMMAND_STUCK).varint(subscription).varint(position).copy();
+
 export function encodeReleaseMarks(forwardedTo: ReadonlyMap<string, number>): Uint8Array {
   const writer = beginCommand(COMMAND_RELEASE_MARKS);
   for (const [source, position] of forwardedTo) writer.string(source).varint(position);
@@ -135,7 +141,8 @@ export function decodeValues(data: Uint8Array): ValuesCommand {
   return { subscription: reader.varint(), values: readValues(reader) };
 }
 
-export function decodeForwarded(data: Uint8Array): { subscription: number; position: number } {
+/** Decodes command 19 or 26. */
+export function decodeOutboxPosition(data: Uint8Array): { subscription: number; position: number } {
   const reader = new ByteReader(data, 2);
   return { subscription: reader.varint(), position: reader.varint() };
 }

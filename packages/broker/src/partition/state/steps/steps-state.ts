@@ -27,6 +27,8 @@ interface Outbox {
   readonly entries: OutboxEntry[];
   sends: number;
   bytes: number;
+  /** A leader has found a send at this position stuck, so the open ones before it are too. */
+  stuckTo: number;
 }
 
 /** What a partition replicates for steps. The states and the sends themselves stay in the log. */
@@ -102,7 +104,7 @@ export class StepsState {
 
   /** Replaces entries of an outbox with this one, or with nothing if it has no sends. */
   carrySends({ subscription, first, last, sends }: CarryCommand, { data, index }: Entry): void {
-    const entries = this.outboxes.get(subscription)?.entries ?? [];
+    const { entries = [], stuckTo = 0 } = this.outboxes.get(subscription) ?? {};
     const [head, tail] = [sends[0], sends.at(-1)];
     this.outboxes.delete(subscription);
     for (const entry of entries) if (entry.last < first) this.#push(subscription, entry);
@@ -115,6 +117,13 @@ export class StepsState {
         bytes: data.length,
       });
     for (const entry of entries) if (entry.last > last) this.#push(subscription, entry);
+    this.stuck(subscription, stuckTo);
+  }
+
+  /** See {@link Outbox.stuckTo}. The outbox may have become empty meanwhile. */
+  stuck(subscription: number, position: number): void {
+    const outbox = this.outboxes.get(subscription);
+    if (outbox !== undefined) outbox.stuckTo = Math.max(outbox.stuckTo, position);
   }
 
   /** Points states at their copies in this entry. Skips a state that has changed meanwhile. */
@@ -143,18 +152,20 @@ export class StepsState {
    * Returns what writes a copy into an image; null: there is nothing to write. The layout is: v
    * last position, the marks, the outbox entries (each v subscription and the entry), v 0, the
    * tables (each v subscription and the table), v 0. An entry is v index, v last, v sends, v bytes.
-   * If it lacks positions, v 0 and v first come before v sends; that needs feature level 9.
+   * Two more forms need feature level 9. If an entry lacks positions, v 0 and v first come before v
+   * sends. After the entries of an outbox can come v subscription, v 0 and v stuckTo.
    */
   image(): ((writer: ByteWriter) => Generator<void>) | null {
     if (this.#lastPosition + this.tables.size === 0 && this.marks.isEmpty) return null;
     const head = new ByteWriter(1024).varint(this.#lastPosition);
     this.marks.write(head);
-    for (const [id, { entries }] of this.outboxes) {
+    for (const [id, { entries, stuckTo }] of this.outboxes) {
       for (const { index, first, last, sends, bytes } of entries) {
         head.varint(id).varint(index).varint(last);
         if (first !== last - sends + 1) head.varint(0).varint(first);
         head.varint(sends).varint(bytes);
       }
+      if (stuckTo > 0) head.varint(id).varint(0).varint(stuckTo);
     }
     const tables = [...this.tables].map(([id, table]) => [id, table.copy()] as const);
     return function* (writer) {
@@ -170,7 +181,12 @@ export class StepsState {
     this.#lastPosition = next();
     this.marks.read(reader);
     for (let id = next(); id > 0; id = next()) {
-      const [index, last, count] = [next(), next(), next()];
+      const index = next();
+      if (index === 0) {
+        this.stuck(id, next());
+        continue;
+      }
+      const [last, count] = [next(), next()];
       const [first, sends] = count === 0 ? [next(), next()] : [last - count + 1, count];
       this.#push(id, { index, first, last, sends, bytes: next() });
     }
@@ -184,7 +200,7 @@ export class StepsState {
   }
 
   #push(subscription: number, entry: OutboxEntry): void {
-    const outbox = this.outboxes.get(subscription) ?? { entries: [], sends: 0, bytes: 0 };
+    const outbox = this.outboxes.get(subscription) ?? { entries: [], sends: 0, bytes: 0, stuckTo: 0 };
     this.outboxes.set(subscription, outbox);
     const before = outbox.entries.at(-1)?.last ?? 0;
     mustHold(

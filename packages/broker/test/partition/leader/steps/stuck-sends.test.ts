@@ -62,6 +62,45 @@ describe('a group with a stuck send', () => {
     expect(one.contents()).toEqual(['a:1', 'b:1', 'a:2']);
   });
 
+  it('stays blocked and listed under a new leader, while a younger send gets its 15 s', async () => {
+    const { setup, targets, wait, step, attach, outboxes } = await withTargets('xz');
+    await step('a1', 'x1', 'y1');
+    await wait(10_000);
+    await step('b1', 'z1');
+    await wait(5_500);
+    await produce(setup, 'a2');
+    await nextLeader(setup);
+    const next = await attach();
+    await produce(setup, 'b2');
+    await wait(250);
+    expect([next.contents(), outboxes().stuckGroups(1)]).toEqual([['b:2'], [A]]);
+    expect(outboxes().stuckSend(1)).toMatchObject({ group: 'x', code: 'NO_LEADER' });
+    targets.refusing = '';
+    await wait(1_500);
+    expect([next.contents(), outboxes().stuckGroups(1)]).toEqual([['b:2', 'a:2'], []]);
+    expect(setup.partition.state.hash()).toBe(replay(setup.shard).hash());
+  });
+
+  it('gets no message while a new leader still reads the outbox', async () => {
+    const { setup, wait, step, attach } = await withTargets('x');
+    await step('a1', 'x1');
+    await wait(15_500);
+    let endRead = () => {};
+    const isRead = new Promise<void>((resolve) => {
+      endRead = resolve;
+    });
+    const read = setup.source.command.bind(setup.source);
+    setup.source.command = (...values) => isRead.then(() => read(...values));
+    await nextLeader(setup);
+    const next = await attach();
+    await produce(setup, 'a2 b1');
+    await wait(250);
+    expect(next.contents()).toEqual([]);
+    endRead();
+    await wait(500);
+    expect(next.contents()).toEqual(['b:1']);
+  });
+
   it('gets no further message under a lease that it has', async () => {
     const { setup, one, targets, wait, step } = await withTargets('x');
     await step('a1', 'x1');
