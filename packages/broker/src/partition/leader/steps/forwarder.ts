@@ -205,8 +205,10 @@ export class Forwarder implements EmitSender {
         this.outbox.queues.remove(queue);
         continue;
       }
-      const end = this.outbox.windowEnd(topic);
+      // Timer changes need no place in a topic, and their removals make room for stuck timers.
+      const end = head.isTimers ? UNLIMITED : this.outbox.windowEnd(topic);
       if (head.position >= end) {
+        queue.code ||= 'OVERLOADED';
         if (!this.#held.has(topic)) this.#held.set(topic, { end, queues: [] });
         this.#held.get(topic)?.queues.push(queue);
         continue;

@@ -162,8 +162,9 @@ export class LoadedOutbox {
   }
 
   /**
-   * The first position that a floor can't pass if all open sends to the topic get stuck. Sends from
-   * there on must wait, because their marks could keep every place of a full topic taken for ever.
+   * The position from which emits to the topic must wait. The sends before it are the topic's
+   * *window*: a floor can pass them even if all of them get stuck. The marks of later emits would
+   * lie beyond that floor, and could keep every place of a full topic taken for ever.
    */
   windowEnd(topic: TopicId): number {
     if (this.queues.countTo(topic) <= EXCEPTIONS_MAX || !this.#options.canCarrySends())

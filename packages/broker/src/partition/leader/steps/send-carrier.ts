@@ -52,7 +52,7 @@ export class SendCarrier {
       const stuck = [...(outbox.queues.stuck.get(key)?.keys() ?? [])];
       const sends = new Set(stuck.flatMap((queue) => queue.sends.filter((send) => send.key === key)));
       // Without its removal, a timer that was handled would come again.
-      for (const send of sends) if (send.isTimers && onlyRemoves(await outbox.read(send))) sends.delete(send);
+      for (const send of sends) if (await this.#onlyRemovesTimers(send)) sends.delete(send);
       const ranges = rangesOf(outbox.entries, ({ list }) => list.some((send) => sends.has(send)));
       let discarded = 0;
       for (const range of ranges) {
@@ -63,6 +63,16 @@ export class SendCarrier {
       }
       return discarded;
     });
+  }
+
+  /** False for a damaged send, so that an operator can discard it. */
+  async #onlyRemovesTimers(send: QueuedSend): Promise<boolean> {
+    if (!send.isTimers) return false;
+    const bytes = await this.#options.outbox.read(send).catch(asRefusal);
+    if (!(bytes instanceof RefusalError))
+      return RUN_TIMERS.read(new ByteReader(bytes))?.changes.every(({ cancel }) => cancel) === true;
+    if (bytes.code === 'RECORDS_DAMAGED') return false;
+    throw bytes;
   }
 
   /** A range that fails does not stop the others. A later call tries it again. */
@@ -101,10 +111,6 @@ export class SendCarrier {
     this.#idle = result.catch(() => {});
     return result;
   }
-}
-
-function onlyRemoves(timerSend: Uint8Array): boolean {
-  return RUN_TIMERS.read(new ByteReader(timerSend))?.changes.every(({ cancel }) => cancel) === true;
 }
 
 /**

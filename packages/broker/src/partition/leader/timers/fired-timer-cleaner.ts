@@ -1,6 +1,7 @@
 import type { SubscriptionId } from '../../../contracts/subscription.ts';
-import { isCleared, ownerOf, type Timer } from '../../../contracts/timers.ts';
+import { hasFired, isCleared, ownerOf, type Timer } from '../../../contracts/timers.ts';
 import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
+import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
 import type { Appender } from '../append/appender.ts';
 import { ANSWER_MILLISECONDS, askRemainders } from '../moves/ask-remainders.ts';
 import { isSettled } from '../moves/remainders.ts';
@@ -82,31 +83,40 @@ export class FiredTimerCleaner {
     if (isCleared(timer, view)) return true;
     const progress = state.subscriptions.get(id);
     if (!view.ready || progress?.generation !== view.generation) return false;
-    // A message here is settled only after those of the earlier stays.
-    return state.records.lastOffset(group) < 0 ? passed.includes(id) : isSettled(state, progress, group);
+    // A discard settles the later stays first, and can fail before it reaches the earlier ones.
+    const hasPassedEarlier = state.records.stays(group).length === 0 || passed.includes(id);
+    return hasPassedEarlier && this.#isSettledHere(progress, group);
   }
 
-  /** For a group without a message here: the subscriptions that have settled its earlier stays. */
+  #isSettledHere(progress: SubscriptionProgress, group: GroupNumber): boolean {
+    const { state } = this.#options;
+    return state.records.lastOffset(group) < 0 || isSettled(state, progress, group);
+  }
+
+  /** The owners of fired timers that have settled the group here and in its earlier stays. */
   async #passedEarlierStays(group: GroupNumber): Promise<number[]> {
     const { state } = this.#options;
-    if (!state.timers.withFired.has(group) || state.records.lastOffset(group) >= 0) return [];
+    if (!state.timers.withFired.has(group)) return [];
+    const stays = state.records.stays(group);
+    if (stays.length === 0) return [];
+    const owners = [...new Set(state.timers.of(group).filter(hasFired).map(ownerOf))]
+      .flatMap((owner) => state.subscriptions.get(owner) ?? [])
+      .filter((progress) => this.#isSettledHere(progress, group));
+    if (owners.length === 0) return [];
     if (this.#questionsLeft-- <= 0) {
       this.#groups.push(group);
       return [];
     }
     const name = state.nameOf(keyOfGroup(group));
-    const stays = state.records.stays(group);
     const passed: number[] = [];
-    for (const owner of new Set(state.timers.of(group).map(ownerOf))) {
-      const progress = state.subscriptions.get(owner);
-      if (progress === undefined) continue;
+    for (const progress of owners) {
       const subscription = { id: progress.id, generation: progress.generation };
       const answers = await Promise.all(
         stays.map(({ partition, routeEpoch }) =>
           askRemainders(this.#options, partition, subscription, [{ group: name, routeEpoch }]),
         ),
       );
-      if (answers.every(([left = 'unsettled']) => left !== 'unsettled')) passed.push(owner);
+      if (answers.every(([left = 'unsettled']) => left !== 'unsettled')) passed.push(progress.id);
     }
     return passed;
   }

@@ -54,6 +54,9 @@ export function timerBytes(
   return timers.reduce((sum, { name, message }) => sum + Buffer.byteLength(name) + (message?.length ?? 0), 0);
 }
 
+/** The work of rewriting a list: 1 for each timer, and 1 for each 512 bytes. */
+export const listWeight = (timers: number, bytes: number): number => timers + (bytes >> 9);
+
 export function writeTimers(writer: ByteWriter, timers: readonly Timer[]): void {
   writer.varint(timers.length);
   for (const timer of timers) {

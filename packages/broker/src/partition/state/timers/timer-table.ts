@@ -6,7 +6,7 @@ import type { GroupNumber } from '../group-key.ts';
 import type { GroupNames } from '../group-names.ts';
 import { mustHold } from '../shard-fault.ts';
 import { DueTree, NEVER } from './due-tree.ts';
-import { isPending, readTimers, timerBytes, withChanges, writeTimers } from './timer-list.ts';
+import { isPending, listWeight, readTimers, timerBytes, withChanges, writeTimers } from './timer-list.ts';
 
 /** An append has changed the timers last, so the group's route leads here. */
 const PHASE_ACTIVE = 0;
@@ -53,10 +53,10 @@ export class TimerTable {
     return this.#record(this.#names.rowOf(group))?.[0];
   }
 
-  /** The work of rewriting a group's record: 1 for each timer, and 1 for each 512 bytes. */
+  /** The {@link listWeight} of a group's record. */
   weightOf(group: GroupNumber): number {
     const record = this.#record(this.#names.rowOf(group));
-    return record === undefined ? 0 : new ByteReader(record, 1).varint() + (record.length >> 9);
+    return record === undefined ? 0 : listWeight(new ByteReader(record, 1).varint(), record.length);
   }
 
   /** A copy of the group's timers, pending and fired. */

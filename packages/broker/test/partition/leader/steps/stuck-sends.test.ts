@@ -1,4 +1,5 @@
 import { ByteWriter } from '@seriatim/bytes';
+import { RefusalError } from '@seriatim/protocol';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { EXCEPTIONS_MAX } from '../../../../src/partition/leader/steps/loaded-outbox.ts';
 import { Outboxes } from '../../../../src/partition/leader/steps/outboxes.ts';
@@ -199,6 +200,20 @@ describe('an outbox with a stuck send', () => {
     expect([position, exceptions.length]).toEqual([EXCEPTIONS_MAX, EXCEPTIONS_MAX]);
   });
 
+  it('holds back emits beyond that list with a cause, but no timer changes', async () => {
+    const { runs, step, call } = await withTargets('');
+    await step('a1', ...Array.from({ length: EXCEPTIONS_MAX }, (_, at) => String.fromCharCode(0x4e00 + at)));
+    for (const run of runs.splice(0)) run.done('TOO_MANY_TIMERS');
+    await step('b1', timerSend(true), 'y1');
+    expect(runs.map(({ group }) => group).filter((group) => 'by'.includes(group))).toEqual(['b']);
+    expect((await call('groupOutbox', 1, 'b')).unsent).toContainEqual({
+      topic: 2,
+      group: 'y',
+      messages: 1,
+      code: 'OVERLOADED',
+    });
+  });
+
   it('gives a full topic no mark that the floor does not pass, so a repeated fan-out ends', async () => {
     const { setup, runs, step, call } = await withTargets('');
     const places = EXCEPTIONS_MAX / 2;
@@ -289,6 +304,20 @@ describe('discarding', () => {
     targets.refusing = '';
     await wait(1_500);
     expect(targets.stored).toEqual([`${Buffer.from(timerSend(true).bytes)}`]);
+  });
+
+  it('drops timer changes that no replica can read any more', async () => {
+    const { setup, wait, step, done, outboxes } = await withTargets('ax', { outboxBytesMax: 100 });
+    await step('a1', timerSend(false));
+    await step('b1', 'x1');
+    await wait(15_250);
+    const { index } = setup.partition.state.steps.outboxes.get(1).entries[0];
+    const read = setup.source.command.bind(setup.source);
+    setup.source.command = (at) =>
+      at === index ? Promise.reject(new RefusalError('RECORDS_DAMAGED', 'damaged')) : read(at);
+    await wait(2_500);
+    expect(outboxes().stuckSendOf(1, A)).toMatchObject({ code: 'RECORDS_DAMAGED' });
+    expect(await done(outboxes().discard(1, A))).toBe(1);
   });
 
   it('needs feature level 9', async () => {

@@ -205,7 +205,10 @@ export class HandlerTimers {
     }
   }
 
-  /** The list has the group's oldest unconfirmed send. */
+  /**
+   * The list has the group's oldest unconfirmed send. A discarded send comes here too, maybe out of
+   * order. That is harmless, because the group is blocked until all its timer sends are closed.
+   */
   confirmed(key: GroupKey): void {
     const unconfirmed = this.#unconfirmed.get(key);
     const changes = unconfirmed?.sends.shift();
@@ -218,8 +221,11 @@ export class HandlerTimers {
     if (!this.isRemote(key)) return;
     const remote = this.#remoteOf(key);
     remote.confirmed++;
-    // A group waits for a due timer that has not fired. It then asks for the list again.
-    if (changes.some(({ name }) => name === ALL_NAMES)) remote.timers = undefined;
+    // The list can be newer than this confirmation, so a timer that is set may be the fired one.
+    const mayHaveFired = ({ name, due }: Timer): boolean =>
+      due > 0 && remote.timers?.some((timer) => timer.name === name && hasFired(timer)) === true;
+    // Without a list, or with a due timer that has not fired, the group waits and asks again.
+    if (changes.some((change) => change.name === ALL_NAMES || mayHaveFired(change))) remote.timers = undefined;
     else remote.timers &&= withChanges(remote.timers, changes);
   }
 

@@ -11,7 +11,7 @@ import {
 import type { Fired, TimerEvent } from '../../../read/timer-events.ts';
 import { type GroupKey, UNGROUPED_KEY } from '../../../state/group-key.ts';
 import { FLAG_REPLACED, FLAG_TIMER_AHEAD } from '../../../state/subscription-rows.ts';
-import { timerBytes } from '../../../state/timers/timer-list.ts';
+import { listWeight, timerBytes } from '../../../state/timers/timer-list.ts';
 import type { ActiveGroup } from '../active-group.ts';
 import { NO_RUN } from '../collections/run-pool.ts';
 import type { DispatchContext } from '../dispatch-context.ts';
@@ -211,13 +211,14 @@ export class TimerOrder {
     const [first] = open;
     if (first === undefined) return MESSAGES;
     const isDue = inOrder && first.due <= timestamp;
-    if (!isDue && open.length + (timerBytes(open) >> 9) < weightMax) return MESSAGES;
+    if (!isDue && listWeight(open.length, timerBytes(open)) < weightMax) return MESSAGES;
     // No timer overtakes a pending one. That one would become the head when it fires, in place of
     // the timer that the handler got. See HandlerTimers.aheadOf.
     if (hasFired(first)) return { type: 'ahead', timer: first };
-    // A timer that an operator holds can take any time to fire. So can one before a wrong stamp,
-    // unless a later timer has fired already.
-    return holdsTimers() || (isFuture(clock, timestamp) && !open.some(hasFired)) ? MESSAGES : WAIT;
+    // A timer that an operator holds can take any time to fire.
+    if (holdsTimers()) return MESSAGES;
+    // So can one before a wrong stamp, unless a later timer has fired already.
+    return isFuture(clock, timestamp) && !open.some(hasFired) ? MESSAGES : WAIT;
   }
 
   /** True if the step's messages must be handled one by one to give the same result. */
