@@ -309,7 +309,8 @@ describe('discarding', () => {
   it('drops timer changes that no replica can read any more', async () => {
     const { setup, wait, step, done, outboxes } = await withTargets('ax', { outboxBytesMax: 100 });
     await step('a1', timerSend(false));
-    await step('b1', 'x1');
+    // This send pushes the first one out of all caches.
+    await step('b1', { topic: 2, group: 'x', isTimers: false, bytes: Buffer.alloc(4 * 1024 * 1024) });
     await wait(15_250);
     const { index } = setup.partition.state.steps.outboxes.get(1).entries[0];
     const read = setup.source.command.bind(setup.source);
