@@ -49,7 +49,13 @@ const WHO_LENGTH_MAX = 30;
  */
 export class Api {
   /** What went through consumers' streams since the start. */
-  readonly consumed: ConsumeCounters = { streams: 0, delivered: 0, settlements: 0, refusedSettlements: 0 };
+  readonly consumed: ConsumeCounters = {
+    streams: 0,
+    opened: 0,
+    delivered: 0,
+    settlements: 0,
+    refusedSettlements: 0,
+  };
   /** Produce requests since the start. */
   readonly produced: Readonly<ProduceCounters>;
   /** The streams that this node passes to other nodes, or serves for them. */

@@ -213,10 +213,12 @@ export interface ConsumerIdentity {
   readonly subscription: SubscriptionId;
   readonly consumer: string;
   /**
-   * Identifies the consumer process; the same on all of its streams. A new attachment with the same
-   * session replaces the earlier one (SESSION_REPLACED).
+   * Identifies the consumer process; the same on all of its streams. Of two streams of one session,
+   * the newer one stays attached, and the older one gets SESSION_REPLACED.
    */
   readonly session: string;
+  /** A stream that was opened later on this node has a higher number. */
+  readonly stream: number;
   /** True if the consumer announces when it begins to handle a suspect (SETTLEMENT_KIND_BEGIN). */
   readonly announces: boolean;
   /** Most unsettled messages of one group that it takes. 0 or missing: the node's limit. */

@@ -54,6 +54,8 @@ const DECIDE_LOOK_MILLISECONDS = 5;
 /** What came through consumers' streams, for the metrics page. */
 export interface ConsumeCounters {
   streams: number;
+  /** The streams that have sent their `open`, including those that have ended. */
+  opened: number;
   delivered: number;
   settlements: number;
   refusedSettlements: number;
@@ -249,9 +251,10 @@ export class ConsumeSession implements ConsumerStream {
     const { consumer, session, announces, exactBytes, groupMessagesMax } = open;
     this.credit.exactBytes = exactBytes;
     this.#leases = leasesToResume(topic, open);
+    const stream = ++this.#counters.opened;
     this.#opened = {
       topic: topic.id,
-      identity: { subscription: subscription.id, consumer, session, announces, groupMessagesMax },
+      identity: { subscription: subscription.id, consumer, session, stream, announces, groupMessagesMax },
     };
     this.#knownPartitions = topic.partitions.length;
     this.#look(open);

@@ -63,6 +63,7 @@ describe("a consumer's stream", () => {
       subscription: 1,
       consumer: 'c',
       session: 'session-1',
+      stream: 1,
       announces: true,
       groupMessagesMax: 0,
     };
@@ -375,6 +376,7 @@ describe("a consumer's stream", () => {
     await turn();
     expect(cluster.client.api.consumed).toEqual({
       streams: 1,
+      opened: 1,
       delivered: 3,
       settlements: 2,
       refusedSettlements: 1,

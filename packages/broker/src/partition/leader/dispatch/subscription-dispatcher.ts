@@ -229,7 +229,7 @@ export class SubscriptionDispatcher {
   ): Promise<ConsumerAttachment> {
     const { limits, applied } = this.#context;
     const { session } = identity;
-    this.#replace(session);
+    this.#replace(identity);
     const max = limits.consumersMax;
     if (this.#consumers.length + this.recovery.awaited >= max && !applied.sessions.has(session)) {
       const message = `the subscription has ${max} consumers in this partition, which is the limit; close some`;
@@ -426,17 +426,21 @@ export class SubscriptionDispatcher {
     this.wake();
   }
 
-  /** Closes the session's earlier attachment, if there is one. Its leases can be resumed. */
-  #replace(session: string): void {
+  /**
+   * Closes the session's earlier attachment, if there is one. Its leases can be resumed. Throws if
+   * that attachment is of a newer stream, which has overtaken this one while it waited for a quorum.
+   */
+  #replace({ session, stream }: ConsumerIdentity): void {
     const before = this.#consumers.find(({ identity }) => identity.session === session);
     if (before === undefined) return;
-    before.close();
-    this.#consumers = this.#consumers.filter((other) => other !== before);
-    this.recovery.await(before, true);
     const reason = new RefusalError(
       'SESSION_REPLACED',
       `a newer stream of session ${session} replaced this one`,
     );
+    if (before.identity.stream > stream) throw reason;
+    before.close();
+    this.#consumers = this.#consumers.filter((other) => other !== before);
+    this.recovery.await(before, true);
     this.clock.soon(() => before.replaced(reason));
   }
 

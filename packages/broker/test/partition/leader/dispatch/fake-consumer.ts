@@ -44,6 +44,7 @@ export class FakeConsumer implements ConsumerSink {
   /** As the client library does. */
   announces = true;
   groupMessagesMax = 0;
+  stream = 0;
   writable = true;
   readonly name: string;
   readonly session: string;
@@ -75,6 +76,7 @@ export class FakeConsumer implements ConsumerSink {
         subscription: subscription as SubscriptionId,
         consumer: this.name,
         session: this.session,
+        stream: this.stream,
         announces: this.announces,
         groupMessagesMax: this.groupMessagesMax,
       },

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import type { SubscriptionId } from '../../../../src/contracts/subscription.ts';
 import type { ReplicaDispatch } from '../../../../src/partition/replica-dispatch.ts';
 import { type Setup, settle } from '../../setup.ts';
@@ -6,6 +6,18 @@ import { type Delivered, FakeConsumer } from './fake-consumer.ts';
 import { consumer, nextLeader, pass, pin, produce, progress, subscribed, turn } from './subscribed.ts';
 
 describe('a holder after a change of leader', () => {
+  it('keeps its newer stream, although the older one gets its quorum later', async () => {
+    const setup = await subscribed();
+    const [older, newer] = [new FakeConsumer('one'), Object.assign(new FakeConsumer('one'), { stream: 1 })];
+    vi.spyOn(setup.shard, 'leadsForSure').mockReturnValueOnce(false);
+    const late = older.attach(setup.partition, 1, null).catch((error) => error.code);
+    void newer.attach(setup.partition);
+    await settle();
+    await turn(setup);
+    await produce(setup, 'a1');
+    expect([await late, newer.replacedBy, newer.contents()]).toEqual(['SESSION_REPLACED', null, ['a:1']]);
+  });
+
   it('keeps its groups when its open stream is there first and says only then what it holds', async () => {
     const setup = await subscribed();
     const first = await consumer(setup, 'one');
