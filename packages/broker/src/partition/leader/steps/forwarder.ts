@@ -277,6 +277,8 @@ export class Forwarder implements EmitSender {
     queue.code = code;
     queue.retryAt = pause < TICK_MILLISECONDS ? now : now + pause;
     if (queue.pace === 'flowing') this.outbox.queues.setPace(queue, 'slow');
+    // After a discard, a stuck queue has another first send.
+    this.#raiseStuckTo(queue);
   }
 
   #tick(): void {
@@ -325,8 +327,14 @@ export class Forwarder implements EmitSender {
       const isStuck = isCrowded || waited >= STUCK_MILLISECONDS;
       if (queue.pace !== 'slow' || !isStuck) continue;
       queues.setPace(queue, 'stuck');
-      this.#stuckTo = Math.max(this.#stuckTo, queue.sends[0]?.position ?? 0);
+      this.#raiseStuckTo(queue);
     }
+  }
+
+  /** A crowded outbox does not count: the earlier sends may be young, and a new leader sees it too. */
+  #raiseStuckTo({ progressAt, sends: [head] }: TargetQueue): void {
+    if (head === undefined || this.#options.clock.now() - progressAt < STUCK_MILLISECONDS) return;
+    this.#stuckTo = Math.max(this.#stuckTo, head.position);
   }
 
   /** Tells later leaders how far the sends are stuck. */

@@ -288,10 +288,12 @@ describe('discarding', () => {
     expect(await done(outboxes().discard(1, A))).toBe(2);
     await wait(250);
     expect([one.contents().at(-1), outboxes().stuckGroups(1)]).toEqual(['a:2', [B]]);
+    await wait(1_500);
     await nextLeader(setup);
     await wait(250);
+    expect(outboxes().stuckGroups(1)).toEqual([B]);
     targets.refusing = '';
-    await wait(500);
+    await wait(1_500);
     expect(targets.stored).toEqual(['y1', 'x3']);
   });
 
