@@ -37,7 +37,6 @@ const OPTIONAL = new Set([
   'ResetSubscriptionRequest.state',
   'RewindGroupRequest.state',
   'ResolveGroupRequest.anyWaiting',
-  'ConsumeOpen.obeysRecalls',
 ]);
 
 const root = new protobuf.Root();

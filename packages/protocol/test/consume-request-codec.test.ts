@@ -27,7 +27,6 @@ const NOTHING: ConsumeRequest = {
   taskMessages: 0,
   ping: false,
   recallsObeyed: 0,
-  obeysRecalls: false,
   steps: [],
   settleGroupMessages: [],
 };
@@ -101,7 +100,6 @@ const anyRequest: fc.Arbitrary<ConsumeRequest> = fc
     taskMessages: messages % 1025,
     ping: !announces,
     recallsObeyed: Number(announces),
-    obeysRecalls: announces,
     steps: rows
       .filter(({ kind }) => leave && kind === 0)
       .map(({ sequence, partition, reason }) => ({

@@ -155,7 +155,7 @@ export interface ConsumerSink {
    * Asks the consumer to begin no further message of a lease. The returned function says whether
    * the consumer has confirmed that. Without a function, it never does.
    */
-  recall?(lease: Lease): (() => boolean) | undefined;
+  recall?(lease: Lease): () => boolean;
 }
 
 /** A lease that a consumer resumes. */

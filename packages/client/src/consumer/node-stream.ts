@@ -104,8 +104,6 @@ export class NodeStream implements LeaseStream, ConsumeListener {
   #knowsPark = false;
   /** The events RECALLED that the next request confirms. */
   #recallsObeyed = 0;
-  /** The next request tells the node that this consumer obeys recalls. */
-  #mustPromise = false;
   #cancelTimer: (() => void) | null = null;
   #soon = false;
   /** When the last response came, in monotonic milliseconds. */
@@ -155,7 +153,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     this.#cancelTimer = null;
     this.#soon = false;
     if (this.#over || this.#leaving || this.#wait?.isPaused) return;
-    while (this.#ledger.ready || this.#recallsObeyed > 0 || this.#mustPromise || this.#options.account.look())
+    while (this.#ledger.ready || this.#recallsObeyed > 0 || this.#options.account.look())
       if (!this.#send(null)) return;
   }
 
@@ -257,7 +255,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     const { account } = this.#options;
     // Filling tasks and postponing belong to the same release.
     if (event.fillsTasks) this.#knowsPostpone = true;
-    if (event.parks && !this.#knowsPark) this.#promiseRecalls();
+    if (event.parks) this.#knowsPark = true;
     if (event.takesTurns) account.takesTurns = true;
     if (event.kind === CONSUME_EVENT_KIND_ATTACHED) account.attached(event.fillsTasks);
     if (event.kind === CONSUME_EVENT_KIND_LEADER_CHANGED)
@@ -265,13 +263,6 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     if (event.kind === CONSUME_EVENT_KIND_RECALLED) this.#recall(event);
     else if (event.kind !== CONSUME_EVENT_KIND_BEGUN) this.#options.owner.event(this, event);
     else this.#options.leases.find(partition, tokenEpoch, tokenCounter)?.trial?.begun();
-  }
-
-  /** A node of an earlier release would refuse the promise, so `open` can't carry it. */
-  #promiseRecalls(): void {
-    this.#knowsPark = true;
-    this.#mustPromise = true;
-    this.#sendSoon();
   }
 
   /** Confirms without lingering, because an operator's pause waits for it. */
@@ -431,11 +422,8 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     const isDue = account.look();
     const credit = isDue ? account.grant() : { messages: 0, bytes: 0 };
     const recallsObeyed = this.#recallsObeyed;
-    const obeysRecalls = this.#mustPromise;
-    const hasNews = settle.settleKinds.length + recallsObeyed > 0 || obeysRecalls;
-    if (open === null && !hasNews && !isDue && !ping) return false;
+    if (open === null && settle.settleKinds.length + recallsObeyed === 0 && !isDue && !ping) return false;
     this.#recallsObeyed = 0;
-    this.#mustPromise = false;
     const { reservedMessages, seeksQuiet, groupMessages, taskMessages } = account;
     this.#call.send(
       encodeConsumeRequest({
@@ -452,7 +440,6 @@ export class NodeStream implements LeaseStream, ConsumeListener {
         leave: false,
         ping,
         recallsObeyed,
-        obeysRecalls,
       }),
     );
     return true;

@@ -830,7 +830,8 @@ export const CONSUME_EVENT_KIND_BEGUN = 7;
 /**
  * An operator has paused the group or the subscription. Begin no further message of this lease, and
  * count the event in `recalls_obeyed`, even if the lease is unknown. Settle what has begun, then
- * send RELEASE. A consumer that ignores the event keeps its lease.
+ * send RELEASE. A consumer that ignores the event keeps its lease, and the pause waits for its
+ * settlements.
  */
 export const CONSUME_EVENT_KIND_RECALLED = 8;
 
@@ -1864,11 +1865,6 @@ export interface ConsumeRequest {
   readonly steps: readonly Step[];
   /** How many RECALLED events the consumer has obeyed since its last request. */
   readonly recallsObeyed: number;
-  /**
-   * From now on, the consumer confirms each RECALLED event. A pause does not wait for other
-   * consumers. Set it only after an ATTACHED event with `parks`.
-   */
-  readonly obeysRecalls: boolean;
 }
 
 /**

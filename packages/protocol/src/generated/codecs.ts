@@ -428,7 +428,6 @@ export function writeConsumeRequest(writer: WireWriter, from: Fields<ConsumeRequ
   writer.varintField(18, from.ping ? 1 : 0);
   if (from.steps?.length) for (const one of from.steps) messageField(writer, 19, one, writeStep);
   writer.varintField(20, from.recallsObeyed ?? 0);
-  writer.varintField(21, from.obeysRecalls ? 1 : 0);
 }
 
 /** Reads ConsumeRequest. Throws a RangeError where the bytes are none. */
@@ -453,7 +452,6 @@ export function readConsumeRequest(reader: WireReader): ConsumeRequest {
   let ping: boolean = false;
   const steps: Step[] = [];
   let recallsObeyed: number = 0;
-  let obeysRecalls: boolean = false;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -477,11 +475,10 @@ export function readConsumeRequest(reader: WireReader): ConsumeRequest {
       case 144: ping = reader.varint() !== 0; break;
       case 154: steps.push(readStep(innerReader(reader))); break;
       case 160: recallsObeyed = reader.varint(); break;
-      case 168: obeysRecalls = reader.varint() !== 0; break;
       default: reader.skip(tag & 7);
     }
   }
-  return { open, creditMessages, creditBytes, settleKinds, settlePartitions, settleTokenEpochs, settleTokenCounters, settleSequences, settleMilliseconds, settleReasons, leave, withdrawMessages, groupMessages, reservedMessages, settleGroupMessages, seeksQuiet, taskMessages, ping, steps, recallsObeyed, obeysRecalls };
+  return { open, creditMessages, creditBytes, settleKinds, settlePartitions, settleTokenEpochs, settleTokenCounters, settleSequences, settleMilliseconds, settleReasons, leave, withdrawMessages, groupMessages, reservedMessages, settleGroupMessages, seeksQuiet, taskMessages, ping, steps, recallsObeyed };
 }
 
 /** Appends the fields of ConsumeOpen. */

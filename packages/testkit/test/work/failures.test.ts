@@ -176,9 +176,9 @@ describe('the memory of a node', () => {
       const one = worker(leader(), { concurrency: 1_024 });
       await sleep(2_000);
       expect(() => worker(leader())).toThrow('1024 Work streams');
-      // Its part of 256 MiB is 256 KiB. The sixth task passes that with a delivery of two messages.
-      expect(one.tasks).toHaveLength(6);
-      expect(Math.floor((memory.bytes - ofOthers) / 50_000)).toBe(7);
+      // Its part of 256 MiB is 256 KiB. The fifth task keeps a third delivery of two messages.
+      expect(one.tasks).toHaveLength(5);
+      expect(Math.floor((memory.bytes - ofOthers) / 50_000)).toBe(6);
       memory.bytes -= ofOthers;
       await sleep(2_000);
       expect(one.tasks).toHaveLength(20);

@@ -83,7 +83,6 @@ export class ConsumeSession implements ConsumerStream {
   #leases = new Map<number, ResumedLease[]>();
   /** Counts the events RECALLED. The consumer obeys them in order. */
   readonly #recalls = { sent: 0, obeyed: 0 };
-  #obeysRecalls = false;
   /** The stream is about to end, so further requests are ignored. */
   #leaving = false;
   #over = false;
@@ -169,10 +168,10 @@ export class ConsumeSession implements ConsumerStream {
     this.#responses.event(consumeEvent(partition, event, this.#leaderOf(partition), answers.lastRow));
   }
 
-  recall(partition: number, lease: Lease): (() => boolean) | undefined {
+  recall(partition: number, lease: Lease): () => boolean {
     const number = ++this.#recalls.sent;
     this.#responses.event({ kind: CONSUME_EVENT_KIND_RECALLED, partition, ...lease });
-    return this.#obeysRecalls ? () => this.#recalls.obeyed >= number : undefined;
+    return () => this.#recalls.obeyed >= number;
   }
 
   attached(partition: number, awaitsResume: boolean): void {
@@ -221,7 +220,6 @@ export class ConsumeSession implements ConsumerStream {
       }
     }
     this.#settle(request);
-    if (request.obeysRecalls) this.#obeysRecalls = true;
     this.#recalls.obeyed = Math.min(this.#recalls.sent, this.#recalls.obeyed + request.recallsObeyed);
     if (request.ping) this.#responses.answerPing();
     if (request.leave) void this.#leave();

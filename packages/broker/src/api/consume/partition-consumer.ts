@@ -22,7 +22,7 @@ export interface ConsumerStream {
   deliver(partition: number, delivery: Delivery): void;
   settled(partition: number, row: number, refused: readonly number[], codes: readonly ErrorCode[]): void;
   event(partition: number, event: ConsumerEvent): void;
-  recall(partition: number, lease: Lease): (() => boolean) | undefined;
+  recall(partition: number, lease: Lease): () => boolean;
   attached(partition: number, awaitsResume: boolean): void;
   /** The consumer could not attach. The leases that it wanted to resume there are lost. */
   refused(partition: number, refusal: unknown, leases: readonly ResumedLease[]): void;
@@ -215,7 +215,7 @@ export class PartitionConsumer implements ConsumerSink, CreditTaker {
     this.#stream.event(this.#partition.partition, event);
   }
 
-  recall(lease: Lease): (() => boolean) | undefined {
+  recall(lease: Lease): () => boolean {
     return this.#stream.recall(this.#partition.partition, lease);
   }
 

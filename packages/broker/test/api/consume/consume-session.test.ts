@@ -40,6 +40,16 @@ describe('a subscription that this node has not heard of', () => {
   });
 });
 
+it('lets a pause wait for a consumer that has sent nothing but its first request', async () => {
+  const { open, send, dispatch } = setUp();
+  await open();
+  const lease = { group: 'a', routeEpoch: 1, tokenEpoch: 4, tokenCounter: 1 };
+  const isConfirmed = dispatch(0).attachment.sink.recall?.(lease);
+  expect(isConfirmed?.()).toBe(false);
+  send({ recallsObeyed: 1 });
+  expect(isConfirmed?.()).toBe(true);
+});
+
 const ack = (
   rows: readonly [partition: number, counter: number, sequence: number][],
 ): Partial<ConsumeRequest> => ({

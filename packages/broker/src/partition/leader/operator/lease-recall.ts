@@ -24,8 +24,7 @@ export async function recallLeases(
         recalls.set(lease, recall(dispatcher, lease));
     }
     unconfirmed = leases.filter((lease) => recalls.get(lease)?.() !== true);
-    const neverConfirms = (lease: Lease): boolean => recalls.has(lease) && recalls.get(lease) === undefined;
-    return unconfirmed.every(neverConfirms) && !dispatcher.recovery.open;
+    return unconfirmed.length === 0 && !dispatcher.recovery.open;
   });
   if (dispatcher.recovery.open)
     throw new RefusalError('NOT_READY', 'the new leader does not know all leases yet; try again');

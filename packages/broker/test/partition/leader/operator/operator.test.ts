@@ -4,7 +4,7 @@ import type { GroupAction, ParkedFilter, SubscriptionId } from '../../../../src/
 import { LaterStays } from '../../../../src/partition/leader/moves/later-stays.ts';
 import type { GroupAdministration } from '../../../../src/partition/leader/operator/group-administration.ts';
 import { PartitionState } from '../../../../src/partition/state/partition-state.ts';
-import { type Setup, settle } from '../../setup.ts';
+import { peek, type Setup, settle } from '../../setup.ts';
 import { store } from '../append/appending.ts';
 import type { FakeConsumer } from '../dispatch/fake-consumer.ts';
 import {
@@ -140,14 +140,21 @@ describe("an operator's action", () => {
     expect(row(setup, 2)).toMatchObject({ settled: 1, flags: 5 });
   });
 
-  it('names at once a consumer that never confirms a recall', async () => {
+  it.each([
+    ['waits for its settlements', true, []],
+    ['names it when the time is over', false, ['one']],
+  ])('with a consumer that ignores recalls, a pause %s', async (_, settles, silent) => {
     const setup = await subscribed();
-    await produce(setup, 'a1');
-    await consumer(setup, 'one');
+    await produce(setup, 'a1 a2');
+    const one = await consumer(setup, 'one');
     await act(setup, 'a', { type: 'pause', ...ACTOR });
-    const silent = setup.partition.administration.recall(ID, 'a', 2_500, setup.clock.time + 5_000);
+    const answer = peek(setup.partition.administration.recall(ID, 'a', 2_500, setup.clock.time + 5_000));
     await turn(setup);
-    expect(await silent).toEqual(['one']);
+    await pass(setup, 1_000);
+    expect(answer.value).toBeUndefined();
+    if (settles) one.ackAll();
+    await pass(setup, settles ? 10 : 1_500);
+    expect(answer.value).toEqual(silent);
   });
 
   it('is not answered as done while the one that did it may still be lost', async () => {
