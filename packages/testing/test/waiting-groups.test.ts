@@ -118,6 +118,64 @@ it('refuses to repeat the skip of a parked head in a paused subscription', async
   await expect(skip()).rejects.toMatchObject({ code: 'GROUP_NOT_PARKED' });
 });
 
+describe('a repeated call without a head', () => {
+  const refusal = { code: 'GROUP_NOT_PARKED', message: expect.stringContaining('might repeat') };
+
+  describe.each([
+    ['parked', new RejectMessage('broken')],
+    ['postponed', new Postpone('1h')],
+  ])('for a head that was %s', (_, error) => {
+    it.each([{ type: 'skip' }, { type: 'replace', value: 'new' }, { type: 'discard' }] as const)(
+      'leaves the next, postponed message alone: %j',
+      async (resolution) => {
+        const { broker, groups, send, consumer, waiting } = await setUp();
+        void consumer().run(({ value }) => {
+          if (`${value}` !== 'new') throw `${value}` === 'a1' ? error : new Postpone('1h');
+        });
+        await send('a1 b1');
+        await broker.advance('1s');
+        await groups.resolve('t', 's', 'a', resolution);
+        await send('a2');
+        await broker.restart();
+        await broker.advance('10s');
+        await expect(groups.resolve('t', 's', 'a', resolution)).rejects.toMatchObject(refusal);
+        expect(await waiting({ prefix: 'a' })).toMatchObject([{ kind: 'postponed', headSequence: 2 }]);
+        await groups.resolve('t', 's', 'a', resolution, { headSequence: 2 });
+        await groups.resolve('t', 's', 'b', resolution);
+        await broker.advance('1s');
+        expect(await waiting()).toEqual([]);
+      },
+    );
+  });
+
+  it('leaves a message alone that is postponed in the next partition of the group', async () => {
+    const { broker, cluster, groups, send, consumer, waiting } = await setUp({}, { partitions: 2 });
+    void consumer().run(() => Promise.reject(new Postpone('1h')));
+    const [{ partition }] = await send('a1');
+    await broker.advance('1s');
+    await cluster.admin.routes.move('t', ['a'], 1 - partition);
+    await send('a2');
+    const skip = () => groups.resolve('t', 's', 'a', { type: 'skip' });
+    await skip();
+    await broker.advance('5s');
+    await expect(skip()).rejects.toMatchObject(refusal);
+    expect(await waiting()).toMatchObject([{ kind: 'postponed', partition: 1 - partition, headSequence: 2 }]);
+  });
+
+  it('can retry a postponed message again', async () => {
+    const { broker, groups, send, consumer } = await setUp();
+    let calls = 0;
+    void consumer().run(() => Promise.reject(new Postpone('1h', `call ${++calls}`)));
+    await send('a1');
+    for (let round = 0; round < 2; round++) {
+      await broker.advance('1s');
+      await groups.resolve('t', 's', 'a', { type: 'retry' });
+    }
+    await broker.advance('1s');
+    expect(calls).toBe(3);
+  });
+});
+
 it('resolves postponed messages without a group only on request, and not by a repeat', async () => {
   const { broker, cluster, groups, consumer, waiting } = await setUp({}, { partitions: 2 });
   for (const partition of [0, 1]) await cluster.partitionProducer().send('t', partition, [{ value: 'x' }]);

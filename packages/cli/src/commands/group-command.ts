@@ -206,19 +206,19 @@ function commandsFor(
     lines.push('To give up its stuck messages, which their targets then never get:', `  ${discard}`);
   }
   // The head keeps a command that is pasted twice from hitting the next message.
-  const head = state === 'parked' ? {} : { head: String(headSequence) };
+  const head = { head: String(headSequence) };
   const resolve = (options: Readonly<Record<string, string | true>>): string =>
-    `  ${commandText('group resolve', [topic, subscription, group], { ...options, ...head })}`;
+    `  ${commandText('group resolve', [topic, subscription, group], options)}`;
   const waits = (state === 'paused' || postponed || isBlocked) && lastSequence > settledSequence;
   if (state === 'parked' || postponed) lines.push('To deliver the message again:', resolve({ retry: true }));
   if (state === 'parked' || waits) {
     lines.push(
       state === 'parked' || postponed ? 'To leave it out and continue:' : 'To leave out its next message:',
-      resolve({ skip: true }),
+      resolve({ skip: true, ...head }),
       'To deliver the content of a file in its place:',
-      resolve({ replace: 'FILE' }),
+      resolve({ replace: 'FILE', ...head }),
       `To give up all that waits, ${count(lastSequence - settledSequence, 'message')}:`,
-      resolve({ discard: true }),
+      resolve({ discard: true, ...head }),
     );
   }
   return lines.join('\n');

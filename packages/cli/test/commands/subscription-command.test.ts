@@ -369,6 +369,7 @@ describe('seriatim group', () => {
     expect(out).toMatch(/^Failed message\t4: {"step":"paid","note":"x+ …$/m);
     expect(out).toMatch(/^Reason\tit is held$/m);
     expect(err).toContain("\n  npx seriatim group resolve t s 'g 1' --retry\n");
+    expect(err).toContain("\n  npx seriatim group resolve t s 'g 1' --skip --head 4\n");
   });
 
   it('shows a failed message that is empty, and that an operator has replaced it', async () => {

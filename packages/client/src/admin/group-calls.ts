@@ -54,8 +54,8 @@ export interface GroupCalls {
    * unless it is paused or blocked. Resolves with the number of messages that were settled without
    * delivery, and the number that wait now. Throws UNKNOWN_GROUP, GROUP_NOT_PARKED or HEAD_CHANGED,
    * and for a replacement also INVALID_MESSAGE, MESSAGE_TOO_LARGE or OVERLOADED. A group that is
-   * neither parked nor postponed needs the `headSequence` of `get`. The empty group must be parked,
-   * unless `parkedOnly` is false.
+   * neither parked nor postponed needs the `headSequence` of `get`. So does a postponed one, if the
+   * call might repeat an earlier one. The empty group must be parked, unless `parkedOnly` is false.
    */
   resolve(
     topic: string,

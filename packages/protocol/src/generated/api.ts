@@ -2501,7 +2501,9 @@ export interface ResolveGroupRequest {
   readonly resolution: number;
   /**
    * The head that the caller saw. If the head is another one, the call fails with HEAD_CHANGED. 0:
-   * any, but only in a group that is parked, or that has a name and is postponed.
+   * any, but only in a group that is parked, or that has a name and is postponed. A postponed group
+   * needs the head for a skip, a replacement or a discard if its actions list one of that kind, or
+   * if it has moved to its partition. Otherwise the call fails with GROUP_NOT_PARKED.
    */
   readonly headSequence: number;
   /** Who asks and why, each up to 256 bytes. The broker stores them with the action. */

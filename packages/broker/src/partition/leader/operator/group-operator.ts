@@ -32,6 +32,7 @@ import {
 } from './group-outcome.ts';
 import { look, standingBy } from './group-standing.ts';
 import { PassedCancels } from './passed-cancels.ts';
+import { mayBeRepeat } from './repeated-resolution.ts';
 import { StateCorrection } from './state-correction.ts';
 import { headAhead, timerAhead, timersEndedBy } from './timer-ahead.ts';
 
@@ -75,9 +76,10 @@ export class GroupOperator {
   ): Promise<GroupActionResult> {
     const keys = this.#acting.get(dispatcher) ?? [];
     this.#acting.set(dispatcher, keys);
+    const isRepeat = mayBeRepeat(dispatcher, key, action, keys.includes(key));
     keys.push(key);
     try {
-      return await this.#act(dispatcher, key, action);
+      return await this.#act(dispatcher, key, action, isRepeat);
     } finally {
       keys.splice(keys.indexOf(key), 1);
     }
@@ -97,7 +99,7 @@ export class GroupOperator {
     const key = keyOfGroup(groupAt(state, Buffer.from(group, 'utf8'), routeEpoch));
     if (key === UNGROUPED_KEY) return 0;
     const action = { ...actor, type: 'discard', headSequence: 0 } as const;
-    const operation = this.#operation(dispatcher, key, action, null);
+    const operation = this.#operation({ dispatcher, key, action, target: null, isRepeat: false });
     return this.#whenSeen(operation, async (before) => {
       requireServing(dispatcher);
       if (dispatcher.state.routeEpochOf(key) !== routeEpoch) return 0;
@@ -116,10 +118,11 @@ export class GroupOperator {
     dispatcher: SubscriptionDispatcher,
     key: GroupKey,
     action: GroupAction,
+    isRepeat: boolean,
   ): Promise<GroupActionResult> {
     const { later, outboxes } = this.#options;
     const target = action.type === 'rewind' ? await this.#target(dispatcher, key, action.sequence) : null;
-    const operation = this.#operation(dispatcher, key, action, target);
+    const operation = this.#operation({ dispatcher, key, action, target, isRepeat });
     const result = await this.#whenSeen(operation, (before) =>
       action.type === 'discard' && later.has(key)
         ? this.#discardMoved(operation, before)
@@ -133,18 +136,16 @@ export class GroupOperator {
   }
 
   #operation(
-    dispatcher: SubscriptionDispatcher,
-    key: GroupKey,
-    action: GroupAction,
-    target: Head | null,
+    given: Pick<Operation, 'dispatcher' | 'key' | 'action' | 'target' | 'isRepeat'>,
   ): OperationWithCancels {
+    const { dispatcher, key, action } = given;
     const correction =
       action.type === 'correct-state'
         ? new StateCorrection(this.#options, dispatcher, key, action.stored)
         : null;
     const isStuck = (): boolean => this.#options.outboxes.isStuck(dispatcher.applied.id, key);
     const cancels = new PassedCancels();
-    return { dispatcher, key, action, target, correction, cancels, isStuck, seen: null, ungrouped: null };
+    return { ...given, correction, cancels, isStuck, seen: null, ungrouped: null };
   }
 
   /**

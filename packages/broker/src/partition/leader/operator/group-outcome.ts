@@ -50,6 +50,8 @@ export interface Operation {
   readonly correction: StateCorrection | null;
   /** True while the group gets no lease, because one of its sends is stuck. */
   readonly isStuck: () => boolean;
+  /** See `mayBeRepeat`. It holds for the moment at which the action began. */
+  readonly isRepeat: boolean;
   seen: Seen | null;
   ungrouped: Ungrouped | null;
 }
@@ -140,7 +142,7 @@ function isLeftOut({ dispatcher: { state }, key }: Operation, { flags }: Row): b
 
 /** Null if the group is parked, or has a head and is paused, postponed or blocked. */
 function whyNotResolvable(
-  { dispatcher, key, isStuck }: Operation,
+  { dispatcher, key, isRepeat, isStuck }: Operation,
   { anyWaiting, headSequence, type }: ResolvingAction,
   row: Row,
 ): string | null {
@@ -157,6 +159,8 @@ function whyNotResolvable(
   // call for the messages without a group goes to all partitions.
   if (headSequence === 0 && (!isPostponed || key === UNGROUPED_KEY))
     return 'the group is not parked; to resolve it anyway, name its head (headSequence, or --head)';
+  if (isRepeat)
+    return `the group is not parked, and this call might repeat an earlier ${type}; to resolve it anyway, name its head (headSequence, or --head)`;
   const hasMoved = dispatcher.state.former.has(groupOfKey(key));
   // Its later stays are discarded first, and the group must not continue here meanwhile.
   if (hasMoved && type === 'discard' && !isPaused)

@@ -1,5 +1,5 @@
 import { GROUP_STATE_DELAYED } from '@seriatim/protocol';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import type { GroupAction, SubscriptionId } from '../../../../src/contracts/subscription.ts';
 import { definition } from '../../fake-definitions.ts';
 import type { Delivered, FakeConsumer } from './fake-consumer.ts';
@@ -99,6 +99,26 @@ describe('a postponed group', () => {
     await Promise.all([one.attach(setup.partition, 1, leases), turn(setup)]);
     expect(one.lost()).toEqual(['LEASE_EXPIRED']);
     expect(await explain()).toMatchObject({ state: GROUP_STATE_DELAYED, failures: 1 });
+  });
+
+  it('needs its head for a skip while an earlier skip is not committed', async () => {
+    const { setup, one, postpone } = await setUp();
+    await postpone();
+    const action = { type: 'skip', headSequence: 0, anyWaiting: true, ...ACTOR } as const;
+    const skip = () => setup.partition.administration.act(ID, 'a', action, setup.clock.time + 1_000);
+    const commit = vi.spyOn(setup.shard, 'commit').mockImplementation(() => {});
+    const first = skip();
+    await turn(setup);
+    expect(openOf(one)).toEqual(['a:2#1']);
+    await postpone();
+    const second = skip().catch((error: Error) => error.message);
+    await turn(setup);
+    commit.mockRestore();
+    await turn(setup);
+    expect([await first, await second]).toEqual([
+      { settled: 1, waiting: 1 },
+      expect.stringContaining('might repeat'),
+    ]);
   });
 
   it('can be postponed only at its head', async () => {
