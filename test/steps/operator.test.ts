@@ -31,8 +31,7 @@ test('the targets can change, and a topic stays while another one emits to it', 
     );
     expect(found).toMatchObject({ steps: true, retainUnread: true, emitsTo: ['in', 'out'] });
   }
-  // A declaration can only add targets, so one with fewer is no conflict.
-  expect(hints).toEqual([]);
+  expect(hints).toEqual([expect.stringMatching(/alter in s --emits-to out$/)]);
   await expect(subscriptions.create(place)).rejects.toThrow('exists with steps');
   await expect(subscriptions.create({ topic: 'in', name: 'plain', emitsTo: ['out'] })).rejects.toThrow(
     'with steps',

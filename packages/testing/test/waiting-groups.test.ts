@@ -460,18 +460,32 @@ describe('postponing', () => {
 });
 
 describe('declaring a subscription again', () => {
+  it('warns of targets that it leaves out, apart from its other settings', async () => {
+    const { subscriptions } = await setUp(STEPS);
+    const hintsOf = async (settings: Partial<NewSubscription>) => {
+      const hints: string[] = [];
+      const onHint = (hint: string) => hints.push(...hint.split('\n'));
+      await subscriptions.create({ topic: 't', name: 's', steps: true, ...settings }, { onHint });
+      return hints;
+    };
+    const ofTargets =
+      'subscription t s can also emit to full. If no running program needs that: npx seriatim subscription alter t s --emits-to t';
+    expect(await hintsOf({ emitsTo: ['t', 'full'] })).toEqual([]);
+    expect(await hintsOf({ emitsTo: [] })).toEqual([]);
+    expect(await hintsOf({ emitsTo: ['t'] })).toEqual([ofTargets]);
+    expect(await hintsOf({ emitsTo: ['t'], maxDeliveries: 7 })).toEqual([
+      expect.stringMatching(/alter t s --max-deliveries 7$/),
+      ofTargets,
+    ]);
+  });
+
   it('adds topics to emitsTo, also at the same time, and removes none', async () => {
     const { broker, cluster, subscriptions, send, consumer } = await setUp(STEPS);
-    const hints: string[] = [];
     const declare = (...emitsTo: string[]) =>
-      subscriptions.create(
-        { topic: 't', name: 's', steps: true, emitsTo },
-        { onHint: (hint) => hints.push(hint) },
-      );
+      subscriptions.create({ topic: 't', name: 's', steps: true, emitsTo }, { onHint: () => {} });
     await cluster.admin.topics.create({ name: 'mail' });
     await Promise.all([declare('mail'), declare('full', 't')]);
     expect([...((await declare('full')).emitsTo ?? [])].sort()).toEqual(['full', 'mail', 't']);
-    expect(hints).toEqual([]);
     void consumer().run((_, step) => step.emit('mail', { group: 'b', value: 'x' }));
     await send('a1');
     await broker.drain();

@@ -1,6 +1,7 @@
 import type { ShardId } from '@seriatim/multiraft';
 import {
   alterHint,
+  type CreateSubscriptionRequest,
   EMIT_TOPICS_MAX,
   ERRORS,
   type GroupLag,
@@ -9,6 +10,7 @@ import {
   RefusalError,
   type SmallCalls,
   SUBSCRIPTION_SETTINGS,
+  type SubscriptionInfo,
   type SubscriptionsMethod,
   toRefusal,
 } from '@seriatim/protocol';
@@ -51,13 +53,7 @@ export const SUBSCRIPTION_HANDLERS: Handlers<Exclude<SubscriptionsMethod & keyof
     const created = await subscriptions.create(topic.id, request.name, settings, deadline);
     const widened = await withTargets(context, created, settings.emitsTo ?? [], caller, deadline);
     const subscription = subscriptionInfo(state, widened);
-    const what = `subscription ${topic.name} ${request.name}`;
-    // Another program, or the next version of this one, might need the other targets.
-    const wanted = {
-      ...request,
-      emitsTo: [...new Set([...subscription.emitsTo, ...(request.emitsTo ?? [])])],
-    };
-    return { subscription, hint: alterHint(what, SUBSCRIPTION_SETTINGS, wanted, subscription) };
+    return { subscription, hint: hintOf(request, subscription) };
   },
 
   async AlterSubscription({ catchUp, state, subscriptions }, request, deadline) {
@@ -167,6 +163,21 @@ export const SUBSCRIPTION_HANDLERS: Handlers<Exclude<SubscriptionsMethod & keyof
     return { actions: actions.map(({ time, ...action }) => ({ ...action, timeMs: time })) };
   },
 };
+
+/** Says how to give an existing subscription the declared settings. Empty if it has them. */
+function hintOf(declared: CreateSubscriptionRequest, found: SubscriptionInfo): string {
+  const { topic, name, emitsTo } = found;
+  const what = `subscription ${topic} ${name}`;
+  const targets = [...new Set(declared.emitsTo)];
+  // The command for the settings removes no target, because that can break a running program.
+  const wanted = { ...declared, emitsTo: [...new Set([...emitsTo, ...targets])] };
+  const ofSettings = alterHint(what, SUBSCRIPTION_SETTINGS, wanted, found);
+  const others = emitsTo.filter((target) => !targets.includes(target));
+  if (targets.length === 0 || others.length === 0) return ofSettings;
+  const command = `npx seriatim subscription alter ${topic} ${name} --emits-to ${targets.join(',')}`;
+  const ofTargets = `${what} can also emit to ${others.join(', ')}. If no running program needs that: ${command}`;
+  return ofSettings === '' ? ofTargets : `${ofSettings}\n${ofTargets}`;
+}
 
 /**
  * Adds the wanted targets that an existing subscription lacks. Without them, each step that emits
