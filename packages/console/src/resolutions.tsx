@@ -169,7 +169,9 @@ export function askForGroup(
         anyWaiting: true,
         ...requestOf(resolution, field),
       });
-      const waits = GROUP_STATES[found.state] === 'paused' || Boolean(found.steps?.stuckSend);
+      // The state "parked" has hidden a pause until now.
+      const now = await call('ExplainGroup', { ...place, group }).catch(() => found);
+      const waits = GROUP_STATES[now.state] === 'paused' || Boolean(now.steps?.stuckSend);
       return `The group ${waits ? 'still waits' : 'continues'}: ${count(done.waitingMessages, 'message')} to deliver, ${done.settledMessages} left out.`;
     },
   };

@@ -288,6 +288,36 @@ it('lists the four kinds with their causes, and only parked groups as parked', a
   expect(await waiting({ kind: 'blocked' })).toEqual([]);
 });
 
+it.each([
+  ['', /^group "y" of full does not store its send/],
+  ['audit', /^audit; group "y" of full does not store its send/],
+])('lists the cause of a blocked group that is paused with the reason "%s"', async (why, reason) => {
+  const { broker, subscriptions, send, consumer, waiting } = await setUp(STEPS);
+  void consumer().run((_, step) => step.emit('full', { group: 'y', value: 'y' }));
+  await send('a1');
+  await broker.advance('20s');
+  await subscriptions.pause('t', 's', { group: 'a', why });
+  expect(await waiting()).toMatchObject([{ kind: 'paused', reason: expect.stringMatching(reason) }]);
+});
+
+it('rewinds a parked group only after a pause and a retry', async () => {
+  const { broker, subscriptions, groups, send, consumer } = await setUp();
+  const seen: string[] = [];
+  void consumer().run(({ value }) => {
+    if (seen.push(`${value}`) === 2) throw new RejectMessage('broken');
+  });
+  await send('a1 a2');
+  await broker.advance('1s');
+  const refusal = { code: 'GROUP_PARKED', message: expect.stringContaining('pause it') };
+  await expect(groups.rewind('t', 's', 'a', 1)).rejects.toMatchObject(refusal);
+  await subscriptions.pause('t', 's', { group: 'a' });
+  await groups.resolve('t', 's', 'a', { type: 'retry' });
+  await groups.rewind('t', 's', 'a', 1);
+  await subscriptions.resume('t', 's', { group: 'a' });
+  await broker.drain();
+  expect(seen).toEqual(['a1', 'a2', 'a1', 'a2']);
+});
+
 it('lists more waiting groups than fit into a page', async () => {
   const { broker, cluster, consumer, waiting } = await setUp();
   const names = Array.from({ length: 1_001 }, (_, at) => `g${at}`).sort();

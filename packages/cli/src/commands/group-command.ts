@@ -328,17 +328,33 @@ export async function resolveGroup(
       parkedOnly: options.anyWaiting ? false : undefined,
     }),
   );
+  if (options.json) return writeJson(terminal, { group, resolution: resolution.type, ...result });
   const facts = [
     ...(resolution.type === 'replace' ? ['1 message replaced for this subscription'] : []),
     ...(result.settled > 0 ? [`${count(result.settled, 'message')} left out`] : []),
     `${count(result.waiting, 'message')} to deliver`,
   ];
-  const text = [
-    `the group continues: ${facts.join(', ')}`,
-    `A pause or a block has to end first, and the group may be parked again. To check: ${commandText('group explain', [topic, subscription, group])}`,
+  const lines = [
+    `the group ${await courseText(options)}: ${facts.join(', ')}`,
+    `It may be parked again. To check: ${commandText('group explain', [topic, subscription, group])}`,
     `To see all repairs: ${commandText('subscription actions', [topic, subscription])}`,
-  ].join('\n');
-  await say(terminal, options, { group, resolution: resolution.type, ...result }, text);
+  ];
+  note(terminal, lines.join('\n'));
+}
+
+/** What a resolved group does now. A pause and a stuck send outlast a resolution. */
+async function courseText(options: GroupOptions): Promise<string> {
+  const { topic, subscription, group } = options;
+  // The broker does not explain the group with the empty name.
+  const found =
+    group === ''
+      ? null
+      : await withAdmin(options, (admin) =>
+          admin.groups.get(topic, subscription, group, detailCallOf(options)),
+        ).catch(() => null);
+  if (found === null) return 'is resolved, and continues unless it is paused or blocked';
+  const causes = [found.state === 'paused' && 'paused', found.steps?.stuckSend && 'blocked'].filter(Boolean);
+  return causes.length === 0 ? 'continues' : `is still ${causes.join(' and ')}`;
 }
 
 /** `group resolve --all --retry`. It retries each group once, even if the group is parked again. */

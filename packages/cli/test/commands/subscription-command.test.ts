@@ -393,7 +393,9 @@ describe('seriatim group', () => {
       const [, suggested = ''] = /npx seriatim (.*)/.exec(err) ?? [];
       broker.asked.length = 0;
       expect((await seriatim(...suggested.split(' '))).code).toBe(0);
-      expect(requests()).toMatchObject([{ topic, name: 's', group }]);
+      // A resolution is followed by a look at the group.
+      const place = { topic, name: 's', group };
+      expect(requests()).toMatchObject(state === 4 ? [place, place] : [place]);
     },
   );
 
@@ -450,6 +452,17 @@ describe('seriatim group', () => {
     expect(requests()[1]).toEqual({ ...request, headSequence: 0, why: '' });
   });
 
+  it.each([
+    ['is still paused', { state: 5 }],
+    ['is still blocked', { state: 1, steps: { stuckSend: { topic: 'mail' } } }],
+    ['is still paused and blocked', { state: 5, steps: { stuckSend: { topic: 'mail' } } }],
+  ])('says that a resolved group %s', async (text, changes) => {
+    broker.answers.set('ExplainGroup', { ...EXPLAINED, ...changes });
+    const { err } = await seriatim('group', 'resolve', 't', 's', 'g', '--skip', '--head', '4');
+    expect(err).toContain(`the group ${text}: 1 message left out`);
+    expect(err).not.toContain('continues');
+  });
+
   it('takes messages without a group that are not parked only with --any-waiting', async () => {
     const resolve = ['group', 'resolve', 't', 's', '', '--discard', '--head', '1'];
     await seriatim(...resolve);
@@ -470,10 +483,10 @@ describe('seriatim group', () => {
     writeFileSync(file, Uint8Array.of(0xff, 0, 0x0a));
     expect((await seriatim('group', 'resolve', 't', 's', 'g', '--replace', file)).code).toBe(0);
     const replacement = { messageGroup: 'g', value: Buffer.of(0xff, 0, 0x0a) };
-    expect(requests()).toMatchObject([{ resolution: 3, replacement }]);
+    expect(requests()[0]).toMatchObject({ resolution: 3, replacement });
     const missing = await seriatim('group', 'resolve', 't', 's', 'g', '--replace', join(directory, 'none'));
     expect(missing).toMatchObject({ code: 1, err: expect.stringContaining('ENOENT') });
-    expect(broker.asked).toHaveLength(1);
+    expect(broker.asked.map(({ name }) => name)).toEqual(['ResolveGroup', 'ExplainGroup']);
   });
 });
 

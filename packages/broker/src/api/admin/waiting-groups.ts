@@ -5,6 +5,7 @@ import {
   WAIT_KIND_BLOCKED,
   type WaitingGroup,
 } from '@seriatim/protocol';
+import { reasonInOneLine } from '@seriatim/protocol/words';
 import { byGroupName } from '../../contracts/causes.ts';
 import type { MetaView } from '../../contracts/cluster.ts';
 import { PARKED_PAGE_MAX, type WaitingGroupStatus } from '../../contracts/subscription.ts';
@@ -35,13 +36,14 @@ export async function listWaitingGroups(
   return { groups: firstByName((await Promise.all(pages)).flat(), size) };
 }
 
-/** Names the target of a stuck send, and makes it the reason of a blocked group. */
+/** Names the target of a stuck send, and adds it to the group's reason. */
 function withTarget(state: MetaView, status: WaitingGroupStatus): Omit<WaitingGroup, 'partition'> {
   if (status.stuckSend === null) return { ...status, stuckSend: null };
   const { group, messages, code } = status.stuckSend;
   const topic = state.topicById(status.stuckSend.topic)?.name ?? '';
   const cause = `group ${JSON.stringify(group)} of ${topic || 'a deleted topic'} does not store its send${code && ` (${code})`}`;
-  const reason = status.kind === WAIT_KIND_BLOCKED ? cause : status.reason;
+  // Lists leave out the stack of an error, and would lose the cause behind it.
+  const reason = [reasonInOneLine(status.reason), cause].filter((part) => part !== '').join('; ');
   return { ...status, reason, stuckSend: { topic, group, messages, code } };
 }
 

@@ -96,8 +96,10 @@ export function outcomeOf(operation: Operation, before: Row): Outcome {
       return { row: { ...before, flags: (before.flags & ~FLAG_PAUSED) | unsettled }, ...unchanged };
     case 'rewind': {
       if (target === null || action.sequence > before.settled + 1) throw outOfRange(action.sequence);
-      if ((before.flags & FLAG_PARKED) !== 0)
-        throw new RefusalError('GROUP_PARKED', 'the group is parked; resolve it first');
+      if ((before.flags & FLAG_PARKED) !== 0) {
+        const message = 'the group is parked; pause it, resolve it with a retry, rewind it, and resume it';
+        throw new RefusalError('GROUP_PARKED', message);
+      }
       if ((before.flags & FLAG_DEAD_LETTERING) !== 0) {
         // The letter in progress would settle the wrong message: the new head.
         const message = "the group's head is on its way to the dead-letter topic; try again";
