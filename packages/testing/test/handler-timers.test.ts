@@ -1,6 +1,8 @@
 /** The broker keeps a handler's timers by subscription, group and name. */
 import { type ConsumedMessage, Postpone, RejectMessage, type Step } from '@seriatim/client';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { RefusalError } from '@seriatim/protocol';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { LogReader } from '../../broker/src/partition/read/log-reader.ts';
 import { TestBroker } from '../src/index.ts';
 
 const group = 'g';
@@ -212,6 +214,34 @@ describe.each([false, true])('with timersInOrder: %s', (timersInOrder) => {
     await admin.subscriptions.resume('t', 's', { group });
     await broker.advance('5m');
     expect(seen.filter((value) => value !== 'slow')).toEqual(expected);
+  });
+
+  it('applies the cancel behind a damaged record after a discard', async () => {
+    const { admin, broker, send, work } = await setUp({ timersInOrder });
+    await send('created');
+    await send('slow');
+    const damaged = await send('damaged');
+    await send('paid', { timers: { unpaid: null } });
+    const seen = work((message, step) => {
+      if (`${message.value}` === 'slow') throw new RejectMessage('no');
+      if (`${message.value}` === 'created') step.setTimer('remind', { after: '2m', value: 'reminder' });
+      timeout(message, step);
+    });
+    await broker.advance('1s');
+    const { read } = LogReader.prototype;
+    const spy = vi.spyOn(LogReader.prototype, 'read');
+    onTestFinished(() => spy.mockRestore());
+    // As the segments do, a read gives what comes before the damage, and the next one fails.
+    spy.mockImplementation(async function (this: LogReader, offset, bytesMax, key) {
+      if (offset === damaged.offset) throw new RefusalError('RECORDS_DAMAGED', 'no replica has it');
+      const found = await read.call(this, offset, bytesMax, key);
+      const at = found.entries.findIndex(({ data }) => Buffer.from(data).includes('damaged'));
+      return at < 0 ? found : { entries: found.entries.slice(0, at), nextOffset: damaged.offset };
+    });
+    expect(await admin.groups.resolve('t', 's', group, { type: 'discard' })).toMatchObject({ settled: 3 });
+    expect(spy.mock.calls.map(([offset]) => offset)).toContain(damaged.offset);
+    await broker.advance('5m');
+    expect(seen).toEqual(['created', 'slow', 'reminder']);
   });
 
   it('applies a cancel at its own message of a run', async () => {

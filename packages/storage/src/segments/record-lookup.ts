@@ -14,9 +14,18 @@ export type RecordQuestion =
   /** Entries with records at or after `offset`. The first entry may begin below it. */
   | { readonly type: 'offset'; readonly offset: number; readonly bytesMax: number }
   /** Like `offset`, but only entries with records of one group. */
-  | { readonly type: 'group'; readonly group: number; readonly offset: number; readonly bytesMax: number }
+  | GroupQuestion
   /** The first entry with records whose time stamp is at or above `timestamp`. */
   | { readonly type: 'time'; readonly timestamp: number };
+
+interface GroupQuestion {
+  readonly type: 'group';
+  readonly group: number;
+  readonly offset: number;
+  readonly bytesMax: number;
+  /** Leaves out what is damaged on this replica. So no other replica gets this question. */
+  readonly skipsDamage?: boolean;
+}
 
 /** Records asked for, in order; empty: there are none yet. */
 export interface RecordsFound {
@@ -58,7 +67,7 @@ export function readRecords(shard: ShardSegments, question: RecordQuestion): Pro
     case 'offset':
       return readByOffset(shard, question.offset, question.bytesMax);
     case 'group':
-      return readGroup(shard, question.group, question.offset, question.bytesMax);
+      return readGroup(shard, question);
     case 'time':
       return readByTime(shard, question.timestamp);
   }
@@ -115,9 +124,7 @@ async function readByOffset(shard: ShardSegments, offset: number, bytesMax: numb
 
 async function readGroup(
   shard: ShardSegments,
-  group: number,
-  offset: number,
-  bytesMax: number,
+  { group, offset, bytesMax, skipsDamage }: GroupQuestion,
 ): Promise<RecordAnswer> {
   const records: SegmentRecord[] = [];
   let bytes = 0;
@@ -144,6 +151,7 @@ async function readGroup(
       const record = position < 0 ? null : await recordAt(shard, segment, position);
       if (!record?.description?.groups.includes(group)) {
         if (!isKept(shard, segment)) break;
+        if (skipsDamage) continue;
         // Return what was found before the damage. The next question finds the damage.
         return records.length > 0 ? found(records, 0, behindLast(records)) : { type: 'damaged', segment };
       }

@@ -48,13 +48,15 @@ export interface SegmentReader {
   ): Promise<RecordsFound | BelowFirst | Unreadable>;
   /**
    * Like `readByOffset`, but only for entries with records of one group. `group` is its
-   * number in the shard's group table.
+   * number in the shard's group table. With `skipsDamage`, it leaves out the entries that are
+   * damaged on this replica, and asks no other one.
    */
   readGroup(
     shard: ShardId,
     group: number,
     offset: number,
     bytesMax: number,
+    skipsDamage?: boolean,
   ): Promise<RecordsFound | BelowFirst | Unreadable>;
   /** Reads the entry at `index`, with or without records. Finds none if it is not here yet. */
   readEntry(shard: ShardId, index: Index): Promise<RecordsFound | BelowFirst | Unreadable>;
@@ -96,8 +98,8 @@ export function segmentReader(
     endOffset: (shard) => endOffset(find(shard)),
     readByOffset: async (shard, offset, bytesMax) =>
       (await damaged.read(shard, { type: 'offset', offset, bytesMax })) ?? { ...none, nextOffset: 0 },
-    readGroup: async (shard, group, offset, bytesMax) =>
-      (await damaged.read(shard, { type: 'group', group, offset, bytesMax })) ?? {
+    readGroup: async (shard, group, offset, bytesMax, skipsDamage = false) =>
+      (await damaged.read(shard, { type: 'group', group, offset, bytesMax, skipsDamage })) ?? {
         ...none,
         nextOffset: offset,
       },

@@ -131,6 +131,24 @@ describe('damage to a closed segment', () => {
     await store.close();
   });
 
+  test("can be left out of a group's read, which then gives all other entries", async () => {
+    const directory = copyOf(replicas());
+    inflict(directory, ([, second = '']) => flip(second, 64 + 56 + 4 + 10));
+    const { store } = await openWhole(directory);
+    store.connectReplicas(links(), () => {});
+    const damaged = store.segments.segments(SHARD)[1]?.firstIndex ?? 0;
+    const group = damaged % 5;
+    const offset = (damaged - 1) * 2;
+    expect(await store.segments.readGroup(SHARD, group, offset, 1)).toMatchObject({ isLost: true });
+    const found = await store.segments.readGroup(SHARD, group, offset, 1_000_000, true);
+    const later = entries(damaged + 1, LAST, 60).filter(({ index }) => index % 5 === group);
+    expect(found).toMatchObject({
+      records: later.map(({ index }) => ({ entry: { index } })),
+      nextOffset: END_OFFSET,
+    });
+    await store.close();
+  });
+
   test('awaits its repair while a replica is silent, and not when all have answered', async () => {
     const directory = copyOf(replicas());
     inflict(directory, ([, second = '']) => flip(second, 64 + 56 + 4 + 10));

@@ -11,11 +11,11 @@ import type { RecordSource } from '../../partition/index.ts';
  */
 export function segmentSource(reader: SegmentReader, shard: ShardId): RecordSource {
   return {
-    read: async (offset, bytesMax, group) => {
+    read: async (offset, bytesMax, group, skipsDamage) => {
       const found =
         group === null
           ? await reader.readByOffset(shard, offset, bytesMax)
-          : await reader.readGroup(shard, group, offset, bytesMax);
+          : await reader.readGroup(shard, group, offset, bytesMax, skipsDamage);
       if (found.type === 'unreadable') throw refusal(found);
       if (found.type === 'below') return { entries: [], nextOffset: offset };
       const last = found.records.at(-1)?.description;

@@ -103,7 +103,10 @@ export class LogReader {
     return null;
   }
 
-  /** Passes the timer events of a group's messages in `[from, to)`. Rejects like {@link read}. */
+  /**
+   * Passes the timer events of a named group's messages in `[from, to)`. It leaves out entries that
+   * are damaged on every replica. Rejects with NOT_READY like {@link read}.
+   */
   async timerEvents(
     key: GroupKey,
     from: number,
@@ -115,7 +118,7 @@ export class LogReader {
         if (event.sequence >= sequence && event.sequence < sequence + count) take(event);
       }
     };
-    await this.findRun(key, from, to, takeRun, undefined, new RunCursor(true));
+    await this.findRun(key, from, to, takeRun, (offset) => this.#readIntact(offset, key), new RunCursor(true));
   }
 
   /**
@@ -139,6 +142,18 @@ export class LogReader {
     const end = this.state.nextOffset;
     const offset = await this.#source.offsetAtTime(time);
     return Math.max(offset < 0 ? end : offset, this.state.lowWatermark);
+  }
+
+  /** Like {@link read} for a named group, but continues behind entries that no replica has. */
+  async #readIntact(offset: number, key: GroupKey): Promise<EntriesFound> {
+    try {
+      return await this.read(offset, FIND_BYTES, key);
+    } catch (error) {
+      if (!(error instanceof RefusalError) || error.code !== 'RECORDS_DAMAGED') throw error;
+    }
+    // Only one entry, because another replica may have those that are damaged here after it.
+    const found = await this.#source.read(offset, 1, groupOfKey(key), true);
+    return found.nextOffset > offset ? found : { entries: [], nextOffset: this.state.nextOffset };
   }
 }
 

@@ -28,9 +28,15 @@ export interface RecordSource {
   /**
    * Returns the entries with records at or after `offset`, in order: about `bytesMax` bytes, at
    * least one entry. With a `group`, it returns only entries that have records of this group. The
-   * group indexes find them. If the segments lack `offset`, `nextOffset` is `offset`.
+   * group indexes find them. If the segments lack `offset`, `nextOffset` is `offset`. With a
+   * `group` and `skipsDamage`, it leaves out the entries that are damaged on this replica.
    */
-  read(offset: number, bytesMax: number, group: GroupNumber | null): Promise<EntriesFound>;
+  read(
+    offset: number,
+    bytesMax: number,
+    group: GroupNumber | null,
+    skipsDamage?: boolean,
+  ): Promise<EntriesFound>;
   /**
    * First offset whose entry has a time stamp at or above `timestamp` (milliseconds since 1970);
    * -1: there is none.

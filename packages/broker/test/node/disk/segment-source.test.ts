@@ -38,6 +38,16 @@ describe('the records of a partition', () => {
     await expect(broken.offsetAtTime(1)).rejects.toMatchObject({ code });
   });
 
+  test('of a group can be read past damage', async () => {
+    const damaged = source({
+      readGroup: async (_shard, _group, _offset, _bytesMax, skipsDamage) =>
+        skipsDamage
+          ? ({ type: 'records', records: [{ entry }], nextOffset: 77 } as never)
+          : { type: 'unreadable', reason: 'damaged', isLost: true },
+    });
+    expect(await damaged.read(12, 1, 1, true)).toEqual({ entries: [entry], nextOffset: 77 });
+  });
+
   test('end with a segment without records where the one before it ends', () => {
     const extent = { lastTimestamp: 1, bytes: 10, closed: true };
     const segments = source({

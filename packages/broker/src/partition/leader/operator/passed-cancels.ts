@@ -25,7 +25,7 @@ export class PassedCancels {
     return seen?.from === before.next || (action.type === 'discard' && earlier.holdsBack(key));
   }
 
-  /** Rejects like LogReader.read, but stops at damaged records, which can be discarded. */
+  /** Rejects like LogReader.timerEvents. */
   async read({ dispatcher, key, action, seen }: Operation, { next: from }: Row): Promise<void> {
     const { log, state, timers } = dispatcher;
     if (timers?.list.isRemote(key)) await timers.list.fetch(key);
@@ -33,15 +33,11 @@ export class PassedCancels {
     const knownNames = known && new Set(known.map(({ name }) => name));
     const to = action.type === 'skip' ? (seen?.head?.offset ?? from) + 1 : state.nextOffset;
     const names = new Set<string>();
-    try {
-      await log.timerEvents(key, from, to, ({ type, name }) => {
-        if (type === 'changed' && (knownNames?.has(name) ?? true)) names.add(name);
-        if (known === undefined && names.size > UNCHECKED_NAMES_MAX)
-          throw new RefusalError('NOT_READY', "the group's timers change now; try again");
-      });
-    } catch (error) {
-      if (!(error instanceof RefusalError) || error.code !== 'RECORDS_DAMAGED') throw error;
-    }
+    await log.timerEvents(key, from, to, ({ type, name }) => {
+      if (type === 'changed' && (knownNames?.has(name) ?? true)) names.add(name);
+      if (known === undefined && names.size > UNCHECKED_NAMES_MAX)
+        throw new RefusalError('NOT_READY', "the group's timers change now; try again");
+    });
     this.#found = { from, names: [...names] };
   }
 
