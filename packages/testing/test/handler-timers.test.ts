@@ -41,6 +41,29 @@ const timeout: Handler = ({ value, timestamp }, step) => {
   if (`${value}` === 'created') step.setTimer('unpaid', { at: timestamp + 60_000, value: 'expired' });
 };
 
+it('keeps a timer that was due before a skipped or replaced message with its cancel', async () => {
+  const { admin, broker, send, work } = await setUp({ timersInOrder: true });
+  await send('created');
+  await send('slow');
+  await broker.advance('2m');
+  await send('paid', { timers: { unpaid: null } });
+  const seen = work((message, step) => {
+    if (`${message.value}` === 'slow') throw new RejectMessage('no');
+    timeout(message, step);
+  });
+  await broker.advance('1s');
+  await admin.subscriptions.pause('t', 's', { group });
+  await admin.groups.resolve('t', 's', group, { type: 'skip' }, { headSequence: 2 });
+  const replace = { type: 'replace', value: 'new' } as const;
+  await expect(admin.groups.resolve('t', 's', group, replace, { headSequence: 3 })).rejects.toThrow(
+    'the timer "unpaid" comes before this message',
+  );
+  await admin.groups.resolve('t', 's', group, { type: 'skip' }, { headSequence: 3 });
+  await admin.subscriptions.resume('t', 's', { group });
+  await broker.advance('5m');
+  expect(seen.filter((value) => value !== 'slow')).toEqual(['created', 'expired']);
+});
+
 describe('one record', () => {
   it.each([60, 1_200])('loses no timer of a backlog of %d, and parks nothing', async (count) => {
     const { broker, producer, work } = await setUp();

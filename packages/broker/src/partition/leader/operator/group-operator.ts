@@ -39,10 +39,6 @@ import { headAhead, timerAhead, timersEndedBy } from './timer-ahead.ts';
 /** How often an action reads a group that keeps changing before it gives up. */
 const LOOKS_MAX = 20;
 
-interface OperationWithCancels extends Operation {
-  readonly cancels: PassedCancels;
-}
-
 /** What an operator's command needs. */
 export interface GroupOperatorOptions
   extends Pick<SubscriptionsContext, 'clock' | 'limits' | 'term'>,
@@ -137,7 +133,7 @@ export class GroupOperator {
 
   #operation(
     given: Pick<Operation, 'dispatcher' | 'key' | 'action' | 'target' | 'isRepeat'>,
-  ): OperationWithCancels {
+  ): Operation {
     const { dispatcher, key, action } = given;
     const correction =
       action.type === 'correct-state'
@@ -153,7 +149,7 @@ export class GroupOperator {
    * while the group waits here. So after a failure the group still waits, and can be discarded
    * again.
    */
-  async #discardMoved(operation: OperationWithCancels, parked: Row): Promise<GroupActionResult> {
+  async #discardMoved(operation: Operation, parked: Row): Promise<GroupActionResult> {
     const { dispatcher, key, action } = operation;
     requireServing(dispatcher);
     // This throws if the group does not wait as the operator saw it.
@@ -173,7 +169,7 @@ export class GroupOperator {
   }
 
   /** Reads what the action needs, then calls `decide` with the group's row. */
-  async #whenSeen<T>(operation: OperationWithCancels, decide: (before: Row) => Promise<T>): Promise<T> {
+  async #whenSeen<T>(operation: Operation, decide: (before: Row) => Promise<T>): Promise<T> {
     for (let looks = 0; looks < LOOKS_MAX; looks++) {
       const before = standingBy(operation.dispatcher, operation.key, operation.seen);
       // Everything up to the proposal is synchronous, so the group can't change in between.
@@ -212,7 +208,7 @@ export class GroupOperator {
     operation.ungrouped = { from, to, ...found };
   }
 
-  async #decide(operation: OperationWithCancels, before: Row): Promise<GroupActionResult> {
+  async #decide(operation: Operation, before: Row): Promise<GroupActionResult> {
     const { dispatcher, key } = operation;
     requireServing(dispatcher);
     if (hasMovedOn(operation, before)) {
@@ -234,7 +230,7 @@ export class GroupOperator {
     return { settled: outcome.settled, waiting: left };
   }
 
-  #propose(operation: OperationWithCancels, before: Row, outcome: Outcome): Promise<void> {
+  #propose(operation: Operation, before: Row, outcome: Outcome): Promise<void> {
     const { dispatcher, key, action } = operation;
     const { applied, progress } = dispatcher;
     const { id: subscription, generation } = applied;

@@ -21,6 +21,7 @@ import {
 } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { isHeadGone, type Seen } from './group-standing.ts';
+import type { PassedCancels } from './passed-cancels.ts';
 import type { StateCorrection } from './state-correction.ts';
 import { headSequenceOf, timerAhead } from './timer-ahead.ts';
 
@@ -48,6 +49,7 @@ export interface Operation {
   readonly target: Head | null;
   /** Only for `correct-state`. */
   readonly correction: StateCorrection | null;
+  readonly cancels: PassedCancels;
   /** True while the group gets no lease, because one of its sends is stuck. */
   readonly isStuck: () => boolean;
   /** See `mayBeRepeat`. It holds for the moment at which the action began. */
@@ -184,7 +186,7 @@ function requireHead(
 ): void {
   const head = headSequenceOf(operation.dispatcher, operation.key, row);
   if (headSequence === 0 || headSequence === head) return;
-  if (headSequence === row.settled + 1 && takesNextForTimer(operation, row)) return;
+  if (headSequence === row.settled + 1 && acceptsNextSequenceAsHead(operation, row)) return;
   throw new RefusalError('HEAD_CHANGED', `the head is ${head} now, not ${headSequence}; look again`);
 }
 
@@ -193,7 +195,7 @@ function requireHead(
  * ahead. That number still fits when the timer has ended. So it counts only if a repeat of the call
  * can't hit the healthy message that has it.
  */
-function takesNextForTimer({ action, dispatcher, key, isStuck }: Operation, row: Row): boolean {
+function acceptsNextSequenceAsHead({ action, dispatcher, key, isStuck }: Operation, row: Row): boolean {
   if (!isResolution(action)) return true;
   if ((row.flags & FLAG_PARKED) === 0) return false;
   return action.anyWaiting !== true || !(isPausedIn(dispatcher, key, row) || isStuck());

@@ -20,7 +20,7 @@ import type { Outboxes } from '../steps/outboxes.ts';
 import { untilOf } from './group-explanation.ts';
 import { waiting } from './group-outcome.ts';
 import { standingOf } from './group-standing.ts';
-import { headSequenceOf } from './timer-ahead.ts';
+import { headSequenceOf, timerAhead } from './timer-ahead.ts';
 
 export interface WaitingListOptions {
   readonly later: LaterStays;
@@ -99,12 +99,13 @@ async function statusOf(
   const { applied, clock, groups } = dispatcher;
   // List the group even if its head can't be read now.
   const row = await standingOf(dispatcher, key).catch(() => null);
+  const isHeadKnown = row !== null && timerAhead(dispatcher, key, row) !== undefined;
   const blockedAt = stuck === undefined ? 0 : Math.round(clock.wallTime() - stuck.milliseconds);
   const detail = kind === WAIT_KIND_BLOCKED ? { reason: '', time: blockedAt } : applied.rows.details.get(key);
   return {
     group,
     kind,
-    headSequence: row === null ? 0 : headSequenceOf(dispatcher, key, row),
+    headSequence: isHeadKnown ? headSequenceOf(dispatcher, key, row) : 0,
     waiting: row === null ? 0 : Math.max(0, waiting(dispatcher, key, row)),
     failures: row?.failures ?? 0,
     reason: detail?.reason ?? '',
