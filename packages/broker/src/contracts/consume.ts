@@ -153,7 +153,7 @@ export interface ConsumerSink {
   event(event: ConsumerEvent): void;
   /**
    * Asks the consumer to begin no further message of a lease. The returned function says whether
-   * the consumer has confirmed that. Without a function, it never does.
+   * the consumer has confirmed that.
    */
   recall?(lease: Lease): () => boolean;
 }

@@ -15,7 +15,7 @@ const WAITING: Columns<WaitingGroup> = {
   Since: ({ sinceMs }) => (sinceMs === 0 ? UNKNOWN : fromNow(sinceMs)),
   Until: ({ untilMs }) => (untilMs === 0 ? '' : fromNow(untilMs)),
   Waiting: ({ waiting }) => waiting,
-  'At message': ({ headSequence, waiting }) => (waiting === 0 ? '' : headSequence),
+  'At message': ({ headSequence, waiting }) => (waiting === 0 ? '' : headSequence || UNKNOWN),
   Reason: ({ reason }) => prose(withoutStack(reason)),
 };
 

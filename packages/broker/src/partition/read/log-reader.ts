@@ -104,8 +104,9 @@ export class LogReader {
   }
 
   /**
-   * Passes the timer events of a named group's messages in `[from, to)`. It leaves out entries that
-   * are damaged on every replica. Rejects with NOT_READY like {@link read}.
+   * Passes the timer events of a named group's messages in `[from, to)`. After an entry that no
+   * replica has, it continues at the next one that is intact here. Rejects with NOT_READY like
+   * {@link read}.
    */
   async timerEvents(
     key: GroupKey,

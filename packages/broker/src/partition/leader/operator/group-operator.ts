@@ -118,6 +118,9 @@ export class GroupOperator {
   ): Promise<GroupActionResult> {
     const { later, outboxes } = this.#options;
     const target = action.type === 'rewind' ? await this.#target(dispatcher, key, action.sequence) : null;
+    // A replacement must know the timers that come before it.
+    const needsTimers = action.type === 'replace' && dispatcher.settings().timersInOrder === true;
+    if (needsTimers && dispatcher.timers?.list.isRemote(key)) await dispatcher.timers.list.fetch(key);
     const operation = this.#operation({ dispatcher, key, action, target, isRepeat });
     const result = await this.#whenSeen(operation, (before) =>
       action.type === 'discard' && later.has(key)

@@ -23,7 +23,7 @@ import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher
 import { isHeadGone, type Seen } from './group-standing.ts';
 import type { PassedCancels } from './passed-cancels.ts';
 import type { StateCorrection } from './state-correction.ts';
-import { headSequenceOf, timerAhead } from './timer-ahead.ts';
+import { headSequenceOf, timerAhead, timersBefore } from './timer-ahead.ts';
 
 /** The group's new row, and how many messages the action settles. */
 export interface Outcome {
@@ -131,6 +131,7 @@ export function outcomeOf(operation: Operation, before: Row): Outcome {
       if (refusal !== null) throw notParked(refusal);
       requireHead(operation, action, before);
       if ((before.flags & FLAG_PARKED) !== 0) return resolution(operation, action, before);
+      if (action.type === 'replace') requireNoTimerBefore(operation, before);
       // A consumer that resumes an earlier lease would settle the head without its replacement.
       const fence = action.type === 'replace' ? FLAG_REWOUND : 0;
       return resolution(operation, action, { ...before, flags: before.flags | unsettled | fence });
@@ -177,6 +178,15 @@ function whyNotResolvable(
 
 function isPausedIn(dispatcher: SubscriptionDispatcher, key: GroupKey, { flags }: Row): boolean {
   return (flags & FLAG_PAUSED) !== 0 || (key !== UNGROUPED_KEY && dispatcher.settings().paused);
+}
+
+/** A replacement is delivered first, and its step could cancel a timer that was due before it. */
+function requireNoTimerBefore({ dispatcher, key, seen }: Operation, row: Row): void {
+  if (row.failures > 0 || (row.flags & FLAG_TIMER_AHEAD) !== 0) return;
+  const [timer] = timersBefore(dispatcher, key, row, seen?.head ?? null);
+  if (timer === undefined) return;
+  const message = `the timer ${JSON.stringify(timer.name)} comes before this message; let a handler get it first`;
+  throw new RefusalError('HEAD_CHANGED', message);
 }
 
 function requireHead(

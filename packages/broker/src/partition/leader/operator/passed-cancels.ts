@@ -1,14 +1,10 @@
-import { RefusalError } from '@seriatim/protocol';
-import type { Timer } from '../../../contracts/timers.ts';
 import { UNGROUPED_KEY } from '../../state/group-key.ts';
 import { FLAG_TIMER_AHEAD, type Row } from '../../state/subscription-rows.ts';
 import type { Operation } from './group-outcome.ts';
+import { timersBefore, timersUnknown } from './timer-ahead.ts';
 
 /** While the group's timers are not known, a discard ends every name that it finds, up to this. */
 const UNCHECKED_NAMES_MAX = 1_024;
-
-const timersChange = (): RefusalError =>
-  new RefusalError('NOT_READY', "the group's timers change now; try again");
 
 /**
  * Finds the timers that producers have cancelled or replaced with the messages of a skip or a
@@ -22,9 +18,8 @@ export class PassedCancels {
   mustRead({ dispatcher, key, action: { type }, seen }: Operation, before: Row): boolean {
     const { earlier, state, timers } = dispatcher;
     if (timers === null || !timers.order.isKept || key === UNGROUPED_KEY) return false;
-    const isOnHead = type === 'skip' || (type === 'replace' && dispatcher.settings().timersInOrder === true);
-    const isOnMessage = isOnHead && (before.flags & FLAG_TIMER_AHEAD) === 0;
-    if (!isOnMessage && type !== 'discard') return false;
+    const skipsMessage = type === 'skip' && (before.flags & FLAG_TIMER_AHEAD) === 0;
+    if (!skipsMessage && type !== 'discard') return false;
     if (this.#found?.from === before.next || before.settled >= state.lastSequenceOf(key)) return false;
     if (timers.list.of(key)?.length === 0) return false;
     // Without either of these, the action is refused anyway.
@@ -33,9 +28,9 @@ export class PassedCancels {
     return hasSeenHead || isLaterStay;
   }
 
-  /** Rejects like LogReader.timerEvents, and if the action could lose a timer. */
-  async read(operation: Operation, { next: from }: Row): Promise<void> {
-    const { dispatcher, key, action, seen } = operation;
+  /** Rejects like LogReader.timerEvents, and with NOT_READY if it needs timers that are unknown. */
+  async read({ dispatcher, key, action, seen }: Operation, before: Row): Promise<void> {
+    const from = before.next;
     const { log, state, timers } = dispatcher;
     if (timers?.list.isRemote(key)) await timers.list.fetch(key);
     const known = timers?.list.of(key);
@@ -44,35 +39,15 @@ export class PassedCancels {
     const names = new Set<string>();
     await log.timerEvents(key, from, to, ({ type, name }) => {
       if (type === 'changed' && (knownNames?.has(name) ?? true)) names.add(name);
-      if (known === undefined && names.size > UNCHECKED_NAMES_MAX) throw timersChange();
+      if (known === undefined && names.size > UNCHECKED_NAMES_MAX) throw timersUnknown();
     });
-    if (action.type !== 'discard' && names.size > 0) spareEarlierTimers(operation, known, names);
+    if (action.type === 'skip' && names.size > 0)
+      for (const { name } of timersBefore(dispatcher, key, before, seen?.head ?? null)) names.delete(name);
     this.#found = { from, names: [...names] };
   }
 
   /** The names of the timers that end if the action changes the group's row in this way. */
   names(before: Row, after: Row): readonly string[] {
     return this.#found?.from === before.next && after.settled > before.settled ? this.#found.names : [];
-  }
-}
-
-/**
- * With `timersInOrder`, a timer that was due at the head's time comes before the head's cancel. So
- * this takes its name out of `cancelled`. A replacement would overtake the timer, and is refused.
- */
-function spareEarlierTimers(
-  { dispatcher, action, seen }: Operation,
-  known: readonly Timer[] | undefined,
-  cancelled: Set<string>,
-): void {
-  if (dispatcher.settings().timersInOrder !== true) return;
-  if (known === undefined) throw timersChange();
-  for (const { name, due } of known) {
-    if (!cancelled.has(name) || due > (seen?.head?.timestamp ?? 0)) continue;
-    if (action.type === 'replace') {
-      const message = `the timer ${JSON.stringify(name)} comes before this message; let a handler get it first`;
-      throw new RefusalError('HEAD_CHANGED', message);
-    }
-    cancelled.delete(name);
   }
 }

@@ -1,9 +1,10 @@
 /** What operators see and do when a group's head is a timer that has come ahead of its place. */
 
+import { RefusalError } from '@seriatim/protocol';
 import type { GroupAction } from '../../../contracts/subscription.ts';
-import { ALL_NAMES, type FiredTimer } from '../../../contracts/timers.ts';
+import { ALL_NAMES, type FiredTimer, type Timer } from '../../../contracts/timers.ts';
 import type { Head } from '../../read/log-reader.ts';
-import type { GroupKey } from '../../state/group-key.ts';
+import { type GroupKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import { FLAG_TIMER_AHEAD, type Row } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 
@@ -30,6 +31,30 @@ export async function headAhead(
   { flags, settled }: Row,
 ): Promise<Head | null> {
   return timers === null || (flags & FLAG_TIMER_AHEAD) === 0 ? null : timers.list.headAhead(key, settled);
+}
+
+export const timersUnknown = (): RefusalError =>
+  new RefusalError('NOT_READY', "the group's timers change now; try again");
+
+/**
+ * The timers that `timersInOrder` puts before a stored message. A waiting group gets no turn, so
+ * they have not come ahead yet. Throws NOT_READY if the group's timers are not known now.
+ */
+export function timersBefore(
+  dispatcher: SubscriptionDispatcher,
+  key: GroupKey,
+  { settled }: Row,
+  head: Head | null,
+): readonly Timer[] {
+  const { timers } = dispatcher;
+  if (head === null || key === UNGROUPED_KEY || !timers?.order.isKept) return [];
+  if (dispatcher.settings().timersInOrder !== true) return [];
+  const open = timers.list.open(key, settled);
+  if (open === undefined) throw timersUnknown();
+  const isHeadOrLater = ({ due, fired }: Timer): boolean =>
+    due > head.timestamp || fired?.sequence === head.sequence;
+  const end = open.findIndex(isHeadOrLater);
+  return end < 0 ? open : open.slice(0, end);
 }
 
 /**
