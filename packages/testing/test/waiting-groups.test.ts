@@ -118,6 +118,64 @@ it('refuses to repeat the skip of a parked head in a paused subscription', async
   await expect(skip()).rejects.toMatchObject({ code: 'GROUP_NOT_PARKED' });
 });
 
+describe('a repeated call without a head', () => {
+  const refusal = { code: 'GROUP_NOT_PARKED', message: expect.stringContaining('might repeat') };
+
+  describe.each([
+    ['parked', new RejectMessage('broken')],
+    ['postponed', new Postpone('1h')],
+  ])('for a head that was %s', (_, error) => {
+    it.each([{ type: 'skip' }, { type: 'replace', value: 'new' }, { type: 'discard' }] as const)(
+      'leaves the next, postponed message alone: %j',
+      async (resolution) => {
+        const { broker, groups, send, consumer, waiting } = await setUp();
+        void consumer().run(({ value }) => {
+          if (`${value}` !== 'new') throw `${value}` === 'a1' ? error : new Postpone('1h');
+        });
+        await send('a1 b1');
+        await broker.advance('1s');
+        await groups.resolve('t', 's', 'a', resolution);
+        await send('a2');
+        await broker.restart();
+        await broker.advance('10s');
+        await expect(groups.resolve('t', 's', 'a', resolution)).rejects.toMatchObject(refusal);
+        expect(await waiting({ prefix: 'a' })).toMatchObject([{ kind: 'postponed', headSequence: 2 }]);
+        await groups.resolve('t', 's', 'a', resolution, { headSequence: 2 });
+        await groups.resolve('t', 's', 'b', resolution);
+        await broker.advance('1s');
+        expect(await waiting()).toEqual([]);
+      },
+    );
+  });
+
+  it('leaves a message alone that is postponed in the next partition of the group', async () => {
+    const { broker, cluster, groups, send, consumer, waiting } = await setUp({}, { partitions: 2 });
+    void consumer().run(() => Promise.reject(new Postpone('1h')));
+    const [{ partition }] = await send('a1');
+    await broker.advance('1s');
+    await cluster.admin.routes.move('t', ['a'], 1 - partition);
+    await send('a2');
+    const skip = () => groups.resolve('t', 's', 'a', { type: 'skip' });
+    await skip();
+    await broker.advance('5s');
+    await expect(skip()).rejects.toMatchObject(refusal);
+    expect(await waiting()).toMatchObject([{ kind: 'postponed', partition: 1 - partition, headSequence: 2 }]);
+  });
+
+  it('can retry a postponed message again', async () => {
+    const { broker, groups, send, consumer } = await setUp();
+    let calls = 0;
+    void consumer().run(() => Promise.reject(new Postpone('1h', `call ${++calls}`)));
+    await send('a1');
+    for (let round = 0; round < 2; round++) {
+      await broker.advance('1s');
+      await groups.resolve('t', 's', 'a', { type: 'retry' });
+    }
+    await broker.advance('1s');
+    expect(calls).toBe(3);
+  });
+});
+
 it('resolves postponed messages without a group only on request, and not by a repeat', async () => {
   const { broker, cluster, groups, consumer, waiting } = await setUp({}, { partitions: 2 });
   for (const partition of [0, 1]) await cluster.partitionProducer().send('t', partition, [{ value: 'x' }]);
@@ -228,6 +286,36 @@ it('lists the four kinds with their causes, and only parked groups as parked', a
   await broker.restart();
   await broker.advance('20s');
   expect(await waiting({ kind: 'blocked' })).toEqual([]);
+});
+
+it.each([
+  ['', /^group "y" of full does not store its send/],
+  ['audit', /^audit; group "y" of full does not store its send/],
+])('lists the cause of a blocked group that is paused with the reason "%s"', async (why, reason) => {
+  const { broker, subscriptions, send, consumer, waiting } = await setUp(STEPS);
+  void consumer().run((_, step) => step.emit('full', { group: 'y', value: 'y' }));
+  await send('a1');
+  await broker.advance('20s');
+  await subscriptions.pause('t', 's', { group: 'a', why });
+  expect(await waiting()).toMatchObject([{ kind: 'paused', reason: expect.stringMatching(reason) }]);
+});
+
+it('rewinds a parked group only after a pause and a retry', async () => {
+  const { broker, subscriptions, groups, send, consumer } = await setUp();
+  const seen: string[] = [];
+  void consumer().run(({ value }) => {
+    if (seen.push(`${value}`) === 2) throw new RejectMessage('broken');
+  });
+  await send('a1 a2');
+  await broker.advance('1s');
+  const refusal = { code: 'GROUP_PARKED', message: expect.stringContaining('pause it') };
+  await expect(groups.rewind('t', 's', 'a', 1)).rejects.toMatchObject(refusal);
+  await subscriptions.pause('t', 's', { group: 'a' });
+  await groups.resolve('t', 's', 'a', { type: 'retry' });
+  await groups.rewind('t', 's', 'a', 1);
+  await subscriptions.resume('t', 's', { group: 'a' });
+  await broker.drain();
+  expect(seen).toEqual(['a1', 'a2', 'a1', 'a2']);
 });
 
 it('lists more waiting groups than fit into a page', async () => {
@@ -402,18 +490,32 @@ describe('postponing', () => {
 });
 
 describe('declaring a subscription again', () => {
+  it('warns of targets that it leaves out, apart from its other settings', async () => {
+    const { subscriptions } = await setUp(STEPS);
+    const hintsOf = async (settings: Partial<NewSubscription>) => {
+      const hints: string[] = [];
+      const onHint = (hint: string) => hints.push(...hint.split('\n'));
+      await subscriptions.create({ topic: 't', name: 's', steps: true, ...settings }, { onHint });
+      return hints;
+    };
+    const ofTargets =
+      'subscription t s can also emit to full. If no running program needs that: npx seriatim subscription alter t s --emits-to t';
+    expect(await hintsOf({ emitsTo: ['t', 'full'] })).toEqual([]);
+    expect(await hintsOf({ emitsTo: [] })).toEqual([]);
+    expect(await hintsOf({ emitsTo: ['t'] })).toEqual([ofTargets]);
+    expect(await hintsOf({ emitsTo: ['t'], maxDeliveries: 7 })).toEqual([
+      expect.stringMatching(/alter t s --max-deliveries 7$/),
+      ofTargets,
+    ]);
+  });
+
   it('adds topics to emitsTo, also at the same time, and removes none', async () => {
     const { broker, cluster, subscriptions, send, consumer } = await setUp(STEPS);
-    const hints: string[] = [];
     const declare = (...emitsTo: string[]) =>
-      subscriptions.create(
-        { topic: 't', name: 's', steps: true, emitsTo },
-        { onHint: (hint) => hints.push(hint) },
-      );
+      subscriptions.create({ topic: 't', name: 's', steps: true, emitsTo }, { onHint: () => {} });
     await cluster.admin.topics.create({ name: 'mail' });
     await Promise.all([declare('mail'), declare('full', 't')]);
     expect([...((await declare('full')).emitsTo ?? [])].sort()).toEqual(['full', 'mail', 't']);
-    expect(hints).toEqual([]);
     void consumer().run((_, step) => step.emit('mail', { group: 'b', value: 'x' }));
     await send('a1');
     await broker.drain();

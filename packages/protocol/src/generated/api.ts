@@ -830,7 +830,8 @@ export const CONSUME_EVENT_KIND_BEGUN = 7;
 /**
  * An operator has paused the group or the subscription. Begin no further message of this lease, and
  * count the event in `recalls_obeyed`, even if the lease is unknown. Settle what has begun, then
- * send RELEASE. A consumer that ignores the event keeps its lease.
+ * send RELEASE. A consumer that ignores the event keeps its lease, and the pause waits for its
+ * settlements.
  */
 export const CONSUME_EVENT_KIND_RECALLED = 8;
 
@@ -1864,11 +1865,6 @@ export interface ConsumeRequest {
   readonly steps: readonly Step[];
   /** How many RECALLED events the consumer has obeyed since its last request. */
   readonly recallsObeyed: number;
-  /**
-   * From now on, the consumer confirms each RECALLED event. A pause does not wait for other
-   * consumers. Set it only after an ATTACHED event with `parks`.
-   */
-  readonly obeysRecalls: boolean;
 }
 
 /**
@@ -2505,7 +2501,9 @@ export interface ResolveGroupRequest {
   readonly resolution: number;
   /**
    * The head that the caller saw. If the head is another one, the call fails with HEAD_CHANGED. 0:
-   * any, but only in a group that is parked, or that has a name and is postponed.
+   * any, but only in a group that is parked, or that has a name and is postponed. A postponed group
+   * needs the head for a skip, a replacement or a discard if its actions list one of that kind, or
+   * if it has moved to its partition. Otherwise the call fails with GROUP_NOT_PARKED.
    */
   readonly headSequence: number;
   /** Who asks and why, each up to 256 bytes. The broker stores them with the action. */

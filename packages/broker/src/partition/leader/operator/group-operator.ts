@@ -32,15 +32,12 @@ import {
 } from './group-outcome.ts';
 import { look, standingBy } from './group-standing.ts';
 import { PassedCancels } from './passed-cancels.ts';
+import { mayBeRepeat } from './repeated-resolution.ts';
 import { StateCorrection } from './state-correction.ts';
 import { headAhead, timerAhead, timersEndedBy } from './timer-ahead.ts';
 
 /** How often an action reads a group that keeps changing before it gives up. */
 const LOOKS_MAX = 20;
-
-interface OperationWithCancels extends Operation {
-  readonly cancels: PassedCancels;
-}
 
 /** What an operator's command needs. */
 export interface GroupOperatorOptions
@@ -75,9 +72,10 @@ export class GroupOperator {
   ): Promise<GroupActionResult> {
     const keys = this.#acting.get(dispatcher) ?? [];
     this.#acting.set(dispatcher, keys);
+    const isRepeat = mayBeRepeat(dispatcher, key, action, keys.includes(key));
     keys.push(key);
     try {
-      return await this.#act(dispatcher, key, action);
+      return await this.#act(dispatcher, key, action, isRepeat);
     } finally {
       keys.splice(keys.indexOf(key), 1);
     }
@@ -97,7 +95,7 @@ export class GroupOperator {
     const key = keyOfGroup(groupAt(state, Buffer.from(group, 'utf8'), routeEpoch));
     if (key === UNGROUPED_KEY) return 0;
     const action = { ...actor, type: 'discard', headSequence: 0 } as const;
-    const operation = this.#operation(dispatcher, key, action, null);
+    const operation = this.#operation({ dispatcher, key, action, target: null, isRepeat: false });
     return this.#whenSeen(operation, async (before) => {
       requireServing(dispatcher);
       if (dispatcher.state.routeEpochOf(key) !== routeEpoch) return 0;
@@ -116,10 +114,14 @@ export class GroupOperator {
     dispatcher: SubscriptionDispatcher,
     key: GroupKey,
     action: GroupAction,
+    isRepeat: boolean,
   ): Promise<GroupActionResult> {
     const { later, outboxes } = this.#options;
     const target = action.type === 'rewind' ? await this.#target(dispatcher, key, action.sequence) : null;
-    const operation = this.#operation(dispatcher, key, action, target);
+    // A replacement must know the timers that come before it.
+    const needsTimers = action.type === 'replace' && dispatcher.settings().timersInOrder === true;
+    if (needsTimers && dispatcher.timers?.list.isRemote(key)) await dispatcher.timers.list.fetch(key);
+    const operation = this.#operation({ dispatcher, key, action, target, isRepeat });
     const result = await this.#whenSeen(operation, (before) =>
       action.type === 'discard' && later.has(key)
         ? this.#discardMoved(operation, before)
@@ -133,18 +135,16 @@ export class GroupOperator {
   }
 
   #operation(
-    dispatcher: SubscriptionDispatcher,
-    key: GroupKey,
-    action: GroupAction,
-    target: Head | null,
-  ): OperationWithCancels {
+    given: Pick<Operation, 'dispatcher' | 'key' | 'action' | 'target' | 'isRepeat'>,
+  ): Operation {
+    const { dispatcher, key, action } = given;
     const correction =
       action.type === 'correct-state'
         ? new StateCorrection(this.#options, dispatcher, key, action.stored)
         : null;
     const isStuck = (): boolean => this.#options.outboxes.isStuck(dispatcher.applied.id, key);
     const cancels = new PassedCancels();
-    return { dispatcher, key, action, target, correction, cancels, isStuck, seen: null, ungrouped: null };
+    return { ...given, correction, cancels, isStuck, seen: null, ungrouped: null };
   }
 
   /**
@@ -152,7 +152,7 @@ export class GroupOperator {
    * while the group waits here. So after a failure the group still waits, and can be discarded
    * again.
    */
-  async #discardMoved(operation: OperationWithCancels, parked: Row): Promise<GroupActionResult> {
+  async #discardMoved(operation: Operation, parked: Row): Promise<GroupActionResult> {
     const { dispatcher, key, action } = operation;
     requireServing(dispatcher);
     // This throws if the group does not wait as the operator saw it.
@@ -172,7 +172,7 @@ export class GroupOperator {
   }
 
   /** Reads what the action needs, then calls `decide` with the group's row. */
-  async #whenSeen<T>(operation: OperationWithCancels, decide: (before: Row) => Promise<T>): Promise<T> {
+  async #whenSeen<T>(operation: Operation, decide: (before: Row) => Promise<T>): Promise<T> {
     for (let looks = 0; looks < LOOKS_MAX; looks++) {
       const before = standingBy(operation.dispatcher, operation.key, operation.seen);
       // Everything up to the proposal is synchronous, so the group can't change in between.
@@ -211,7 +211,7 @@ export class GroupOperator {
     operation.ungrouped = { from, to, ...found };
   }
 
-  async #decide(operation: OperationWithCancels, before: Row): Promise<GroupActionResult> {
+  async #decide(operation: Operation, before: Row): Promise<GroupActionResult> {
     const { dispatcher, key } = operation;
     requireServing(dispatcher);
     if (hasMovedOn(operation, before)) {
@@ -233,7 +233,7 @@ export class GroupOperator {
     return { settled: outcome.settled, waiting: left };
   }
 
-  #propose(operation: OperationWithCancels, before: Row, outcome: Outcome): Promise<void> {
+  #propose(operation: Operation, before: Row, outcome: Outcome): Promise<void> {
     const { dispatcher, key, action } = operation;
     const { applied, progress } = dispatcher;
     const { id: subscription, generation } = applied;

@@ -21,8 +21,9 @@ import {
 } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { isHeadGone, type Seen } from './group-standing.ts';
+import type { PassedCancels } from './passed-cancels.ts';
 import type { StateCorrection } from './state-correction.ts';
-import { headSequenceOf, timerAhead } from './timer-ahead.ts';
+import { headSequenceOf, timerAhead, timersBefore } from './timer-ahead.ts';
 
 /** The group's new row, and how many messages the action settles. */
 export interface Outcome {
@@ -48,8 +49,11 @@ export interface Operation {
   readonly target: Head | null;
   /** Only for `correct-state`. */
   readonly correction: StateCorrection | null;
+  readonly cancels: PassedCancels;
   /** True while the group gets no lease, because one of its sends is stuck. */
   readonly isStuck: () => boolean;
+  /** See `mayBeRepeat`. It holds for the moment at which the action began. */
+  readonly isRepeat: boolean;
   seen: Seen | null;
   ungrouped: Ungrouped | null;
 }
@@ -94,8 +98,10 @@ export function outcomeOf(operation: Operation, before: Row): Outcome {
       return { row: { ...before, flags: (before.flags & ~FLAG_PAUSED) | unsettled }, ...unchanged };
     case 'rewind': {
       if (target === null || action.sequence > before.settled + 1) throw outOfRange(action.sequence);
-      if ((before.flags & FLAG_PARKED) !== 0)
-        throw new RefusalError('GROUP_PARKED', 'the group is parked; resolve it first');
+      if ((before.flags & FLAG_PARKED) !== 0) {
+        const message = 'the group is parked; pause it, resolve it with a retry, rewind it, and resume it';
+        throw new RefusalError('GROUP_PARKED', message);
+      }
       if ((before.flags & FLAG_DEAD_LETTERING) !== 0) {
         // The letter in progress would settle the wrong message: the new head.
         const message = "the group's head is on its way to the dead-letter topic; try again";
@@ -125,6 +131,7 @@ export function outcomeOf(operation: Operation, before: Row): Outcome {
       if (refusal !== null) throw notParked(refusal);
       requireHead(operation, action, before);
       if ((before.flags & FLAG_PARKED) !== 0) return resolution(operation, action, before);
+      if (action.type === 'replace') requireNoTimerBefore(operation, before);
       // A consumer that resumes an earlier lease would settle the head without its replacement.
       const fence = action.type === 'replace' ? FLAG_REWOUND : 0;
       return resolution(operation, action, { ...before, flags: before.flags | unsettled | fence });
@@ -140,7 +147,7 @@ function isLeftOut({ dispatcher: { state }, key }: Operation, { flags }: Row): b
 
 /** Null if the group is parked, or has a head and is paused, postponed or blocked. */
 function whyNotResolvable(
-  { dispatcher, key, isStuck }: Operation,
+  { dispatcher, key, isRepeat, isStuck }: Operation,
   { anyWaiting, headSequence, type }: ResolvingAction,
   row: Row,
 ): string | null {
@@ -157,6 +164,8 @@ function whyNotResolvable(
   // call for the messages without a group goes to all partitions.
   if (headSequence === 0 && (!isPostponed || key === UNGROUPED_KEY))
     return 'the group is not parked; to resolve it anyway, name its head (headSequence, or --head)';
+  if (isRepeat)
+    return `the group is not parked, and this call might repeat an earlier ${type}; to resolve it anyway, name its head (headSequence, or --head)`;
   const hasMoved = dispatcher.state.former.has(groupOfKey(key));
   // Its later stays are discarded first, and the group must not continue here meanwhile.
   if (hasMoved && type === 'discard' && !isPaused)
@@ -171,6 +180,15 @@ function isPausedIn(dispatcher: SubscriptionDispatcher, key: GroupKey, { flags }
   return (flags & FLAG_PAUSED) !== 0 || (key !== UNGROUPED_KEY && dispatcher.settings().paused);
 }
 
+/** A replacement is delivered first, and its step could cancel a timer that was due before it. */
+function requireNoTimerBefore({ dispatcher, key, seen }: Operation, row: Row): void {
+  if (row.failures > 0 || (row.flags & FLAG_TIMER_AHEAD) !== 0) return;
+  const [timer] = timersBefore(dispatcher, key, row, seen?.head ?? null);
+  if (timer === undefined) return;
+  const message = `the timer ${JSON.stringify(timer.name)} comes before this message; let a handler get it first`;
+  throw new RefusalError('HEAD_CHANGED', message);
+}
+
 function requireHead(
   operation: Operation,
   { headSequence }: { readonly headSequence: number },
@@ -178,7 +196,7 @@ function requireHead(
 ): void {
   const head = headSequenceOf(operation.dispatcher, operation.key, row);
   if (headSequence === 0 || headSequence === head) return;
-  if (headSequence === row.settled + 1 && takesNextForTimer(operation, row)) return;
+  if (headSequence === row.settled + 1 && acceptsNextSequenceAsHead(operation, row)) return;
   throw new RefusalError('HEAD_CHANGED', `the head is ${head} now, not ${headSequence}; look again`);
 }
 
@@ -187,7 +205,7 @@ function requireHead(
  * ahead. That number still fits when the timer has ended. So it counts only if a repeat of the call
  * can't hit the healthy message that has it.
  */
-function takesNextForTimer({ action, dispatcher, key, isStuck }: Operation, row: Row): boolean {
+function acceptsNextSequenceAsHead({ action, dispatcher, key, isStuck }: Operation, row: Row): boolean {
   if (!isResolution(action)) return true;
   if ((row.flags & FLAG_PARKED) === 0) return false;
   return action.anyWaiting !== true || !(isPausedIn(dispatcher, key, row) || isStuck());

@@ -1,9 +1,9 @@
-import { RefusalError } from '@seriatim/protocol';
 import { UNGROUPED_KEY } from '../../state/group-key.ts';
-import type { Row } from '../../state/subscription-rows.ts';
+import { FLAG_TIMER_AHEAD, type Row } from '../../state/subscription-rows.ts';
 import type { Operation } from './group-outcome.ts';
+import { timersBefore, timersUnknown } from './timer-ahead.ts';
 
-/** While the group's timers are not known, an action ends every name that it finds, up to this. */
+/** While the group's timers are not known, a discard ends every name that it finds, up to this. */
 const UNCHECKED_NAMES_MAX = 1_024;
 
 /**
@@ -15,33 +15,34 @@ export class PassedCancels {
   #found: { readonly from: number; readonly names: readonly string[] } | null = null;
 
   /** True if the action needs a {@link read} at this position of the group. */
-  mustRead({ dispatcher, key, action, seen }: Operation, before: Row): boolean {
+  mustRead({ dispatcher, key, action: { type }, seen }: Operation, before: Row): boolean {
     const { earlier, state, timers } = dispatcher;
-    if (action.type !== 'skip' && action.type !== 'discard') return false;
     if (timers === null || !timers.order.isKept || key === UNGROUPED_KEY) return false;
+    const skipsMessage = type === 'skip' && (before.flags & FLAG_TIMER_AHEAD) === 0;
+    if (!skipsMessage && type !== 'discard') return false;
     if (this.#found?.from === before.next || before.settled >= state.lastSequenceOf(key)) return false;
     if (timers.list.of(key)?.length === 0) return false;
-    // In any other case, the action is refused.
-    return seen?.from === before.next || (action.type === 'discard' && earlier.holdsBack(key));
+    // Without either of these, the action is refused anyway.
+    const hasSeenHead = seen?.from === before.next;
+    const isLaterStay = type === 'discard' && earlier.holdsBack(key);
+    return hasSeenHead || isLaterStay;
   }
 
-  /** Rejects like LogReader.read, but stops at damaged records, which can be discarded. */
-  async read({ dispatcher, key, action, seen }: Operation, { next: from }: Row): Promise<void> {
+  /** Rejects like LogReader.timerEvents, and with NOT_READY if it needs timers that are unknown. */
+  async read({ dispatcher, key, action, seen }: Operation, before: Row): Promise<void> {
+    const from = before.next;
     const { log, state, timers } = dispatcher;
     if (timers?.list.isRemote(key)) await timers.list.fetch(key);
     const known = timers?.list.of(key);
     const knownNames = known && new Set(known.map(({ name }) => name));
-    const to = action.type === 'skip' ? (seen?.head?.offset ?? from) + 1 : state.nextOffset;
+    const to = action.type === 'discard' ? state.nextOffset : (seen?.head?.offset ?? from) + 1;
     const names = new Set<string>();
-    try {
-      await log.timerEvents(key, from, to, ({ type, name }) => {
-        if (type === 'changed' && (knownNames?.has(name) ?? true)) names.add(name);
-        if (known === undefined && names.size > UNCHECKED_NAMES_MAX)
-          throw new RefusalError('NOT_READY', "the group's timers change now; try again");
-      });
-    } catch (error) {
-      if (!(error instanceof RefusalError) || error.code !== 'RECORDS_DAMAGED') throw error;
-    }
+    await log.timerEvents(key, from, to, ({ type, name }) => {
+      if (type === 'changed' && (knownNames?.has(name) ?? true)) names.add(name);
+      if (known === undefined && names.size > UNCHECKED_NAMES_MAX) throw timersUnknown();
+    });
+    if (action.type === 'skip' && names.size > 0)
+      for (const { name } of timersBefore(dispatcher, key, before, seen?.head ?? null)) names.delete(name);
     this.#found = { from, names: [...names] };
   }
 
