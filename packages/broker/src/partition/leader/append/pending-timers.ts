@@ -6,13 +6,13 @@ import type { Timer } from '../../../contracts/timers.ts';
 import type { GroupNumber } from '../../state/group-key.ts';
 import { isPending, timerBytes, withChanges } from '../../state/timers/timer-list.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
+import { type Charge, RewriteBudget } from './rewrite-budget.ts';
 import { type RunPlace, storedChanges } from './timer-changes.ts';
 
-/** The weight of the timer lists that runs in flight rewrite. More would block the event loops. */
-const WEIGHT_MAX = 32_768;
-/** A list up to this weight costs about as much as its run, and does not count. */
-const LIGHT_WEIGHT = 4;
-const TOO_HEAVY = { code: 'OVERLOADED', message: 'too many groups with many timers change now' } as const;
+const TOO_HEAVY = {
+  code: 'OVERLOADED',
+  message: "too many changes to this group's timers, or to lists as long as its own; try again",
+} as const;
 const NO_TIME = {
   code: 'NOT_READY',
   message: "no timer can start while the nodes' clocks disagree",
@@ -30,7 +30,7 @@ interface Flight {
   readonly group: GroupNumber;
   /** All timers of the group after the run. */
   readonly timers: readonly Timer[];
-  readonly weight: number;
+  readonly charge: Charge;
   readonly addedCount: number;
   readonly addedBytes: number;
 }
@@ -43,10 +43,10 @@ export class PendingTimers {
   readonly #options: PendingTimersOptions;
   readonly #flights: Flight[] = [];
   readonly #newest = new Map<GroupNumber, Flight>();
-  #start: number | null = null;
-  #weight = 0;
+  readonly #budget = new RewriteBudget();
   /** Runs of this entry that a limit has refused. They have cost as much as accepted ones. */
-  #refusedWeight = 0;
+  readonly #refused: Charge[] = [];
+  #start: number | null = null;
   #addedCount = 0;
   #addedBytes = 0;
 
@@ -65,17 +65,18 @@ export class PendingTimers {
   /** Call it before each entry. The timers of one entry count from the same time. */
   begin(): void {
     this.#start = null;
-    this.#refusedWeight = 0;
+    for (const charge of this.#refused.splice(0)) this.#budget.giveBack(charge);
   }
 
   /** Notes the changes of a run, and returns them as the log stores them. Or it refuses them. */
   add(run: number, group: GroupNumber, wanted: RunTimers, place: RunPlace): Timer[] | Omit<RunError, 'run'> {
-    const weight = Math.max(0, this.#options.state.timers.weightOf(group) - LIGHT_WEIGHT);
-    if (weight > 0 && this.#weight + this.#refusedWeight >= WEIGHT_MAX && !wanted.byLeader) return TOO_HEAVY;
     if (wanted.changes.some(({ cancel, atMs }) => !cancel && atMs === 0)) {
       this.#start ??= timerStart(this.#options.clock);
       if (this.#start === null) return NO_TIME;
     }
+    // The leader paces its own runs.
+    const charge = this.#budget.take(group, wanted.byLeader ? 0 : this.#options.state.timers.weightOf(group));
+    if (charge === null) return TOO_HEAVY;
     const before = this.of(group);
     const { definitions, keepsHandlerTimers } = this.#options;
     const hasOrigins = keepsHandlerTimers();
@@ -95,18 +96,17 @@ export class PendingTimers {
       run,
       group,
       timers,
-      weight,
+      charge,
       addedCount: pending.length - pendingBefore.length,
       addedBytes,
     };
     const excess = this.#excess(pending, flight);
     if (excess !== null) {
-      this.#refusedWeight += weight;
+      this.#refused.push(charge);
       return { code: 'TOO_MANY_TIMERS', message: `${excess}; cancel timers, or wait until some have fired` };
     }
     this.#flights.push(flight);
     this.#newest.set(group, flight);
-    this.#weight += flight.weight;
     this.#addedCount += flight.addedCount;
     this.#addedBytes += addedBytes;
     return changes;
@@ -130,7 +130,7 @@ export class PendingTimers {
   #forget(flights: readonly Flight[]): void {
     for (const flight of flights) {
       if (this.#newest.get(flight.group) === flight) this.#newest.delete(flight.group);
-      this.#weight -= flight.weight;
+      this.#budget.giveBack(flight.charge);
       this.#addedCount -= flight.addedCount;
       this.#addedBytes -= flight.addedBytes;
     }

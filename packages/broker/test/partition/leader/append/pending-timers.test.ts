@@ -179,3 +179,32 @@ test('counts the long lists of refused runs too', async () => {
   const { errors } = receipt(await done(setup, propose(setup, runs(1, 'more'))));
   expect([errors[0]?.code, errors[139]?.code]).toEqual(['TOO_MANY_TIMERS', 'OVERLOADED']);
 });
+
+describe('the neighbours of long lists', () => {
+  const list = (group: string, count: number): TimedRun => ({
+    group,
+    changes: Array.from({ length: count }, (_, at) => set(`${at}`, 50_000)),
+  });
+  const change = (group: string): TimedRun => ({ group, changes: [set('0', 60_000)] });
+
+  test.each([10, 256])('change their %d timers while one group is refused for its load', async (count) => {
+    const setup = await leading();
+    const neighbours = Array.from({ length: 20 }, (_, at) => `n${at}`);
+    await commit(setup, [list('busy', 256), ...neighbours.map((group) => list(group, count))]);
+    const busy = propose(setup, Array(140).fill(change('busy')));
+    const others = propose(setup, neighbours.map(change));
+    expect(codeOf(await done(setup, busy))).toBe('OVERLOADED');
+    expect(receipt(await done(setup, others)).errors).toEqual([]);
+    expect((await commit(setup, Array(100).fill(change('busy')))).errors).toEqual([]);
+  });
+
+  test.each([10, 40, 150])('change their %d timers while many longer lists are refused', async (count) => {
+    const setup = await leading();
+    const heavy = Array.from({ length: 140 }, (_, at) => `g${at}`);
+    await commit(setup, [...heavy.map((group) => list(group, 256)), list('neighbour', count)]);
+    const ofHeavy = propose(setup, heavy.map(change));
+    const ofNeighbour = propose(setup, [change('neighbour'), change('neighbour')]);
+    expect(codeOf(await done(setup, ofHeavy))).toBe('OVERLOADED');
+    expect(receipt(await done(setup, ofNeighbour)).errors).toEqual([]);
+  });
+});
