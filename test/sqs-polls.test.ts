@@ -1,4 +1,5 @@
 /** The SQS endpoint on the test broker, for cases that need a large backlog or a virtual clock. */
+import { createHash } from 'node:crypto';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Message } from '@aws-sdk/client-sqs';
 import { encodeGroupField, messageSize } from '@seriatim/protocol';
@@ -69,6 +70,18 @@ describe('a message with a visibility timeout of 0', () => {
       expect(group).toMatchObject({ state: 'parked', failures: 3 });
     }));
 });
+
+it("derives message ids from an id of the queue's own cluster, in the way of earlier releases", () =>
+  withScene(async ({ broker, queue }) => {
+    const [sent] = await queue.send('g', 'a');
+    expect(await queue.send('g', 'a')).toEqual([sent]);
+    expect(await queue.receive()).toMatchObject([{ MessageId: sent }]);
+    const { topic } = await broker.cluster.admin.topics.get(queue.name);
+    expect(topic?.id).toBeGreaterThan(2 ** 48);
+    const [stored] = await broker.messages(queue.name);
+    const digits = createHash('md5').update(`${topic?.id}/${stored?.partition}/0`).digest('hex');
+    expect(sent).toBe(digits.replace(/^(.{8})(.{4}).(.{3}).(.{3})/, '$1-$2-3$3-8$4-'));
+  }));
 
 it("stores a message that fits the node's limit only without the headers that nobody asked for", () =>
   withScene(async ({ queue }) => {

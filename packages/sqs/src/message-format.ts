@@ -130,7 +130,10 @@ export function md5(content: string | Buffer): string {
   return createHash('md5').update(content).digest('hex');
 }
 
-/** A `MessageId` looks like a UUID. It follows from the place where the message is stored. */
+/**
+ * A `MessageId` looks like a UUID. It follows from the place where the message is stored, and the
+ * topic's id makes it differ between clusters. Endpoints of all releases must compute the same.
+ */
 export function messageId(topicId: number, place: Pick<StoredMessage, 'partition' | 'offset'>): string {
   const digits = md5(`${topicId}/${place.partition}/${place.offset}`);
   return digits.replace(/^(.{8})(.{4}).(.{3}).(.{3})/, '$1-$2-3$3-8$4-');

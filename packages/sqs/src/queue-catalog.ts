@@ -1,4 +1,5 @@
 import type { Cluster, ClusterAdmin, StoredMessage } from '@seriatim/client';
+import { RefusalError } from '@seriatim/protocol';
 import { invalid } from './fields.ts';
 import { headerText } from './message-format.ts';
 import {
@@ -155,6 +156,7 @@ export class QueueCatalog {
     if (this.#options.strict) await this.#checkNew(name, given);
     requireTagRoom(new Map(), tags);
     await this.#check(name, DEFAULT_ATTRIBUTES, given);
+    await this.#untilStarted();
     const topic = await this.#topics.create({ name }, { onHint: () => {} });
     const { partitions } = await this.#topics.get(name);
     if (subscriptions.length > 0 || partitions.some(({ highWatermark }) => highWatermark > 0)) {
@@ -171,6 +173,14 @@ export class QueueCatalog {
     await this.#subscriptions.create(subscription, { onHint: () => {} });
     await this.announce(name, queue.attributes);
     requireSame(queue, given);
+  }
+
+  /** Until a new cluster has its feature level, it gives topics the same ids as other clusters. */
+  #untilStarted(): Promise<void> {
+    return this.#cluster.retrying('CreateQueue', {}, async ({ connection, timeoutMilliseconds }) => {
+      const { featureLevel } = await connection.call('GetCapabilities', {}, timeoutMilliseconds);
+      if (featureLevel === 0) throw new RefusalError('NOT_READY', 'queues work when every node has started');
+    });
   }
 
   /** What SQS demands of a new queue. */

@@ -159,7 +159,8 @@ async function copyToCut(run: Run, state: MetaState, cut: TakeCutResponse, isExa
   const unfinished: TopicRecord[] = [];
   let missed: string | undefined;
   // The youngest topics come first, because temporary topics are among them.
-  for (const topic of state.placedTopics().toSorted((a, b) => b.id - a.id)) {
+  const firstShard = ({ partitions }: TopicRecord): number => partitions[0]?.shard ?? 0;
+  for (const topic of state.placedTopics().toSorted((a, b) => firstShard(b) - firstShard(a))) {
     if (!topic.ready && topic.partitions.some(({ shard }) => !positions.has(shard))) {
       unfinished.push(topic);
       continue;

@@ -20,6 +20,7 @@ import { placeReplicas } from '../placement.ts';
 import { RouteTable } from '../route-table.ts';
 import { endSubscriptionOperation } from './subscriptions.ts';
 import { endSending } from './topic-deletion.ts';
+import { takeTopicId } from './topic-id.ts';
 
 interface NewTopic extends TopicSettings, Stamp {
   readonly name: string;
@@ -51,7 +52,7 @@ export function createTopic(
   if (refusal !== null) return refusal;
   // The command may be from before a setting was added.
   const settings = { ...DEFAULT_TOPIC_SETTINGS, ...command };
-  const id = tables.take('topic') as TopicId;
+  const id = takeTopicId(tables, name);
   tables.putTopic({
     id,
     name,
