@@ -141,6 +141,7 @@ describe('produce codec', () => {
       partitions: fc.array(fc.nat()),
       offsets: columns,
       sequences: columns,
+      cancelResults: fc.array(fc.integer({ min: 0, max: 2 })),
     });
     fc.assert(
       fc.property(response, (plain) => {

@@ -173,6 +173,19 @@ describe.each([false, true])('with timersInOrder: %s', (timersInOrder) => {
     expect(seen).toEqual(['created', 'paid']);
   });
 
+  it('tells a cancel without a message whether the step had set its timer', async () => {
+    const { admin, broker, producer, send, work } = await setUp({ timersInOrder });
+    const cancel = () => producer.cancelTimer('t', { group, name: 'unpaid' });
+    await send('created');
+    expect(await cancel()).toMatchObject({ cancelled: false });
+    expect(await admin.timers.cancel('t', group, 'unpaid')).toBe(false);
+    const seen = work(timeout);
+    await broker.drain();
+    expect(await cancel()).toMatchObject({ cancelled: true });
+    await broker.advance('5m');
+    expect(seen).toEqual(['created']);
+  });
+
   it('applies the cancel of a message that goes to the dead letters', async () => {
     const { broker, send, work } = await setUp({
       timersInOrder,

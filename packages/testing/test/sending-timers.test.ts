@@ -55,6 +55,33 @@ it('sets a timer once if the answer is lost', async () => {
   expect(await storedLater()).toEqual([`${receipt.name}=v`]);
 });
 
+it('says of each cancel in a request whether it has found a timer', async () => {
+  const { producer } = await setUp();
+  const timers = { a: later('v'), b: later('v') };
+  await producer.send('t', [
+    { group, value: 'v', timers },
+    { group: 'other', value: 'v', timers },
+  ]);
+  const [, ...receipts] = await Promise.all([
+    producer.send('t', { group: 'first', value: 'v', timers }),
+    producer.schedule('t', { group, name: 'c', ...later('v') }),
+    ...['none', 'a', 'a', 'c'].map((name) => producer.cancelTimer('t', { group, name })),
+    ...['b', 'c'].map((name) => producer.cancelTimer('t', { group: 'other', name })),
+  ]);
+  const found = receipts.map(({ cancelled }) => cancelled);
+  expect(found).toEqual([undefined, false, true, false, true, true, false]);
+});
+
+it('does not deny a cancel whose first answer was lost', async () => {
+  const { broker, producer, storedLater } = await setUp();
+  await producer.schedule('t', { group, name: 'a', ...later('v') });
+  broker.loseAnswer();
+  const receipt = await producer.cancelTimer('t', { group, name: 'a' });
+  expect(receipt.duplicate).toBe(true);
+  expect(receipt).not.toHaveProperty('cancelled');
+  expect(await storedLater()).toEqual([]);
+});
+
 it('changes timers only if the expected sequence is right', async () => {
   const { producer, storedLater } = await setUp();
   const messages = [{ value: '1' }, { value: '2', timers: { a: later('v') } }];

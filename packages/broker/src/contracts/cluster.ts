@@ -94,6 +94,13 @@ export interface StoredElsewhere {
   readonly partition: number;
 }
 
+/** A stored run without messages in which a producer cancels timers. Since feature level 9. */
+export interface CancellingRun {
+  readonly run: number;
+  /** For each of its changes: true if it has cancelled a pending timer. */
+  readonly cancelled: readonly boolean[];
+}
+
 /** Answer to an {@link AppendBatch}, one row per run. */
 export interface AppendReceipt {
   readonly type: 'receipt';
@@ -104,6 +111,7 @@ export interface AppendReceipt {
   /** Set for RUN_REFUSED and RUN_UNKNOWN. */
   readonly errors: readonly RunError[];
   readonly elsewhere?: readonly StoredElsewhere[];
+  readonly cancels?: readonly CancellingRun[];
 }
 /** The whole batch was refused (`notApplied`), or its outcome is unknown. */
 export interface AppendRefusal {

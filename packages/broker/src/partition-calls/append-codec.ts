@@ -16,8 +16,9 @@
  * code and text description. A receipt (type 0) continues with v time stamp and these lists, each
  * of which starts with its length as a varint:
  * - runs: u8 status, v first offset, v first sequence
- * - errors: v run, text code, text description; in version 2 also v current sequence + 1 (0: none)
- * - runs that another partition stores (only in version 2): v run, v partition
+ * - errors: v run, text code, text description; since version 2 also v current sequence + 1 (0: none)
+ * - runs that another partition stores (since version 2): v run, v partition
+ * - runs that cancel timers (since version 3): v run, and a list with a flag for each change
  *
  * A node uses the lowest version that has the needed fields, so older nodes understand the rest.
  */
@@ -28,6 +29,7 @@ import {
   type AppendAnswer,
   type AppendBatch,
   type AppendRefusal,
+  type CancellingRun,
   type ForwardedRuns,
   RUN_UNKNOWN,
   type RunError,
@@ -138,6 +140,7 @@ const refusalFields = record<Omit<AppendRefusal, 'type'>>({
   message: text,
 });
 const storedElsewhere = list(record<StoredElsewhere>({ run: varint, partition: varint }));
+const cancellingRuns = list(record<CancellingRun>({ run: varint, cancelled: list(flag) }));
 
 export function encodeAppendAnswer(answer: AppendAnswer): Uint8Array {
   if (answer.type === 'refusal') {
@@ -145,10 +148,11 @@ export function encodeAppendAnswer(answer: AppendAnswer): Uint8Array {
     refusalFields.write(writer, answer);
     return writer.view();
   }
-  const { elsewhere = [] } = answer;
+  const { elsewhere = [], cancels } = answer;
   const isLong = elsewhere.length > 0 || answer.errors.some((error) => error.currentSequence !== undefined);
+  const version = cancels ? VERSION_WITH_TIMERS : isLong ? VERSION_WITH_EXPECTATIONS : VERSION;
   const writer = new ByteWriter(32 + answer.status.length * 12);
-  writer.u8(isLong ? VERSION_WITH_EXPECTATIONS : VERSION).u8(RECEIPT);
+  writer.u8(version).u8(RECEIPT);
   writer.varint(answer.timestamp);
   writer.varint(answer.status.length);
   for (let run = 0; run < answer.status.length; run++) {
@@ -161,16 +165,18 @@ export function encodeAppendAnswer(answer: AppendAnswer): Uint8Array {
     writer.varint(error.run);
     writer.string(error.code);
     writer.string(error.message);
-    if (isLong) writer.varint((error.currentSequence ?? -1) + 1);
+    if (version > VERSION) writer.varint((error.currentSequence ?? -1) + 1);
   }
-  if (isLong) storedElsewhere.write(writer, elsewhere);
+  if (version > VERSION) storedElsewhere.write(writer, elsewhere);
+  if (cancels) cancellingRuns.write(writer, cancels);
   return writer.view();
 }
 
 /** Throws a DecodeError for malformed bytes. */
 export function decodeAppendAnswer(bytes: Uint8Array): AppendAnswer {
   const reader = new ByteReader(bytes);
-  const isLong = readVersion(reader, VERSION_WITH_EXPECTATIONS) === VERSION_WITH_EXPECTATIONS;
+  const version = readVersion(reader, VERSION_WITH_TIMERS);
+  const isLong = version > VERSION;
   const type = reader.u8();
   if (type === REFUSAL) return { type: 'refusal', ...refusalFields.read(reader) };
   if (type !== RECEIPT) throw new DecodeError(`answer type ${type} is not known here`);
@@ -195,5 +201,6 @@ export function decodeAppendAnswer(bytes: Uint8Array): AppendAnswer {
   }
   const receipt = { type: 'receipt', timestamp, status, firstOffset, firstSequence, errors } as const;
   const elsewhere = isLong ? storedElsewhere.read(reader) : [];
-  return elsewhere.length === 0 ? receipt : { ...receipt, elsewhere };
+  const placed = elsewhere.length === 0 ? receipt : { ...receipt, elsewhere };
+  return version === VERSION_WITH_TIMERS ? { ...placed, cancels: cancellingRuns.read(reader) } : placed;
 }

@@ -96,9 +96,18 @@ describe('appends between nodes', () => {
           { run: 3, code: 'NOT_COMMITTED', message: '' },
         ],
       },
+      {
+        type: 'receipt',
+        timestamp: 1_700_000_000_000,
+        status: [2, 0],
+        firstOffset: [0, 0],
+        firstSequence: [0, 0],
+        errors: [{ run: 0, code: 'SEQUENCE_GAP', message: '' }],
+        cancels: [{ run: 1, cancelled: [true, false] }],
+      },
     ];
     for (const answer of answers) expect(decodeAppendAnswer(encodeAppendAnswer(answer))).toEqual(answer);
     expect(() => decodeAppendAnswer(Uint8Array.of(1, 7))).toThrow(/type 7/);
-    expect(() => decodeAppendAnswer(Uint8Array.of(3))).toThrow(/version 3/);
+    expect(() => decodeAppendAnswer(Uint8Array.of(4))).toThrow(/version 4/);
   });
 });

@@ -15,6 +15,9 @@ const TIMERS: Columns<PendingTimer> = {
   Bytes: ({ messageBytes }) => messageBytes,
 };
 const WITH_OWNERS: Columns<PendingTimer> = { ...TIMERS, Subscription: ({ subscription }) => subscription };
+const NOT_PENDING =
+  'is not pending, so nothing was cancelled: it has fired, was cancelled, or was never set. ' +
+  'A step that has not run yet can still set it.';
 
 /** `timer list` */
 export async function listTimers(
@@ -41,7 +44,7 @@ export async function cancelTimer(
 ): Promise<boolean> {
   const { topic, group, name } = options;
   const cancelled = await withAdmin(options, (admin, call) => admin.timers.cancel(topic, group, name, call));
-  const result = cancelled ? 'cancelled' : 'is not pending: it has fired, was cancelled, or was never set';
+  const result = cancelled ? 'cancelled' : NOT_PENDING;
   const text = `timer ${quoted(name)} of ${quoted(group)} ${result}`;
   await say(terminal, options, { group, name, cancelled }, text);
   return cancelled;

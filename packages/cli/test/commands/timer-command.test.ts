@@ -53,6 +53,8 @@ it('lists timers, and says that there are more and that they are held', async ()
 it.each([
   ['not-applied', true, 0, 'timer n of g cancelled'],
   ['not-applied', false, 1, 'or was never set'],
+  ['not-applied', false, 1, 'is not pending, so nothing was cancelled'],
+  ['not-applied', false, 1, 'A step that has not run yet can still set it.'],
   ['unknown', true, 0, 'timer n of g cancelled'],
   ['unknown', false, 1, 'It may have been done all the same.'],
 ] as const)(

@@ -13,7 +13,9 @@ export interface TimerCalls {
   list(topic: string, options?: TimerListOptions): Promise<ListTimersResponse>;
 
   /**
-   * Cancels a timer, and says whether it was pending. It has no order with a producer's sends.
+   * Cancels a timer, and says whether it was pending. It has no order with a producer's sends, and
+   * a step that has not run yet can still set the timer.
+   *
    * Throws NOT_COMMITTED, outcome unknown, if an answer was lost and the retry finds no timer. That
    * retry also cancels a timer that was set again meanwhile.
    */

@@ -19,4 +19,9 @@ export interface Receipt {
 /** Confirms the change of a timer. No message was stored, so `offset` and `sequence` are 0. */
 export interface TimerReceipt extends Receipt {
   readonly name: string;
+  /**
+   * Only from `cancelTimer`. False: no such timer was pending, so nothing was cancelled. It is
+   * missing if that is not known: in a `duplicate` receipt, and below feature level 9.
+   */
+  readonly cancelled?: boolean;
 }

@@ -127,7 +127,11 @@ export class OrderedProducer {
     return this.#core.changeTimer({ topic, messages: [timer], options, timerMethod: 'schedule' });
   }
 
-  /** As {@link schedule}, but cancels a timer. It also succeeds if no such timer is pending. */
+  /**
+   * As {@link schedule}, but cancels a timer. If no such timer is pending, the receipt has
+   * `cancelled: false`. A step that has not run yet can still set the timer afterwards, so cancel a
+   * handler's timer with a message: `send(topic, { group, value, timers: { [name]: null } })`.
+   */
   cancelTimer(topic: string, timer: TimerKey, options?: GroupSendOptions): Promise<TimerReceipt> {
     return this.#core.changeTimer({ topic, messages: [timer], options, timerMethod: 'cancelTimer' });
   }

@@ -133,6 +133,8 @@ export class SendCall {
   waitsForSpace = false;
   readonly #owner: CallOwner;
   readonly #rows: Float64Array;
+  /** By message: whether the placeholder of a cancel has found a pending timer. */
+  #cancelled: Map<number, boolean> | null = null;
   #pending: number;
   #resolve: (result: SendResult) => void = NOBODY;
 
@@ -168,6 +170,12 @@ export class SendCall {
     this.#rows[index * ROW + NEXT] = next;
   }
 
+  /** Call it before {@link stored} for the same message. */
+  noteCancel(index: number, cancelled: boolean): void {
+    this.#cancelled ??= new Map();
+    this.#cancelled.set(index, cancelled);
+  }
+
   stored(index: number, partition: number, offset: number, sequence: number, duplicate: boolean): void {
     this.#rows[index * ROW + STATUS] = duplicate ? DUPLICATE : STORED;
     this.#rows[index * ROW + PARTITION] = partition;
@@ -193,12 +201,14 @@ export class SendCall {
     if (status === undefined)
       throw new RangeError(`there is no message ${index}; the call has ${this.length}`);
     if (status === FAILED) return this.#failure(index);
-    return {
+    const receipt = {
       partition: this.#rows[index * ROW + PARTITION] as number,
       offset: this.#rows[index * ROW + OFFSET] as number,
       sequence: this.#rows[index * ROW + SEQUENCE] as number,
       duplicate: status === DUPLICATE,
     };
+    const cancelled = this.#cancelled?.get(index);
+    return cancelled === undefined ? receipt : Object.assign(receipt, { cancelled });
   }
 
   #finish(): void {

@@ -1,5 +1,7 @@
 import { Buffer } from 'node:buffer';
 import {
+  CANCEL_RESULT_CANCELLED,
+  CANCEL_RESULT_NOT_PENDING,
   MESSAGE_STATUS_DUPLICATE,
   MESSAGE_STATUS_STORED,
   NO_PARTITION,
@@ -10,7 +12,7 @@ import {
 } from '@seriatim/protocol';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import { UnreachableError } from '../contracts/error.ts';
-import { isAwaited, type Run, type RunRefusal, type Segment } from './lane.ts';
+import { isAwaited, type Run, type RunRefusal, type Segment, segmentsOf } from './lane.ts';
 import { abandonLane, dropRun, returnRun, verdictOf } from './lane-failure.ts';
 import { retryDeadline } from './late-retry.ts';
 import type { ProducerLanes } from './producer-lanes.ts';
@@ -66,6 +68,7 @@ export class Settlement {
     }
     if (response.partitionErrors.length === 0) for (const queue of queues) queue.succeeded();
     const errors = errorsByMessage(response.partitionErrors);
+    if (response.cancelResults.length > 0) noteCancels(runs, response.cancelResults);
     let first = 0;
     for (const run of runs) {
       run.inFlight = false;
@@ -144,6 +147,23 @@ export class Settlement {
       this.#lanes.reportRetry(run, refusal);
       // If nobody waits for the run any more and it is certainly not stored, this drops it.
       abandonLane(lane, refusal);
+    }
+  }
+}
+
+/** Tells the calls what their cancels have found. Each placeholder has one timer change. */
+function noteCancels(runs: readonly Run[], results: readonly number[]): void {
+  let first = 0;
+  for (const run of runs) {
+    let change = first;
+    first += run.timerChanges;
+    if (!run.timersOnly) continue;
+    for (const { call, head, count } of segmentsOf(run)) {
+      for (let left = count, index = head; left > 0; left--, index = call.next(index)) {
+        const result = results[change++];
+        if (result === CANCEL_RESULT_CANCELLED) call.noteCancel(index, true);
+        if (result === CANCEL_RESULT_NOT_PENDING) call.noteCancel(index, false);
+      }
     }
   }
 }

@@ -741,6 +741,19 @@ export const MESSAGE_STATUS_NOT_APPLIED = 2;
  */
 export const MESSAGE_STATUS_UNKNOWN = 3;
 
+// CancelResult
+
+/**
+ * The change is no such cancel, this request has not stored it, or the feature level is below 9.
+ */
+export const CANCEL_RESULT_UNKNOWN = 0;
+/** It has removed a pending timer. */
+export const CANCEL_RESULT_CANCELLED = 1;
+/**
+ * No such timer was pending, so nothing was cancelled. A step that runs later can still set one.
+ */
+export const CANCEL_RESULT_NOT_PENDING = 2;
+
 // FetchFrom
 
 /** At `offset`. */
@@ -1321,7 +1334,10 @@ export interface CancelTimerRequest {
 }
 
 export interface CancelTimerResponse {
-  /** False: the group had no such timer. It may have fired, or an earlier call cancelled it. */
+  /**
+   * False: the group had no such timer. It may have fired, or an earlier call cancelled it. A step
+   * that has not run yet can still set it.
+   */
   readonly cancelled: boolean;
 }
 
@@ -1345,6 +1361,8 @@ export interface OrderedProduceResponse {
   readonly offsets: readonly number[];
   /** Sequence in its group, from 1; 0 where not stored. */
   readonly sequences: readonly number[];
+  /** One for each of the request's `timers`, in their order; empty if all are unknown. */
+  readonly cancelResults: readonly number[];
 }
 
 export interface OrderedProduceCall {

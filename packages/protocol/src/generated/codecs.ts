@@ -58,6 +58,7 @@ export function writeOrderedProduceResponse(writer: WireWriter, from: Fields<Ord
   writer.packedField(6, from.partitions ?? NONE);
   writer.packedField(7, from.offsets ?? NONE);
   writer.packedField(8, from.sequences ?? NONE);
+  writer.packedField(9, from.cancelResults ?? NONE);
 }
 
 /** Reads OrderedProduceResponse. Throws a RangeError where the bytes are none. */
@@ -70,6 +71,7 @@ export function readOrderedProduceResponse(reader: WireReader): OrderedProduceRe
   const partitions: number[] = [];
   const offsets: number[] = [];
   const sequences: number[] = [];
+  const cancelResults: number[] = [];
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -81,10 +83,11 @@ export function readOrderedProduceResponse(reader: WireReader): OrderedProduceRe
       case 50: case 48: reader.repeated(tag & 7, partitions); break;
       case 58: case 56: reader.repeated(tag & 7, offsets); break;
       case 66: case 64: reader.repeated(tag & 7, sequences); break;
+      case 74: case 72: reader.repeated(tag & 7, cancelResults); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { partitionResponses, partitionErrors, totalMessages, successfulMessages, statuses, partitions, offsets, sequences };
+  return { partitionResponses, partitionErrors, totalMessages, successfulMessages, statuses, partitions, offsets, sequences, cancelResults };
 }
 
 /** The bytes of OrderedProduceResponse. */

@@ -1,5 +1,8 @@
 /** Merges what the partitions answered into one response with a row for each message. */
 import {
+  CANCEL_RESULT_CANCELLED,
+  CANCEL_RESULT_NOT_PENDING,
+  CANCEL_RESULT_UNKNOWN,
   ERRORS,
   type ErrorCode,
   encodeOrderedProduceResponse,
@@ -12,7 +15,14 @@ import {
   type PartitionResponse,
   RefusalError,
 } from '@seriatim/protocol';
-import { type AppendReceipt, RUN_DUPLICATE, RUN_REFUSED, RUN_STORED } from '../../contracts/cluster.ts';
+import {
+  type AppendReceipt,
+  type CancellingRun,
+  RUN_DUPLICATE,
+  RUN_REFUSED,
+  RUN_STORED,
+} from '../../contracts/cluster.ts';
+import type { WantedChange } from '../../contracts/timers.ts';
 import type { Appended } from '../../partition-calls/partition-appender.ts';
 import type { PlannedBatch } from './batch-builder.ts';
 import type { RequestRuns } from './request-runs.ts';
@@ -32,6 +42,8 @@ export class ProduceAnswer {
   readonly #partitions: Uint32Array;
   readonly #offsets: Float64Array;
   readonly #sequences: Float64Array;
+  /** The CancelResult of each cancel that has one. */
+  #cancelResults: Map<WantedChange, number> | null = null;
   #successful = 0;
 
   constructor(messages: number, runs: RequestRuns, leaderAddress: (node: number) => string) {
@@ -53,6 +65,7 @@ export class ProduceAnswer {
       return;
     }
     this.#addReceipt(planned, answer, leader);
+    if (answer.cancels !== undefined) this.#addCancels(planned, answer.cancels);
   }
 
   /** Adds runs that got no route, and why. */
@@ -70,12 +83,13 @@ export class ProduceAnswer {
   /**
    * Encodes the response. Throws if no message was stored, and all errors have the same code and
    * outcome. The thrown error has the text of the first one and counts the others. `unfitReason`
-   * is null unless this node is unfit.
+   * is null unless this node is unfit. `timers` are the changes of the request.
    */
-  encode(unfitReason: string | null): Buffer {
+  encode(unfitReason: string | null, timers: readonly WantedChange[] = []): Buffer {
     const errors = [...this.#errors.values()];
     if (this.#successful === 0 && unfitReason !== null) throwIfAllRetryable(errors, unfitReason);
     if (this.#successful === 0) throwIfAlike(errors);
+    const results = this.#cancelResults;
     return encodeOrderedProduceResponse({
       partitionResponses: this.#responses,
       partitionErrors: errors,
@@ -85,7 +99,18 @@ export class ProduceAnswer {
       partitions: this.#partitions,
       offsets: this.#offsets,
       sequences: this.#sequences,
+      cancelResults: results === null ? [] : timers.map((one) => results.get(one) ?? CANCEL_RESULT_UNKNOWN),
     });
+  }
+
+  #addCancels({ batch }: PlannedBatch, cancels: readonly CancellingRun[]): void {
+    this.#cancelResults ??= new Map();
+    for (const { run, cancelled } of cancels) {
+      for (const [at, change] of batch.timers?.[run]?.changes.entries() ?? []) {
+        const result = cancelled[at] ? CANCEL_RESULT_CANCELLED : CANCEL_RESULT_NOT_PENDING;
+        if (change.cancel) this.#cancelResults.set(change, result);
+      }
+    }
   }
 
   #addReceipt(planned: PlannedBatch, receipt: AppendReceipt, leader: number): void {

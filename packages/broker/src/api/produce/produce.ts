@@ -107,7 +107,7 @@ export class ProduceHandler {
     // As in #requireDisk. With a producer id, the client can safely repeat what is stored already.
     if (trouble === 'stalled-disk' && walked.producerId !== 0 && answer.hasStaleRoute)
       throw new RefusalError('NO_META_LEADER', `a route is outdated: ${reason}`, { outcome: 'unknown' });
-    return answer.encode(reason);
+    return answer.encode(reason, walked.timers);
   }
 
   /**

@@ -218,7 +218,7 @@ export class EntryPlanner {
       if (verdict === VERDICT_TAKE && batch.forwarded !== undefined)
         verdict = checker.checkMark(batch, batch.forwarded, run);
       if (verdict === VERDICT_TAKE && timers !== null)
-        verdict = this.#takeTimers(timers, batch.count[run] as number);
+        verdict = this.#takeTimers(pending, timers, batch.count[run] as number);
       if (verdict !== VERDICT_TAKE || timersOnly) {
         if (start > taken) this.#builder.body(batch.body.subarray(taken, start));
         taken = end;
@@ -248,12 +248,13 @@ export class EntryPlanner {
   }
 
   /** Adds the timer changes of a run that the checker has accepted. Returns the final verdict. */
-  #takeTimers(timers: RunTimers, count: number): number {
+  #takeTimers(pending: PendingBatch, timers: RunTimers, count: number): number {
     const { group, lastSequence } = this.#checker;
     const place = { sequence: lastSequence + 1, offset: this.#nextOffset, timestamp: this.#timestamp };
     const added = this.#timers.add(this.#pending.next, group, timers, place);
-    if (!Array.isArray(added)) return this.#checker.refuse(added.code, added.message);
-    this.#builder.timers(timers.timersOnly ? count : 0, added);
+    if ('code' in added) return this.#checker.refuse(added.code, added.message);
+    this.#builder.timers(timers.timersOnly ? count : 0, added.changes);
+    if (added.cancelled !== null) pending.noteCancels(added.cancelled);
     return VERDICT_TAKE;
   }
 

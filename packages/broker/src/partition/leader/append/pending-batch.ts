@@ -3,6 +3,7 @@ import {
   type AppendAnswer,
   type AppendBatch,
   type AppendReceipt,
+  type CancellingRun,
   RUN_DUPLICATE,
   RUN_REFUSED,
   RUN_STORED,
@@ -59,6 +60,7 @@ export class PendingBatch {
   #sequences: number[] = [];
   #errors: RunError[] = [];
   #elsewhere: StoredElsewhere[] = [];
+  #cancels: CancellingRun[] | null = null;
   #outcome = OUTCOME_CONFIRMED;
   readonly #answer: (answer: AppendAnswer) => void;
 
@@ -84,6 +86,13 @@ export class PendingBatch {
     this.#sequences = [];
     this.#errors = [];
     this.#elsewhere = [];
+    this.#cancels = null;
+  }
+
+  /** Call it before {@link store} for the same run. */
+  noteCancels(cancelled: readonly boolean[]): void {
+    this.#cancels ??= [];
+    this.#cancels.push({ run: this.#status.length, cancelled });
   }
 
   store(offset: number, sequence: number): void {
@@ -141,7 +150,8 @@ export class PendingBatch {
         if (this.#status[run] === DUPLICATE_IN_FLIGHT) this.#status[run] = RUN_DUPLICATE;
       }
     }
-    return this.#rows(this.#errors);
+    const receipt = this.#rows(this.#errors);
+    return this.#cancels === null ? receipt : { ...receipt, cancels: this.#cancels };
   }
 
   /**

@@ -7,7 +7,7 @@ import type { GroupNumber } from '../../state/group-key.ts';
 import { isPending, timerBytes, withChanges } from '../../state/timers/timer-list.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { type Charge, RewriteBudget } from './rewrite-budget.ts';
-import { type RunPlace, storedChanges } from './timer-changes.ts';
+import { cancelsIn, type RunPlace, storedChanges } from './timer-changes.ts';
 
 const TOO_HEAVY = {
   code: 'OVERLOADED',
@@ -22,6 +22,14 @@ type PendingTimersOptions = Pick<
   LeaderContext,
   'clock' | 'config' | 'definitions' | 'keepsHandlerTimers' | 'state'
 >;
+
+/** The timer changes of a run that the leader has accepted. */
+interface AddedTimers {
+  /** As the log stores them. */
+  readonly changes: readonly Timer[];
+  /** See {@link cancelsIn}. Null below feature level 9, where an answer can't carry it. */
+  readonly cancelled: readonly boolean[] | null;
+}
 
 /** One run in flight that changes timers. */
 interface Flight {
@@ -68,8 +76,13 @@ export class PendingTimers {
     for (const charge of this.#refused.splice(0)) this.#budget.giveBack(charge);
   }
 
-  /** Notes the changes of a run, and returns them as the log stores them. Or it refuses them. */
-  add(run: number, group: GroupNumber, wanted: RunTimers, place: RunPlace): Timer[] | Omit<RunError, 'run'> {
+  /** Notes the changes of a run, or refuses them. */
+  add(
+    run: number,
+    group: GroupNumber,
+    wanted: RunTimers,
+    place: RunPlace,
+  ): AddedTimers | Omit<RunError, 'run'> {
     if (wanted.changes.some(({ cancel, atMs }) => !cancel && atMs === 0)) {
       this.#start ??= timerStart(this.#options.clock);
       if (this.#start === null) return NO_TIME;
@@ -109,7 +122,7 @@ export class PendingTimers {
     this.#newest.set(group, flight);
     this.#addedCount += flight.addedCount;
     this.#addedBytes += addedBytes;
-    return changes;
+    return { changes, cancelled: hasOrigins ? cancelsIn(before, wanted) : null };
   }
 
   /** Removes the runs before `runId`, because their entry is applied. */

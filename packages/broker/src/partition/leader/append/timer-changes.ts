@@ -53,6 +53,23 @@ export function storedChanges(before: readonly Timer[], wanted: RunTimers, run: 
   return changes;
 }
 
+/**
+ * For a run in which a producer cancels timers without a message: whether each change cancels a
+ * pending timer. Null for any other run. The producer needs to know, because such a cancel does not
+ * reach a timer whose step has not run yet.
+ */
+export function cancelsIn(before: readonly Timer[], wanted: RunTimers): boolean[] | null {
+  const { byLeader, changes, timersOnly } = wanted;
+  if (byLeader || !timersOnly || !changes.some(({ cancel, origin }) => cancel && origin === undefined))
+    return null;
+  const pending = new Set(before.filter(isPending).map(({ name }) => name));
+  return changes.map(({ cancel, name }) => {
+    if (cancel) return pending.delete(name);
+    pending.add(name);
+    return false;
+  });
+}
+
 /** True if a change removes the timer that another owner has under the same name. */
 function reaches(change: WantedChange, other: Timer, { timersOnly }: RunTimers, run: Run): boolean {
   if (change.isOwnOnly || ownerOf(other) === ownerOf(change)) return false;

@@ -11,7 +11,7 @@ function flood(budget: RewriteBudget): Charge[] {
   );
 }
 
-test('the reserves of all sizes together less than double the work in flight', () => {
+test('bounds the work in flight when lists of all sizes use their reserves', () => {
   const weight = flood(new RewriteBudget()).reduce((sum, charge) => sum + charge.weight, 0);
   expect(weight).toBeGreaterThanOrEqual(32_768 + 3 * 8_192);
   expect(weight).toBeLessThan(2 * 32_768);
