@@ -16,7 +16,7 @@
  * code and text description. A receipt (type 0) continues with v time stamp and these lists, each
  * of which starts with its length as a varint:
  * - runs: u8 status, v first offset, v first sequence
- * - errors: v run, text code, text description; since version 2 also v current sequence + 1 (0: none)
+ * - errors: v run, text code, text description; since version 2, v current sequence + 1 (0: none)
  * - runs that another partition stores (since version 2): v run, v partition
  * - runs that cancel timers (since version 3): v run, and a list with a flag for each change
  *

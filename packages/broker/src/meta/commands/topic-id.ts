@@ -5,7 +5,7 @@ import { QUEUE_IDS_LEVEL } from '../model.ts';
 
 /** Only a topic with such a name can be a queue of the SQS endpoint. */
 const QUEUE_SUFFIX = '.fifo';
-/** The counter of topics stays below this, so the ids of queues never meet those of other topics. */
+/** The counter of topics stays below this, so a queue never gets the id of another topic. */
 const QUEUE_ID_MIN = 2 ** 48;
 
 /**
