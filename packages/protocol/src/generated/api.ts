@@ -741,6 +741,19 @@ export const MESSAGE_STATUS_NOT_APPLIED = 2;
  */
 export const MESSAGE_STATUS_UNKNOWN = 3;
 
+// CancelResult
+
+/**
+ * The change is no such cancel, this request has not stored it, or the feature level is below 9.
+ */
+export const CANCEL_RESULT_UNKNOWN = 0;
+/** It has removed a pending timer. */
+export const CANCEL_RESULT_CANCELLED = 1;
+/**
+ * No such timer was pending, so nothing was cancelled. A step that runs later can still set one.
+ */
+export const CANCEL_RESULT_NOT_PENDING = 2;
+
 // FetchFrom
 
 /** At `offset`. */
@@ -1322,7 +1335,10 @@ export interface CancelTimerRequest {
 }
 
 export interface CancelTimerResponse {
-  /** False: the group had no such timer. It may have fired, or an earlier call cancelled it. */
+  /**
+   * False: the group had no such timer. It may have fired, or an earlier call cancelled it. A step
+   * that has not run yet can still set it.
+   */
   readonly cancelled: boolean;
 }
 
@@ -1346,6 +1362,8 @@ export interface OrderedProduceResponse {
   readonly offsets: readonly number[];
   /** Sequence in its group, from 1; 0 where not stored. */
   readonly sequences: readonly number[];
+  /** One for each of the request's `timers`, in their order; empty if all are unknown. */
+  readonly cancelResults: readonly number[];
 }
 
 export interface OrderedProduceCall {
@@ -2461,7 +2479,7 @@ export interface WaitingGroup {
   readonly group: string;
   readonly partition: number;
   readonly kind: number;
-  /** Its first message that is not settled, even if that is not stored yet. */
+  /** Its first message that is not settled, even if that is not stored yet. 0: not known now. */
   readonly headSequence: number;
   /** Messages that wait, the head included. Those without a group count as at most 1. */
   readonly waiting: number;
