@@ -34,7 +34,11 @@ import { driveRepairs } from './leader/repair-driver.ts';
 import { TrafficBalancer } from './leader/traffic-balancer.ts';
 import { campaignFirst } from './member/first-campaign.ts';
 import { NodeAgent, type NodeAgentOptions } from './member/node-agent.ts';
-import { PlacementWatcher, type PlacementWatcherOptions } from './member/placement-watcher.ts';
+import {
+  type OpenReplica,
+  PlacementWatcher,
+  type PlacementWatcherOptions,
+} from './member/placement-watcher.ts';
 import { registerNode } from './member/registration.ts';
 import { MetaLeader } from './meta-leader.ts';
 import { MetaWaits } from './meta-waits.ts';
@@ -127,10 +131,10 @@ export class MetaService {
     this.subscriptions = new MetaSubscriptionAdmin(context);
     this.operations = new OperationAdmin({ ...context, jobs, assigner: this.assigner });
     this.access = new MetaAccessAdmin(context);
-    this.nodes = new MetaNodeAdmin(context, () => nodes.isSettled());
     this.driver = new OperationDriver({ ...context, jobsOf: jobs.of.bind(jobs) });
     const traffic = new TrafficBalancer(context);
-    const nodes: NodeBalancer = new NodeBalancer(context);
+    const nodes = new NodeBalancer(context);
+    this.nodes = new MetaNodeAdmin(context, () => nodes.isSettled());
     this.#controller = new Controller({ ...context, traffic, nodes, gathering: options.gathering });
   }
 
@@ -141,28 +145,28 @@ export class MetaService {
   }
 
   #newWatcher(): PlacementWatcher {
-    const { found, onEvent, open, shard } = this.#options;
+    const { onEvent } = this.#options;
     return new PlacementWatcher({
       ...this.#options,
       isCurrent: () => this.#isRegistered,
-      open: async (replica) => {
-        await open(replica);
-        const id = replica.partition.shard;
-        const isNew = !found.has(id) && replica.initial.voters.length > 0;
-        if (isNew) campaignFirst(this.#options, id, replica.place, () => shard(id));
-      },
       onFailure: (id, error) => onEvent(`replica of shard ${id}: ${String(error)}; it is tried again`),
     });
   }
 
   /**
    * Registers the node, opens its replicas, and does the work of the meta leader while it leads.
-   * Call it once the local replica of the meta shard is open.
+   * Call it once the local replica of the meta shard is open. `open` comes only now, because a
+   * replica uses this service.
    */
-  start(): void {
-    const { bootNumber, clock, node, registration, state } = this.#options;
+  start(open: OpenReplica): void {
+    const { bootNumber, clock, found, node, registration, shard, state } = this.#options;
     const { signal } = this.#stopping;
-    this.watcher.start();
+    this.watcher.start(async (replica) => {
+      await open(replica);
+      const id = replica.partition.shard;
+      const isNew = !found.has(id) && replica.initial.voters.length > 0;
+      if (isNew) campaignFirst(this.#options, id, replica.place, () => shard(id));
+    });
     const restoredAt = state.isRestored ? clock.wallTime() : undefined;
     const record = { id: node, ...registration, bootNumber, featureLevel: FEATURE_LEVEL, restoredAt };
     driveRepairs(this.context, signal);

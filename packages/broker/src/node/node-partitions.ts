@@ -34,18 +34,22 @@ const POSITION_MAX = 2 ** 52;
 const LATE_HAND_OVER =
   'a hand-over could not commit all settlements in time, so messages may repeat; look for slow disks or busy nodes';
 
-/** What partitions need of the node's disk. */
+/** The files of partitions on the node's disk. */
 export interface PartitionStorage {
   /** Shards found on disk at the start. */
   readonly recovered: readonly RecoveredShard[];
   readonly sourceOf: (shard: ShardId) => RecordSource;
   /** Removes a closed shard's files. */
   readonly remove: (shard: ShardId) => Promise<void>;
+}
+
+/** What partitions need to know of the free space. */
+export interface DiskSpace {
   /** False: appends are refused until there is more room on the disks. */
-  readonly hasRoom: (shard: ShardId) => boolean;
+  hasRoom(shard: ShardId): boolean;
   // NodeServices describes the next two.
-  readonly hasReserve: () => boolean;
-  readonly majorityHasRoom: (shard: ShardId) => boolean;
+  hasReserve(): boolean;
+  majorityHasRoom(shard: ShardId): boolean;
 }
 
 /** What a machine or a simulation can give to all partitions. */
@@ -56,13 +60,21 @@ export interface PartitionPorts extends Pick<PartitionOptions, 'watchTerm'> {
   readonly indexTableCommandsMax?: number;
 }
 
-interface Context extends PartitionPorts, Pick<ControlContext, 'clock' | 'state' | 'catchUp'> {
+interface Context extends PartitionPorts, Pick<ControlContext, 'clock' | 'state'> {
   readonly host: ShardHost;
   readonly log: Pick<Logger, 'warn'>;
   readonly disk: PartitionStorage;
   readonly clockTrusted: () => boolean;
   readonly retentionMs: number;
   readonly timersPerSecondMax: number;
+}
+
+/**
+ * What a replica asks of the other parts of its node. These parts look up replicas themselves, so
+ * they are made after {@link NodePartitions}, and a replica gets them when it is opened.
+ */
+export interface ReplicaServices extends Pick<ControlContext, 'catchUp'> {
+  readonly space: DiskSpace;
   readonly removeRoutes: MetaService['removeRoutes'];
   // NodeServices describes the next two.
   readonly partitionOf: (topic: TopicId, group: string) => Promise<number>;
@@ -126,8 +138,9 @@ export class NodePartitions implements LocalPartitions {
   }
 
   /** Opens a replica, with the data on disk if this replica wrote it. */
-  async open(wanted: LocalReplica): Promise<void> {
-    const { catchUp, clock, clockTrusted, deadLetters, disk, host, removeRoutes, state } = this.#context;
+  async open(wanted: LocalReplica, services: ReplicaServices): Promise<void> {
+    const { clock, clockTrusted, disk, host, state } = this.#context;
+    const { catchUp, deadLetters, emits, removeRoutes, space } = services;
     const { shard, partition } = wanted.partition;
     const found = this.#recovered.get(shard) ?? null;
     const opened = await openPartition({
@@ -138,22 +151,22 @@ export class NodePartitions implements LocalPartitions {
       holdsTimers: () =>
         state.featureLevel < TIMERS_LEVEL || Boolean(state.shardOwner(shard)?.topic.holdTimers),
       keepsHandlerTimers: () => state.featureLevel >= HANDLER_TIMERS_LEVEL,
-      askHandlerTimers: this.#context.askHandlerTimers,
+      askHandlerTimers: services.askHandlerTimers,
       paceTimers: (count) => {
         this.#pacedUntil =
           Math.max(this.#pacedUntil, clock.now()) + (1_000 * count) / this.#context.timersPerSecondMax;
         return this.#pacedUntil;
       },
-      diskHasRoom: () => disk.hasRoom(shard),
-      diskHasReserve: disk.hasReserve,
-      majorityHasRoom: () => disk.majorityHasRoom(shard),
+      diskHasRoom: () => space.hasRoom(shard),
+      diskHasReserve: () => space.hasReserve(),
+      majorityHasRoom: () => space.majorityHasRoom(shard),
       topic: wanted.topic.id,
       definitions: state,
       deadLetters,
-      emits: this.#context.emits,
+      emits,
       watchTerm: this.#context.watchTerm,
-      sessionSilence: this.#context.sessionSilence,
-      forwardedFloor: (...question) => this.#forwardedFloor(...question),
+      sessionSilence: services.sessionSilence,
+      forwardedFloor: (...question) => this.#forwardedFloor(services, ...question),
       canCarrySends: () => state.featureLevel >= STUCK_SENDS_LEVEL,
       catchUp,
       source: disk.sourceOf(shard),
@@ -163,11 +176,11 @@ export class NodePartitions implements LocalPartitions {
         const row = state.findRoute(wanted.topic.id, name, 0, name.length);
         return row < 0 ? 0 : state.routeEpoch(wanted.topic.id, row);
       },
-      partitionOf: (group) => this.#context.partitionOf(wanted.topic.id, group),
+      partitionOf: (group) => services.partitionOf(wanted.topic.id, group),
       partitionCount: () => state.loads(wanted.topic.id).length,
       canSleep: () => state.featureLevel >= SLEEP_LEVEL,
       indexStore: this.#indexStore,
-      askOtherReplicas: (names, applied) => this.#context.askOtherReplicas(shard, names, applied),
+      askOtherReplicas: (names, applied) => services.askOtherReplicas(shard, names, applied),
       routes: {
         partition,
         count: () => state.loads(wanted.topic.id)[partition] ?? 0,
@@ -175,7 +188,7 @@ export class NodePartitions implements LocalPartitions {
       },
       hasSafeguards: () => state.featureLevel >= SAFEGUARDS_LEVEL,
       routeCount: () => state.routeCount(wanted.topic.id),
-      movesOf: (partition) => this.#movesOf(wanted.topic.id, partition),
+      movesOf: (partition) => this.#movesOf(services, wanted.topic.id, partition),
       onCleanup: (milliseconds) => {
         this.cleanupMilliseconds = milliseconds;
       },
@@ -198,12 +211,13 @@ export class NodePartitions implements LocalPartitions {
   }
 
   async #forwardedFloor(
+    { catchUp, movesAt }: ReplicaServices,
     source: ShardId,
     subscription: number,
     topic: TopicId,
     deadline: number,
   ): Promise<ForwardedFloor> {
-    const { catchUp, movesAt, state } = this.#context;
+    const { state } = this.#context;
     if (state.shardOwner(source) === undefined) await catchUp(deadline);
     // The shards of a deleted topic have an owner for as long as they can send.
     if (state.shardOwner(source) === undefined) return { position: POSITION_MAX, exceptions: [] };
@@ -212,9 +226,8 @@ export class NodePartitions implements LocalPartitions {
     return { position: await movesAt(source).forwardedTo(subscription, deadline), exceptions: [] };
   }
 
-  #movesOf(topic: TopicId, partition: number): PartitionMoves & PartitionSteps {
-    const { movesAt, state } = this.#context;
-    const shard = state.topicById(topic)?.partitions[partition]?.shard;
+  #movesOf({ movesAt }: ReplicaServices, topic: TopicId, partition: number): PartitionMoves & PartitionSteps {
+    const shard = this.#context.state.topicById(topic)?.partitions[partition]?.shard;
     if (shard !== undefined) return movesAt(shard);
     throw new RefusalError('UNKNOWN_PARTITION', `partition ${partition} of topic ${topic} is not known here`);
   }

@@ -9,8 +9,9 @@ import { handlerTimers } from '../api/admin/timers.ts';
 import { Api } from '../api/api.ts';
 import type { ApiContext } from '../api/context.ts';
 import { DeadLetterProducer } from '../api/produce/dead-letters.ts';
-import { writeEmits } from '../api/produce/emits.ts';
+import { emitWriter } from '../api/produce/emits.ts';
 import { type BackupPorts, serveBackups } from '../backup/service.ts';
+import type { OpenReplica } from '../control/member/placement-watcher.ts';
 import { MetaService, type MetaServiceOptions } from '../control/service.ts';
 import { LeaderAdministration, serveAdministration } from '../partition-calls/administration.ts';
 import { askOtherReplicas, findSleeping, placeOfGroup } from '../partition-calls/sleeping-groups.ts';
@@ -18,7 +19,13 @@ import type { Logger } from '../runtime/log.ts';
 import { VERSION } from '../runtime/version.ts';
 import type { NodeConfig } from './config/config.ts';
 import { tellLostState } from './disk/lost-state.ts';
-import { NodePartitions, type PartitionPorts, type PartitionStorage } from './node-partitions.ts';
+import {
+  type DiskSpace,
+  NodePartitions,
+  type PartitionPorts,
+  type PartitionStorage,
+  type ReplicaServices,
+} from './node-partitions.ts';
 
 /** What the services get from consensus and storage. */
 interface Foundation
@@ -41,6 +48,10 @@ interface Foundation
   readonly busyMilliseconds?: () => number;
   /** True while most nodes agree on the time. */
   readonly clockTrusted: () => boolean;
+}
+
+/** What the opening of a replica needs of consensus. */
+interface OpenerPorts extends Pick<Foundation, 'host' | 'log'> {
   /** For how many milliseconds a node has been silent; 0: it answers. */
   readonly silenceOf: (node: NodeId) => number;
 }
@@ -56,31 +67,21 @@ export interface Services {
   readonly caller: Caller;
 }
 
-/** Connects control, partitions and the API. Nothing runs until `meta` is started. */
+/**
+ * Connects partitions, control and the API. Each part knows only the parts that are made before it.
+ * Nothing runs until `meta` is started with a {@link replicaOpener}.
+ */
 export function openServices(foundation: Foundation): Services {
-  const { busyMilliseconds = () => 0, clock, config, host, log, node, state } = foundation;
-  const deadLetters = new DeadLetterProducer({
-    state,
-    produce: (request, deadline) => api.produce('OrderedProduce', null, request, deadline),
-  });
-  const partitions: NodePartitions = new NodePartitions({
+  const { busyMilliseconds = () => 0, clock, config, host, log, node } = foundation;
+  const partitions = new NodePartitions({
     ...foundation,
-    deadLetters,
-    emits: { write: (batch, sender) => void writeEmits(context, batch, sender) },
     retentionMs: config.retentionCheckMilliseconds,
     timersPerSecondMax: config.timersPerSecondMax,
-    removeRoutes: (...removal) => meta.removeRoutes(...removal),
-    partitionOf: async (topic, group) => (await placeOfGroup(ports, topic, group))?.partition ?? -1,
-    askOtherReplicas: (shard, names, applied) => askOtherReplicas(ports, { shard, names, applied }),
-    askHandlerTimers: (question, deadline) => handlerTimers(context, question, deadline),
-    movesAt: (shard) => administration.at(shard),
-    catchUp: (deadline) => meta.context.catchUp(deadline),
-    sessionSilence: (session) => foundation.silenceOf((nodeOfSession(session) ?? node) as NodeId),
   });
   const ports = { ...foundation, partitions };
-  const administration: LeaderAdministration = new LeaderAdministration(ports);
+  const administration = new LeaderAdministration(ports);
   serveAdministration(ports);
-  const meta: MetaService = new MetaService({
+  const meta = new MetaService({
     ...foundation,
     administration,
     findSleeping: (topic, names, deadline) => findSleeping(ports, topic, names, deadline),
@@ -99,10 +100,6 @@ export function openServices(foundation: Foundation): Services {
       zone: config.zone,
       pid: process.pid,
     },
-    open: async (replica) => {
-      await partitions.open(replica);
-      if (host.get(replica.partition.shard)?.status().awaitsImage === true) tellLostState(log, replica);
-    },
     close: (shard) => partitions.close(shard),
     remove: (shard) => partitions.remove(shard),
     onEvent: (event) => log.info({ room: 'meta' }, event),
@@ -115,6 +112,34 @@ export function openServices(foundation: Foundation): Services {
   const { access, admin, assigner, nodes, operations, router, subscriptions } = meta;
   const context = { ...shared, access, admin, assigner, nodes, operations, router, subscriptions };
   const workers = new WorkStreams(clock, foundation.random);
-  const api: Api = new Api(context, serveBackups(context), workers);
+  const api = new Api(context, serveBackups(context), workers);
   return { meta, partitions, api, workers, context, caller };
+}
+
+/** Opens replicas, and connects each one to the services of its node. */
+export function replicaOpener(
+  { host, log, silenceOf }: OpenerPorts,
+  { api, context, meta, partitions }: Services,
+  space: DiskSpace,
+): OpenReplica {
+  const { administration, catchUp, node, state } = context;
+  const services: ReplicaServices = {
+    space,
+    catchUp,
+    emits: emitWriter(context),
+    deadLetters: new DeadLetterProducer({
+      state,
+      produce: (request, deadline) => api.produce('OrderedProduce', null, request, deadline),
+    }),
+    removeRoutes: (...removal) => meta.removeRoutes(...removal),
+    partitionOf: async (topic, group) => (await placeOfGroup(context, topic, group))?.partition ?? -1,
+    askOtherReplicas: (shard, names, applied) => askOtherReplicas(context, { shard, names, applied }),
+    askHandlerTimers: (question, deadline) => handlerTimers(context, question, deadline),
+    movesAt: (shard) => administration.at(shard),
+    sessionSilence: (session) => silenceOf((nodeOfSession(session) ?? node) as NodeId),
+  };
+  return async (replica) => {
+    await partitions.open(replica, services);
+    if (host.get(replica.partition.shard)?.status().awaitsImage === true) tellLostState(log, replica);
+  };
 }

@@ -42,7 +42,7 @@ import type { PartitionPorts } from './node-partitions.ts';
 import { admit, type Links } from './peers.ts';
 import { replicaLinks, serveRecords } from './replica-links.ts';
 import type { Security } from './security.ts';
-import { openServices, type Services } from './services.ts';
+import { openServices, replicaOpener, type Services } from './services.ts';
 
 /** What a start is given. */
 export interface NodeOptions {
@@ -118,7 +118,6 @@ export async function openNode(options: NodeOptions, stops: StopList, machine: M
     ...part,
     host,
     state,
-    silenceOf,
     bootNumber: storage.bootNumber,
     alive: (peer) => peer === node || paths.peerState(peer) === 'up',
     clockTrusted: () => clock.isAgreed,
@@ -136,14 +135,11 @@ export async function openNode(options: NodeOptions, stops: StopList, machine: M
       recovered: storage.recovered,
       sourceOf: (shard) => segmentSource(store.segments, shard),
       remove: (shard) => store.remove(shard),
-      hasRoom: (shard) => disks.hasRoom(shard),
-      hasReserve: () => disks.hasReserve(),
-      majorityHasRoom: (shard) => disks.majorityHasRoom(shard),
     },
   });
   const { meta, partitions } = services;
   stops.add('partitions', () => partitions.closeAll());
-  const disks: FullDiskWatch = new FullDiskWatch({
+  const disks = new FullDiskWatch({
     ...base,
     host,
     store,
@@ -153,7 +149,7 @@ export async function openNode(options: NodeOptions, stops: StopList, machine: M
   });
   disks.start();
   stops.add('full disk', () => disks.stop());
-  meta.start();
+  meta.start(replicaOpener({ host, log: base.log, silenceOf }, services, disks));
   stops.add('meta', () => meta.stop());
   stops.add('set aside', await watchSetAside({ ...base, ...part, isWhole: () => meta.needsNoOldData }));
   return {

@@ -38,9 +38,19 @@ export class FakeCluster {
     return service;
   }
 
+  /** Starts the first `count` nodes, and gives meta no leader. */
+  startServices(count: number = this.services.length): void {
+    for (const node of ids(count)) {
+      this.service(node).start(async (replica) => {
+        this.open.get(node)?.set(replica.partition.shard, replica);
+        this.clock.after(50, () => this.elect());
+      });
+    }
+  }
+
   /** Starts all nodes; meta is led by node 1. */
   async start(): Promise<void> {
-    for (const service of this.services) service.start();
+    this.startServices();
     this.meta.lead(1);
     await this.clock.pass(300);
   }
@@ -96,10 +106,6 @@ export class FakeCluster {
       registration: { clientAddress: `c${node}`, peerAddress: `p${node}`, pid: node },
       bootNumber: 1,
       found: new Map(),
-      open: async (replica) => {
-        open.set(replica.partition.shard, replica);
-        this.clock.after(50, () => this.elect());
-      },
       close: async (shard) => {
         open.delete(shard);
         if (this.leaders.leader(shard)?.node === node) this.leaders.set(shard, null);

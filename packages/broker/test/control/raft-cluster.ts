@@ -175,14 +175,8 @@ export class RaftCluster {
         recovered: [...recovered.values()],
         sourceOf: () => new FakeSource(),
         remove: (shard) => store.remove(shard),
-        hasRoom: () => true,
-        majorityHasRoom: () => true,
       },
       clockTrusted: () => true,
-      removeRoutes: async () => {},
-      movesAt: (shard) => new LeaderAdministration(ports).at(shard),
-      catchUp: async () => {},
-      deadLetters: { write: async () => ({ type: 'retry' }) },
       retentionMs: 60_000,
       timersPerSecondMax: 20_000,
     });
@@ -209,7 +203,6 @@ export class RaftCluster {
       registration: { clientAddress: `c${id}`, peerAddress: `p${id}`, pid: boot },
       bootNumber: boot,
       found: new Map([...recovered].map(([shard, { replica }]) => [shard, replica])),
-      open: (replica) => (real ? partitions.open(replica) : openPartition(host, state, recovered, replica)),
       close: (shard) => partitions.close(shard),
       remove: (shard) => partitions.remove(shard),
       onReplaced: () => this.events.push(`node ${id}: was given new replicas while it ran`),
@@ -228,7 +221,16 @@ export class RaftCluster {
       locate: (replica) => state.metaNode(replica),
       recovered: recovered.get(META_SHARD) ?? null,
     });
-    service.start();
+    const services = {
+      space: { hasRoom: () => true, hasReserve: () => true, majorityHasRoom: () => true },
+      removeRoutes: async () => {},
+      movesAt: (shard: ShardId) => new LeaderAdministration(ports).at(shard),
+      catchUp: async () => {},
+      deadLetters: { write: async () => ({ type: 'retry' }) },
+    };
+    service.start((replica) =>
+      real ? partitions.open(replica, services) : openPartition(host, state, recovered, replica),
+    );
     this.nodes.set(id, { process, state, service, host, leaders, partitions });
   }
 }

@@ -203,7 +203,7 @@ describe('while a node does not know subscriptions', () => {
   test('none is created: it would stop there; it is when the upgrade is finished, or refused at the deadline', async () => {
     const mixed = new FakeCluster(3);
     mixed.meta.lead(1);
-    for (const service of mixed.services.slice(0, 2)) service.start();
+    mixed.startServices(2);
     mixed.meta.apply({ type: 'registerNode', ...old, featureLevel: 1 });
     await mixed.clock.pass(500);
     expect(mixed.meta.state(2).featureLevel).toBe(1);

@@ -188,7 +188,7 @@ describe('a topic that gets more partitions', () => {
     const old = { id: 3 as NodeId, clientAddress: 'c3', peerAddress: 'p3', pid: 3, bootNumber: 1 };
     const mixed = new FakeCluster(3);
     mixed.meta.lead(1);
-    for (const service of mixed.services.slice(0, 2)) service.start();
+    mixed.startServices(2);
     mixed.meta.apply({ type: 'registerNode', ...old, featureLevel: 2 });
     await mixed.clock.pass(500);
     mixed.meta.apply(topicCommand('orders', 1, 1));

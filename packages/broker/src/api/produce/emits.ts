@@ -4,7 +4,7 @@ import { ByteReader, crc32 } from '@seriatim/bytes';
 import type { ShardId } from '@seriatim/multiraft';
 import { bytesField, encodeGroupField, RefusalError, WireWriter } from '@seriatim/protocol';
 import type { AppendBatch, RunTimers } from '../../contracts/cluster.ts';
-import type { EmitBatch, EmitRun, EmitSender } from '../../contracts/steps.ts';
+import type { EmitBatch, EmitRun, EmitSender, EmitWriter } from '../../contracts/steps.ts';
 import { appendToLeader } from '../../partition-calls/partition-appender.ts';
 import { RUN_TIMERS } from '../../peer/timer-codec.ts';
 import type { ApiContext } from '../context.ts';
@@ -18,8 +18,13 @@ interface RoutedRun {
   readonly routeEpoch: number;
 }
 
-/** See EmitWriter.write. Groups with a route wait for no other group. */
-export async function writeEmits(context: ApiContext, batch: EmitBatch, sender: EmitSender): Promise<void> {
+/** Stores emits through this node's routes and its calls to partitions. */
+export function emitWriter(context: ApiContext): EmitWriter {
+  return { write: (batch, sender) => void writeEmits(context, batch, sender) };
+}
+
+/** Groups with a route wait for no other group. */
+async function writeEmits(context: ApiContext, batch: EmitBatch, sender: EmitSender): Promise<void> {
   const { assigner, catchUp, clock, state } = context;
   const deadline = clock.now() + ATTEMPT_MILLISECONDS;
   let left = batch.runs;

@@ -15,6 +15,9 @@ export interface LocalReplica extends ShardOwner {
   readonly place: number;
 }
 
+/** Opens a replica, with what is on disk of it. */
+export type OpenReplica = (replica: LocalReplica) => Promise<void>;
+
 /** What the watcher needs of its node. */
 export interface PlacementWatcherOptions extends Pick<ControlContext, 'node' | 'clock' | 'state'> {
   /** True once the meta state has caught up after this start. */
@@ -23,8 +26,6 @@ export interface PlacementWatcherOptions extends Pick<ControlContext, 'node' | '
   readonly metaReplica: ReplicaId;
   /** Shards found on disk at start, with the replica that wrote them. The meta shard is ignored. */
   readonly found: ReadonlyMap<ShardId, ReplicaId>;
-  /** Opens a replica, with what is on disk of it. */
-  readonly open: (replica: LocalReplica) => Promise<void>;
   /** Closes a replica; it may not be open. */
   readonly close: (shard: ShardId) => Promise<void>;
   /** Removes the files of a closed shard. */
@@ -60,6 +61,8 @@ export class PlacementWatcher {
   readonly #idle = new Waiters();
   /** The last result of `#wanted`; null when the placement may have changed since. */
   #placed: ReadonlyMap<ShardId, LocalReplica> | null = null;
+  /** Null until the start. */
+  #opener: OpenReplica | null = null;
   #stopped = false;
   #scheduled = false;
 
@@ -74,7 +77,8 @@ export class PlacementWatcher {
   }
 
   /** Begins; to be called once the local meta replica is open. */
-  start(): void {
+  start(open: OpenReplica): void {
+    this.#opener = open;
     this.#schedule();
   }
 
@@ -109,7 +113,8 @@ export class PlacementWatcher {
   }
 
   #reconcile(): void {
-    if (this.#stopped) return;
+    const open = this.#opener;
+    if (this.#stopped || open === null) return;
     const wanted = this.#wanted();
     const here = new Map([...this.#files, ...this.#open]);
     const { isCurrent, metaReplica, node, state } = this.#options;
@@ -133,7 +138,7 @@ export class PlacementWatcher {
       // again with an empty log, because it would forget its votes and entries.
       const stored = this.#files.get(shard);
       if (stored === undefined ? !isCurrent() : stored !== replica.replica) continue;
-      this.#begin(shard, () => this.#openReplica(replica));
+      this.#begin(shard, () => this.#openReplica(replica, open));
     }
   }
 
@@ -206,9 +211,9 @@ export class PlacementWatcher {
       });
   }
 
-  async #openReplica(replica: LocalReplica): Promise<void> {
+  async #openReplica(replica: LocalReplica, open: OpenReplica): Promise<void> {
     const { shard } = replica.partition;
-    await this.#options.open(replica);
+    await open(replica);
     this.#open.set(shard, replica.replica);
     this.#files.delete(shard);
   }

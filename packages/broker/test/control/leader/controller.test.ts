@@ -49,7 +49,7 @@ describe('controller', () => {
       upgraded.meta.apply({ type: 'registerNode', id, ...start });
     }
     upgraded.meta.apply({ type: 'raiseFeatureLevel', level: 7 });
-    for (const service of upgraded.services) service.start();
+    upgraded.startServices();
     await upgraded.clock.pass(5_000);
     const state = upgraded.meta.state(2);
     expect(state.nodes().map(({ featureLevel }) => featureLevel)).toEqual([9, 9, 9]);
@@ -95,8 +95,7 @@ describe('controller', () => {
 
   test('a new cluster whose nodes have not all registered asks the caller to try again', async () => {
     const young = new FakeCluster(3);
-    young.service(1).start();
-    young.service(2).start();
+    young.startServices(2);
     young.meta.lead(1);
     await young.clock.pass(300);
     const topic = { name: 'orders', partitions: 1, retentionMs: 0, retentionBytes: 0 };

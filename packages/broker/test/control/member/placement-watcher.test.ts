@@ -35,15 +35,6 @@ function watch(node: number, metaReplica = node, isCurrent = true): PlacementWat
     isCurrent: () => isCurrent,
     metaReplica: metaReplica as ReplicaId,
     found: new Map(files),
-    open: async (replica) => {
-      const { shard } = replica.partition;
-      await settle();
-      if (failing.has(shard)) throw new Error('no space');
-      if (opened.has(shard)) throw new Error(`shard ${shard} is open`);
-      opened.set(shard, replica);
-      files.set(shard, replica.replica);
-      log.push(`open ${shard}`);
-    },
     close: async (shard) => {
       await settle();
       opened.delete(shard);
@@ -61,7 +52,15 @@ function watch(node: number, metaReplica = node, isCurrent = true): PlacementWat
       failures += 1;
     },
   });
-  watcher.start();
+  watcher.start(async (replica) => {
+    const { shard } = replica.partition;
+    await settle();
+    if (failing.has(shard)) throw new Error('no space');
+    if (opened.has(shard)) throw new Error(`shard ${shard} is open`);
+    opened.set(shard, replica);
+    files.set(shard, replica.replica);
+    log.push(`open ${shard}`);
+  });
   return watcher;
 }
 
