@@ -35,12 +35,13 @@ export class StepsState {
   readonly tables: Map<number, StateTable> = new Map();
   /** By subscription. An outbox outlives its subscription, and is removed when it is empty. */
   readonly outboxes: Map<number, Outbox> = new Map();
-  readonly marks: ForwardMarks = new ForwardMarks((group) => this.#groups.names.view(group));
+  readonly marks: ForwardMarks;
   readonly #groups: GroupTables;
   #lastPosition = 0;
 
   constructor(groups: GroupTables) {
     this.#groups = groups;
+    this.marks = new ForwardMarks((group) => groups.names.view(group));
   }
 
   get stateBytes(): number {
