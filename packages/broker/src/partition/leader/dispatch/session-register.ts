@@ -20,6 +20,7 @@ export class SessionRegister {
   readonly #options: SessionRegisterOptions;
   /** Sessions whose removal is not applied yet. A session is here once for each removal. */
   readonly #going: string[] = [];
+  /** Commands that Raft has not taken yet. While there is one, a timer of the term runs. */
   readonly #queue: Telling[] = [];
   /**
    * The token epoch that must be in the log before a consumer sees it, or 0 if there is none.
@@ -28,13 +29,12 @@ export class SessionRegister {
    * epoch, so the next leader's epoch is higher.
    */
   #untoldEpoch: number;
-  #pausing = false;
 
   constructor(options: SessionRegisterOptions) {
     this.#options = options;
     this.#untoldEpoch = options.state.subscriptions.hasCountedResets ? options.tokenEpoch : 0;
     // The commands that wait are refused then, and their callers get their answers.
-    options.term.onEnd(() => this.#resume());
+    options.term.onEnd(() => this.#propose());
   }
 
   /** True if the session and the token epoch are replicated, and no removal is pending. */
@@ -71,24 +71,21 @@ export class SessionRegister {
         resolve(applied);
       };
       this.#queue.push({ data, told });
-      this.#propose();
+      if (this.#queue.length === 1) this.#propose();
     });
   }
 
-  #resume(): void {
-    this.#pausing = false;
-    this.#propose();
-  }
-
-  /** Proposes the commands in order, so that a returning session is added after its removal. */
+  /**
+   * Proposes the commands in order, so that a returning session is added after its removal. It does
+   * not use `term.retry`, because the callers need their answers also at the end of the term.
+   */
   #propose(): void {
     const { term } = this.#options;
-    while (this.#queue.length > 0 && !this.#pausing) {
+    while (this.#queue.length > 0) {
       const [{ data, told }] = this.#queue as [Telling];
       const result = term.propose(data, (fate) => told(fate.type === 'applied'));
       if (result.type === 'refused' && result.reason !== 'notLeader') {
-        this.#pausing = true;
-        term.after(RETRY_MILLISECONDS, () => this.#resume());
+        term.after(RETRY_MILLISECONDS, () => this.#propose());
         return;
       }
       this.#queue.shift();

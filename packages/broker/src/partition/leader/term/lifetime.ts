@@ -74,7 +74,10 @@ export class Lifetime {
     return new Promise((resolve) => this.after(milliseconds, resolve));
   }
 
-  /** Repeats `attempt` until it is not refused. Stops at the end, as {@link pause} does. */
+  /**
+   * Repeats `attempt` until it is not refused. Stops at the end, as {@link pause} does. If an event
+   * should cut the pause short, use {@link after}, which can be cancelled.
+   */
   async retry(pauseMilliseconds: number, attempt: () => Promise<unknown>): Promise<void> {
     while (!(await succeeds(attempt()))) await this.pause(pauseMilliseconds);
   }
