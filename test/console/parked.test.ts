@@ -144,7 +144,9 @@ describe('the screens of parked groups', () => {
       untilMs: dueMs,
       why: 'the partner is busy',
       timersUnknown: true,
+      memory: { keptBy: 'timers', why: 'The group has a timer.' },
     };
+    await shows('The group has a timer.');
     await shows('The timers of this group are unknown');
     await texts('.card .badge').toContain('postponed');
     await shows('Postponed until');

@@ -171,6 +171,7 @@ function Group({
             ...(found.postponed && { 'Postponed until': moment(found.untilMs, overview) }),
           }}
         />
+        <p class="muted">Memory: {found.memory?.why ?? <UnknownValue />}</p>
         {!found.postponed && <Head of={found} />}
         {(found.failures === 0 || found.postponed) && found.why && <pre>{visible(found.why)}</pre>}
         {found.failures === 0 && found.headValue && (

@@ -107,6 +107,7 @@ export class FakeAdministration implements PartitionAdministration {
     headMessage: new Uint8Array(0),
     headReplaced: false,
     postponed: false,
+    memory: { keptBy: 'timers', why: 'The group has a timer.' },
     why: '',
     next: 'Its holder settles what it has.',
   };

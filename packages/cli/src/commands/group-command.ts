@@ -91,6 +91,7 @@ export async function explainGroup(terminal: Terminal, options: GroupOptions): P
     Failures: failures === 0 ? '' : failures,
     Next: prose(found.next),
     Timers: prose(found.timersUnknown ? UNKNOWN : timersText(options.topic, found)),
+    Memory: prose(found.memory?.why ?? UNKNOWN),
     ...(steps && stepFields(steps)),
   });
   const commands = commandsFor(options, found, isBlocked);

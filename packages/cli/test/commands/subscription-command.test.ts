@@ -362,6 +362,15 @@ describe('seriatim group', () => {
     expect(/^Lost\t([^.\n]*)/m.exec(out)?.[1]).toBe(text);
   });
 
+  it.each([
+    [EXPLAINED.memory, 'The group has a timer.'],
+    [null, 'unknown'],
+  ])('says what keeps a group in memory, or that this is unknown (%#)', async (memory, text) => {
+    broker.answers.set('ExplainGroup', { ...EXPLAINED, memory });
+    const { out } = await seriatim('group', 'explain', 't', 's', 'g');
+    expect(/^Memory\t(.*)$/m.exec(out)?.[1]).toBe(text);
+  });
+
   it('shows the message that failed, the reason, and what to do', async () => {
     const headValue = Buffer.from(`{"step":"paid","note":"${'x'.repeat(400)}"}`);
     broker.answers.set('ExplainGroup', { ...EXPLAINED, group: 'g 1', state: 4, consumer: '', headValue });

@@ -84,6 +84,7 @@ export const EXPLAINED = {
   postponed: false,
   timers: [],
   timersUnknown: false,
+  memory: { keptBy: 'timers', why: 'The group has a timer.' },
   next: 'Its holder settles what it has.',
 };
 export const PARKED = {

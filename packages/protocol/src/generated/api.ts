@@ -2398,6 +2398,24 @@ export interface ExplainGroupResponse {
    * has come ahead of it. 0 if the answering node has a release before feature level 9.
    */
   readonly headSequence: number;
+  /**
+   * Whether the group may leave the memory of `partition`. Not set if that is unknown, because the
+   * answering node or the partition's leader has a release before feature level 9.
+   */
+  readonly memory: GroupMemory | null;
+}
+
+/**
+ * Whether a group may sleep or end, apart from its age. It covers all subscriptions of the topic.
+ */
+export interface GroupMemory {
+  /**
+   * Stable name of the first reason that keeps the group in memory, for example `timers` or
+   * `state`; empty: there is none. A later release can add names.
+   */
+  readonly keptBy: string;
+  /** The answer as a sentence for people. Never empty. */
+  readonly why: string;
 }
 
 export interface ListParkedGroupsRequest {

@@ -71,12 +71,13 @@ export const GROUP_HANDLERS: Handlers<GroupCall> = {
     const { shard, partition: number } = partition;
     const asked = timersOf(context, request, deadline).catch(() => null);
     // Nodes before feature level 4 send no `headMessage`, before level 8 neither flag, and before
-    // level 9 no `headSequence`.
+    // level 9 neither `headSequence` nor `memory`.
     const {
       headMessage = new Uint8Array(0),
       headReplaced = false,
       postponed = false,
       headSequence = 0,
+      memory = null,
       ...explanation
     } = await context.administration.at(shard).explain(subscription.id, request.group, deadline);
     const head = {
@@ -87,7 +88,7 @@ export const GROUP_HANDLERS: Handlers<GroupCall> = {
     const timers = await asked;
     const waits = { postponed, timers: timers ?? [], timersUnknown: timers === null };
     const place = { group: request.group, partition: number };
-    const answer = { ...explanation, ...head, ...waits, ...place, steps: null };
+    const answer = { ...explanation, ...head, ...waits, ...place, memory, steps: null };
     return subscription.steps ? withSteps(context, request, { shard, hasMoved }, answer, deadline) : answer;
   },
 

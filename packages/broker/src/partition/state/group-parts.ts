@@ -17,6 +17,7 @@ export type Leaving = 'end' | 'forget' | 'sleep';
 
 /** Why a group must stay in memory. Each reason is a constant, so an answer allocates nothing. */
 export interface KeepReason {
+  /** The API shows it, so it must not change. */
   readonly name: string;
   /** For people, as in an explanation or a refusal. */
   readonly sentence: string;

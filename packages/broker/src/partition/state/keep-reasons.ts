@@ -14,7 +14,7 @@ const MOVED: KeepReason = {
   name: 'moved',
   sentence: 'The group has moved, and its record keeps its order across partitions.',
 };
-const NO_MESSAGE: KeepReason = {
+export const NO_MESSAGE: KeepReason = {
   name: 'no-message',
   sentence: 'The group has no stored message here, so retention would remove its sleep record.',
 };

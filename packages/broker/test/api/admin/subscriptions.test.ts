@@ -222,6 +222,14 @@ describe('administration of groups', () => {
     });
   });
 
+  it('does not say that a group may leave memory if its leader is too old to tell', async () => {
+    const { call, partition } = setUp();
+    const { memory, ...known } = partition(1).explanation;
+    expect((await call('ExplainGroup', { ...PLACE, group: 'a' })).memory).toEqual(memory);
+    partition(1).explanation = known as GroupExplanation;
+    expect((await call('ExplainGroup', { ...PLACE, group: 'a' })).memory).toBeNull();
+  });
+
   it('asks the earlier partition of a moved group while the subscription still works there', async () => {
     const { call, partition } = setUp();
     partition(1).earlier = 0;

@@ -70,6 +70,7 @@ import { type PartitionSubscriptions, unknown } from '../dispatch/partition-subs
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { LaterStays, type LaterStaysOptions, staysOf } from '../moves/later-stays.ts';
 import { remainderOf } from '../moves/remainders.ts';
+import { type GroupMemoryOptions, groupMemory } from '../sleep/group-memory.ts';
 import { committedState, type MovedStatesOptions, stayState } from '../steps/moved-states.ts';
 import type { Outboxes } from '../steps/outboxes.ts';
 import { committed } from '../term/committed.ts';
@@ -94,11 +95,12 @@ const COMMIT_MILLISECONDS_MAX = 1_000;
 export interface GroupAdministrationOptions
   extends Pick<SubscriptionsContext, 'limits' | 'log' | 'partition' | 'term' | 'sleep'>,
     Pick<LeaderContext, 'acrossTerms' | 'catchUp'>,
+    GroupMemoryOptions,
     LaterStaysOptions,
     MovedStatesOptions {
   readonly outboxes: Outboxes;
   readonly subscriptions: PartitionSubscriptions;
-  readonly appender: Pick<Appender, 'changeGroups'>;
+  readonly appender: Pick<Appender, 'changeGroups' | 'timers'>;
 }
 
 /**
@@ -167,10 +169,11 @@ export class GroupAdministration implements PartitionAdministration {
     return this.#byAwake([group], deadline, async () => {
       const dispatcher = this.#dispatcher(subscription);
       const key = this.#key(dispatcher, group);
+      const memory = key === UNGROUPED_KEY ? null : groupMemory(this.#options, groupOfKey(key));
       const explanation = await explain(dispatcher, key, this.#options.outboxes.isStuck(subscription, key));
       await this.#untilStateCommitted(dispatcher, key);
       const later = (await this.#later.messages([key])).get(key) ?? 0;
-      return { ...explanation, lastSequence: explanation.lastSequence + later };
+      return { ...explanation, memory, lastSequence: explanation.lastSequence + later };
     });
   }
 

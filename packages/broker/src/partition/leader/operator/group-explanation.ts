@@ -35,7 +35,7 @@ export async function explain(
   dispatcher: SubscriptionDispatcher,
   key: GroupKey,
   isStuck: boolean = false,
-): Promise<GroupExplanation> {
+): Promise<Omit<GroupExplanation, 'memory'>> {
   let row = await standingOf(dispatcher, key);
   // Other groups' messages leave gaps in the sequences of messages without a group. So only a read
   // shows whether one of them is left.

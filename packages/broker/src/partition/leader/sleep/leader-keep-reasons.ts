@@ -6,7 +6,7 @@ import type { LeaderContext } from '../term/leader-context.ts';
 
 const IN_USE: KeepReason = {
   name: 'in-use',
-  sentence: 'A consumer or an operator works on the group, or it has an emit that is not sent yet.',
+  sentence: 'A consumer or an operator may be working on the group, or it has an unsent emit.',
 };
 const TIMERS_CHANGE: KeepReason = {
   name: 'timers-change',

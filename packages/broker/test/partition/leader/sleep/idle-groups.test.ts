@@ -1,7 +1,19 @@
 import { GROUP_IDLE_MILLISECONDS_MIN, type TopicSettings } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
+import type { SubscriptionId } from '../../../../src/contracts/subscription.ts';
 import type { Setup } from '../../setup.ts';
-import { awake, IDLE, pass, proposeSleep, sleep, subscribe, TTL, withGroups } from '../../sleep/sleeping.ts';
+import {
+  answered,
+  awake,
+  deadline,
+  IDLE,
+  pass,
+  proposeSleep,
+  sleep,
+  subscribe,
+  TTL,
+  withGroups,
+} from '../../sleep/sleeping.ts';
 import { consumer, pass as jump } from '../dispatch/subscribed.ts';
 
 describe('an idle group', () => {
@@ -26,6 +38,20 @@ describe('an idle group', () => {
     hasLevel = true;
     setup.clockTrusted = true;
     await sleep(setup);
+  });
+
+  it('is explained as kept while the feature level allows no sleep', async () => {
+    let hasLevel = false;
+    const setup = await withGroups('a', { canSleep: () => hasLevel });
+    await subscribe(setup);
+    await pass(setup, IDLE);
+    const keptBy = async (): Promise<string | undefined> => {
+      const asked = setup.partition.administration.explain(1 as SubscriptionId, 'a', deadline(setup));
+      return (await answered(setup, asked)).memory?.keptBy;
+    };
+    expect(await keptBy()).toBe('feature-level');
+    hasLevel = true;
+    expect(await keptBy()).toBe('');
   });
 
   it.each(['parked', 'leased', 'unread'])('stays awake while it is %s', async (state) => {

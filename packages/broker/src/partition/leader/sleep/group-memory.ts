@@ -1,0 +1,34 @@
+import type { GroupMemory } from '@seriatim/protocol';
+import type { GroupNumber } from '../../state/group-key.ts';
+import type { KeepReason, Leaving } from '../../state/group-parts.ts';
+import { NO_MESSAGE, sleepObstacle } from '../../state/keep-reasons.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
+import { type LeaderKeepReasonsOptions, leaderKeepReasons } from './leader-keep-reasons.ts';
+
+const NO_SLEEP: KeepReason = {
+  name: 'feature-level',
+  sentence: 'The group has stored messages, and groups sleep only from feature level 8 on.',
+};
+const MAY_SLEEP = 'Nothing keeps the group in memory. It can sleep when it has been idle long enough.';
+const MAY_END = 'Nothing keeps the group in memory. It can end when it has been idle long enough.';
+
+export interface GroupMemoryOptions
+  extends LeaderKeepReasonsOptions,
+    Pick<LeaderContext, 'canSleep' | 'hasSafeguards'> {}
+
+/** Explains whether a group in memory may leave it, with the test that sleep and expiry use. */
+export function groupMemory(options: GroupMemoryOptions, group: GroupNumber): GroupMemory {
+  const leaving = wayOut(options, group);
+  const reason = leaderKeepReasons(options, leaving)(group);
+  if (reason !== null) return keptBy(reason);
+  if (leaving !== 'sleep') return { keptBy: '', why: MAY_END };
+  return options.canSleep() ? { keptBy: '', why: MAY_SLEEP } : keptBy(NO_SLEEP);
+}
+
+/** A group without stored messages can't sleep, but it can end. */
+function wayOut({ hasSafeguards, state }: GroupMemoryOptions, group: GroupNumber): Leaving {
+  if (sleepObstacle(state, group) !== NO_MESSAGE) return 'sleep';
+  return hasSafeguards() ? 'end' : 'forget';
+}
+
+const keptBy = ({ name, sentence }: KeepReason): GroupMemory => ({ keptBy: name, why: sentence });
