@@ -23,7 +23,7 @@ export interface Outputs {
 export function conflictsOfIssues(issues: readonly SchemaIssue[]): Conflict[] {
   // Some libraries have their own array classes, whose methods behave differently.
   return [...issues].map(({ path = [] }) => ({
-    path: [...path].map((step) => String(typeof step === 'object' ? step.key : step)),
+    path: [...path].map((part) => String(typeof part === 'object' ? part.key : part)),
   }));
 }
 
