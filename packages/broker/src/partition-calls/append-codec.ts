@@ -42,6 +42,8 @@ import { RUN_TIMERS } from '../peer/timer-codec.ts';
 const VERSION = 1;
 const VERSION_WITH_EXPECTATIONS = 2;
 const VERSION_WITH_TIMERS = 3;
+/** Of an answer. */
+const VERSION_WITH_CANCELS = 3;
 const VERSION_FORWARDED = 4;
 const RECEIPT = 0;
 const REFUSAL = 1;
@@ -150,7 +152,8 @@ export function encodeAppendAnswer(answer: AppendAnswer): Uint8Array {
   }
   const { elsewhere = [], cancels } = answer;
   const isLong = elsewhere.length > 0 || answer.errors.some((error) => error.currentSequence !== undefined);
-  const version = cancels ? VERSION_WITH_TIMERS : isLong ? VERSION_WITH_EXPECTATIONS : VERSION;
+  const withoutCancels = isLong ? VERSION_WITH_EXPECTATIONS : VERSION;
+  const version = cancels ? VERSION_WITH_CANCELS : withoutCancels;
   const writer = new ByteWriter(32 + answer.status.length * 12);
   writer.u8(version).u8(RECEIPT);
   writer.varint(answer.timestamp);
@@ -175,7 +178,7 @@ export function encodeAppendAnswer(answer: AppendAnswer): Uint8Array {
 /** Throws a DecodeError for malformed bytes. */
 export function decodeAppendAnswer(bytes: Uint8Array): AppendAnswer {
   const reader = new ByteReader(bytes);
-  const version = readVersion(reader, VERSION_WITH_TIMERS);
+  const version = readVersion(reader, VERSION_WITH_CANCELS);
   const isLong = version > VERSION;
   const type = reader.u8();
   if (type === REFUSAL) return { type: 'refusal', ...refusalFields.read(reader) };
@@ -202,5 +205,5 @@ export function decodeAppendAnswer(bytes: Uint8Array): AppendAnswer {
   const receipt = { type: 'receipt', timestamp, status, firstOffset, firstSequence, errors } as const;
   const elsewhere = isLong ? storedElsewhere.read(reader) : [];
   const placed = elsewhere.length === 0 ? receipt : { ...receipt, elsewhere };
-  return version === VERSION_WITH_TIMERS ? { ...placed, cancels: cancellingRuns.read(reader) } : placed;
+  return version === VERSION_WITH_CANCELS ? { ...placed, cancels: cancellingRuns.read(reader) } : placed;
 }

@@ -16,13 +16,13 @@ export interface Charge {
   readonly group: GroupNumber;
   readonly weight: number;
   /** The size whose reserve it uses, or null. */
-  readonly size: number | null;
+  readonly sizeClass: number | null;
 }
 
 /**
  * Bounds the work of the runs in flight, each of which makes all replicas rewrite a list of timers.
- * When the shared budget is used up, only the groups that cause the load are refused. Reserves keep
- * a busy group from displacing other groups, and long lists from displacing shorter ones.
+ * When the shared budget is used up, reserves keep a busy group from displacing other groups, and
+ * long lists from displacing shorter ones.
  */
 export class RewriteBudget {
   #weight = 0;
@@ -32,12 +32,12 @@ export class RewriteBudget {
   /** `listWeight`: see TimerTable.weightOf. Null: the run must be refused. */
   take(group: GroupNumber, listWeight: number): Charge | null {
     const weight = listWeight - LIGHT_WEIGHT;
-    if (weight <= 0) return { group, weight: 0, size: null };
-    const size = SIZE_BOUNDS.filter((bound) => bound <= listWeight).length;
+    if (weight <= 0) return { group, weight: 0, sizeClass: null };
+    const sizeClass = SIZE_BOUNDS.filter((bound) => bound <= listWeight).length;
     const isReserved =
-      (this.#byGroup.get(group) ?? 0) < GROUP_RESERVE && (this.#bySize.get(size) ?? 0) < SIZE_RESERVE;
+      (this.#byGroup.get(group) ?? 0) < GROUP_RESERVE && (this.#bySize.get(sizeClass) ?? 0) < SIZE_RESERVE;
     if (!isReserved && this.#weight >= SHARED_WEIGHT) return null;
-    const charge = { group, weight, size: isReserved ? size : null };
+    const charge = { group, weight, sizeClass: isReserved ? sizeClass : null };
     this.#count(charge, 1);
     return charge;
   }
@@ -46,10 +46,10 @@ export class RewriteBudget {
     if (charge.weight > 0) this.#count(charge, -1);
   }
 
-  #count({ group, weight, size }: Charge, sign: 1 | -1): void {
+  #count({ group, weight, sizeClass }: Charge, sign: 1 | -1): void {
     this.#weight += sign * weight;
     add(this.#byGroup, group, sign * weight);
-    if (size !== null) add(this.#bySize, size, sign * weight);
+    if (sizeClass !== null) add(this.#bySize, sizeClass, sign * weight);
   }
 }
 

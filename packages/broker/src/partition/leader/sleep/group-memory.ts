@@ -3,11 +3,15 @@ import type { GroupNumber } from '../../state/group-key.ts';
 import type { KeepReason, Leaving } from '../../state/group-parts.ts';
 import { NO_MESSAGE, sleepObstacle } from '../../state/keep-reasons.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
-import { type LeaderKeepReasonsOptions, leaderKeepReasons } from './leader-keep-reasons.ts';
+import { type LeaderKeepReasonsOptions, leaderKeepReasons, readTest } from './leader-keep-reasons.ts';
 
 const NO_SLEEP: KeepReason = {
   name: 'feature-level',
   sentence: 'The group has stored messages, and groups sleep only from feature level 8 on.',
+};
+const UNREAD: KeepReason = {
+  name: 'unread',
+  sentence: "A subscription has not passed the group's messages. It sleeps only if the topic is nearly full.",
 };
 const MAY_SLEEP = 'Nothing keeps the group in memory. It can sleep when it has been idle long enough.';
 const MAY_END = 'Nothing keeps the group in memory. It can end when it has been idle long enough.';
@@ -22,7 +26,8 @@ export function groupMemory(options: GroupMemoryOptions, group: GroupNumber): Gr
   const reason = leaderKeepReasons(options, leaving)(group);
   if (reason !== null) return keptBy(reason);
   if (leaving !== 'sleep') return { keptBy: '', why: MAY_END };
-  return options.canSleep() ? { keptBy: '', why: MAY_SLEEP } : keptBy(NO_SLEEP);
+  if (!options.canSleep()) return keptBy(NO_SLEEP);
+  return readTest(options.state)(group) ? { keptBy: '', why: MAY_SLEEP } : keptBy(UNREAD);
 }
 
 /** A group without stored messages can't sleep, but it can end. */

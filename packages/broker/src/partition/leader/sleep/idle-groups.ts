@@ -7,7 +7,7 @@ import type { RouteRemover } from '../routes/route-remover.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { succeeds } from '../term/refusals.ts';
 import { COMMAND_GROUPS_MAX, type GroupSleep } from './group-sleep.ts';
-import { type LeaderKeepReasonsOptions, leaderKeepReasons } from './leader-keep-reasons.ts';
+import { type LeaderKeepReasonsOptions, leaderKeepReasons, readTest } from './leader-keep-reasons.ts';
 
 /** From this part of the topic's `groupsMax` on, groups sleep or end before their time. */
 export const NEARLY_FULL = 0.9;
@@ -62,7 +62,7 @@ export class IdleGroups {
   async round(): Promise<void> {
     if (!this.#isActive) return;
     const isIdle = this.#idleTest(this.#options.settings().groupTtlMs);
-    const isRead = this.#readTest();
+    const isRead = readTest(this.#options.state);
     await this.#putToSleep(await this.#all((group) => isIdle(group) && isRead(group)), isIdle);
     await this.#returnWoken();
   }
@@ -126,7 +126,7 @@ export class IdleGroups {
     const { clock, partitionCount, settings, sleep } = this.#options;
     const woken = [...sleep.woken.keys()];
     const areTooMany = woken.length > (WOKEN_PART_MAX * settings().groupsMax) / partitionCount();
-    const isRead = this.#readTest();
+    const isRead = readTest(this.#options.state);
     const groups: GroupNumber[] = [];
     await timeSlices(clock).each(
       () => woken.length,
@@ -215,13 +215,6 @@ export class IdleGroups {
   #idleTest(milliseconds: number): GroupTest {
     const { acrossTerms, clockTrusted, state } = this.#options;
     return clockTrusted() ? acrossTerms.futureStamps.sleep.idleGroups(state, milliseconds) : () => false;
-  }
-
-  /** Whether the floors of all subscriptions have passed a group's messages. */
-  #readTest(): GroupTest {
-    const { state } = this.#options;
-    const floor = Math.min(...[...state.subscriptions.all()].map(({ floor }) => floor));
-    return (group) => state.records.lastOffset(group) < floor;
   }
 }
 

@@ -34,3 +34,9 @@ export function leaderKeepReasons(
     return subscriptions.uses(group) ? IN_USE : null;
   };
 }
+
+/** Tests whether the floors of all subscriptions have passed a group's messages. */
+export function readTest(state: LeaderContext['state']): (group: GroupNumber) => boolean {
+  const floor = Math.min(...[...state.subscriptions.all()].map(({ floor }) => floor));
+  return (group) => state.records.lastOffset(group) < floor;
+}

@@ -40,7 +40,7 @@ describe('an idle group', () => {
     await sleep(setup);
   });
 
-  it('is explained as kept while the feature level allows no sleep', async () => {
+  it('is explained as kept while the feature level allows no sleep, and while it is unread', async () => {
     let hasLevel = false;
     const setup = await withGroups('a', { canSleep: () => hasLevel });
     await subscribe(setup);
@@ -51,6 +51,10 @@ describe('an idle group', () => {
     };
     expect(await keptBy()).toBe('feature-level');
     hasLevel = true;
+    expect(await keptBy()).toBe('unread');
+    const reader = await consumer(setup, 'reader');
+    for (const message of [...reader.open]) reader.ack(message);
+    await pass(setup, IDLE);
     expect(await keptBy()).toBe('');
   });
 
