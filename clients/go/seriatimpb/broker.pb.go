@@ -318,6 +318,59 @@ func (MessageStatus) EnumDescriptor() ([]byte, []int) {
 	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{1}
 }
 
+// What a cancel with `timers_only` has found.
+type CancelResult int32
+
+const (
+	// The change is no such cancel, this request has not stored it, or the feature level is below 9.
+	CancelResult_CANCEL_RESULT_UNKNOWN CancelResult = 0
+	// It has removed a pending timer.
+	CancelResult_CANCEL_RESULT_CANCELLED CancelResult = 1
+	// No such timer was pending, so nothing was cancelled. A step that runs later can still set one.
+	CancelResult_CANCEL_RESULT_NOT_PENDING CancelResult = 2
+)
+
+// Enum value maps for CancelResult.
+var (
+	CancelResult_name = map[int32]string{
+		0: "CANCEL_RESULT_UNKNOWN",
+		1: "CANCEL_RESULT_CANCELLED",
+		2: "CANCEL_RESULT_NOT_PENDING",
+	}
+	CancelResult_value = map[string]int32{
+		"CANCEL_RESULT_UNKNOWN":     0,
+		"CANCEL_RESULT_CANCELLED":   1,
+		"CANCEL_RESULT_NOT_PENDING": 2,
+	}
+)
+
+func (x CancelResult) Enum() *CancelResult {
+	p := new(CancelResult)
+	*p = x
+	return p
+}
+
+func (x CancelResult) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (CancelResult) Descriptor() protoreflect.EnumDescriptor {
+	return file_seriatim_v1_broker_proto_enumTypes[2].Descriptor()
+}
+
+func (CancelResult) Type() protoreflect.EnumType {
+	return &file_seriatim_v1_broker_proto_enumTypes[2]
+}
+
+func (x CancelResult) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use CancelResult.Descriptor instead.
+func (CancelResult) EnumDescriptor() ([]byte, []int) {
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{2}
+}
+
 type FetchFrom int32
 
 const (
@@ -354,11 +407,11 @@ func (x FetchFrom) String() string {
 }
 
 func (FetchFrom) Descriptor() protoreflect.EnumDescriptor {
-	return file_seriatim_v1_broker_proto_enumTypes[2].Descriptor()
+	return file_seriatim_v1_broker_proto_enumTypes[3].Descriptor()
 }
 
 func (FetchFrom) Type() protoreflect.EnumType {
-	return &file_seriatim_v1_broker_proto_enumTypes[2]
+	return &file_seriatim_v1_broker_proto_enumTypes[3]
 }
 
 func (x FetchFrom) Number() protoreflect.EnumNumber {
@@ -367,7 +420,7 @@ func (x FetchFrom) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use FetchFrom.Descriptor instead.
 func (FetchFrom) EnumDescriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{2}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{3}
 }
 
 type GetCapabilitiesRequest struct {
@@ -2428,7 +2481,8 @@ func (x *CancelTimerRequest) GetName() string {
 
 type CancelTimerResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// False: the group had no such timer. It may have fired, or an earlier call cancelled it.
+	// False: the group had no such timer. It may have fired, or an earlier call cancelled it. A step
+	// that has not run yet can still set it.
 	Cancelled     bool `protobuf:"varint,1,opt,name=cancelled,proto3" json:"cancelled,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2489,7 +2543,9 @@ type OrderedProduceResponse struct {
 	// Offset in its partition, from 0; 0 where not stored.
 	Offsets []uint64 `protobuf:"varint,7,rep,packed,name=offsets,proto3" json:"offsets,omitempty"`
 	// Sequence in its group, from 1; 0 where not stored.
-	Sequences     []uint64 `protobuf:"varint,8,rep,packed,name=sequences,proto3" json:"sequences,omitempty"`
+	Sequences []uint64 `protobuf:"varint,8,rep,packed,name=sequences,proto3" json:"sequences,omitempty"`
+	// One for each of the request's `timers`, in their order; empty if all are unknown.
+	CancelResults []CancelResult `protobuf:"varint,9,rep,packed,name=cancel_results,json=cancelResults,proto3,enum=seriatim.v1.CancelResult" json:"cancel_results,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2576,6 +2632,13 @@ func (x *OrderedProduceResponse) GetOffsets() []uint64 {
 func (x *OrderedProduceResponse) GetSequences() []uint64 {
 	if x != nil {
 		return x.Sequences
+	}
+	return nil
+}
+
+func (x *OrderedProduceResponse) GetCancelResults() []CancelResult {
+	if x != nil {
+		return x.CancelResults
 	}
 	return nil
 }
@@ -4599,7 +4662,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12\x12\n" +
 	"\x04name\x18\x03 \x01(\tR\x04name\"3\n" +
 	"\x13CancelTimerResponse\x12\x1c\n" +
-	"\tcancelled\x18\x01 \x01(\bR\tcancelled\"\x99\x03\n" +
+	"\tcancelled\x18\x01 \x01(\bR\tcancelled\"\xdb\x03\n" +
 	"\x16OrderedProduceResponse\x12O\n" +
 	"\x13partition_responses\x18\x01 \x03(\v2\x1e.seriatim.v1.PartitionResponseR\x12partitionResponses\x12F\n" +
 	"\x10partition_errors\x18\x02 \x03(\v2\x1b.seriatim.v1.PartitionErrorR\x0fpartitionErrors\x12%\n" +
@@ -4610,7 +4673,8 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"partitions\x18\x06 \x03(\rR\n" +
 	"partitions\x12\x18\n" +
 	"\aoffsets\x18\a \x03(\x04R\aoffsets\x12\x1c\n" +
-	"\tsequences\x18\b \x03(\x04R\tsequences\"\x85\x01\n" +
+	"\tsequences\x18\b \x03(\x04R\tsequences\x12@\n" +
+	"\x0ecancel_results\x18\t \x03(\x0e2\x19.seriatim.v1.CancelResultR\rcancelResults\"\x85\x01\n" +
 	"\x12OrderedProduceCall\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x1d\n" +
 	"\n" +
@@ -4828,7 +4892,11 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x15MESSAGE_STATUS_STORED\x10\x00\x12\x1c\n" +
 	"\x18MESSAGE_STATUS_DUPLICATE\x10\x01\x12\x1e\n" +
 	"\x1aMESSAGE_STATUS_NOT_APPLIED\x10\x02\x12\x1a\n" +
-	"\x16MESSAGE_STATUS_UNKNOWN\x10\x03*R\n" +
+	"\x16MESSAGE_STATUS_UNKNOWN\x10\x03*e\n" +
+	"\fCancelResult\x12\x19\n" +
+	"\x15CANCEL_RESULT_UNKNOWN\x10\x00\x12\x1b\n" +
+	"\x17CANCEL_RESULT_CANCELLED\x10\x01\x12\x1d\n" +
+	"\x19CANCEL_RESULT_NOT_PENDING\x10\x02*R\n" +
 	"\tFetchFrom\x12\x15\n" +
 	"\x11FETCH_FROM_OFFSET\x10\x00\x12\x17\n" +
 	"\x13FETCH_FROM_EARLIEST\x10\x01\x12\x15\n" +
@@ -4875,153 +4943,155 @@ func file_seriatim_v1_broker_proto_rawDescGZIP() []byte {
 	return file_seriatim_v1_broker_proto_rawDescData
 }
 
-var file_seriatim_v1_broker_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
+var file_seriatim_v1_broker_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
 var file_seriatim_v1_broker_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
 var file_seriatim_v1_broker_proto_goTypes = []any{
 	(RequestType)(0),                // 0: seriatim.v1.RequestType
 	(MessageStatus)(0),              // 1: seriatim.v1.MessageStatus
-	(FetchFrom)(0),                  // 2: seriatim.v1.FetchFrom
-	(*GetCapabilitiesRequest)(nil),  // 3: seriatim.v1.GetCapabilitiesRequest
-	(*GetCapabilitiesResponse)(nil), // 4: seriatim.v1.GetCapabilitiesResponse
-	(*DescribeClusterRequest)(nil),  // 5: seriatim.v1.DescribeClusterRequest
-	(*DescribeClusterResponse)(nil), // 6: seriatim.v1.DescribeClusterResponse
-	(*NodeInfo)(nil),                // 7: seriatim.v1.NodeInfo
-	(*MetaInfo)(nil),                // 8: seriatim.v1.MetaInfo
-	(*PartitionInfo)(nil),           // 9: seriatim.v1.PartitionInfo
-	(*ReplicaInfo)(nil),             // 10: seriatim.v1.ReplicaInfo
-	(*CreateTopicRequest)(nil),      // 11: seriatim.v1.CreateTopicRequest
-	(*CreateTopicResponse)(nil),     // 12: seriatim.v1.CreateTopicResponse
-	(*TopicInfo)(nil),               // 13: seriatim.v1.TopicInfo
-	(*ListTopicsRequest)(nil),       // 14: seriatim.v1.ListTopicsRequest
-	(*ListTopicsResponse)(nil),      // 15: seriatim.v1.ListTopicsResponse
-	(*DescribeTopicRequest)(nil),    // 16: seriatim.v1.DescribeTopicRequest
-	(*DescribeTopicResponse)(nil),   // 17: seriatim.v1.DescribeTopicResponse
-	(*TopicSetting)(nil),            // 18: seriatim.v1.TopicSetting
-	(*AlterTopicRequest)(nil),       // 19: seriatim.v1.AlterTopicRequest
-	(*AlterTopicResponse)(nil),      // 20: seriatim.v1.AlterTopicResponse
-	(*DeleteTopicRequest)(nil),      // 21: seriatim.v1.DeleteTopicRequest
-	(*DeleteTopicResponse)(nil),     // 22: seriatim.v1.DeleteTopicResponse
-	(*DiscardEmitsRequest)(nil),     // 23: seriatim.v1.DiscardEmitsRequest
-	(*DiscardEmitsResponse)(nil),    // 24: seriatim.v1.DiscardEmitsResponse
-	(*InitProducerRequest)(nil),     // 25: seriatim.v1.InitProducerRequest
-	(*InitProducerResponse)(nil),    // 26: seriatim.v1.InitProducerResponse
-	(*OpenWriterRequest)(nil),       // 27: seriatim.v1.OpenWriterRequest
-	(*OpenWriterResponse)(nil),      // 28: seriatim.v1.OpenWriterResponse
-	(*OrderedProduceRequest)(nil),   // 29: seriatim.v1.OrderedProduceRequest
-	(*ListTimersRequest)(nil),       // 30: seriatim.v1.ListTimersRequest
-	(*ListTimersResponse)(nil),      // 31: seriatim.v1.ListTimersResponse
-	(*CancelTimerRequest)(nil),      // 32: seriatim.v1.CancelTimerRequest
-	(*CancelTimerResponse)(nil),     // 33: seriatim.v1.CancelTimerResponse
-	(*OrderedProduceResponse)(nil),  // 34: seriatim.v1.OrderedProduceResponse
-	(*OrderedProduceCall)(nil),      // 35: seriatim.v1.OrderedProduceCall
-	(*OrderedProduceReply)(nil),     // 36: seriatim.v1.OrderedProduceReply
-	(*CallError)(nil),               // 37: seriatim.v1.CallError
-	(*PartitionResponse)(nil),       // 38: seriatim.v1.PartitionResponse
-	(*PartitionError)(nil),          // 39: seriatim.v1.PartitionError
-	(*ProduceRequest)(nil),          // 40: seriatim.v1.ProduceRequest
-	(*ProduceResponse)(nil),         // 41: seriatim.v1.ProduceResponse
-	(*FetchRequest)(nil),            // 42: seriatim.v1.FetchRequest
-	(*FetchResponse)(nil),           // 43: seriatim.v1.FetchResponse
-	(*GetRouteRequest)(nil),         // 44: seriatim.v1.GetRouteRequest
-	(*GetRouteResponse)(nil),        // 45: seriatim.v1.GetRouteResponse
-	(*Route)(nil),                   // 46: seriatim.v1.Route
-	(*ListRoutesRequest)(nil),       // 47: seriatim.v1.ListRoutesRequest
-	(*MoveGroupsRequest)(nil),       // 48: seriatim.v1.MoveGroupsRequest
-	(*PinGroupRequest)(nil),         // 49: seriatim.v1.PinGroupRequest
-	(*PinGroupResponse)(nil),        // 50: seriatim.v1.PinGroupResponse
-	(*MoveGroupsResponse)(nil),      // 51: seriatim.v1.MoveGroupsResponse
-	(*DescribeTrafficRequest)(nil),  // 52: seriatim.v1.DescribeTrafficRequest
-	(*DescribeTrafficResponse)(nil), // 53: seriatim.v1.DescribeTrafficResponse
-	(*PartitionTraffic)(nil),        // 54: seriatim.v1.PartitionTraffic
-	(*GroupTraffic)(nil),            // 55: seriatim.v1.GroupTraffic
-	(*PlannedMove)(nil),             // 56: seriatim.v1.PlannedMove
-	(*ListOperationsRequest)(nil),   // 57: seriatim.v1.ListOperationsRequest
-	(*ListOperationsResponse)(nil),  // 58: seriatim.v1.ListOperationsResponse
-	(*OperationInfo)(nil),           // 59: seriatim.v1.OperationInfo
-	(*ListRoutesResponse)(nil),      // 60: seriatim.v1.ListRoutesResponse
-	(*TimerChange)(nil),             // 61: seriatim.v1.TimerChange
-	(*Message)(nil),                 // 62: seriatim.v1.Message
-	(*PendingTimer)(nil),            // 63: seriatim.v1.PendingTimer
+	(CancelResult)(0),               // 2: seriatim.v1.CancelResult
+	(FetchFrom)(0),                  // 3: seriatim.v1.FetchFrom
+	(*GetCapabilitiesRequest)(nil),  // 4: seriatim.v1.GetCapabilitiesRequest
+	(*GetCapabilitiesResponse)(nil), // 5: seriatim.v1.GetCapabilitiesResponse
+	(*DescribeClusterRequest)(nil),  // 6: seriatim.v1.DescribeClusterRequest
+	(*DescribeClusterResponse)(nil), // 7: seriatim.v1.DescribeClusterResponse
+	(*NodeInfo)(nil),                // 8: seriatim.v1.NodeInfo
+	(*MetaInfo)(nil),                // 9: seriatim.v1.MetaInfo
+	(*PartitionInfo)(nil),           // 10: seriatim.v1.PartitionInfo
+	(*ReplicaInfo)(nil),             // 11: seriatim.v1.ReplicaInfo
+	(*CreateTopicRequest)(nil),      // 12: seriatim.v1.CreateTopicRequest
+	(*CreateTopicResponse)(nil),     // 13: seriatim.v1.CreateTopicResponse
+	(*TopicInfo)(nil),               // 14: seriatim.v1.TopicInfo
+	(*ListTopicsRequest)(nil),       // 15: seriatim.v1.ListTopicsRequest
+	(*ListTopicsResponse)(nil),      // 16: seriatim.v1.ListTopicsResponse
+	(*DescribeTopicRequest)(nil),    // 17: seriatim.v1.DescribeTopicRequest
+	(*DescribeTopicResponse)(nil),   // 18: seriatim.v1.DescribeTopicResponse
+	(*TopicSetting)(nil),            // 19: seriatim.v1.TopicSetting
+	(*AlterTopicRequest)(nil),       // 20: seriatim.v1.AlterTopicRequest
+	(*AlterTopicResponse)(nil),      // 21: seriatim.v1.AlterTopicResponse
+	(*DeleteTopicRequest)(nil),      // 22: seriatim.v1.DeleteTopicRequest
+	(*DeleteTopicResponse)(nil),     // 23: seriatim.v1.DeleteTopicResponse
+	(*DiscardEmitsRequest)(nil),     // 24: seriatim.v1.DiscardEmitsRequest
+	(*DiscardEmitsResponse)(nil),    // 25: seriatim.v1.DiscardEmitsResponse
+	(*InitProducerRequest)(nil),     // 26: seriatim.v1.InitProducerRequest
+	(*InitProducerResponse)(nil),    // 27: seriatim.v1.InitProducerResponse
+	(*OpenWriterRequest)(nil),       // 28: seriatim.v1.OpenWriterRequest
+	(*OpenWriterResponse)(nil),      // 29: seriatim.v1.OpenWriterResponse
+	(*OrderedProduceRequest)(nil),   // 30: seriatim.v1.OrderedProduceRequest
+	(*ListTimersRequest)(nil),       // 31: seriatim.v1.ListTimersRequest
+	(*ListTimersResponse)(nil),      // 32: seriatim.v1.ListTimersResponse
+	(*CancelTimerRequest)(nil),      // 33: seriatim.v1.CancelTimerRequest
+	(*CancelTimerResponse)(nil),     // 34: seriatim.v1.CancelTimerResponse
+	(*OrderedProduceResponse)(nil),  // 35: seriatim.v1.OrderedProduceResponse
+	(*OrderedProduceCall)(nil),      // 36: seriatim.v1.OrderedProduceCall
+	(*OrderedProduceReply)(nil),     // 37: seriatim.v1.OrderedProduceReply
+	(*CallError)(nil),               // 38: seriatim.v1.CallError
+	(*PartitionResponse)(nil),       // 39: seriatim.v1.PartitionResponse
+	(*PartitionError)(nil),          // 40: seriatim.v1.PartitionError
+	(*ProduceRequest)(nil),          // 41: seriatim.v1.ProduceRequest
+	(*ProduceResponse)(nil),         // 42: seriatim.v1.ProduceResponse
+	(*FetchRequest)(nil),            // 43: seriatim.v1.FetchRequest
+	(*FetchResponse)(nil),           // 44: seriatim.v1.FetchResponse
+	(*GetRouteRequest)(nil),         // 45: seriatim.v1.GetRouteRequest
+	(*GetRouteResponse)(nil),        // 46: seriatim.v1.GetRouteResponse
+	(*Route)(nil),                   // 47: seriatim.v1.Route
+	(*ListRoutesRequest)(nil),       // 48: seriatim.v1.ListRoutesRequest
+	(*MoveGroupsRequest)(nil),       // 49: seriatim.v1.MoveGroupsRequest
+	(*PinGroupRequest)(nil),         // 50: seriatim.v1.PinGroupRequest
+	(*PinGroupResponse)(nil),        // 51: seriatim.v1.PinGroupResponse
+	(*MoveGroupsResponse)(nil),      // 52: seriatim.v1.MoveGroupsResponse
+	(*DescribeTrafficRequest)(nil),  // 53: seriatim.v1.DescribeTrafficRequest
+	(*DescribeTrafficResponse)(nil), // 54: seriatim.v1.DescribeTrafficResponse
+	(*PartitionTraffic)(nil),        // 55: seriatim.v1.PartitionTraffic
+	(*GroupTraffic)(nil),            // 56: seriatim.v1.GroupTraffic
+	(*PlannedMove)(nil),             // 57: seriatim.v1.PlannedMove
+	(*ListOperationsRequest)(nil),   // 58: seriatim.v1.ListOperationsRequest
+	(*ListOperationsResponse)(nil),  // 59: seriatim.v1.ListOperationsResponse
+	(*OperationInfo)(nil),           // 60: seriatim.v1.OperationInfo
+	(*ListRoutesResponse)(nil),      // 61: seriatim.v1.ListRoutesResponse
+	(*TimerChange)(nil),             // 62: seriatim.v1.TimerChange
+	(*Message)(nil),                 // 63: seriatim.v1.Message
+	(*PendingTimer)(nil),            // 64: seriatim.v1.PendingTimer
 }
 var file_seriatim_v1_broker_proto_depIdxs = []int32{
-	7,  // 0: seriatim.v1.DescribeClusterResponse.nodes:type_name -> seriatim.v1.NodeInfo
-	8,  // 1: seriatim.v1.DescribeClusterResponse.meta:type_name -> seriatim.v1.MetaInfo
-	9,  // 2: seriatim.v1.DescribeClusterResponse.partitions:type_name -> seriatim.v1.PartitionInfo
-	10, // 3: seriatim.v1.PartitionInfo.replica_states:type_name -> seriatim.v1.ReplicaInfo
-	13, // 4: seriatim.v1.CreateTopicResponse.topic:type_name -> seriatim.v1.TopicInfo
-	13, // 5: seriatim.v1.ListTopicsResponse.topics:type_name -> seriatim.v1.TopicInfo
-	13, // 6: seriatim.v1.DescribeTopicResponse.topic:type_name -> seriatim.v1.TopicInfo
-	9,  // 7: seriatim.v1.DescribeTopicResponse.partitions:type_name -> seriatim.v1.PartitionInfo
-	18, // 8: seriatim.v1.AlterTopicRequest.settings:type_name -> seriatim.v1.TopicSetting
-	13, // 9: seriatim.v1.AlterTopicResponse.topic:type_name -> seriatim.v1.TopicInfo
-	39, // 10: seriatim.v1.OpenWriterResponse.partition_errors:type_name -> seriatim.v1.PartitionError
-	61, // 11: seriatim.v1.OrderedProduceRequest.timers:type_name -> seriatim.v1.TimerChange
-	62, // 12: seriatim.v1.OrderedProduceRequest.messages:type_name -> seriatim.v1.Message
-	63, // 13: seriatim.v1.ListTimersResponse.timers:type_name -> seriatim.v1.PendingTimer
-	38, // 14: seriatim.v1.OrderedProduceResponse.partition_responses:type_name -> seriatim.v1.PartitionResponse
-	39, // 15: seriatim.v1.OrderedProduceResponse.partition_errors:type_name -> seriatim.v1.PartitionError
+	8,  // 0: seriatim.v1.DescribeClusterResponse.nodes:type_name -> seriatim.v1.NodeInfo
+	9,  // 1: seriatim.v1.DescribeClusterResponse.meta:type_name -> seriatim.v1.MetaInfo
+	10, // 2: seriatim.v1.DescribeClusterResponse.partitions:type_name -> seriatim.v1.PartitionInfo
+	11, // 3: seriatim.v1.PartitionInfo.replica_states:type_name -> seriatim.v1.ReplicaInfo
+	14, // 4: seriatim.v1.CreateTopicResponse.topic:type_name -> seriatim.v1.TopicInfo
+	14, // 5: seriatim.v1.ListTopicsResponse.topics:type_name -> seriatim.v1.TopicInfo
+	14, // 6: seriatim.v1.DescribeTopicResponse.topic:type_name -> seriatim.v1.TopicInfo
+	10, // 7: seriatim.v1.DescribeTopicResponse.partitions:type_name -> seriatim.v1.PartitionInfo
+	19, // 8: seriatim.v1.AlterTopicRequest.settings:type_name -> seriatim.v1.TopicSetting
+	14, // 9: seriatim.v1.AlterTopicResponse.topic:type_name -> seriatim.v1.TopicInfo
+	40, // 10: seriatim.v1.OpenWriterResponse.partition_errors:type_name -> seriatim.v1.PartitionError
+	62, // 11: seriatim.v1.OrderedProduceRequest.timers:type_name -> seriatim.v1.TimerChange
+	63, // 12: seriatim.v1.OrderedProduceRequest.messages:type_name -> seriatim.v1.Message
+	64, // 13: seriatim.v1.ListTimersResponse.timers:type_name -> seriatim.v1.PendingTimer
+	39, // 14: seriatim.v1.OrderedProduceResponse.partition_responses:type_name -> seriatim.v1.PartitionResponse
+	40, // 15: seriatim.v1.OrderedProduceResponse.partition_errors:type_name -> seriatim.v1.PartitionError
 	1,  // 16: seriatim.v1.OrderedProduceResponse.statuses:type_name -> seriatim.v1.MessageStatus
-	29, // 17: seriatim.v1.OrderedProduceCall.request:type_name -> seriatim.v1.OrderedProduceRequest
-	34, // 18: seriatim.v1.OrderedProduceReply.response:type_name -> seriatim.v1.OrderedProduceResponse
-	37, // 19: seriatim.v1.OrderedProduceReply.error:type_name -> seriatim.v1.CallError
-	62, // 20: seriatim.v1.ProduceRequest.messages:type_name -> seriatim.v1.Message
-	2,  // 21: seriatim.v1.FetchRequest.from:type_name -> seriatim.v1.FetchFrom
-	62, // 22: seriatim.v1.FetchResponse.messages:type_name -> seriatim.v1.Message
-	46, // 23: seriatim.v1.GetRouteResponse.route:type_name -> seriatim.v1.Route
-	54, // 24: seriatim.v1.DescribeTrafficResponse.partitions:type_name -> seriatim.v1.PartitionTraffic
-	55, // 25: seriatim.v1.DescribeTrafficResponse.groups:type_name -> seriatim.v1.GroupTraffic
-	56, // 26: seriatim.v1.DescribeTrafficResponse.moves:type_name -> seriatim.v1.PlannedMove
-	59, // 27: seriatim.v1.ListOperationsResponse.operations:type_name -> seriatim.v1.OperationInfo
-	46, // 28: seriatim.v1.ListRoutesResponse.routes:type_name -> seriatim.v1.Route
-	3,  // 29: seriatim.v1.Broker.GetCapabilities:input_type -> seriatim.v1.GetCapabilitiesRequest
-	5,  // 30: seriatim.v1.Broker.DescribeCluster:input_type -> seriatim.v1.DescribeClusterRequest
-	11, // 31: seriatim.v1.Broker.CreateTopic:input_type -> seriatim.v1.CreateTopicRequest
-	14, // 32: seriatim.v1.Broker.ListTopics:input_type -> seriatim.v1.ListTopicsRequest
-	16, // 33: seriatim.v1.Broker.DescribeTopic:input_type -> seriatim.v1.DescribeTopicRequest
-	19, // 34: seriatim.v1.Broker.AlterTopic:input_type -> seriatim.v1.AlterTopicRequest
-	21, // 35: seriatim.v1.Broker.DeleteTopic:input_type -> seriatim.v1.DeleteTopicRequest
-	23, // 36: seriatim.v1.Broker.DiscardEmits:input_type -> seriatim.v1.DiscardEmitsRequest
-	25, // 37: seriatim.v1.Broker.InitProducer:input_type -> seriatim.v1.InitProducerRequest
-	27, // 38: seriatim.v1.Broker.OpenWriter:input_type -> seriatim.v1.OpenWriterRequest
-	29, // 39: seriatim.v1.Broker.OrderedProduce:input_type -> seriatim.v1.OrderedProduceRequest
-	35, // 40: seriatim.v1.Broker.OrderedProduceStream:input_type -> seriatim.v1.OrderedProduceCall
-	40, // 41: seriatim.v1.Broker.Produce:input_type -> seriatim.v1.ProduceRequest
-	42, // 42: seriatim.v1.Broker.Fetch:input_type -> seriatim.v1.FetchRequest
-	44, // 43: seriatim.v1.Broker.GetRoute:input_type -> seriatim.v1.GetRouteRequest
-	47, // 44: seriatim.v1.Broker.ListRoutes:input_type -> seriatim.v1.ListRoutesRequest
-	48, // 45: seriatim.v1.Broker.MoveGroups:input_type -> seriatim.v1.MoveGroupsRequest
-	49, // 46: seriatim.v1.Broker.PinGroup:input_type -> seriatim.v1.PinGroupRequest
-	52, // 47: seriatim.v1.Broker.DescribeTraffic:input_type -> seriatim.v1.DescribeTrafficRequest
-	57, // 48: seriatim.v1.Broker.ListOperations:input_type -> seriatim.v1.ListOperationsRequest
-	30, // 49: seriatim.v1.Broker.ListTimers:input_type -> seriatim.v1.ListTimersRequest
-	32, // 50: seriatim.v1.Broker.CancelTimer:input_type -> seriatim.v1.CancelTimerRequest
-	4,  // 51: seriatim.v1.Broker.GetCapabilities:output_type -> seriatim.v1.GetCapabilitiesResponse
-	6,  // 52: seriatim.v1.Broker.DescribeCluster:output_type -> seriatim.v1.DescribeClusterResponse
-	12, // 53: seriatim.v1.Broker.CreateTopic:output_type -> seriatim.v1.CreateTopicResponse
-	15, // 54: seriatim.v1.Broker.ListTopics:output_type -> seriatim.v1.ListTopicsResponse
-	17, // 55: seriatim.v1.Broker.DescribeTopic:output_type -> seriatim.v1.DescribeTopicResponse
-	20, // 56: seriatim.v1.Broker.AlterTopic:output_type -> seriatim.v1.AlterTopicResponse
-	22, // 57: seriatim.v1.Broker.DeleteTopic:output_type -> seriatim.v1.DeleteTopicResponse
-	24, // 58: seriatim.v1.Broker.DiscardEmits:output_type -> seriatim.v1.DiscardEmitsResponse
-	26, // 59: seriatim.v1.Broker.InitProducer:output_type -> seriatim.v1.InitProducerResponse
-	28, // 60: seriatim.v1.Broker.OpenWriter:output_type -> seriatim.v1.OpenWriterResponse
-	34, // 61: seriatim.v1.Broker.OrderedProduce:output_type -> seriatim.v1.OrderedProduceResponse
-	36, // 62: seriatim.v1.Broker.OrderedProduceStream:output_type -> seriatim.v1.OrderedProduceReply
-	41, // 63: seriatim.v1.Broker.Produce:output_type -> seriatim.v1.ProduceResponse
-	43, // 64: seriatim.v1.Broker.Fetch:output_type -> seriatim.v1.FetchResponse
-	45, // 65: seriatim.v1.Broker.GetRoute:output_type -> seriatim.v1.GetRouteResponse
-	60, // 66: seriatim.v1.Broker.ListRoutes:output_type -> seriatim.v1.ListRoutesResponse
-	51, // 67: seriatim.v1.Broker.MoveGroups:output_type -> seriatim.v1.MoveGroupsResponse
-	50, // 68: seriatim.v1.Broker.PinGroup:output_type -> seriatim.v1.PinGroupResponse
-	53, // 69: seriatim.v1.Broker.DescribeTraffic:output_type -> seriatim.v1.DescribeTrafficResponse
-	58, // 70: seriatim.v1.Broker.ListOperations:output_type -> seriatim.v1.ListOperationsResponse
-	31, // 71: seriatim.v1.Broker.ListTimers:output_type -> seriatim.v1.ListTimersResponse
-	33, // 72: seriatim.v1.Broker.CancelTimer:output_type -> seriatim.v1.CancelTimerResponse
-	51, // [51:73] is the sub-list for method output_type
-	29, // [29:51] is the sub-list for method input_type
-	29, // [29:29] is the sub-list for extension type_name
-	29, // [29:29] is the sub-list for extension extendee
-	0,  // [0:29] is the sub-list for field type_name
+	2,  // 17: seriatim.v1.OrderedProduceResponse.cancel_results:type_name -> seriatim.v1.CancelResult
+	30, // 18: seriatim.v1.OrderedProduceCall.request:type_name -> seriatim.v1.OrderedProduceRequest
+	35, // 19: seriatim.v1.OrderedProduceReply.response:type_name -> seriatim.v1.OrderedProduceResponse
+	38, // 20: seriatim.v1.OrderedProduceReply.error:type_name -> seriatim.v1.CallError
+	63, // 21: seriatim.v1.ProduceRequest.messages:type_name -> seriatim.v1.Message
+	3,  // 22: seriatim.v1.FetchRequest.from:type_name -> seriatim.v1.FetchFrom
+	63, // 23: seriatim.v1.FetchResponse.messages:type_name -> seriatim.v1.Message
+	47, // 24: seriatim.v1.GetRouteResponse.route:type_name -> seriatim.v1.Route
+	55, // 25: seriatim.v1.DescribeTrafficResponse.partitions:type_name -> seriatim.v1.PartitionTraffic
+	56, // 26: seriatim.v1.DescribeTrafficResponse.groups:type_name -> seriatim.v1.GroupTraffic
+	57, // 27: seriatim.v1.DescribeTrafficResponse.moves:type_name -> seriatim.v1.PlannedMove
+	60, // 28: seriatim.v1.ListOperationsResponse.operations:type_name -> seriatim.v1.OperationInfo
+	47, // 29: seriatim.v1.ListRoutesResponse.routes:type_name -> seriatim.v1.Route
+	4,  // 30: seriatim.v1.Broker.GetCapabilities:input_type -> seriatim.v1.GetCapabilitiesRequest
+	6,  // 31: seriatim.v1.Broker.DescribeCluster:input_type -> seriatim.v1.DescribeClusterRequest
+	12, // 32: seriatim.v1.Broker.CreateTopic:input_type -> seriatim.v1.CreateTopicRequest
+	15, // 33: seriatim.v1.Broker.ListTopics:input_type -> seriatim.v1.ListTopicsRequest
+	17, // 34: seriatim.v1.Broker.DescribeTopic:input_type -> seriatim.v1.DescribeTopicRequest
+	20, // 35: seriatim.v1.Broker.AlterTopic:input_type -> seriatim.v1.AlterTopicRequest
+	22, // 36: seriatim.v1.Broker.DeleteTopic:input_type -> seriatim.v1.DeleteTopicRequest
+	24, // 37: seriatim.v1.Broker.DiscardEmits:input_type -> seriatim.v1.DiscardEmitsRequest
+	26, // 38: seriatim.v1.Broker.InitProducer:input_type -> seriatim.v1.InitProducerRequest
+	28, // 39: seriatim.v1.Broker.OpenWriter:input_type -> seriatim.v1.OpenWriterRequest
+	30, // 40: seriatim.v1.Broker.OrderedProduce:input_type -> seriatim.v1.OrderedProduceRequest
+	36, // 41: seriatim.v1.Broker.OrderedProduceStream:input_type -> seriatim.v1.OrderedProduceCall
+	41, // 42: seriatim.v1.Broker.Produce:input_type -> seriatim.v1.ProduceRequest
+	43, // 43: seriatim.v1.Broker.Fetch:input_type -> seriatim.v1.FetchRequest
+	45, // 44: seriatim.v1.Broker.GetRoute:input_type -> seriatim.v1.GetRouteRequest
+	48, // 45: seriatim.v1.Broker.ListRoutes:input_type -> seriatim.v1.ListRoutesRequest
+	49, // 46: seriatim.v1.Broker.MoveGroups:input_type -> seriatim.v1.MoveGroupsRequest
+	50, // 47: seriatim.v1.Broker.PinGroup:input_type -> seriatim.v1.PinGroupRequest
+	53, // 48: seriatim.v1.Broker.DescribeTraffic:input_type -> seriatim.v1.DescribeTrafficRequest
+	58, // 49: seriatim.v1.Broker.ListOperations:input_type -> seriatim.v1.ListOperationsRequest
+	31, // 50: seriatim.v1.Broker.ListTimers:input_type -> seriatim.v1.ListTimersRequest
+	33, // 51: seriatim.v1.Broker.CancelTimer:input_type -> seriatim.v1.CancelTimerRequest
+	5,  // 52: seriatim.v1.Broker.GetCapabilities:output_type -> seriatim.v1.GetCapabilitiesResponse
+	7,  // 53: seriatim.v1.Broker.DescribeCluster:output_type -> seriatim.v1.DescribeClusterResponse
+	13, // 54: seriatim.v1.Broker.CreateTopic:output_type -> seriatim.v1.CreateTopicResponse
+	16, // 55: seriatim.v1.Broker.ListTopics:output_type -> seriatim.v1.ListTopicsResponse
+	18, // 56: seriatim.v1.Broker.DescribeTopic:output_type -> seriatim.v1.DescribeTopicResponse
+	21, // 57: seriatim.v1.Broker.AlterTopic:output_type -> seriatim.v1.AlterTopicResponse
+	23, // 58: seriatim.v1.Broker.DeleteTopic:output_type -> seriatim.v1.DeleteTopicResponse
+	25, // 59: seriatim.v1.Broker.DiscardEmits:output_type -> seriatim.v1.DiscardEmitsResponse
+	27, // 60: seriatim.v1.Broker.InitProducer:output_type -> seriatim.v1.InitProducerResponse
+	29, // 61: seriatim.v1.Broker.OpenWriter:output_type -> seriatim.v1.OpenWriterResponse
+	35, // 62: seriatim.v1.Broker.OrderedProduce:output_type -> seriatim.v1.OrderedProduceResponse
+	37, // 63: seriatim.v1.Broker.OrderedProduceStream:output_type -> seriatim.v1.OrderedProduceReply
+	42, // 64: seriatim.v1.Broker.Produce:output_type -> seriatim.v1.ProduceResponse
+	44, // 65: seriatim.v1.Broker.Fetch:output_type -> seriatim.v1.FetchResponse
+	46, // 66: seriatim.v1.Broker.GetRoute:output_type -> seriatim.v1.GetRouteResponse
+	61, // 67: seriatim.v1.Broker.ListRoutes:output_type -> seriatim.v1.ListRoutesResponse
+	52, // 68: seriatim.v1.Broker.MoveGroups:output_type -> seriatim.v1.MoveGroupsResponse
+	51, // 69: seriatim.v1.Broker.PinGroup:output_type -> seriatim.v1.PinGroupResponse
+	54, // 70: seriatim.v1.Broker.DescribeTraffic:output_type -> seriatim.v1.DescribeTrafficResponse
+	59, // 71: seriatim.v1.Broker.ListOperations:output_type -> seriatim.v1.ListOperationsResponse
+	32, // 72: seriatim.v1.Broker.ListTimers:output_type -> seriatim.v1.ListTimersResponse
+	34, // 73: seriatim.v1.Broker.CancelTimer:output_type -> seriatim.v1.CancelTimerResponse
+	52, // [52:74] is the sub-list for method output_type
+	30, // [30:52] is the sub-list for method input_type
+	30, // [30:30] is the sub-list for extension type_name
+	30, // [30:30] is the sub-list for extension extendee
+	0,  // [0:30] is the sub-list for field type_name
 }
 
 func init() { file_seriatim_v1_broker_proto_init() }
@@ -5035,7 +5105,7 @@ func file_seriatim_v1_broker_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_seriatim_v1_broker_proto_rawDesc), len(file_seriatim_v1_broker_proto_rawDesc)),
-			NumEnums:      3,
+			NumEnums:      4,
 			NumMessages:   58,
 			NumExtensions: 0,
 			NumServices:   1,

@@ -178,7 +178,8 @@ const (
 	ConsumeEventKind_CONSUME_EVENT_KIND_BEGUN ConsumeEventKind = 7
 	// An operator has paused the group or the subscription. Begin no further message of this lease,
 	// and count the event in `recalls_obeyed`, even if the lease is unknown. Settle what has begun,
-	// then send RELEASE. A consumer that ignores the event keeps its lease.
+	// then send RELEASE. A consumer that ignores the event keeps its lease, and the pause waits for
+	// its settlements.
 	ConsumeEventKind_CONSUME_EVENT_KIND_RECALLED ConsumeEventKind = 8
 )
 
@@ -649,9 +650,6 @@ type ConsumeRequest struct {
 	Steps []*Step `protobuf:"bytes,19,rep,name=steps,proto3" json:"steps,omitempty"`
 	// How many RECALLED events the consumer has obeyed since its last request.
 	RecallsObeyed uint32 `protobuf:"varint,20,opt,name=recalls_obeyed,json=recallsObeyed,proto3" json:"recalls_obeyed,omitempty"`
-	// From now on, the consumer confirms each RECALLED event. A pause does not wait for other
-	// consumers. Set it only after an ATTACHED event with `parks`.
-	ObeysRecalls  bool `protobuf:"varint,21,opt,name=obeys_recalls,json=obeysRecalls,proto3" json:"obeys_recalls,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -824,13 +822,6 @@ func (x *ConsumeRequest) GetRecallsObeyed() uint32 {
 		return x.RecallsObeyed
 	}
 	return 0
-}
-
-func (x *ConsumeRequest) GetObeysRecalls() bool {
-	if x != nil {
-		return x.ObeysRecalls
-	}
-	return false
 }
 
 // Opens a stream. The `resume_*` arrays are parallel: they name the leases that this consumer wants
@@ -3287,7 +3278,10 @@ type ExplainGroupResponse struct {
 	Steps *GroupSteps `protobuf:"bytes,21,opt,name=steps,proto3" json:"steps,omitempty"`
 	// The head, for ResolveGroup and SetState: the message after `settled_sequence`, or a timer that
 	// has come ahead of it. 0 if the answering node has a release before feature level 9.
-	HeadSequence  uint64 `protobuf:"varint,22,opt,name=head_sequence,json=headSequence,proto3" json:"head_sequence,omitempty"`
+	HeadSequence uint64 `protobuf:"varint,22,opt,name=head_sequence,json=headSequence,proto3" json:"head_sequence,omitempty"`
+	// Whether the group may leave the memory of `partition`. Not set if that is unknown, because the
+	// answering node or the partition's leader has a release before feature level 9.
+	Memory        *GroupMemory `protobuf:"bytes,23,opt,name=memory,proto3" json:"memory,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3476,6 +3470,69 @@ func (x *ExplainGroupResponse) GetHeadSequence() uint64 {
 	return 0
 }
 
+func (x *ExplainGroupResponse) GetMemory() *GroupMemory {
+	if x != nil {
+		return x.Memory
+	}
+	return nil
+}
+
+// Whether a group may sleep or end, apart from its age. It covers all subscriptions of the topic.
+type GroupMemory struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Stable name of the first reason that keeps the group in memory, for example `timers` or
+	// `state`; empty: there is none. A later release can add names.
+	KeptBy string `protobuf:"bytes,1,opt,name=kept_by,json=keptBy,proto3" json:"kept_by,omitempty"`
+	// The answer as a sentence for people. Never empty.
+	Why           string `protobuf:"bytes,2,opt,name=why,proto3" json:"why,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GroupMemory) Reset() {
+	*x = GroupMemory{}
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GroupMemory) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GroupMemory) ProtoMessage() {}
+
+func (x *GroupMemory) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GroupMemory.ProtoReflect.Descriptor instead.
+func (*GroupMemory) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *GroupMemory) GetKeptBy() string {
+	if x != nil {
+		return x.KeptBy
+	}
+	return ""
+}
+
+func (x *GroupMemory) GetWhy() string {
+	if x != nil {
+		return x.Why
+	}
+	return ""
+}
+
 type ListParkedGroupsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Topic string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
@@ -3497,7 +3554,7 @@ type ListParkedGroupsRequest struct {
 
 func (x *ListParkedGroupsRequest) Reset() {
 	*x = ListParkedGroupsRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[28]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3509,7 +3566,7 @@ func (x *ListParkedGroupsRequest) String() string {
 func (*ListParkedGroupsRequest) ProtoMessage() {}
 
 func (x *ListParkedGroupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[28]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3522,7 +3579,7 @@ func (x *ListParkedGroupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListParkedGroupsRequest.ProtoReflect.Descriptor instead.
 func (*ListParkedGroupsRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{28}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ListParkedGroupsRequest) GetTopic() string {
@@ -3579,7 +3636,7 @@ type ListParkedGroupsResponse struct {
 
 func (x *ListParkedGroupsResponse) Reset() {
 	*x = ListParkedGroupsResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[29]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3591,7 +3648,7 @@ func (x *ListParkedGroupsResponse) String() string {
 func (*ListParkedGroupsResponse) ProtoMessage() {}
 
 func (x *ListParkedGroupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[29]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3604,7 +3661,7 @@ func (x *ListParkedGroupsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListParkedGroupsResponse.ProtoReflect.Descriptor instead.
 func (*ListParkedGroupsResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{29}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ListParkedGroupsResponse) GetGroups() []*ParkedGroup {
@@ -3642,7 +3699,7 @@ type ParkedGroup struct {
 
 func (x *ParkedGroup) Reset() {
 	*x = ParkedGroup{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[30]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3654,7 +3711,7 @@ func (x *ParkedGroup) String() string {
 func (*ParkedGroup) ProtoMessage() {}
 
 func (x *ParkedGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[30]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3667,7 +3724,7 @@ func (x *ParkedGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ParkedGroup.ProtoReflect.Descriptor instead.
 func (*ParkedGroup) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{30}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ParkedGroup) GetGroup() string {
@@ -3750,7 +3807,7 @@ type ListWaitingGroupsRequest struct {
 
 func (x *ListWaitingGroupsRequest) Reset() {
 	*x = ListWaitingGroupsRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[31]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3762,7 +3819,7 @@ func (x *ListWaitingGroupsRequest) String() string {
 func (*ListWaitingGroupsRequest) ProtoMessage() {}
 
 func (x *ListWaitingGroupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[31]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3775,7 +3832,7 @@ func (x *ListWaitingGroupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWaitingGroupsRequest.ProtoReflect.Descriptor instead.
 func (*ListWaitingGroupsRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{31}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ListWaitingGroupsRequest) GetTopic() string {
@@ -3829,7 +3886,7 @@ type ListWaitingGroupsResponse struct {
 
 func (x *ListWaitingGroupsResponse) Reset() {
 	*x = ListWaitingGroupsResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[32]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3841,7 +3898,7 @@ func (x *ListWaitingGroupsResponse) String() string {
 func (*ListWaitingGroupsResponse) ProtoMessage() {}
 
 func (x *ListWaitingGroupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[32]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3854,7 +3911,7 @@ func (x *ListWaitingGroupsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWaitingGroupsResponse.ProtoReflect.Descriptor instead.
 func (*ListWaitingGroupsResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{32}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ListWaitingGroupsResponse) GetGroups() []*WaitingGroup {
@@ -3869,7 +3926,7 @@ type WaitingGroup struct {
 	Group     string                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
 	Partition uint32                 `protobuf:"varint,2,opt,name=partition,proto3" json:"partition,omitempty"`
 	Kind      WaitKind               `protobuf:"varint,3,opt,name=kind,proto3,enum=seriatim.v1.WaitKind" json:"kind,omitempty"`
-	// Its first message that is not settled, even if that is not stored yet.
+	// Its first message that is not settled, even if that is not stored yet. 0: not known now.
 	HeadSequence uint64 `protobuf:"varint,4,opt,name=head_sequence,json=headSequence,proto3" json:"head_sequence,omitempty"`
 	// Messages that wait, the head included. Those without a group count as at most 1.
 	Waiting uint64 `protobuf:"varint,5,opt,name=waiting,proto3" json:"waiting,omitempty"`
@@ -3889,7 +3946,7 @@ type WaitingGroup struct {
 
 func (x *WaitingGroup) Reset() {
 	*x = WaitingGroup{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[33]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3901,7 +3958,7 @@ func (x *WaitingGroup) String() string {
 func (*WaitingGroup) ProtoMessage() {}
 
 func (x *WaitingGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[33]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3914,7 +3971,7 @@ func (x *WaitingGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitingGroup.ProtoReflect.Descriptor instead.
 func (*WaitingGroup) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{33}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *WaitingGroup) GetGroup() string {
@@ -4002,7 +4059,7 @@ type DiscardSendsRequest struct {
 
 func (x *DiscardSendsRequest) Reset() {
 	*x = DiscardSendsRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[34]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4014,7 +4071,7 @@ func (x *DiscardSendsRequest) String() string {
 func (*DiscardSendsRequest) ProtoMessage() {}
 
 func (x *DiscardSendsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[34]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4027,7 +4084,7 @@ func (x *DiscardSendsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardSendsRequest.ProtoReflect.Descriptor instead.
 func (*DiscardSendsRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{34}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *DiscardSendsRequest) GetTopic() string {
@@ -4075,7 +4132,7 @@ type DiscardSendsResponse struct {
 
 func (x *DiscardSendsResponse) Reset() {
 	*x = DiscardSendsResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[35]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4087,7 +4144,7 @@ func (x *DiscardSendsResponse) String() string {
 func (*DiscardSendsResponse) ProtoMessage() {}
 
 func (x *DiscardSendsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[35]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4100,7 +4157,7 @@ func (x *DiscardSendsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardSendsResponse.ProtoReflect.Descriptor instead.
 func (*DiscardSendsResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{35}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *DiscardSendsResponse) GetDiscarded() uint64 {
@@ -4117,7 +4174,9 @@ type ResolveGroupRequest struct {
 	Group      string                 `protobuf:"bytes,3,opt,name=group,proto3" json:"group,omitempty"`
 	Resolution GroupResolution        `protobuf:"varint,4,opt,name=resolution,proto3,enum=seriatim.v1.GroupResolution" json:"resolution,omitempty"`
 	// The head that the caller saw. If the head is another one, the call fails with HEAD_CHANGED. 0:
-	// any, but only in a group that is parked, or that has a name and is postponed.
+	// any, but only in a group that is parked, or that has a name and is postponed. A postponed group
+	// needs the head for a skip, a replacement or a discard if its actions list one of that kind, or
+	// if it has moved to its partition. Otherwise the call fails with GROUP_NOT_PARKED.
 	HeadSequence uint64 `protobuf:"varint,5,opt,name=head_sequence,json=headSequence,proto3" json:"head_sequence,omitempty"`
 	// Who asks and why, each up to 256 bytes. The broker stores them with the action.
 	Who string `protobuf:"bytes,6,opt,name=who,proto3" json:"who,omitempty"`
@@ -4134,7 +4193,7 @@ type ResolveGroupRequest struct {
 
 func (x *ResolveGroupRequest) Reset() {
 	*x = ResolveGroupRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[36]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4146,7 +4205,7 @@ func (x *ResolveGroupRequest) String() string {
 func (*ResolveGroupRequest) ProtoMessage() {}
 
 func (x *ResolveGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[36]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4159,7 +4218,7 @@ func (x *ResolveGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveGroupRequest.ProtoReflect.Descriptor instead.
 func (*ResolveGroupRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{36}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ResolveGroupRequest) GetTopic() string {
@@ -4237,7 +4296,7 @@ type ResolveGroupResponse struct {
 
 func (x *ResolveGroupResponse) Reset() {
 	*x = ResolveGroupResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[37]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4249,7 +4308,7 @@ func (x *ResolveGroupResponse) String() string {
 func (*ResolveGroupResponse) ProtoMessage() {}
 
 func (x *ResolveGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[37]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4262,7 +4321,7 @@ func (x *ResolveGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveGroupResponse.ProtoReflect.Descriptor instead.
 func (*ResolveGroupResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{37}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ResolveGroupResponse) GetSettledMessages() uint64 {
@@ -4293,7 +4352,7 @@ type ListSubscriptionActionsRequest struct {
 
 func (x *ListSubscriptionActionsRequest) Reset() {
 	*x = ListSubscriptionActionsRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[38]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4305,7 +4364,7 @@ func (x *ListSubscriptionActionsRequest) String() string {
 func (*ListSubscriptionActionsRequest) ProtoMessage() {}
 
 func (x *ListSubscriptionActionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[38]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4318,7 +4377,7 @@ func (x *ListSubscriptionActionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSubscriptionActionsRequest.ProtoReflect.Descriptor instead.
 func (*ListSubscriptionActionsRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{38}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ListSubscriptionActionsRequest) GetTopic() string {
@@ -4358,7 +4417,7 @@ type ListSubscriptionActionsResponse struct {
 
 func (x *ListSubscriptionActionsResponse) Reset() {
 	*x = ListSubscriptionActionsResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[39]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4370,7 +4429,7 @@ func (x *ListSubscriptionActionsResponse) String() string {
 func (*ListSubscriptionActionsResponse) ProtoMessage() {}
 
 func (x *ListSubscriptionActionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[39]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4383,7 +4442,7 @@ func (x *ListSubscriptionActionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSubscriptionActionsResponse.ProtoReflect.Descriptor instead.
 func (*ListSubscriptionActionsResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{39}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ListSubscriptionActionsResponse) GetActions() []*SubscriptionAction {
@@ -4414,7 +4473,7 @@ type SubscriptionAction struct {
 
 func (x *SubscriptionAction) Reset() {
 	*x = SubscriptionAction{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[40]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4426,7 +4485,7 @@ func (x *SubscriptionAction) String() string {
 func (*SubscriptionAction) ProtoMessage() {}
 
 func (x *SubscriptionAction) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[40]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4439,7 +4498,7 @@ func (x *SubscriptionAction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscriptionAction.ProtoReflect.Descriptor instead.
 func (*SubscriptionAction) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{40}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *SubscriptionAction) GetTimeMs() uint64 {
@@ -4502,7 +4561,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[41]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4514,7 +4573,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[41]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4527,7 +4586,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{41}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Step) GetFirstSequence() uint64 {
@@ -4579,7 +4638,7 @@ type StoredState struct {
 
 func (x *StoredState) Reset() {
 	*x = StoredState{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[42]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4591,7 +4650,7 @@ func (x *StoredState) String() string {
 func (*StoredState) ProtoMessage() {}
 
 func (x *StoredState) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[42]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4604,7 +4663,7 @@ func (x *StoredState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredState.ProtoReflect.Descriptor instead.
 func (*StoredState) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{42}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *StoredState) GetState() []byte {
@@ -4634,7 +4693,7 @@ type StoredTimer struct {
 
 func (x *StoredTimer) Reset() {
 	*x = StoredTimer{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[43]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4646,7 +4705,7 @@ func (x *StoredTimer) String() string {
 func (*StoredTimer) ProtoMessage() {}
 
 func (x *StoredTimer) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[43]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4659,7 +4718,7 @@ func (x *StoredTimer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredTimer.ProtoReflect.Descriptor instead.
 func (*StoredTimer) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{43}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *StoredTimer) GetName() string {
@@ -4698,7 +4757,7 @@ type UnsentMessages struct {
 
 func (x *UnsentMessages) Reset() {
 	*x = UnsentMessages{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[44]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4710,7 +4769,7 @@ func (x *UnsentMessages) String() string {
 func (*UnsentMessages) ProtoMessage() {}
 
 func (x *UnsentMessages) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[44]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4723,7 +4782,7 @@ func (x *UnsentMessages) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnsentMessages.ProtoReflect.Descriptor instead.
 func (*UnsentMessages) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{44}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *UnsentMessages) GetTopic() string {
@@ -4775,7 +4834,7 @@ type GroupSteps struct {
 
 func (x *GroupSteps) Reset() {
 	*x = GroupSteps{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[45]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4787,7 +4846,7 @@ func (x *GroupSteps) String() string {
 func (*GroupSteps) ProtoMessage() {}
 
 func (x *GroupSteps) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[45]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4800,7 +4859,7 @@ func (x *GroupSteps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupSteps.ProtoReflect.Descriptor instead.
 func (*GroupSteps) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{45}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *GroupSteps) GetState() []byte {
@@ -4850,7 +4909,7 @@ type GetStateRequest struct {
 
 func (x *GetStateRequest) Reset() {
 	*x = GetStateRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[46]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4862,7 +4921,7 @@ func (x *GetStateRequest) String() string {
 func (*GetStateRequest) ProtoMessage() {}
 
 func (x *GetStateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[46]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4875,7 +4934,7 @@ func (x *GetStateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStateRequest.ProtoReflect.Descriptor instead.
 func (*GetStateRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{46}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *GetStateRequest) GetTopic() string {
@@ -4909,7 +4968,7 @@ type GetStateResponse struct {
 
 func (x *GetStateResponse) Reset() {
 	*x = GetStateResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[47]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4921,7 +4980,7 @@ func (x *GetStateResponse) String() string {
 func (*GetStateResponse) ProtoMessage() {}
 
 func (x *GetStateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[47]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4934,7 +4993,7 @@ func (x *GetStateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStateResponse.ProtoReflect.Descriptor instead.
 func (*GetStateResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{47}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *GetStateResponse) GetState() []byte {
@@ -4963,7 +5022,7 @@ type SetStateRequest struct {
 
 func (x *SetStateRequest) Reset() {
 	*x = SetStateRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[48]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4975,7 +5034,7 @@ func (x *SetStateRequest) String() string {
 func (*SetStateRequest) ProtoMessage() {}
 
 func (x *SetStateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[48]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4988,7 +5047,7 @@ func (x *SetStateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetStateRequest.ProtoReflect.Descriptor instead.
 func (*SetStateRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{48}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *SetStateRequest) GetTopic() string {
@@ -5048,7 +5107,7 @@ type SetStateResponse struct {
 
 func (x *SetStateResponse) Reset() {
 	*x = SetStateResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[49]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5060,7 +5119,7 @@ func (x *SetStateResponse) String() string {
 func (*SetStateResponse) ProtoMessage() {}
 
 func (x *SetStateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[49]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5073,14 +5132,14 @@ func (x *SetStateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetStateResponse.ProtoReflect.Descriptor instead.
 func (*SetStateResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{49}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{50}
 }
 
 var File_seriatim_v1_subscription_proto protoreflect.FileDescriptor
 
 const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\n" +
-	"\x1eseriatim/v1/subscription.proto\x12\vseriatim.v1\x1a\x19seriatim/v1/message.proto\"\xf8\x06\n" +
+	"\x1eseriatim/v1/subscription.proto\x12\vseriatim.v1\x1a\x19seriatim/v1/message.proto\"\xd3\x06\n" +
 	"\x0eConsumeRequest\x12,\n" +
 	"\x04open\x18\x01 \x01(\v2\x18.seriatim.v1.ConsumeOpenR\x04open\x12'\n" +
 	"\x0fcredit_messages\x18\x02 \x01(\rR\x0ecreditMessages\x12!\n" +
@@ -5103,8 +5162,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\rtask_messages\x18\x11 \x01(\rR\ftaskMessages\x12\x12\n" +
 	"\x04ping\x18\x12 \x01(\bR\x04ping\x12'\n" +
 	"\x05steps\x18\x13 \x03(\v2\x11.seriatim.v1.StepR\x05steps\x12%\n" +
-	"\x0erecalls_obeyed\x18\x14 \x01(\rR\rrecallsObeyed\x12#\n" +
-	"\robeys_recalls\x18\x15 \x01(\bR\fobeysRecalls\"\xf2\x05\n" +
+	"\x0erecalls_obeyed\x18\x14 \x01(\rR\rrecallsObeyed\"\xf2\x05\n" +
 	"\vConsumeOpen\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\"\n" +
 	"\fsubscription\x18\x02 \x01(\tR\fsubscription\x12\x1a\n" +
@@ -5327,7 +5385,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x13ExplainGroupRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
-	"\x05group\x18\x03 \x01(\tR\x05group\"\x83\x06\n" +
+	"\x05group\x18\x03 \x01(\tR\x05group\"\xb5\x06\n" +
 	"\x14ExplainGroupResponse\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\rR\tpartition\x12\x1f\n" +
@@ -5354,7 +5412,11 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x06timers\x18\x13 \x03(\v2\x19.seriatim.v1.PendingTimerR\x06timers\x12%\n" +
 	"\x0etimers_unknown\x18\x14 \x01(\bR\rtimersUnknown\x12-\n" +
 	"\x05steps\x18\x15 \x01(\v2\x17.seriatim.v1.GroupStepsR\x05steps\x12#\n" +
-	"\rhead_sequence\x18\x16 \x01(\x04R\fheadSequence\"\x9d\x01\n" +
+	"\rhead_sequence\x18\x16 \x01(\x04R\fheadSequence\x120\n" +
+	"\x06memory\x18\x17 \x01(\v2\x18.seriatim.v1.GroupMemoryR\x06memory\"8\n" +
+	"\vGroupMemory\x12\x17\n" +
+	"\akept_by\x18\x01 \x01(\tR\x06keptBy\x12\x10\n" +
+	"\x03why\x18\x02 \x01(\tR\x03why\"\x9d\x01\n" +
 	"\x17ListParkedGroupsRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -5570,7 +5632,7 @@ func file_seriatim_v1_subscription_proto_rawDescGZIP() []byte {
 }
 
 var file_seriatim_v1_subscription_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_seriatim_v1_subscription_proto_msgTypes = make([]protoimpl.MessageInfo, 50)
+var file_seriatim_v1_subscription_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
 var file_seriatim_v1_subscription_proto_goTypes = []any{
 	(SettlementKind)(0),                     // 0: seriatim.v1.SettlementKind
 	(TimerKeeping)(0),                       // 1: seriatim.v1.TimerKeeping
@@ -5609,38 +5671,39 @@ var file_seriatim_v1_subscription_proto_goTypes = []any{
 	(*RewindGroupResponse)(nil),             // 34: seriatim.v1.RewindGroupResponse
 	(*ExplainGroupRequest)(nil),             // 35: seriatim.v1.ExplainGroupRequest
 	(*ExplainGroupResponse)(nil),            // 36: seriatim.v1.ExplainGroupResponse
-	(*ListParkedGroupsRequest)(nil),         // 37: seriatim.v1.ListParkedGroupsRequest
-	(*ListParkedGroupsResponse)(nil),        // 38: seriatim.v1.ListParkedGroupsResponse
-	(*ParkedGroup)(nil),                     // 39: seriatim.v1.ParkedGroup
-	(*ListWaitingGroupsRequest)(nil),        // 40: seriatim.v1.ListWaitingGroupsRequest
-	(*ListWaitingGroupsResponse)(nil),       // 41: seriatim.v1.ListWaitingGroupsResponse
-	(*WaitingGroup)(nil),                    // 42: seriatim.v1.WaitingGroup
-	(*DiscardSendsRequest)(nil),             // 43: seriatim.v1.DiscardSendsRequest
-	(*DiscardSendsResponse)(nil),            // 44: seriatim.v1.DiscardSendsResponse
-	(*ResolveGroupRequest)(nil),             // 45: seriatim.v1.ResolveGroupRequest
-	(*ResolveGroupResponse)(nil),            // 46: seriatim.v1.ResolveGroupResponse
-	(*ListSubscriptionActionsRequest)(nil),  // 47: seriatim.v1.ListSubscriptionActionsRequest
-	(*ListSubscriptionActionsResponse)(nil), // 48: seriatim.v1.ListSubscriptionActionsResponse
-	(*SubscriptionAction)(nil),              // 49: seriatim.v1.SubscriptionAction
-	(*Step)(nil),                            // 50: seriatim.v1.Step
-	(*StoredState)(nil),                     // 51: seriatim.v1.StoredState
-	(*StoredTimer)(nil),                     // 52: seriatim.v1.StoredTimer
-	(*UnsentMessages)(nil),                  // 53: seriatim.v1.UnsentMessages
-	(*GroupSteps)(nil),                      // 54: seriatim.v1.GroupSteps
-	(*GetStateRequest)(nil),                 // 55: seriatim.v1.GetStateRequest
-	(*GetStateResponse)(nil),                // 56: seriatim.v1.GetStateResponse
-	(*SetStateRequest)(nil),                 // 57: seriatim.v1.SetStateRequest
-	(*SetStateResponse)(nil),                // 58: seriatim.v1.SetStateResponse
-	(*Message)(nil),                         // 59: seriatim.v1.Message
-	(*PendingTimer)(nil),                    // 60: seriatim.v1.PendingTimer
-	(*Effects)(nil),                         // 61: seriatim.v1.Effects
+	(*GroupMemory)(nil),                     // 37: seriatim.v1.GroupMemory
+	(*ListParkedGroupsRequest)(nil),         // 38: seriatim.v1.ListParkedGroupsRequest
+	(*ListParkedGroupsResponse)(nil),        // 39: seriatim.v1.ListParkedGroupsResponse
+	(*ParkedGroup)(nil),                     // 40: seriatim.v1.ParkedGroup
+	(*ListWaitingGroupsRequest)(nil),        // 41: seriatim.v1.ListWaitingGroupsRequest
+	(*ListWaitingGroupsResponse)(nil),       // 42: seriatim.v1.ListWaitingGroupsResponse
+	(*WaitingGroup)(nil),                    // 43: seriatim.v1.WaitingGroup
+	(*DiscardSendsRequest)(nil),             // 44: seriatim.v1.DiscardSendsRequest
+	(*DiscardSendsResponse)(nil),            // 45: seriatim.v1.DiscardSendsResponse
+	(*ResolveGroupRequest)(nil),             // 46: seriatim.v1.ResolveGroupRequest
+	(*ResolveGroupResponse)(nil),            // 47: seriatim.v1.ResolveGroupResponse
+	(*ListSubscriptionActionsRequest)(nil),  // 48: seriatim.v1.ListSubscriptionActionsRequest
+	(*ListSubscriptionActionsResponse)(nil), // 49: seriatim.v1.ListSubscriptionActionsResponse
+	(*SubscriptionAction)(nil),              // 50: seriatim.v1.SubscriptionAction
+	(*Step)(nil),                            // 51: seriatim.v1.Step
+	(*StoredState)(nil),                     // 52: seriatim.v1.StoredState
+	(*StoredTimer)(nil),                     // 53: seriatim.v1.StoredTimer
+	(*UnsentMessages)(nil),                  // 54: seriatim.v1.UnsentMessages
+	(*GroupSteps)(nil),                      // 55: seriatim.v1.GroupSteps
+	(*GetStateRequest)(nil),                 // 56: seriatim.v1.GetStateRequest
+	(*GetStateResponse)(nil),                // 57: seriatim.v1.GetStateResponse
+	(*SetStateRequest)(nil),                 // 58: seriatim.v1.SetStateRequest
+	(*SetStateResponse)(nil),                // 59: seriatim.v1.SetStateResponse
+	(*Message)(nil),                         // 60: seriatim.v1.Message
+	(*PendingTimer)(nil),                    // 61: seriatim.v1.PendingTimer
+	(*Effects)(nil),                         // 62: seriatim.v1.Effects
 }
 var file_seriatim_v1_subscription_proto_depIdxs = []int32{
 	10, // 0: seriatim.v1.ConsumeRequest.open:type_name -> seriatim.v1.ConsumeOpen
 	0,  // 1: seriatim.v1.ConsumeRequest.settle_kinds:type_name -> seriatim.v1.SettlementKind
-	50, // 2: seriatim.v1.ConsumeRequest.steps:type_name -> seriatim.v1.Step
+	51, // 2: seriatim.v1.ConsumeRequest.steps:type_name -> seriatim.v1.Step
 	12, // 3: seriatim.v1.ConsumeResponse.events:type_name -> seriatim.v1.ConsumeEvent
-	59, // 4: seriatim.v1.ConsumeResponse.messages:type_name -> seriatim.v1.Message
+	60, // 4: seriatim.v1.ConsumeResponse.messages:type_name -> seriatim.v1.Message
 	1,  // 5: seriatim.v1.ConsumeResponse.timer_keeping:type_name -> seriatim.v1.TimerKeeping
 	2,  // 6: seriatim.v1.ConsumeEvent.kind:type_name -> seriatim.v1.ConsumeEventKind
 	3,  // 7: seriatim.v1.CreateSubscriptionRequest.start:type_name -> seriatim.v1.SubscriptionStart
@@ -5660,62 +5723,63 @@ var file_seriatim_v1_subscription_proto_depIdxs = []int32{
 	28, // 21: seriatim.v1.ResetSubscriptionResponse.partitions:type_name -> seriatim.v1.PartitionReset
 	8,  // 22: seriatim.v1.RewindGroupRequest.state:type_name -> seriatim.v1.StateChoice
 	5,  // 23: seriatim.v1.ExplainGroupResponse.state:type_name -> seriatim.v1.GroupState
-	60, // 24: seriatim.v1.ExplainGroupResponse.timers:type_name -> seriatim.v1.PendingTimer
-	54, // 25: seriatim.v1.ExplainGroupResponse.steps:type_name -> seriatim.v1.GroupSteps
-	39, // 26: seriatim.v1.ListParkedGroupsResponse.groups:type_name -> seriatim.v1.ParkedGroup
-	6,  // 27: seriatim.v1.ListWaitingGroupsRequest.kind:type_name -> seriatim.v1.WaitKind
-	42, // 28: seriatim.v1.ListWaitingGroupsResponse.groups:type_name -> seriatim.v1.WaitingGroup
-	6,  // 29: seriatim.v1.WaitingGroup.kind:type_name -> seriatim.v1.WaitKind
-	53, // 30: seriatim.v1.WaitingGroup.stuck_send:type_name -> seriatim.v1.UnsentMessages
-	7,  // 31: seriatim.v1.ResolveGroupRequest.resolution:type_name -> seriatim.v1.GroupResolution
-	59, // 32: seriatim.v1.ResolveGroupRequest.replacement:type_name -> seriatim.v1.Message
-	49, // 33: seriatim.v1.ListSubscriptionActionsResponse.actions:type_name -> seriatim.v1.SubscriptionAction
-	61, // 34: seriatim.v1.Step.effects:type_name -> seriatim.v1.Effects
-	52, // 35: seriatim.v1.StoredState.timers:type_name -> seriatim.v1.StoredTimer
-	53, // 36: seriatim.v1.GroupSteps.unsent:type_name -> seriatim.v1.UnsentMessages
-	53, // 37: seriatim.v1.GroupSteps.blocked_by:type_name -> seriatim.v1.UnsentMessages
-	53, // 38: seriatim.v1.GroupSteps.stuck_send:type_name -> seriatim.v1.UnsentMessages
-	9,  // 39: seriatim.v1.Subscriptions.Consume:input_type -> seriatim.v1.ConsumeRequest
-	13, // 40: seriatim.v1.Subscriptions.CreateSubscription:input_type -> seriatim.v1.CreateSubscriptionRequest
-	15, // 41: seriatim.v1.Subscriptions.AlterSubscription:input_type -> seriatim.v1.AlterSubscriptionRequest
-	18, // 42: seriatim.v1.Subscriptions.ListSubscriptions:input_type -> seriatim.v1.ListSubscriptionsRequest
-	20, // 43: seriatim.v1.Subscriptions.DescribeSubscription:input_type -> seriatim.v1.DescribeSubscriptionRequest
-	24, // 44: seriatim.v1.Subscriptions.DeleteSubscription:input_type -> seriatim.v1.DeleteSubscriptionRequest
-	26, // 45: seriatim.v1.Subscriptions.ResetSubscription:input_type -> seriatim.v1.ResetSubscriptionRequest
-	29, // 46: seriatim.v1.Subscriptions.PauseSubscription:input_type -> seriatim.v1.PauseSubscriptionRequest
-	31, // 47: seriatim.v1.Subscriptions.ResumeSubscription:input_type -> seriatim.v1.ResumeSubscriptionRequest
-	33, // 48: seriatim.v1.Subscriptions.RewindGroup:input_type -> seriatim.v1.RewindGroupRequest
-	35, // 49: seriatim.v1.Subscriptions.ExplainGroup:input_type -> seriatim.v1.ExplainGroupRequest
-	37, // 50: seriatim.v1.Subscriptions.ListParkedGroups:input_type -> seriatim.v1.ListParkedGroupsRequest
-	40, // 51: seriatim.v1.Subscriptions.ListWaitingGroups:input_type -> seriatim.v1.ListWaitingGroupsRequest
-	45, // 52: seriatim.v1.Subscriptions.ResolveGroup:input_type -> seriatim.v1.ResolveGroupRequest
-	43, // 53: seriatim.v1.Subscriptions.DiscardSends:input_type -> seriatim.v1.DiscardSendsRequest
-	47, // 54: seriatim.v1.Subscriptions.ListSubscriptionActions:input_type -> seriatim.v1.ListSubscriptionActionsRequest
-	55, // 55: seriatim.v1.Subscriptions.GetState:input_type -> seriatim.v1.GetStateRequest
-	57, // 56: seriatim.v1.Subscriptions.SetState:input_type -> seriatim.v1.SetStateRequest
-	11, // 57: seriatim.v1.Subscriptions.Consume:output_type -> seriatim.v1.ConsumeResponse
-	14, // 58: seriatim.v1.Subscriptions.CreateSubscription:output_type -> seriatim.v1.CreateSubscriptionResponse
-	16, // 59: seriatim.v1.Subscriptions.AlterSubscription:output_type -> seriatim.v1.AlterSubscriptionResponse
-	19, // 60: seriatim.v1.Subscriptions.ListSubscriptions:output_type -> seriatim.v1.ListSubscriptionsResponse
-	21, // 61: seriatim.v1.Subscriptions.DescribeSubscription:output_type -> seriatim.v1.DescribeSubscriptionResponse
-	25, // 62: seriatim.v1.Subscriptions.DeleteSubscription:output_type -> seriatim.v1.DeleteSubscriptionResponse
-	27, // 63: seriatim.v1.Subscriptions.ResetSubscription:output_type -> seriatim.v1.ResetSubscriptionResponse
-	30, // 64: seriatim.v1.Subscriptions.PauseSubscription:output_type -> seriatim.v1.PauseSubscriptionResponse
-	32, // 65: seriatim.v1.Subscriptions.ResumeSubscription:output_type -> seriatim.v1.ResumeSubscriptionResponse
-	34, // 66: seriatim.v1.Subscriptions.RewindGroup:output_type -> seriatim.v1.RewindGroupResponse
-	36, // 67: seriatim.v1.Subscriptions.ExplainGroup:output_type -> seriatim.v1.ExplainGroupResponse
-	38, // 68: seriatim.v1.Subscriptions.ListParkedGroups:output_type -> seriatim.v1.ListParkedGroupsResponse
-	41, // 69: seriatim.v1.Subscriptions.ListWaitingGroups:output_type -> seriatim.v1.ListWaitingGroupsResponse
-	46, // 70: seriatim.v1.Subscriptions.ResolveGroup:output_type -> seriatim.v1.ResolveGroupResponse
-	44, // 71: seriatim.v1.Subscriptions.DiscardSends:output_type -> seriatim.v1.DiscardSendsResponse
-	48, // 72: seriatim.v1.Subscriptions.ListSubscriptionActions:output_type -> seriatim.v1.ListSubscriptionActionsResponse
-	56, // 73: seriatim.v1.Subscriptions.GetState:output_type -> seriatim.v1.GetStateResponse
-	58, // 74: seriatim.v1.Subscriptions.SetState:output_type -> seriatim.v1.SetStateResponse
-	57, // [57:75] is the sub-list for method output_type
-	39, // [39:57] is the sub-list for method input_type
-	39, // [39:39] is the sub-list for extension type_name
-	39, // [39:39] is the sub-list for extension extendee
-	0,  // [0:39] is the sub-list for field type_name
+	61, // 24: seriatim.v1.ExplainGroupResponse.timers:type_name -> seriatim.v1.PendingTimer
+	55, // 25: seriatim.v1.ExplainGroupResponse.steps:type_name -> seriatim.v1.GroupSteps
+	37, // 26: seriatim.v1.ExplainGroupResponse.memory:type_name -> seriatim.v1.GroupMemory
+	40, // 27: seriatim.v1.ListParkedGroupsResponse.groups:type_name -> seriatim.v1.ParkedGroup
+	6,  // 28: seriatim.v1.ListWaitingGroupsRequest.kind:type_name -> seriatim.v1.WaitKind
+	43, // 29: seriatim.v1.ListWaitingGroupsResponse.groups:type_name -> seriatim.v1.WaitingGroup
+	6,  // 30: seriatim.v1.WaitingGroup.kind:type_name -> seriatim.v1.WaitKind
+	54, // 31: seriatim.v1.WaitingGroup.stuck_send:type_name -> seriatim.v1.UnsentMessages
+	7,  // 32: seriatim.v1.ResolveGroupRequest.resolution:type_name -> seriatim.v1.GroupResolution
+	60, // 33: seriatim.v1.ResolveGroupRequest.replacement:type_name -> seriatim.v1.Message
+	50, // 34: seriatim.v1.ListSubscriptionActionsResponse.actions:type_name -> seriatim.v1.SubscriptionAction
+	62, // 35: seriatim.v1.Step.effects:type_name -> seriatim.v1.Effects
+	53, // 36: seriatim.v1.StoredState.timers:type_name -> seriatim.v1.StoredTimer
+	54, // 37: seriatim.v1.GroupSteps.unsent:type_name -> seriatim.v1.UnsentMessages
+	54, // 38: seriatim.v1.GroupSteps.blocked_by:type_name -> seriatim.v1.UnsentMessages
+	54, // 39: seriatim.v1.GroupSteps.stuck_send:type_name -> seriatim.v1.UnsentMessages
+	9,  // 40: seriatim.v1.Subscriptions.Consume:input_type -> seriatim.v1.ConsumeRequest
+	13, // 41: seriatim.v1.Subscriptions.CreateSubscription:input_type -> seriatim.v1.CreateSubscriptionRequest
+	15, // 42: seriatim.v1.Subscriptions.AlterSubscription:input_type -> seriatim.v1.AlterSubscriptionRequest
+	18, // 43: seriatim.v1.Subscriptions.ListSubscriptions:input_type -> seriatim.v1.ListSubscriptionsRequest
+	20, // 44: seriatim.v1.Subscriptions.DescribeSubscription:input_type -> seriatim.v1.DescribeSubscriptionRequest
+	24, // 45: seriatim.v1.Subscriptions.DeleteSubscription:input_type -> seriatim.v1.DeleteSubscriptionRequest
+	26, // 46: seriatim.v1.Subscriptions.ResetSubscription:input_type -> seriatim.v1.ResetSubscriptionRequest
+	29, // 47: seriatim.v1.Subscriptions.PauseSubscription:input_type -> seriatim.v1.PauseSubscriptionRequest
+	31, // 48: seriatim.v1.Subscriptions.ResumeSubscription:input_type -> seriatim.v1.ResumeSubscriptionRequest
+	33, // 49: seriatim.v1.Subscriptions.RewindGroup:input_type -> seriatim.v1.RewindGroupRequest
+	35, // 50: seriatim.v1.Subscriptions.ExplainGroup:input_type -> seriatim.v1.ExplainGroupRequest
+	38, // 51: seriatim.v1.Subscriptions.ListParkedGroups:input_type -> seriatim.v1.ListParkedGroupsRequest
+	41, // 52: seriatim.v1.Subscriptions.ListWaitingGroups:input_type -> seriatim.v1.ListWaitingGroupsRequest
+	46, // 53: seriatim.v1.Subscriptions.ResolveGroup:input_type -> seriatim.v1.ResolveGroupRequest
+	44, // 54: seriatim.v1.Subscriptions.DiscardSends:input_type -> seriatim.v1.DiscardSendsRequest
+	48, // 55: seriatim.v1.Subscriptions.ListSubscriptionActions:input_type -> seriatim.v1.ListSubscriptionActionsRequest
+	56, // 56: seriatim.v1.Subscriptions.GetState:input_type -> seriatim.v1.GetStateRequest
+	58, // 57: seriatim.v1.Subscriptions.SetState:input_type -> seriatim.v1.SetStateRequest
+	11, // 58: seriatim.v1.Subscriptions.Consume:output_type -> seriatim.v1.ConsumeResponse
+	14, // 59: seriatim.v1.Subscriptions.CreateSubscription:output_type -> seriatim.v1.CreateSubscriptionResponse
+	16, // 60: seriatim.v1.Subscriptions.AlterSubscription:output_type -> seriatim.v1.AlterSubscriptionResponse
+	19, // 61: seriatim.v1.Subscriptions.ListSubscriptions:output_type -> seriatim.v1.ListSubscriptionsResponse
+	21, // 62: seriatim.v1.Subscriptions.DescribeSubscription:output_type -> seriatim.v1.DescribeSubscriptionResponse
+	25, // 63: seriatim.v1.Subscriptions.DeleteSubscription:output_type -> seriatim.v1.DeleteSubscriptionResponse
+	27, // 64: seriatim.v1.Subscriptions.ResetSubscription:output_type -> seriatim.v1.ResetSubscriptionResponse
+	30, // 65: seriatim.v1.Subscriptions.PauseSubscription:output_type -> seriatim.v1.PauseSubscriptionResponse
+	32, // 66: seriatim.v1.Subscriptions.ResumeSubscription:output_type -> seriatim.v1.ResumeSubscriptionResponse
+	34, // 67: seriatim.v1.Subscriptions.RewindGroup:output_type -> seriatim.v1.RewindGroupResponse
+	36, // 68: seriatim.v1.Subscriptions.ExplainGroup:output_type -> seriatim.v1.ExplainGroupResponse
+	39, // 69: seriatim.v1.Subscriptions.ListParkedGroups:output_type -> seriatim.v1.ListParkedGroupsResponse
+	42, // 70: seriatim.v1.Subscriptions.ListWaitingGroups:output_type -> seriatim.v1.ListWaitingGroupsResponse
+	47, // 71: seriatim.v1.Subscriptions.ResolveGroup:output_type -> seriatim.v1.ResolveGroupResponse
+	45, // 72: seriatim.v1.Subscriptions.DiscardSends:output_type -> seriatim.v1.DiscardSendsResponse
+	49, // 73: seriatim.v1.Subscriptions.ListSubscriptionActions:output_type -> seriatim.v1.ListSubscriptionActionsResponse
+	57, // 74: seriatim.v1.Subscriptions.GetState:output_type -> seriatim.v1.GetStateResponse
+	59, // 75: seriatim.v1.Subscriptions.SetState:output_type -> seriatim.v1.SetStateResponse
+	58, // [58:76] is the sub-list for method output_type
+	40, // [40:58] is the sub-list for method input_type
+	40, // [40:40] is the sub-list for extension type_name
+	40, // [40:40] is the sub-list for extension extendee
+	0,  // [0:40] is the sub-list for field type_name
 }
 
 func init() { file_seriatim_v1_subscription_proto_init() }
@@ -5730,7 +5794,7 @@ func file_seriatim_v1_subscription_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_seriatim_v1_subscription_proto_rawDesc), len(file_seriatim_v1_subscription_proto_rawDesc)),
 			NumEnums:      9,
-			NumMessages:   50,
+			NumMessages:   51,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -206,6 +206,30 @@ out.
 """
 global___MessageStatus = MessageStatus
 
+class _CancelResult:
+    ValueType = typing.NewType("ValueType", builtins.int)
+    V: typing_extensions.TypeAlias = ValueType
+
+class _CancelResultEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._EnumTypeWrapper[_CancelResult.ValueType], builtins.type):
+    DESCRIPTOR: google.protobuf.descriptor.EnumDescriptor
+    CANCEL_RESULT_UNKNOWN: _CancelResult.ValueType  # 0
+    """The change is no such cancel, this request has not stored it, or the feature level is below 9."""
+    CANCEL_RESULT_CANCELLED: _CancelResult.ValueType  # 1
+    """It has removed a pending timer."""
+    CANCEL_RESULT_NOT_PENDING: _CancelResult.ValueType  # 2
+    """No such timer was pending, so nothing was cancelled. A step that runs later can still set one."""
+
+class CancelResult(_CancelResult, metaclass=_CancelResultEnumTypeWrapper):
+    """What a cancel with `timers_only` has found."""
+
+CANCEL_RESULT_UNKNOWN: CancelResult.ValueType  # 0
+"""The change is no such cancel, this request has not stored it, or the feature level is below 9."""
+CANCEL_RESULT_CANCELLED: CancelResult.ValueType  # 1
+"""It has removed a pending timer."""
+CANCEL_RESULT_NOT_PENDING: CancelResult.ValueType  # 2
+"""No such timer was pending, so nothing was cancelled. A step that runs later can still set one."""
+global___CancelResult = CancelResult
+
 class _FetchFrom:
     ValueType = typing.NewType("ValueType", builtins.int)
     V: typing_extensions.TypeAlias = ValueType
@@ -1114,7 +1138,9 @@ class CancelTimerResponse(google.protobuf.message.Message):
 
     CANCELLED_FIELD_NUMBER: builtins.int
     cancelled: builtins.bool
-    """False: the group had no such timer. It may have fired, or an earlier call cancelled it."""
+    """False: the group had no such timer. It may have fired, or an earlier call cancelled it. A step
+    that has not run yet can still set it.
+    """
     def __init__(
         self,
         *,
@@ -1140,6 +1166,7 @@ class OrderedProduceResponse(google.protobuf.message.Message):
     PARTITIONS_FIELD_NUMBER: builtins.int
     OFFSETS_FIELD_NUMBER: builtins.int
     SEQUENCES_FIELD_NUMBER: builtins.int
+    CANCEL_RESULTS_FIELD_NUMBER: builtins.int
     total_messages: builtins.int
     """Number of messages in the request."""
     successful_messages: builtins.int
@@ -1166,6 +1193,10 @@ class OrderedProduceResponse(google.protobuf.message.Message):
     def sequences(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
         """Sequence in its group, from 1; 0 where not stored."""
 
+    @property
+    def cancel_results(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[global___CancelResult.ValueType]:
+        """One for each of the request's `timers`, in their order; empty if all are unknown."""
+
     def __init__(
         self,
         *,
@@ -1177,8 +1208,9 @@ class OrderedProduceResponse(google.protobuf.message.Message):
         partitions: collections.abc.Iterable[builtins.int] | None = ...,
         offsets: collections.abc.Iterable[builtins.int] | None = ...,
         sequences: collections.abc.Iterable[builtins.int] | None = ...,
+        cancel_results: collections.abc.Iterable[global___CancelResult.ValueType] | None = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["offsets", b"offsets", "partition_errors", b"partition_errors", "partition_responses", b"partition_responses", "partitions", b"partitions", "sequences", b"sequences", "statuses", b"statuses", "successful_messages", b"successful_messages", "total_messages", b"total_messages"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["cancel_results", b"cancel_results", "offsets", b"offsets", "partition_errors", b"partition_errors", "partition_responses", b"partition_responses", "partitions", b"partitions", "sequences", b"sequences", "statuses", b"statuses", "successful_messages", b"successful_messages", "total_messages", b"total_messages"]) -> None: ...
 
 global___OrderedProduceResponse = OrderedProduceResponse
 

@@ -150,7 +150,8 @@ class _ConsumeEventKindEnumTypeWrapper(google.protobuf.internal.enum_type_wrappe
     CONSUME_EVENT_KIND_RECALLED: _ConsumeEventKind.ValueType  # 8
     """An operator has paused the group or the subscription. Begin no further message of this lease,
     and count the event in `recalls_obeyed`, even if the lease is unknown. Settle what has begun,
-    then send RELEASE. A consumer that ignores the event keeps its lease.
+    then send RELEASE. A consumer that ignores the event keeps its lease, and the pause waits for
+    its settlements.
     """
 
 class ConsumeEventKind(_ConsumeEventKind, metaclass=_ConsumeEventKindEnumTypeWrapper): ...
@@ -179,7 +180,8 @@ CONSUME_EVENT_KIND_BEGUN: ConsumeEventKind.ValueType  # 7
 CONSUME_EVENT_KIND_RECALLED: ConsumeEventKind.ValueType  # 8
 """An operator has paused the group or the subscription. Begin no further message of this lease,
 and count the event in `recalls_obeyed`, even if the lease is unknown. Settle what has begun,
-then send RELEASE. A consumer that ignores the event keeps its lease.
+then send RELEASE. A consumer that ignores the event keeps its lease, and the pause waits for
+its settlements.
 """
 global___ConsumeEventKind = ConsumeEventKind
 
@@ -395,7 +397,6 @@ class ConsumeRequest(google.protobuf.message.Message):
     PING_FIELD_NUMBER: builtins.int
     STEPS_FIELD_NUMBER: builtins.int
     RECALLS_OBEYED_FIELD_NUMBER: builtins.int
-    OBEYS_RECALLS_FIELD_NUMBER: builtins.int
     credit_messages: builtins.int
     """How many more messages the broker may send; 0: none. The unused credit is at most 1,000,000."""
     credit_bytes: builtins.int
@@ -438,10 +439,6 @@ class ConsumeRequest(google.protobuf.message.Message):
     """
     recalls_obeyed: builtins.int
     """How many RECALLED events the consumer has obeyed since its last request."""
-    obeys_recalls: builtins.bool
-    """From now on, the consumer confirms each RECALLED event. A pause does not wait for other
-    consumers. Set it only after an ATTACHED event with `parks`.
-    """
     @property
     def open(self) -> global___ConsumeOpen: ...
     @property
@@ -506,10 +503,9 @@ class ConsumeRequest(google.protobuf.message.Message):
         ping: builtins.bool = ...,
         steps: collections.abc.Iterable[global___Step] | None = ...,
         recalls_obeyed: builtins.int = ...,
-        obeys_recalls: builtins.bool = ...,
     ) -> None: ...
     def HasField(self, field_name: typing.Literal["open", b"open"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing.Literal["credit_bytes", b"credit_bytes", "credit_messages", b"credit_messages", "group_messages", b"group_messages", "leave", b"leave", "obeys_recalls", b"obeys_recalls", "open", b"open", "ping", b"ping", "recalls_obeyed", b"recalls_obeyed", "reserved_messages", b"reserved_messages", "seeks_quiet", b"seeks_quiet", "settle_group_messages", b"settle_group_messages", "settle_kinds", b"settle_kinds", "settle_milliseconds", b"settle_milliseconds", "settle_partitions", b"settle_partitions", "settle_reasons", b"settle_reasons", "settle_sequences", b"settle_sequences", "settle_token_counters", b"settle_token_counters", "settle_token_epochs", b"settle_token_epochs", "steps", b"steps", "task_messages", b"task_messages", "withdraw_messages", b"withdraw_messages"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["credit_bytes", b"credit_bytes", "credit_messages", b"credit_messages", "group_messages", b"group_messages", "leave", b"leave", "open", b"open", "ping", b"ping", "recalls_obeyed", b"recalls_obeyed", "reserved_messages", b"reserved_messages", "seeks_quiet", b"seeks_quiet", "settle_group_messages", b"settle_group_messages", "settle_kinds", b"settle_kinds", "settle_milliseconds", b"settle_milliseconds", "settle_partitions", b"settle_partitions", "settle_reasons", b"settle_reasons", "settle_sequences", b"settle_sequences", "settle_token_counters", b"settle_token_counters", "settle_token_epochs", b"settle_token_epochs", "steps", b"steps", "task_messages", b"task_messages", "withdraw_messages", b"withdraw_messages"]) -> None: ...
 
 global___ConsumeRequest = ConsumeRequest
 
@@ -1599,6 +1595,7 @@ class ExplainGroupResponse(google.protobuf.message.Message):
     TIMERS_UNKNOWN_FIELD_NUMBER: builtins.int
     STEPS_FIELD_NUMBER: builtins.int
     HEAD_SEQUENCE_FIELD_NUMBER: builtins.int
+    MEMORY_FIELD_NUMBER: builtins.int
     group: builtins.str
     partition: builtins.int
     route_epoch: builtins.int
@@ -1649,6 +1646,12 @@ class ExplainGroupResponse(google.protobuf.message.Message):
     def steps(self) -> global___GroupSteps:
         """Only for a subscription with `steps`."""
 
+    @property
+    def memory(self) -> global___GroupMemory:
+        """Whether the group may leave the memory of `partition`. Not set if that is unknown, because the
+        answering node or the partition's leader has a release before feature level 9.
+        """
+
     def __init__(
         self,
         *,
@@ -1674,11 +1677,36 @@ class ExplainGroupResponse(google.protobuf.message.Message):
         timers_unknown: builtins.bool = ...,
         steps: global___GroupSteps | None = ...,
         head_sequence: builtins.int = ...,
+        memory: global___GroupMemory | None = ...,
     ) -> None: ...
-    def HasField(self, field_name: typing.Literal["steps", b"steps"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing.Literal["consumer", b"consumer", "delivered_sequence", b"delivered_sequence", "failures", b"failures", "group", b"group", "head_replaced", b"head_replaced", "head_sequence", b"head_sequence", "head_value", b"head_value", "last_sequence", b"last_sequence", "next", b"next", "partition", b"partition", "postponed", b"postponed", "route_epoch", b"route_epoch", "settled_sequence", b"settled_sequence", "since_ms", b"since_ms", "state", b"state", "steps", b"steps", "timers", b"timers", "timers_unknown", b"timers_unknown", "token_counter", b"token_counter", "token_epoch", b"token_epoch", "until_ms", b"until_ms", "why", b"why"]) -> None: ...
+    def HasField(self, field_name: typing.Literal["memory", b"memory", "steps", b"steps"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing.Literal["consumer", b"consumer", "delivered_sequence", b"delivered_sequence", "failures", b"failures", "group", b"group", "head_replaced", b"head_replaced", "head_sequence", b"head_sequence", "head_value", b"head_value", "last_sequence", b"last_sequence", "memory", b"memory", "next", b"next", "partition", b"partition", "postponed", b"postponed", "route_epoch", b"route_epoch", "settled_sequence", b"settled_sequence", "since_ms", b"since_ms", "state", b"state", "steps", b"steps", "timers", b"timers", "timers_unknown", b"timers_unknown", "token_counter", b"token_counter", "token_epoch", b"token_epoch", "until_ms", b"until_ms", "why", b"why"]) -> None: ...
 
 global___ExplainGroupResponse = ExplainGroupResponse
+
+@typing.final
+class GroupMemory(google.protobuf.message.Message):
+    """Whether a group may sleep or end, apart from its age. It covers all subscriptions of the topic."""
+
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    KEPT_BY_FIELD_NUMBER: builtins.int
+    WHY_FIELD_NUMBER: builtins.int
+    kept_by: builtins.str
+    """Stable name of the first reason that keeps the group in memory, for example `timers` or
+    `state`; empty: there is none. A later release can add names.
+    """
+    why: builtins.str
+    """The answer as a sentence for people. Never empty."""
+    def __init__(
+        self,
+        *,
+        kept_by: builtins.str = ...,
+        why: builtins.str = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["kept_by", b"kept_by", "why", b"why"]) -> None: ...
+
+global___GroupMemory = GroupMemory
 
 @typing.final
 class ListParkedGroupsRequest(google.protobuf.message.Message):
@@ -1851,7 +1879,7 @@ class WaitingGroup(google.protobuf.message.Message):
     partition: builtins.int
     kind: global___WaitKind.ValueType
     head_sequence: builtins.int
-    """Its first message that is not settled, even if that is not stored yet."""
+    """Its first message that is not settled, even if that is not stored yet. 0: not known now."""
     waiting: builtins.int
     """Messages that wait, the head included. Those without a group count as at most 1."""
     failures: builtins.int
@@ -1949,7 +1977,9 @@ class ResolveGroupRequest(google.protobuf.message.Message):
     resolution: global___GroupResolution.ValueType
     head_sequence: builtins.int
     """The head that the caller saw. If the head is another one, the call fails with HEAD_CHANGED. 0:
-    any, but only in a group that is parked, or that has a name and is postponed.
+    any, but only in a group that is parked, or that has a name and is postponed. A postponed group
+    needs the head for a skip, a replacement or a discard if its actions list one of that kind, or
+    if it has moved to its partition. Otherwise the call fails with GROUP_NOT_PARKED.
     """
     who: builtins.str
     """Who asks and why, each up to 256 bytes. The broker stores them with the action."""

@@ -119,7 +119,14 @@ export class LogReader {
         if (event.sequence >= sequence && event.sequence < sequence + count) take(event);
       }
     };
-    await this.findRun(key, from, to, takeRun, (offset) => this.#readIntact(offset, key), new RunCursor(true));
+    await this.findRun(
+      key,
+      from,
+      to,
+      takeRun,
+      (offset) => this.#readIntact(offset, key),
+      new RunCursor(true),
+    );
   }
 
   /**

@@ -134,9 +134,7 @@ export class GroupOperator {
     return { ...result, waiting: result.waiting + ((await later.messages([key])).get(key) ?? 0) };
   }
 
-  #operation(
-    given: Pick<Operation, 'dispatcher' | 'key' | 'action' | 'target' | 'isRepeat'>,
-  ): Operation {
+  #operation(given: Pick<Operation, 'dispatcher' | 'key' | 'action' | 'target' | 'isRepeat'>): Operation {
     const { dispatcher, key, action } = given;
     const correction =
       action.type === 'correct-state'

@@ -225,7 +225,8 @@ export class HandlerTimers {
     const mayHaveFired = ({ name, due }: Timer): boolean =>
       due > 0 && remote.timers?.some((timer) => timer.name === name && hasFired(timer)) === true;
     // Without a list, or with a due timer that has not fired, the group waits and asks again.
-    if (changes.some((change) => change.name === ALL_NAMES || mayHaveFired(change))) remote.timers = undefined;
+    if (changes.some((change) => change.name === ALL_NAMES || mayHaveFired(change)))
+      remote.timers = undefined;
     else remote.timers &&= withChanges(remote.timers, changes);
   }
 
