@@ -86,7 +86,7 @@ export interface GroupOutbox {
 }
 
 /** How far an outbox is done with the groups of one topic. It never sends these positions again. */
-export interface ForwardedFloor {
+export interface ForwardedPosition {
   readonly position: number;
   /** Groups that may still get an earlier send, each with the position before the first one. */
   readonly exceptions: readonly (readonly [group: string, position: number])[];
@@ -135,7 +135,7 @@ export interface PartitionSteps {
   /** The position up to which the subscription's outbox will never send anything again. */
   forwardedTo(subscription: number, deadline: number): Promise<number>;
   /** Like `forwardedTo` for one target topic, but it passes stuck sends. Since feature level 9. */
-  forwardedFloor(subscription: number, topic: TopicId, deadline: number): Promise<ForwardedFloor>;
+  forwardedPosition(subscription: number, topic: TopicId, deadline: number): Promise<ForwardedPosition>;
   /** It also drops the subscriptions that are deleted. Since feature level 9. */
   outboxesStatus(deadline: number): Promise<OutboxesStatus>;
 }

@@ -6,7 +6,7 @@ import type { DeadLetterWriter } from '../contracts/consume.ts';
 import type { PartitionMoves } from '../contracts/move.ts';
 import type { LocalPartitions, Partition } from '../contracts/partition.ts';
 import type { FoundGroups } from '../contracts/sleep.ts';
-import type { EmitWriter, ForwardedFloor, PartitionSteps } from '../contracts/steps.ts';
+import type { EmitWriter, ForwardedPosition, PartitionSteps } from '../contracts/steps.ts';
 import type { ControlContext } from '../control/context.ts';
 import type { LocalReplica } from '../control/member/placement-watcher.ts';
 import type { MetaService } from '../control/service.ts';
@@ -166,7 +166,7 @@ export class NodePartitions implements LocalPartitions {
       emits,
       watchTerm: this.#context.watchTerm,
       sessionSilence: services.sessionSilence,
-      forwardedFloor: (...question) => this.#forwardedFloor(services, ...question),
+      forwardedPosition: (...question) => this.#forwardedPosition(services, ...question),
       canCarrySends: () => state.featureLevel >= STUCK_SENDS_LEVEL,
       catchUp,
       source: disk.sourceOf(shard),
@@ -210,19 +210,19 @@ export class NodePartitions implements LocalPartitions {
     this.#open.set(shard, opened);
   }
 
-  async #forwardedFloor(
+  async #forwardedPosition(
     { catchUp, movesAt }: ReplicaServices,
     source: ShardId,
     subscription: number,
     topic: TopicId,
     deadline: number,
-  ): Promise<ForwardedFloor> {
+  ): Promise<ForwardedPosition> {
     const { state } = this.#context;
     if (state.shardOwner(source) === undefined) await catchUp(deadline);
     // The shards of a deleted topic have an owner for as long as they can send.
     if (state.shardOwner(source) === undefined) return { position: POSITION_MAX, exceptions: [] };
     if (state.featureLevel >= STUCK_SENDS_LEVEL)
-      return movesAt(source).forwardedFloor(subscription, topic, deadline);
+      return movesAt(source).forwardedPosition(subscription, topic, deadline);
     return { position: await movesAt(source).forwardedTo(subscription, deadline), exceptions: [] };
   }
 

@@ -39,7 +39,7 @@ const METHOD_NUMBERS: Readonly<Record<Method, number>> = {
   stayState: 21,
   groupOutbox: 22,
   forwardedTo: 23,
-  forwardedFloor: 72,
+  forwardedPosition: 72,
   outboxesStatus: 73,
   waiting: 80,
   recall: 81,

@@ -201,7 +201,10 @@ function setRoom(scene: OutboxScene, groupsMax: number): Promise<void> {
   );
 }
 
-/** Deletes the source while its emits are stuck, and lets the targets ask for their floors. */
+/**
+ * Deletes the source while its emits are stuck, and lets the targets ask for their forwarded
+ * positions.
+ */
 async function deleteSource(scene: OutboxScene): Promise<void> {
   const { admin } = scene.clients;
   // A deletion drops the messages that no step has handled, and the last ones may be among them.

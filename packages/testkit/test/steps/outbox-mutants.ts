@@ -22,7 +22,7 @@ export const mutants: readonly OperationMutant[] = [
     ],
   },
   {
-    name: 'a floor has no exceptions',
+    name: 'a forwarded position has no exceptions',
     rule: '(?:unsent|no loss)',
     actions: 'moveTarget',
     seed: 1,
@@ -44,7 +44,7 @@ export const mutants: readonly OperationMutant[] = [
     ),
   },
   {
-    name: 'a floor waits for a stuck send',
+    name: 'a forwarded position waits for a stuck send',
     rule: 'sleep',
     actions: 'moveSource',
     seed: 1,

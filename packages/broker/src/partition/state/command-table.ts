@@ -257,7 +257,7 @@ export const COMMANDS: readonly CommandRow[] = [
     level: 9,
     hasRecords: false,
     decode: ({ data }) => decodeReleaseMarksExcept(data),
-    apply: (state, floor) => state.steps.marks.release(floor.source, floor),
+    apply: (state, forwarded) => state.steps.marks.release(forwarded.source, forwarded),
   }),
   row({
     kind: COMMAND_STUCK,

@@ -5,7 +5,7 @@ import type { OldRoute, TopicId } from '../../contracts/cluster.ts';
 import type { DeadLetterWriter } from '../../contracts/consume.ts';
 import type { PartitionMoves } from '../../contracts/move.ts';
 import type { FoundGroups } from '../../contracts/sleep.ts';
-import type { EmitWriter, ForwardedFloor, PartitionSteps } from '../../contracts/steps.ts';
+import type { EmitWriter, ForwardedPosition, PartitionSteps } from '../../contracts/steps.ts';
 import type { SubscriptionDefinitions } from '../../contracts/subscription.ts';
 import type { Timer } from '../../contracts/timers.ts';
 import type { PartitionConfig } from './config.ts';
@@ -23,13 +23,15 @@ export interface NodeServices {
   readonly definitions: SubscriptionDefinitions;
   readonly deadLetters: DeadLetterWriter;
   readonly emits: EmitWriter;
-  /** Calls PartitionSteps.forwardedFloor. A partition that is gone is done with all positions. */
-  readonly forwardedFloor: (
+  /**
+   * Calls PartitionSteps.forwardedPosition. A partition that is gone is done with all positions.
+   */
+  readonly forwardedPosition: (
     shard: ShardId,
     subscription: number,
     topic: TopicId,
     deadline: number,
-  ) => Promise<ForwardedFloor>;
+  ) => Promise<ForwardedPosition>;
   /** True when all nodes know the command that copies or discards the sends of an outbox. */
   readonly canCarrySends: () => boolean;
   /** The routes that lead to this partition. */

@@ -15,7 +15,7 @@ import type {
 } from '../../../contracts/move.ts';
 import type { GroupResult, PartitionPlan, PlannedGroup } from '../../../contracts/repair.ts';
 import type {
-  ForwardedFloor,
+  ForwardedPosition,
   GroupOutbox,
   OutboxesStatus,
   StayQuestion,
@@ -388,8 +388,8 @@ export class GroupAdministration implements PartitionAdministration {
     return this.#by(deadline, async () => this.#options.state.steps.forwardedTo(subscription));
   }
 
-  forwardedFloor(subscription: number, topic: TopicId, deadline: number): Promise<ForwardedFloor> {
-    return this.#by(deadline, async () => this.#options.outboxes.floorFor(subscription, topic));
+  forwardedPosition(subscription: number, topic: TopicId, deadline: number): Promise<ForwardedPosition> {
+    return this.#by(deadline, async () => this.#options.outboxes.forwardedPosition(subscription, topic));
   }
 
   outboxesStatus(deadline: number): Promise<OutboxesStatus> {

@@ -331,7 +331,7 @@ export class Forwarder implements EmitSender {
     }
   }
 
-  /** A crowded outbox does not count: the earlier sends may be young, and a new leader sees it too. */
+  /** Crowding does not count: earlier sends may be young, and a new leader sees it too. */
   #raiseStuckTo({ progressAt, sends: [head] }: TargetQueue): void {
     if (head === undefined || this.#options.clock.now() - progressAt < STUCK_MILLISECONDS) return;
     this.#stuckTo = Math.max(this.#stuckTo, head.position);

@@ -1,6 +1,6 @@
 import type { Entry } from '@seriatim/raft';
 import type { TopicId } from '../../../contracts/cluster.ts';
-import type { ForwardedFloor } from '../../../contracts/steps.ts';
+import type { ForwardedPosition } from '../../../contracts/steps.ts';
 import { invariant } from '../../../runtime/invariant.ts';
 import type { GroupKey } from '../../state/group-key.ts';
 import { type CarryCommand, type PlacedSend, sendsIn } from '../../state/steps/carry-command.ts';
@@ -9,7 +9,10 @@ import type { LeaderContext } from '../term/leader-context.ts';
 import { StepEntries } from './step-entries.ts';
 import { type QueuedSend, type SendTotals, type TargetQueue, TargetQueues } from './target-queues.ts';
 
-/** The most targets that a floor excepts. The floor ends before the send to a further one. */
+/**
+ * The most targets that a forwarded position excepts. The forwarded position ends before the send
+ * to a further one.
+ */
 export const EXCEPTIONS_MAX = 8_192;
 
 export interface LoadedOutboxOptions
@@ -140,31 +143,32 @@ export class LoadedOutbox {
   }
 
   /**
-   * See PartitionSteps.forwardedFloor. A confirmed send is an exception too while it is in the
+   * See PartitionSteps.forwardedPosition. A confirmed send is an exception too while it is in the
    * replicated outbox, because a new leader would send it again.
    */
-  floorFor(topic: TopicId): ForwardedFloor {
+  forwardedPosition(topic: TopicId): ForwardedPosition {
     const { state, subscription } = this.#options;
     const exceptions = new Map<string, number>();
-    const floorAt = (position: number): ForwardedFloor => ({ position, exceptions: [...exceptions] });
+    const upTo = (position: number): ForwardedPosition => ({ position, exceptions: [...exceptions] });
     const isDelayed = ({ isOpen, queue }: QueuedSend): boolean => isOpen && queue.pace !== 'flowing';
     // The entries after the last delayed send leave the outbox soon. They need no exceptions.
     const end = this.entries.findLastIndex(({ list }) => list.some(isDelayed)) + 1;
     for (const { first, list, sends } of this.entries.slice(0, end)) {
-      if (list.length < sends) return floorAt(first - 1);
+      if (list.length < sends) return upTo(first - 1);
       for (const { position, queue } of list) {
         if (queue.topic !== topic || exceptions.has(queue.group)) continue;
-        if (exceptions.size === EXCEPTIONS_MAX) return floorAt(position - 1);
+        if (exceptions.size === EXCEPTIONS_MAX) return upTo(position - 1);
         exceptions.set(queue.group, position - 1);
       }
     }
-    return floorAt(state.steps.forwardedTo(subscription, end));
+    return upTo(state.steps.forwardedTo(subscription, end));
   }
 
   /**
    * The position from which emits to the topic must wait. The sends before it are the topic's
-   * *window*: a floor can pass them even if all of them get stuck. The marks of later emits would
-   * lie beyond that floor, and could keep every place of a full topic taken for ever.
+   * *window*: a forwarded position can pass them even if all of them get stuck. The marks of later
+   * emits would lie beyond that forwarded position, and could keep every place of a full topic
+   * taken for ever.
    */
   windowEnd(topic: TopicId): number {
     if (this.queues.countTo(topic) <= EXCEPTIONS_MAX || !this.#options.canCarrySends())

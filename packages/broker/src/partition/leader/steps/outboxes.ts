@@ -1,7 +1,7 @@
 import { RefusalError } from '@seriatim/protocol';
 import type { TopicId } from '../../../contracts/cluster.ts';
 import type {
-  ForwardedFloor,
+  ForwardedPosition,
   GroupOutbox,
   OutboxFigures,
   StepFigures,
@@ -120,10 +120,10 @@ export class Outboxes {
     );
   }
 
-  /** See PartitionSteps.forwardedFloor. */
-  floorFor(subscription: number, topic: TopicId): ForwardedFloor {
-    const floor = this.#forwarders.get(subscription)?.outbox.floorFor(topic);
-    return floor ?? { position: this.#options.state.steps.forwardedTo(subscription), exceptions: [] };
+  /** See PartitionSteps.forwardedPosition. */
+  forwardedPosition(subscription: number, topic: TopicId): ForwardedPosition {
+    const forwarded = this.#forwarders.get(subscription)?.outbox.forwardedPosition(topic);
+    return forwarded ?? { position: this.#options.state.steps.forwardedTo(subscription), exceptions: [] };
   }
 
   /** The lowest log index with sends that {@link carryBefore} can't copy now. Infinity: none. */

@@ -1,5 +1,5 @@
 import type { ShardId } from '@seriatim/multiraft';
-import type { ForwardedFloor } from '../../../contracts/steps.ts';
+import type { ForwardedPosition } from '../../../contracts/steps.ts';
 import type { GroupNumber } from '../../state/group-key.ts';
 import { outboxOf } from '../../state/steps/forward-marks.ts';
 import {
@@ -19,7 +19,7 @@ const STAYS_AT_ONCE = 64;
 
 export interface StepCleanerOptions
   extends MovedStatesOptions,
-    Pick<LeaderContext, 'clock' | 'forwardedFloor' | 'term' | 'topic'> {
+    Pick<LeaderContext, 'clock' | 'forwardedPosition' | 'term' | 'topic'> {
   /** `uses` is true while a subscription works on the group. */
   readonly subscriptions: { uses(group: GroupNumber): boolean };
 }
@@ -44,23 +44,23 @@ export class StepCleaner {
   }
 
   async #releaseMarks(): Promise<void> {
-    const { clock, forwardedFloor, term, state, topic } = this.#options;
+    const { clock, forwardedPosition, term, state, topic } = this.#options;
     const positions = new Map<string, number>();
-    // The sources of one outbox share its floor.
-    const floors = new Map<string, Promise<ForwardedFloor>>();
+    // The sources of one outbox share its forwarded position.
+    const answers = new Map<string, Promise<ForwardedPosition>>();
     const ask = async (source: string): Promise<void> => {
       const { shard, subscription } = outboxOf(source);
       const outbox = `${shard}/${subscription}`;
       const answer =
-        floors.get(outbox) ??
-        forwardedFloor(shard as ShardId, subscription, topic, clock.now() + ANSWER_MILLISECONDS);
-      floors.set(outbox, answer);
-      const floor = await answer;
-      if (!state.steps.marks.isNews(source, floor)) return;
-      if (floor.exceptions.length === 0) positions.set(source, floor.position);
+        answers.get(outbox) ??
+        forwardedPosition(shard as ShardId, subscription, topic, clock.now() + ANSWER_MILLISECONDS);
+      answers.set(outbox, answer);
+      const forwarded = await answer;
+      if (!state.steps.marks.isNews(source, forwarded)) return;
+      if (forwarded.exceptions.length === 0) positions.set(source, forwarded.position);
       // The list can be long, so it is written only if a group gains from it.
-      else if (state.steps.marks.passesMark(source, floor))
-        term.propose(encodeReleaseMarksExcept(source, floor));
+      else if (state.steps.marks.passesMark(source, forwarded))
+        term.propose(encodeReleaseMarksExcept(source, forwarded));
     };
     await Promise.all(state.steps.marks.sources().map((source) => ask(source).catch(asRefusal)));
     if (positions.size > 0) term.propose(encodeReleaseMarks(positions));

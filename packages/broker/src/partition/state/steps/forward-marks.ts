@@ -1,8 +1,10 @@
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
-import type { ForwardedFloor } from '../../../contracts/steps.ts';
+import type { ForwardedPosition } from '../../../contracts/steps.ts';
 import type { GroupNumber } from '../group-key.ts';
 
-/** Most sources with a floor. Beyond that, the one that was idle longest is forgotten. */
+/**
+ * Most sources with a forwarded position. Beyond that, the one that was idle longest is forgotten.
+ */
 const SOURCES_MAX = 4_096;
 
 /**
@@ -17,23 +19,24 @@ export function outboxOf(source: string): { readonly shard: number; readonly sub
   return { shard, subscription };
 }
 
-/** A ForwardedFloor. Each exception is below `position`. */
-interface Floor {
+/** A ForwardedPosition. Each exception is below `position`. */
+interface Forwarded {
   readonly position: number;
   readonly exceptions: ReadonlyMap<string, number>;
 }
-const NO_FLOOR: Floor = { position: 0, exceptions: new Map() };
+const NOTHING_FORWARDED: Forwarded = { position: 0, exceptions: new Map() };
 
 /**
  * Keeps a target partition from storing a send twice. A group's *mark* is the position of the last
  * send that it has from a source. When the source has committed that it is done up to a position,
- * that position (the *floor*) replaces all marks up to there. It stops very late requests. A group
- * that still waits for a send has a lower floor, or it would take that send for a repeat.
+ * that position (the *forwarded position*) replaces all marks up to there. It stops very late
+ * requests. A group that still waits for a send has a lower forwarded position, or it would take
+ * that send for a repeat.
  */
 export class ForwardMarks {
   /** By source and group number. No inner map is empty. */
   readonly #marks = new Map<string, Map<GroupNumber, number>>();
-  readonly #floors = new Map<string, Floor>();
+  readonly #forwarded = new Map<string, Forwarded>();
   readonly #nameOf: (group: GroupNumber) => Uint8Array;
 
   constructor(nameOf: (group: GroupNumber) => Uint8Array) {
@@ -41,12 +44,12 @@ export class ForwardMarks {
   }
 
   get isEmpty(): boolean {
-    return this.#marks.size + this.#floors.size === 0;
+    return this.#marks.size + this.#forwarded.size === 0;
   }
 
-  /** The sources that have marks or exceptions. A newer floor can remove these. */
+  /** The sources that have marks or exceptions. A newer forwarded position can remove these. */
   sources(): string[] {
-    const excepting = [...this.#floors].flatMap(([source, { exceptions }]) =>
+    const excepting = [...this.#forwarded].flatMap(([source, { exceptions }]) =>
       exceptions.size > 0 ? source : [],
     );
     return [...new Set([...this.#marks.keys(), ...excepting])];
@@ -64,7 +67,7 @@ export class ForwardMarks {
    */
   of(source: string, group: GroupNumber, name?: Uint8Array): number {
     const mark = this.#marks.get(source)?.get(group);
-    return mark ?? this.#floorOf(this.#floors.get(source) ?? NO_FLOOR, group, name);
+    return mark ?? this.#positionOf(this.#forwarded.get(source) ?? NOTHING_FORWARDED, group, name);
   }
 
   raise(source: string, group: GroupNumber, position: number): void {
@@ -74,9 +77,9 @@ export class ForwardMarks {
     else marks.set(group, position);
   }
 
-  /** True if the floor is higher than the known one, for at least one group. */
-  isNews(source: string, { position, exceptions }: ForwardedFloor): boolean {
-    const known = this.#floors.get(source) ?? NO_FLOOR;
+  /** True if the forwarded position is higher than the known one, for at least one group. */
+  isNews(source: string, { position, exceptions }: ForwardedPosition): boolean {
+    const known = this.#forwarded.get(source) ?? NOTHING_FORWARDED;
     const told = new Map(exceptions);
     return (
       position > known.position ||
@@ -84,27 +87,33 @@ export class ForwardMarks {
     );
   }
 
-  /** True if the floor would replace a mark. */
-  passesMark(source: string, { position, exceptions }: ForwardedFloor): boolean {
-    const floor = { position, exceptions: new Map(exceptions) };
-    return [...(this.#marks.get(source) ?? [])].some(([group, mark]) => mark <= this.#floorOf(floor, group));
+  /** True if the forwarded position would replace a mark. */
+  passesMark(source: string, { position, exceptions }: ForwardedPosition): boolean {
+    const forwarded = { position, exceptions: new Map(exceptions) };
+    return [...(this.#marks.get(source) ?? [])].some(
+      ([group, mark]) => mark <= this.#positionOf(forwarded, group),
+    );
   }
 
-  /** No group's floor ever falls, even if a new leader of the source knows less than the last. */
-  release(source: string, told: ForwardedFloor): void {
+  /**
+   * No group's forwarded position ever falls, even if a new leader of the source knows less than
+   * the last.
+   */
+  release(source: string, told: ForwardedPosition): void {
     if (!this.isNews(source, told)) return;
-    const known = this.#floors.get(source) ?? NO_FLOOR;
-    const floor = higherOf(known, { position: told.position, exceptions: new Map(told.exceptions) });
-    this.#floors.delete(source);
-    this.#floors.set(source, floor);
-    const [oldest = ''] = this.#floors.keys();
-    if (this.#floors.size > SOURCES_MAX) this.#floors.delete(oldest);
+    const known = this.#forwarded.get(source) ?? NOTHING_FORWARDED;
+    const forwarded = higherOf(known, { position: told.position, exceptions: new Map(told.exceptions) });
+    this.#forwarded.delete(source);
+    this.#forwarded.set(source, forwarded);
+    const [oldest = ''] = this.#forwarded.keys();
+    if (this.#forwarded.size > SOURCES_MAX) this.#forwarded.delete(oldest);
     const marks = this.#marks.get(source) ?? new Map<GroupNumber, number>();
-    for (const [group, position] of marks) if (position <= this.#floorOf(floor, group)) marks.delete(group);
+    for (const [group, position] of marks)
+      if (position <= this.#positionOf(forwarded, group)) marks.delete(group);
     if (marks.size === 0) this.#marks.delete(source);
   }
 
-  #floorOf({ position, exceptions }: Floor, group: GroupNumber, name?: Uint8Array): number {
+  #positionOf({ position, exceptions }: Forwarded, group: GroupNumber, name?: Uint8Array): number {
     if (exceptions.size === 0) return position;
     return exceptions.get(Buffer.from(name ?? this.#nameOf(group)).toString('utf8')) ?? position;
   }
@@ -121,13 +130,13 @@ export class ForwardMarks {
   }
 
   /**
-   * v sources, each (text source, v floor). Then v sources with marks, each (text source, v marks,
-   * each (v group, v position)). From feature level 9 on, exceptions can come before a floor: v 0,
-   * v exceptions, each (text group, v position).
+   * v sources, each (text source, v forwarded position). Then v sources with marks, each (text
+   * source, v marks, each (v group, v position)). From feature level 9 on, exceptions can come
+   * before a forwarded position: v 0, v exceptions, each (text group, v position).
    */
   write(writer: ByteWriter): void {
-    writer.varint(this.#floors.size);
-    for (const [source, { position, exceptions }] of this.#floors) {
+    writer.varint(this.#forwarded.size);
+    for (const [source, { position, exceptions }] of this.#forwarded) {
       writer.string(source);
       if (exceptions.size > 0) writer.varint(0).varint(exceptions.size);
       for (const [name, lower] of exceptions) writer.string(name).varint(lower);
@@ -142,7 +151,8 @@ export class ForwardMarks {
 
   /** It looks up the names of groups, so an image must have those before the marks. */
   read(reader: ByteReader): void {
-    for (let left = reader.varint(); left > 0; left--) this.#floors.set(reader.string(), readFloor(reader));
+    for (let left = reader.varint(); left > 0; left--)
+      this.#forwarded.set(reader.string(), readForwarded(reader));
     for (let sources = reader.varint(); sources > 0; sources--) {
       const source = reader.string();
       for (let left = reader.varint(); left > 0; left--)
@@ -151,7 +161,7 @@ export class ForwardMarks {
   }
 }
 
-function higherOf(a: Floor, b: Floor): Floor {
+function higherOf(a: Forwarded, b: Forwarded): Forwarded {
   const position = Math.max(a.position, b.position);
   const exceptions = new Map<string, number>();
   for (const name of [...a.exceptions.keys(), ...b.exceptions.keys()]) {
@@ -161,9 +171,9 @@ function higherOf(a: Floor, b: Floor): Floor {
   return { position, exceptions };
 }
 
-function readFloor(reader: ByteReader): Floor {
+function readForwarded(reader: ByteReader): Forwarded {
   const position = reader.varint();
-  if (position > 0) return { ...NO_FLOOR, position };
+  if (position > 0) return { ...NOTHING_FORWARDED, position };
   const exceptions = new Map<string, number>();
   for (let left = reader.varint(); left > 0; left--) exceptions.set(reader.string(), reader.varint());
   return { position: reader.varint(), exceptions };

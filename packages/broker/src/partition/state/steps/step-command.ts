@@ -14,7 +14,7 @@
 import { Buffer } from 'node:buffer';
 import { ByteReader, type ByteWriter } from '@seriatim/bytes';
 import type { TopicId } from '../../../contracts/cluster.ts';
-import type { ForwardedFloor, Send } from '../../../contracts/steps.ts';
+import type { ForwardedPosition, Send } from '../../../contracts/steps.ts';
 import { beginCommand } from '../command.ts';
 import type { GroupKey, GroupNumber } from '../group-key.ts';
 
@@ -121,14 +121,14 @@ export function encodeReleaseMarks(forwardedTo: ReadonlyMap<string, number>): Ui
 
 export function encodeReleaseMarksExcept(
   source: string,
-  { position, exceptions }: ForwardedFloor,
+  { position, exceptions }: ForwardedPosition,
 ): Uint8Array {
   const writer = beginCommand(COMMAND_RELEASE_MARKS_EXCEPT).string(source).varint(position);
   for (const [group, lower] of exceptions) writer.string(group).varint(lower);
   return writer.copy();
 }
 
-export function decodeReleaseMarksExcept(data: Uint8Array): ForwardedFloor & { readonly source: string } {
+export function decodeReleaseMarksExcept(data: Uint8Array): ForwardedPosition & { readonly source: string } {
   const reader = new ByteReader(data, 2);
   const head = { source: reader.string(), position: reader.varint() };
   const exceptions: [string, number][] = [];

@@ -277,10 +277,10 @@ describe('an outbox', () => {
 });
 
 describe('a target', () => {
-  it('refuses a repeat by a run in flight, by a mark, and by the floor after that', async () => {
+  it('refuses a repeat by a run in flight, by a mark, and by the forwarded position after that', async () => {
     const { setup, done } = await withSteps(
       {},
-      { forwardedFloor: async () => ({ position: 7, exceptions: [] }) },
+      { forwardedPosition: async () => ({ position: 7, exceptions: [] }) },
     );
     const send = async (first, last, source = '9/1/1/1') => {
       const forwarded = { source, first: [first], last: [last] };
@@ -302,14 +302,14 @@ describe('a target', () => {
 });
 
 it('a target keeps the marks of excepted groups, and takes their earlier sends', async () => {
-  let floor = {
+  let forwarded = {
     position: 9,
     exceptions: [
       ['x', 1],
       ['y', 4],
     ],
   };
-  const { setup, done } = await withSteps({}, { forwardedFloor: async () => floor });
+  const { setup, done } = await withSteps({}, { forwardedPosition: async () => forwarded });
   const send = async (group, position) => {
     const forwarded = { source: '9/1/1/1', first: [position], last: [position] };
     const run = { ...batch([{ group, values: [':1'] }]), forwarded };
@@ -321,7 +321,7 @@ it('a target keeps the marks of excepted groups, and takes their earlier sends',
   const { steps } = setup.partition.state;
   expect([steps.keeps(0), steps.keeps(1)]).toEqual([true, false]);
   // A new leader of the source knows less at first.
-  floor = { position: 1, exceptions: [] };
+  forwarded = { position: 1, exceptions: [] };
   await pass(setup, 10_000);
   expect([await send('x', 2), await send('z', 3), await send('y', 4), await send('y', 5)]).toEqual([
     2,
@@ -329,15 +329,15 @@ it('a target keeps the marks of excepted groups, and takes their earlier sends',
     4,
     'stored',
   ]);
-  floor = { position: 9, exceptions: [] };
+  forwarded = { position: 9, exceptions: [] };
   await pass(setup, 10_000);
   expect([steps.marks.sources(), await send('y', 5)]).toEqual([[], 9]);
 });
 
 it('a target asks an outbox once a round, and writes exceptions only to remove a mark', async () => {
   let asked = 0;
-  const forwardedFloor = async () => ({ position: 10 + ++asked, exceptions: [['y', 1]] });
-  const { setup, done } = await withSteps({}, { forwardedFloor });
+  const forwardedPosition = async () => ({ position: 10 + ++asked, exceptions: [['y', 1]] });
+  const { setup, done } = await withSteps({}, { forwardedPosition });
   for (const source of ['9/1/1/1', '9/1/2/2']) {
     const run = { ...batch([{ group: 'x', values: [':1'] }]), forwarded: { source, first: [2], last: [2] } };
     await done(setup.partition.append(run, setup.clock.time + 1_000));

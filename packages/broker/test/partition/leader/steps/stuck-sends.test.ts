@@ -153,7 +153,7 @@ describe('an outbox with a stuck send', () => {
     await step('b1', 'z1');
     await wait(250);
     expect([(await call('lag', 1, 0)).unsent, kept()]).toEqual([2, 5]);
-    expect(await call('forwardedFloor', 1, 2)).toEqual({
+    expect(await call('forwardedPosition', 1, 2)).toEqual({
       position: 4,
       exceptions: [
         ['y', 0],
@@ -162,8 +162,8 @@ describe('an outbox with a stuck send', () => {
     });
     await wait(2_500);
     expect(kept()).toBe(2);
-    expect(await call('forwardedFloor', 1, 2)).toEqual({ position: 5, exceptions: [['x', 1]] });
-    expect(await call('forwardedFloor', 1, 3)).toEqual({ position: 5, exceptions: [] });
+    expect(await call('forwardedPosition', 1, 2)).toEqual({ position: 5, exceptions: [['x', 1]] });
+    expect(await call('forwardedPosition', 1, 3)).toEqual({ position: 5, exceptions: [] });
     expect(await call('forwardedTo', 1)).toBe(1);
     await nextLeader(setup);
     await wait(250);
@@ -189,14 +189,14 @@ describe('an outbox with a stuck send', () => {
     expect(targets.stored.sort()).toEqual(['x1', 'y1']);
   });
 
-  it('ends its floor before the first target that the list of exceptions has no place for', async () => {
+  it('ends its forwarded position before the first target that the list of exceptions has no place for', async () => {
     const { runs, step, call } = await withTargets('');
     await step(
       'a1',
       ...Array.from({ length: EXCEPTIONS_MAX + 5 }, (_, at) => String.fromCharCode(0x4e00 + at)),
     );
     for (const run of runs.splice(0)) run.done('TOO_MANY_GROUPS');
-    const { position, exceptions } = await call('forwardedFloor', 1, 2);
+    const { position, exceptions } = await call('forwardedPosition', 1, 2);
     expect([position, exceptions.length]).toEqual([EXCEPTIONS_MAX, EXCEPTIONS_MAX]);
   });
 
@@ -214,7 +214,7 @@ describe('an outbox with a stuck send', () => {
     });
   });
 
-  it('gives a full topic no mark that the floor does not pass, so a repeated fan-out ends', async () => {
+  it('gives a full topic no mark that the forwarded position does not pass, so a repeated fan-out ends', async () => {
     const { setup, runs, step, call } = await withTargets('');
     const places = EXCEPTIONS_MAX / 2;
     const users = Array.from({ length: EXCEPTIONS_MAX + places + 5 }, (_, at) =>
@@ -234,7 +234,7 @@ describe('an outbox with a stuck send', () => {
         }
         await pass(setup, 250);
       }
-      const { position, exceptions } = await call('forwardedFloor', 1, 2);
+      const { position, exceptions } = await call('forwardedPosition', 1, 2);
       const lower = new Map<string, number>(exceptions);
       for (const [group, mark] of marks) if (mark <= (lower.get(group) ?? position)) marks.delete(group);
     }
