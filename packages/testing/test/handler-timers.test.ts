@@ -64,6 +64,33 @@ it('keeps a timer that was due before a skipped or replaced message with its can
   expect(seen.filter((value) => value !== 'slow')).toEqual(['created', 'expired']);
 });
 
+it.each([
+  [0, 'HEAD_CHANGED'],
+  [1, 'replaced'],
+])('replaces a message behind a due timer only if timers are held: %d', async (holdTimers, expected) => {
+  const { admin, broker, send, work } = await setUp({ timersInOrder: true });
+  await admin.topics.alter('t', { holdTimers });
+  await send('created');
+  await send('slow');
+  await broker.advance('2m');
+  await send('paid');
+  work((message, step) => {
+    if (`${message.value}` === 'slow') throw new RejectMessage('no');
+    timeout(message, step);
+  });
+  await broker.advance('1s');
+  await admin.subscriptions.pause('t', 's', { group });
+  await admin.groups.resolve('t', 's', group, { type: 'skip' }, { headSequence: 2 });
+  const result = admin.groups.resolve(
+    't',
+    's',
+    group,
+    { type: 'replace', value: 'new' },
+    { headSequence: 3 },
+  );
+  expect(await result.then(() => 'replaced').catch(({ code }) => code)).toBe(expected);
+});
+
 describe('one record', () => {
   it.each([60, 1_200])('loses no timer of a backlog of %d, and parks nothing', async (count) => {
     const { broker, producer, work } = await setUp();

@@ -428,7 +428,7 @@ export class SubscriptionDispatcher {
 
   /**
    * Closes the session's earlier attachment, if there is one. Its leases can be resumed. Throws if
-   * that attachment is of a newer stream. It can overtake one that waits for a quorum.
+   * that attachment is of a newer stream. A newer stream can overtake one that waits for a quorum.
    */
   #replace({ session, stream }: ConsumerIdentity): void {
     const before = this.#consumers.find(({ identity }) => identity.session === session);

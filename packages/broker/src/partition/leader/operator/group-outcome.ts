@@ -130,8 +130,8 @@ export function outcomeOf(operation: Operation, before: Row): Outcome {
       const refusal = whyNotResolvable(operation, action, before);
       if (refusal !== null) throw notParked(refusal);
       requireHead(operation, action, before);
-      if ((before.flags & FLAG_PARKED) !== 0) return resolution(operation, action, before);
       if (action.type === 'replace') requireNoTimerBefore(operation, before);
+      if ((before.flags & FLAG_PARKED) !== 0) return resolution(operation, action, before);
       // A consumer that resumes an earlier lease would settle the head without its replacement.
       const fence = action.type === 'replace' ? FLAG_REWOUND : 0;
       return resolution(operation, action, { ...before, flags: before.flags | unsettled | fence });
@@ -185,7 +185,7 @@ function requireNoTimerBefore({ dispatcher, key, seen }: Operation, row: Row): v
   if (row.failures > 0 || (row.flags & FLAG_TIMER_AHEAD) !== 0) return;
   const [timer] = timersBefore(dispatcher, key, row, seen?.head ?? null);
   if (timer === undefined) return;
-  const message = `the timer ${JSON.stringify(timer.name)} comes before this message; let a handler get it first`;
+  const message = `the timer ${JSON.stringify(timer.name)} comes before this message; let a handler get it first, or skip the message`;
   throw new RefusalError('HEAD_CHANGED', message);
 }
 

@@ -51,8 +51,9 @@ export function timersBefore(
   if (dispatcher.settings().timersInOrder !== true) return [];
   const open = timers.list.open(key, settled);
   if (open === undefined) throw timersUnknown();
+  const waits = timers.order.waitsForFiring(open, head.timestamp);
   const isHeadOrLater = ({ due, fired }: Timer): boolean =>
-    due > head.timestamp || fired?.sequence === head.sequence;
+    due > head.timestamp || (fired === undefined ? !waits : fired.sequence === head.sequence);
   const end = open.findIndex(isHeadOrLater);
   return end < 0 ? open : open.slice(0, end);
 }

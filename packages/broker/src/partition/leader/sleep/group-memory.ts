@@ -11,7 +11,8 @@ const NO_SLEEP: KeepReason = {
 };
 const UNREAD: KeepReason = {
   name: 'unread',
-  sentence: "A subscription has not passed the group's messages. It sleeps only if the topic is nearly full.",
+  sentence:
+    "A subscription has not passed the group's messages, so the group sleeps only if too many are awake.",
 };
 const MAY_SLEEP = 'Nothing keeps the group in memory. It can sleep when it has been idle long enough.';
 const MAY_END = 'Nothing keeps the group in memory. It can end when it has been idle long enough.';

@@ -331,9 +331,10 @@ export class Forwarder implements EmitSender {
     }
   }
 
-  /** Crowding does not count: earlier sends may be young, and a new leader sees it too. */
-  #raiseStuckTo({ progressAt, sends: [head] }: TargetQueue): void {
-    if (head === undefined || this.#options.clock.now() - progressAt < STUCK_MILLISECONDS) return;
+  /** Only an old send counts, because all open sends before it must be old too. */
+  #raiseStuckTo({ pace, sends: [head] }: TargetQueue): void {
+    if (pace !== 'stuck' || head === undefined) return;
+    if (this.#options.clock.now() - head.queuedAt < STUCK_MILLISECONDS) return;
     this.#stuckTo = Math.max(this.#stuckTo, head.position);
   }
 

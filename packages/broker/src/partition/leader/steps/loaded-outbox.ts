@@ -89,6 +89,7 @@ export class LoadedOutbox {
         isTimers,
         length: bytes.length,
         queue: this.queues.of(topic, group, now, onNewQueue),
+        queuedAt: now,
         index: entry.index,
         start: bytes.byteOffset - data.byteOffset,
         isOpen: true,

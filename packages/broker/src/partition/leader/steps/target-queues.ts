@@ -11,6 +11,8 @@ export interface QueuedSend {
   readonly isTimers: boolean;
   readonly length: number;
   readonly queue: TargetQueue;
+  /** When this leader has queued it. */
+  readonly queuedAt: number;
   /** The log entry that has its bytes, and where they begin. A copy changes both. */
   index: number;
   start: number;

@@ -5,6 +5,7 @@ import {
   type FiredTimer,
   hasFired,
   removalOf,
+  type Timer,
   type TimerOrigin,
   type WantedChange,
 } from '../../../../contracts/timers.ts';
@@ -201,7 +202,7 @@ export class TimerOrder {
    * wait for such a timer.
    */
   #firstOf(group: ActiveGroup, timestamp: number, weightMax: number): Next {
-    const { clock, holdsTimers, settings, timers } = this.#options;
+    const { settings, timers } = this.#options;
     const { key, settled } = group;
     const inOrder = settings().timersInOrder === true;
     if (key === UNGROUPED_KEY || !this.isKept) return MESSAGES;
@@ -215,10 +216,16 @@ export class TimerOrder {
     // No timer overtakes a pending one. That one would become the head when it fires, in place of
     // the timer that the handler got. See HandlerTimers.aheadOf.
     if (hasFired(first)) return { type: 'ahead', timer: first };
+    return this.waitsForFiring(open, timestamp) ? WAIT : MESSAGES;
+  }
+
+  /** True if a message with this time stamp waits for the first `open` timer to fire. */
+  waitsForFiring(open: readonly Timer[], timestamp: number): boolean {
+    const { clock, holdsTimers } = this.#options;
     // A timer that an operator holds can take any time to fire.
-    if (holdsTimers()) return MESSAGES;
+    if (holdsTimers()) return false;
     // So can one before a wrong stamp, unless a later timer has fired already.
-    return isFuture(clock, timestamp) && !open.some(hasFired) ? MESSAGES : WAIT;
+    return !isFuture(clock, timestamp) || open.some(hasFired);
   }
 
   /** True if the step's messages must be handled one by one to give the same result. */
