@@ -105,8 +105,7 @@ export const TIMERS_SECTION: ImageSection = {
 export const STEPS_SECTION: ImageSection = {
   since: 9,
   copy({ steps }) {
-    const write = steps.image();
-    return write === null ? { versionMin: 0, write: () => [] } : { versionMin: this.since, write };
+    return { versionMin: steps.isEmpty ? 0 : this.since, write: steps.image() };
   },
   read: ({ steps }, reader) => steps.read(reader),
 };

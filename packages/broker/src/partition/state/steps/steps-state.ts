@@ -46,6 +46,10 @@ export class StepsState {
     this.marks = new ForwardMarks((group) => groups.names.view(group));
   }
 
+  get isEmpty(): boolean {
+    return this.#lastPosition + this.tables.size === 0 && this.marks.isEmpty;
+  }
+
   get stateBytes(): number {
     return [...this.tables.values()].reduce((sum, { bytes }) => sum + bytes, 0);
   }
@@ -150,14 +154,14 @@ export class StepsState {
   }
 
   /**
-   * Returns what writes a copy into an image; null: there is nothing to write. The layout is: v
-   * last position, the marks, the outbox entries (each v subscription and the entry), v 0, the
-   * tables (each v subscription and the table), v 0. An entry is v index, v last, v sends, v bytes.
+   * Returns what writes a copy into an image. The layout is: v last position, the marks, the outbox
+   * entries (each v subscription and the entry), v 0, the tables (each v subscription and the
+   * table), v 0. An entry is v index, v last, v sends, v bytes.
+   *
    * Two more forms need feature level 9. If an entry lacks positions, v 0 and v first come before v
    * sends. After the entries of an outbox can come v subscription, v 0 and v stuckTo.
    */
-  image(): ((writer: ByteWriter) => Generator<void>) | null {
-    if (this.#lastPosition + this.tables.size === 0 && this.marks.isEmpty) return null;
+  image(): (writer: ByteWriter) => Generator<void> {
     const head = new ByteWriter(1024).varint(this.#lastPosition);
     this.marks.write(head);
     for (const [id, { entries, stuckTo }] of this.outboxes) {
