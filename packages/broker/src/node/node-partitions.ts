@@ -12,6 +12,7 @@ import type { LocalReplica } from '../control/member/placement-watcher.ts';
 import type { MetaService } from '../control/service.ts';
 import {
   HANDLER_TIMERS_LEVEL,
+  LASTING_SLEEP_LEVEL,
   SAFEGUARDS_LEVEL,
   SLEEP_LEVEL,
   STUCK_SENDS_LEVEL,
@@ -179,6 +180,7 @@ export class NodePartitions implements LocalPartitions {
       partitionOf: (group) => services.partitionOf(wanted.topic.id, group),
       partitionCount: () => state.loads(wanted.topic.id).length,
       canSleep: () => state.featureLevel >= SLEEP_LEVEL,
+      canSleepLasting: () => state.featureLevel >= LASTING_SLEEP_LEVEL,
       indexStore: this.#indexStore,
       askOtherReplicas: (names, applied) => services.askOtherReplicas(shard, names, applied),
       routes: {

@@ -65,7 +65,8 @@ export async function restoreBackup(
       const replica = partition.replicas.find((placed) => placed.node === node)?.replica;
       if (replica === undefined) continue;
       const { copy, state, pieces } = await readPartition(directory, manifest, shard);
-      if (state.timers.count > 0 && !topic.isSending) timerNotes.add(timerNote(topic));
+      const timers = state.timers.count + state.sleep.lasting.sums.timers;
+      if (timers > 0 && !topic.isSending) timerNotes.add(timerNote(topic));
       const configuration = { voters: partition.founders, outgoing: [], learners: [], learnersNext: [] };
       const meta = { index: copy.index as Index, term: copy.term as Term, configuration };
       await install(store, { shard, replica, meta }, state.image(), pieces);

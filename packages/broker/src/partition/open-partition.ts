@@ -41,7 +41,7 @@ import type { GroupNumber } from './state/group-key.ts';
 import { stayOf } from './state/group-move.ts';
 import type { NodeServices } from './state/partition-context.ts';
 import { PartitionState } from './state/partition-state.ts';
-import type { SleepRecord } from './state/sleep-command.ts';
+import type { StayView } from './state/stay-view.ts';
 
 /** What a partition's replica is made of. */
 export interface PartitionOptions extends NodeServices {
@@ -215,17 +215,13 @@ class LocalPartition implements OpenPartition {
   }
 
   read(offset: Offset, bytesMax: number, group: string | null, routeEpoch?: number): Promise<RecordRange> {
-    const read = (asleep?: SleepRecord): Promise<RecordRange> =>
-      readRange(this.#log, offset, bytesMax, group, this.#options.config.scanBytesMax, routeEpoch, asleep);
-    return group === null ? read() : this.#sleeping.byName(group, read);
+    const read = (stays?: readonly StayView[]): Promise<RecordRange> =>
+      readRange(this.#log, offset, bytesMax, group, this.#options.config.scanBytesMax, routeEpoch, stays);
+    return group === null ? read() : this.#sleeping.stays(group, read);
   }
 
   stay(group: string, routeEpoch: number): Promise<StayStatus> {
-    return this.#sleeping.byName(group, (asleep) =>
-      asleep?.routeEpoch === routeEpoch
-        ? { isOver: false, earlier: [] }
-        : stayOf(this.state, group, routeEpoch),
-    );
+    return this.#sleeping.stays(group, (stays) => stayOf(this.state, stays, routeEpoch));
   }
 
   async findGroups(names: readonly Uint8Array[], applied: number): Promise<FoundGroups> {
@@ -255,14 +251,21 @@ class LocalPartition implements OpenPartition {
   }
 
   sleepingCount(): number {
-    const { count, hasBegun } = this.state.sleep;
-    return hasBegun ? Math.max(0, count + this.groupCount() - this.#options.routes.count()) : 0;
+    const { count, hasBegun, lasting } = this.state.sleep;
+    const groups = count - lasting.sums.former + this.groupCount();
+    return hasBegun ? Math.max(0, groups - this.#options.routes.count()) : 0;
   }
 
   timerFigures(): TimerFigures {
-    const { count: pending, bytes, firstDue } = this.state.timers;
-    const overdueMilliseconds = Math.max(0, this.#options.clock.wallTime() - firstDue);
-    return { pending, bytes, fired: this.#acrossTerms.timersFired, overdueMilliseconds };
+    const { sleep, timers } = this.state;
+    const { sums } = sleep.lasting;
+    const firstDue = Math.min(timers.firstDue, sleep.lasting.first('firstDue'));
+    return {
+      pending: timers.count + sums.timers,
+      bytes: timers.bytes + sums.timerBytes,
+      fired: this.#acrossTerms.timersFired,
+      overdueMilliseconds: Math.max(0, this.#options.clock.wallTime() - firstDue),
+    };
   }
 
   previewRetention(change: RetentionChange): Promise<RetentionPreview> {

@@ -48,6 +48,7 @@ export const ALONE = {
   partitionOf: async () => -1,
   partitionCount: () => 1,
   canSleep: () => false,
+  canSleepLasting: () => false,
   get indexStore() {
     return new MemoryIndexStore();
   },

@@ -54,8 +54,8 @@ export const moveMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'broker/src/partition/leader/moves/remainders.ts',
-        find: 'return next > records.lastOffset(group)',
-        replace: 'return next >= records.lastOffset(group)',
+        find: 'return next > lastOffset',
+        replace: 'return next >= lastOffset',
       },
     ],
   },

@@ -368,9 +368,9 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'send,idle,move,reset',
     seed: 1,
     edits: edit(
-      'broker/src/partition/state/keep-reasons.ts',
-      'former.has(group) || records.stays(group).length > 0',
-      'former.has(group)',
+      'broker/src/partition/state/group-life.ts',
+      'state.records.setStays(group, parts.earlier);',
+      '',
     ),
   },
   {

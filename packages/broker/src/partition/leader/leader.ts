@@ -22,6 +22,7 @@ import type { RouteRemover } from './routes/route-remover.ts';
 import { UnusedRoutes } from './routes/unused-routes.ts';
 import { GroupSleep } from './sleep/group-sleep.ts';
 import { IdleGroups } from './sleep/idle-groups.ts';
+import { ScheduledWakes } from './sleep/scheduled-wakes.ts';
 import { Outboxes } from './steps/outboxes.ts';
 import { StepCleaner } from './steps/step-cleaner.ts';
 import { StepEntries } from './steps/step-entries.ts';
@@ -82,7 +83,8 @@ export class Leader {
 
     const idleGroups = new IdleGroups({ ...context, subscriptions });
     const expiry = new GroupExpiry({ ...context, idleGroups, subscriptions, unusedRoutes });
-    const carrier = new StateCarrier(context);
+    const wakes = new ScheduledWakes({ ...context, idleGroups });
+    const carrier = new StateCarrier({ ...context, idleGroups });
     const retention = new RetentionCheck({ ...context, administration, carrier, subscriptions });
     this.#cleaner = new StepCleaner({ ...context, subscriptions });
     this.reports = new SubscriptionReports({ ...context, retention, subscriptions });
@@ -95,7 +97,7 @@ export class Leader {
     this.#options = options;
     this.#sleep = sleep;
     term.onConfirmed(() => {
-      for (const part of [outboxes, appender, subscriptions, firing, idleGroups, expiry]) part.start();
+      for (const part of [outboxes, appender, subscriptions, firing, idleGroups, expiry, wakes]) part.start();
       this.#startUpkeep();
     });
   }

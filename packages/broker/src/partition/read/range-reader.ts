@@ -3,17 +3,15 @@ import type { Entry } from '@seriatim/raft';
 import type { Offset } from '../../contracts/cluster.ts';
 import type { RecordRange } from '../../contracts/partition.ts';
 import { messageEnd } from '../state/field-walk.ts';
-import { groupNumbers } from '../state/former-groups.ts';
 import { EVERY_GROUP, type GroupKey, keyOfGroup, UNGROUPED_KEY } from '../state/group-key.ts';
-import type { PartitionState } from '../state/partition-state.ts';
-import type { SleepRecord } from '../state/sleep-command.ts';
+import type { StayView } from '../state/stay-view.ts';
 import type { LogReader } from './log-reader.ts';
 import { cutBefore, type RecordRun, RunCursor } from './run-cursor.ts';
 
 /**
  * Implements Partition.read. A read of one group stops after `lookBytesMax` bytes of entries, and
- * returns what it has found. Rejects with OFFSET_OUT_OF_RANGE, and like LogReader.read. `asleep` is
- * the group's record if it sleeps.
+ * returns what it has found. Rejects with OFFSET_OUT_OF_RANGE, and like LogReader.read. `known` has
+ * the group's stays in this partition, the oldest first.
  */
 export async function readRange(
   log: LogReader,
@@ -22,12 +20,12 @@ export async function readRange(
   group: string | null,
   lookBytesMax: number,
   routeEpoch = 0,
-  asleep?: SleepRecord,
+  known: readonly StayView[] = [],
 ): Promise<RecordRange> {
   const { nextOffset: end } = log.state;
   mustBeStored(offset, log);
   const range = new GrowingRange(offset, bytesMax);
-  const stays = group === null ? [] : staysOf(log.state, group, routeEpoch, asleep);
+  const stays = staysOf(known, routeEpoch);
   for (let looked = 0; range.nextOffset < end && !range.isFull && looked < lookBytesMax; ) {
     const stay = stays.find(({ lastOffset }) => lastOffset >= range.nextOffset);
     const { key, lastOffset } = group === null ? EVERYTHING : (stay ?? NOTHING);
@@ -65,14 +63,8 @@ const EVERYTHING: Stay = { key: EVERY_GROUP, lastOffset: Number.POSITIVE_INFINIT
 const NOTHING: Stay = { key: UNGROUPED_KEY, lastOffset: Number.POSITIVE_INFINITY };
 
 /** The first stay comes first. With a route epoch, there is at most one. */
-function staysOf(
-  state: PartitionState,
-  name: string,
-  routeEpoch: number,
-  asleep?: SleepRecord,
-): readonly Stay[] {
-  const inMemory = groupNumbers(state, name).map((group) => ({ group, ...state.records.status(group) }));
-  return (asleep === undefined ? inMemory : [...inMemory, asleep])
+function staysOf(known: readonly StayView[], routeEpoch: number): readonly Stay[] {
+  return known
     .filter((stay) => routeEpoch === 0 || stay.routeEpoch === routeEpoch)
     .map(({ group, lastOffset }) => ({ key: keyOfGroup(group), lastOffset }));
 }

@@ -3,7 +3,7 @@ import { ROUTES_PAGE_MAX } from '@seriatim/protocol';
 import type { FoundGroup, FoundGroups, GroupPage } from '../../contracts/sleep.ts';
 import { type GroupNumber, keyOfGroup } from '../state/group-key.ts';
 import type { PartitionState } from '../state/partition-state.ts';
-import { nameIn } from '../state/sleep-command.ts';
+import { isFormer, nameIn } from '../state/sleep-command.ts';
 import type { SleepingGroups } from './sleeping-groups.ts';
 
 /** See Partition.findGroups. */
@@ -39,7 +39,7 @@ export function listGroups(
     const { former, names, records, sleep } = state;
     const groups = numbers.flatMap((number, at) => {
       const record = found.get(at);
-      if (record === undefined && (!names.has(number) || former.has(number))) return [];
+      if (record === undefined ? !names.has(number) || former.has(number) : isFormer(record)) return [];
       const group = record === undefined ? state.nameOf(keyOfGroup(number)) : nameIn(record);
       return group.startsWith(prefix) ? { ...(record ?? records.status(number)), group } : [];
     });

@@ -1,16 +1,22 @@
 import type { GroupNumber } from '../state/group-key.ts';
-import type { SleepCommand, SleepRecord } from '../state/sleep-command.ts';
+import { isFormer, type SleepCommand, type SleepRecord } from '../state/sleep-command.ts';
 import { nameBucket, nameHash, numberBucket } from './index-table.ts';
 import type { IndexKey } from './sleep-index.ts';
 
 /** Fewer records of one command are copied, so that the command can be freed. */
 const SHARING_RECORDS_MIN = 64;
+const NO_RECORDS: readonly SleepRecord[] = [];
 
-/** Collects the newest record of some groups from the sleep commands that it is given. */
+/**
+ * Collects the newest record of some groups from the sleep commands that it is given. A name can
+ * have former stays too, so a search by names keeps their records apart.
+ */
 export class RecordSearch {
   readonly keys: readonly IndexKey[];
   /** For each key, the newest record so far. */
-  readonly records: (SleepRecord | undefined)[];
+  readonly #newest: (SleepRecord | undefined)[];
+  /** For the positions of some names, the records of former stays so far. */
+  readonly #former = new Map<number, SleepRecord[]>();
   /** Null: the keys are group numbers. */
   readonly #names: readonly Uint8Array[] | null;
   /** The positions of each key in {@link keys}. */
@@ -18,7 +24,7 @@ export class RecordSearch {
 
   private constructor(keys: readonly IndexKey[], names: readonly Uint8Array[] | null) {
     this.keys = keys;
-    this.records = keys.map(() => undefined);
+    this.#newest = keys.map(() => undefined);
     this.#names = names;
     for (const [at, { key }] of keys.entries()) {
       const others = this.#positions.get(key);
@@ -49,27 +55,53 @@ export class RecordSearch {
       for (const at of positions) {
         const name = this.#names?.[at];
         const isSame = name === undefined || Buffer.compare(name, data.subarray(nameStart, nameEnd)) === 0;
-        if (!isSame || index <= (this.records[at]?.index ?? 0)) continue;
-        this.records[at] = record;
-        taken.push(at);
+        if (!isSame) continue;
+        if (name !== undefined && isFormer(record)) this.#takeFormer(at, record);
+        else if (index > (this.#newest[at]?.index ?? 0)) {
+          this.#newest[at] = record;
+          taken.push(at);
+        }
       }
     }
     if (taken.length < SHARING_RECORDS_MIN)
-      for (const at of taken) this.records[at] = detached(this.records[at] as SleepRecord);
+      for (const at of taken) this.#newest[at] = detached(this.#newest[at] as SleepRecord);
+  }
+
+  /** The records that may be valid for a key: those of former stays, and then the newest one. */
+  recordsAt(at: number): readonly SleepRecord[] {
+    const newest = this.#newest[at];
+    const former = this.#former.get(at) ?? NO_RECORDS;
+    const hasLeft = former.some(({ group, index }) => group === newest?.group && index > newest.index);
+    return newest === undefined || hasLeft ? former : [...former, newest];
+  }
+
+  #takeFormer(at: number, record: SleepRecord): void {
+    const others = this.#former.get(at) ?? [];
+    const isKnown = others.some(
+      ({ index, position }) => index === record.index && position === record.position,
+    );
+    if (!isKnown) this.#former.set(at, [...others, detached(record)]);
   }
 
   /**
    * The commands to read next: for each key, its newest pointer that is not in `read`, unless a
-   * newer record was found. `pointers` has the log indexes for each key.
+   * newer record was found. For a name also each command that `hasFormer` stays. `pointers` has the
+   * log indexes for each key.
    */
-  missing(pointers: readonly (readonly number[])[], read: ReadonlySet<number>): number[] {
+  missing(
+    pointers: readonly (readonly number[])[],
+    read: ReadonlySet<number>,
+    hasFormer: (index: number) => boolean,
+  ): number[] {
     const missing = new Set<number>();
     for (const [at, indexes] of pointers.entries()) {
       const newest = indexes.reduce(
         (highest, index) => (read.has(index) ? highest : Math.max(highest, index)),
         0,
       );
-      if (newest > (this.records[at]?.index ?? 0)) missing.add(newest);
+      if (newest > (this.#newest[at]?.index ?? 0)) missing.add(newest);
+      if (this.#names === null) continue;
+      for (const index of indexes) if (!read.has(index) && hasFormer(index)) missing.add(index);
     }
     return [...missing];
   }
@@ -88,7 +120,7 @@ export function keysOf(names: readonly Uint8Array[]): readonly IndexKey[] {
 }
 
 function detached(record: SleepRecord): SleepRecord {
-  const { start, nameStart, nameEnd, end } = record;
+  const { start, nameStart, nameEnd, lastingStart, end } = record;
   const data = Buffer.allocUnsafe(end - start);
   data.set(record.data.subarray(start, end));
   return {
@@ -97,6 +129,7 @@ function detached(record: SleepRecord): SleepRecord {
     start: 0,
     nameStart: nameStart - start,
     nameEnd: nameEnd - start,
+    lastingStart: lastingStart - start,
     end: end - start,
   };
 }

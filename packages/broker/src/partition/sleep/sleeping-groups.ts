@@ -1,10 +1,12 @@
 import { RefusalError } from '@seriatim/protocol';
 import type { RecordSource } from '../read/record-source.ts';
-import { nameKey } from '../state/former-groups.ts';
+import { groupNumbers, nameKey } from '../state/former-groups.ts';
 import type { GroupNumber } from '../state/group-key.ts';
 import { isAsleep } from '../state/group-life.ts';
 import type { PartitionContext } from '../state/partition-context.ts';
-import { decodeSleep, type SleepCommand, type SleepRecord } from '../state/sleep-command.ts';
+import type { SleepTimes } from '../state/record-bounds.ts';
+import { decodeSleep, isFormer, type SleepCommand, type SleepRecord } from '../state/sleep-command.ts';
+import { type StayView, viewOfGroup, viewOfRecord } from '../state/stay-view.ts';
 import { keysOf, RecordSearch } from './record-search.ts';
 import { SleepIndex, type SleepIndexOptions } from './sleep-index.ts';
 
@@ -21,6 +23,8 @@ export interface SleepingGroupsOptions
 
 /** The records of the groups that sleep, by their positions in the question. */
 export type Sleepers = ReadonlyMap<number, SleepRecord>;
+/** For each name or number that was asked for, the records that may be valid. */
+type Records = readonly (readonly SleepRecord[])[];
 type Pointers = readonly (readonly number[])[];
 
 /**
@@ -33,7 +37,7 @@ export class SleepingGroups {
   /** Running searches. They also get the sleep commands that are applied meanwhile. */
   readonly #searches = new Set<RecordSearch>();
   /** A send, and each turn of a reader, looks for the same name several times. */
-  readonly #recent = new Map<string, SleepRecord>();
+  readonly #recent = new Map<string, readonly SleepRecord[]>();
   #index: SleepIndex | null = null;
   #closed = false;
 
@@ -72,32 +76,86 @@ export class SleepingGroups {
   ): Promise<T> {
     const positions = this.#candidates(names);
     const asked = positions.map((at) => names[at] as Uint8Array);
-    const recent = asked.map((name) => this.#recent.get(nameKey(name)));
-    if (!recent.includes(undefined)) return use(this.#asleep(positions, recent), positions);
-    const search = RecordSearch.byNames(asked);
-    const own = this.#indexUpTo().pointers(search.keys);
-    const pointers = source === 'own' ? own : own.catch((error: unknown) => this.#askOthers(asked, error));
-    return this.#run(search, pointers, () => {
-      const found = this.#asleep(positions, search.records);
-      for (const record of found.values()) {
-        if (this.#recent.size >= RECENT_RECORDS_MAX) this.#recent.clear();
-        this.#recent.set(nameKey(record.data, record.nameStart, record.nameEnd), record);
-      }
-      return use(found, positions);
-    });
+    const isPresent = (record: SleepRecord): boolean => !isFormer(record);
+    return this.#search(asked, source, (records) =>
+      use(this.#asleep(positions, records, isPresent), positions),
+    );
   }
 
-  /** Looks for one group. `use` gets undefined if the group is in memory, or is not here. */
-  async byName<T>(group: string, use: (record: SleepRecord | undefined) => T | Promise<T>): Promise<T> {
-    const name = Buffer.from(group, 'utf8');
-    if (this.#options.state.names.find(name, 0, name.length) >= 0) return use(undefined);
-    return this.byNames([name], 'any', (found) => use(found.get(0)));
+  /** Gives `use` the records of all sleeping stays of each name, the former ones included. */
+  async recordsOf<T>(names: readonly Uint8Array[], use: (records: Records) => T): Promise<T> {
+    const { state } = this.#options;
+    const hasFormer = state.sleep.lasting.sums.former > 0;
+    const unknown = hasFormer ? names : names.filter((name) => state.names.find(name, 0, name.length) < 0);
+    if (this.#candidates(unknown).length === 0) return use(names.map(() => []));
+    // Other replicas can't be asked for former stays.
+    return this.#search(names, hasFormer ? 'own' : 'any', (found) =>
+      use(found.map((records) => records.filter((record) => isAsleep(state, record)))),
+    );
   }
 
+  /** Gives `use` the stays of each group in this partition, in memory or asleep, the oldest first. */
+  staysOf<T>(groups: readonly string[], use: (stays: readonly (readonly StayView[])[]) => T): Promise<T> {
+    const { state } = this.#options;
+    const viewsOf = (records: readonly SleepRecord[], at: number): StayView[] =>
+      [
+        ...groupNumbers(state, groups[at] as string).map((group) => viewOfGroup(state, group)),
+        ...records.map((record) => viewOfRecord(state, record)),
+      ].sort((a, b) => Number(b.isFormer) - Number(a.isFormer) || a.routeEpoch - b.routeEpoch);
+    const names = groups.map((group) => Buffer.from(group, 'utf8'));
+    return this.recordsOf(names, (found) => use(found.map(viewsOf)));
+  }
+
+  /** Like {@link staysOf} for one group. */
+  async stays<T>(group: string, use: (stays: readonly StayView[]) => T | Promise<T>): Promise<T> {
+    return this.staysOf([group], ([stays = []]) => use(stays));
+  }
+
+  /** Finds former stays too. */
   byNumbers<T>(groups: readonly GroupNumber[], use: (found: Sleepers) => T): Promise<T> {
     const search = RecordSearch.byNumbers(groups);
     const pointers = this.#indexUpTo().pointers(search.keys);
-    return this.#run(search, pointers, () => use(this.#asleep([...groups.keys()], search.records)));
+    return this.#run(search, pointers, (records) => use(this.#asleep([...groups.keys()], records)));
+  }
+
+  /** Gives `use` the live lasting records of one sleep command, if it has any. It needs no index. */
+  async inCommand<T>(
+    index: number,
+    use: (records: readonly SleepRecord[], times: SleepTimes) => T,
+  ): Promise<T | undefined> {
+    const { state } = this.#options;
+    const command = state.sleep.lasting.commands.has(index) ? await this.#readCommand(index) : null;
+    const records = command?.records.filter((record) => state.sleep.lasting.isLive(record)) ?? [];
+    if (records.length !== (state.sleep.lasting.commands.get(index)?.records ?? 0)) throw changed();
+    return command === null || records.length === 0 ? undefined : use(records, command);
+  }
+
+  async #search<T>(
+    names: readonly Uint8Array[],
+    source: 'own' | 'any',
+    use: (found: Records) => T,
+  ): Promise<T> {
+    const recent = names.map((name) => this.#recent.get(nameKey(name)));
+    if (!recent.includes(undefined)) return use(recent as Records);
+    const search = RecordSearch.byNames(names);
+    const own = this.#indexUpTo().pointers(search.keys);
+    let isWhole = true;
+    const askOthers = (error: unknown): Promise<Pointers> => {
+      isWhole = false;
+      return this.#askOthers(names, error);
+    };
+    return this.#run(search, source === 'own' ? own : own.catch(askOthers), (found) => {
+      if (isWhole) this.#remember(names, found);
+      return use(found);
+    });
+  }
+
+  #remember(names: readonly Uint8Array[], found: Records): void {
+    for (const [at, records] of found.entries()) {
+      if (records.length === 0) continue;
+      if (this.#recent.size >= RECENT_RECORDS_MAX) this.#recent.clear();
+      this.#recent.set(nameKey(names[at] as Uint8Array), records);
+    }
   }
 
   /** The positions of the names that pass the filters. Nearly all new groups do not. */
@@ -111,17 +169,24 @@ export class SleepingGroups {
     return positions;
   }
 
-  #asleep(positions: readonly number[], records: readonly (SleepRecord | undefined)[]): Sleepers {
+  #asleep(
+    positions: readonly number[],
+    records: Records,
+    isWanted: (record: SleepRecord) => boolean = () => true,
+  ): Sleepers {
     const found = new Map<number, SleepRecord>();
-    records.forEach((record, at) => {
-      if (record !== undefined && isAsleep(this.#options.state, record))
+    records.forEach((some, at) => {
+      const record = some.at(-1);
+      if (record !== undefined && isWanted(record) && isAsleep(this.#options.state, record))
         found.set(positions[at] as number, record);
     });
     return found;
   }
 
   /** Gives a search the commands that it needs, and then calls `finish`. */
-  async #run<T>(search: RecordSearch, coming: Promise<Pointers>, finish: () => T): Promise<T> {
+  async #run<T>(search: RecordSearch, coming: Promise<Pointers>, finish: (found: Records) => T): Promise<T> {
+    const { state } = this.#options;
+    const hasFormer = (index: number): boolean => (state.sleep.lasting.commands.get(index)?.former ?? 0) > 0;
     this.#searches.add(search);
     try {
       const pointers = await coming;
@@ -132,14 +197,14 @@ export class SleepingGroups {
         read.add(index);
       };
       for (
-        let left = search.missing(pointers, read);
+        let left = search.missing(pointers, read, hasFormer);
         left.length > 0;
-        left = search.missing(pointers, read)
+        left = search.missing(pointers, read, hasFormer)
       ) {
         while (left.length > 0) await Promise.all(left.splice(-READS_AT_ONCE).map(take));
       }
       if (!this.#searches.has(search)) throw changed();
-      return finish();
+      return finish(search.keys.map((_, at) => search.recordsAt(at)));
     } finally {
       this.#searches.delete(search);
     }
@@ -152,9 +217,11 @@ export class SleepingGroups {
     const { applied, groups } = await askOtherReplicas(names, state.appliedIndex).catch((error: unknown) => {
       throw error instanceof RefusalError ? failure : error;
     });
-    if (applied > state.appliedIndex || groups.some(({ index }) => index === 0)) throw changed();
+    const isAwakeHere = (name: Uint8Array): boolean => state.names.find(name, 0, name.length) >= 0;
+    const hasWoken = groups.some(({ at, index }) => index === 0 && !isAwakeHere(names[at] as Uint8Array));
+    if (applied > state.appliedIndex || hasWoken) throw changed();
     const pointers = names.map((): number[] => []);
-    for (const { at, index } of groups) pointers[at]?.push(index);
+    for (const { at, index } of groups) if (index > 0) pointers[at]?.push(index);
     return pointers;
   }
 

@@ -4,9 +4,12 @@ import type { CommandTarget } from './command-target.ts';
 import type { DecodedSteps } from './steps/step-command.ts';
 import { decodeStanding, type Position, type Standing } from './subscription-command.ts';
 
-export function applyPosition(state: CommandTarget, position: Position): void {
+export function applyPosition(state: CommandTarget, position: Position, { index }: Entry): void {
   if (!state.subscriptions.applyPosition(position)) return;
-  if (position.type === 'drop' || position.clearsState) state.steps.tables.delete(position.subscription);
+  if (position.type === 'drop' || position.clearsState) {
+    state.steps.tables.delete(position.subscription);
+    state.sleep.lasting.clearStates(position.subscription, index);
+  }
   state.listeners.notify((listener) => listener.repositioned?.(position.subscription));
 }
 

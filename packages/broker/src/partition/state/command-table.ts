@@ -16,7 +16,14 @@ import {
   decodeRemoveBefore,
 } from './command.ts';
 import type { CommandTarget } from './command-target.ts';
-import { applyEnd, applySleep, applySleepAgain, applyWake } from './group-life.ts';
+import {
+  applyEnd,
+  applyLastingSleep,
+  applyLastingWake,
+  applySleep,
+  applySleepAgain,
+  applyWake,
+} from './group-life.ts';
 import {
   applyDropTimers,
   applyInstall,
@@ -27,7 +34,15 @@ import {
   decodeSeal,
 } from './group-move.ts';
 import { ShardFault } from './shard-fault.ts';
-import { COMMAND_SLEEP, COMMAND_SLEEP_AGAIN, COMMAND_WAKE, decodeSleep } from './sleep-command.ts';
+import {
+  COMMAND_LASTING_SLEEP,
+  COMMAND_LASTING_WAKE,
+  COMMAND_SLEEP,
+  COMMAND_SLEEP_AGAIN,
+  COMMAND_WAKE,
+  decodeLastingWake,
+  decodeSleep,
+} from './sleep-command.ts';
 import { COMMAND_CARRY_SENDS, decodeCarry } from './steps/carry-command.ts';
 import {
   COMMAND_CARRY_STATES,
@@ -266,6 +281,22 @@ export const COMMANDS: readonly CommandRow[] = [
     hasRecords: false,
     decode: ({ data }) => decodeOutboxPosition(data),
     apply: (state, { subscription, position }) => state.steps.stuck(subscription, position),
+  }),
+  row({
+    kind: COMMAND_LASTING_SLEEP,
+    name: 'lastingSleep',
+    level: 9,
+    hasRecords: false,
+    decode: ({ index, data }) => decodeSleep(index, data),
+    apply: applyLastingSleep,
+  }),
+  row({
+    kind: COMMAND_LASTING_WAKE,
+    name: 'lastingWake',
+    level: 9,
+    hasRecords: false,
+    decode: ({ data }) => decodeLastingWake(data),
+    apply: applyLastingWake,
   }),
 ];
 

@@ -18,12 +18,12 @@ export class FormerGroups {
     return this.#names.has(group);
   }
 
-  /** Numbers of the group's earlier stays here, the oldest first. `name` is a {@link nameKey}. */
+  /** Numbers of the group's earlier stays here, in no order. `name` is a {@link nameKey}. */
   of(name: string): readonly GroupNumber[] {
     return this.#numbers.get(name) ?? [];
   }
 
-  /** The numbers in the order in which the groups left. */
+  /** The numbers in the order in which the groups left or woke. */
   numbers(): readonly GroupNumber[] {
     return [...this.#names.keys()];
   }
@@ -65,10 +65,17 @@ export function groupAt(
   return former.of(nameKey(name)).find(isOfEpoch) ?? NO_GROUP;
 }
 
-/** Numbers of all stays of a group in this partition, the oldest first. */
-export function groupNumbers({ names, former }: GroupTables, group: string): readonly GroupNumber[] {
+/** Numbers of a group's stays in this partition's memory, the oldest first. */
+export function groupNumbers(tables: GroupTables, group: string): readonly GroupNumber[] {
+  const { names, records, former } = tables;
   const name = Buffer.from(group, 'utf8');
-  return [...former.of(nameKey(name)), names.find(name, 0, name.length)].filter((number) => number >= 0);
+  const left = former.of(nameKey(name)).toSorted((a, b) => records.routeEpoch(a) - records.routeEpoch(b));
+  return [...left, names.find(name, 0, name.length)].filter((number) => number >= 0);
+}
+
+/** The highest route epoch among a group's former stays in memory; 0: there is none. */
+export function lastFormerEpoch({ former, records }: GroupTables, name: string): number {
+  return former.of(name).reduce((highest, stay) => Math.max(highest, records.routeEpoch(stay)), 0);
 }
 
 /** A group's name with one character per byte: different names give different keys. */

@@ -1,12 +1,23 @@
 /** Applies the commands that end groups, put them to sleep, and wake them. */
+import { ByteWriter } from '@seriatim/bytes';
 import type { GroupEnd } from './command.ts';
 import type { CommandTarget } from './command-target.ts';
 import { nameKey } from './former-groups.ts';
 import type { GroupNumber } from './group-key.ts';
 import { GROUP_PARTS, type Leaving } from './group-parts.ts';
 import { keepReasons } from './keep-reasons.ts';
+import { writeLastingParts } from './lasting-parts.ts';
+import type { LastingRecord } from './lasting-records.ts';
 import { mustHold } from './shard-fault.ts';
-import { detailsIn, type SleepCommand, type SleepRecord } from './sleep-command.ts';
+import {
+  detailsIn,
+  isLasting,
+  type LastingWake,
+  lastingPartsIn,
+  type SleepCommand,
+  type SleepRecord,
+} from './sleep-command.ts';
+import { PHASE_ACTIVE } from './timers/timer-table.ts';
 
 /** Applies an end or forget command. */
 export function applyEnd(state: CommandTarget, ends: readonly GroupEnd[], leaving: 'end' | 'forget'): void {
@@ -15,10 +26,28 @@ export function applyEnd(state: CommandTarget, ends: readonly GroupEnd[], leavin
 
 /** Applies a sleep command. */
 export function applySleep(state: CommandTarget, command: SleepCommand): void {
-  const { index, previous, records } = command;
-  mustHold(previous === state.sleep.lastIndex, `entry ${index} names ${previous} as the last sleep command`);
-  state.sleep.lastIndex = index;
-  applySleepAgain(state, records);
+  extendChain(state, command);
+  applySleepAgain(state, command.records);
+  state.listeners.notify((listener) => listener.slept?.(command));
+}
+
+/** Applies a lastingSleep command. */
+export function applyLastingSleep(state: CommandTarget, command: SleepCommand): void {
+  extendChain(state, command);
+  const free = new Set(stillFree(state, command.records, 'lastingSleep'));
+  const writer = new ByteWriter(256);
+  // States and timers can change without a new message.
+  const isCurrent = ({ data, end, group, lastingStart }: SleepRecord): boolean => {
+    writer.reset();
+    writeLastingParts(state, group, writer);
+    return Buffer.compare(writer.view(), data.subarray(lastingStart, end)) === 0;
+  };
+  const records = command.records.filter((record) => free.delete(record.group) && isCurrent(record));
+  state.sleep.addLasting(command, records.map(withParts));
+  removeGroups(
+    state,
+    records.map(({ group }) => group),
+  );
   state.listeners.notify((listener) => listener.slept?.(command));
 }
 
@@ -31,31 +60,90 @@ export function applySleepAgain(state: CommandTarget, ends: readonly GroupEnd[])
 }
 
 /** True if the group of a newest record sleeps: it is not in memory, and has not ended. */
-export function isAsleep({ lowWatermark, names }: CommandTarget, record: SleepRecord): boolean {
-  return record.lastOffset >= lowWatermark && !names.has(record.group);
+export function isAsleep(state: CommandTarget, record: SleepRecord): boolean {
+  if (isLasting(record)) return state.sleep.lasting.isLive(record) && !hasEnded(state, withParts(record));
+  return record.lastOffset >= state.lowWatermark && !state.names.has(record.group);
 }
 
 /** Applies a wake command. It may come twice, or after retention has ended a group. */
-export function applyWake(state: CommandTarget, { records: woken }: SleepCommand): void {
-  const withLetters: GroupNumber[] = [];
-  const { former, names, records } = state;
-  for (const record of woken) {
+export function applyWake(state: CommandTarget, { records }: SleepCommand): void {
+  const woken: GroupNumber[] = [];
+  for (const record of records) {
     if (!isAsleep(state, record)) continue;
-    const { group, data, nameStart, nameEnd } = record;
-    const isTaken = names.find(data, nameStart, nameEnd) >= 0;
-    state.addGroup(group, data, nameStart, nameEnd);
-    records.beginEpoch(group, record.routeEpoch);
-    records.advance(group, record.lastSequence, record.lastOffset, record.lastTimestamp);
-    const details = detailsIn(record);
-    for (const { sleep } of GROUP_PARTS) sleep?.read(state, group, details);
-    if (state.subscriptions.hasLetters(group)) withLetters.push(group);
+    restoreGroup(state, record, false);
     state.sleep.remove(record.lastOffset);
-    if (!isTaken) continue;
-    // A recovery has lost a part of meta's log, and the group has begun again since.
-    names.unlist(group);
-    former.add(group, nameKey(data, nameStart, nameEnd));
+    woken.push(record.group);
   }
-  for (const group of withLetters) state.listeners.notify((listener) => listener.lettersRestored?.(group));
+  announce(state, woken);
+}
+
+/** Applies a lastingWake command. It may come twice. The record of an ended group only dies. */
+export function applyLastingWake(state: CommandTarget, { bounds, records }: LastingWake): void {
+  const { sleep } = state;
+  const woken: GroupNumber[] = [];
+  let freed = Number.POSITIVE_INFINITY;
+  for (const record of records) {
+    if (!sleep.lasting.isLive(record)) continue;
+    const lasting = withParts(record);
+    if (!hasEnded(state, lasting)) {
+      restoreLasting(state, lasting);
+      woken.push(record.group);
+    }
+    freed = Math.min(freed, sleep.removeLasting(lasting));
+  }
+  if (bounds !== null) sleep.lasting.raise(bounds);
+  state.listeners.notify((listener) => listener.freed?.(freed as GroupNumber));
+  announce(state, woken);
+}
+
+const withParts = (record: SleepRecord): LastingRecord => ({ record, parts: lastingPartsIn(record) });
+
+/** A group with a live record ends when its messages are removed and its states are cleared. */
+function hasEnded({ lowWatermark, sleep }: CommandTarget, lasting: LastingRecord): boolean {
+  const { earlier, isFormer, timers } = lasting.parts;
+  if (lasting.record.lastOffset >= lowWatermark || timers.length > 0) return false;
+  // A present stay continues the sequence of its earlier stays, which may still have messages.
+  return (isFormer || earlier.length === 0) && sleep.lasting.validStates(lasting).length === 0;
+}
+
+function extendChain({ sleep }: CommandTarget, { index, previous }: SleepCommand): void {
+  mustHold(previous === sleep.lastIndex, `entry ${index} names ${previous} as the last sleep command`);
+  sleep.lastIndex = index;
+}
+
+function restoreGroup(state: CommandTarget, record: SleepRecord, isFormer: boolean): void {
+  const { former, names, records } = state;
+  const { group, data, nameStart, nameEnd } = record;
+  // A recovery can lose a part of meta's log. The group may then have begun again.
+  const hasLeft = isFormer || names.find(data, nameStart, nameEnd) >= 0;
+  state.addGroup(group, data, nameStart, nameEnd);
+  records.beginEpoch(group, record.routeEpoch);
+  records.advance(group, record.lastSequence, record.lastOffset, record.lastTimestamp);
+  const details = detailsIn(record);
+  for (const { sleep } of GROUP_PARTS) sleep?.read(state, group, details);
+  if (!hasLeft) return;
+  names.unlist(group);
+  former.add(group, nameKey(data, nameStart, nameEnd));
+}
+
+function restoreLasting(state: CommandTarget, lasting: LastingRecord): void {
+  const { record, parts } = lasting;
+  const { group } = record;
+  restoreGroup(state, record, parts.isFormer);
+  state.records.setStays(group, parts.earlier);
+  // The timers of a group whose name is taken must not fire.
+  if (!state.former.has(group)) state.timers.set(group, parts.timers, PHASE_ACTIVE);
+  for (const pointer of state.sleep.lasting.validStates(lasting))
+    state.steps.restoreState(pointer.subscription, group, pointer);
+}
+
+/** Tells the listeners what the woken groups have brought back. */
+function announce(state: CommandTarget, woken: readonly GroupNumber[]): void {
+  for (const group of woken) {
+    if (state.subscriptions.hasLetters(group))
+      state.listeners.notify((listener) => listener.lettersRestored?.(group));
+    if (state.timers.has(group)) state.timersChanged(group);
+  }
 }
 
 /** The groups of a command that can still leave. Others have changed since it was proposed. */

@@ -21,6 +21,7 @@ import type { CommandTarget } from './command-target.ts';
 import { groupAt, nameKey } from './former-groups.ts';
 import { FIRST_GROUP, type GroupNumber } from './group-key.ts';
 import { GROUP_PARTS } from './group-parts.ts';
+import type { StayView } from './stay-view.ts';
 
 /** Kind: groups leave, see above. */
 export const COMMAND_SEAL = 5;
@@ -203,15 +204,11 @@ export function requireInstalled(
 }
 
 /** What this replica knows of a group in one epoch of its route. See {@link StayStatus}. */
-export function stayOf(state: CommandTarget, group: string, routeEpoch: number): StayStatus {
-  const { former, names, records } = state;
-  const name = Buffer.from(group, 'utf8');
-  const newest = names.find(name, 0, name.length);
-  const left = former.of(nameKey(name)).at(-1);
+export function stayOf(state: CommandTarget, stays: readonly StayView[], routeEpoch: number): StayStatus {
+  const newest = stays.at(-1);
   const isOver =
-    newest >= 0
-      ? routeEpoch < records.routeEpoch(newest)
-      : routeEpoch <= Math.max(state.highestForgotten, left === undefined ? 0 : records.routeEpoch(left));
-  const number = groupAt(state, name, routeEpoch);
-  return { isOver, earlier: number < 0 ? [] : records.stays(number) };
+    newest?.isFormer === false
+      ? routeEpoch < newest.routeEpoch
+      : routeEpoch <= Math.max(state.highestForgotten, newest?.routeEpoch ?? 0);
+  return { isOver, earlier: stays.find((stay) => stay.routeEpoch === routeEpoch)?.earlier ?? [] };
 }

@@ -12,8 +12,11 @@ import {
 import { readTimers, writeTimers } from './timers/timer-list.ts';
 import { PHASE_ARRIVED, PHASE_LEFT } from './timers/timer-table.ts';
 
-/** How a group leaves memory. `forget` is how it ends below feature level 8. */
-export type Leaving = 'end' | 'forget' | 'sleep';
+/**
+ * How a group leaves memory. `forget` is how it ends below feature level 8. `lastingSleep` is
+ * sleep with a record that has the parts of lasting-parts.ts too.
+ */
+export type Leaving = 'end' | 'forget' | 'sleep' | 'lastingSleep';
 
 /** Why a group must stay in memory. Each reason is a constant, so an answer allocates nothing. */
 export interface KeepReason {
@@ -50,7 +53,7 @@ export interface GroupPart {
     /** The reader is at its end if the record has ended before this part. */
     read(state: StateTables, group: GroupNumber, record: ByteReader, routeEpoch: number): void;
   } | null;
-  /** Null: a sleep record does not have the part. */
+  /** Null: the details of a sleep record don't have the part. Its lasting parts may have it. */
   readonly sleep: {
     write(state: StateTables, group: GroupNumber, details: ByteWriter): void;
     read(state: StateTables, group: GroupNumber, details: ByteReader): void;
@@ -117,7 +120,10 @@ export const GROUP_PARTS: readonly GroupPart[] = [
     image: TIMERS_SECTION,
     keeps: {
       reason: { name: 'timers', sentence: 'The group has a timer.' },
-      test: (state) => (group) => state.timers.has(group),
+      test: ({ timers }, leaving) =>
+        leaving === 'lastingSleep'
+          ? (group) => timers.phaseOf(group) === PHASE_LEFT
+          : (group) => timers.has(group),
     },
     move: {
       has: ({ timers }, group) => timers.has(group),
@@ -127,7 +133,9 @@ export const GROUP_PARTS: readonly GroupPart[] = [
         timers.set(group, record.done ? [] : readTimers(record), PHASE_ARRIVED),
     },
     sleep: null,
-    drop: null,
+    drop({ timers }, groups) {
+      for (const group of groups) timers.take(group);
+    },
   },
   {
     // The new partition reads a state from the group's earlier stay.
@@ -135,11 +143,11 @@ export const GROUP_PARTS: readonly GroupPart[] = [
     image: STEPS_SECTION,
     keeps: {
       reason: { name: 'state', sentence: 'A subscription keeps a state for the group.' },
-      test: (state) => (group) => state.steps.hasState(group),
+      test: (state, leaving) => (group) => leaving !== 'lastingSleep' && state.steps.hasState(group),
     },
     move: null,
     sleep: null,
-    drop: null,
+    drop: ({ steps }, groups) => steps.forgetStates(groups),
   },
   {
     name: 'marks',

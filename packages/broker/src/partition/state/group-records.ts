@@ -105,6 +105,11 @@ export class GroupRecords {
     return this.#stays.size === 0 ? NO_STAYS : (this.#stays.get(this.#rows.rowOf(group)) ?? NO_STAYS);
   }
 
+  /** Call it for a record without stays. */
+  setStays(group: GroupNumber, stays: readonly Stay[]): void {
+    if (stays.length > 0) this.#stays.set(this.#rows.rowOf(group), stays);
+  }
+
   get movedCount(): number {
     return this.#stays.size;
   }
@@ -276,8 +281,7 @@ export class GroupRecords {
     const at = this.#at(group);
     page[at + LAST_SEQUENCE] = reader.varint();
     page[at + LAST_TIMESTAMP] = reader.varint();
-    const stays = readStays(reader);
-    if (stays.length > 0) this.#stays.set(this.#rows.rowOf(group), stays);
+    this.setStays(group, readStays(reader));
     this.readWriters(group, reader);
     // Log indexes of another partition mean nothing here: whoever writes here is displaced later.
     page[at + INLINE_WRITER + WRITER_INDEX] = 0;
@@ -389,14 +393,14 @@ export class GroupRecords {
   }
 }
 
-function writeStays(writer: ByteWriter, stays: readonly Stay[]): void {
+export function writeStays(writer: ByteWriter, stays: readonly Stay[]): void {
   writer.varint(stays.length);
   for (const { partition, routeEpoch, firstSequence, lastSequence } of stays) {
     writer.varint(partition).varint(routeEpoch).varint(firstSequence).varint(lastSequence);
   }
 }
 
-function readStays(reader: ByteReader): readonly Stay[] {
+export function readStays(reader: ByteReader): readonly Stay[] {
   return Array.from({ length: reader.count() }, () => ({
     partition: reader.varint(),
     routeEpoch: reader.varint(),

@@ -16,6 +16,7 @@
  * - since version 7: the sleeping groups (SleepSummary.write)
  * - since version 8: the timers (TimerTable.image)
  * - since version 9: states, outboxes and marks (StepsState.image)
+ * - since version 11: the lasting records of sleeping groups (SleepSummary.writeLasting)
  *
  * Replicas with the same applied index write the same image. So its checksum is the hash of the
  * applied state.
@@ -26,7 +27,7 @@ import { type GroupKey, type GroupNumber, groupOfKey } from './group-key.ts';
 import type { GroupNames } from './group-names.ts';
 import { GROUP_PARTS } from './group-parts.ts';
 import { GroupRecords } from './group-records.ts';
-import { FENCES_SECTION, SLEEP_SECTION, type StateTables } from './image-sections.ts';
+import { FENCES_SECTION, LASTING_SECTION, SLEEP_SECTION, type StateTables } from './image-sections.ts';
 import { mustHold } from './shard-fault.ts';
 import { SleepSummary } from './sleep-summary.ts';
 import { StepsState } from './steps/steps-state.ts';
@@ -35,9 +36,9 @@ import { TimerTable } from './timers/timer-table.ts';
 import { WriterFences } from './writer-fences.ts';
 
 /** The partition's own sections, and those of its groups' parts, in the order of an image. */
-const SECTIONS = [...new Set([FENCES_SECTION, SLEEP_SECTION, ...GROUP_PARTS.map(({ image }) => image)])].sort(
-  (a, b) => a.since - b.since,
-);
+const SECTIONS = [
+  ...new Set([FENCES_SECTION, SLEEP_SECTION, LASTING_SECTION, ...GROUP_PARTS.map(({ image }) => image)]),
+].sort((a, b) => a.since - b.since);
 const IMAGE_VERSION = Math.max(...SECTIONS.map(({ since }) => since));
 /** The first image version that lists the groups that moved away. No older one is written. */
 const FORMER_GROUPS_SINCE = 5;

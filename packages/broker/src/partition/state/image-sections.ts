@@ -110,6 +110,16 @@ export const STEPS_SECTION: ImageSection = {
   read: ({ steps }, reader) => steps.read(reader),
 };
 
+export const LASTING_SECTION: ImageSection = {
+  since: 11,
+  copy(tables) {
+    const sleep = tables.sleep.copy();
+    const versionMin = sleep.lasting.sums.records > 0 ? this.since : 0;
+    return { versionMin, write: (writer) => sleep.writeLasting(writer) };
+  },
+  read: ({ sleep }, reader) => sleep.readLasting(reader),
+};
+
 function* writeNoTimers(writer: ByteWriter): Generator<void> {
   writer.varint(0);
   yield;

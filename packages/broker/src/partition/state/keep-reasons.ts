@@ -3,6 +3,7 @@
 import type { CommandTarget } from './command-target.ts';
 import type { GroupNumber } from './group-key.ts';
 import { GROUP_PARTS, type KeepReason, type Leaving } from './group-parts.ts';
+import { hasLastingParts, hasMoved } from './lasting-parts.ts';
 
 /**
  * A group with a higher number stays in memory. Sleeping groups keep their numbers, and a number
@@ -41,19 +42,21 @@ export function keepReasons(
     for (const { reason, holds } of tests) {
       if (holds(group)) return reason;
     }
-    return leaving === 'sleep' ? sleepObstacle(state, group) : null;
+    return leaving === 'sleep' || leaving === 'lastingSleep' ? sleepObstacle(state, group, leaving) : null;
   };
 }
 
 /**
- * Why a sleep command can't keep the group's record; null: it can. Retention removes that command
- * soon after the group's last message here.
+ * Why a sleep command can't keep the group's record; null: it can. Retention removes a record
+ * without lasting parts soon after the group's last message here.
  */
 export function sleepObstacle(
-  { former, lowWatermark, records }: CommandTarget,
+  state: CommandTarget,
   group: GroupNumber,
+  leaving: 'sleep' | 'lastingSleep',
 ): KeepReason | null {
-  if (former.has(group) || records.stays(group).length > 0) return MOVED;
-  if (records.lastOffset(group) < lowWatermark) return NO_MESSAGE;
+  if (leaving === 'sleep' && hasMoved(state, group)) return MOVED;
+  const lasts = leaving === 'lastingSleep' && hasLastingParts(state, group);
+  if (!lasts && state.records.lastOffset(group) < state.lowWatermark) return NO_MESSAGE;
   return group > SLEEPING_NUMBER_MAX ? HIGH_NUMBER : null;
 }

@@ -50,6 +50,8 @@ export interface NodeServices {
   readonly removeRoutes: (routes: readonly OldRoute[], sleepIndex: number) => Promise<void>;
   /** True when all nodes know sleeping groups. */
   readonly canSleep: () => boolean;
+  /** True when all nodes know the sleep of groups with states, timers or earlier stays. */
+  readonly canSleepLasting: () => boolean;
   readonly indexStore: IndexStore;
   /** Calls Partition.findGroups at any other replica of this partition. */
   readonly askOtherReplicas: (names: readonly Uint8Array[], applied: number) => Promise<FoundGroups>;

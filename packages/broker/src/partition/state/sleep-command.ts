@@ -1,12 +1,18 @@
 /**
- * The commands that take groups out of memory and bring them back; since feature level 8. The
- * layout after version and kind, where `v` is a varint and `bytes` a length v and that many bytes:
+ * The commands that take groups out of memory and bring them back. The layout after version and
+ * kind, where `v` is a varint and `bytes` a length v and that many bytes:
  * - 12 sleep: v index of the sleep command before it, then records up to the end
  * - 13 wake: v 0, then records up to the end
  * - 14 sleepAgain: like forget. The groups are unchanged since their last sleep command.
+ * - 27 lastingSleep: v index of the sleep command before it, v time stamp, v reviewedBefore, then
+ *   lasting records up to the end
+ * - 28 lastingWake: v index of a sleep command or 0, and with an index v checkedAt and its new
+ *   bounds; then up to the end, each (v index of a sleep command, v position there, lasting
+ *   record)
  *
  * A record is: v group number, v route epoch, v last sequence, v last offset, v last time stamp,
- * bytes name, bytes details (the parts of GROUP_PARTS that go into a sleep record).
+ * bytes name, bytes details (the parts of GROUP_PARTS that go into every sleep record). A lasting
+ * record has its last offset + 1, and ends with the bytes of its lasting parts.
  */
 import { ByteReader, ByteWriter } from '@seriatim/bytes';
 import type { GroupStatus } from '../../contracts/partition.ts';
@@ -14,6 +20,8 @@ import { beginCommand, type GroupEnd } from './command.ts';
 import type { GroupNumber } from './group-key.ts';
 import { GROUP_PARTS } from './group-parts.ts';
 import type { StateTables } from './image-sections.ts';
+import { type LastingParts, readLastingParts, writeLastingParts } from './lasting-parts.ts';
+import { type RecordBounds, readBounds, type SleepTimes, writeBounds } from './record-bounds.ts';
 
 /** Kind: groups leave memory, and the command keeps their records. */
 export const COMMAND_SLEEP = 12;
@@ -21,24 +29,44 @@ export const COMMAND_SLEEP = 12;
 export const COMMAND_WAKE = 13;
 /** Kind: groups leave memory, and an earlier sleep command has their records. */
 export const COMMAND_SLEEP_AGAIN = 14;
+/** Kind: like {@link COMMAND_SLEEP}, with records that outlive the groups' messages. */
+export const COMMAND_LASTING_SLEEP = 27;
+/** Kind: like {@link COMMAND_WAKE}, for those records. */
+export const COMMAND_LASTING_WAKE = 28;
 
 /** The record of a sleeping group. */
 export interface SleepRecord extends GroupStatus, GroupEnd {
-  /** The command that contains it. The next four fields are positions there. */
+  /** The command that contains it. The next five fields are places there. */
   readonly data: Uint8Array;
   readonly start: number;
   readonly nameStart: number;
   readonly nameEnd: number;
+  /** Where the lasting parts begin. It equals `end` if the record has none. */
+  readonly lastingStart: number;
   readonly end: number;
-  /** The index of that command. */
+  /** The index of its sleep command, and its position among the records there. */
   readonly index: number;
+  readonly position: number;
 }
 
 /** What a sleep or wake command says. */
-export interface SleepCommand {
+export interface SleepCommand extends SleepTimes {
   readonly index: number;
   readonly data: Uint8Array;
   readonly previous: number;
+  readonly records: readonly SleepRecord[];
+}
+
+/** The bounds of the records that still sleep in a command, after a lastingWake command. */
+export interface NewBounds extends RecordBounds {
+  readonly index: number;
+  /** The leader's applied index. None of these records has a state that was cleared before. */
+  readonly checkedAt: number;
+}
+
+/** What a lastingWake command says. */
+export interface LastingWake {
+  readonly bounds: NewBounds | null;
   readonly records: readonly SleepRecord[];
 }
 
@@ -48,14 +76,40 @@ export function encodeSleep(
   groups: readonly GroupNumber[],
 ): Uint8Array {
   const writer = beginCommand(COMMAND_SLEEP, 16 + groups.length * 96).varint(previous);
+  return writeRecords(state, groups, writer, false);
+}
+
+export function encodeLastingSleep(
+  state: StateTables,
+  previous: number,
+  { timestamp, reviewedBefore }: SleepTimes,
+  groups: readonly GroupNumber[],
+): Uint8Array {
+  const writer = beginCommand(COMMAND_LASTING_SLEEP, 32 + groups.length * 128);
+  return writeRecords(state, groups, writer.varint(previous).varint(timestamp).varint(reviewedBefore), true);
+}
+
+function writeRecords(
+  state: StateTables,
+  groups: readonly GroupNumber[],
+  writer: ByteWriter,
+  areLasting: boolean,
+): Uint8Array {
   const { names, records } = state;
-  const details = new ByteWriter(256);
+  const part = new ByteWriter(256);
+  const flush = (): void => {
+    writer.varint(part.length).raw(part.bytes, 0, part.length);
+    part.reset();
+  };
   for (const group of groups) {
     writer.varint(group).varint(records.routeEpoch(group)).varint(records.lastSequence(group));
-    writer.varint(records.lastOffset(group)).varint(records.lastTimestamp(group));
-    details.reset();
-    for (const { sleep } of GROUP_PARTS) sleep?.write(state, group, details);
-    writer.delimited(names.view(group)).varint(details.length).raw(details.bytes, 0, details.length);
+    writer.varint(records.lastOffset(group) + Number(areLasting)).varint(records.lastTimestamp(group));
+    writer.delimited(names.view(group));
+    for (const { sleep } of GROUP_PARTS) sleep?.write(state, group, part);
+    flush();
+    if (!areLasting) continue;
+    writeLastingParts(state, group, part);
+    flush();
   }
   return writer.copy();
 }
@@ -66,39 +120,84 @@ export function encodeWake(records: readonly SleepRecord[]): Uint8Array {
   return writer.copy();
 }
 
-/** Reads a sleep or wake command. Throws a DecodeError for bytes that end early. */
-export function decodeSleep(index: number, data: Uint8Array): SleepCommand {
-  const reader = new ByteReader(data, 2);
-  const previous = reader.varint();
-  const records: SleepRecord[] = [];
-  const skipDetails = (): number => {
-    reader.advance(reader.varint());
-    return reader.position;
-  };
-  while (!reader.done) {
-    records.push({
-      data,
-      index,
-      start: reader.position,
-      group: reader.varint() as GroupNumber,
-      routeEpoch: reader.varint(),
-      lastSequence: reader.varint(),
-      lastOffset: reader.varint(),
-      lastTimestamp: reader.varint(),
-      nameStart: reader.advance(reader.varint()),
-      nameEnd: reader.position,
-      end: skipDetails(),
-    });
-  }
-  return { index, data, previous, records };
+export function encodeLastingWake({ bounds, records }: LastingWake): Uint8Array {
+  const writer = beginCommand(COMMAND_LASTING_WAKE, 64 + records.length * 128).varint(bounds?.index ?? 0);
+  if (bounds !== null) writeBounds(writer.varint(bounds.checkedAt), bounds);
+  for (const { data, start, end, index, position } of records)
+    writer.varint(index).varint(position).raw(data, start, end);
+  return writer.copy();
 }
 
-/** A reader at the start of a record's details. */
+/** Reads a sleep, lastingSleep or wake command. Throws a DecodeError for bytes that end early. */
+export function decodeSleep(index: number, data: Uint8Array): SleepCommand {
+  const areLasting = data[1] === COMMAND_LASTING_SLEEP;
+  const reader = new ByteReader(data, 2);
+  const previous = reader.varint();
+  const timestamp = areLasting ? reader.varint() : 0;
+  const reviewedBefore = areLasting ? reader.varint() : 0;
+  const records: SleepRecord[] = [];
+  while (!reader.done) records.push(readRecord(reader, index, records.length, areLasting));
+  return { index, data, previous, timestamp, reviewedBefore, records };
+}
+
+/** Throws a DecodeError for bytes that end early. */
+export function decodeLastingWake(data: Uint8Array): LastingWake {
+  const reader = new ByteReader(data, 2);
+  const index = reader.varint();
+  const bounds = index === 0 ? null : { index, checkedAt: reader.varint(), ...readBounds(reader) };
+  const records: SleepRecord[] = [];
+  while (!reader.done) records.push(readRecord(reader, reader.varint(), reader.varint(), true));
+  return { bounds, records };
+}
+
+function readRecord(reader: ByteReader, index: number, position: number, isLasting: boolean): SleepRecord {
+  const start = reader.position;
+  const group = reader.varint() as GroupNumber;
+  const routeEpoch = reader.varint();
+  const lastSequence = reader.varint();
+  const lastOffset = reader.varint() - Number(isLasting);
+  const lastTimestamp = reader.varint();
+  const nameStart = reader.advance(reader.varint());
+  const nameEnd = reader.position;
+  reader.advance(reader.varint());
+  const lastingStart = isLasting ? reader.advance(reader.varint()) : reader.position;
+  return {
+    group,
+    routeEpoch,
+    lastSequence,
+    lastOffset,
+    lastTimestamp,
+    data: reader.bytes,
+    start,
+    nameStart,
+    nameEnd,
+    lastingStart,
+    end: reader.position,
+    index,
+    position,
+  };
+}
+
+/** A reader of a record's details. */
 export function detailsIn({ data, nameEnd, end }: SleepRecord): ByteReader {
   const reader = new ByteReader(data, nameEnd, end);
-  reader.varint();
-  return reader;
+  const start = reader.advance(reader.varint());
+  return new ByteReader(data, start, reader.position);
 }
+
+export const isLasting = ({ lastingStart, end }: SleepRecord): boolean => lastingStart < end;
+
+/** True for the record of a stay that its group has left. It decodes nothing. */
+export const isFormer = (record: SleepRecord): boolean =>
+  isLasting(record) && record.data[record.lastingStart] === 1;
+
+const NO_PARTS: LastingParts = { isFormer: false, earlier: [], timers: [], states: [] };
+
+/** The lasting parts as they were written. A reset may have cleared their states since. */
+export const lastingPartsIn = (record: SleepRecord): LastingParts =>
+  isLasting(record)
+    ? readLastingParts(new ByteReader(record.data, record.lastingStart, record.end))
+    : NO_PARTS;
 
 export const nameIn = ({ data, nameStart, nameEnd }: SleepRecord): string =>
   Buffer.from(data.buffer, data.byteOffset + nameStart, nameEnd - nameStart).toString('utf8');

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import {
+  LASTING_SLEEP_LEVEL,
   MOVES_LEVEL,
   SAFEGUARDS_LEVEL,
   SLEEP_LEVEL,
@@ -25,6 +26,7 @@ const GATES: [number, string[]][] = [
   [TIMERS_LEVEL, ['dropTimers']],
   [STEPS_LEVEL, ['steps', 'carryStates', 'dropStates', 'forwarded', 'releaseMarks']],
   [STUCK_SENDS_LEVEL, ['carrySends', 'releaseMarksExcept', 'stuck']],
+  [LASTING_SLEEP_LEVEL, ['lastingSleep', 'lastingWake']],
 ];
 
 it('has one row for each kind, and one sample for each row', () => {

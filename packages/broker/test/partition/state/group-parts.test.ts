@@ -3,7 +3,18 @@ import { describe, expect, it } from 'vitest';
 import { COMMAND_END, encodeForget } from '../../../src/partition/state/command.ts';
 import { GROUP_PARTS } from '../../../src/partition/state/group-parts.ts';
 import { keepReasons } from '../../../src/partition/state/keep-reasons.ts';
-import { apply, ENDS, moveOut, PART_SAMPLES, partBytes, sleepOf, stateAfter, wakeOf } from './samples.ts';
+import {
+  apply,
+  ENDS,
+  lastingSleepOf,
+  lastingWakeOf,
+  moveOut,
+  PART_SAMPLES,
+  partBytes,
+  sleepOf,
+  stateAfter,
+  wakeOf,
+} from './samples.ts';
 
 const golden = JSON.parse(readFileSync(new URL('golden-bytes.json', import.meta.url), 'utf8'));
 
@@ -38,6 +49,17 @@ describe.each(GROUP_PARTS)('the part $name of a group', ({ name }) => {
     apply(state, sleep);
     expect([state.names.has(0), has(state)]).toEqual([keeps, keeps]);
     expect(has(apply(state, wakeOf(sleep)))).toBe(true);
+  });
+
+  it('comes back from a lasting record, unless it keeps the group awake even then', () => {
+    const state = stateAfter(...commands);
+    const staysAwake = keeps && name !== 'timers' && name !== 'state';
+    const sleep = lastingSleepOf(state);
+    apply(state, sleep);
+    expect([state.names.has(0), has(state)]).toEqual([staysAwake, staysAwake]);
+    const copy = stateAfter();
+    copy.restore([...state.image()]);
+    expect(has(apply(copy, lastingWakeOf(sleep, state.appliedIndex)))).toBe(true);
   });
 
   it('keeps the group from ending, or ends with it', () => {

@@ -18,6 +18,8 @@ import { PartitionState } from '../../../src/partition/state/partition-state.ts'
 import {
   COMMAND_SLEEP_AGAIN,
   decodeSleep,
+  encodeLastingSleep,
+  encodeLastingWake,
   encodeSleep,
   encodeWake,
 } from '../../../src/partition/state/sleep-command.ts';
@@ -107,6 +109,12 @@ export function moveOut(state: PartitionState): Uint8Array {
 export const sleepOf = (state: PartitionState): Uint8Array => encodeSleep(state, 0, [0]);
 export const wakeOf = (sleep: Uint8Array): Uint8Array => encodeWake(decodeSleep(1, sleep).records);
 
+export const lastingSleepOf = (state: PartitionState): Uint8Array =>
+  encodeLastingSleep(state, state.sleep.lastIndex, { timestamp: 2_000, reviewedBefore: 500 }, [0]);
+/** `index` is that of the sleep command. */
+export const lastingWakeOf = (sleep: Uint8Array, index: number): Uint8Array =>
+  encodeLastingWake({ bounds: null, records: decodeSleep(index, sleep).records });
+
 interface PartSample {
   /** Commands that give group 0 the part. */
   readonly commands: Uint8Array[];
@@ -160,6 +168,7 @@ export const PART_SAMPLES: Record<string, PartSample> = {
 const WITH_TIMER = PART_SAMPLES.timers?.commands ?? [];
 const SLEEP = sleepOf(stateAfter(append()));
 const SLEPT = [append(), SLEEP];
+const LASTING_SLEEP = lastingSleepOf(stateAfter(...WITH_TIMER, STEPS));
 /** The steps command has the index 3. */
 const STORED = [{ ...VALUE, replaces: 3 }];
 const SEND = { key: 1, topic: 2 as never, group: 'h', isTimers: false, bytes: Uint8Array.of(9), source: 's' };
@@ -199,6 +208,8 @@ export const COMMAND_SAMPLES: Record<string, Uint8Array[]> = {
     encodeReleaseMarksExcept('s', { position: 9, exceptions: [['g', 5]] }),
   ],
   stuck: [append(), STEPS, encodeStuck(1, 1)],
+  lastingSleep: [...WITH_TIMER, STEPS, LASTING_SLEEP],
+  lastingWake: [...WITH_TIMER, STEPS, LASTING_SLEEP, lastingWakeOf(LASTING_SLEEP, 4)],
 };
 
 /** The last command of a log, and the image after it. */

@@ -1,6 +1,6 @@
 import type { ErrorCode } from '@seriatim/protocol';
 import type { AppendBatch, ForwardedRuns } from '../../../contracts/cluster.ts';
-import { nameKey } from '../../state/former-groups.ts';
+import { lastFormerEpoch, nameKey } from '../../state/former-groups.ts';
 import { type GroupNumber, NO_GROUP } from '../../state/group-key.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
 import type { WriterFences } from '../../state/writer-fences.ts';
@@ -112,9 +112,8 @@ export class RunChecker {
   }
 
   #checkNew(batch: AppendBatch, run: number, routeEpoch: number, nextGroup: GroupNumber): number {
-    const { former, highestForgotten, records, sleep } = this.#state;
-    const left = former.of(this.nameKey).at(-1);
-    const hasMoved = left !== undefined && routeEpoch <= records.routeEpoch(left);
+    const { former, highestForgotten, sleep } = this.#state;
+    const hasMoved = former.size > 0 && routeEpoch <= lastFormerEpoch(this.#state, this.nameKey);
     // A replica that was behind may have brought this route back. Meta keeps it during a move.
     this.isForgotten = hasMoved && sleep.hasBegun;
     if (hasMoved || this.closingNames.has(this.nameKey)) return this.#stale(routeEpoch, 'the group moved');

@@ -108,6 +108,7 @@ export class PartitionSubscriptions {
       const { applied, groups, progress } = dispatcher;
       const row = progress.rows.find(key);
       const isKnown = groups.active.has(key) || groups.delays.get(key) !== undefined;
+      if (progress.effects.stateOf(key) !== undefined) return true;
       if (isKnown || (row >= 0 && hasWork(progress.rows, row, applied.floor))) return true;
     }
     return false;

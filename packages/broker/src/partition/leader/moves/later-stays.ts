@@ -2,7 +2,7 @@ import { RefusalError } from '@seriatim/protocol';
 import type { StaySize, SubscriptionGeneration } from '../../../contracts/move.ts';
 import type { Actor } from '../../../contracts/subscription.ts';
 import { type GroupKey, groupOfKey } from '../../state/group-key.ts';
-import type { PartitionState } from '../../state/partition-state.ts';
+import type { StayView } from '../../state/stay-view.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { unlessRefused } from '../term/refusals.ts';
 import { ANSWER_MILLISECONDS } from './ask-remainders.ts';
@@ -95,15 +95,12 @@ export class LaterStays {
 }
 
 /** See {@link PartitionMoves.stays}. */
-export function staysOf(
-  { names, records }: PartitionState,
-  partition: number,
-  group: string,
-): readonly StaySize[] {
-  const name = Buffer.from(group, 'utf8');
-  const known = names.find(name, 0, name.length);
-  if (known < 0) return [];
-  return [...records.stays(known), records.presentStay(known, partition)].map((stay) => ({
+export function staySizes(here: readonly StayView[], partition: number): readonly StaySize[] {
+  const present = here.at(-1);
+  if (present === undefined || present.isFormer) return [];
+  const { earlier, routeEpoch, lastSequence } = present;
+  const firstSequence = (earlier.at(-1)?.lastSequence ?? 0) + 1;
+  return [...earlier, { partition, routeEpoch, firstSequence, lastSequence }].map((stay) => ({
     partition: stay.partition,
     routeEpoch: stay.routeEpoch,
     messages: stay.lastSequence - stay.firstSequence + 1,

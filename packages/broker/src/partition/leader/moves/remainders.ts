@@ -1,9 +1,9 @@
-import type { GroupRoute, PartitionMoves, Remainder } from '../../../contracts/move.ts';
+import type { PartitionMoves, Remainder } from '../../../contracts/move.ts';
 import { isFuture } from '../../../contracts/node-time.ts';
 import type { Time } from '../../../runtime/time.ts';
-import { groupAt } from '../../state/former-groups.ts';
-import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
+import { type GroupNumber, keyOfGroup, NO_GROUP } from '../../state/group-key.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
+import type { StayView } from '../../state/stay-view.ts';
 import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
 import { FLAG_BEHIND, FLAGS_BLOCKING, FLAGS_WAITING } from '../../state/subscription-rows.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
@@ -15,26 +15,28 @@ export interface RemainderOptions extends Pick<LeaderContext, 'clock' | 'state'>
   readonly outboxes: { hasUnsent(subscription: number, group: GroupNumber): boolean };
 }
 
-/** Says what is left here of a group that moved away. See {@link PartitionMoves.remainders}. */
+/**
+ * Says what is left here of a group that moved away. See {@link PartitionMoves.remainders}.
+ * `stay` is undefined if the partition has forgotten it.
+ */
 export function remainderOf(
   { clock, state, inUse, outboxes }: RemainderOptions,
   subscription: Parameters<PartitionMoves['remainders']>[0],
-  { group: name, routeEpoch }: GroupRoute,
+  stay: StayView | undefined,
 ): Remainder {
-  const group = groupAt(state, Buffer.from(name, 'utf8'), routeEpoch);
+  const group = stay?.group ?? NO_GROUP;
   if (subscription?.waitedSince !== undefined) {
     const { id, waitedSince } = subscription;
     return hasWaited(clock, state.subscriptions.get(id), group, waitedSince) ? 'unsettled' : 'settled';
   }
-  if (group < 0) return 'nothing';
+  if (stay === undefined) return 'nothing';
   // The group must not end while its state is here, and its later emits must not overtake these.
-  if (subscription === null ? state.steps.keeps(group) : outboxes.hasUnsent(subscription.id, group))
-    return 'unsettled';
-  const last = state.records.lastOffset(group);
-  if (last < state.lowWatermark && !inUse(group)) return 'nothing';
+  const isKept = stay.hasState || state.steps.marks.has(group);
+  if (subscription === null ? isKept : outboxes.hasUnsent(subscription.id, group)) return 'unsettled';
+  if (stay.lastOffset < state.lowWatermark && !inUse(group)) return 'nothing';
   const progress = subscription === null ? undefined : state.subscriptions.get(subscription.id);
   if (progress === undefined || progress.generation !== subscription?.generation) return 'unsettled';
-  return isSettled(state, progress, group) ? 'settled' : 'unsettled';
+  return isSettledUpTo(progress, group, stay.lastOffset) ? 'settled' : 'unsettled';
 }
 
 /**
@@ -43,15 +45,23 @@ export function remainderOf(
  */
 export function isSettled(
   { records }: PartitionState,
+  progress: SubscriptionProgress,
+  group: GroupNumber,
+): boolean {
+  return isSettledUpTo(progress, group, records.lastOffset(group));
+}
+
+function isSettledUpTo(
   { rows, floor }: SubscriptionProgress,
   group: GroupNumber,
+  lastOffset: number,
 ): boolean {
   const key = keyOfGroup(group);
   const row = rows.find(key);
   // The row of a group that is not behind may be out of date, because the floor is ahead of it.
   const isBehind = row >= 0 && (rows.flags(row) & FLAG_BEHIND) !== 0;
   const next = isBehind ? rows.next(row) : Math.max(floor, row < 0 ? 0 : rows.next(row));
-  return next > records.lastOffset(group) && (rows.flagsOf(key) & FLAGS_BLOCKING) === 0;
+  return next > lastOffset && (rows.flagsOf(key) & FLAGS_BLOCKING) === 0;
 }
 
 /**

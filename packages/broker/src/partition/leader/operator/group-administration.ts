@@ -45,13 +45,13 @@ import { byLoad, type PartitionTraffic, SETTLED_MILLISECONDS } from '../../../co
 import { FirstItems } from '../../../runtime/first-items.ts';
 import { timeSlices } from '../../../runtime/time-slices.ts';
 import type { LogReader } from '../../read/log-reader.ts';
+import type { SleepingGroups } from '../../sleep/sleeping-groups.ts';
 import { groupAt, groupNumbers, nameKey } from '../../state/former-groups.ts';
 import {
   type GroupKey,
   type GroupNumber,
   groupOfKey,
   keyOfGroup,
-  NO_GROUP,
   NO_KEY,
   UNGROUPED_KEY,
 } from '../../state/group-key.ts';
@@ -62,16 +62,18 @@ import {
   requireInstalled,
   sealedRecords,
 } from '../../state/group-move.ts';
+import { type StayView, viewOfGroup } from '../../state/stay-view.ts';
+import { NO_STATE } from '../../state/steps/step-command.ts';
 import { encodePosition } from '../../state/subscription-command.ts';
 import { FLAG_PARKED, FLAG_PAUSED } from '../../state/subscription-rows.ts';
 import type { Appender } from '../append/appender.ts';
 import type { SubscriptionsContext } from '../dispatch/dispatch-context.ts';
 import { type PartitionSubscriptions, unknown } from '../dispatch/partition-subscriptions.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
-import { LaterStays, type LaterStaysOptions, staysOf } from '../moves/later-stays.ts';
+import { LaterStays, type LaterStaysOptions, staySizes } from '../moves/later-stays.ts';
 import { remainderOf } from '../moves/remainders.ts';
 import { type GroupMemoryOptions, groupMemory } from '../sleep/group-memory.ts';
-import { committedState, type MovedStatesOptions, stayState } from '../steps/moved-states.ts';
+import { type MovedStatesOptions, stateOfStay, stayState } from '../steps/moved-states.ts';
 import type { Outboxes } from '../steps/outboxes.ts';
 import { committed } from '../term/committed.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
@@ -99,6 +101,7 @@ export interface GroupAdministrationOptions
     LaterStaysOptions,
     MovedStatesOptions {
   readonly outboxes: Outboxes;
+  readonly sleeping: SleepingGroups;
   readonly subscriptions: PartitionSubscriptions;
   readonly appender: Pick<Appender, 'changeGroups' | 'timers'>;
 }
@@ -285,12 +288,12 @@ export class GroupAdministration implements PartitionAdministration {
 
   waitsFor(subscription: SubscriptionId, group: string, deadline: number): Promise<number | null> {
     return this.#by(deadline, async () => {
-      const { state, movesOf } = this.#options;
+      const { movesOf, sleeping } = this.#options;
       const { id, generation } = this.#dispatcher(subscription).applied;
       // The group may be on its way to yet another partition.
-      const known = groupNumbers(state, group).at(-1) ?? NO_GROUP;
+      const stays = await sleeping.stays(group, (here) => here.at(-1)?.earlier ?? []);
       const about = { id: id, generation };
-      for (const { partition: earlier, routeEpoch } of known < 0 ? [] : state.records.stays(known)) {
+      for (const { partition: earlier, routeEpoch } of stays) {
         const [left] = await movesOf(earlier).remainders(about, [{ group, routeEpoch }], deadline);
         if (left === 'unsettled') return earlier;
       }
@@ -314,7 +317,7 @@ export class GroupAdministration implements PartitionAdministration {
   }
 
   install(routeEpoch: number, sealed: SealedGroups, deadline: number): Promise<void> {
-    return this.#by(deadline, async () => {
+    return this.#byAwake(sealed.groups, deadline, async () => {
       const { appender, state } = this.#options;
       await committed((settle) =>
         appender.changeGroups((planner) => {
@@ -334,26 +337,35 @@ export class GroupAdministration implements PartitionAdministration {
     groups: readonly GroupRoute[],
     deadline: number,
   ): Promise<readonly Remainder[]> {
-    return this.#by(deadline, async () => {
-      const { clock, outboxes, state, subscriptions } = this.#options;
-      const inUse = (group: GroupNumber): boolean => subscriptions.uses(group);
+    const { clock, outboxes, sleeping, state, subscriptions } = this.#options;
+    const inUse = (group: GroupNumber): boolean => subscriptions.uses(group);
+    const answer = (stay: StayView | undefined): Remainder => {
       const dispatcher = subscription === null ? undefined : subscriptions.dispatcher(subscription.id);
       // A pause or a rewind that is not committed yet must hold the group back too.
-      const isActedOn = ({ group, routeEpoch }: GroupRoute): boolean =>
-        dispatcher !== undefined &&
-        this.#operator.isActing(
-          dispatcher,
-          keyOfGroup(groupAt(state, Buffer.from(group, 'utf8'), routeEpoch)),
-        );
-      return groups.map((route) =>
-        isActedOn(route) ? 'unsettled' : remainderOf({ clock, state, inUse, outboxes }, subscription, route),
+      const isActedOn = dispatcher && stay && this.#operator.isActing(dispatcher, keyOfGroup(stay.group));
+      return isActedOn ? 'unsettled' : remainderOf({ clock, state, inUse, outboxes }, subscription, stay);
+    };
+    return this.#by(deadline, async () => {
+      const awake = groups.map(({ group, routeEpoch }) =>
+        groupAt(state, Buffer.from(group, 'utf8'), routeEpoch),
+      );
+      if (state.sleep.lasting.sums.former === 0 || awake.every((group) => group >= 0))
+        return awake.map((group) => answer(group < 0 ? undefined : viewOfGroup(state, group)));
+      return sleeping.staysOf(
+        groups.map(({ group }) => group),
+        (found) =>
+          groups.map(({ routeEpoch }, at) =>
+            answer(found[at]?.find((stay) => stay.routeEpoch === routeEpoch)),
+          ),
       );
     });
   }
 
   stays(groups: readonly string[], deadline: number): Promise<readonly (readonly StaySize[])[]> {
-    const { partition, state } = this.#options;
-    return this.#by(deadline, async () => groups.map((group) => staysOf(state, partition, group)));
+    const { partition, sleeping } = this.#options;
+    return this.#by(deadline, () =>
+      sleeping.staysOf(groups, (found) => found.map((here) => staySizes(here, partition))),
+    );
   }
 
   discardStay(
@@ -362,18 +374,20 @@ export class GroupAdministration implements PartitionAdministration {
     actor: Actor,
     deadline: number,
   ): Promise<number> {
-    return this.#by(deadline, () =>
+    return this.#byAwake([route.group], deadline, () =>
       this.#operator.discardStay(this.#dispatcher(id), generation, route, actor),
     );
   }
 
   storedState(subscription: SubscriptionId, name: string, deadline: number): Promise<{ stored: Uint8Array }> {
-    return this.#by(deadline, async () => {
-      const { state } = this.#options;
-      const group = groupNumbers(state, name).at(-1) ?? NO_GROUP;
-      if (state.former.has(group)) throw new RefusalError('STALE_ROUTE', 'the group moves; try again');
-      return { stored: await committedState(this.#options, group, { subscription }, deadline) };
-    });
+    return this.#by(deadline, () =>
+      this.#options.sleeping.stays(name, async (stays) => {
+        const stay = stays.at(-1);
+        if (stay === undefined) return { stored: NO_STATE };
+        if (stay.isFormer) throw new RefusalError('STALE_ROUTE', 'the group moves; try again');
+        return { stored: await stateOfStay(this.#options, { name, stay }, { subscription }, deadline) };
+      }),
+    );
   }
 
   stayState(question: StayQuestion, deadline: number): Promise<StayState | null> {

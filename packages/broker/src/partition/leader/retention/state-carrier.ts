@@ -1,11 +1,16 @@
 import type { SegmentView } from '../../read/record-source.ts';
+import type { GroupNumber } from '../../state/group-key.ts';
+import type { RecordBounds } from '../../state/record-bounds.ts';
 import type { StateTable } from '../../state/steps/state-table.ts';
 import {
   COMMAND_BYTES,
   COMMAND_CARRY_STATES,
   encodeValues,
   type StateValue,
+  VALUE_BYTES,
 } from '../../state/steps/step-command.ts';
+import type { GroupSleep } from '../sleep/group-sleep.ts';
+import type { IdleGroups } from '../sleep/idle-groups.ts';
 import type { Outboxes } from '../steps/outboxes.ts';
 import type { StepEntries } from '../steps/step-entries.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
@@ -13,15 +18,18 @@ import { asRefusal } from '../term/refusals.ts';
 
 /** Copying must free this many times the bytes that it writes. Otherwise it would never end. */
 const GAIN_MIN = 2;
-/** More than a state takes in a segment besides its own bytes. */
-const VALUE_BYTES = 32;
 
 export interface StateCarrierOptions extends Pick<LeaderContext, 'diskHasReserve' | 'term' | 'state'> {
   readonly entries: StepEntries;
   readonly outboxes: Pick<Outboxes, 'carryBefore' | 'firstFixedIndex'>;
+  readonly sleep: Pick<GroupSleep, 'wakeIn'>;
+  readonly idleGroups: Pick<IdleGroups, 'untilFewWoken'>;
 }
 
-/** Keeps retention away from states and unsent messages, and copies old ones forward. */
+/**
+ * Keeps retention away from states, unsent messages and lasting records, and copies old ones
+ * forward. A sleeping group wakes for that, and then sleeps again with a new record.
+ */
 export class StateCarrier {
   readonly #options: StateCarrierOptions;
   #isCarrying = false;
@@ -32,8 +40,9 @@ export class StateCarrier {
 
   /** Lowers retention's first index to the start of the oldest segment that steps need. */
   firstKept(segments: readonly SegmentView[], wanted: number): number {
-    let first = Math.min(wanted, this.#options.state.steps.firstOutboxIndex);
-    for (const table of this.#options.state.steps.tables.values()) {
+    const { sleep, steps } = this.#options.state;
+    let first = Math.min(wanted, steps.firstOutboxIndex, sleep.lasting.first('firstIndex'));
+    for (const table of steps.tables.values()) {
       table.eachBefore(first, (index) => {
         first = Math.min(first, index);
       });
@@ -46,17 +55,46 @@ export class StateCarrier {
   /** Copies states and sends from before `wanted`, if that frees enough. A later call retries. */
   async carry(segments: readonly SegmentView[], wanted: number): Promise<void> {
     if (this.#isCarrying) return;
-    const { outboxes, state } = this.#options;
+    const { outboxes } = this.#options;
     const limit = Math.min(wanted, outboxes.firstFixedIndex);
     // The copies go into the newest segment.
     const end = this.#worthwhileEnd(segments.slice(0, -1).filter(({ lastIndex }) => lastIndex < limit));
     if (end === 0) return;
     this.#isCarrying = true;
-    const tables = [...state.steps.tables].map(([id, table]) =>
-      this.#carryTable(id, table, end).catch(asRefusal),
-    );
-    await Promise.all([...tables, outboxes.carryBefore(end)]);
+    await Promise.all([this.#carryGroups(end), outboxes.carryBefore(end), this.#carrySleeping(end)]);
     this.#isCarrying = false;
+  }
+
+  /** A command that can't be read holds up no other one. */
+  async #carrySleeping(end: number): Promise<void> {
+    const { diskHasReserve, idleGroups, sleep, state, term } = this.#options;
+    for (const { index } of state.sleep.lasting.before('firstIndex', end)) {
+      await idleGroups.untilFewWoken();
+      if (term.ended || !diskHasReserve()) return;
+      const isOld = ({ firstIndex }: RecordBounds): boolean => firstIndex < end;
+      await sleep.wakeIn(index, isOld, (groups) => this.#carryGroups(end, groups)).catch(asRefusal);
+    }
+  }
+
+  /** Copies the states before `end` of these groups, or of all groups in memory. */
+  async #carryGroups(end: number, groups?: readonly GroupNumber[]): Promise<void> {
+    const { names, steps } = this.#options.state;
+    const carry = ([id, table]: readonly [number, StateTable]): Promise<unknown> => {
+      const rowsByIndex = new Map<number, number[]>();
+      const add = (index: number, _length: number, row: number): void => {
+        const rows = rowsByIndex.get(index) ?? [];
+        rowsByIndex.set(index, rows);
+        rows.push(row);
+      };
+      if (groups === undefined) table.eachBefore(end, add);
+      for (const group of groups ?? []) {
+        const pointer = steps.pointer(id, group);
+        if (pointer !== undefined && pointer.index < end)
+          add(pointer.index, pointer.length, names.rowOf(group));
+      }
+      return this.#carryRows(id, table, rowsByIndex).catch(asRefusal);
+    };
+    await Promise.all([...steps.tables].map(carry));
   }
 
   /** The index after the last of these segments up to which copying pays; 0: there is none. */
@@ -71,6 +109,8 @@ export class StateCarrier {
     for (const table of state.steps.tables.values()) table.eachBefore(after, add);
     for (const { entries } of state.steps.outboxes.values())
       for (const { index, bytes } of entries) if (index < after) add(index, bytes);
+    for (const { firstIndex, copyBytes } of state.sleep.lasting.before('firstIndex', after))
+      add(firstIndex, copyBytes);
     let end = 0;
     let copied = 0;
     let freed = 0;
@@ -85,14 +125,12 @@ export class StateCarrier {
   }
 
   /** Copies the oldest states first, so that retention can follow. */
-  async #carryTable(subscription: number, table: StateTable, end: number): Promise<void> {
+  async #carryRows(
+    subscription: number,
+    table: StateTable,
+    rowsByIndex: ReadonlyMap<number, readonly number[]>,
+  ): Promise<void> {
     const { diskHasReserve, entries, term, state } = this.#options;
-    const rowsByIndex = new Map<number, number[]>();
-    table.eachBefore(end, (index, _length, row) => {
-      const rows = rowsByIndex.get(index) ?? [];
-      rowsByIndex.set(index, rows);
-      rows.push(row);
-    });
     const values: StateValue[] = [];
     let bytes = 0;
     const flush = (): Promise<void> => {

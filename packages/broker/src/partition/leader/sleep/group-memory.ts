@@ -3,7 +3,8 @@ import type { GroupNumber } from '../../state/group-key.ts';
 import type { KeepReason, Leaving } from '../../state/group-parts.ts';
 import { NO_MESSAGE, sleepObstacle } from '../../state/keep-reasons.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
-import { type LeaderKeepReasonsOptions, leaderKeepReasons, readTest } from './leader-keep-reasons.ts';
+import { leaderKeepReasons, readTest } from './leader-keep-reasons.ts';
+import { type SleepReasonsOptions, sleepReasons } from './sleep-reasons.ts';
 
 const NO_SLEEP: KeepReason = {
   name: 'feature-level',
@@ -18,22 +19,23 @@ const MAY_SLEEP = 'Nothing keeps the group in memory. It can sleep when it has b
 const MAY_END = 'Nothing keeps the group in memory. It can end when it has been idle long enough.';
 
 export interface GroupMemoryOptions
-  extends LeaderKeepReasonsOptions,
+  extends SleepReasonsOptions,
     Pick<LeaderContext, 'canSleep' | 'hasSafeguards'> {}
 
 /** Explains whether a group in memory may leave it, with the test that sleep and expiry use. */
 export function groupMemory(options: GroupMemoryOptions, group: GroupNumber): GroupMemory {
   const leaving = wayOut(options, group);
-  const reason = leaderKeepReasons(options, leaving)(group);
+  const reason = (leaving === 'sleep' ? sleepReasons(options) : leaderKeepReasons(options, leaving))(group);
   if (reason !== null) return keptBy(reason);
   if (leaving !== 'sleep') return { keptBy: '', why: MAY_END };
   if (!options.canSleep()) return keptBy(NO_SLEEP);
   return readTest(options.state)(group) ? { keptBy: '', why: MAY_SLEEP } : keptBy(UNREAD);
 }
 
-/** A group without stored messages can't sleep, but it can end. */
-function wayOut({ hasSafeguards, state }: GroupMemoryOptions, group: GroupNumber): Leaving {
-  if (sleepObstacle(state, group) !== NO_MESSAGE) return 'sleep';
+/** A group without stored messages or lasting parts can't sleep, but it can end. */
+function wayOut({ canSleepLasting, hasSafeguards, state }: GroupMemoryOptions, group: GroupNumber): Leaving {
+  if (sleepObstacle(state, group, canSleepLasting() ? 'lastingSleep' : 'sleep') !== NO_MESSAGE)
+    return 'sleep';
   return hasSafeguards() ? 'end' : 'forget';
 }
 

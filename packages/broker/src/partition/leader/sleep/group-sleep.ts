@@ -2,23 +2,44 @@ import { RefusalError } from '@seriatim/protocol';
 import type { AppendAnswer, AppendBatch } from '../../../contracts/cluster.ts';
 import { invariant } from '../../../runtime/invariant.ts';
 import { Listeners } from '../../../runtime/listeners.ts';
-import type { Sleepers, SleepingGroups } from '../../sleep/sleeping-groups.ts';
+import type { SleepingGroups } from '../../sleep/sleeping-groups.ts';
 import { encodeForget } from '../../state/command.ts';
 import { nameKey } from '../../state/former-groups.ts';
 import type { GroupNumber } from '../../state/group-key.ts';
-import { COMMAND_SLEEP_AGAIN, encodeSleep, encodeWake } from '../../state/sleep-command.ts';
+import { isAsleep } from '../../state/group-life.ts';
+import { hasLastingParts } from '../../state/lasting-parts.ts';
+import { boundsOf, lowerBounds, NO_BOUNDS, type RecordBounds } from '../../state/record-bounds.ts';
+import {
+  COMMAND_SLEEP_AGAIN,
+  encodeLastingSleep,
+  encodeLastingWake,
+  encodeSleep,
+  encodeWake,
+  isLasting,
+  lastingPartsIn,
+  type NewBounds,
+  type SleepRecord,
+} from '../../state/sleep-command.ts';
 import type { Appender } from '../append/appender.ts';
 import { appendRefusal } from '../append/pending-batch.ts';
 import { committed } from '../term/committed.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { notLeading, succeeds } from '../term/refusals.ts';
+import { reviewedBefore } from './sleep-reasons.ts';
 
 /** Groups in one command. Applying it takes about 1 ms, and a look-up reads all of it. */
 export const COMMAND_GROUPS_MAX = 512;
+/** A command takes no further record when its timers and stays have this many bytes. */
+const COMMAND_BYTES = 64 * 1024;
+/** About what an earlier stay takes in a record. */
+const STAY_BYTES = 16;
+/** In {@link GroupSleep.woken}: the group's newest record does not describe it. */
+const CHANGED = -2;
 /** A batch waits this long for its sleeping groups. Then its other groups go on without them. */
 const APPEND_WAIT_MILLISECONDS = 2_000;
 
-export interface GroupSleepOptions extends Pick<LeaderContext, 'acrossTerms' | 'clock' | 'state' | 'term'> {
+export interface GroupSleepOptions
+  extends Pick<LeaderContext, 'acrossTerms' | 'clock' | 'settings' | 'state' | 'term'> {
   readonly appender: Pick<Appender, 'append' | 'changeGroups' | 'commitChange' | 'isClosing'>;
   readonly sleeping: SleepingGroups;
 }
@@ -29,7 +50,7 @@ export interface GroupSleepOptions extends Pick<LeaderContext, 'acrossTerms' | '
  * The methods reject with a RefusalError, for example if this replica does not lead.
  */
 export class GroupSleep {
-  /** The groups that this leader woke, each with its last offset at that time. */
+  /** The groups that this leader woke, each with its last offset at that time, or CHANGED. */
   readonly woken: Map<GroupNumber, number> = new Map();
   /** Notified when groups have come into memory. */
   readonly groupsWoke: Listeners = new Listeners();
@@ -45,7 +66,7 @@ export class GroupSleep {
     this.#options = options;
     options.term.listen({
       // The group's writers may have changed without a new offset.
-      timersChanged: (group) => void this.woken.delete(group),
+      timersChanged: (group) => this.#noteChanged(group),
       forgotten: (groups) => {
         for (const group of groups) this.woken.delete(group);
       },
@@ -57,7 +78,7 @@ export class GroupSleep {
     return this.#noneSleeps || (this.#options.state.names.has(group) && !this.#isLeaving(group));
   }
 
-  /** True if this leader woke the group, and it has got no message since. */
+  /** True if this leader woke the group from a record that it can sleep with again. */
   isUnchanged(group: GroupNumber): boolean {
     return this.woken.get(group) === this.#options.state.records.lastOffset(group);
   }
@@ -65,13 +86,43 @@ export class GroupSleep {
   /** Wakes groups by their numbers. They can sleep again at any time, unless they are in use. */
   async wake(groups: readonly GroupNumber[]): Promise<void> {
     if (groups.some((group) => this.#isLeaving(group))) await Promise.all(this.#flights);
-    await this.#options.sleeping.byNumbers(groups, (found) => this.#proposeWake(found));
+    await this.#options.sleeping.byNumbers(groups, (found) => this.#proposeWake([...found.values()]));
   }
 
-  /** Wakes those of these groups that sleep here, and keeps all of them awake during `run`. */
+  /**
+   * Wakes the wanted lasting records of one sleep command, and raises the bounds of the others. The
+   * woken groups stay awake during `run`. A record with a cleared state is always wanted, and so is
+   * that of a group that has ended.
+   */
+  async wakeIn(
+    index: number,
+    isWanted: (bounds: RecordBounds) => boolean,
+    run: (groups: readonly GroupNumber[]) => Promise<void>,
+  ): Promise<void> {
+    const { sleeping, state } = this.#options;
+    await sleeping.inCommand(index, async (records, times) => {
+      const wanted: SleepRecord[] = [];
+      let rest = NO_BOUNDS;
+      for (const record of records) {
+        const parts = lastingPartsIn(record);
+        const bounds = boundsOf(record, parts, times);
+        const isCleared = state.sleep.lasting.validStates({ record, parts }).length < parts.states.length;
+        if (isWanted(bounds) || isCleared || !isAsleep(state, record)) wanted.push(record);
+        else rest = lowerBounds(rest, bounds);
+      }
+      const names = wanted.map(({ data, nameStart, nameEnd }) => data.subarray(nameStart, nameEnd));
+      await this.#holding(names, async () => {
+        const groups = await this.#commitWake(wanted, { ...rest, index, checkedAt: state.appliedIndex });
+        this.groupsWoke.notify();
+        await run(groups);
+      });
+    });
+  }
+
+  /** Wakes all stays that these groups have here, and keeps them awake during `run`. */
   whileAwake<T>(names: readonly Uint8Array[], run: () => Promise<T>): Promise<T> {
     return this.#holding(names, async () => {
-      if (!this.#noneSleeps) await this.#wakeHeld(names);
+      if (!this.#noneSleeps) await this.#wakeStays(names);
       // Another leader may have put them to sleep again.
       if (this.#options.term.ended) throw notLeading();
       return run();
@@ -100,8 +151,10 @@ export class GroupSleep {
   async sleep(groups: readonly GroupNumber[]): Promise<void> {
     const { state } = this.#options;
     invariant(groups.length <= COMMAND_GROUPS_MAX, 'a sleep command has a limited number of groups');
-    const held = new Set([...this.#held].flat().map((name) => state.names.find(name, 0, name.length)));
-    const free = groups.filter((group) => !held.has(group));
+    const held = new Set([...this.#held].flat().flatMap((name) => this.#numbersOf(name)));
+    const unheld = groups.filter((group) => !held.has(group));
+    const lasting = unheld.filter((group) => hasLastingParts(state, group));
+    const free = unheld.filter((group) => !hasLastingParts(state, group));
     const isInLog = (group: GroupNumber): boolean =>
       this.isUnchanged(group) && !state.subscriptions.hasLetters(group);
     const unchanged = free.filter(isInLog);
@@ -111,11 +164,31 @@ export class GroupSleep {
       const ends = unchanged.map((group) => ({ group, ...state.records.status(group) }));
       flights.push(this.#proposeSleep(encodeForget(ends, COMMAND_SLEEP_AGAIN), unchanged, false));
     }
-    if (changed.length > 0 || !state.sleep.hasBegun) {
-      const previous = this.#proposedIndex ?? state.sleep.lastIndex;
-      flights.push(this.#proposeSleep(encodeSleep(state, previous, changed), changed, true));
+    const previous = (): number => this.#proposedIndex ?? state.sleep.lastIndex;
+    if (changed.length > 0 || (!state.sleep.hasBegun && lasting.length === 0))
+      flights.push(this.#proposeSleep(encodeSleep(state, previous(), changed), changed, true));
+    const bytesOf = (group: GroupNumber): number =>
+      state.timers.bytesOf(group) + STAY_BYTES * state.records.stays(group).length;
+    for (const some of commandsOf(lasting, bytesOf)) {
+      // If such a group stays awake, its newest record is a dead one.
+      for (const group of some) this.#noteChanged(group);
+      const times = {
+        timestamp: Math.floor(this.#options.clock.wallTime()),
+        reviewedBefore: reviewedBefore(this.#options),
+      };
+      flights.push(this.#proposeSleep(encodeLastingSleep(state, previous(), times, some), some, true));
     }
     await Promise.all(flights);
+  }
+
+  #noteChanged(group: GroupNumber): void {
+    if (this.woken.has(group)) this.woken.set(group, CHANGED);
+  }
+
+  /** The numbers of a group's stays in memory. The last one can be NO_GROUP. */
+  #numbersOf(name: Uint8Array): GroupNumber[] {
+    const { former, names } = this.#options.state;
+    return [...(former.size === 0 ? [] : former.of(nameKey(name))), names.find(name, 0, name.length)];
   }
 
   get #noneSleeps(): boolean {
@@ -150,27 +223,49 @@ export class GroupSleep {
     }
   }
 
+  async #wakeStays(names: readonly Uint8Array[]): Promise<void> {
+    const { sleeping, term } = this.#options;
+    if (!term.isConfirmed) throw notLeading();
+    const isLeaving = (name: Uint8Array): boolean =>
+      this.#numbersOf(name).some((group) => this.#isLeaving(group));
+    if (names.some(isLeaving)) await Promise.all(this.#flights);
+    const named = names.filter((name) => name.length > 0);
+    await sleeping.recordsOf(named, (found) => this.#proposeWake(found.flat()));
+  }
+
+  /** Wakes only the present stays. */
   async #wakeHeld(names: readonly Uint8Array[]): Promise<void> {
     const { sleeping, state, term } = this.#options;
     if (!term.isConfirmed) throw notLeading();
     const numberOf = (name: Uint8Array): GroupNumber => state.names.find(name, 0, name.length);
     if (names.some((name) => this.#isLeaving(numberOf(name)))) await Promise.all(this.#flights);
     const absent = names.filter((name) => name.length > 0 && numberOf(name) < 0);
-    await sleeping.byNames(absent, 'any', (found) => this.#proposeWake(found));
+    await sleeping.byNames(absent, 'any', (found) => this.#proposeWake([...found.values()]));
   }
 
   /** Proposes all commands at once, while the records are the newest ones. */
-  async #proposeWake(found: Sleepers): Promise<void> {
-    const { appender } = this.#options;
-    const left = [...found.values()];
-    const commands = Array.from({ length: Math.ceil(left.length / COMMAND_GROUPS_MAX) }, async () => {
-      const records = left.splice(0, COMMAND_GROUPS_MAX);
-      const closingNames = records.map(({ data, nameStart, nameEnd }) => nameKey(data, nameStart, nameEnd));
-      await appender.commitChange(encodeWake(records), { closing: [], closingNames, arriving: [] });
-      for (const { group, lastOffset } of records) this.woken.set(group, lastOffset);
-    });
-    await Promise.all(commands);
+  async #proposeWake(records: readonly SleepRecord[]): Promise<void> {
+    const bytesOf = ({ lastingStart, end }: SleepRecord): number => end - lastingStart;
+    const kinds = [records.filter(isLasting), records.filter((record) => !isLasting(record))];
+    const commands = kinds.flatMap((some) => commandsOf(some, bytesOf));
+    await Promise.all(commands.map((some) => this.#commitWake(some, null)));
     this.groupsWoke.notify();
+  }
+
+  /** The records are all lasting, or none is. Returns the groups that are in memory then. */
+  async #commitWake(records: readonly SleepRecord[], bounds: NewBounds | null): Promise<GroupNumber[]> {
+    const { appender, state } = this.#options;
+    const areLasting = bounds !== null || records.some(isLasting);
+    const data = areLasting ? encodeLastingWake({ bounds, records }) : encodeWake(records);
+    const closingNames = records.map(({ data, nameStart, nameEnd }) => nameKey(data, nameStart, nameEnd));
+    await appender.commitChange(data, { closing: [], closingNames, arriving: [] });
+    // Another group can have the number of one that has ended.
+    const woken = records.filter(({ group, routeEpoch }) => state.records.routeEpoch(group) === routeEpoch);
+    for (const { group, lastOffset } of woken) {
+      const isChanged = areLasting || this.woken.get(group) === CHANGED;
+      this.woken.set(group, isChanged ? CHANGED : lastOffset);
+    }
+    return woken.map(({ group }) => group);
   }
 
   async #proposeSleep(data: Uint8Array, closing: readonly GroupNumber[], hasRecords: boolean): Promise<void> {
@@ -183,4 +278,20 @@ export class GroupSleep {
     this.#flights.add(flight);
     await flight.finally(() => this.#flights.delete(flight));
   }
+}
+
+/** Splits groups or records into the portions of commands. */
+function commandsOf<T>(items: readonly T[], bytesOf: (item: T) => number): T[][] {
+  const commands: T[][] = [];
+  let bytes = 0;
+  for (const item of items) {
+    const last = commands.at(-1);
+    if (last !== undefined && last.length < COMMAND_GROUPS_MAX && bytes < COMMAND_BYTES) last.push(item);
+    else {
+      commands.push([item]);
+      bytes = 0;
+    }
+    bytes += bytesOf(item);
+  }
+  return commands;
 }

@@ -1,13 +1,13 @@
 import { GROUP_IDLE_MILLISECONDS_MIN, type TopicSettings } from '@seriatim/protocol';
 import { timeSlices } from '../../../runtime/time-slices.ts';
 import type { GroupNumber } from '../../state/group-key.ts';
-import { sleepObstacle } from '../../state/keep-reasons.ts';
 import type { Appender } from '../append/appender.ts';
 import type { RouteRemover } from '../routes/route-remover.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { succeeds } from '../term/refusals.ts';
 import { COMMAND_GROUPS_MAX, type GroupSleep } from './group-sleep.ts';
-import { type LeaderKeepReasonsOptions, leaderKeepReasons, readTest } from './leader-keep-reasons.ts';
+import { leaderKeepReasons, readTest } from './leader-keep-reasons.ts';
+import { type SleepReasonsOptions, sleepReasons } from './sleep-reasons.ts';
 
 /** From this part of the topic's `groupsMax` on, groups sleep or end before their time. */
 export const NEARLY_FULL = 0.9;
@@ -31,7 +31,7 @@ type Shared = 'acrossTerms' | 'term' | 'canSleep' | 'clock' | 'clockTrusted' | '
 type Routing = 'partitionCount' | 'routeCount' | 'routeEpochOf' | 'routes';
 type GroupTest = (group: GroupNumber) => boolean;
 
-export interface IdleGroupsOptions extends Pick<LeaderContext, Shared | Routing>, LeaderKeepReasonsOptions {
+export interface IdleGroupsOptions extends Pick<LeaderContext, Shared | Routing>, SleepReasonsOptions {
   readonly appender: Pick<Appender, 'isClosing' | 'timers'>;
   readonly sleep: GroupSleep;
   readonly remover: Pick<RouteRemover, 'remove'>;
@@ -39,7 +39,7 @@ export interface IdleGroupsOptions extends Pick<LeaderContext, Shared | Routing>
 
 /**
  * Chooses the groups that go to sleep. A group first leaves the memory of the partition, and then
- * loses its route. A group that has moved here only loses its route.
+ * loses its route. A group that has moved here and can't sleep only loses its route.
  */
 export class IdleGroups {
   readonly #options: IdleGroupsOptions;
@@ -72,6 +72,15 @@ export class IdleGroups {
     if (!this.#isMakingRoom && this.#needsRoom) void this.#makeRoom();
   }
 
+  /** Background work waits here before it wakes groups, so that those before can sleep again. */
+  async untilFewWoken(): Promise<void> {
+    const { sleep, term } = this.#options;
+    while (this.#isActive && sleep.woken.size >= this.#wokenMax) {
+      this.check();
+      await term.pause(PAUSE_MILLISECONDS_MIN);
+    }
+  }
+
   get #isActive(): boolean {
     return !this.#options.term.ended && this.#options.canSleep();
   }
@@ -99,10 +108,8 @@ export class IdleGroups {
   /** Puts this partition's part of the surplus to sleep, the longest idle groups first. */
   async #sleepEarly(): Promise<number> {
     const { routeCount, routes, settings, state } = this.#options;
-    const { groupsMax, groupTtlMs } = settings();
-    const isIdle = this.#idleTest(
-      Math.max(Math.min(EARLY_MILLISECONDS, groupTtlMs), protectedAge(settings())),
-    );
+    const { groupsMax } = settings();
+    const isIdle = this.#earlyIdleTest();
     const isFree = this.#freeTest();
     const stride = Math.ceil(state.records.end / SAMPLES);
     const offsets: number[] = [];
@@ -121,22 +128,28 @@ export class IdleGroups {
     return this.#putToSleep(await this.#all(isDue), isDue);
   }
 
-  /** Lets the groups sleep again that were woken for a subscription or an operator. */
+  /** Lets the groups sleep again that were woken for a subscription, an operator or a timer. */
   async #returnWoken(): Promise<number> {
     const { clock, partitionCount, settings, sleep } = this.#options;
     const woken = [...sleep.woken.keys()];
     const areTooMany = woken.length > (WOKEN_PART_MAX * settings().groupsMax) / partitionCount();
     const isRead = readTest(this.#options.state);
+    const isIdle = this.#earlyIdleTest();
+    // A group that has a route again counts for `groupsMax`, and sleeps like any other.
+    const isInUse: GroupTest = (group) => !sleep.isUnchanged(group) && this.#hasRoute(group);
+    const isDue: GroupTest = (group) =>
+      sleep.isUnchanged(group) || (sleep.woken.has(group) && isIdle(group) && !isInUse(group));
     const groups: GroupNumber[] = [];
     await timeSlices(clock).each(
       () => woken.length,
       (at) => {
         const group = woken[at] as GroupNumber;
-        if (!sleep.isUnchanged(group)) sleep.woken.delete(group);
+        if (!sleep.woken.has(group)) return;
+        if (isInUse(group)) sleep.woken.delete(group);
         else if (areTooMany || isRead(group)) groups.push(group);
       },
     );
-    const slept = await this.#putToSleep(groups, (group) => sleep.isUnchanged(group));
+    const slept = await this.#putToSleep(groups, isDue);
     const left = Math.min(sleep.woken.size, woken.length - slept);
     this.#wokenMax = left + Math.max(WOKEN_GROUPS_GROWTH, left / 4);
     return slept;
@@ -177,13 +190,14 @@ export class IdleGroups {
     const { remover, sleep, state } = this.#options;
     if (groups.length === 0) return 0;
     const routes = groups
-      .filter((group) => !sleep.isUnchanged(group) || this.#hasRoute(group))
+      .filter((group) => this.#hasRoute(group) || !(sleep.woken.has(group) || state.former.has(group)))
       .map((group) => ({
         group,
         name: state.names.view(group).slice(),
         epoch: state.records.routeEpoch(group),
       }));
-    const sleepers = groups.filter((group) => sleepObstacle(state, group) === null);
+    const whyAwake = sleepReasons(this.#options);
+    const sleepers = groups.filter((group) => !this.#hasMovedHere(group) || whyAwake(group) === null);
     if (!(await succeeds(sleep.sleep(sleepers)))) return 0;
     await remover.remove(routes.filter(({ group }) => !state.names.has(group) || this.#hasMovedHere(group)));
     return groups.length;
@@ -192,13 +206,12 @@ export class IdleGroups {
   /** Whether a group may go to sleep now, apart from its age. */
   #freeTest(): GroupTest {
     const { appender, state } = this.#options;
-    const whyAwake = leaderKeepReasons(this.#options, 'sleep');
-    // A group that has moved here stays in memory, and gives up only its route.
+    const whyAwake = sleepReasons(this.#options);
     const whyRouted = leaderKeepReasons(this.#options, 'end');
     return (group) => {
       if (!state.names.has(group) || appender.isClosing(group)) return false;
-      if (!this.#hasMovedHere(group)) return whyAwake(group) === null;
-      return this.#hasRoute(group) && whyRouted(group) === null;
+      if (whyAwake(group) === null) return true;
+      return this.#hasMovedHere(group) && this.#hasRoute(group) && whyRouted(group) === null;
     };
   }
 
@@ -210,6 +223,14 @@ export class IdleGroups {
   #hasRoute(group: GroupNumber): boolean {
     const { routeEpochOf, state } = this.#options;
     return routeEpochOf(state.names.view(group)) === state.records.routeEpoch(group);
+  }
+
+  /** Whether a group is idle for long enough to sleep before its time. */
+  #earlyIdleTest(): GroupTest {
+    const settings = this.#options.settings();
+    return this.#idleTest(
+      Math.max(Math.min(EARLY_MILLISECONDS, settings.groupTtlMs), protectedAge(settings)),
+    );
   }
 
   #idleTest(milliseconds: number): GroupTest {

@@ -168,12 +168,13 @@ export class Outboxes {
   }
 
   figures(subscription: number): StepFigures {
-    const { count: states = 0, bytes: stateBytes = 0 } =
-      this.#options.state.steps.tables.get(subscription) ?? {};
+    const { sleep, steps } = this.#options.state;
+    const { count = 0, bytes = 0 } = steps.tables.get(subscription) ?? {};
+    const asleep = sleep.lasting.statesOf(subscription);
     const stuckGroups = this.#forwarders.get(subscription)?.outbox.queues.stuck.size ?? 0;
     return {
-      states,
-      stateBytes,
+      states: count + asleep.count,
+      stateBytes: bytes + asleep.bytes,
       unsent: this.unsent(subscription),
       stuckGroups,
       isBlocked: this.isBlocked(subscription),

@@ -12,7 +12,7 @@ import {
 import { ANSWER_MILLISECONDS } from '../moves/ask-remainders.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { asRefusal } from '../term/refusals.ts';
-import { askStays, byVersion, type MovedStatesOptions } from './moved-states.ts';
+import { askStays, byVersion, type MovedStatesOptions, namedStay } from './moved-states.ts';
 
 /** Stays that one round asks other partitions about. */
 const STAYS_AT_ONCE = 64;
@@ -87,7 +87,12 @@ export class StepCleaner {
     const isPresentValue = pointer.length > 0 && !state.former.has(group);
     if (isPresentValue) return;
     const routeEpoch = state.records.routeEpoch(group);
-    const ask = askStays(this.#options, group, { subscription, exceptEpoch: routeEpoch }, 'all');
+    const ask = askStays(
+      this.#options,
+      namedStay(state, group),
+      { subscription, exceptEpoch: routeEpoch },
+      'all',
+    );
     const other = await ask(clock.now() + ANSWER_MILLISECONDS);
     const isUnused =
       other === undefined

@@ -5,18 +5,23 @@ import type { SubscriptionId } from '../../../contracts/subscription.ts';
 import { ownerOf, type Timer } from '../../../contracts/timers.ts';
 import { FirstItems } from '../../../runtime/first-items.ts';
 import { timeSlices } from '../../../runtime/time-slices.ts';
+import type { SleepingGroups } from '../../sleep/sleeping-groups.ts';
 import { groupAt } from '../../state/former-groups.ts';
 import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
 import { NEVER } from '../../state/timers/due-tree.ts';
 import { isPending } from '../../state/timers/timer-list.ts';
 import type { Appender } from '../append/appender.ts';
+import type { GroupSleep } from '../sleep/group-sleep.ts';
 import { confirmBy } from '../term/confirm-by.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
+import { firstSleepingTimers, type GroupTimer } from './sleeping-timers.ts';
 import { timerBatch } from './timer-batch.ts';
 
 export interface TimerAdministrationOptions
   extends Pick<LeaderContext, 'acrossTerms' | 'clock' | 'definitions' | 'state' | 'term'> {
   readonly appender: Pick<Appender, 'appendNow' | 'isClosing' | 'timers'>;
+  readonly sleep: Pick<GroupSleep, 'whileAwake'>;
+  readonly sleeping: SleepingGroups;
 }
 
 /** See {@link PartitionTimers}. */
@@ -28,34 +33,51 @@ export class TimerAdministration implements PartitionTimers {
   }
 
   async list(route: GroupRoute | null, limit: number, deadline: number): Promise<TimerPage> {
-    const { clock, state } = this.#options;
+    const { clock, sleeping, state } = this.#options;
     await confirmBy(this.#options, deadline, () => {});
     if (route !== null) {
-      const timers = this.#describe(this.#numberOf(route));
-      return { timers: timers.slice(0, limit), total: timers.length };
+      const timers = (await this.#timersOf(route)).filter(isPending);
+      const listed = timers.slice(0, limit).map((timer) => this.#describe({ group: route.group, timer }));
+      return { timers: listed, total: timers.length };
     }
     const first = new FirstItems<PendingTimer>(limit, (a, b) => a.dueMs - b.dueMs);
+    const asleep = await firstSleepingTimers(state, sleeping, limit);
+    for (const timer of asleep) first.add(this.#describe(timer));
+    // Such a group may have woken meanwhile.
+    const listed = new Set(asleep.map(({ group }) => group));
     const groups: GroupNumber[] = [];
     for (const group of state.timers.dueGroups(NEVER)) if (groups.push(group) === limit) break;
     const slices = timeSlices(clock, 'records');
-    for (const group of groups) {
+    for (const number of groups) {
       if (slices.over) await slices.next();
-      if (state.timers.has(group)) for (const timer of this.#describe(group)) first.add(timer);
+      if (!state.timers.has(number)) continue;
+      const group = state.nameOf(keyOfGroup(number));
+      if (listed.has(group)) continue;
+      for (const timer of state.timers.of(number).filter(isPending))
+        first.add(this.#describe({ group, timer }));
     }
-    return { timers: first.take(), total: state.timers.count };
+    return { timers: first.take(), total: state.timers.count + state.sleep.lasting.sums.timers };
   }
 
   async ofHandlers(route: GroupRoute, subscription: number, deadline: number): Promise<readonly Timer[]> {
     await confirmBy(this.#options, deadline, () => {});
-    return this.#options.state.timers
-      .of(this.#numberOf(route))
-      .filter((one) => ownerOf(one) === subscription);
+    return (await this.#timersOf(route)).filter((one) => ownerOf(one) === subscription);
   }
 
   async cancel(route: GroupRoute, name: string, deadline: number): Promise<boolean> {
-    const { appender, state } = this.#options;
     await confirmBy(this.#options, deadline, () => {});
-    const group = this.#numberOf(route);
+    const names = [Buffer.from(route.group, 'utf8')];
+    return this.#options.sleep.whileAwake(names, () => this.#cancelAwake(route, name, deadline));
+  }
+
+  async #cancelAwake(
+    { group: groupName, routeEpoch }: GroupRoute,
+    name: string,
+    deadline: number,
+  ): Promise<boolean> {
+    const { appender, state } = this.#options;
+    const group = groupAt(state, Buffer.from(groupName, 'utf8'), routeEpoch);
+    if (state.former.has(group)) throw moves();
     const isMeant = (timer: Timer): boolean => timer.name === name && isPending(timer);
     if (!state.timers.of(group).some(isMeant)) return false;
     const timers = appender.timers.of(group).filter(isMeant);
@@ -72,26 +94,24 @@ export class TimerAdministration implements PartitionTimers {
     throw new RefusalError(error.code, error.message, { outcome });
   }
 
-  /** NO_GROUP: the group is not in memory, so it has no timers. */
-  #numberOf({ group, routeEpoch }: GroupRoute): GroupNumber {
-    const { state } = this.#options;
-    const number = groupAt(state, Buffer.from(group, 'utf8'), routeEpoch);
-    if (state.former.has(number)) throw new RefusalError('STALE_ROUTE', 'the group moves; try again');
-    return number;
+  /** Wakes nothing. */
+  #timersOf({ group, routeEpoch }: GroupRoute): Promise<readonly Timer[]> {
+    return this.#options.sleeping.stays(group, (stays) => {
+      const stay = stays.find((one) => one.routeEpoch === routeEpoch);
+      if (stay?.isFormer) throw moves();
+      return stay?.timers() ?? [];
+    });
   }
 
-  #describe(number: GroupNumber): PendingTimer[] {
-    const { definitions, state } = this.#options;
-    const group = state.nameOf(keyOfGroup(number));
-    return state.timers
-      .of(number)
-      .filter(isPending)
-      .map((timer) => ({
-        group,
-        name: timer.name,
-        dueMs: timer.due,
-        messageBytes: timer.message.length,
-        subscription: definitions.subscriptionById(ownerOf(timer) as SubscriptionId)?.name ?? '',
-      }));
+  #describe({ group, timer }: GroupTimer): PendingTimer {
+    return {
+      group,
+      name: timer.name,
+      dueMs: timer.due,
+      messageBytes: timer.message.length,
+      subscription: this.#options.definitions.subscriptionById(ownerOf(timer) as SubscriptionId)?.name ?? '',
+    };
   }
 }
+
+const moves = (): RefusalError => new RefusalError('STALE_ROUTE', 'the group moves; try again');

@@ -35,6 +35,8 @@ export const COMMAND_STUCK = 26;
 
 /** A command takes no further group at this size, because reading one state reads all of it. */
 export const COMMAND_BYTES: number = 64 * 1024;
+/** More than a state takes in a command besides its own bytes. */
+export const VALUE_BYTES = 32;
 export const NO_STATE: Uint8Array = new Uint8Array(0);
 
 export interface StateValue {

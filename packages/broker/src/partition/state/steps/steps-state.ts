@@ -73,6 +73,22 @@ export class StepsState {
     return false;
   }
 
+  /** Like {@link hasState}, but the empty value of a moved group does not count. */
+  hasValue(group: GroupNumber): boolean {
+    return [...this.tables.keys()].some((id) => (this.pointer(id, group)?.length ?? 0) > 0);
+  }
+
+  /** Gives a group that wakes one of its states back. */
+  restoreState(subscription: number, group: GroupNumber, pointer: StatePointer): void {
+    this.#table(subscription).set(this.#groups.names.rowOf(group), pointer);
+  }
+
+  /** Frees the pointers of groups that go to sleep. */
+  forgetStates(groups: readonly GroupNumber[]): void {
+    for (const table of this.tables.values())
+      for (const group of groups) table.delete(this.#groups.names.rowOf(group));
+  }
+
   /** See PartitionSteps.forwardedTo. It ignores the first `skipped` entries of the outbox. */
   forwardedTo(subscription: number, skipped = 0): number {
     const next = this.outboxes.get(subscription)?.entries[skipped];

@@ -11,6 +11,10 @@ export class DueTree {
     return this.#nodes[1] as number;
   }
 
+  get(row: number): number {
+    return this.#nodes[(this.#nodes.length >> 1) + row] ?? NEVER;
+  }
+
   set(row: number, time: number): void {
     while (row >= this.#nodes.length / 2) this.#grow();
     const nodes = this.#nodes;

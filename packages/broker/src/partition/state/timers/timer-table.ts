@@ -9,7 +9,7 @@ import { DueTree, NEVER } from './due-tree.ts';
 import { isPending, listWeight, readTimers, timerBytes, withChanges, writeTimers } from './timer-list.ts';
 
 /** An append has changed the timers last, so the group's route leads here. */
-const PHASE_ACTIVE = 0;
+export const PHASE_ACTIVE = 0;
 /** A move has brought the timers. They must not fire before the move has changed the route. */
 export const PHASE_ARRIVED = 1;
 /** The group has moved away. The timers stay only for a seal that is repeated. */
@@ -51,6 +51,16 @@ export class TimerTable {
 
   phaseOf(group: GroupNumber): number | undefined {
     return this.#record(this.#names.rowOf(group))?.[0];
+  }
+
+  /** When the first pending timer of a group in memory is due; infinity: it has none. */
+  dueOf(group: GroupNumber): number {
+    return this.#dues.get(this.#names.rowOf(group));
+  }
+
+  /** The bytes of a group's list. */
+  bytesOf(group: GroupNumber): number {
+    return this.#record(this.#names.rowOf(group))?.length ?? 0;
   }
 
   /** The {@link listWeight} of a group's record. */

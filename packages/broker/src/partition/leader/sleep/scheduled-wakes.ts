@@ -1,0 +1,148 @@
+import { agreedTime } from '../../../contracts/node-time.ts';
+import type { GroupNumber } from '../../state/group-key.ts';
+import type { RecordBounds } from '../../state/record-bounds.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
+import { succeeds } from '../term/refusals.ts';
+import type { GroupSleep } from './group-sleep.ts';
+import type { IdleGroups } from './idle-groups.ts';
+import { reviewAge } from './sleep-reasons.ts';
+
+/** How often the leader looks for sleeping timers. */
+const LOOK_MILLISECONDS = 1_000;
+/** A group wakes when its timer is this near. */
+const LEAD_MILLISECONDS = 5_000;
+/** The same wake takes the other groups of that sleep command whose timers are this near. */
+const SHARED_LEAD_MILLISECONDS = 30_000;
+/** While this many groups that woke for a timer wait for it to fire, no further ones wake early. */
+const EARLY_GROUPS_MAX = 65_536;
+/** While the timers in memory are this late, they have enough to do, and wakes slow down. */
+const BACKLOG_MILLISECONDS = 1_000;
+const BACKLOG_PAUSE_MILLISECONDS = 50;
+/** A command takes about 300 bytes of memory. With fewer records on average, small ones merge. */
+const COMMAND_RECORDS_MIN = 64;
+/** Commands that one round merges. A partition with no more than these merges none. */
+const MERGED_AT_ONCE = 256;
+
+export interface ScheduledWakesOptions
+  extends Pick<
+    LeaderContext,
+    | 'clock'
+    | 'clockTrusted'
+    | 'config'
+    | 'diskHasReserve'
+    | 'diskHasRoom'
+    | 'holdsTimers'
+    | 'settings'
+    | 'state'
+    | 'term'
+  > {
+  readonly sleep: Pick<GroupSleep, 'wakeIn'>;
+  readonly idleGroups: Pick<IdleGroups, 'untilFewWoken'>;
+}
+
+/**
+ * Wakes groups with lasting records although nobody has asked for them: before their timers are
+ * due, after their states were cleared, when a moved group may end, and to merge small sleep
+ * commands. They sleep again by themselves. A command that can't be read holds up no other one.
+ */
+export class ScheduledWakes {
+  readonly #options: ScheduledWakesOptions;
+  /** The groups of recent wakes for timers, the oldest wake first. */
+  readonly #early: { readonly groups: number; readonly until: number }[] = [];
+  #isRunning = false;
+
+  constructor(options: ScheduledWakesOptions) {
+    this.#options = options;
+  }
+
+  /** Call it when the term is confirmed. */
+  start(): void {
+    this.#options.term.listen({ slept: () => this.#check() });
+    this.#check();
+  }
+
+  /** Starts the rounds with the first lasting record. They stop with the term. */
+  #check(): void {
+    const { config, state, term } = this.#options;
+    if (this.#isRunning || state.sleep.lasting.sums.records === 0) return;
+    this.#isRunning = true;
+    const repeat = async (pauseMilliseconds: number, round: () => Promise<void>): Promise<void> => {
+      // The first round comes soon, because a timer may have become due without a leader.
+      for (let pause = 1; ; pause = pauseMilliseconds) {
+        await term.pause(pause);
+        await round();
+      }
+    };
+    void repeat(LOOK_MILLISECONDS, () => this.#wakeForTimers());
+    void repeat(config.retentionIntervalMilliseconds, async () => {
+      await this.#dropCleared();
+      await this.#reviewMoved();
+      await this.#mergeSmall();
+    });
+  }
+
+  async #wakeForTimers(): Promise<void> {
+    const { clock, holdsTimers, idleGroups, state, term } = this.#options;
+    const now = agreedTime(clock);
+    if (now === null || holdsTimers() || state.sleep.lasting.sums.timers === 0) return;
+    for (const { index, firstDue } of state.sleep.lasting.before('firstDue', now + LEAD_MILLISECONDS)) {
+      await idleGroups.untilFewWoken();
+      const time = clock.wallTime();
+      if (state.timers.firstDue < time - BACKLOG_MILLISECONDS) await term.pause(BACKLOG_PAUSE_MILLISECONDS);
+      const isCrowded = this.#earlyGroups(time) >= EARLY_GROUPS_MAX;
+      if (holdsTimers() || (isCrowded && firstDue > time)) return;
+      const until = time + (isCrowded ? LEAD_MILLISECONDS : SHARED_LEAD_MILLISECONDS);
+      await this.#wake(
+        index,
+        (bounds) => bounds.firstDue < until,
+        (groups) => this.#early.push({ groups: groups.length, until }),
+      );
+    }
+  }
+
+  /** About how many groups have woken for a timer that is not due yet. */
+  #earlyGroups(time: number): number {
+    while (this.#early[0] !== undefined && this.#early[0].until <= time) this.#early.shift();
+    return this.#early.reduce((sum, { groups }) => sum + groups, 0);
+  }
+
+  /** Records with cleared states would keep their segments, and their groups might never end. */
+  async #dropCleared(): Promise<void> {
+    const { diskHasReserve, idleGroups, state } = this.#options;
+    for (const { index } of state.sleep.lasting.unchecked()) {
+      await idleGroups.untilFewWoken();
+      if (!diskHasReserve()) return;
+      await this.#wake(index, () => false);
+    }
+  }
+
+  async #reviewMoved(): Promise<void> {
+    const { clock, clockTrusted, idleGroups, settings, state } = this.#options;
+    const end = clock.wallTime() - reviewAge(settings());
+    if (!clockTrusted()) return;
+    for (const { index } of state.sleep.lasting.before('firstMoved', end)) {
+      await idleGroups.untilFewWoken();
+      await this.#wake(index, (bounds) => bounds.firstMoved < end);
+    }
+  }
+
+  /** The woken groups go to sleep together, in few commands. */
+  async #mergeSmall(): Promise<void> {
+    const { diskHasRoom, state } = this.#options;
+    const { commands, sums } = state.sleep.lasting;
+    const areSmall = commands.size > MERGED_AT_ONCE && sums.records < commands.size * COMMAND_RECORDS_MIN;
+    if (!areSmall || !diskHasRoom()) return;
+    const smallest = [...commands.values()].sort((a, b) => a.records - b.records).slice(0, MERGED_AT_ONCE);
+    for (const { index, records } of smallest)
+      if (records < COMMAND_RECORDS_MIN) await this.#wake(index, () => true);
+  }
+
+  /** A later round repeats a wake that is refused. */
+  async #wake(
+    index: number,
+    isWanted: (bounds: RecordBounds) => boolean,
+    onWoken: (groups: readonly GroupNumber[]) => void = () => {},
+  ): Promise<void> {
+    await succeeds(this.#options.sleep.wakeIn(index, isWanted, async (groups) => onWoken(groups)));
+  }
+}
