@@ -112,10 +112,11 @@ export function handleVoteResponse(core: Core, message: VoteResponse): void {
 
 /**
  * Campaigns because the leader ordered it (dissertation 3.10). There is no pre-vote, and voters
- * answer even if they have just heard the leader.
+ * answer even if they have just heard the leader. A replica that declines ignores the order, which
+ * can have been on its way since before that.
  */
 export function handleTimeoutNow(core: Core, message: TimeoutNow): void {
-  const mayLead = core.isVoter && !core.awaitsImage;
+  const mayLead = core.isVoter && !core.awaitsImage && !core.declines;
   if (core.role === 'follower' && mayLead && core.leader === message.from) {
     beginCampaign(core, true);
   }

@@ -161,7 +161,10 @@ export class Raft {
     return (this.#core.leading?.transferee ?? NO_REPLICA) !== NO_REPLICA;
   }
 
-  /** True: leaders don't hand over to this replica. As a learner it gets no old entries. */
+  /**
+   * True: leaders don't hand over to this replica, and a transfer that has begun fails. As a learner
+   * it gets no old entries.
+   */
   decline(declines: boolean): void {
     this.#core.declines = declines;
   }

@@ -146,6 +146,20 @@ describe('A replica whose state is lost', () => {
     }
   });
 
+  test('ignores the order to campaign if it has begun to decline, and the leader gives up', () => {
+    const network = new Network(3);
+    const { raft } = network.elect(1);
+    network.tick(2);
+    const { term } = raft.status();
+    expect(raft.transfer(replicaId(2))).toBe(null);
+    network.get(2).raft.decline(true);
+    network.settle();
+    expect(network.sent.some(({ type }) => type === 'timeoutNow')).toBe(true);
+    network.tick(2);
+    expect(raft.status()).toMatchObject({ role: 'leader', term });
+    expect(raft.transfer(replicaId(3))).toBe(null);
+  });
+
   test('leads, and names the real term before its log, once its state was built again', () => {
     const raft = withoutState();
     raft.stateRebuilt(meta(5, 1));

@@ -8,7 +8,8 @@ const AGAIN_MILLISECONDS = 500;
 
 /**
  * Resolves with the number of shards still led here when all are handed over, when the other nodes
- * decline the rest, or when `milliseconds` have passed.
+ * decline the rest, or when `milliseconds` have passed. It also waits for the result of each
+ * campaign of this node, and hands over what that wins.
  */
 export async function handOverLeaderships(
   host: ShardHost,
@@ -19,7 +20,8 @@ export async function handOverLeaderships(
   const asked = new Map<Shard, number>();
   for (;;) {
     const led = [...host.shards()].filter((shard) => isLed(shard));
-    if (led.every(isDeclined) || clock.now() >= end) return led.length;
+    const isCandidate = [...host.shards()].some((shard) => shard.status().role === 'candidate');
+    if ((led.every(isDeclined) && !isCandidate) || clock.now() >= end) return led.length;
     for (const shard of led) {
       if (clock.now() - (asked.get(shard) ?? Number.NEGATIVE_INFINITY) < AGAIN_MILLISECONDS) continue;
       if (handOver(shard)) asked.set(shard, clock.now());

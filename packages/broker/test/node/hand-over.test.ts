@@ -32,8 +32,7 @@ function led(
 const hostOf = (...shards: FakeShard[]): ShardHost =>
   ({ shards: () => shards.map((fake) => fake.shard) }) as unknown as ShardHost;
 
-async function run(host: ShardHost, milliseconds: number): Promise<{ left: number; took: number }> {
-  const clock = new ManualClock();
+async function run(host: ShardHost, milliseconds: number, clock = new ManualClock()): Promise<{ left: number; took: number }> {
   let left = -1;
   const done = handOverLeaderships(host, clock, milliseconds).then((count) => {
     left = count;
@@ -69,6 +68,17 @@ describe('a node that stops', () => {
     const { left, took } = await run(hostOf(fake), 1_000);
     expect({ left, asked: fake.asked }).toEqual({ left: 0, asked: [2, 3] });
     expect(took).toBeLessThan(100);
+  });
+
+  test('waits for its campaign, and hands over what it wins', async () => {
+    const fake = led([{ replica: 2, match: 5, active: true }], [1, 2]);
+    const clock = new ManualClock();
+    fake.role = 'candidate';
+    clock.after(50, () => {
+      fake.role = 'leader';
+    });
+    const { left } = await run(hostOf(fake), 1_000, clock);
+    expect({ left, asked: fake.asked }).toEqual({ left: 0, asked: [2] });
   });
 
   test('asks again, and gives up in time', async () => {

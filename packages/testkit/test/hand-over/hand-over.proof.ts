@@ -40,3 +40,9 @@ it('nobody notices a hand-over with a seed that once failed', async () => {
   const plan = { member: 'steps', handOvers: 150, pauseMilliseconds: 25, troublePart: 0.2 } as const;
   expect(await new HandOverRun(1002, plan).run()).toEqual([]);
 });
+
+// Here the order to campaign reaches a node just after it has begun to stop.
+it('a node that stops takes no leadership that was on its way to it', async () => {
+  const plan = { handOvers: 3, pauseMilliseconds: 200, operation: 'restart', ...TROUBLE } as const;
+  expect(await new HandOverRun(45327415, { member: 'run', ...plan }).run()).toEqual([]);
+}, 600_000);
