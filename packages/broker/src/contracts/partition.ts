@@ -46,6 +46,11 @@ export interface Partition {
   /** Says where a group was before its route led here, in this epoch, and whether it has left. */
   stay(group: string, routeEpoch: number): Promise<StayStatus>;
   /**
+   * The positions of the names that {@link findGroups} might find now. It reads nothing. Null: this
+   * replica has not applied the index `applied`. The list of names must not change afterwards.
+   */
+  screenGroups(names: readonly Uint8Array[], applied: number): readonly number[] | null;
+  /**
    * Finds those of these groups that the partition has, in memory or asleep. Refuses if this
    * replica has neither applied the index `applied` nor leads, or while it builds its index.
    */

@@ -43,6 +43,8 @@ export const RELAY_LEVEL = 8;
 export const TOGETHER_LEVEL = 8;
 /** Every node knows sleeping groups. */
 export const SLEEP_LEVEL = 8;
+/** A node screens names for all its replicas of a topic in one call. */
+export const SCREENING_LEVEL = 9;
 /** Timers, and the settlement that postpones a group. */
 export const TIMERS_LEVEL = 8;
 /** Subscriptions with steps. */

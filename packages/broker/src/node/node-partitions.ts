@@ -19,6 +19,7 @@ import {
 } from '../meta/model.ts';
 import {
   defaultPartitionConfig,
+  NameFilters,
   type OpenPartition,
   openPartition,
   type PartitionConfig,
@@ -100,6 +101,7 @@ export class NodePartitions implements LocalPartitions {
   readonly #context: Context;
   readonly #config: PartitionConfig;
   readonly #indexStore: IndexStore;
+  readonly #nameFilters = new NameFilters();
   readonly #warnings: RepeatLog;
   /** How long the last look for unused groups took, of any partition; 0: there was none. */
   cleanupMilliseconds = 0;
@@ -180,6 +182,7 @@ export class NodePartitions implements LocalPartitions {
       partitionCount: () => state.loads(wanted.topic.id).length,
       canSleep: () => state.featureLevel >= SLEEP_LEVEL,
       indexStore: this.#indexStore,
+      nameFilters: this.#nameFilters,
       askOtherReplicas: (names, applied) => services.askOtherReplicas(shard, names, applied),
       routes: {
         partition,

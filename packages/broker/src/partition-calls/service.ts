@@ -2,7 +2,7 @@ import { type CallPorts, serveLeader } from './leader-call.ts';
 import { OPEN_WRITER } from './open-writer.ts';
 import { APPEND } from './partition-appender.ts';
 import { readRange } from './read-range.ts';
-import { FIND_GROUPS, LIST_GROUPS } from './sleeping-groups.ts';
+import { FIND_GROUPS, LIST_GROUPS, SCREEN_GROUPS } from './sleeping-groups.ts';
 import { GROUP_STATUS, PARTITION_STATUS } from './status.ts';
 import { CANCEL_TIMER, HANDLER_TIMERS, LIST_TIMERS } from './timers.ts';
 
@@ -13,6 +13,7 @@ export function servePartitionCalls(ports: CallPorts): void {
   serveLeader(ports, PARTITION_STATUS);
   serveLeader(ports, GROUP_STATUS);
   serveLeader(ports, OPEN_WRITER);
+  serveLeader(ports, SCREEN_GROUPS);
   serveLeader(ports, FIND_GROUPS);
   serveLeader(ports, LIST_GROUPS);
   serveLeader(ports, LIST_TIMERS);

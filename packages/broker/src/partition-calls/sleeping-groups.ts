@@ -6,10 +6,11 @@ import type { NodeContext } from '../contracts/context.ts';
 import type { GroupStay } from '../contracts/partition.ts';
 import type { FoundGroup, FoundGroups, GroupPage, PlacedGroup } from '../contracts/sleep.ts';
 import { CALL_KINDS, callPeer } from '../peer/call.ts';
-import { binary, type Field, list, record, text, varint } from '../peer/codec.ts';
+import { binary, type Field, list, nullable, record, text, varint } from '../peer/codec.ts';
 import { before, pause } from '../runtime/deadline.ts';
 import { type CallPorts, type LeaderCall, replicaOf, type ShardRequest } from './leader-call.ts';
 import { GROUP_STATUS_FIELDS } from './status.ts';
+import { SCREENING_LEVEL } from '../meta/model.ts';
 
 /** If a replica takes longer than this, the next one is asked too. */
 const ANSWER_MILLISECONDS = 500;
@@ -29,9 +30,36 @@ interface FindRequest extends ReplicaRequest {
   readonly names: readonly Uint8Array[];
 }
 
+/** The result of Partition.screenGroups. */
+type Screening = readonly number[] | null;
+
+interface ScreenRequest {
+  readonly shards: readonly ReplicaRequest[];
+  readonly names: readonly Uint8Array[];
+}
+
+/** A partition that the search must cover. */
+interface Target extends ReplicaRequest {
+  readonly partition: number;
+}
+
 const name: Field<Uint8Array> = {
   write: (writer, value) => writer.delimited(value),
   read: (reader) => reader.delimited(),
+};
+
+/** Calls Partition.screenGroups for each shard. */
+export const SCREEN_GROUPS: LeaderCall<ScreenRequest, readonly Screening[]> = {
+  kind: CALL_KINDS.screenGroups,
+  request: binary(
+    record({
+      shards: list(record<ReplicaRequest>({ shard: varint, applied: varint })),
+      names: list(name),
+    }),
+  ),
+  answer: binary(list(nullable(list(varint)))),
+  handle: async ({ partitions }, { shards, names }) =>
+    shards.map(({ shard, applied }) => partitions.get(shard)?.screenGroups(names, applied) ?? null),
 };
 
 /** Calls Partition.findGroups. */
@@ -64,33 +92,85 @@ export const LIST_GROUPS: LeaderCall<
     replicaOf(ports, shard).listGroups(from, prefix, applied),
 };
 
-/** Implements FindSleeping. Call it right after the routes were looked up. */
+/**
+ * Implements FindSleeping. Call it right after the routes were looked up. It first *screens* the
+ * names: one replica of each partition rules out those that it does not have. That reads nothing,
+ * and needs at most one call for each other node. Only the remaining names are looked up.
+ */
 export async function findSleeping(
   ports: Ports,
   topic: TopicId,
   names: readonly Uint8Array[],
   deadline: number,
 ): Promise<readonly PlacedGroup[]> {
-  const placed = new Map<number, PlacedGroup>();
-  const ask = async (view: PartitionView): Promise<void> => {
+  if (names.length === 0) return [];
+  const { node, partitions, state } = ports;
+  const search = new TopicSearch(ports, names, deadline);
+  const steps: Promise<void>[] = [];
+  const byNode = new Map<NodeId, Target[]>();
+  for (const view of state.topicById(topic)?.partitions ?? []) {
     const { partition, shard } = view;
-    const applied = sleepIndexOf(ports.state, topic, view);
-    if (applied === 0 || names.length === 0) return;
-    const { groups } = await askAnyReplica(
-      ports,
-      FIND_GROUPS,
-      { shard, applied, names },
-      ports.node,
-      deadline,
-    );
+    const applied = sleepIndexOf(state, topic, view);
+    if (applied === 0) continue;
+    const positions = partitions.get(shard)?.screenGroups(names, applied) ?? null;
+    if (positions?.length === 0) continue;
+    const target = { partition, shard, applied };
+    const asksOther = positions === null && state.featureLevel >= SCREENING_LEVEL;
+    const other = asksOther ? replicaNodes(ports, target, null)[0] : undefined;
+    if (other === undefined) steps.push(search.lookUp(target, positions, node));
+    else byNode.set(other, [...(byNode.get(other) ?? []), target]);
+  }
+  for (const [other, targets] of byNode) steps.push(search.screenAt(other, targets));
+  await Promise.all(steps);
+  return [...search.placed.values()];
+}
+
+/** Collects what the partitions know about one list of names. */
+class TopicSearch {
+  /** The groups that were found, by their positions. */
+  readonly placed = new Map<number, PlacedGroup>();
+  readonly #ports: Ports;
+  readonly #names: readonly Uint8Array[];
+  readonly #deadline: number;
+
+  constructor(ports: Ports, names: readonly Uint8Array[], deadline: number) {
+    this.#ports = ports;
+    this.#names = names;
+    this.#deadline = deadline;
+  }
+
+  /** Screens at another node, and looks up the rest. If that node fails, other replicas go first. */
+  async screenAt(node: NodeId, targets: readonly Target[]): Promise<void> {
+    const ports = this.#ports;
+    const until = Math.min(this.#deadline, ports.clock.now() + ANSWER_MILLISECONDS);
+    const late = (): Error => new RefusalError('DEADLINE', `node ${node} did not answer in time`);
+    const call = callPeer(ports.calls, node, SCREEN_GROUPS, { shards: targets, names: this.#names }, until);
+    const screenings = await before(ports.clock, until, call, late).catch((error: unknown) => {
+      if (error instanceof RefusalError) return null;
+      throw error;
+    });
+    const lookUp = async (target: Target, at: number): Promise<void> => {
+      const positions = screenings?.[at] ?? null;
+      if (positions?.length === 0) return;
+      if (screenings !== null) return this.lookUp(target, positions, node);
+      const next = replicaNodes(ports, target, ports.node).find((one) => one !== node);
+      return this.lookUp(target, null, next ?? node);
+    };
+    await Promise.all(targets.map(lookUp));
+  }
+
+  /** Asks a partition's replicas for the names at these positions; null: for all names. */
+  async lookUp({ partition, shard, applied }: Target, positions: Screening, first: NodeId): Promise<void> {
+    const names = positions?.map((at) => this.#names[at] as Uint8Array) ?? this.#names;
+    const request = { shard, applied, names };
+    const { groups } = await askAnyReplica(this.#ports, FIND_GROUPS, request, first, this.#deadline);
     for (const group of groups) {
+      const at = positions?.[group.at] ?? group.at;
       // A replica that is behind may still have a group that has moved away.
-      if (group.routeEpoch > (placed.get(group.at)?.routeEpoch ?? 0))
-        placed.set(group.at, { ...group, partition });
+      if (group.routeEpoch > (this.placed.get(at)?.routeEpoch ?? 0))
+        this.placed.set(at, { ...group, at, partition });
     }
-  };
-  await Promise.all(ports.state.topicById(topic)?.partitions.map(ask) ?? []);
-  return [...placed.values()];
+  }
 }
 
 /** Where a group is, awake or asleep; undefined: it does not exist. Rejects like FindSleeping. */

@@ -6,4 +6,5 @@
 export { type OpenPartition, openPartition, type PartitionOptions } from './open-partition.ts';
 export type { RecordSource } from './read/record-source.ts';
 export { shardPrefix } from './sleep/index-table.ts';
+export { NameFilters } from './sleep/name-filter.ts';
 export { defaultPartitionConfig, type PartitionConfig } from './state/config.ts';

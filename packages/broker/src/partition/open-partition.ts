@@ -35,7 +35,9 @@ import { readRange } from './read/range-reader.ts';
 import type { RecordSource } from './read/record-source.ts';
 import { WatermarkWaiters } from './read/watermark-waiters.ts';
 import { ReplicaDispatch } from './replica-dispatch.ts';
-import { findGroups, listGroups } from './sleep/group-directory.ts';
+import { AwakeNames } from './sleep/awake-names.ts';
+import { findGroups, listGroups, screenGroups } from './sleep/group-directory.ts';
+import type { NameFilters } from './sleep/name-filter.ts';
 import { SleepingGroups } from './sleep/sleeping-groups.ts';
 import type { GroupNumber } from './state/group-key.ts';
 import { stayOf } from './state/group-move.ts';
@@ -47,6 +49,7 @@ import type { SleepRecord } from './state/sleep-command.ts';
 export interface PartitionOptions extends NodeServices {
   readonly shard: ShardId;
   readonly source: RecordSource;
+  readonly nameFilters: NameFilters;
   /** Opens the shard around the state machine: `spec => host.open(...)`. */
   readonly openShard: (stateMachine: StateMachine) => Promise<Shard>;
   readonly subscriptionLimits?: SubscriptionLimits;
@@ -86,6 +89,7 @@ class LocalPartition implements OpenPartition {
   readonly #waiters: WatermarkWaiters;
   readonly #log: LogReader;
   readonly #sleeping: SleepingGroups;
+  readonly #awake: AwakeNames;
   readonly #acrossTerms: AcrossTerms;
   readonly #remover: RouteRemover;
   #shard: Shard | null = null;
@@ -107,6 +111,7 @@ class LocalPartition implements OpenPartition {
     this.#waiters = new WatermarkWaiters(config.waitersMax);
     this.#log = new LogReader(state, source, clock);
     this.#sleeping = new SleepingGroups({ ...options, state, shardId: options.shard });
+    this.#awake = new AwakeNames({ ...options, state });
     this.#acrossTerms = new AcrossTerms(clock);
     this.#remover = new RouteRemover({ ...options, state, lifetime: this.#lifetime });
     this.dispatch = new ReplicaDispatch(this.#acrossTerms);
@@ -228,9 +233,13 @@ class LocalPartition implements OpenPartition {
     );
   }
 
+  screenGroups(names: readonly Uint8Array[], applied: number): readonly number[] | null {
+    return this.state.appliedIndex < applied ? null : screenGroups(this.#awake, this.#sleeping, names);
+  }
+
   async findGroups(names: readonly Uint8Array[], applied: number): Promise<FoundGroups> {
     if (this.state.appliedIndex < applied) await this.#confirm();
-    return findGroups(this.state, this.#sleeping, names);
+    return findGroups(this.state, this.#awake, this.#sleeping, names);
   }
 
   async listGroups(from: number, prefix: string, applied: number): Promise<GroupPage> {
@@ -275,6 +284,7 @@ class LocalPartition implements OpenPartition {
     this.#acrossTerms.answers.close();
     this.#leader?.term.end();
     this.#sleeping.close();
+    this.#awake.close();
     this.#waiters.wakeAll();
   }
 

@@ -149,6 +149,7 @@ export class FakePartition {
       groupCount: () => this.sequences.size,
       previewRetention: () => Promise.reject(new Error('this fake has no retention')),
       sleepingCount: () => 0,
+      screenGroups: () => [],
       findGroups: async () => ({ applied: 1, groups: [] }),
       listGroups: () => Promise.reject(new Error('no group of this fake sleeps')),
       stay: async () => ({ isOver: false, earlier: [] }),

@@ -9,11 +9,11 @@ import {
 } from '../../src/partition/leader/dispatch/limits.ts';
 import { type OpenPartition, openPartition } from '../../src/partition/open-partition.ts';
 import { defaultPartitionConfig, type PartitionConfig } from '../../src/partition/state/config.ts';
-import type { NodeServices } from '../../src/partition/state/partition-context.ts';
 import { PartitionState } from '../../src/partition/state/partition-state.ts';
 import { FakeDefinitions } from './fake-definitions.ts';
 import { FakeShard } from './fake-shard.ts';
 import { FakeSource } from './fake-source.ts';
+import { NameFilters, type PartitionOptions } from '../../src/partition/index.ts';
 
 export interface Setup {
   readonly clock: ManualClock;
@@ -51,6 +51,9 @@ export const ALONE = {
   get indexStore() {
     return new MemoryIndexStore();
   },
+  get nameFilters() {
+    return new NameFilters();
+  },
   askOtherReplicas: () => Promise.reject(new RefusalError('NOT_READY', 'there is no other replica')),
   removeRoutes: async () => {},
   movesOf: () => {
@@ -61,14 +64,14 @@ export const ALONE = {
   paceTimers: () => 0,
   diskHasReserve: () => true,
   canCarrySends: () => true,
-} satisfies Partial<NodeServices>;
+} satisfies Partial<PartitionOptions>;
 
 /** A partition on a shard that a test drives by hand. */
 export async function setUp(
   config: Partial<PartitionConfig> = {},
   limits: Partial<SubscriptionLimits> = {},
   settings: Partial<TopicSettings> = {},
-  others: Partial<Pick<NodeServices, keyof typeof ALONE>> = {},
+  others: Partial<Pick<PartitionOptions, keyof typeof ALONE>> = {},
 ): Promise<Setup> {
   const clock = new ManualClock(MANUAL_TURNS);
   const source = new FakeSource();

@@ -18,7 +18,7 @@ import { ADMINISTRATION } from '../../src/partition-calls/administration.ts';
 import { OPEN_WRITER } from '../../src/partition-calls/open-writer.ts';
 import { APPEND } from '../../src/partition-calls/partition-appender.ts';
 import { readRange } from '../../src/partition-calls/read-range.ts';
-import { FIND_GROUPS, LIST_GROUPS } from '../../src/partition-calls/sleeping-groups.ts';
+import { FIND_GROUPS, LIST_GROUPS, SCREEN_GROUPS } from '../../src/partition-calls/sleeping-groups.ts';
 import { GROUP_STATUS, PARTITION_STATUS } from '../../src/partition-calls/status.ts';
 import { CANCEL_TIMER, HANDLER_TIMERS, LIST_TIMERS } from '../../src/partition-calls/timers.ts';
 import type { PeerCall } from '../../src/peer/call.ts';
@@ -315,4 +315,9 @@ export const SAMPLE_CALLS = {
     [json('{"topics":[]}')],
   ),
   80: samples(CATCH_UP, [[null, hex('')]], [[null, hex('')]]),
+  112: samples(
+    SCREEN_GROUPS,
+    [[{ shards: [{ shard, applied: 9 }], names: [utf8('a'), utf8('b')] }, hex('010105090201610162')]],
+    [[[[], null, [1]], hex('0103010000010101')]],
+  ),
 };

@@ -314,7 +314,7 @@ export const mutants: readonly OperationMutant[] = [
     rule: ORDER_OR_FOUND,
     actions: 'send,idle,getRoute',
     seed: 1,
-    edits: edit('broker/src/partition/sleep/index-table.ts', 'filters[bucket]?.add(hash);', ''),
+    edits: edit('broker/src/partition/sleep/index-table.ts', 'filter.add(bucket, hash);', ''),
   },
   {
     name: 'the index answers while it is being built',

@@ -4,11 +4,24 @@ import type { FoundGroup, FoundGroups, GroupPage } from '../../contracts/sleep.t
 import { type GroupNumber, keyOfGroup } from '../state/group-key.ts';
 import type { PartitionState } from '../state/partition-state.ts';
 import { nameIn } from '../state/sleep-command.ts';
+import type { AwakeNames } from './awake-names.ts';
 import type { SleepingGroups } from './sleeping-groups.ts';
+
+/** See Partition.screenGroups. */
+export function screenGroups(
+  awake: AwakeNames,
+  sleeping: SleepingGroups,
+  names: readonly Uint8Array[],
+): readonly number[] {
+  const inMemory = awake.among(names);
+  const asleep = sleeping.candidates(names);
+  return inMemory.length === 0 ? asleep : [...new Set([...inMemory, ...asleep])];
+}
 
 /** See Partition.findGroups. */
 export function findGroups(
   state: PartitionState,
+  awake: AwakeNames,
   sleeping: SleepingGroups,
   names: readonly Uint8Array[],
 ): Promise<FoundGroups> {
@@ -18,7 +31,7 @@ export function findGroups(
     const group = state.names.find(name, 0, name.length);
     if (group >= 0) groups.set(at, { ...state.records.status(group), at, index: 0 });
   };
-  for (let at = 0; at < names.length; at++) lookInMemory(at);
+  awake.among(names).forEach(lookInMemory);
   return sleeping.byNames(names, 'own', (found, candidates) => {
     // These groups may have woken during the search.
     candidates.forEach(lookInMemory);

@@ -6,6 +6,9 @@
  * - `SHARD/VERSION/head/LAST`: v last, v previous, u32 command checksum, u32 checksum of each
  *   bucket, u32 checksum of all that
  * - `SHARD/VERSION/BUCKET/LAST`: v last, v length, pointers, each (u32 key, v last - index)
+ * - `SHARD/VERSION/names/LAST/`: u32 checksum of the buckets' checksums, then for each bucket of
+ *   names its hashes (v count, u32 each), u32 checksum of all that. One read gives a filter the
+ *   names of a table.
  *
  * So a bucket's values are next to each other, and one write of a value stores many pointers.
  */
@@ -13,7 +16,6 @@ import { ByteReader, ByteWriter, crc32, DecodeError } from '@seriatim/bytes';
 import { hashBytes, type IndexChange } from '@seriatim/storage';
 import type { GroupNumber } from '../state/group-key.ts';
 import type { SleepCommand } from '../state/sleep-command.ts';
-import type { KeyFilter } from './key-filter.ts';
 import { PointerLists } from './pointer-lists.ts';
 
 /** Raise it when the layout or the hash changes. Nodes then build their indexes again. */
@@ -26,6 +28,17 @@ const NEIGHBOURS = 2_048;
 /** The checksum of a bucket without pointers, which is not stored. */
 const EMPTY = 0;
 
+/** A group's name hash or number, and the bucket with its pointers. */
+export interface IndexKey {
+  readonly bucket: number;
+  readonly key: number;
+}
+
+/** Takes the hashes of names. */
+interface NameSink {
+  add(bucket: number, key: number): void;
+}
+
 export const nameBucket = (bytes: Uint8Array, start: number, end: number): number =>
   hashBytes(bytes, start, end, 0x5bd1e995) % NAME_BUCKETS;
 export const nameHash = (bytes: Uint8Array, start: number, end: number): number =>
@@ -35,7 +48,7 @@ export const numberBucket = (group: GroupNumber): number =>
 
 /** What all keys of a shard begin with. */
 export const shardPrefix = (shard: number): string => `${shard}/`;
-export const bucketPrefix = (shard: number, bucket: number | 'head'): string =>
+export const bucketPrefix = (shard: number, bucket: number | 'head' | 'names'): string =>
   `${shardPrefix(shard)}${VERSION}/${bucket}/`;
 
 /**
@@ -58,8 +71,8 @@ export class IndexTable {
     return this.#pointers === null;
   }
 
-  /** Adds the command after its last or before its first. Adds the names to `filters` too. */
-  add({ index, data, previous, records }: SleepCommand, filters: readonly (KeyFilter | undefined)[]): void {
+  /** Adds the command after its last or before its first. Adds the names to `filter` too. */
+  add({ index, data, previous, records }: SleepCommand, filter: NameSink): void {
     const pointers = this.#pointers;
     if (pointers === null) throw new Error('a stored table never changes');
     pointers.begin(index, 2 * records.length);
@@ -71,7 +84,7 @@ export class IndexTable {
     for (const { group, nameStart, nameEnd } of records) {
       const bucket = nameBucket(data, nameStart, nameEnd);
       const hash = nameHash(data, nameStart, nameEnd);
-      filters[bucket]?.add(hash);
+      filter.add(bucket, hash);
       pointers.add(bucket, hash);
       pointers.add(numberBucket(group), group);
     }
@@ -93,6 +106,35 @@ export class IndexTable {
     }
   }
 
+  /** Adds the names of a table that is in memory to a filter. */
+  addNames(filter: NameSink): void {
+    for (let bucket = 0; bucket < NAME_BUCKETS; bucket++)
+      this.#pointers?.each(bucket, (key) => filter.add(bucket, key));
+  }
+
+  /**
+   * The same with the value at {@link namesKey}, which also gives the number of records. False: that
+   * value is missing or wrong.
+   */
+  addStoredNames(filter: NameSink, bytes: Uint8Array): boolean {
+    const end = bytes.length - 4;
+    if (end < 4 || new ByteReader(bytes, end).u32() !== crc32(bytes.subarray(0, end))) return false;
+    const reader = new ByteReader(bytes);
+    if (reader.u32() !== this.#contentChecksum) return false;
+    this.records = 0;
+    for (let bucket = 0; bucket < NAME_BUCKETS; bucket++) {
+      const count = reader.varint();
+      for (let at = 0; at < count; at++) filter.add(bucket, reader.u32() | 0);
+      this.records += count;
+    }
+    return true;
+  }
+
+  /** It is its own prefix, so a read gives only this value. */
+  namesKey(shard: number): string {
+    return `${this.#key(shard, 'names')}/`;
+  }
+
   /** The changes that store the table. Call {@link stored} when they are written. */
   encode(shard: number): IndexChange[] {
     const changes: IndexChange[] = [];
@@ -106,6 +148,7 @@ export class IndexTable {
       const value = new ByteWriter(16 + pointers.length).varint(this.last).delimited(pointers.view());
       changes.push([this.#key(shard, bucket), value.view()]);
     }
+    changes.push([this.namesKey(shard), this.#encodeNames()]);
     const head = new ByteWriter(32 + 4 * BUCKETS).varint(this.last).varint(this.previous);
     for (const checksum of [this.commandChecksum, ...this.#checksums]) head.u32(checksum);
     return [...changes, [this.#key(shard, 'head'), head.u32(crc32(head.view())).view()]];
@@ -118,7 +161,8 @@ export class IndexTable {
   /** The changes that delete the table from the store. */
   removal(shard: number): IndexChange[] {
     const buckets = [...this.#checksums.keys()].filter((bucket) => this.#checksums[bucket] !== EMPTY);
-    return ['head' as const, ...buckets].map((bucket) => [this.#key(shard, bucket), null]);
+    const keys = ['head' as const, ...buckets].map((bucket) => this.#key(shard, bucket));
+    return [...keys, this.namesKey(shard)].map((key) => [key, null]);
   }
 
   /** Reads the joined heads of a shard. Throws a DecodeError if one is damaged. */
@@ -139,7 +183,22 @@ export class IndexTable {
     return tables;
   }
 
-  #key(shard: number, bucket: number | 'head'): string {
+  get #contentChecksum(): number {
+    return crc32(new Uint8Array(this.#checksums.buffer));
+  }
+
+  #encodeNames(): Uint8Array {
+    const writer = new ByteWriter(8 + 2 * NAME_BUCKETS + 4 * this.records).u32(this.#contentChecksum);
+    for (let bucket = 0; bucket < NAME_BUCKETS; bucket++) {
+      const keys: number[] = [];
+      this.#pointers?.each(bucket, (key) => keys.push(key));
+      writer.varint(keys.length);
+      for (const key of keys) writer.u32(key >>> 0);
+    }
+    return writer.u32(crc32(writer.view())).view();
+  }
+
+  #key(shard: number, bucket: number | 'head' | 'names'): string {
     return `${bucketPrefix(shard, bucket)}${this.last}`;
   }
 }

@@ -1,7 +1,6 @@
 import type { GroupNumber } from '../state/group-key.ts';
 import type { SleepCommand, SleepRecord } from '../state/sleep-command.ts';
-import { nameBucket, nameHash, numberBucket } from './index-table.ts';
-import type { IndexKey } from './sleep-index.ts';
+import { type IndexKey, nameBucket, nameHash, numberBucket } from './index-table.ts';
 
 /** Fewer records of one command are copied, so that the command can be freed. */
 const SHARING_RECORDS_MIN = 64;

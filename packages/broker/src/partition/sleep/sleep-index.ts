@@ -5,11 +5,17 @@ import { pause, Waiters } from '../../runtime/deadline.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import type { PartitionContext } from '../state/partition-context.ts';
 import type { SleepCommand } from '../state/sleep-command.ts';
-import { bucketPrefix, IndexTable, NAME_BUCKETS, readBucket } from './index-table.ts';
-import { KeyFilter } from './key-filter.ts';
+import { bucketPrefix, type IndexKey, IndexTable, NAME_BUCKETS, readBucket } from './index-table.ts';
+import type { NameFilter, NameFilters } from './name-filter.ts';
 
 /** A table is stored when it has this many records, or the configured number of commands. */
 const TABLE_RECORDS_MAX = 65_536;
+/** With many partitions, tables are smaller, so that a topic has about this many records in memory. */
+const OPEN_RECORDS_MAX = 1_500_000;
+/** A stored table keeps 8 KiB of checksums in memory, which its records share. */
+const TABLE_RECORDS_MIN = 8_192;
+/** The filter is renewed when it has this many times as many names as the tables have records. */
+const SURPLUS_FACTOR = 1.25;
 /** Look-ups wait this long for a build that has just begun. Later, another replica is quicker. */
 const BUILD_WAIT_MILLISECONDS = 250;
 /** Pause before a sleep command that can't be read is tried again. */
@@ -20,16 +26,11 @@ const UNSTORED_TABLES_MAX = 16;
 const NO_BYTES = new Uint8Array(0);
 
 export interface SleepIndexOptions
-  extends Pick<PartitionContext, 'clock' | 'config' | 'indexStore' | 'state'> {
+  extends Pick<PartitionContext, 'clock' | 'config' | 'indexStore' | 'partitionCount' | 'state' | 'topic'> {
   readonly shardId: number;
+  readonly nameFilters: NameFilters;
   /** Reads a sleep command; null: retention has removed it. Rejects with a RefusalError. */
   readonly readCommand: (index: number) => Promise<SleepCommand | null>;
-}
-
-/** A group's name hash or number, and the bucket with its pointers. */
-export interface IndexKey {
-  readonly bucket: number;
-  readonly key: number;
 }
 
 /**
@@ -48,8 +49,9 @@ export class SleepIndex {
   /** Counts the tables whose pointers have left memory. */
   #storedTables = 0;
   #storing: Promise<void> = Promise.resolve();
-  /** A bucket of names gets a filter when it is read. A full one causes reads, and so grows. */
-  readonly #filters = new Array<KeyFilter | undefined>(NAME_BUCKETS).fill(undefined);
+  /** Has the names of all tables, once the index is built. */
+  readonly #filter: NameFilter;
+  #isRenewing = false;
   #phase: 'building' | 'built' | 'ended' = 'building';
   /** Why the build can't read its next command. */
   #hindrance: RefusalError | null = null;
@@ -59,6 +61,7 @@ export class SleepIndex {
     this.#options = options;
     this.#generation = options.indexStore.generation;
     this.#begunAt = options.clock.now();
+    this.#filter = options.nameFilters.open(options.topic, 'asleep');
     if (last === 0) this.#phase = 'built';
     // The command at `last` can be read only after the current entries are applied.
     else options.clock.soon(() => void this.#build(last));
@@ -70,11 +73,12 @@ export class SleepIndex {
 
   end(): void {
     this.#phase = 'ended';
+    this.#filter.close();
   }
 
   /** Call it with each later sleep command. */
   add(command: SleepCommand): void {
-    this.#newest.add(command, this.#filters);
+    this.#newest.add(command, this.#filter);
     if (!this.#isFull(this.#newest)) return;
     void this.#complete(this.#newest);
     this.#newest = new IndexTable();
@@ -88,11 +92,12 @@ export class SleepIndex {
     this.#storing = this.#storing.then(async () => {
       for (const table of removed) await this.#write(table.removal(shardId));
     });
+    if (removed.length > 0) void this.#renewFilter();
   }
 
-  /** False only if no command has the key. It reads nothing. */
-  mayHave(bucket: number, key: number): boolean {
-    return bucket >= NAME_BUCKETS || (this.#filters[bucket]?.mayHave(key) ?? true);
+  /** The positions of the names that some command may have. It reads nothing. */
+  candidates(keys: readonly IndexKey[]): readonly number[] {
+    return this.#phase === 'built' ? this.#filter.candidates(keys) : [...keys.keys()];
   }
 
   /**
@@ -104,15 +109,16 @@ export class SleepIndex {
     const isOver = (): true | undefined => this.#phase !== 'building' || undefined;
     await this.#built.until(clock, this.#begunAt + BUILD_WAIT_MILLISECONDS, isOver, () => this.#notReady());
     const wanted = new Map<number, Map<number, number[]>>();
-    for (const { bucket, key } of keys) wanted.set(bucket, (wanted.get(bucket) ?? new Map()).set(key, []));
+    if (this.hasEnded) throw this.#notReady();
+    for (const { bucket, key } of keys) {
+      // The keys may be from before the filter was complete.
+      if (bucket < NAME_BUCKETS && !this.#filter.mayHave(bucket, key)) continue;
+      wanted.set(bucket, (wanted.get(bucket) ?? new Map()).set(key, []));
+    }
     const slices = timeSlices(clock, 'records');
     for (const left = [...wanted]; left.length > 0; ) {
       if (slices.over) await slices.next();
-      // Another look-up may have made the filters meanwhile.
-      const some = left
-        .splice(-BUCKETS_AT_ONCE)
-        .filter(([bucket, found]) => [...found.keys()].some((key) => this.mayHave(bucket, key)));
-      await this.#search(some).catch((error: unknown) => {
+      await this.#search(left.splice(-BUCKETS_AT_ONCE)).catch((error: unknown) => {
         this.#failed(error);
         throw this.#notReady();
       });
@@ -139,8 +145,6 @@ export class SleepIndex {
       for (let pair = 0; pair < pairs.length; pair += 2) {
         found.get(pairs[pair] as number)?.push(pairs[pair + 1] as number);
       }
-      const needsFilter = bucket < NAME_BUCKETS && this.#filters[bucket]?.isFull !== false;
-      if (needsFilter) this.#filters[bucket] = KeyFilter.of(pairs.filter((_, pair) => pair % 2 === 0));
     }
   }
 
@@ -150,12 +154,12 @@ export class SleepIndex {
     let table = new IndexTable();
     for (let command = await this.#read(last); command !== null; ) {
       const head = heads.get(command.index);
-      const isStored = head?.commandChecksum === crc32(command.data);
+      const isStored = head !== undefined && head.commandChecksum === crc32(command.data) && (await this.#addNames(head));
       if (isStored) {
         this.#older.push(head);
         this.#storedTables++;
       } else {
-        table.add(command, []);
+        table.add(command, this.#filter);
       }
       if (isStored || this.#isFull(table)) {
         await this.#complete(table);
@@ -172,6 +176,43 @@ export class SleepIndex {
       const isUsed = this.#older.some((one) => one.last === head.last);
       if (!isUsed) await this.#write(head.removal(this.#options.shardId));
     }
+  }
+
+  /** Adds a table's names to the filter. False: the store does not have them. */
+  async #addNames(table: IndexTable): Promise<boolean> {
+    const { clock, indexStore, shardId } = this.#options;
+    const slices = timeSlices(clock, 'records');
+    if (slices.over) await slices.next();
+    if (!table.isStored) {
+      table.addNames(this.#filter);
+      return true;
+    }
+    try {
+      const [bytes = NO_BYTES] = await indexStore.read([table.namesKey(shardId)]);
+      if (slices.over) await slices.next();
+      return table.addStoredNames(this.#filter, bytes);
+    } catch (error) {
+      this.#failed(error);
+      return false;
+    }
+  }
+
+  /** Drops the names of removed tables from the filter, if it has many of them. */
+  async #renewFilter(): Promise<void> {
+    const tables = [...this.#older, this.#newest];
+    const records = tables.reduce((sum, table) => sum + table.records, 0);
+    if (this.#phase !== 'built' || this.#isRenewing || this.#filter.size <= SURPLUS_FACTOR * records) return;
+    this.#isRenewing = true;
+    await this.#filter.renew(async () => {
+      for (const table of tables) {
+        if (this.hasEnded) return false;
+        if ((await this.#addNames(table)) || !this.#older.includes(table)) continue;
+        this.#failed(new DecodeError(`the names of table ${table.last} can't be read`));
+        return false;
+      }
+      return true;
+    });
+    this.#isRenewing = false;
   }
 
   /** The stored tables by their last index. None if they can't be read. */
@@ -203,7 +244,9 @@ export class SleepIndex {
   }
 
   #isFull({ commands, records }: IndexTable): boolean {
-    return records >= TABLE_RECORDS_MAX || commands >= this.#options.config.indexTableCommandsMax;
+    const { config, partitionCount } = this.#options;
+    const share = Math.max(TABLE_RECORDS_MIN, OPEN_RECORDS_MAX / partitionCount());
+    return records >= Math.min(TABLE_RECORDS_MAX, share) || commands >= config.indexTableCommandsMax;
   }
 
   #complete(table: IndexTable): Promise<void> {

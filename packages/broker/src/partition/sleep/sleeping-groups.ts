@@ -70,7 +70,7 @@ export class SleepingGroups {
     source: 'own' | 'any',
     use: (found: Sleepers, candidates: readonly number[]) => T,
   ): Promise<T> {
-    const positions = this.#candidates(names);
+    const positions = this.candidates(names);
     const asked = positions.map((at) => names[at] as Uint8Array);
     const recent = asked.map((name) => this.#recent.get(nameKey(name)));
     if (!recent.includes(undefined)) return use(this.#asleep(positions, recent), positions);
@@ -101,14 +101,8 @@ export class SleepingGroups {
   }
 
   /** The positions of the names that pass the filters. Nearly all new groups do not. */
-  #candidates(names: readonly Uint8Array[]): number[] {
-    const positions: number[] = [];
-    if (this.#options.state.sleep.count === 0) return positions;
-    const index = this.#indexUpTo();
-    keysOf(names).forEach(({ bucket, key }, at) => {
-      if (index.mayHave(bucket, key)) positions.push(at);
-    });
-    return positions;
+  candidates(names: readonly Uint8Array[]): readonly number[] {
+    return this.#options.state.sleep.count === 0 ? [] : this.#indexUpTo().candidates(keysOf(names));
   }
 
   #asleep(positions: readonly number[], records: readonly (SleepRecord | undefined)[]): Sleepers {
@@ -169,6 +163,7 @@ export class SleepingGroups {
   /** The index. If a new one is needed, it covers the sleep commands up to `last`. */
   #indexUpTo(last: number = this.#options.state.sleep.lastIndex): SleepIndex {
     if (this.#index?.hasEnded !== false) {
+      this.#index?.end();
       this.#index = new SleepIndex(
         { ...this.#options, readCommand: (index) => this.#readCommand(index) },
         last,

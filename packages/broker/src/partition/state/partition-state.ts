@@ -115,6 +115,7 @@ export class PartitionState implements StateMachine, CommandTarget {
     const row = this.sleep.hasBegun ? this.names.firstFreeRow() : group;
     this.names.add(row, group, name, start, end);
     this.records.add(group);
+    this.listeners.notify((listener) => listener.groupAdded?.(name, start, end));
   }
 
   /** Returns a function that removes the listener. Both are safe while listeners are called. */

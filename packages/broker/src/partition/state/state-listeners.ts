@@ -58,6 +58,8 @@ export interface StateListener {
   sendsCarried?(entry: Entry, command: CarryCommand): void;
   /** An outbox has become shorter. */
   forwarded?(): void;
+  /** The group `name[start, end)` came into memory. Its command is still being applied. */
+  groupAdded?(name: Uint8Array, start: number, end: number): void;
   /** Groups moved away. */
   sealed?(): void;
   /** Retention ended sleeping groups. Numbers from this one on may be free again. */

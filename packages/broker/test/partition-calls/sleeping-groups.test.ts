@@ -1,0 +1,99 @@
+import type { NodeId } from '@seriatim/multiraft';
+import { RefusalError } from '@seriatim/protocol';
+import { describe, expect, it } from 'vitest';
+import { ManualClock, REAL_TURNS } from '../../../testkit/test/support/manual-clock.ts';
+import type { TopicId } from '../../src/contracts/cluster.ts';
+import { servePartitionCalls } from '../../src/partition-calls/service.ts';
+import { findSleeping } from '../../src/partition-calls/sleeping-groups.ts';
+import { CALL_KINDS } from '../../src/peer/call.ts';
+import { FakeNetwork } from '../meta/fakes.ts';
+
+const PARTITIONS = 16;
+
+/** Node 1 searches. The group `gN` sleeps in partition N. Nodes 2 and 3 lead in turn. */
+function cluster(nodes: readonly number[], featureLevel = 9) {
+  const clock = new ManualClock(REAL_TURNS);
+  const network = new FakeNetwork();
+  const behind = new Set<number>();
+  const lookUps: string[] = [];
+  const replicas = nodes.map((node) => ({ node }));
+  const partitions = Array.from({ length: PARTITIONS }, (_, at) => ({ partition: at, shard: at, replicas }));
+  const state = {
+    featureLevel,
+    topicById: () => ({ partitions }),
+    sleepProgress: () => ({ indexes: partitions.map(() => 5) }),
+    shardOwner: (shard: number) => ({ partition: partitions[shard] }),
+  };
+  const replica = (node: number, shard: number) => {
+    const among = (names: readonly Uint8Array[]): number[] =>
+      names.flatMap((name, at) => (`${Buffer.from(name)}` === `g${shard}` ? [at] : []));
+    return {
+      screenGroups: (names: readonly Uint8Array[]) => (behind.has(node) ? null : among(names)),
+      findGroups: async (names: readonly Uint8Array[]) => {
+        if (behind.has(node)) throw new RefusalError('NOT_LEADER', 'it is behind');
+        lookUps.push(`${names.map((name) => Buffer.from(name))} at ${node}`);
+        const status = { routeEpoch: 1, lastSequence: 1, lastOffset: 0, lastTimestamp: 0, index: 1 };
+        return { applied: 5, groups: among(names).map((at) => ({ ...status, at })) };
+      },
+    };
+  };
+  const ports = [1, 2, 3].map((node) => ({
+    node: node as NodeId,
+    clock,
+    state,
+    calls: network.callsOf(node),
+    alive: () => true,
+    fitness: { trouble: null },
+    leaders: { leader: (shard: number) => ({ node: 2 + (shard % 2) }) },
+    partitions: { get: (shard: number) => (nodes.includes(node) ? replica(node, shard) : undefined) },
+  }));
+  for (const one of ports) servePartitionCalls(one as never);
+  const find = async (...groups: string[]): Promise<string[]> => {
+    const names = groups.map((group) => Buffer.from(group));
+    const search = findSleeping(ports[0] as never, 1 as TopicId, names, clock.now() + 3_000);
+    let isOver = false;
+    void Promise.allSettled([search]).then(() => {
+      isOver = true;
+    });
+    for (await new Promise(setImmediate); !isOver; await new Promise(setImmediate)) clock.advance(50);
+    return (await search).map(({ at, partition }) => `${groups[at]} in ${partition}`).sort();
+  };
+  return { behind, clock, find, lookUps, network };
+}
+
+describe('a search for sleeping groups', () => {
+  it('makes no call if the node has all replicas, and looks up only what passes', async () => {
+    const { find, lookUps, network } = cluster([1, 2, 3]);
+    expect(await find('new', 'g4', 'g7')).toEqual(['g4 in 4', 'g7 in 7']);
+    expect([network.calls, lookUps]).toEqual([0, ['g4 at 1', 'g7 at 1']]);
+  });
+
+  it.each([
+    ['has no replica', [2, 3]],
+    ['is behind', [1, 2, 3]],
+  ])('asks each other node once for new groups if the node %s', async (_, nodes) => {
+    const { behind, find, network } = cluster(nodes);
+    behind.add(1);
+    expect([await find('new', 'newer'), network.calls]).toEqual([[], 2]);
+    expect(await find('new', 'g4', 'g7')).toEqual(['g4 in 4', 'g7 in 7']);
+  });
+
+  it('uses only the old call below feature level 9', async () => {
+    const { find, network } = cluster([2, 3], 8);
+    expect(await find('new', 'g4')).toEqual(['g4 in 4']);
+    expect([...network.callers.keys()]).toEqual([CALL_KINDS.findGroups]);
+  });
+
+  it.each(['frozen', 'cut', 'behind'] as const)('asks other replicas if a node is %s', async (trouble) => {
+    const { behind, clock, find, network } = cluster([2, 3]);
+    (trouble === 'behind' ? behind : network[trouble]).add(2);
+    expect(await find('new', 'g4', 'g7')).toEqual(['g4 in 4', 'g7 in 7']);
+    expect(clock.now()).toBeLessThan(1_000);
+  });
+
+  it('fails if no replica of a partition can answer', async () => {
+    const { behind, find } = cluster([2, 3]);
+    behind.add(2).add(3);
+    await expect(find('new')).rejects.toMatchObject({ code: 'NOT_READY' });
+  });
+});

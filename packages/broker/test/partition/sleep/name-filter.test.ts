@@ -1,0 +1,77 @@
+import { describe, expect, it } from 'vitest';
+import type { TopicId } from '../../../src/contracts/cluster.ts';
+import type { IndexKey } from '../../../src/partition/sleep/index-table.ts';
+import { type NameFilter, NameFilters } from '../../../src/partition/sleep/name-filter.ts';
+import { keysOf } from '../../../src/partition/sleep/record-search.ts';
+
+const TOPIC = 1 as TopicId;
+
+const keys = (prefix: string, length: number): readonly IndexKey[] =>
+  keysOf(Array.from({ length }, (_, at) => Buffer.from(`${prefix}-${at}`)));
+
+function addAll(filter: NameFilter, all: readonly IndexKey[]): void {
+  for (const { bucket, key } of all) filter.add(bucket, key);
+}
+
+describe('a filter of names', () => {
+  it('lets each name pass for its own replica, also with more replicas than one filter has', () => {
+    const filters = new NameFilters();
+    const replicas = Array.from({ length: 300 }, (_, at) => ({
+      filter: filters.open(TOPIC, 'asleep'),
+      own: keys(`p${at}`, 200),
+    }));
+    for (const { filter, own } of replicas) addAll(filter, own);
+    const all = replicas.flatMap(({ own }) => own);
+    const absent = keys('new', 10_000);
+    let passed = 0;
+    for (const [at, { filter }] of replicas.entries()) {
+      expect(filter.candidates(all)).toEqual(Array.from({ length: 200 }, (_, one) => 200 * at + one));
+      passed += filter.candidates(absent).length;
+    }
+    expect(passed).toBeLessThan(3);
+  });
+
+  it('finds a name that is added between two questions about the same list', () => {
+    const filter = new NameFilters().open(TOPIC, 'awake');
+    const list = keys('a', 2);
+    expect(filter.candidates(list)).toEqual([]);
+    addAll(filter, list.slice(1));
+    addAll(filter, list.slice(1));
+    expect([filter.candidates(list), filter.size]).toEqual([[1], 1]);
+  });
+
+  it.each([
+    ['drops the names that a renewal leaves out', true, 0],
+    ['keeps all names if a renewal fails', false, 1_000],
+  ])('%s', async (_, succeeds, left) => {
+    const filters = new NameFilters();
+    const [filter, other] = [filters.open(TOPIC, 'asleep'), filters.open(TOPIC, 'asleep')];
+    const [kept, gone] = [keys('kept', 1_000), keys('gone', 1_000)];
+    addAll(filter, [...kept, ...gone]);
+    addAll(other, gone);
+    await filter.renew(async () => {
+      addAll(other, keys('during', 20_000));
+      expect(filter.candidates(kept)).toHaveLength(1_000);
+      addAll(filter, kept);
+      return succeeds;
+    });
+    addAll(other, keys('later', 60_000));
+    expect(filter.candidates(kept)).toHaveLength(1_000);
+    expect(filter.candidates(gone)).toHaveLength(left);
+    expect(other.candidates(gone)).toHaveLength(1_000);
+  });
+
+  it('keeps the names of a replica that takes the place of a closed one', async () => {
+    const filters = new NameFilters();
+    const [other, closed] = [filters.open(TOPIC, 'asleep'), filters.open(TOPIC, 'asleep')];
+    const names = keys('a', 1_000);
+    addAll(closed, names);
+    closed.close();
+    const next = filters.open(TOPIC, 'asleep');
+    addAll(next, names);
+    closed.close();
+    await closed.renew(async () => true);
+    addAll(other, keys('later', 30_000));
+    expect(next.candidates(names)).toHaveLength(1_000);
+  });
+});
