@@ -12,6 +12,7 @@ type Part<Name extends keyof MetaService> = Pick<MetaService[Name], keyof MetaSe
 export interface ApiContext extends NodeContext, Pick<ControlContext, 'state' | 'submitChecked' | 'catchUp'> {
   readonly router: Pick<Part<'router'>, 'routeOf'>;
   readonly assigner: Part<'assigner'>;
+  readonly awakeGroups: Pick<Part<'awakeGroups'>, 'explain' | 'refusal'>;
   readonly admin: Part<'admin'>;
   readonly operations: Part<'operations'>;
   readonly subscriptions: Part<'subscriptions'>;

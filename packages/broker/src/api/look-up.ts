@@ -2,6 +2,7 @@
 import type { NodeId } from '@seriatim/multiraft';
 import { type ErrorCode, type ProduceLimits, RefusalError } from '@seriatim/protocol';
 import type { MetaView, PartitionView, TopicView } from '../contracts/cluster.ts';
+import type { AwakeGroups } from '../control/awake-groups.ts';
 import { TIMERS_LEVEL } from '../meta/model.ts';
 
 /**
@@ -96,13 +97,12 @@ export function requireGroupName({ groupBytesMax }: ProduceLimits, group: string
 }
 
 /** Why a group still has no route after one was requested. */
-export function withoutRoute(state: MetaView, { id, name, groupsMax }: TopicView): RefusalError {
-  if (state.routeCount(id) < groupsMax)
-    return new RefusalError('STALE_ROUTE', 'the new route was removed again; try again');
-  return new RefusalError(
-    'TOO_MANY_GROUPS',
-    `topic "${name}" has ${groupsMax} message groups awake, its limit; raise --groups-max, or set a lower --group-ttl`,
-  );
+export function withoutRoute(
+  { awakeGroups, state }: { readonly awakeGroups: Pick<AwakeGroups, 'refusal'>; readonly state: MetaView },
+  topic: TopicView,
+): RefusalError {
+  if (state.routeCount(topic.id) >= topic.groupsMax) return awakeGroups.refusal(topic);
+  return new RefusalError('STALE_ROUTE', 'the new route was removed again; try again');
 }
 
 /** Throws INVALID_REQUEST for a producer id that was never given out. 0 means no producer. */

@@ -13,6 +13,7 @@ import type {
   PartitionReset,
   WaitingGroup,
 } from '@seriatim/protocol';
+import type { AwakeCount } from './awake-count.ts';
 import type { Offset, TopicId } from './cluster.ts';
 import type { PartitionMoves } from './move.ts';
 import type { GroupResult, PartitionPlan, PlannedGroup } from './repair.ts';
@@ -203,6 +204,8 @@ export interface PartitionAdministration extends PartitionMoves, PartitionSteps 
    * been measured for {@link SETTLED_MILLISECONDS}.
    */
   traffic(groupsMax: number, deadline: number): Promise<PartitionTraffic>;
+  /** Why the groups stay awake although the topic is nearly full. Since feature level 9. */
+  awakeGroups(deadline: number): Promise<AwakeCount>;
   /**
    * A job of an operation, see {@link PositionChange}. Resolves when it is committed and applied.
    */

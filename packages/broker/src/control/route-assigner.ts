@@ -4,6 +4,7 @@ import type { FindSleeping, PlacedGroup } from '../contracts/sleep.ts';
 import { groupColumns } from '../meta/command-codec.ts';
 import { TOGETHER_LEVEL } from '../meta/model.ts';
 import { before, pause } from '../runtime/deadline.ts';
+import { type AwakeGroups, REFUSAL_WAIT_MILLISECONDS } from './awake-groups.ts';
 import type { ControlContext } from './context.ts';
 
 /** In a full topic whose groups can sleep, new groups wait this long for room. */
@@ -15,6 +16,7 @@ const SEARCH_MILLISECONDS = 3_000;
 /** What the assigner needs. */
 export interface RouteAssignerOptions extends Pick<ControlContext, 'clock' | 'state' | 'submit'> {
   readonly findSleeping: FindSleeping;
+  readonly awakeGroups: Pick<AwakeGroups, 'prepareRefusal' | 'refusal'>;
   /** True if this node leads all partitions of a topic. No other node then waits for its routes. */
   readonly leadsAll?: (topic: TopicId) => boolean;
   /** Groups in one command (5,000: about 6 ms to apply). */
@@ -112,7 +114,7 @@ export class RouteAssigner {
     deadline: number,
     which: 'all' | 'sleeping',
   ): Promise<void> {
-    const { clock, state } = this.#options;
+    const { awakeGroups, clock, state } = this.#options;
     const late = (): Error =>
       new RefusalError('DEADLINE', 'new message groups got no route in time; nothing was stored');
     const hasNoRoute = (name: Uint8Array): boolean => state.findRoute(topic, name, 0, name.length) < 0;
@@ -127,16 +129,14 @@ export class RouteAssigner {
       }
       for (const { settled } of this.#gather(topic, left, search, deadline))
         await before(clock, deadline, settled, late);
-      if (state.topicById(topic) === undefined)
-        throw new RefusalError('UNKNOWN_TOPIC', 'the topic was deleted');
+      const view = state.topicById(topic);
+      if (view === undefined) throw new RefusalError('UNKNOWN_TOPIC', 'the topic was deleted');
+      if (!left.some(hasNoRoute)) return;
       // Meta ignores a search that is out of date, and sleeping groups make room in a full topic.
-      if (state.sleepProgress(topic) === undefined || !left.some(hasNoRoute)) return;
-      if (await this.#hasRoomBy(topic, giveUpAt)) continue;
+      if (state.sleepProgress(topic) !== undefined && (await this.#hasRoomBy(topic, giveUpAt))) continue;
+      if (deadline - clock.now() > REFUSAL_WAIT_MILLISECONDS) await awakeGroups.prepareRefusal(topic);
       if (which === 'all') return;
-      throw new RefusalError(
-        'TOO_MANY_GROUPS',
-        'the topic has reached its limit of awake groups; raise --groups-max',
-      );
+      throw awakeGroups.refusal(view);
     }
   }
 

@@ -22,6 +22,7 @@ import { MetaNodeAdmin } from './admin/nodes.ts';
 import { OperationAdmin } from './admin/operations.ts';
 import { MetaSubscriptionAdmin } from './admin/subscriptions.ts';
 import { MetaAdmin } from './admin/topics.ts';
+import { AwakeGroups } from './awake-groups.ts';
 import { MetaCatchUp } from './catch-up.ts';
 import { MetaClient } from './client.ts';
 import type { ControlContext } from './context.ts';
@@ -74,6 +75,7 @@ export class MetaService {
   readonly context: ControlContext;
   readonly router: Router;
   readonly assigner: RouteAssigner;
+  readonly awakeGroups: AwakeGroups;
   readonly admin: MetaAdmin;
   readonly subscriptions: MetaSubscriptionAdmin;
   readonly operations: OperationAdmin;
@@ -122,8 +124,10 @@ export class MetaService {
     this.context = context;
     const jobs = new OperationJobs(context);
     this.router = new Router(state);
+    this.awakeGroups = new AwakeGroups(context);
     this.assigner = new RouteAssigner({
       ...context,
+      awakeGroups: this.awakeGroups,
       findSleeping: options.findSleeping,
       leadsAll: (topic) => this.#leadsAll(topic),
     });

@@ -45,6 +45,8 @@ export const TOGETHER_LEVEL = 8;
 export const SLEEP_LEVEL = 8;
 /** A node screens names for all its replicas of a topic in one call. */
 export const SCREENING_LEVEL = 9;
+/** A partition counts its groups by the reason that keeps them awake. */
+export const AWAKE_COUNT_LEVEL = 9;
 /** Timers, and the settlement that postpones a group. */
 export const TIMERS_LEVEL = 8;
 /** Subscriptions with steps. */

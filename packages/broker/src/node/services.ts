@@ -109,8 +109,18 @@ export function openServices(foundation: Foundation): Services {
   const caller = new Caller(ANYBODY, '', new Quota(clock, ANYBODY), new AuditLog(node, clock, () => {}));
   const { admitRelayed = () => ({ caller, release: () => {} }) } = foundation;
   const shared = { ...foundation, administration, admitRelayed, catchUp, submitChecked, partitions, limits };
-  const { access, admin, assigner, nodes, operations, router, subscriptions } = meta;
-  const context = { ...shared, access, admin, assigner, nodes, operations, router, subscriptions };
+  const { access, admin, assigner, awakeGroups, nodes, operations, router, subscriptions } = meta;
+  const context = {
+    ...shared,
+    access,
+    admin,
+    assigner,
+    awakeGroups,
+    nodes,
+    operations,
+    router,
+    subscriptions,
+  };
   const workers = new WorkStreams(clock, foundation.random);
   const api = new Api(context, serveBackups(context), workers);
   return { meta, partitions, api, workers, context, caller };

@@ -28,6 +28,7 @@ const METHOD_NUMBERS: Readonly<Record<Method, number>> = {
   install: 10,
   remainders: 11,
   traffic: 12,
+  awakeGroups: 112,
   plan: 13,
   repair: 14,
   offsetAt: 15,

@@ -5,12 +5,12 @@ import { type MetaView, type PartitionView, routeOf, type TopicId } from '../con
 import type { NodeContext } from '../contracts/context.ts';
 import type { GroupStay } from '../contracts/partition.ts';
 import type { FoundGroup, FoundGroups, GroupPage, PlacedGroup } from '../contracts/sleep.ts';
+import { SCREENING_LEVEL } from '../meta/model.ts';
 import { CALL_KINDS, callPeer } from '../peer/call.ts';
 import { binary, type Field, list, nullable, record, text, varint } from '../peer/codec.ts';
 import { before, pause } from '../runtime/deadline.ts';
 import { type CallPorts, type LeaderCall, replicaOf, type ShardRequest } from './leader-call.ts';
 import { GROUP_STATUS_FIELDS } from './status.ts';
-import { SCREENING_LEVEL } from '../meta/model.ts';
 
 /** If a replica takes longer than this, the next one is asked too. */
 const ANSWER_MILLISECONDS = 500;

@@ -297,6 +297,10 @@ export class FakeCluster {
           return state.findRoute(topic, bytes, start, end);
         },
       },
+      awakeGroups: {
+        explain: () => Promise.reject(new Error('not needed here')),
+        refusal: () => new RefusalError('TOO_MANY_GROUPS', 'the topic is full'),
+      },
       assigner: {
         assign: (_topic, groups, deadline) => this.#assign(groups, deadline),
         wake: async () => {},

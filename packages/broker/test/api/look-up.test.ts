@@ -50,6 +50,7 @@ function newClient(): { readonly client: ApiClient; readonly deadline: () => num
     assigner: new RouteAssigner({
       clock,
       state,
+      awakeGroups: { prepareRefusal: async () => {}, refusal: () => expect.fail('no group wakes') },
       submit: (command, deadline) => metaClient.submit(command, deadline),
     }),
     leaders: { leader: () => ({ node: node(1), term: 1 }), onChange: () => () => {} },

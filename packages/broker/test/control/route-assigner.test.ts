@@ -29,6 +29,10 @@ function newAssigner(limits: Partial<RouteAssignerOptions> = {}): RouteAssigner 
   return new RouteAssigner({
     clock,
     state: meta.state(1),
+    awakeGroups: {
+      prepareRefusal: async () => {},
+      refusal: () => new RefusalError('TOO_MANY_GROUPS', 'the topic is full'),
+    },
     findSleeping: () => Promise.reject(new Error('no group sleeps')),
     submit: (command, deadline) => {
       if (command.type === 'assignRoutes') {

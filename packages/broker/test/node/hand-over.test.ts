@@ -32,7 +32,11 @@ function led(
 const hostOf = (...shards: FakeShard[]): ShardHost =>
   ({ shards: () => shards.map((fake) => fake.shard) }) as unknown as ShardHost;
 
-async function run(host: ShardHost, milliseconds: number, clock = new ManualClock()): Promise<{ left: number; took: number }> {
+async function run(
+  host: ShardHost,
+  milliseconds: number,
+  clock = new ManualClock(),
+): Promise<{ left: number; took: number }> {
   let left = -1;
   const done = handOverLeaderships(host, clock, milliseconds).then((count) => {
     left = count;

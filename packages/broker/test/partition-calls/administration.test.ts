@@ -49,6 +49,7 @@ class NotingAdministration implements PartitionAdministration {
   plan = (...all: unknown[]) => this.#note({ text: '', groups: [] }, all);
   repair = (...all: unknown[]) => this.#note([], all);
   offsetAt = (...all: unknown[]) => this.#note(0, all);
+  awakeGroups = (...all: unknown[]) => this.#note({ reasons: [], isExact: true }, all);
   traffic = (...all: unknown[]) => this.#note({ groups: [] } as never, all);
 
   #note<T>(answer: T, asked: unknown[]): Promise<T> {

@@ -87,8 +87,9 @@ describe('a search for sleeping groups', () => {
   it.each(['frozen', 'cut', 'behind'] as const)('asks other replicas if a node is %s', async (trouble) => {
     const { behind, clock, find, network } = cluster([2, 3]);
     (trouble === 'behind' ? behind : network[trouble]).add(2);
+    const begin = clock.now();
     expect(await find('new', 'g4', 'g7')).toEqual(['g4 in 4', 'g7 in 7']);
-    expect(clock.now()).toBeLessThan(1_000);
+    expect(clock.now() - begin).toBe(trouble === 'frozen' ? 500 : 0);
   });
 
   it('fails if no replica of a partition can answer', async () => {

@@ -3,6 +3,7 @@ import { MemoryIndexStore } from '@seriatim/storage';
 import { MANUAL_TURNS, ManualClock } from '../../../testkit/test/support/manual-clock.ts';
 import type { AppendAnswer, AppendReceipt, OldRoute, TopicId } from '../../src/contracts/cluster.ts';
 import type { DeadLetter, DeadLetterResult } from '../../src/contracts/consume.ts';
+import { NameFilters, type PartitionOptions } from '../../src/partition/index.ts';
 import {
   defaultSubscriptionLimits,
   type SubscriptionLimits,
@@ -13,7 +14,6 @@ import { PartitionState } from '../../src/partition/state/partition-state.ts';
 import { FakeDefinitions } from './fake-definitions.ts';
 import { FakeShard } from './fake-shard.ts';
 import { FakeSource } from './fake-source.ts';
-import { NameFilters, type PartitionOptions } from '../../src/partition/index.ts';
 
 export interface Setup {
   readonly clock: ManualClock;

@@ -7,6 +7,7 @@ import { about, count, size } from '@seriatim/protocol/words';
 import type { TopicView } from '../../contracts/cluster.ts';
 import { aheadOrBehind, type ClockHealth, SKEW_MILLISECONDS_MAX } from '../../contracts/node-time.ts';
 import type { KeptMessages, StuckGroups } from '../../contracts/repair.ts';
+import type { AwakeExplanation } from '../../control/awake-reasons.ts';
 import type { MetaState } from '../../meta/state.ts';
 import type { NodeHealth } from './node-report.ts';
 
@@ -139,9 +140,15 @@ function* clockFindings(node: number, { offset, isDisputed, spread, jump }: Cloc
   }
 }
 
+/** True if a topic with this many groups awake gets a finding. */
+export const isNearlyFull = (groups: number, { groupsMax }: TopicView): boolean =>
+  groups >= groupsMax * GROUPS_PART;
+
+/** `awake` is given if the topic {@link isNearlyFull}. */
 export function* topicFindings(
   { name, silentPartitions, groups }: TopicSummary,
   { groupsMax, partitions, replicas }: TopicView,
+  awake: AwakeExplanation | undefined,
 ): Generator<Finding> {
   const short = partitions.filter((partition) => partition.replicas.length < replicas).length;
   if (short > 0) {
@@ -161,14 +168,9 @@ export function* topicFindings(
       true,
     );
   }
-  if (groups >= groupsMax * GROUPS_PART) {
-    const problem = `Topic ${name} has ${count(groups, 'group')} awake. At ${groupsMax.toLocaleString('en')} it refuses new ones.`;
-    yield finding(
-      8,
-      problem,
-      'Raise --groups-max, or resolve parked groups, which cannot sleep.',
-      groups >= groupsMax,
-    );
+  if (awake !== undefined) {
+    const problem = `Topic ${name} has ${count(groups, 'group')} awake. At ${groupsMax.toLocaleString('en')} it refuses new ones. ${awake.reasons}`;
+    yield finding(8, problem, awake.advice, groups >= groupsMax);
   }
 }
 

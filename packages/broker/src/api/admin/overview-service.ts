@@ -12,6 +12,7 @@ import type { NodeView } from '../../contracts/cluster.ts';
 import { callPeer, servePeer } from '../../peer/call.ts';
 import { pauseUnless } from '../../runtime/deadline.ts';
 import type { ApiContext } from '../context.ts';
+import { isNearlyFull } from './findings.ts';
 import { type NodeReport, REPORT, reportOf } from './node-report.ts';
 import { overviewOf } from './overview.ts';
 import { listRepairs } from './repairs.ts';
@@ -34,7 +35,7 @@ export class OverviewService {
   readonly #watched = new WeakMap<Identity, () => Promise<{ readonly overview: Overview }>>();
 
   constructor(context: ApiContext) {
-    const { calls, clock, health, leaders, node, state } = context;
+    const { awakeGroups, calls, clock, health, leaders, node, state } = context;
     this.#context = context;
     const ownReport = shared(clock, () => reportOf(context, health()));
     servePeer(calls, REPORT, ownReport);
@@ -48,8 +49,13 @@ export class OverviewService {
       }
     };
     this.#overview = shared(clock, async () => {
-      const reports = (await Promise.all(state.nodes().map(ask))).flat();
-      return overviewOf(state, reports, leaders.leader(META_SHARD)?.node, clock.wallTime());
+      const full = state.topics().filter((topic) => isNearlyFull(state.routeCount(topic.id), topic));
+      const [reports, reasons] = await Promise.all([
+        Promise.all(state.nodes().map(ask)),
+        Promise.all(full.map(async (topic) => [topic.id, await awakeGroups.explain(topic)] as const)),
+      ]);
+      const metaLeader = leaders.leader(META_SHARD)?.node;
+      return overviewOf(state, reports.flat(), metaLeader, clock.wallTime(), new Map(reasons));
     });
   }
 

@@ -6,7 +6,9 @@ import type {
   SubscriptionSummary,
   TopicSummary,
 } from '@seriatim/protocol';
+import type { TopicId } from '../../contracts/cluster.ts';
 import type { SubscriptionFigures } from '../../contracts/repair.ts';
+import type { AwakeExplanation } from '../../control/awake-reasons.ts';
 import type { MetaState } from '../../meta/state.ts';
 import {
   clusterFindings,
@@ -33,12 +35,13 @@ const NO_FIGURES: SubscriptionFigures = {
   causes: [],
 };
 
-/** Puts the reports of the nodes together. */
+/** Puts the reports of the nodes together. `fullTopics` has the topics that are nearly full. */
 export function overviewOf(
   state: MetaState,
   reports: readonly NodeReport[],
   metaLeader: number | undefined,
   timeMs: number,
+  fullTopics: ReadonlyMap<TopicId, AwakeExplanation> = new Map(),
 ): Omit<Overview, 'node' | 'repairs'> {
   const led = new Map(
     reports.flatMap(({ partitions }) => partitions.map((one) => [one.shard, one] as const)),
@@ -79,7 +82,10 @@ export function overviewOf(
       groups: state.routeCount(id),
       sleepingGroups: partitions.reduce((sum, { shard }) => sum + (led.get(shard)?.sleepingGroups ?? 0), 0),
     };
-    const found = [...topicFindings(summary, record), ...leftOutboxFindings(record, led, state)];
+    const found = [
+      ...topicFindings(summary, record, fullTopics.get(id)),
+      ...leftOutboxFindings(record, led, state),
+    ];
     for (const { id: subscription, name, paused } of state.subscriptions(id)) {
       const { stuck, kept, stuckSend, ...sum } = figures.get(subscription) ?? NO_FIGURES;
       const rates = {

@@ -41,7 +41,7 @@ async function writeEmits(context: ApiContext, batch: EmitBatch, sender: EmitSen
     const names = left.map(({ group }) => Buffer.from(group, 'utf8'));
     await assigner.assign(readyTopic(state, name).id, names, deadline);
     left = appendRouted(context, batch, sender, left, deadline);
-    if (left.length > 0) fail(sender, left, withoutRoute(state, readyTopic(state, name)));
+    if (left.length > 0) fail(sender, left, withoutRoute(context, readyTopic(state, name)));
   } catch (error) {
     fail(sender, left, error);
   }

@@ -52,7 +52,7 @@ export async function openWriter(
     ...writer,
     opened,
     partitionErrors:
-      unrouted.length === 0 ? [] : [errorOf(NO_PARTITION, withoutRoute(context.state, topic), unrouted, '')],
+      unrouted.length === 0 ? [] : [errorOf(NO_PARTITION, withoutRoute(context, topic), unrouted, '')],
     partitions: zeros(),
     lastProducerSequences: zeros(),
     lastGroupSequences: zeros(),

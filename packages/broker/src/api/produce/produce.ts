@@ -174,7 +174,7 @@ export class ProduceHandler {
     const grown = this.#context.state.topicById(topic.id) ?? topic;
     if (routed.length < unrouted.length) {
       const left = unrouted.filter((run) => runs.partition[run] === UNROUTED);
-      const refusal = failure ?? withoutRoute(this.#context.state, topic);
+      const refusal = failure ?? withoutRoute(this.#context, topic);
       this.#countUnrouted(left.length, refusal);
       answer.unrouted(left, refusal);
     }

@@ -154,7 +154,8 @@ export class SleepIndex {
     let table = new IndexTable();
     for (let command = await this.#read(last); command !== null; ) {
       const head = heads.get(command.index);
-      const isStored = head !== undefined && head.commandChecksum === crc32(command.data) && (await this.#addNames(head));
+      const isStored =
+        head !== undefined && head.commandChecksum === crc32(command.data) && (await this.#addNames(head));
       if (isStored) {
         this.#older.push(head);
         this.#storedTables++;

@@ -20,10 +20,10 @@ describe('screening', () => {
   it('lets only the groups pass that sleep or are in memory, while they change', async () => {
     const setup = await withGroups('ab');
     await sleep(setup);
-    await send(setup, { group: 'c' });
+    await send(setup, { group: 'c', routeEpoch: 99 });
     expect(screen(setup, 'abcdz')).toBe('abc');
     await pass(setup, 200);
-    await send(setup, { group: 'd' });
+    await send(setup, { group: 'd', routeEpoch: 99 });
     await send(setup, { group: 'a' });
     expect(screen(setup, 'abcdz')).toBe('abcd');
     await sleep(setup);
@@ -34,7 +34,7 @@ describe('screening', () => {
     const indexStore = new MemoryIndexStore();
     const leader = await withGroups('ab', { indexStore });
     await sleep(leader);
-    await send(leader, { group: 'c' });
+    await send(leader, { group: 'c', routeEpoch: 99 });
     const { clock, partition, shard } = leader;
     const setup = await replica({ indexStore });
     setup.clock.wall = clock.wall;

@@ -4,6 +4,7 @@ import {
   SUBSCRIPTION_START_LATEST,
   SUBSCRIPTION_START_OFFSET,
 } from '@seriatim/protocol';
+import type { AwakeCount } from '../../../contracts/awake-count.ts';
 import { byGroupName, selects } from '../../../contracts/causes.ts';
 import type { Offset, TopicId } from '../../../contracts/cluster.ts';
 import type {
@@ -70,7 +71,8 @@ import { type PartitionSubscriptions, unknown } from '../dispatch/partition-subs
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { LaterStays, type LaterStaysOptions, staysOf } from '../moves/later-stays.ts';
 import { remainderOf } from '../moves/remainders.ts';
-import { type GroupMemoryOptions, groupMemory } from '../sleep/group-memory.ts';
+import { type AwakeCountOptions, countAwake } from '../sleep/awake-count.ts';
+import { groupMemory } from '../sleep/group-memory.ts';
 import { committedState, type MovedStatesOptions, stayState } from '../steps/moved-states.ts';
 import type { Outboxes } from '../steps/outboxes.ts';
 import { committed } from '../term/committed.ts';
@@ -95,7 +97,7 @@ const COMMIT_MILLISECONDS_MAX = 1_000;
 export interface GroupAdministrationOptions
   extends Pick<SubscriptionsContext, 'limits' | 'log' | 'partition' | 'term' | 'sleep'>,
     Pick<LeaderContext, 'acrossTerms' | 'catchUp'>,
-    GroupMemoryOptions,
+    AwakeCountOptions,
     LaterStaysOptions,
     MovedStatesOptions {
   readonly outboxes: Outboxes;
@@ -399,6 +401,10 @@ export class GroupAdministration implements PartitionAdministration {
       const isDone = [...state.subscriptions.all()].length === 0 && state.steps.outboxes.size === 0;
       return { unsent: outboxes.unsentToOthers, isDone };
     });
+  }
+
+  awakeGroups(deadline: number): Promise<AwakeCount> {
+    return this.#by(deadline, () => countAwake(this.#options));
   }
 
   traffic(groupsMax: number, deadline: number): Promise<PartitionTraffic> {
