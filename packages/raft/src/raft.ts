@@ -162,8 +162,8 @@ export class Raft {
   }
 
   /**
-   * True: leaders don't hand over to this replica, and a transfer that has begun fails. As a learner
-   * it gets no old entries.
+   * True: leaders don't hand over to this replica, and a transfer that has begun fails. As a
+   * learner it gets no old entries.
    */
   decline(declines: boolean): void {
     this.#core.declines = declines;

@@ -139,7 +139,7 @@ class TopicSearch {
     this.#deadline = deadline;
   }
 
-  /** Screens at another node, and looks up the rest. If that node fails, other replicas go first. */
+  /** Screens at another node, and looks up the rest. If it fails, other replicas go first. */
   async screenAt(node: NodeId, targets: readonly Target[]): Promise<void> {
     const ports = this.#ports;
     const until = Math.min(this.#deadline, ports.clock.now() + ANSWER_MILLISECONDS);

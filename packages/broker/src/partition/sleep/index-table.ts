@@ -113,8 +113,8 @@ export class IndexTable {
   }
 
   /**
-   * The same with the value at {@link namesKey}, which also gives the number of records. False: that
-   * value is missing or wrong.
+   * The same with the value at {@link namesKey}, which also gives the number of records. False:
+   * that value is missing or wrong.
    */
   addStoredNames(filter: NameSink, bytes: Uint8Array): boolean {
     const end = bytes.length - 4;

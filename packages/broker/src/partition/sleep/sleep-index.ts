@@ -10,7 +10,7 @@ import type { NameFilter, NameFilters } from './name-filter.ts';
 
 /** A table is stored when it has this many records, or the configured number of commands. */
 const TABLE_RECORDS_MAX = 65_536;
-/** With many partitions, tables are smaller, so that a topic has about this many records in memory. */
+/** Many partitions get smaller tables, so that a topic has about this many records in memory. */
 const OPEN_RECORDS_MAX = 1_500_000;
 /** A stored table keeps 8 KiB of checksums in memory, which its records share. */
 const TABLE_RECORDS_MIN = 8_192;

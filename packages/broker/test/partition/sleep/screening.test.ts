@@ -4,8 +4,9 @@ import type { TopicId } from '../../../src/contracts/cluster.ts';
 import { NameFilters } from '../../../src/partition/sleep/name-filter.ts';
 import { keysOf } from '../../../src/partition/sleep/record-search.ts';
 import { SleepIndex } from '../../../src/partition/sleep/sleep-index.ts';
+import { batch } from '../batches.ts';
 import type { Setup } from '../setup.ts';
-import { pass, replica, send, sleep, withGroups } from './sleeping.ts';
+import { answered, deadline, pass, replica, send, sleep, withGroups } from './sleeping.ts';
 
 /** The letters of `names` that pass. */
 function screen({ partition }: Setup, names: string): string {
@@ -50,6 +51,25 @@ describe('screening', () => {
     await pass(setup, 500);
     expect(screen(setup, 'abcz')).toBe('abc');
     expect(prefixes.map((prefix) => prefix.split('/')[2])).toEqual(['head', 'names']);
+  });
+
+  it('knows each group in memory while thousands of others come and go', async () => {
+    const setup = await withGroups('a');
+    await sleep(setup);
+    const { partition } = setup;
+    let round = 0;
+    for (const size of [1_500, 10, 1_500, 10]) {
+      const groups = Array.from({ length: size }, (_, at) => `${round}-${at}`);
+      const names = groups.map((group) => Buffer.from(group));
+      expect(partition.screenGroups(names, 0)).toEqual([]);
+      const routeEpoch = 10 + round++;
+      const runs = groups.map((group) => ({ group, routeEpoch, values: [':x'] }));
+      await answered(setup, partition.append(batch(runs), deadline(setup)));
+      expect(partition.screenGroups(names, 0)).toHaveLength(size);
+      await pass(setup, 200);
+      expect(partition.screenGroups(names, 0)).toHaveLength(size);
+      await sleep(setup);
+    }
   });
 
   it('gives no answer at a replica that is behind', async () => {
