@@ -9,7 +9,7 @@ async function fullTopic(groupsMax: number) {
   const { admin } = broker.cluster;
   await admin.topics.create({ name: 't', partitions: 2, groupsMax });
   const producer = broker.cluster.producer();
-  const timers = { soon: { after: '1m', value: 'x' } } as const;
+  const timers = { soon: { after: '30s', value: 'x' } } as const;
   await producer.send(
     't',
     Array.from({ length: groupsMax }, (_, at) => ({

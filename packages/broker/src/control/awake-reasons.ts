@@ -39,7 +39,7 @@ const WORDINGS: Readonly<Record<string, Wording>> = {
   },
   timers: {
     text: 'with a timer',
-    advice: 'Cancel timers that are not needed; only groups whose timers are hours away can sleep.',
+    advice: 'Cancel timers that are not needed; a group stays awake while one is due within a minute.',
     endsWithUpgrade: true,
   },
   'timers-change': { text: 'with a timer that is being changed', advice: 'Try again in a moment.' },
@@ -49,7 +49,7 @@ const WORDINGS: Readonly<Record<string, Wording>> = {
   },
   moved: {
     text: 'moved between partitions',
-    advice: 'Let all subscriptions read the messages from before the move.',
+    advice: 'Let all subscriptions read the messages of these groups.',
     endsWithUpgrade: true,
   },
   'no-message': { text: 'without a stored message', advice: 'Lower --group-ttl, so that they end sooner.' },
