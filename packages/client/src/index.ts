@@ -39,6 +39,7 @@ export type { NodeCalls } from './admin/node-calls.ts';
 export type { OperationCalls } from './admin/operation-calls.ts';
 export type { NewRepair, RepairCalls } from './admin/repair-calls.ts';
 export type { RouteCalls, RouteFilter } from './admin/route-calls.ts';
+export type { ListedState, StateListOptions } from './admin/state-list.ts';
 export type {
   SubscriptionCalls,
   SubscriptionDescription,
@@ -135,6 +136,7 @@ export { type BackoffConfig, DEFAULT_BACKOFF } from './runtime/backoff.ts';
 export type { SchemaIssue, StandardSchema } from './typed/standard-schema.ts';
 export type { TypedConsumer, TypedMessage, TypedStepConsumer } from './typed/typed-consumer.ts';
 export type { TypedOrderedMessage, TypedProducer } from './typed/typed-producer.ts';
+export type { TypedStateListOptions } from './typed/typed-states.ts';
 export type { TypedStep } from './typed/typed-step.ts';
 export type { TypedStoredMessage, TypedTopic } from './typed/typed-topic.ts';
 

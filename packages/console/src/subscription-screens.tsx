@@ -14,6 +14,7 @@ import { isOpen, RepairCard } from './repair-card.tsx';
 import { askForCause, ResolveButtons } from './resolutions.tsx';
 import { href } from './route.ts';
 import { useAnswer } from './use-answer.ts';
+import { States } from './state-list.tsx';
 
 const ROWS_MAX = 50;
 
@@ -205,6 +206,7 @@ export function SubscriptionScreen({
       {repair && <RepairCard repair={repair} hasTitle />}
       <Waiting topic={topic} name={name} />
       <SlowestGroups topic={topic} name={name} />
+      <States topic={topic} name={name} />
       <ActionLog topic={topic} name={name} />
     </>
   );

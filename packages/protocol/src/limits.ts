@@ -57,6 +57,10 @@ export const PARTITIONS_MAX = 1024;
 export const FETCH_RESPONSE_BYTES_DEFAULT: number = 256 * 1024;
 /** Maximum number of routes in one ListRoutesResponse. */
 export const ROUTES_PAGE_MAX = 1000;
+/** Most states in one ListStatesResponse. */
+export const STATES_PAGE_MAX = 1000;
+/** A ListStatesResponse takes no further state when its states have this many bytes. */
+export const STATES_PAGE_BYTES_MAX: number = 1024 * 1024;
 /** Most groups in one MoveGroups request. */
 export const MOVED_GROUPS_MAX = 1000;
 /** Most groups of a topic that may be pinned to a partition. */

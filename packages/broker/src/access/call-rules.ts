@@ -88,6 +88,7 @@ export const CALL_RULES: { readonly [Name in MethodName]: CallRule<RequestOf<Nam
   ResolveGroup: action(onTopic('resolve')),
   DiscardSends: action(onTopic('resolve')),
   GetState: call(onTopic('consume', 'resolve')),
+  ListStates: call(onTopic('consume', 'resolve')),
   SetState: action(onTopic('resolve')),
   ListSubscriptionActions: call(onTopic('consume', 'resolve')),
 

@@ -72,6 +72,31 @@ export interface StayState {
   readonly stored: Uint8Array;
 }
 
+/** Asks a partition for the states of the groups from the number `from` on. */
+export interface StatePageQuestion {
+  readonly subscription: number;
+  readonly prefix: string;
+  readonly from: number;
+  /** A group that has moved here in a higher route epoch is an arrival. */
+  readonly routeEpoch: number;
+  /** True: only arrivals. False: only the other groups. */
+  readonly arrivals: boolean;
+  /** The page takes no further state at this count, or at `bytesMax`. Both are at least 1. */
+  readonly limit: number;
+  readonly bytesMax: number;
+}
+
+export interface StatePage {
+  /** `stored` is an encoded StoredState. It is empty if no replica can read it. */
+  readonly states: readonly {
+    readonly group: string;
+    readonly stored: Uint8Array;
+    readonly isDamaged: boolean;
+  }[];
+  /** The `from` of the next page; 0: there is none. */
+  readonly next: number;
+}
+
 export type UnsentToGroup = Omit<UnsentMessages, 'topic'> & { readonly topic: TopicId };
 
 /** A target that has confirmed no send for `milliseconds`. */
@@ -130,6 +155,8 @@ export interface PartitionSteps {
     deadline: number,
   ): Promise<{ readonly stored: Uint8Array }>;
   stayState(question: StayQuestion, deadline: number): Promise<StayState | null>;
+  /** Some committed states, maybe none. It wakes no group. Since feature level 9. */
+  statePage(question: StatePageQuestion, deadline: number): Promise<StatePage>;
   /** Ask the partition that explains the group. */
   groupOutbox(subscription: number, group: string, deadline: number): Promise<GroupOutbox>;
   /** The position up to which the subscription's outbox will never send anything again. */

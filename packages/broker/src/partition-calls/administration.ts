@@ -43,6 +43,7 @@ const METHOD_NUMBERS: Readonly<Record<Method, number>> = {
   outboxesStatus: 73,
   waiting: 80,
   recall: 81,
+  statePage: 108,
 };
 const METHODS = Object.keys(METHOD_NUMBERS) as Method[];
 /** Names of fields that are bytes. */

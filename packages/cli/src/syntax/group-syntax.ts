@@ -7,6 +7,7 @@ import type { CommandLine } from './command-line.ts';
 const commands = () => import('../commands/group-command.ts');
 const subscriptions = () => import('../commands/subscription-command.ts');
 const waiting = () => import('../commands/waiting-command.ts');
+const states = () => import('../commands/states-command.ts');
 const repairs = () => import('../commands/repair-command.ts');
 const rate = (text: string): number => wholeNumber(1, 1_000)(text.replace(/\/s$/, ''));
 
@@ -54,6 +55,9 @@ export function addGroupCommands({ root, leaf, run }: CommandLine): void {
   leaf(parent, 'state <topic> <subscription> <group>', 'Print the state that steps keep for a group.').action(
     run(commands, 'showState'),
   );
+  leaf(parent, 'states <topic> <subscription>', 'Print the states of all groups as NDJSON.')
+    .option('--prefix <text>', 'only groups that begin with this text')
+    .action(run(states, 'listStates'));
   leaf(parent, 'set-state <topic> <subscription> <group>', 'Correct the state of a group.')
     .option('--file <file>', 'the new state; - is standard input')
     .option('--clear', 'remove the state')

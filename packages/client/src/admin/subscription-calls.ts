@@ -6,6 +6,7 @@ import {
   type SubscriptionAction,
 } from '@seriatim/protocol';
 import {
+  beginNow,
   CALL_OPTIONS,
   type CreateOptions,
   callOptions,
@@ -45,6 +46,7 @@ import {
   stateName,
   subscriptionOf,
 } from './subscription-info.ts';
+import { type ListedState, listStates, type StateListOptions } from './state-list.ts';
 
 /**
  * Creates, describes and changes subscriptions. Each call may throw UNKNOWN_TOPIC and
@@ -140,6 +142,13 @@ export interface SubscriptionCalls {
 
   /** A group's committed state, if it has one. Throws INVALID_SUBSCRIPTION without steps. */
   state(topic: string, name: string, group: string, options?: CallOptions): Promise<Buffer | undefined>;
+
+  /**
+   * Gives the committed states of all groups, and wakes none. The list has no order and is no
+   * snapshot. A group that has a state all the time comes exactly once, unless it moves meanwhile.
+   * Throws INVALID_SUBSCRIPTION without steps, and RECORDS_DAMAGED at a state that is damaged.
+   */
+  listStates(topic: string, name: string, options?: StateListOptions): AsyncGenerator<ListedState, void, void>;
 
   /**
    * Corrects the state of a group. `value` has up to 64 KiB; `null` removes the state. A step that
@@ -286,6 +295,8 @@ export function subscriptionCalls(sender: RequestSender): SubscriptionCalls {
       const { state } = await sender.call('GetState', groupIn(topic, name, group), callOptions(options));
       return state.length === 0 ? undefined : Buffer.from(state);
     },
+
+    listStates: (topic, name, options = {}) => beginNow(() => listStates(sender, topic, name, options)),
 
     async setState(topic, name, group, value, options = {}) {
       const { who = '', why = '', headSequence = 0, ...call } = resolveOptions(options);

@@ -2,7 +2,7 @@ import type { TopicInfo } from '@seriatim/protocol';
 import type { ClusterAdmin } from '../admin/cluster-admin.ts';
 import type { NewSubscription, Subscription } from '../admin/subscription-info.ts';
 import type { NewTopic, TopicChanges } from '../admin/topic-calls.ts';
-import { beginNow } from '../connection/cluster-client.ts';
+import { beginNow, optionsReader } from '../connection/cluster-client.ts';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import type { Consumer } from '../consumer/consumer.ts';
 import { type ConsumerOptions, plainName } from '../consumer/consumer-config.ts';
@@ -17,6 +17,8 @@ import type { StandardSchema } from './standard-schema.ts';
 import { TypedConsumer, type TypedStepConsumer } from './typed-consumer.ts';
 import { TypedProducer } from './typed-producer.ts';
 import { topicSchemas } from './typed-step.ts';
+import { type ListedState, STATE_LIST_OPTIONS } from '../admin/state-list.ts';
+import { type TypedStateListOptions, typedStates } from './typed-states.ts';
 
 /** A stored message whose value fits the schema of its topic. */
 export interface TypedStoredMessage<Value> extends Omit<StoredMessage, 'value'> {
@@ -30,6 +32,11 @@ type Cluster = ClusterConnection & {
 };
 
 const ANY_JSON: StandardSchema = { '~standard': { version: 1, validate: (value) => ({ value }) } };
+
+const statesOptions = optionsReader<TypedStateListOptions>({
+  ...STATE_LIST_OPTIONS,
+  schema: (schema) => schema as StandardSchema | undefined,
+});
 
 /**
  * A topic whose values are JSON and fit a schema. Producers send the schema's input; consumers and
@@ -103,6 +110,24 @@ export class TypedTopic<Input, Output = Input> {
     checkSchema(schema, 'schema');
     const stored = await this.#cluster.admin.subscriptions.state(this.name, subscription, group);
     return stored && fitting(await readValue(schema, stored), `the state of group "${group}"`);
+  }
+
+  /**
+   * Gives the committed states of all groups, as `cluster.admin.subscriptions.listStates` does. At
+   * a state that is not JSON, or does not fit `schema`, it throws INVALID_MESSAGE or calls `onError`.
+   */
+  states<State = unknown>(
+    subscription: string,
+    options: TypedStateListOptions<State> = {},
+  ): AsyncGenerator<ListedState<State>, void, void> {
+    return beginNow(() => {
+      if (Object(options)['~standard'] !== undefined)
+        throw invalidArgument('options', 'it is a schema; write { schema }');
+      const { schema = ANY_JSON, ...others } = statesOptions(options);
+      checkSchema(schema, 'schema');
+      const stored = this.#cluster.admin.subscriptions.listStates(this.name, subscription, others);
+      return typedStates(stored, this.name, schema as StandardSchema<unknown, State>, others.onError);
+    });
   }
 
   /**

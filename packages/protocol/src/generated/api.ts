@@ -332,6 +332,15 @@ export interface SubscriptionsService extends ServiceDefinition {
    */
   readonly GetState: MethodDefinition<GetStateRequest, GetStateResponse>;
   /**
+   * Gives a page of the committed states of a subscription with `steps`, and wakes no group. Call
+   * it with each `next_cursor`, at any node, until that is empty. A page before the last can be
+   * empty. The list has no order and is no snapshot. A group that has a state all the time comes
+   * exactly once, unless it moves meanwhile. With one move it comes once or twice. With more moves
+   * it can also be missed. It needs feature level 9. Errors as GetState, and INVALID_REQUEST for a
+   * wrong cursor or limit.
+   */
+  readonly ListStates: MethodDefinition<ListStatesRequest, ListStatesResponse>;
+  /**
    * Corrects the state of a group, and records that as an action. A step that began with the old
    * state has no effect, and runs again. A parked group stays parked. Below feature level 9, the
    * group must be parked. Errors as GetState and ResolveGroup.
@@ -340,7 +349,7 @@ export interface SubscriptionsService extends ServiceDefinition {
 }
 
 /** Any RPC of Subscriptions. */
-export type SubscriptionsMethod = 'Consume' | 'CreateSubscription' | 'AlterSubscription' | 'ListSubscriptions' | 'DescribeSubscription' | 'DeleteSubscription' | 'ResetSubscription' | 'PauseSubscription' | 'ResumeSubscription' | 'RewindGroup' | 'ExplainGroup' | 'ListParkedGroups' | 'ListWaitingGroups' | 'ResolveGroup' | 'DiscardSends' | 'ListSubscriptionActions' | 'GetState' | 'SetState';
+export type SubscriptionsMethod = 'Consume' | 'CreateSubscription' | 'AlterSubscription' | 'ListSubscriptions' | 'DescribeSubscription' | 'DeleteSubscription' | 'ResetSubscription' | 'PauseSubscription' | 'ResumeSubscription' | 'RewindGroup' | 'ExplainGroup' | 'ListParkedGroups' | 'ListWaitingGroups' | 'ResolveGroup' | 'DiscardSends' | 'ListSubscriptionActions' | 'GetState' | 'ListStates' | 'SetState';
 
 /** For clients, and for `server.addService`. */
 export const subscriptionsService: SubscriptionsService = {
@@ -361,6 +370,7 @@ export const subscriptionsService: SubscriptionsService = {
   DiscardSends: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'DiscardSends'),
   ListSubscriptionActions: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'ListSubscriptionActions'),
   GetState: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'GetState'),
+  ListStates: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'ListStates'),
   SetState: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'SetState'),
 };
 
@@ -634,6 +644,7 @@ export interface SmallCalls {
   readonly DiscardSends: [DiscardSendsRequest, DiscardSendsResponse];
   readonly ListSubscriptionActions: [ListSubscriptionActionsRequest, ListSubscriptionActionsResponse];
   readonly GetState: [GetStateRequest, GetStateResponse];
+  readonly ListStates: [ListStatesRequest, ListStatesResponse];
   readonly SetState: [SetStateRequest, SetStateResponse];
   readonly CreateIdentity: [CreateIdentityRequest, CreateIdentityResponse];
   readonly ListIdentities: [ListIdentitiesRequest, ListIdentitiesResponse];
@@ -725,6 +736,7 @@ export const REQUEST_TYPES = {
   READ_SHARD_LOG: 61,
   READ_SHARD_IMAGE: 62,
   DISCARD_EMITS: 63,
+  LIST_STATES: 65,
 } as const;
 
 // MessageStatus
@@ -2674,6 +2686,32 @@ export interface GetStateRequest {
 export interface GetStateResponse {
   /** Empty: the group has none. */
   readonly state: Uint8Array;
+}
+
+export interface ListStatesRequest {
+  readonly topic: string;
+  /** The subscription. */
+  readonly name: string;
+  /** Only groups whose names begin with this text. Give the same one for each page. */
+  readonly prefix: string;
+  /** Empty for the first page, and then the last `next_cursor`. It does not expire. */
+  readonly cursor: string;
+  /** Most states in the page, up to 1,000; 0: 1,000. A page takes no further state at 1 MiB. */
+  readonly limit: number;
+}
+
+export interface ListStatesResponse {
+  readonly states: readonly ListedState[];
+  /** Empty: the list has ended. */
+  readonly nextCursor: string;
+}
+
+export interface ListedState {
+  readonly group: string;
+  /** It is empty only if `code` is set. */
+  readonly state: Uint8Array;
+  /** RECORDS_DAMAGED if no replica can read the state; otherwise empty. */
+  readonly code: string;
 }
 
 export interface SetStateRequest {

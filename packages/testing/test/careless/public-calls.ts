@@ -162,6 +162,10 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
       consumer: now(() => ({ options: consuming() })),
       read: () => ({ options: reading() }),
       state: refused('INVALID_SUBSCRIPTION', () => ({ name: 's', group: 'g' })),
+      states: refused('INVALID_SUBSCRIPTION', () => ({
+        name: 's',
+        options: { ...call(), prefix: 'g', onError: () => {} },
+      })),
       parse: () => ({ message: { value: content().value } }),
     },
   },
@@ -229,6 +233,10 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
       resume: () => ({ ...place, options: { ...actor(), group: 'g' } }),
       listActions: () => ({ ...place, options: { ...call(), group: 'g', limit: 5 } }),
       state: refused('INVALID_SUBSCRIPTION', () => ({ ...group, options: call() })),
+      listStates: refused('INVALID_SUBSCRIPTION', () => ({
+        ...place,
+        options: { ...call(), prefix: 'g', onError: () => {} },
+      })),
       setState: refused('INVALID_SUBSCRIPTION', () => ({
         ...group,
         value: content().value,

@@ -33,6 +33,7 @@ import {
   subscriptionInfo,
 } from './subscription-requests.ts';
 import { listWaitingGroups } from './waiting-groups.ts';
+import { listStates } from './state-list.ts';
 
 /** Most groups in one description. */
 const TOP_GROUPS_MAX = 1_000;
@@ -145,6 +146,7 @@ export const SUBSCRIPTION_HANDLERS: Handlers<Exclude<SubscriptionsMethod & keyof
   },
 
   ListWaitingGroups: listWaitingGroups,
+  ListStates: listStates,
 
   async ListSubscriptionActions({ administration, state, subscriptions }, request, deadline) {
     const { topic, subscription } = requireSubscription(state, request.topic, request.name);

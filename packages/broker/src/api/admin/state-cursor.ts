@@ -1,0 +1,63 @@
+/**
+ * The place that a list of states has reached. The client keeps it, so any node can continue.
+ *
+ * A list walks the group numbers of one partition after the other. A group that moves to a place
+ * that the walk has passed would be missed. So the first round leaves out the *arrivals*: groups
+ * that came by a move which had not ended when the list began. A second round lists only those.
+ */
+import { RefusalError } from '@seriatim/protocol';
+import type { TopicId } from '../../contracts/cluster.ts';
+import type { MetaState } from '../../meta/state.ts';
+
+type Meta = Pick<MetaState, 'moves' | 'operations' | 'routeEpochMax'>;
+
+export interface StateCursor {
+  readonly subscription: number;
+  /** A moved group with a higher route epoch is an arrival. */
+  readonly routeEpoch: number;
+  /** No operation with a lower id brings arrivals. 0: any operation can. */
+  readonly operation: number;
+  /** 1 or 2. */
+  readonly round: number;
+  readonly partition: number;
+  /** The next group number in that partition. */
+  readonly from: number;
+}
+
+const FIELDS = ['subscription', 'routeEpoch', 'operation', 'round', 'partition', 'from'] as const;
+const CURSOR = /^(\d{1,15}-){3}[12](-\d{1,15}){2}$/;
+
+/** The beginning of a list. `meta` may be behind: that only makes more groups arrivals. */
+export function firstCursor(meta: Meta, topic: TopicId, subscription: number): StateCursor {
+  const running = meta.moves(topic);
+  return {
+    subscription,
+    routeEpoch: Math.min(meta.routeEpochMax, ...running.map(({ routeEpoch }) => routeEpoch - 1)),
+    operation: running.length > 0 ? 0 : lastOperation(meta) + 1,
+    round: 1,
+    partition: 0,
+    from: 0,
+  };
+}
+
+/** False only if the cursor's partition has no arrival. `meta` must be up to date. */
+export function mayHaveArrivals(meta: Meta, topic: TopicId, { operation, partition }: StateCursor): boolean {
+  const later = meta.operations().filter(({ id }) => id >= operation);
+  // Operation ids have no gaps, but the cluster keeps only the last operations that have ended.
+  if (later.length <= lastOperation(meta) - operation) return true;
+  return later.some((one) => one.kind === 'moveGroups' && one.topic === topic && one.to === partition);
+}
+
+export const writeCursor = (cursor: StateCursor): string => FIELDS.map((field) => cursor[field]).join('-');
+
+/** Throws INVALID_REQUEST for a text that {@link writeCursor} can't have written. */
+export function readCursor(text: string): StateCursor {
+  if (!CURSOR.test(text))
+    throw new RefusalError('INVALID_REQUEST', 'cursor must be empty, or the next_cursor of a response');
+  const numbers = text.split('-').map(Number);
+  const entries = FIELDS.map((field, at) => [field, numbers[at]]);
+  return Object.fromEntries(entries) as Record<keyof StateCursor, number>;
+}
+
+const lastOperation = (meta: Meta): number =>
+  meta.operations().reduce((last, { id }) => Math.max(last, id), 0);
