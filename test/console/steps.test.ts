@@ -29,3 +29,38 @@ test('the group screen corrects a state, and its rewind asks what happens to the
   await press('Rewind the group');
   await state().toBe('(none)');
 });
+
+test("a subscription's screen lists the states in pages, as text", async () => {
+  const browser = await openBrowser();
+  onTestFinished(() => browser.close());
+  const nodes = await ProcessCluster.start();
+  onTestFinished(() => nodes.destroy());
+  const { admin } = nodes.cluster;
+  await admin.topics.create({ name: 'accounts', partitions: 2 });
+  await admin.subscriptions.create({ topic: 'accounts', name: 'ledger', steps: true });
+  const groups = Array.from({ length: 60 }, (_, at) => `<i>${at}`);
+  const producer = nodes.cluster.producer();
+  await producer.send(
+    'accounts',
+    groups.map((group) => ({ group, value: 'x' })),
+  );
+  await producer.close();
+  for (const group of groups) await admin.subscriptions.setState('accounts', 'ledger', group, `<b>${group}`);
+  const page = await browser.newPage();
+  const press = (name: string) => page.getByRole('button', { name }).click();
+  const cells = page.locator('td[data-name=State] > .long');
+  const shown = () => expect.poll(() => cells.allTextContents(), { timeout: 30_000 });
+  await page.goto(`http://127.0.0.1:${nodes.ports[0]?.http}/#subscriptions/accounts/ledger`);
+  await press('List states');
+  await shown().toHaveLength(50);
+  const first = await cells.allTextContents();
+  await press('Next states');
+  await shown().toHaveLength(10);
+  const all = [...first, ...(await cells.allTextContents())];
+  expect(all.sort()).toEqual(groups.map((group) => `<b>${group}`).sort());
+  await press('Previous states');
+  await shown().toEqual(first);
+  await page.getByLabel("Start of the group's name").fill('<i>59');
+  await press('List states');
+  await shown().toEqual(['<b><i>59']);
+});

@@ -124,6 +124,7 @@ const ANSWERS: Readonly<Record<string, unknown>> = {
   ResetSubscription: { generation: 2, partitions: [RESET] },
   PauseSubscription: {},
   ListWaitingGroups: { groups: [] },
+  ListStates: { states: [] },
   DiscardSends: { discarded: 2 },
   ResumeSubscription: {},
   RewindGroup: { repeatedMessages: 4 },

@@ -18,6 +18,8 @@ import type {
   ForwardedPosition,
   GroupOutbox,
   OutboxesStatus,
+  StatePage,
+  StatePageQuestion,
   StayQuestion,
   StayState,
 } from '../../../contracts/steps.ts';
@@ -73,6 +75,7 @@ import { remainderOf } from '../moves/remainders.ts';
 import { type GroupMemoryOptions, groupMemory } from '../sleep/group-memory.ts';
 import { committedState, type MovedStatesOptions, stayState } from '../steps/moved-states.ts';
 import type { Outboxes } from '../steps/outboxes.ts';
+import { type StatePageOptions, statePage } from '../steps/state-page.ts';
 import { committed } from '../term/committed.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { explain } from './group-explanation.ts';
@@ -96,6 +99,7 @@ export interface GroupAdministrationOptions
   extends Pick<SubscriptionsContext, 'limits' | 'log' | 'partition' | 'term' | 'sleep'>,
     Pick<LeaderContext, 'acrossTerms' | 'catchUp'>,
     GroupMemoryOptions,
+    StatePageOptions,
     LaterStaysOptions,
     MovedStatesOptions {
   readonly outboxes: Outboxes;
@@ -378,6 +382,10 @@ export class GroupAdministration implements PartitionAdministration {
 
   stayState(question: StayQuestion, deadline: number): Promise<StayState | null> {
     return this.#by(deadline, () => stayState(this.#options, question));
+  }
+
+  statePage(question: StatePageQuestion, deadline: number): Promise<StatePage> {
+    return this.#by(deadline, () => statePage(this.#options, question, deadline));
   }
 
   groupOutbox(subscription: number, group: string, deadline: number): Promise<GroupOutbox> {
