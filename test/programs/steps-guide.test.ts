@@ -41,6 +41,7 @@ it('prints what the page says, and stays exact with a longer list and crashes', 
   await plain.run('feed.mjs');
   const first = plain.start('worker.mjs');
   expect(await plain.run('report.mjs')).toBe('ann 700\nbob 300\np1 paid\n');
+  expect(await plain.run('balances.mjs')).toBe('ann 700\n');
   await first.end('SIGKILL');
 
   // Each 20th payment is never confirmed. The worker says when it has handled 300 messages.

@@ -29,7 +29,9 @@ export function States({ topic, name }: Place) {
       <h2>States</h2>
       <form
         class="row"
-        onSubmit={onFields((field) => setSearch({ prefix: field('prefix'), count: (search?.count ?? 0) + 1 }))}
+        onSubmit={onFields((field) =>
+          setSearch({ prefix: field('prefix'), count: (search?.count ?? 0) + 1 }),
+        )}
       >
         <label class="wide">
           Start of the group's name
@@ -54,7 +56,11 @@ function StatePages({ topic, name, prefix }: Place & { prefix: string }) {
       let page: Page = { states: [], nextCursor: cursor };
       do {
         const limit = PAGE_STATES - page.states.length;
-        const more = await call('ListStates', { topic, name, prefix, limit, cursor: page.nextCursor }, signal);
+        const more = await call(
+          'ListStates',
+          { topic, name, prefix, limit, cursor: page.nextCursor },
+          signal,
+        );
         page = { ...more, states: [...page.states, ...more.states] };
         setArrived({ cursor, states: page.states });
       } while (page.nextCursor !== '' && page.states.length < PAGE_STATES);
@@ -86,7 +92,11 @@ function StatePages({ topic, name, prefix }: Place & { prefix: string }) {
     <>
       {(next !== '' || cursors.length > 0) && (
         <div class="row middle">
-          <button type="button" disabled={cursors.length === 0} onClick={() => setCursors(cursors.slice(0, -1))}>
+          <button
+            type="button"
+            disabled={cursors.length === 0}
+            onClick={() => setCursors(cursors.slice(0, -1))}
+          >
             Previous states
           </button>
           <button type="button" disabled={next === ''} onClick={() => setCursors([...cursors, next])}>

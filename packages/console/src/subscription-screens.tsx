@@ -13,8 +13,8 @@ import { Facts, Figure, GROUP_STATES, Loaded, noneOf, number, Table, Unknown } f
 import { isOpen, RepairCard } from './repair-card.tsx';
 import { askForCause, ResolveButtons } from './resolutions.tsx';
 import { href } from './route.ts';
-import { useAnswer } from './use-answer.ts';
 import { States } from './state-list.tsx';
+import { useAnswer } from './use-answer.ts';
 
 const ROWS_MAX = 50;
 

@@ -39,7 +39,11 @@ async function setUp(partitions = 3) {
   const producer = cluster.producer();
   const page = (request: Partial<ListStatesRequest>) =>
     cluster.retrying('ListStates', {}, ({ connection }) =>
-      connection.call('ListStates', { topic: 't', name: 's', prefix: '', cursor: '', limit: 0, ...request }, 5_000),
+      connection.call(
+        'ListStates',
+        { topic: 't', name: 's', prefix: '', cursor: '', limit: 0, ...request },
+        5_000,
+      ),
     );
   return {
     broker,
@@ -166,12 +170,14 @@ describe('a group that has moved', () => {
     const groups = names(12);
     await set(groups);
     const places = await all(admin.routes.list({ topic: 't' }));
-    const inPartition = (at: number) => places.filter(({ partition }) => partition === at).map(({ group }) => group);
+    const inPartition = (at: number) =>
+      places.filter(({ partition }) => partition === at).map(({ group }) => group);
     await admin.topics.create({ name: 'other', partitions: 2 });
     const move = async (pages: number): Promise<void> => {
       if (pages !== inPartition(0).length + 1) return;
       await admin.routes.move('t', inPartition(2), 0);
-      for (let at = 0; at < operations; at++) await admin.subscriptions.create({ topic: 'other', name: `s${at}` });
+      for (let at = 0; at < operations; at++)
+        await admin.subscriptions.create({ topic: 'other', name: `s${at}` });
     };
     expect(inPartition(2).length).toBeGreaterThan(0);
     expect(await paged(1, move)).toEqual(own(groups));
@@ -202,7 +208,8 @@ describe('a typed list', () => {
 
   it('throws at a state that does not fit, or reports it and goes on', async () => {
     const { typed, set } = await setUp(1);
-    for (const [group, value] of Object.entries({ a: '"x"', b: 'no JSON', c: '3' })) await set([group], value);
+    for (const [group, value] of Object.entries({ a: '"x"', b: 'no JSON', c: '3' }))
+      await set([group], value);
     await expect(all(typed.states('s', { schema: NUMBER }))).rejects.toMatchObject({
       code: 'INVALID_MESSAGE',
       message: 'the state of group "a" does not fit the schema: no number',

@@ -111,7 +111,9 @@ function stepFields({ state, stateCode, unsent }: GroupSteps): Record<string, Ce
 }
 
 /** A state as a field of JSON: text if it is UTF-8, otherwise base64 under another name. */
-export function stateJson(state: Uint8Array): { readonly state: string | null } | { readonly stateBase64: string } {
+export function stateJson(
+  state: Uint8Array,
+): { readonly state: string | null } | { readonly stateBase64: string } {
   const bytes = Buffer.from(state);
   return isUtf8(bytes) ? { state: bytes.toString() || null } : { stateBase64: bytes.toString('base64') };
 }

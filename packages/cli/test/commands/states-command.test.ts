@@ -23,7 +23,12 @@ it('prints one line of JSON for each state, and changes no byte', async () => {
     stateOf('a3', Buffer.of(0xff, 0)),
   ];
   const { code, out, err, asked } = await list({ states });
-  expect(out.trimEnd().split('\n').map((line) => JSON.parse(line))).toEqual([
+  expect(
+    out
+      .trimEnd()
+      .split('\n')
+      .map((line) => JSON.parse(line)),
+  ).toEqual([
     { group: 'a1', state: '{"n":\n12345678901234567890}' },
     { group: 'a\n2', state: '\ufeffno JSON' },
     { group: 'a3', stateBase64: '/wA=' },

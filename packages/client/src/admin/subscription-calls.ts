@@ -32,6 +32,7 @@ import {
 } from './action-options.ts';
 import { content } from './group-resolution.ts';
 import { groupIn, placeOf } from './places.ts';
+import { type ListedState, listStates, type StateListOptions } from './state-list.ts';
 import {
   alterRequest,
   createRequest,
@@ -46,7 +47,6 @@ import {
   stateName,
   subscriptionOf,
 } from './subscription-info.ts';
-import { type ListedState, listStates, type StateListOptions } from './state-list.ts';
 
 /**
  * Creates, describes and changes subscriptions. Each call may throw UNKNOWN_TOPIC and
@@ -148,7 +148,11 @@ export interface SubscriptionCalls {
    * snapshot. A group that has a state all the time comes exactly once, unless it moves meanwhile.
    * Throws INVALID_SUBSCRIPTION without steps, and RECORDS_DAMAGED at a state that is damaged.
    */
-  listStates(topic: string, name: string, options?: StateListOptions): AsyncGenerator<ListedState, void, void>;
+  listStates(
+    topic: string,
+    name: string,
+    options?: StateListOptions,
+  ): AsyncGenerator<ListedState, void, void>;
 
   /**
    * Corrects the state of a group. `value` has up to 64 KiB; `null` removes the state. A step that

@@ -1,5 +1,6 @@
 import type { TopicInfo } from '@seriatim/protocol';
 import type { ClusterAdmin } from '../admin/cluster-admin.ts';
+import { type ListedState, STATE_LIST_OPTIONS } from '../admin/state-list.ts';
 import type { NewSubscription, Subscription } from '../admin/subscription-info.ts';
 import type { NewTopic, TopicChanges } from '../admin/topic-calls.ts';
 import { beginNow, optionsReader } from '../connection/cluster-client.ts';
@@ -16,9 +17,8 @@ import { describeIssues, fitting, readValue } from './json-value.ts';
 import type { StandardSchema } from './standard-schema.ts';
 import { TypedConsumer, type TypedStepConsumer } from './typed-consumer.ts';
 import { TypedProducer } from './typed-producer.ts';
-import { topicSchemas } from './typed-step.ts';
-import { type ListedState, STATE_LIST_OPTIONS } from '../admin/state-list.ts';
 import { type TypedStateListOptions, typedStates } from './typed-states.ts';
+import { topicSchemas } from './typed-step.ts';
 
 /** A stored message whose value fits the schema of its topic. */
 export interface TypedStoredMessage<Value> extends Omit<StoredMessage, 'value'> {

@@ -29,8 +29,8 @@ export async function listStates(
 ): Promise<ListStatesResponse> {
   const { clock } = context;
   const limit = limitOf(request);
-  const walk = new StateWalk(context, request, deadline);
   await requireWaitingGroups(context, 'the list of states', deadline);
+  const walk = new StateWalk(context, request, deadline);
   const end = Math.min(clock.now() + PAGE_MILLISECONDS, (clock.now() + deadline) / 2);
   const slices = timeSlices(clock);
   const states: ListedState[] = [];

@@ -24,6 +24,7 @@ import { readyTopic, requireTopic, throwNotApplied } from '../look-up.ts';
 import { catchUpAll } from './catch-up-all.ts';
 import { actOnGroup, type GroupCall } from './groups.ts';
 import { pauseSubscription } from './pause.ts';
+import { listStates } from './state-list.ts';
 import {
   changesOf,
   requireSubscription,
@@ -33,7 +34,6 @@ import {
   subscriptionInfo,
 } from './subscription-requests.ts';
 import { listWaitingGroups } from './waiting-groups.ts';
-import { listStates } from './state-list.ts';
 
 /** Most groups in one description. */
 const TOP_GROUPS_MAX = 1_000;

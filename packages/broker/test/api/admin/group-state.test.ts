@@ -61,6 +61,8 @@ it('refuses the calls of feature level 9 below it', async () => {
   const { call } = setUp();
   const list = call('ListWaitingGroups', { ...PLACE, kind: 0, prefix: '', after: '', limit: 0 });
   await expect(list).rejects.toMatchObject({ code: 'UNSUPPORTED' });
+  const states = call('ListStates', { ...PLACE, prefix: '', cursor: '', limit: 0 });
+  await expect(states).rejects.toMatchObject({ code: 'UNSUPPORTED' });
   await expect(call('DiscardSends', { ...GROUP, who: '', why: '' })).rejects.toMatchObject({
     code: 'UNSUPPORTED',
   });

@@ -120,7 +120,8 @@ class StateReader {
   /** Undefined: the page has done enough work. The first candidate always gets its value. */
   async read(at: number): Promise<Value | undefined> {
     const candidate = this.#candidates[at] as Candidate;
-    const mayRead = at === 0 || (this.#bytes < READ_BYTES_MAX && this.#options.clock.now() < this.#readsUntil);
+    const mayRead =
+      at === 0 || (this.#bytes < READ_BYTES_MAX && this.#options.clock.now() < this.#readsUntil);
     if (mayRead && !this.#has(candidate)) await this.#readFrom(at);
     const { place } = candidate;
     if (typeof place === 'function') return this.#answers.get(candidate);

@@ -3,7 +3,15 @@ import { describe, expect, it } from 'vitest';
 import { nextLeader, produce, progress } from '../dispatch/subscribed.ts';
 import { withSteps } from './stepper.ts';
 
-const QUESTION = { subscription: 1, prefix: '', from: 0, routeEpoch: 0, arrivals: false, limit: 9, bytesMax: 99 };
+const QUESTION = {
+  subscription: 1,
+  prefix: '',
+  from: 0,
+  routeEpoch: 0,
+  arrivals: false,
+  limit: 9,
+  bytesMax: 99,
+};
 
 /** The states of a and b lie in one entry, and that of c in another. No entry is in the cache. */
 async function withColdStates() {
@@ -25,7 +33,9 @@ async function withColdStates() {
   watch();
   const page = async (changes = {}) => {
     const { states, next } = await call('statePage', { ...QUESTION, ...changes });
-    const texts = states.map(({ group, stored, isDamaged }) => `${group}=${isDamaged ? '?' : Buffer.from(stored)}`);
+    const texts = states.map(
+      ({ group, stored, isDamaged }) => `${group}=${isDamaged ? '?' : Buffer.from(stored)}`,
+    );
     return { states: texts, next };
   };
   return { setup, command, reads, watch, page };
