@@ -13,7 +13,7 @@ const SHOWN_CHARACTERS_MAX = 200;
 type Place = { topic: string; name: string };
 type Page = Response<'ListStates'>;
 
-/** Shows nothing for a subscription without steps. It lists only on request, as that reads the log. */
+/** Shows nothing without steps. It lists only on request, because a list reads the log. */
 export function States({ topic, name }: Place) {
   const hasSteps = useAnswer(
     async (signal) =>

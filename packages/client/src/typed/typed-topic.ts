@@ -114,7 +114,8 @@ export class TypedTopic<Input, Output = Input> {
 
   /**
    * Gives the committed states of all groups, as `cluster.admin.subscriptions.listStates` does. At
-   * a state that is not JSON, or does not fit `schema`, it throws INVALID_MESSAGE or calls `onError`.
+   * a state that is not JSON, or does not fit `schema`, it throws INVALID_MESSAGE. With `onError`,
+   * it reports that error and goes on.
    */
   states<State = unknown>(
     subscription: string,

@@ -333,11 +333,11 @@ export interface SubscriptionsService extends ServiceDefinition {
   readonly GetState: MethodDefinition<GetStateRequest, GetStateResponse>;
   /**
    * Gives a page of the committed states of a subscription with `steps`, and wakes no group. Call
-   * it with each `next_cursor`, at any node, until that is empty. A page before the last can be
-   * empty. The list has no order and is no snapshot. A group that has a state all the time comes
-   * exactly once, unless it moves meanwhile. With one move it comes once or twice. With more moves
-   * it can also be missed. It needs feature level 9. Errors as GetState, and INVALID_REQUEST for a
-   * wrong cursor or limit.
+   * it with each `next_cursor`, at any node, until that is empty. Any page can be empty. The list
+   * has no order and is no snapshot. A group that has a state all the time comes exactly once,
+   * unless it moves meanwhile. With one move it comes once or twice. With more moves it can also be
+   * missed. It needs feature level 9. Errors as GetState, and INVALID_REQUEST for a wrong cursor or
+   * limit.
    */
   readonly ListStates: MethodDefinition<ListStatesRequest, ListStatesResponse>;
   /**
