@@ -4,10 +4,12 @@ import type { StatePage, StatePageQuestion } from '../../../contracts/steps.ts';
 import type { RecordSource } from '../../read/record-source.ts';
 import type { SleepingGroups } from '../../sleep/sleeping-groups.ts';
 import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
+import { nameIn } from '../../state/sleep-command.ts';
+import { viewOfGroup, viewOfRecord } from '../../state/stay-view.ts';
 import type { StatePointer } from '../../state/steps/state-table.ts';
 import { NO_STATE } from '../../state/steps/step-command.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
-import { committedState, type MovedStatesOptions, mayBeElsewhere } from './moved-states.ts';
+import { isOpenToOthers, type MovedStatesOptions, stateOfStay } from './moved-states.ts';
 import { stateIn } from './step-entries.ts';
 
 /** Group numbers that a page looks at. */
@@ -21,7 +23,7 @@ export interface StatePageOptions
   extends MovedStatesOptions,
     Pick<LeaderContext, 'catchUp' | 'clock' | 'routeEpochOf'> {
   readonly source: Pick<RecordSource, 'command'>;
-  readonly sleeping: Pick<SleepingGroups, 'byNumbers'>;
+  readonly sleeping: SleepingGroups;
 }
 
 /** A stay that may have a state for the page. */
@@ -70,17 +72,22 @@ function candidatesIn(
 ): Promise<readonly Candidate[]> {
   const { sleeping, state } = options;
   const numbers = Array.from({ length: Math.max(0, end - from) }, (_, at) => (from + at) as GroupNumber);
-  return sleeping.byNumbers(numbers, () =>
-    numbers.flatMap((number) => {
-      if (!state.names.has(number)) return [];
-      const routeEpoch = state.records.routeEpoch(number);
-      const isArrival = state.records.stays(number).length > 0 && routeEpoch > lastEpoch;
-      const group = state.nameOf(keyOfGroup(number));
-      if (isArrival !== arrivals || !group.startsWith(prefix)) return [];
-      const found = { number, group, routeEpoch, isFormer: state.former.has(number) };
-      if (mayBeElsewhere(state, subscription, number))
-        return { ...found, place: (by: number) => committedState(options, number, { subscription }, by) };
-      const pointer = state.steps.pointer(subscription, number);
+  return sleeping.byNumbers(numbers, (asleep) =>
+    numbers.flatMap((number, at) => {
+      const record = asleep.get(at);
+      if (record === undefined && !state.names.has(number)) return [];
+      const group = record === undefined ? state.nameOf(keyOfGroup(number)) : nameIn(record);
+      if (!group.startsWith(prefix)) return [];
+      const stay = record === undefined ? viewOfGroup(state, number) : viewOfRecord(state, record);
+      const { earlier, isFormer, routeEpoch } = stay;
+      const isArrival = earlier.length > 0 && routeEpoch > lastEpoch;
+      if (isArrival !== arrivals) return [];
+      const found = { number, group, routeEpoch, isFormer };
+      const pointer = stay.pointer(subscription);
+      // The read comes later, when the number may belong to another group.
+      const named = { name: group, stay: { ...stay, pointer: () => pointer } };
+      if (isOpenToOthers(state, subscription, stay))
+        return { ...found, place: (by: number) => stateOfStay(options, named, { subscription }, by) };
       return pointer?.length ? { ...found, place: pointer } : [];
     }),
   );
