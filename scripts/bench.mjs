@@ -8,6 +8,7 @@ const BENCHMARKS = {
   console: 'test/console/scale.ts',
   costs: 'test/costs/run.ts',
   fairness: 'test/costs/fairness.ts',
+  followers: 'test/costs/followers.ts',
   growth: 'test/costs/growth.ts',
   limits: 'test/costs/limits.ts',
   'one-address': 'test/costs/one-address.ts',

@@ -68,6 +68,8 @@ export const PEER_REQUEST_TARGETS: readonly Target[] = [
   bodyTarget('writer-positions', CALL_KINDS.openWriter, 'answer'),
   bodyTarget('read-request', CALL_KINDS.readRange, 'request'),
   bodyTarget('read-answer', CALL_KINDS.readRange, 'answer'),
+  bodyTarget('changes-request', CALL_KINDS.changes, 'request'),
+  bodyTarget('changes-answer', CALL_KINDS.changes, 'answer'),
   {
     name: 'administration-call',
     samples: [Buffer.from('\x01\x05\x06[7,{"group":"a","replacement":"YWJj"}]')],

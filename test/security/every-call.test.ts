@@ -122,7 +122,7 @@ function isAllowed(name: MethodName, grant: string): boolean {
   return right === 'admin' || rule === 'any right' || rule.includes(`\`${right}\``);
 }
 
-test.each(['produce:orders', 'consume:ord*', 'resolve:*', 'admin:order', 'admin:orders', 'admin:*'])(
+test.each(['produce:orders', 'read:orders', 'consume:ord*', 'resolve:*', 'admin:order', 'admin:orders', 'admin:*'])(
   'the grant %s allows exactly the documented calls',
   async (grant) => {
     const code = 'PERMISSION_DENIED';

@@ -205,7 +205,7 @@ function Group({
               Rewind: deliver again …
             </button>
           )}
-          {may('consume', topic) && <a href={href('topics', topic, group)}>Read its messages</a>}
+          {may('read', topic) && <a href={href('topics', topic, group)}>Read its messages</a>}
         </div>
       </section>
       {found.steps && <Steps {...found.steps} />}

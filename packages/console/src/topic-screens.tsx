@@ -53,10 +53,10 @@ export function TopicScreen({ topic, group }: { topic: string; group: string }) 
         )}
       </div>
       <h2>Messages</h2>
-      {may('consume', topic) ? (
+      {may('read', topic) ? (
         <Messages topic={topic} group={group} />
       ) : (
-        <p class="card muted">To read them, you need the grant consume:{topic}.</p>
+        <p class="card muted">To read them, you need the grant read:{topic}.</p>
       )}
       <h2>Partitions</h2>
       <Loaded answer={answer}>

@@ -1,7 +1,7 @@
 /** A grant is a right on some topics, written as `produce:orders` or `consume:invoices-*`. */
 
-/** `admin` includes the others. */
-export const RIGHTS = ['produce', 'consume', 'resolve', 'admin'] as const;
+/** `admin` includes the others, and `consume` includes `read`. */
+export const RIGHTS = ['produce', 'read', 'consume', 'resolve', 'admin'] as const;
 export type Right = (typeof RIGHTS)[number];
 
 /** Pattern of a grant. */
@@ -18,8 +18,11 @@ export interface Need {
 export function allows(grants: readonly string[], { rights, topic }: Need): boolean {
   return grants.some((grant) => {
     const [right, pattern = ''] = grant.split(':');
-    if (right !== 'admin' && !rights.includes(right as Right)) return false;
+    if (!rights.some((needed) => includes(right, needed))) return false;
     if (topic === null) return true;
     return pattern.endsWith('*') ? topic.startsWith(pattern.slice(0, -1)) : topic === pattern;
   });
 }
+
+const includes = (granted: string | undefined, needed: Right): boolean =>
+  granted === needed || granted === 'admin' || (granted === 'consume' && needed === 'read');

@@ -22,6 +22,7 @@ export { bytesField, messageField, type StoredMessages } from './message-fields.
 export * from './message-layout.ts';
 export type { Decoded } from './method-definition.ts';
 export * from './produce-stream-codec.ts';
+export * from './sequence-gap.ts';
 export * from './server-handlers.ts';
 export * from './setting-names.ts';
 export { strictDecoder } from './strict-decode.ts';

@@ -61,7 +61,7 @@ export const CALL_RULES: { readonly [Name in MethodName]: CallRule<RequestOf<Nam
   OrderedProduce: call(onTopic('produce')),
   OrderedProduceStream: call(onTopic('produce')),
   Produce: call(onTopic('produce')),
-  Fetch: call(onTopic('consume')),
+  Fetch: call(onTopic('read')),
   GetRoute: call(onTopic(...RIGHTS)),
   ListRoutes: call(onTopic('consume', 'resolve')),
   MoveGroups: action(onTopic('admin')),
@@ -87,7 +87,7 @@ export const CALL_RULES: { readonly [Name in MethodName]: CallRule<RequestOf<Nam
   ListWaitingGroups: call(onTopic('consume', 'resolve')),
   ResolveGroup: action(onTopic('resolve')),
   DiscardSends: action(onTopic('resolve')),
-  GetState: call(onTopic('consume', 'resolve')),
+  GetState: call(onTopic('read', 'resolve')),
   SetState: action(onTopic('resolve')),
   ListSubscriptionActions: call(onTopic('consume', 'resolve')),
 
@@ -96,7 +96,7 @@ export const CALL_RULES: { readonly [Name in MethodName]: CallRule<RequestOf<Nam
   StartRepair: action(onTopic('resolve')),
   ControlRepair: action(onTopic('resolve')),
   ListRepairs: call(nothing),
-  FindOffset: call(onTopic('consume')),
+  FindOffset: call(onTopic('read')),
   PreviewRetention: call(onTopic('admin')),
 
   ListNodes: call(clusterAdmin),

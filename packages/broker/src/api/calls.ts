@@ -26,7 +26,8 @@ import { TIMER_HANDLERS } from './admin/timers.ts';
 import { TOPIC_DELETION_HANDLERS } from './admin/topic-deletion.ts';
 import { TOPIC_HANDLERS } from './admin/topics.ts';
 import type { ApiContext, Handlers } from './context.ts';
-import { serveFetch } from './fetch/group-fetch.ts';
+import { Followers } from './fetch/followers.ts';
+import { serveFetch } from './fetch/serve-fetch.ts';
 import { requirePartition, requireTopic } from './look-up.ts';
 import { openWriter } from './produce/open-writer.ts';
 
@@ -75,6 +76,7 @@ export type Streams = { readonly [Name in StreamName]: Stream<Methods[Name]> };
 /** The functions that answer the unary calls, and those that open the streams. */
 export function callsOf(context: ApiContext, backup: BackupAnswers): { answers: Answers; streams: Streams } {
   const overviews = new OverviewService(context);
+  const followers = new Followers(context);
   serveLeader(context, RETENTION_PREVIEW);
   serveCatchUp(context);
   const pageDeadline = (): number => context.clock.now() + PAGE_MILLISECONDS;
@@ -87,7 +89,7 @@ export function callsOf(context: ApiContext, backup: BackupAnswers): { answers: 
       }),
     },
     streams: {
-      Fetch: (request, signal, responseBytesMax) => serveFetch(context, request, signal, responseBytesMax),
+      Fetch: (request, signal, responseBytesMax) => serveFetch({ context, followers, request, signal, responseBytesMax }),
       ListRoutes: (request, signal) => listRoutes(context, request, signal),
       ListParkedGroups: (request, signal) => parkedGroups(context, request, signal, pageDeadline),
       WatchOverview: (_request, signal, _bytes, { identity }) => overviews.watch(identity, signal),

@@ -5,6 +5,7 @@ import type { PartitionDispatch } from './consume.ts';
 import type { PartitionTimers, TimerFigures } from './partition-timers.ts';
 import type { FoundGroups, GroupPage } from './sleep.ts';
 import type { PartitionAdministration, SubscriptionId } from './subscription.ts';
+import type { Changes, ChangesQuestion } from './changes.ts';
 
 /** A partition's replica on this node. */
 export interface Partition {
@@ -59,6 +60,11 @@ export interface Partition {
    * `signal` aborts.
    */
   waitFor(offset: Offset, signal: AbortSignal): Promise<void>;
+  /**
+   * Gives the groups that changed after a log index. Without one, it waits. The wait ends early if
+   * the leader changes. Refuses with NOT_LEADER if the partition is closed.
+   */
+  changes(question: ChangesQuestion): Promise<Changes>;
   /** The last append to a group, as applied here; null if the group is not in memory. */
   group(name: string): GroupStatus | null;
   /** Groups that have a record here, without those that moved away. */

@@ -53,6 +53,8 @@ export const HANDLER_TIMERS_LEVEL = 9;
 export const STUCK_SENDS_LEVEL = 9;
 /** Operators repair all groups that wait, not only parked ones. */
 export const WAITING_GROUPS_LEVEL = 9;
+/** Leaders say which groups have changed, and every node knows the right `read`. */
+export const FOLLOWING_LEVEL = 9;
 /** The topic of a new SQS queue gets an id that differs between clusters. */
 export const QUEUE_IDS_LEVEL = 9;
 /** Most partitions of one topic. */

@@ -18,6 +18,7 @@ import {
   type Operation,
   type SubscriptionRecord,
   type TopicRecord,
+  type GroupColumns,
 } from './model.ts';
 import type { Repair } from './repair.ts';
 
@@ -52,6 +53,7 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   /** Answers wanted by proposers on this node; others are not kept. */
   readonly #wanted = new Map<Index, { readonly term: Term; result: MetaResult | null }>();
   readonly #changeListeners: (() => void)[] = [];
+  readonly #routeListeners: ((topics: readonly GroupColumns[] | null) => void)[] = [];
   readonly #subscriptionListeners: ((topic: TopicId) => void)[] = [];
   readonly #leadershipListeners: (() => void)[] = [];
   /** Waits of {@link whenApplied}, by index. */
@@ -72,6 +74,7 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
         const wanted = this.#wanted.get(entry.index);
         if (wanted?.term === entry.term) wanted.result = result;
         if (!QUIET.has(command.type)) changed = true;
+        if (command.type === 'assignRoutes') for (const listener of this.#routeListeners) listener(command.topics);
       }
       this.#applied = entry.index;
     }
@@ -96,6 +99,7 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
     this.#tables = tables;
     this.#applied = applied;
     this.#afterChange(true);
+    for (const listener of this.#routeListeners) listener(null);
   }
 
   /** {@inheritDoc StateMachine.describe} */
@@ -324,6 +328,10 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   }
   onChange(listener: () => void): void {
     this.#changeListeners.push(listener);
+  }
+  /** Calls `listener` with the groups that may just have got a route. Null: it may be any. */
+  onRoutes(listener: (topics: readonly GroupColumns[] | null) => void): void {
+    this.#routeListeners.push(listener);
   }
   // --- SubscriptionDefinitions
 

@@ -5,11 +5,13 @@ import { readRange } from './read-range.ts';
 import { FIND_GROUPS, LIST_GROUPS } from './sleeping-groups.ts';
 import { GROUP_STATUS, PARTITION_STATUS } from './status.ts';
 import { CANCEL_TIMER, HANDLER_TIMERS, LIST_TIMERS } from './timers.ts';
+import { CHANGES } from './changes.ts';
 
 /** Answers the calls that other nodes make for their producers and readers. */
 export function servePartitionCalls(ports: CallPorts): void {
   serveLeader(ports, APPEND);
   serveLeader(ports, readRange());
+  serveLeader(ports, CHANGES);
   serveLeader(ports, PARTITION_STATUS);
   serveLeader(ports, GROUP_STATUS);
   serveLeader(ports, OPEN_WRITER);

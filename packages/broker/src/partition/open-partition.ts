@@ -42,6 +42,8 @@ import { stayOf } from './state/group-move.ts';
 import type { NodeServices } from './state/partition-context.ts';
 import { PartitionState } from './state/partition-state.ts';
 import type { SleepRecord } from './state/sleep-command.ts';
+import type { Changes, ChangesQuestion } from '../contracts/changes.ts';
+import { ChangeLog } from './read/change-log.ts';
 
 /** What a partition's replica is made of. */
 export interface PartitionOptions extends NodeServices {
@@ -84,6 +86,7 @@ class LocalPartition implements OpenPartition {
   /** Ends when the partition closes. */
   readonly #lifetime: Lifetime;
   readonly #waiters: WatermarkWaiters;
+  readonly #changes: ChangeLog;
   readonly #log: LogReader;
   readonly #sleeping: SleepingGroups;
   readonly #acrossTerms: AcrossTerms;
@@ -105,6 +108,7 @@ class LocalPartition implements OpenPartition {
     this.#options = options;
     this.#lifetime = new Lifetime(clock);
     this.#waiters = new WatermarkWaiters(config.waitersMax);
+    this.#changes = new ChangeLog(state, clock);
     this.#log = new LogReader(state, source, clock);
     this.#sleeping = new SleepingGroups({ ...options, state, shardId: options.shard });
     this.#acrossTerms = new AcrossTerms(clock);
@@ -243,6 +247,10 @@ class LocalPartition implements OpenPartition {
     return this.#waiters.wait(offset, signal);
   }
 
+  changes(question: ChangesQuestion): Promise<Changes> {
+    return this.#changes.changes(question);
+  }
+
   group(name: string): GroupStatus | null {
     const bytes = Buffer.from(name, 'utf8');
     if (bytes.length === 0) return null;
@@ -276,6 +284,7 @@ class LocalPartition implements OpenPartition {
     this.#leader?.term.end();
     this.#sleeping.close();
     this.#waiters.wakeAll();
+    this.#changes.close();
   }
 
   #confirm(): Promise<void> {

@@ -36,6 +36,7 @@ export const CALL_KINDS = {
   forwardedList: 71,
   handlerTimers: 79,
   catchUp: 80,
+  changes: 100,
 } as const;
 
 /** One kind of call, and how its request and its answer travel. */

@@ -24,6 +24,7 @@ import { CANCEL_TIMER, HANDLER_TIMERS, LIST_TIMERS } from '../../src/partition-c
 import type { PeerCall } from '../../src/peer/call.ts';
 import { RELAY } from '../../src/peer/relay-link.ts';
 import { RealClock } from '../../src/runtime/real-clock.ts';
+import { CHANGES } from '../../src/partition-calls/changes.ts';
 
 /** A value, and its bytes. */
 type Sample = readonly [value: unknown, bytes: Buffer];
@@ -315,4 +316,12 @@ export const SAMPLE_CALLS = {
     [json('{"topics":[]}')],
   ),
   80: samples(CATCH_UP, [[null, hex('')]], [[null, hex('')]]),
+  100: samples(
+    CHANGES,
+    [[{ shard, asker: 2, term: 3, after: 300, waitMilliseconds: 50, filter: hex('80') }, hex('01050203ac02320180')]],
+    [
+      [{ term: 3, index: 4, highWatermark: 9, firstOffset: 7, hashes: [300] }, hex('01030409070101ac02')],
+      [{ term: 3, index: 4, highWatermark: 9, firstOffset: 0, hashes: null }, hex('010304090000')],
+    ],
+  ),
 };

@@ -1,4 +1,5 @@
-import type { SubscriptionStart } from '@seriatim/client';
+import type { GroupPosition, StartOptions, SubscriptionStart } from '@seriatim/client';
+import { count } from '@seriatim/protocol/words';
 import { type TopicOptions, UsageError } from '../options/usage.ts';
 import { lineOf } from '../output/message-line.ts';
 import { note, type Terminal, write } from '../output/terminal.ts';
@@ -9,36 +10,47 @@ export interface ReadCommandOptions extends TopicOptions {
   readonly partition?: number;
   readonly group?: string;
   readonly from: SubscriptionStart;
+  readonly after?: number | GroupPosition;
+  readonly last?: number;
+  readonly withEpoch?: boolean;
   readonly untilEnd: boolean;
   readonly limit?: number;
 }
 
 /** `read`: prints stored messages as NDJSON, one per line. */
 export async function read(terminal: Terminal, options: ReadCommandOptions): Promise<void> {
-  const { topic, partition, group, from: place, untilEnd, limit = Number.POSITIVE_INFINITY } = options;
-  if (typeof place === 'object' && 'offset' in place && partition === undefined) {
-    throw new UsageError('--from with an offset needs --partition');
-  }
-  const since = typeof place === 'object' && 'time' in place ? Number(place.time) : 0;
-  const from = typeof place === 'string' ? place : 'offset' in place ? place.offset : 'earliest';
+  const { topic, partition, group, untilEnd, limit = Number.POSITIVE_INFINITY } = options;
+  const start = startOf(options);
+  const onRemoved = (removed: number): void =>
+    note(terminal, `left out ${count(removed, 'message')} that the topic no longer stores`);
   await readingCluster(terminal, options, async (cluster, call) => {
     const reader = cluster.reader();
-    const batches = reader.readBatches({ topic, partition, group, from, untilEnd, ...call });
+    const batches = reader.readBatches({ topic, partition, group, untilEnd, onRemoved, ...start, ...call });
     let left = limit;
     let isEmpty = true;
     for await (const batch of batches) {
-      const wanted = since === 0 ? batch : batch.filter(({ timestamp }) => timestamp >= since);
       await write(
         terminal.stdout,
-        wanted
+        batch
           .slice(0, left)
-          .map((message) => lineOf(message))
+          .map((message) => lineOf(message, options.withEpoch ? { routeEpoch: message.routeEpoch } : {}))
           .join(''),
       );
-      isEmpty &&= wanted.length === 0;
-      left -= wanted.length;
+      isEmpty = false;
+      left -= batch.length;
       if (left <= 0) break;
     }
     if (isEmpty) note(terminal, group === undefined ? 'no messages' : `no messages of group ${group}`);
   });
+}
+
+function startOf({ from, after, last, group, partition }: ReadCommandOptions): StartOptions {
+  if (after !== undefined || last !== undefined) {
+    if (group !== undefined && partition === undefined) return { after, last };
+    throw new UsageError(`--${last === undefined ? 'after' : 'last'} needs --group, and no --partition`);
+  }
+  if (typeof from === 'string') return { from };
+  if ('time' in from) return { since: Math.max(0, Number(from.time)) };
+  if (partition === undefined) throw new UsageError('--from with an offset needs --partition');
+  return { from: from.offset };
 }

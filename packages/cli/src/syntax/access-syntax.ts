@@ -50,7 +50,7 @@ const withRights = (command: Command): Command =>
     .requiredOption('--name <name>', 'the application or person')
     .option(
       '--allow <right:topic>',
-      'produce, consume, resolve or admin, on a topic or prefix*; repeat it',
+      'produce, read, consume, resolve or admin, on a topic or prefix*; repeat it',
       collect,
     )
     .option('--connections <n>', 'limit on each node', wholeNumber(1))

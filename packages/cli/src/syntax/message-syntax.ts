@@ -1,4 +1,5 @@
 /** The commands that send and receive messages, with their arguments and options. */
+import type { GroupPosition } from '@seriatim/client';
 import { InvalidArgumentError, Option, type OptionValues } from 'commander';
 import { HEADER_LINES_MAX } from '../input/parser.ts';
 import { dateOf, PLACES, placeOf } from '../options/place.ts';
@@ -54,6 +55,17 @@ export function addMessageCommands(line: CommandLine): void {
     .option('--partition <n>', 'only this partition', wholeNumber(0))
     .option('--group <group>', 'only this message group')
     .option('--from <place>', `${PLACES}; an offset needs --partition`, placeOf, 'earliest')
+    .addOption(
+      new Option('--after <position>', 'begin after this message of --group: SEQUENCE or EPOCH:SEQUENCE')
+        .argParser(position)
+        .conflicts(['from', 'last']),
+    )
+    .addOption(
+      new Option('--last <n>', 'begin with the newest n messages of --group')
+        .argParser(wholeNumber(0))
+        .conflicts('from'),
+    )
+    .option('--with-epoch', 'add routeEpoch to each line, for --after')
     .option('--until-end', 'stop at the end instead of waiting for more', false)
     .option('--limit <n>', 'stop after this many messages', wholeNumber(1))
     .action(run(() => import('../commands/read-command.ts'), 'read'));
@@ -74,6 +86,14 @@ export function addMessageCommands(line: CommandLine): void {
     .option('--max <n>', 'stop after this many messages', wholeNumber(1))
     .action(run(() => import('../commands/consume-command.ts'), 'consume', subscriptionOf));
   addBench(line);
+}
+
+function position(text: string): number | GroupPosition {
+  const [, routeEpoch, sequence] = /^(?:(\d{1,15}):)?(\d{1,15})$/.exec(text) ?? [];
+  if (sequence === undefined)
+    throw new InvalidArgumentError('Give a sequence such as 17, or a route epoch and a sequence such as 5:17.');
+  if (routeEpoch === undefined) return Number(sequence);
+  return { routeEpoch: Number(routeEpoch), sequence: Number(sequence) };
 }
 
 function delay(text: string): number {

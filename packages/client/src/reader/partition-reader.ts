@@ -2,10 +2,8 @@ import type { Buffer } from 'node:buffer';
 import { markAsUntransferable } from 'node:worker_threads';
 import {
   decodeFetchResponse,
-  FETCH_FROM_EARLIEST,
-  FETCH_FROM_LATEST,
-  FETCH_FROM_OFFSET,
   type FetchRequest,
+  missedBetween,
   RefusalError,
 } from '@seriatim/protocol';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
@@ -19,9 +17,8 @@ import {
 import type { IncomingStream } from '../contracts/ports.ts';
 import { messagesOf, type StoredMessage } from '../contracts/record.ts';
 import { Backoff } from '../runtime/backoff.ts';
+import { beginsAtStored, type ReadStart, startFields } from './read-start.ts';
 
-/** Where to begin: at the first stored message, after the last one, or at an offset. */
-export type ReadFrom = 'earliest' | 'latest' | number;
 
 /** What to read of one partition. */
 export interface PartitionRead {
@@ -30,12 +27,15 @@ export interface PartitionRead {
   readonly partition: number | undefined;
   /** Empty: all groups. */
   readonly group: string;
-  readonly from: ReadFrom;
+  readonly from: ReadStart;
   readonly untilEnd: boolean;
   readonly responseBytes: number;
   /** The read fails if retries bring no response for this long. */
   readonly timeoutMilliseconds: number;
 }
+
+/** Takes messages. `removed` messages of a followed group are missing before them. */
+type Sink = (batch: readonly StoredMessage[], removed: number) => Promise<void>;
 
 /**
  * How long OFFSET_OUT_OF_RANGE is retried. A new leader knows the end of its log only after its
@@ -57,20 +57,25 @@ export class PartitionReader {
   readonly #read: PartitionRead;
   #stream: IncomingStream<unknown> | null = null;
   #closed = false;
+  /** Where the read begins while {@link #next} is not known. */
+  #from: ReadStart;
   /** The partition that is read now; undefined until it is known. */
   #partition: number | undefined;
   /** Epoch of the group's route to that partition; 0 if no group is followed. */
   #routeEpoch = 0;
   /** The next offset to read; undefined until it is known. */
   #next: number | undefined;
-  /** True from the first message on. The reader must then hear of a gap. */
-  #hasMessages = false;
+  /** Undefined before the first message. After it, the reader must hear of a gap. */
+  #lastSequence: number | undefined;
+  /** True from the first message on that is not before the read's start time. */
+  #hasReachedTime = false;
   /** The cluster's generation at the first response. Offsets mean nothing in another cluster. */
   #generation: number | undefined;
 
   constructor(cluster: ClusterConnection, read: PartitionRead) {
     this.#cluster = cluster;
     this.#read = read;
+    this.#from = read.from;
     this.#partition = read.partition;
     this.#next = typeof read.from === 'number' ? read.from : undefined;
   }
@@ -79,7 +84,7 @@ export class PartitionReader {
    * Gives batches to `sink`, one after the other, until the end or `close`. Rejects with a
    * SeriatimError.
    */
-  async run(sink: (batch: readonly StoredMessage[]) => Promise<void>): Promise<void> {
+  async run(sink: Sink): Promise<void> {
     const { clock, view, identity, backoff: config } = this.#cluster;
     const { topic, timeoutMilliseconds } = this.#read;
     const backoff = new Backoff(config, clock);
@@ -108,9 +113,10 @@ export class PartitionReader {
         // failure.
         if (backoff.failures === 0) progressAt = clock.now();
         const pause = backoff.failed();
+        if (error.code === 'INVALID_REQUEST' && this.#avoidNewStart(error)) continue;
         const isOutOfRange = error.code === 'OFFSET_OUT_OF_RANGE';
         // Retention has removed the start of the log. The read begins at the new start.
-        const beginsAgain = isOutOfRange && this.#read.from === 'earliest' && !this.#hasMessages;
+        const beginsAgain = isOutOfRange && beginsAtStored(this.#from) && this.#lastSequence === undefined;
         if (beginsAgain) this.#next = undefined;
         const patience = beginsAgain || (isOutOfRange && before !== undefined && before !== this.#read.from);
         const limit = patience ? BEHIND_MILLISECONDS : timeoutMilliseconds;
@@ -134,7 +140,7 @@ export class PartitionReader {
   async #drain(
     stream: IncomingStream<Buffer>,
     leftMilliseconds: number,
-    sink: (batch: readonly StoredMessage[]) => Promise<void>,
+    sink: Sink,
     onResponse: () => void,
   ): Promise<void> {
     this.#stream = stream;
@@ -155,14 +161,45 @@ export class PartitionReader {
         // The first response of a stream from `latest` has no messages. It tells where the stream
         // begins.
         this.#next = last === undefined ? response.baseOffset : last.offset + 1;
-        if (last === undefined) continue;
-        this.#hasMessages = true;
-        await sink(batch);
+        const removed = Math.max(response.removedMessages, this.#missedBefore(batch));
+        this.#lastSequence = last?.sequence ?? this.#lastSequence;
+        const wanted = this.#fromStartTime(batch);
+        if (wanted.length > 0 || removed > 0) await sink(wanted, removed);
       }
     } finally {
       stream.cancel();
       this.#stream = null;
     }
+  }
+
+  /** A new stream does not know the last message of the broken one, so the reader counts too. */
+  #missedBefore([first]: readonly StoredMessage[]): number {
+    const isFollowed = this.#read.partition === undefined;
+    if (!isFollowed || first === undefined || this.#lastSequence === undefined) return 0;
+    return missedBetween(this.#lastSequence, first.sequence);
+  }
+
+  /** A node also gives messages before the start time if that is in the future, or the node is old. */
+  #fromStartTime(batch: readonly StoredMessage[]): readonly StoredMessage[] {
+    const { from } = this.#read;
+    if (typeof from !== 'object' || !('time' in from) || this.#hasReachedTime) return batch;
+    const first = batch.findIndex(({ timestamp }) => timestamp >= from.time);
+    this.#hasReachedTime = first >= 0;
+    return first < 0 ? [] : batch.slice(first);
+  }
+
+  /**
+   * Handles a node of an earlier release, which knows only offsets, `earliest` and `latest`.
+   * Returns true if the read can do without the start that the node has refused.
+   */
+  #avoidNewStart(error: RefusalError): boolean {
+    if (this.#next !== undefined || typeof this.#from !== 'object') return false;
+    if ('time' in this.#from) {
+      this.#from = 'earliest';
+      return true;
+    }
+    const message = `the node does not know "after" and "last"; upgrade all nodes (${error.message})`;
+    throw this.#failed(new RefusalError('UNSUPPORTED', message));
   }
 
   /**
@@ -209,15 +246,11 @@ export class PartitionReader {
   }
 
   #request(): FetchRequest {
-    const { topic, group, from, untilEnd, responseBytes } = this.#read;
+    const { topic, group, untilEnd, responseBytes } = this.#read;
     const followGroup = this.#read.partition === undefined;
     const partition = this.#partition ?? 0;
-    const place =
-      this.#next !== undefined
-        ? { from: FETCH_FROM_OFFSET, offset: this.#next }
-        : { from: from === 'latest' ? FETCH_FROM_LATEST : FETCH_FROM_EARLIEST, offset: 0 };
-    const routeEpoch = this.#routeEpoch;
-    return { topic, partition, group, untilEnd, responseBytes, followGroup, routeEpoch, ...place };
+    const start = startFields(this.#next ?? this.#from, this.#routeEpoch);
+    return { topic, partition, group, untilEnd, responseBytes, followGroup, ...start };
   }
 
   #failed(error: RefusalError): SeriatimError {

@@ -1,23 +1,17 @@
 import { beginNow, CALL_OPTIONS, ClusterClient } from '../connection/cluster-client.ts';
 import { DEFAULT_TIMEOUT_MILLISECONDS } from '../connection/cluster-connection.ts';
 import { refreshWithin } from '../connection/request-sender.ts';
-import {
-  accepting,
-  type Durations,
-  fields,
-  flag,
-  invalidArgument,
-  optional,
-} from '../contracts/arguments.ts';
+import { callback, type Durations, fields, flag, optional } from '../contracts/arguments.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import type { StoredMessage } from '../contracts/record.ts';
 import { nameText, partitionNumber } from '../contracts/request-checks.ts';
 import { MergeQueue } from './merge-queue.ts';
 import { PartitionLookups } from './partition-lookups.ts';
-import { PartitionReader, type ReadFrom } from './partition-reader.ts';
+import { PartitionReader } from './partition-reader.ts';
+import { START_CHECKS, type StartOptions, startOf } from './read-start.ts';
 
 /** What to read. */
-export interface ReadOptions extends Durations<'timeoutMilliseconds'> {
+export interface ReadOptions extends StartOptions, Durations<'timeoutMilliseconds'> {
   readonly topic: string;
   /**
    * Default: all partitions, merged as their messages arrive. The order within each partition is
@@ -30,8 +24,11 @@ export interface ReadOptions extends Durations<'timeoutMilliseconds'> {
    * follows the group to each partition that it moves to. Default: messages of all groups.
    */
   readonly group?: string | undefined;
-  /** Default: `earliest`. An offset needs a partition. */
-  readonly from?: ReadFrom | undefined;
+  /**
+   * With `group` and without `partition`: called before the read leaves out messages that are not
+   * stored any more, with their number. If it throws, the read fails. Default: none.
+   */
+  readonly onRemoved?: ((count: number) => void) | undefined;
   /**
    * End where each partition ended when the read began, instead of waiting for more messages.
    * Default: false.
@@ -56,25 +53,23 @@ const READ = fields<ReadOptions>({
   topic: nameText,
   partition: optional(partitionNumber),
   group: optional(nameText),
-  from: optional(
-    accepting(
-      'earliest, latest or an offset (a whole number from 0 on)',
-      (value) =>
-        value === 'earliest' || value === 'latest' || (Number.isSafeInteger(value) && (value as number) >= 0),
-    ),
-  ),
+  from: optional(START_CHECKS.from),
+  since: optional(START_CHECKS.since),
+  after: optional(START_CHECKS.after),
+  last: optional(START_CHECKS.last),
+  onRemoved: optional(callback()),
   untilEnd: optional(flag),
 });
 
 /** Checks and copies the options of a read. */
 function readOptions(given: unknown): ReadOptions {
   const options = READ(given, 'options');
-  if (typeof options.from !== 'number' || options.partition !== undefined) return options;
-  throw invalidArgument('from', 'an offset needs a partition');
+  startOf(options);
+  return options;
 }
 
 type Item =
-  | { readonly type: 'batch'; readonly batch: readonly StoredMessage[] }
+  | { readonly type: 'batch'; readonly batch: readonly StoredMessage[]; readonly removed: number }
   | { readonly type: 'end' }
   | { readonly type: 'described'; readonly partitions: number }
   | { readonly type: 'error'; readonly error: unknown };
@@ -118,11 +113,14 @@ export class Reader extends ClusterClient {
         const item = await queue.take();
         if (item.type === 'error') throw item.error;
         if (item.type === 'end') ended++;
-        else if (item.type === 'batch') yield item.batch;
-        else {
+        else if (item.type === 'batch') {
+          if (item.removed > 0) options.onRemoved?.(item.removed);
+          if (item.batch.length > 0) yield item.batch;
+        } else {
           // All messages of an added partition are later than the start of this read.
+          const added = options.since === undefined ? { ...options, from: 'earliest' as const } : options;
           while (readers.length < item.partitions)
-            readers.push(this.#open({ ...options, from: 'earliest' }, readers.length, queue));
+            readers.push(this.#open(added, readers.length, queue));
         }
       }
     } finally {
@@ -138,13 +136,13 @@ export class Reader extends ClusterClient {
       topic: options.topic,
       partition,
       group: options.group ?? '',
-      from: options.from ?? 'earliest',
+      from: startOf(options),
       untilEnd: options.untilEnd ?? false,
       responseBytes: RESPONSE_BYTES,
       timeoutMilliseconds: options.timeoutMilliseconds ?? DEFAULT_TIMEOUT_MILLISECONDS,
     });
     reader
-      .run((batch) => queue.put({ type: 'batch', batch }))
+      .run((batch, removed) => queue.put({ type: 'batch', batch, removed }))
       .then(
         () => queue.put({ type: 'end' }),
         (error: unknown) => queue.put({ type: 'error', error }),

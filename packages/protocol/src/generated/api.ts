@@ -762,6 +762,19 @@ export const FETCH_FROM_OFFSET = 0;
 export const FETCH_FROM_EARLIEST = 1;
 /** After the last record that is readable when the call begins. */
 export const FETCH_FROM_LATEST = 2;
+/**
+ * At the first stored record whose time stamp is at least `time_ms`; without one, at the end.
+ * Earlier releases refuse this value and the next two with INVALID_REQUEST.
+ */
+export const FETCH_FROM_TIME = 3;
+/**
+ * Only with `follow_group`: after the message with `after_sequence` and `route_epoch`. If the group
+ * has ended and begun again since that epoch, at its first message. Without an epoch, a sequence
+ * beyond the group's last one gets OFFSET_OUT_OF_RANGE.
+ */
+export const FETCH_FROM_AFTER_SEQUENCE = 4;
+/** Only with `follow_group`: with the group's newest `last_messages` messages. */
+export const FETCH_FROM_LAST_MESSAGES = 5;
 
 // SettlementKind
 
@@ -1471,11 +1484,18 @@ export interface FetchRequest {
    */
   readonly followGroup: boolean;
   /**
-   * Only with `follow_group` and FETCH_FROM_OFFSET. To continue a broken stream, send `partition`
-   * and `route_epoch` of its last response, and the offset after its last message. If that response
-   * had no messages, send its `base_offset`. Records that retention has removed are passed over.
+   * Only with `follow_group`. FETCH_FROM_OFFSET: to continue a broken stream, send `partition` and
+   * `route_epoch` of its last response, and the offset after its last message. If that response had
+   * no messages, send its `base_offset`. Records that retention has removed are passed over. With
+   * FETCH_FROM_AFTER_SEQUENCE: the route epoch of the message with `after_sequence`, or 0.
    */
   readonly routeEpoch: number;
+  /** Only with FETCH_FROM_TIME: milliseconds since 1970-01-01 UTC. */
+  readonly timeMs: number;
+  /** Only with FETCH_FROM_AFTER_SEQUENCE. */
+  readonly afterSequence: number;
+  /** Only with FETCH_FROM_LAST_MESSAGES. */
+  readonly lastMessages: number;
 }
 
 /**
@@ -1512,6 +1532,19 @@ export interface FetchResponse {
    * messages yet.
    */
   readonly routeEpoch: number;
+  /**
+   * Only with `group` and without `follow_group`: the partition that has the group now, and the
+   * epoch of that route. If the epoch is 0, the node knows of no such partition. A stream with
+   * `until_end` that finds no messages still has one response if the group is in another partition.
+   */
+  readonly groupPartition: number;
+  readonly groupRouteEpoch: number;
+  /**
+   * Only with `follow_group`: how many messages of the group the stream has left out just before
+   * this response, because they are not stored any more. After a start at an offset, at a time or
+   * at the end, the stream counts from its first message on.
+   */
+  readonly removedMessages: number;
 }
 
 export interface GetRouteRequest {
@@ -2712,8 +2745,8 @@ export interface CreateIdentityRequest {
   /** 1 to 128 of [A-Za-z0-9._@-]. */
   readonly name: string;
   /**
-   * Up to 64 texts of the form RIGHT:TOPIC. RIGHT is produce, consume, resolve or admin. TOPIC is a
-   * name, or a prefix with `*` at its end.
+   * Up to 64 texts of the form RIGHT:TOPIC. RIGHT is produce, read (from feature level 9), consume,
+   * resolve or admin. TOPIC is a name, or a prefix with `*` at its end.
    */
   readonly grants: readonly string[];
   readonly limits: IdentityLimits | null;

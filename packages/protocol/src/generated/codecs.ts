@@ -276,6 +276,9 @@ export function writeFetchResponse(writer: WireWriter, from: Fields<FetchRespons
   writer.packedField(7, from.runTimestampsMs ?? NONE);
   writer.packedField(8, from.runOffsets ?? NONE);
   writer.varintField(9, from.routeEpoch ?? 0);
+  writer.varintField(10, from.groupPartition ?? 0);
+  writer.varintField(11, from.groupRouteEpoch ?? 0);
+  writer.varintField(12, from.removedMessages ?? 0);
 }
 
 /** {@link FetchResponse} as read. */
@@ -292,6 +295,9 @@ export function readFetchResponse(reader: WireReader): DecodedFetchResponse {
   const runTimestampsMs: number[] = [];
   const runOffsets: number[] = [];
   let routeEpoch: number = 0;
+  let groupPartition: number = 0;
+  let groupRouteEpoch: number = 0;
+  let removedMessages: number = 0;
   const messageStarts: number[] = [];
   const messageEnds: number[] = [];
   while (!reader.done) {
@@ -313,10 +319,13 @@ export function readFetchResponse(reader: WireReader): DecodedFetchResponse {
       case 58: case 56: reader.repeated(tag & 7, runTimestampsMs, true); break;
       case 66: case 64: reader.repeated(tag & 7, runOffsets); break;
       case 72: routeEpoch = reader.varint(); break;
+      case 80: groupPartition = reader.varint(); break;
+      case 88: groupRouteEpoch = reader.varint(); break;
+      case 96: removedMessages = reader.varint(); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { partition, baseOffset, highWatermark, runLengths, runSequences, runRouteEpochs, runTimestampsMs, runOffsets, routeEpoch, bytes: reader.bytes, messageStarts, messageEnds };
+  return { partition, baseOffset, highWatermark, runLengths, runSequences, runRouteEpochs, runTimestampsMs, runOffsets, routeEpoch, groupPartition, groupRouteEpoch, removedMessages, bytes: reader.bytes, messageStarts, messageEnds };
 }
 
 /** The bytes of FetchResponse. `messages` holds its messages as they are stored: tag, length, bytes. */

@@ -13,6 +13,7 @@ import type { Random } from '../simulation/random.ts';
 import type { Scheduler } from '../simulation/scheduler.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';
 import { addressOf, type ReachedNode } from './node-addresses.ts';
+import { openFetch } from './fetch-channel.ts';
 
 const WAY = [0.2, 3] as const;
 const DELAY_MIN = 0.001;
@@ -109,7 +110,7 @@ export class CutTransport implements BrokerTransport {
         this.#call(broker, timeout, (to, deadline) => to.answer(name, request, deadline)),
       orderedProduce: produce,
       produce,
-      fetch: unsupported('fetch'),
+      fetch: (request) => openFetch(this.#scheduler, broker(), request),
       listRoutes: unsupported('listRoutes'),
       listParkedGroups: unsupported('listParkedGroups'),
       consume: (listener) => this.#consume(broker(), listener),

@@ -2,124 +2,117 @@
  * Reads a group in the order of its sequences, wherever its messages are stored. Each move begins a
  * *stay* in another partition, with a higher route epoch. The stays are read one after the other.
  */
-import { encodeFetchResponse, type FetchRequest, RefusalError } from '@seriatim/protocol';
-import { routeOf } from '../../contracts/cluster.ts';
+import { FETCH_FROM_EARLIEST, FETCH_FROM_LATEST, FETCH_FROM_OFFSET, missedBetween } from '@seriatim/protocol';
 import type { GroupStay } from '../../contracts/partition.ts';
 import { placeOfGroup } from '../../partition-calls/sleeping-groups.ts';
-import type { ApiContext } from '../context.ts';
-import { requirePartition, requireTopic } from '../look-up.ts';
-import { type FetchPlace, fetchRecords, placeOf, untilLed } from './fetch.ts';
+import { pauseUnless } from '../../runtime/deadline.ts';
+import { requireTopic } from '../look-up.ts';
+import { fetchRecords, ROUTE_MILLISECONDS } from './fetch.ts';
+import { type FetchPart, type FetchPlace, type FetchStream, routedStay, staysUpTo } from './fetch-stream.ts';
+import { findStart, type GroupStart } from './group-start.ts';
+import type { GroupWatch } from './group-watch.ts';
 
-/** Pause before the route table is read again for a group without a new route, milliseconds. */
-const ROUTE_MILLISECONDS = 50;
 /** Time to bring the route table up to date, milliseconds. */
 const CATCH_UP_MILLISECONDS = 5_000;
+/** The read begins with the group's first stored message, whenever that comes. */
+const AT_FIRST: GroupStart = { place: null, previous: 0, removed: 0 };
 
-/**
- * Yields the responses to one FetchRequest, from its partition or from all that its group has been
- * in. Throws as {@link fetchRecords} does.
- */
-export async function* serveFetch(
-  context: ApiContext,
-  request: FetchRequest,
-  signal: AbortSignal,
-  responseBytesMax: () => number,
-): AsyncGenerator<Buffer, void, undefined> {
-  const begin = placeOf(context, request);
-  if (!request.followGroup) {
-    yield* fetchRecords(context, request, begin, signal, responseBytesMax);
-    return;
+/** Yields the responses to a request with `followGroup`. Throws as {@link fetchRecords} does. */
+export async function* fetchGroup(stream: FetchStream): AsyncGenerator<FetchPart, void, undefined> {
+  const { request, signal } = stream;
+  const start = await startOf(stream);
+  let { place, previous } = start;
+  if (place !== null && start.removed > 0) {
+    const { partition, routeEpoch, offset } = place;
+    yield { partition, routeEpoch, baseOffset: offset, removedMessages: start.removed };
   }
-  if (request.group === '') throw new RefusalError('INVALID_REQUEST', 'follow_group needs a group');
-  let place = await firstPlace(context, request, begin, signal);
-  if (place === null && !request.untilEnd) yield beforeAll();
+  // An empty response says that the stream begins before the group's first message.
+  if (place === null && !request.untilEnd) yield {};
+  const withRemoved = (part: FetchPart): FetchPart => {
+    const { runSequences = [], runLengths = [] } = part;
+    const [first] = runSequences;
+    if (first === undefined) return part;
+    const removedMessages = previous === null ? 0 : missedBetween(previous, first);
+    previous = (runSequences.at(-1) as number) + (runLengths.at(-1) as number) - 1;
+    return { ...part, removedMessages };
+  };
   for (let after = 0; !signal.aborted; place = null) {
-    place ??= await nextPlace(context, request, after, signal);
+    place ??= await nextPlace(stream, after);
     if (place === null) return;
-    const hasLeft = yield* fetchRecords(context, request, place, signal, responseBytesMax);
-    if (!hasLeft) return;
+    const parts = fetchRecords(stream, place);
+    try {
+      let next = await parts.next();
+      for (; next.done !== true; next = await parts.next()) yield withRemoved(next.value);
+      if (!next.value) return;
+    } finally {
+      await parts.return(false);
+    }
     after = place.routeEpoch;
   }
 }
 
-/** Where the request says that it begins; null: with the group's first message. */
-async function firstPlace(
-  context: ApiContext,
-  request: FetchRequest,
-  { from, partition, offset }: FetchPlace,
-  signal: AbortSignal,
-): Promise<FetchPlace | null> {
-  const { routeEpoch } = request;
-  if (from === 'offset') return routeEpoch === 0 ? null : { partition, from, offset, routeEpoch };
-  if (from === 'earliest') return null;
+/** Where the request says that it begins. */
+async function startOf(stream: FetchStream): Promise<GroupStart> {
+  const { context, request, signal } = stream;
+  const { from, partition, offset, routeEpoch } = request;
+  const at = (place: FetchPlace): GroupStart => ({ place, previous: null, removed: 0 });
+  if (from === FETCH_FROM_EARLIEST) return AT_FIRST;
+  if (from === FETCH_FROM_OFFSET)
+    return routeEpoch === 0 ? AT_FIRST : at({ partition, from: 'offset', offset, routeEpoch });
   // An old route would lead to messages that are not new.
   await context.catchUp(context.clock.now() + CATCH_UP_MILLISECONDS);
-  const route = signal.aborted ? null : await presentStay(context, request);
-  return route === null ? null : { ...route, from, offset: 0 };
+  const present = signal.aborted ? null : await presentStay(stream);
+  if (present === null) return AT_FIRST;
+  if (from === FETCH_FROM_LATEST) return at({ ...present, from: 'latest', offset: 0 });
+  return (await findStart(stream, present)) ?? AT_FIRST;
 }
 
 /** The group's first stay after a route epoch; null: there is none, or `signal` aborted. */
-async function nextPlace(
-  context: ApiContext,
-  request: FetchRequest,
-  after: number,
-  signal: AbortSignal,
-): Promise<FetchPlace | null> {
-  const present = await newerRoute(context, request, after, signal);
-  if (present === null) return null;
-  const question = {
-    from: 'earliest',
-    offset: 0,
-    bytesMax: 1,
-    group: request.group,
-    routeEpoch: present.routeEpoch,
-    waitMilliseconds: 0,
-    // A new leader may not know yet that the group has arrived.
-    confirm: true,
-  } as const;
-  const partition = requirePartition(requireTopic(context.state, request.topic), present.partition);
-  const answer = await untilLed(context, partition, question, signal);
-  if (answer === null) return null;
-  const earlier = answer.stay?.earlier.find(({ routeEpoch }) => routeEpoch > after);
-  const { partition: number, routeEpoch } = earlier ?? present;
-  return { partition: number, routeEpoch, from: 'earliest', offset: 0 };
+async function nextPlace(stream: FetchStream, after: number): Promise<FetchPlace | null> {
+  const present = await newerRoute(stream, after);
+  const stays = present && (await staysUpTo(stream, present));
+  const next = stays?.find(({ routeEpoch }) => routeEpoch > after);
+  return next === undefined ? null : { ...next, from: 'earliest', offset: 0 };
 }
 
 /**
  * Waits until the group has a route with a higher epoch. With `untilEnd`, resolves with null if it
  * has none now.
  */
-async function newerRoute(
-  context: ApiContext,
-  request: FetchRequest,
-  after: number,
-  signal: AbortSignal,
-): Promise<GroupStay | null> {
+async function newerRoute(stream: FetchStream, after: number): Promise<GroupStay | null> {
+  const { context, followers, request, signal } = stream;
   const { clock, state } = context;
   let searched: unknown;
   const newer = async (): Promise<GroupStay | null> => {
     const { id } = requireTopic(state, request.topic);
     // A search can find something new only after more groups have gone to sleep.
-    if (routeOf(state, id, request.group) === undefined && state.sleepProgress(id) === searched) return null;
+    if (routedStay(stream) === undefined && state.sleepProgress(id) === searched) return null;
     searched = state.sleepProgress(id);
-    const route = await presentStay(context, request);
+    const route = await presentStay(stream);
     return route !== null && route.routeEpoch > after ? route : null;
   };
-  let route = await newer();
-  if (route === null && request.untilEnd) {
-    await context.catchUp(clock.now() + CATCH_UP_MILLISECONDS);
-    return newer();
+  if (request.untilEnd) {
+    return (await newer()) ?? context.catchUp(clock.now() + CATCH_UP_MILLISECONDS).then(newer);
   }
-  for (; route === null && !signal.aborted; route = await newer()) {
-    await new Promise<void>((resolve) => clock.after(ROUTE_MILLISECONDS, resolve));
+  const watched = { group: request.group, shard: null, topic: requireTopic(state, request.topic).id };
+  let watch: GroupWatch | null = null;
+  try {
+    while (!signal.aborted) {
+      watch ??= followers.watch(watched, signal);
+      watch?.reset();
+      // An old route goes away or changes soon. That wakes no watch.
+      const hasRoute = routedStay(stream) !== undefined;
+      const route = await newer();
+      if (route !== null) return route;
+      await (watch === null || hasRoute ? pauseUnless(clock, ROUTE_MILLISECONDS, signal) : watch.changed());
+    }
+    return null;
+  } finally {
+    watch?.close();
   }
-  return route;
 }
 
 /** Where the group is, as this node knows it. Rejects with UNKNOWN_TOPIC or NOT_READY. */
-async function presentStay(context: ApiContext, { topic, group }: FetchRequest): Promise<GroupStay | null> {
+async function presentStay({ context, request: { topic, group } }: FetchStream): Promise<GroupStay | null> {
   return (await placeOfGroup(context, requireTopic(context.state, topic).id, group)) ?? null;
 }
-
-/** Says that a stream begins before the group's first message. */
-const beforeAll = (): Buffer => encodeFetchResponse({}, []);

@@ -8,7 +8,7 @@ import {
 import { GRANT, RIGHTS } from '@seriatim/protocol/grants';
 import { BOOTSTRAP_NAME, type Identity } from '../../access/identity.ts';
 import type { MetaCommand } from '../../meta/execute.ts';
-import { ACCESS_LEVEL } from '../../meta/model.ts';
+import { ACCESS_LEVEL, FOLLOWING_LEVEL } from '../../meta/model.ts';
 import type { ControlContext } from '../context.ts';
 
 const GRANTS_MAX = 64;
@@ -37,6 +37,7 @@ export class MetaAccessAdmin {
       throw invalid(`the grant ${JSON.stringify(wrong.slice(0, 150))} is not RIGHT:TOPIC. ${rule}`);
     }
     if (!/^(?:[0-9a-f]{64})?$/.test(tokenHash)) throw invalid('token_hash must be 64 of [0-9a-f], or empty');
+    if (grants.some((grant) => grant.startsWith('read:'))) await this.#requireReadRight(deadline);
     const identity = { name, grants, tokenHash, limits: limits ?? NO_LIMITS };
     await this.#submit(
       { type: 'createIdentity', ...identity, createdMs: this.#context.clock.wallTime() },
@@ -63,6 +64,18 @@ export class MetaAccessAdmin {
     return this.#submit(
       { type: 'recordAudit', node, bootNumber, batch, events },
       clock.now() + RECORD_MILLISECONDS,
+    );
+  }
+
+  /** An older node would refuse every read of an identity that has only this right. */
+  async #requireReadRight(deadline: number): Promise<void> {
+    const { catchUp, state, waits } = this.#context;
+    await waits.untilEveryNodeKnows('identities', ACCESS_LEVEL, deadline);
+    if (state.featureLevel < FOLLOWING_LEVEL) await catchUp(deadline);
+    if (state.featureLevel >= FOLLOWING_LEVEL) return;
+    throw new RefusalError(
+      'UNSUPPORTED',
+      `the right "read" needs feature level ${FOLLOWING_LEVEL}, and the cluster has ${state.featureLevel}; upgrade all nodes, then run: seriatim cluster upgrade --finish`,
     );
   }
 

@@ -17,6 +17,8 @@ import type { TimerEvent } from './timer-events.ts';
 
 /** Bytes of entries that {@link LogReader.findRun} reads at a time. */
 const FIND_BYTES = 256 * 1024;
+/** A read of so many bytes returns one entry. */
+export const ONE_ENTRY = 1;
 
 /** Reads the entries for a search, like {@link LogReader.read}. */
 type ReadEntries = (offset: number) => Promise<EntriesFound>;
@@ -138,7 +140,10 @@ export class LogReader {
       cutBefore(run, run.offset + minSequence - run.sequence);
       return run.count === 0 ? undefined : firstMessage(run);
     };
-    return this.findRun(key, offset, Number.POSITIVE_INFINITY, take, read);
+    // The group's index finds the entry of its next message. A search needs more entries.
+    const isNext = key !== UNGROUPED_KEY && minSequence === 0;
+    const readEntries: ReadEntries = (from) => this.read(from, isNext ? ONE_ENTRY : FIND_BYTES, key);
+    return this.findRun(key, offset, Number.POSITIVE_INFINITY, take, read ?? readEntries);
   }
 
   /**

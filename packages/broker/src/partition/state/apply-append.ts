@@ -44,6 +44,7 @@ export function applyAppend(state: CommandTarget, header: AppendHeader, entry: E
     offset += count;
   }
   if (offset === base) return;
+  state.listeners.notify((listener) => listener.changed?.(groups));
   state.nextOffset = offset;
   state.lastTimestamp = header.timestamp;
   state.traffic.note(header);

@@ -106,7 +106,8 @@ export function applySeal(state: CommandTarget, routes: readonly GroupRoute[]): 
       state.highestForgotten = Math.max(state.highestForgotten, routeEpoch);
     }
   }
-  state.listeners.notify((listener) => listener.sealed?.());
+  const sealed = routes.map(({ group }) => group);
+  state.listeners.notify((listener) => listener.sealed?.(sealed));
 }
 
 /**

@@ -37,6 +37,8 @@ export class StateListeners {
 export interface StateListener {
   /** Records up to the new high watermark can be read. */
   advanced?(): void;
+  /** An entry has messages of these groups. The high watermark is still before them. */
+  changed?(groups: readonly GroupNumber[]): void;
   /**
    * Retention removed the records below `lowWatermark`, or an image with this low watermark was
    * restored.
@@ -58,8 +60,8 @@ export interface StateListener {
   sendsCarried?(entry: Entry, command: CarryCommand): void;
   /** An outbox has become shorter. */
   forwarded?(): void;
-  /** Groups moved away. */
-  sealed?(): void;
+  /** These groups moved away. */
+  sealed?(names: readonly string[]): void;
   /** Retention ended sleeping groups. Numbers from this one on may be free again. */
   freed?(from: GroupNumber): void;
   /** A group woke, and the subscriptions have its counts of dead letters again. */

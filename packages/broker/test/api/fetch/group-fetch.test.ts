@@ -12,7 +12,8 @@ import {
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ApiContext } from '../../../src/api/context.ts';
-import { serveFetch } from '../../../src/api/fetch/group-fetch.ts';
+import { Followers } from '../../../src/api/fetch/followers.ts';
+import { serveFetch } from '../../../src/api/fetch/serve-fetch.ts';
 import { Fitness } from '../../../src/contracts/fitness.ts';
 import { encodeRemoveBefore } from '../../../src/partition/state/command.ts';
 import { serveLeader } from '../../../src/partition-calls/leader-call.ts';
@@ -63,6 +64,8 @@ class Node {
         findRoute: () => (this.#routes.has('a') ? 0 : -1),
         routePartition: () => route().partition,
         routeEpoch: () => route().epoch,
+        // At this level, readers poll. The tests with whole nodes cover the later levels.
+        featureLevel: 8,
         shardOwner: () => 1,
         topicById: () => ({ partitions }),
         sleepProgress: () => undefined,
@@ -137,7 +140,9 @@ class GroupReader {
   }
 
   async #read(signal: AbortSignal): Promise<void> {
-    for await (const answer of serveFetch(this.#node.ports, this.#request, signal, () => 1_000)) {
+    const context = this.#node.ports;
+    const stream = { context, followers: new Followers(context), request: this.#request, signal };
+    for await (const answer of serveFetch({ ...stream, responseBytesMax: () => 1_000 })) {
       const { bytes, messageStarts, messageEnds, ...response } = decodeFetchResponse(answer);
       messageStarts.forEach(
         (start, at) => void this.seen.push(bytes.toString('utf8', start, messageEnds[at])),

@@ -1,5 +1,5 @@
 import type { Entry } from '@seriatim/raft';
-import { firstMessage, type Head } from '../../read/log-reader.ts';
+import { firstMessage, type Head, ONE_ENTRY } from '../../read/log-reader.ts';
 import { cutBefore, type RecordRun, RunCursor } from '../../read/run-cursor.ts';
 import { type GroupKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import type { EntriesFound } from '../../state/memory-tail.ts';
@@ -15,8 +15,6 @@ const EVICTED_TO = 0.75;
 const IDLE_MILLISECONDS = 60_000;
 /** A slow read, as of a damaged segment, holds the next read back for at most this long. */
 const WAIT_MILLISECONDS = 100;
-/** A read of so many bytes returns one entry. */
-export const ONE_ENTRY = 1;
 const KEYS = 2 ** 32;
 
 /** The scan reads messages to deliver them. Operators and dead letters need only heads. */

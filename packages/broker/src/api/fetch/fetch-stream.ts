@@ -1,0 +1,71 @@
+import { encodeFetchResponse, type FetchRequest, type FetchResponse } from '@seriatim/protocol';
+import { type PartitionView, routeOf } from '../../contracts/cluster.ts';
+import type { GroupStay, RecordRange } from '../../contracts/partition.ts';
+import type { ReadAnswer, ReadFrom, ReadRequest } from '../../partition-calls/range-codec.ts';
+import { readFromLeader } from '../../partition-calls/read-range.ts';
+import type { ApiContext } from '../context.ts';
+import { requirePartition, requireTopic } from '../look-up.ts';
+import type { Followers } from './followers.ts';
+import { untilLed } from './until-led.ts';
+
+/** One call of Fetch, and what it needs of its node. */
+export interface FetchStream {
+  readonly context: ApiContext;
+  readonly followers: Followers;
+  readonly request: FetchRequest;
+  readonly signal: AbortSignal;
+  readonly responseBytesMax: () => number;
+}
+
+/** Where to read in one partition. */
+export interface FetchPlace {
+  readonly partition: number;
+  readonly from: ReadFrom;
+  /** Used only if `from` is `offset`. */
+  readonly offset: number;
+  /** Not 0: only records of the group in this epoch of its route. */
+  readonly routeEpoch: number;
+}
+
+/** A response before it is encoded. */
+export type FetchPart = Partial<Omit<FetchResponse, 'messages'>> & Partial<Pick<RecordRange, 'body'>>;
+
+export const encodePart = (part: FetchPart): Buffer => encodeFetchResponse(part, part.body ?? []);
+
+/** Throws UNKNOWN_TOPIC or UNKNOWN_PARTITION. */
+export const partitionOf = ({ context, request }: FetchStream, number: number): PartitionView =>
+  requirePartition(requireTopic(context.state, request.topic), number);
+
+/** Reads one range at a partition's leader. Rejects and gives null like {@link untilLed}. */
+export function readLed(
+  { context, followers, request: { group }, signal }: FetchStream,
+  partition: PartitionView,
+  question: Omit<ReadRequest, 'shard' | 'group'>,
+): Promise<ReadAnswer | null> {
+  const read = () => readFromLeader(context, partition, { ...question, group }, signal);
+  const takesTurns = group !== '' && question.waitMilliseconds === 0;
+  const ask = takesTurns ? () => followers.inTurn(partition.shard, read) : read;
+  return untilLed(context, partition, ask, signal);
+}
+
+/** The stays of the group up to `present`, oldest first. Null: the stream's signal aborted. */
+export async function staysUpTo(stream: FetchStream, present: GroupStay): Promise<GroupStay[] | null> {
+  const answer = await readLed(stream, partitionOf(stream, present.partition), {
+    from: 'latest',
+    offset: 0,
+    bytesMax: 1,
+    routeEpoch: present.routeEpoch,
+    waitMilliseconds: 0,
+    // A new leader may not know yet that the group has arrived.
+    confirm: true,
+  });
+  if (answer === null) return null;
+  const stays = [...(answer.stay?.earlier ?? []), present];
+  return stays.map(({ partition, routeEpoch }) => ({ partition, routeEpoch }));
+}
+
+/** Where this node's route table has the group; undefined: it sleeps, or does not exist. */
+export function routedStay({ context: { state }, request }: FetchStream): GroupStay | undefined {
+  const route = routeOf(state, requireTopic(state, request.topic).id, request.group);
+  return route && { partition: route.partition, routeEpoch: route.epoch };
+}

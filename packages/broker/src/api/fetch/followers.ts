@@ -1,0 +1,115 @@
+import type { NodeId, ShardId } from '@seriatim/multiraft';
+import { hashOfGroup } from '../../contracts/changes.ts';
+import type { TopicId } from '../../contracts/cluster.ts';
+import { FOLLOWING_LEVEL, type GroupColumns } from '../../meta/model.ts';
+import type { ApiContext } from '../context.ts';
+import { ChangeFeed } from './change-feed.ts';
+import { GroupWatch, WatchTable } from './group-watch.ts';
+
+/**
+ * Reads of groups that this node has under way at one other node. Further ones wait here. A
+ * fail-over wakes all readers of a partition, and they must leave calls for the sends.
+ */
+export const GROUP_READS_MAX = 256;
+
+/** What a reader of a group waits for. */
+export interface WatchedGroup {
+  readonly group: string;
+  /** If set, a message or a seal in this partition wakes the reader. */
+  readonly shard: ShardId | null;
+  /** If set, a route that the group gets in this topic wakes the reader. */
+  readonly topic: TopicId | null;
+}
+
+interface ReadLine {
+  running: number;
+  readonly waiting: Set<() => void>;
+}
+
+/** The readers of single groups on this node. One that waits has no timer and no call. */
+export class Followers {
+  readonly #context: ApiContext;
+  readonly #feeds = new Map<ShardId, ChangeFeed>();
+  readonly #topics = new Map<TopicId, WatchTable>();
+  readonly #lines = new Map<NodeId, ReadLine>();
+  #hearsOfRoutes = false;
+
+  constructor(context: ApiContext) {
+    this.#context = context;
+  }
+
+  /** Close the watch after use. Null: not all nodes report changes yet, so the reader must poll. */
+  watch({ group, shard, topic }: WatchedGroup, signal: AbortSignal): GroupWatch | null {
+    const canWatch = this.#context.state.featureLevel >= FOLLOWING_LEVEL;
+    if (!canWatch) return null;
+    const watch = new GroupWatch(hashOfGroup(Buffer.from(group, 'utf8')), signal);
+    if (shard !== null) this.#watchChanges(shard, watch);
+    if (topic !== null) this.#watchRoutes(topic, watch);
+    return watch;
+  }
+
+  /** A reader must have read a partition up to this offset before it relies on its watch. */
+  reportedEnd(shard: ShardId): number {
+    return this.#feeds.get(shard)?.highWatermark ?? 0;
+  }
+
+  /** Runs a read that does not wait for messages, within {@link GROUP_READS_MAX}. */
+  async inTurn<Answer>(shard: ShardId, read: () => Promise<Answer>): Promise<Answer> {
+    const leader = this.#context.leaders.leader(shard)?.node;
+    if (leader === undefined || leader === this.#context.node) return read();
+    const line = this.#lines.get(leader) ?? { running: 0, waiting: new Set() };
+    this.#lines.set(leader, line);
+    if (line.running < GROUP_READS_MAX) line.running++;
+    else await new Promise<void>((resolve) => line.waiting.add(resolve));
+    try {
+      return await read();
+    } finally {
+      const [next] = line.waiting;
+      if (next === undefined) line.running--;
+      else line.waiting.delete(next);
+      next?.();
+    }
+  }
+
+  #watchChanges(shard: ShardId, watch: GroupWatch): void {
+    const running = this.#feeds.get(shard);
+    const feed = running ?? new ChangeFeed(this.#context, shard);
+    feed.add(watch);
+    if (running !== undefined) return;
+    this.#feeds.set(shard, feed);
+    void feed.run(() => this.#feeds.delete(shard));
+  }
+
+  #watchRoutes(topic: TopicId, watch: GroupWatch): void {
+    this.#listenToRoutes();
+    const table = this.#topics.get(topic) ?? new WatchTable();
+    this.#topics.set(topic, table);
+    table.add(watch);
+    watch.onClose(() => {
+      if (table.isEmpty) this.#topics.delete(topic);
+    });
+  }
+
+  #listenToRoutes(): void {
+    if (this.#hearsOfRoutes) return;
+    this.#hearsOfRoutes = true;
+    const { state } = this.#context;
+    state.onRoutes((topics) => {
+      if (topics === null) this.#wakeTopics(() => true);
+      else for (const groups of topics) this.#wakeGroups(groups);
+    });
+    state.onChange(() => this.#wakeTopics((topic) => state.topicById(topic) === undefined));
+  }
+
+  #wakeGroups({ topic, ends, bytes }: GroupColumns): void {
+    const table = this.#topics.get(topic);
+    if (table === undefined) return;
+    for (const [row, end] of ends.entries()) table.wake(hashOfGroup(bytes, ends[row - 1] ?? 0, end), 0);
+  }
+
+  #wakeTopics(isMeant: (topic: TopicId) => boolean): void {
+    for (const [topic, table] of this.#topics) {
+      if (isMeant(topic)) for (const watch of table.all()) watch.wake(0);
+    }
+  }
+}

@@ -1,0 +1,144 @@
+/**
+ * Finds where the read of a group begins: after a sequence, at a time, or with its last messages.
+ * Sequences and time stamps rise with the offsets of a stay, so a binary search finds each of them.
+ */
+import {
+  FETCH_FROM_LAST_MESSAGES,
+  FETCH_FROM_TIME,
+  type FetchRequest,
+  missedBetween,
+  RefusalError,
+} from '@seriatim/protocol';
+import type { GroupStay } from '../../contracts/partition.ts';
+import { askLeader } from '../../partition-calls/leader-call.ts';
+import { FIND_GROUPS, LOOK_UP_MILLISECONDS } from '../../partition-calls/sleeping-groups.ts';
+import { type FetchPlace, type FetchStream, partitionOf, readLed, staysUpTo } from './fetch-stream.ts';
+import { untilLed } from './until-led.ts';
+
+/** Where the read of a group begins. */
+export interface GroupStart {
+  /** Null: with the group's first stored message. */
+  readonly place: FetchPlace | null;
+  /** The sequence before the first one that the reader expects; null: it expects any. */
+  readonly previous: number | null;
+  /** Messages up to `previous` that the reader has asked for, and that are not stored any more. */
+  readonly removed: number;
+}
+
+interface Message {
+  readonly offset: number;
+  readonly sequence: number;
+  readonly timestamp: number;
+}
+
+/** False for a group's messages up to some point, and true for all later ones. */
+type IsWanted = (message: Message) => boolean;
+
+interface Search {
+  /** At the first wanted message, or at the end of the stay. */
+  readonly place: FetchPlace;
+  readonly isFound: boolean;
+  /** The last stored message before `place`. */
+  readonly before: Message | null;
+}
+
+/** Null: the stream's signal aborted. Throws OFFSET_OUT_OF_RANGE for a sequence beyond the last. */
+export async function findStart(stream: FetchStream, present: GroupStay): Promise<GroupStart | null> {
+  const { request } = stream;
+  const stays = await staysUpTo(stream, present);
+  if (stays === null) return null;
+  if (request.from === FETCH_FROM_TIME) {
+    const { place } = await searchStays(stream, stays, ({ timestamp }) => timestamp >= request.timeMs);
+    return { place, previous: null, removed: 0 };
+  }
+  const last = await lastSequenceOf(stream, stays);
+  const previous = sequenceBefore(request, stays, last);
+  const { place, isFound } = await searchStays(stream, stays, ({ sequence }) => sequence > previous);
+  if (isFound || last === null) return { place, previous, removed: 0 };
+  return { place, previous: last, removed: missedBetween(previous, last + 1) };
+}
+
+/** The sequence after which the read begins, in the group's present run of sequences. */
+function sequenceBefore(request: FetchRequest, stays: readonly GroupStay[], last: number | null): number {
+  if (request.from === FETCH_FROM_LAST_MESSAGES) return Math.max(0, (last ?? 0) - request.lastMessages);
+  const { afterSequence, routeEpoch } = request;
+  const hasBegunAgain = routeEpoch > 0 && stays.every((stay) => stay.routeEpoch > routeEpoch);
+  if (hasBegunAgain) return 0;
+  if (last === null || afterSequence <= last) return afterSequence;
+  const message = `sequence ${afterSequence} is beyond the group's last one, ${last}; if the group may have ended and begun again, give the route epoch too`;
+  throw new RefusalError('OFFSET_OUT_OF_RANGE', message);
+}
+
+/** Null: the group has no record in its present stay, and no stored message. */
+async function lastSequenceOf(stream: FetchStream, stays: readonly GroupStay[]): Promise<number | null> {
+  const { context, followers, request, signal } = stream;
+  const present = stays.at(-1) as GroupStay;
+  const partition = partitionOf(stream, present.partition);
+  const { shard } = partition;
+  // No replica has applied this index, so the leader confirms that it leads.
+  const question = { shard, applied: Number.MAX_SAFE_INTEGER, names: [Buffer.from(request.group, 'utf8')] };
+  const find = () => askLeader(context, FIND_GROUPS, question, context.clock.now() + LOOK_UP_MILLISECONDS);
+  const found = await untilLed(context, partition, () => followers.inTurn(shard, find), signal);
+  const status = found?.groups.find(({ routeEpoch }) => routeEpoch === present.routeEpoch);
+  if (status !== undefined) return status.lastSequence;
+  // The group is being moved, or has had no message yet.
+  for (const stay of stays.toReversed()) {
+    const { before } = await searchStay(stream, stay, () => false);
+    if (before !== null) return before.sequence;
+  }
+  return null;
+}
+
+/** Searches the stays in their order. Without a wanted message, it gives the end of the last one. */
+async function searchStays(stream: FetchStream, stays: readonly GroupStay[], isWanted: IsWanted): Promise<Search> {
+  for (const stay of stays.slice(0, -1)) {
+    const search = await searchStay(stream, stay, isWanted);
+    if (search.isFound) return search;
+  }
+  return searchStay(stream, stays.at(-1) as GroupStay, isWanted);
+}
+
+async function searchStay(stream: FetchStream, stay: GroupStay, isWanted: IsWanted): Promise<Search> {
+  // The messages below `low` are not wanted, and those from `high` on are.
+  let low = 0;
+  let high = Number.POSITIVE_INFINITY;
+  let isFound = false;
+  let before: Message | null = null;
+  let end = 0;
+  for (let offset = 0; low < high; offset = Math.floor((low + high) / 2)) {
+    const { message, highWatermark } = await firstMessage(stream, stay, offset);
+    if (offset === 0) end = highWatermark;
+    high = Math.min(high, end);
+    if (message === null || isWanted(message)) {
+      high = offset;
+      isFound ||= message !== null;
+    } else {
+      low = message.offset + 1;
+      before = message;
+    }
+  }
+  const offset = isFound ? low : Math.max(low, end);
+  return { place: { ...stay, from: 'offset', offset }, isFound, before };
+}
+
+/** The first message of a stay from an offset on. A quorum confirms the answer for offset 0. */
+async function firstMessage(
+  stream: FetchStream,
+  { partition, routeEpoch }: GroupStay,
+  from: number,
+): Promise<{ readonly message: Message | null; readonly highWatermark: number }> {
+  const question = { from: 'offset', bytesMax: 1, routeEpoch, waitMilliseconds: 0 } as const;
+  for (let next = from; ; ) {
+    const answer = await readLed(stream, partitionOf(stream, partition), { ...question, offset: next, confirm: next === 0 });
+    if (answer === null) return { message: null, highWatermark: 0 };
+    const { range, highWatermark } = answer;
+    const [offset] = range.runOffsets;
+    if (offset !== undefined) {
+      const [sequence = 0] = range.runSequences;
+      const [timestamp = 0] = range.runTimestampsMs;
+      return { message: { offset, sequence, timestamp }, highWatermark };
+    }
+    if (range.nextOffset >= highWatermark) return { message: null, highWatermark };
+    next = range.nextOffset;
+  }
+}

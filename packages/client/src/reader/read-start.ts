@@ -1,0 +1,100 @@
+/** Where a read begins: the options that say it, and the fields of the request. */
+import { isDate } from 'node:util/types';
+import {
+  FETCH_FROM_AFTER_SEQUENCE,
+  FETCH_FROM_EARLIEST,
+  FETCH_FROM_LAST_MESSAGES,
+  FETCH_FROM_LATEST,
+  FETCH_FROM_OFFSET,
+  FETCH_FROM_TIME,
+  type FetchRequest,
+} from '@seriatim/protocol';
+import { accepting, type Check, invalidArgument, object, orDigits, wholeNumber } from '../contracts/arguments.ts';
+
+/** Where to begin: at the first stored message, after the last one, or at an offset. */
+export type ReadFrom = 'earliest' | 'latest' | number;
+
+/** A message's position in its group. Each stored message has these fields. */
+export interface GroupPosition {
+  readonly routeEpoch: number;
+  readonly sequence: number;
+}
+
+/** The options of a read that say where it begins. Give at most one of them. */
+export interface StartOptions {
+  /** Default: `earliest`. An offset needs a partition. */
+  readonly from?: ReadFrom | undefined;
+  /**
+   * Begin with the first message whose time stamp is at least this: a date, or milliseconds since
+   * 1970-01-01 UTC.
+   */
+  readonly since?: Date | number | undefined;
+  /**
+   * Begin after this message of `group`. A group that has ended begins at sequence 1 again. With a
+   * position, the read then gives all its new messages. A plain sequence means the group as it is
+   * now, and one beyond its last fails with OFFSET_OUT_OF_RANGE.
+   */
+  readonly after?: number | GroupPosition | undefined;
+  /** Begin with the newest messages of `group`, at most so many. */
+  readonly last?: number | undefined;
+}
+
+/** Checked {@link StartOptions}. */
+export type ReadStart =
+  | ReadFrom
+  | { readonly time: number }
+  | { readonly after: GroupPosition }
+  | { readonly last: number };
+
+const count = orDigits(wholeNumber());
+const time = accepting<number>('a date, or milliseconds since 1970', (value) => isWhole(value));
+const isWhole = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) >= 0;
+
+export const START_CHECKS: { readonly [Name in keyof StartOptions]-?: Check<NonNullable<StartOptions[Name]>> } = {
+  from: accepting(
+    'earliest, latest or an offset (a whole number from 0 on)',
+    (value) => value === 'earliest' || value === 'latest' || isWhole(value),
+  ),
+  since: (value, field) => time(isDate(value) ? value.getTime() : value, field),
+  after(value, field) {
+    if (typeof value !== 'object') return count(value, field);
+    const { routeEpoch, sequence } = object(value, field);
+    return { routeEpoch: count(routeEpoch, `${field}.routeEpoch`), sequence: count(sequence, `${field}.sequence`) };
+  },
+  last: count,
+};
+
+/** Throws INVALID_ARGUMENT for options that do not go together. */
+export function startOf(
+  options: StartOptions & { readonly partition?: number | undefined; readonly group?: string | undefined },
+): ReadStart {
+  const { from = 'earliest', since, after, last, partition, group = '' } = options;
+  const [name, other] = (['from', 'since', 'after', 'last'] as const).filter((one) => options[one] !== undefined);
+  if (other !== undefined) throw invalidArgument(other, `a read has one start, and "${name}" is given too`);
+  if (typeof from === 'number' && partition === undefined)
+    throw invalidArgument('from', 'an offset needs a partition');
+  if ((name === 'after' || name === 'last') && (group === '' || partition !== undefined))
+    throw invalidArgument(name, 'it needs a group, and no partition');
+  if (since !== undefined) return { time: Number(since) };
+  if (last !== undefined) return { last };
+  if (after === undefined) return from;
+  return { after: typeof after === 'number' ? { routeEpoch: 0, sequence: after } : after };
+}
+
+/** True if the start means the first message that retention has left, from some point on. */
+export const beginsAtStored = (start: ReadStart): boolean =>
+  start === 'earliest' || (typeof start === 'object' && 'time' in start);
+
+type StartFields = Pick<FetchRequest, 'from' | 'offset' | 'routeEpoch' | 'timeMs' | 'afterSequence' | 'lastMessages'>;
+
+/** `routeEpoch` belongs to an offset. Fields that are 0 are not sent, so older nodes accept them. */
+export function startFields(start: ReadStart, routeEpoch: number): StartFields {
+  const none = { offset: 0, routeEpoch, timeMs: 0, afterSequence: 0, lastMessages: 0 };
+  if (typeof start === 'number') return { ...none, from: FETCH_FROM_OFFSET, offset: start };
+  if (start === 'earliest') return { ...none, from: FETCH_FROM_EARLIEST };
+  if (start === 'latest') return { ...none, from: FETCH_FROM_LATEST };
+  if ('time' in start) return { ...none, from: FETCH_FROM_TIME, timeMs: start.time };
+  if ('last' in start) return { ...none, from: FETCH_FROM_LAST_MESSAGES, lastMessages: start.last };
+  const { sequence: afterSequence, routeEpoch: epoch } = start.after;
+  return { ...none, from: FETCH_FROM_AFTER_SEQUENCE, afterSequence, routeEpoch: epoch };
+}
