@@ -43,6 +43,18 @@ const failure = (promise: Promise<unknown>): Promise<unknown> =>
   );
 
 describe('Reader', () => {
+  it('does without a start at a time on an older node, and names the starts that it lacks', async () => {
+    const { all, broker } = await setUp();
+    const log = broker.log.bind(broker);
+    broker.log = (request) => {
+      if (request.from > 2) throw new RefusalError('INVALID_REQUEST', 'unknown field');
+      return log(request);
+    };
+    const messages = await all({ group: 'g1' });
+    expect(await all({ group: 'g1', since: messages[4]?.timestamp })).toEqual(messages.slice(4));
+    expect(await failure(all({ group: 'g1', last: 2 }))).toMatchObject({ code: 'UNSUPPORTED' });
+  });
+
   it('does not connect again after its cluster was closed', async () => {
     const { all, cluster } = await setUp();
     cluster.close();

@@ -107,6 +107,15 @@ describe('Fetch', () => {
     expect(await read(cluster, { group: 'nobody' })).toEqual([]);
   });
 
+  test('names the partition of the group, also to a reader of another partition', async () => {
+    const cluster = new FakeCluster(2, 1);
+    cluster.addRoute('g', 1);
+    await store(cluster, [['g', 'v']]);
+    const named = { groupPartition: 1, groupRouteEpoch: 1 };
+    expect(await read(cluster, { group: 'g', partition: 1 })).toMatchObject([{ ...named, runLengths: [1] }]);
+    expect(await read(cluster, { group: 'g', partition: 0 })).toMatchObject([{ ...named, runLengths: [] }]);
+  });
+
   test('reads over one hop where another node leads', async () => {
     const cluster = await filled(2);
     expect(cluster.leaders).toEqual([1]);

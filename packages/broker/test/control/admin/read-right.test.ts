@@ -1,0 +1,35 @@
+import { allows } from '@seriatim/protocol/grants';
+import { expect, it } from 'vitest';
+import { CALL_RULES } from '../../../src/access/call-rules.ts';
+import { MetaAccessAdmin } from '../../../src/control/admin/access.ts';
+
+it.each([
+  ['read:t', ['Fetch', 'FindOffset', 'GetState']],
+  ['consume:t', ['Fetch', 'FindOffset', 'GetState', 'Consume', 'Work']],
+  ['admin:t', ['Fetch', 'FindOffset', 'GetState', 'Consume', 'Work', 'SetState']],
+  ['produce:t', []],
+  ['read:other', []],
+])('the grant %s allows %j', (grant, allowed) => {
+  const names = ['Fetch', 'FindOffset', 'GetState', 'Consume', 'Work', 'SetState'] as const;
+  const needs = (name: (typeof names)[number]) => CALL_RULES[name].needs({ topic: 't' } as never, null as never);
+  expect(names.filter((name) => needs(name).every((need) => allows([grant], need)))).toEqual(allowed);
+});
+
+it('an identity gets the right read only when every node knows it', async () => {
+  const state = { featureLevel: 8 };
+  let finishedLevel = 8;
+  const created: unknown[] = [];
+  const admin = new MetaAccessAdmin({
+    state,
+    clock: { wallTime: () => 1 },
+    waits: { untilEveryNodeKnows: async () => {} },
+    catchUp: async () => Object.assign(state, { featureLevel: finishedLevel }),
+    submitChecked: async ({ grants }: { grants: string[] }) => created.push(...grants),
+  } as never);
+  const create = (grant: string) => admin.create({ name: 'a', grants: [grant], limits: null, tokenHash: '' }, 0);
+  await create('consume:t');
+  await expect(create('read:t')).rejects.toMatchObject({ code: 'UNSUPPORTED' });
+  finishedLevel = 9;
+  await create('read:t');
+  expect(created).toEqual(['consume:t', 'read:t']);
+});

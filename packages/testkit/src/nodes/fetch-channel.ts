@@ -1,0 +1,49 @@
+import { UnreachableError } from '@seriatim/client';
+import type { IncomingStream } from '@seriatim/client/internal';
+import { type FetchRequest, toRefusal } from '@seriatim/protocol';
+import type { Scheduler } from '../simulation/scheduler.ts';
+import type { ReachedNode } from './node-addresses.ts';
+
+const WAY_MILLISECONDS = 1;
+/** A client notices within this time that its node has died. */
+const NOTICE_MILLISECONDS = 200;
+const RESPONSE_BYTES_MAX = 64 * 1024;
+
+/** A client's Fetch at a simulated node. It breaks when the node dies. */
+export function openFetch(
+  scheduler: Scheduler,
+  target: ReachedNode | undefined,
+  request: FetchRequest,
+): IncomingStream<Buffer> {
+  const controller = new AbortController();
+  const { signal } = controller;
+  const responses = target?.api.stream('Fetch', target.caller, request, signal, () => RESPONSE_BYTES_MAX);
+  const isAlive = (): boolean => target?.process.dead === false;
+  const unreachable = (): UnreachableError => new UnreachableError('PEER_UNREACHABLE', 'the node is gone');
+  return {
+    async next() {
+      await scheduler.sleep(WAY_MILLISECONDS);
+      if (responses === undefined || !isAlive()) throw unreachable();
+      return new Promise((resolve, reject) => {
+        let isWaiting = true;
+        const look = async (): Promise<void> => {
+          while (isWaiting && isAlive()) await scheduler.sleep(NOTICE_MILLISECONDS);
+          if (isWaiting) reject(unreachable());
+        };
+        void look();
+        responses
+          .next()
+          .then(({ done, value }) => resolve(done === true ? null : (value as Buffer)))
+          .catch((error: unknown) => reject(toRefusal(error)))
+          .finally(() => {
+            isWaiting = false;
+          });
+      });
+    },
+    cancel() {
+      if (!isAlive()) return;
+      controller.abort();
+      responses?.return(undefined).catch(() => {});
+    },
+  };
+}
