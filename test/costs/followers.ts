@@ -50,7 +50,9 @@ try {
     const beside = await cpuPerSend();
     latencies.push(...(await measureLatencies()));
     stop();
-    console.log(`round ${round}: a send takes ${without} µs of CPU, and ${beside} µs with ${count} followers`);
+    console.log(
+      `round ${round}: a send takes ${without} µs of CPU, and ${beside} µs with ${count} followers`,
+    );
     alone += without;
     followed += beside;
   }

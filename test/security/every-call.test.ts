@@ -122,29 +122,34 @@ function isAllowed(name: MethodName, grant: string): boolean {
   return right === 'admin' || rule === 'any right' || rule.includes(`\`${right}\``);
 }
 
-test.each(['produce:orders', 'read:orders', 'consume:ord*', 'resolve:*', 'admin:order', 'admin:orders', 'admin:*'])(
-  'the grant %s allows exactly the documented calls',
-  async (grant) => {
-    const code = 'PERMISSION_DENIED';
-    const who = grant.replace(/\W/g, '-');
-    const shown = await withToken(who, grant);
-    const before = await counts(2, code);
-    for (const name of METHOD_NAMES) {
-      const request = requestAbout(name, 'orders');
-      const answer = await callGrpc(cluster.endpoints[1] ?? '', shown, name, request);
-      expect(['UNAUTHENTICATED', 'INTERNAL', 'PEER_UNREACHABLE'], name).not.toContain(answer);
-      expect(answer !== code, `${name}: ${answer}`).toBe(isAllowed(name, grant));
-      const { status } = await http(2, shown, `/api/${name}`, request);
-      if (ONLY_GRPC.includes(name)) expect(status, name).toBe(501);
-      else expect(isAllowed(name, grant) ? [200, 400, 404] : [403], name).toContain(status);
-    }
-    const [after, events] = [await counts(2, code), logged(2)];
-    for (const action of METHOD_NAMES.filter((name) => !isAllowed(name, grant))) {
-      expect(after(action) - before(action), action).toBe(ONLY_GRPC.includes(action) ? 1 : 2);
-      expect(events).toContainEqual(expect.objectContaining({ action, code, who }));
-    }
-  },
-);
+test.each([
+  'produce:orders',
+  'read:orders',
+  'consume:ord*',
+  'resolve:*',
+  'admin:order',
+  'admin:orders',
+  'admin:*',
+])('the grant %s allows exactly the documented calls', async (grant) => {
+  const code = 'PERMISSION_DENIED';
+  const who = grant.replace(/\W/g, '-');
+  const shown = await withToken(who, grant);
+  const before = await counts(2, code);
+  for (const name of METHOD_NAMES) {
+    const request = requestAbout(name, 'orders');
+    const answer = await callGrpc(cluster.endpoints[1] ?? '', shown, name, request);
+    expect(['UNAUTHENTICATED', 'INTERNAL', 'PEER_UNREACHABLE'], name).not.toContain(answer);
+    expect(answer !== code, `${name}: ${answer}`).toBe(isAllowed(name, grant));
+    const { status } = await http(2, shown, `/api/${name}`, request);
+    if (ONLY_GRPC.includes(name)) expect(status, name).toBe(501);
+    else expect(isAllowed(name, grant) ? [200, 400, 404] : [403], name).toContain(status);
+  }
+  const [after, events] = [await counts(2, code), logged(2)];
+  for (const action of METHOD_NAMES.filter((name) => !isAllowed(name, grant))) {
+    expect(after(action) - before(action), action).toBe(ONLY_GRPC.includes(action) ? 1 : 2);
+    expect(events).toContainEqual(expect.objectContaining({ action, code, who }));
+  }
+});
 
 test('no log and no listing holds a token, its hash or a key', async () => {
   const texts = [

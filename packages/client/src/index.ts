@@ -129,7 +129,7 @@ export {
 } from './producer/producer-config.ts';
 export type { ProducerEvents, RetryEvent } from './producer/producer-events.ts';
 export type { SendFailure, SendResult } from './producer/send-call.ts';
-export type { GroupPosition, ReadFrom, StartOptions } from './reader/read-start.ts';
+export type { MessagePosition, ReadFrom, StartOptions } from './reader/read-start.ts';
 export { Reader, type ReadOptions } from './reader/reader.ts';
 export { type BackoffConfig, DEFAULT_BACKOFF } from './runtime/backoff.ts';
 export type { SchemaIssue, StandardSchema } from './typed/standard-schema.ts';

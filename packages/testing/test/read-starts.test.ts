@@ -54,9 +54,13 @@ describe('a read of a group that has moved', () => {
 
   it('gives typed values', async () => {
     const { cluster } = await setUp();
-    const schema = { '~standard': { version: 1, vendor: 'test', validate: (value: unknown) => ({ value }) } } as const;
+    const schema = {
+      '~standard': { version: 1, vendor: 'test', validate: (value: unknown) => ({ value }) },
+    } as const;
     const values = [];
-    for await (const { value } of cluster.topic('t', schema).read({ group: 'g', last: 2, untilEnd: true }))
+    for await (const { value } of cluster
+      .topic('t', { schema })
+      .read({ group: 'g', last: 2, untilEnd: true }))
       values.push(value);
     expect(values).toEqual([5, 6]);
   });
@@ -70,7 +74,8 @@ describe('a read of a group that has moved', () => {
     await admin.topics.alter('t', { retention: 0 });
     expect(await sequences({ after: 2 })).toEqual([]);
     await producer.send('t', { group: 'g', value: '8' });
-    for (const start of [{ after: 4 }, { last: 3 }, {}, { after: 7 }]) expect(await sequences(start)).toEqual([8]);
+    for (const start of [{ after: 4 }, { last: 3 }, {}, { after: 7 }])
+      expect(await sequences(start)).toEqual([8]);
     expect(removed).toEqual([5, 3, 2, 7]);
   });
 });
@@ -93,5 +98,8 @@ it.each([
   [{ since: new Date(Number.NaN) }, 'since'],
 ])('a read with %j is refused', async (options, field) => {
   const { read } = await setUp();
-  await expect(read(options as ReadOptions)).rejects.toMatchObject({ code: 'INVALID_ARGUMENT', details: { field } });
+  await expect(read(options as ReadOptions)).rejects.toMatchObject({
+    code: 'INVALID_ARGUMENT',
+    details: { field },
+  });
 });

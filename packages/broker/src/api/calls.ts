@@ -89,7 +89,8 @@ export function callsOf(context: ApiContext, backup: BackupAnswers): { answers: 
       }),
     },
     streams: {
-      Fetch: (request, signal, responseBytesMax) => serveFetch({ context, followers, request, signal, responseBytesMax }),
+      Fetch: (request, signal, responseBytesMax) =>
+        serveFetch({ context, followers, request, signal, responseBytesMax }),
       ListRoutes: (request, signal) => listRoutes(context, request, signal),
       ListParkedGroups: (request, signal) => parkedGroups(context, request, signal, pageDeadline),
       WatchOverview: (_request, signal, _bytes, { identity }) => overviews.watch(identity, signal),

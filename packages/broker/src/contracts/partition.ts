@@ -1,11 +1,11 @@
 /** What the other folders may ask of a partition's replica on their node. */
 import type { Shard, ShardId } from '@seriatim/multiraft';
+import type { Changes, ChangesQuestion } from './changes.ts';
 import type { AppendAnswer, AppendBatch, Offset, TopicId, WriterOpening, WriterPosition } from './cluster.ts';
 import type { PartitionDispatch } from './consume.ts';
 import type { PartitionTimers, TimerFigures } from './partition-timers.ts';
 import type { FoundGroups, GroupPage } from './sleep.ts';
 import type { PartitionAdministration, SubscriptionId } from './subscription.ts';
-import type { Changes, ChangesQuestion } from './changes.ts';
 
 /** A partition's replica on this node. */
 export interface Partition {

@@ -11,6 +11,7 @@ import { readImage, writeImage } from './image.ts';
 import type { Membership } from './membership.ts';
 import { MetaTables, type ShardOwner } from './meta-tables.ts';
 import {
+  type GroupColumns,
   heldReplicas,
   type MoveGroupsOperation,
   type MoveReplicaOperation,
@@ -18,7 +19,6 @@ import {
   type Operation,
   type SubscriptionRecord,
   type TopicRecord,
-  type GroupColumns,
 } from './model.ts';
 import type { Repair } from './repair.ts';
 
@@ -74,7 +74,8 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
         const wanted = this.#wanted.get(entry.index);
         if (wanted?.term === entry.term) wanted.result = result;
         if (!QUIET.has(command.type)) changed = true;
-        if (command.type === 'assignRoutes') for (const listener of this.#routeListeners) listener(command.topics);
+        if (command.type === 'assignRoutes')
+          for (const listener of this.#routeListeners) listener(command.topics);
       }
       this.#applied = entry.index;
     }

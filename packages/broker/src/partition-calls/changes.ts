@@ -17,6 +17,11 @@ export interface ChangesAnswer extends Changes {
   readonly term: number;
 }
 
+const filter: Field<Uint8Array> = {
+  write: (writer, value) => writer.delimited(value),
+  read: bytes.read,
+};
+
 /**
  * Calls Partition.changes. A leader of another term answers "all" at once, because it may not have
  * applied yet what the earlier leader has reported.
@@ -30,7 +35,7 @@ export const CHANGES: LeaderCall<ChangesRequest, ChangesAnswer> = {
       term: varint,
       after: varint,
       waitMilliseconds: varint,
-      filter: bytes as Field<Uint8Array>,
+      filter,
     }),
   ),
   answer: binary(

@@ -1,3 +1,4 @@
+import { CHANGES } from './changes.ts';
 import { type CallPorts, serveLeader } from './leader-call.ts';
 import { OPEN_WRITER } from './open-writer.ts';
 import { APPEND } from './partition-appender.ts';
@@ -5,7 +6,6 @@ import { readRange } from './read-range.ts';
 import { FIND_GROUPS, LIST_GROUPS } from './sleeping-groups.ts';
 import { GROUP_STATUS, PARTITION_STATUS } from './status.ts';
 import { CANCEL_TIMER, HANDLER_TIMERS, LIST_TIMERS } from './timers.ts';
-import { CHANGES } from './changes.ts';
 
 /** Answers the calls that other nodes make for their producers and readers. */
 export function servePartitionCalls(ports: CallPorts): void {

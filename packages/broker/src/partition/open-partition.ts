@@ -2,6 +2,7 @@
 
 import type { Leadership, Shard, ShardId, StateMachine } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
+import type { Changes, ChangesQuestion } from '../contracts/changes.ts';
 import type {
   AppendAnswer,
   AppendBatch,
@@ -30,6 +31,7 @@ import { confirmBy } from './leader/term/confirm-by.ts';
 import { Lifetime } from './leader/term/lifetime.ts';
 import { notLeading } from './leader/term/refusals.ts';
 import { Term, type TermPorts } from './leader/term/term.ts';
+import { ChangeLog } from './read/change-log.ts';
 import { LogReader } from './read/log-reader.ts';
 import { readRange } from './read/range-reader.ts';
 import type { RecordSource } from './read/record-source.ts';
@@ -42,8 +44,6 @@ import { stayOf } from './state/group-move.ts';
 import type { NodeServices } from './state/partition-context.ts';
 import { PartitionState } from './state/partition-state.ts';
 import type { SleepRecord } from './state/sleep-command.ts';
-import type { Changes, ChangesQuestion } from '../contracts/changes.ts';
-import { ChangeLog } from './read/change-log.ts';
 
 /** What a partition's replica is made of. */
 export interface PartitionOptions extends NodeServices {

@@ -15,6 +15,7 @@ import { META_COMMAND } from '../../src/control/client.ts';
 import { AGENT } from '../../src/control/member/node-agent.ts';
 import { RECORDS } from '../../src/node/replica-links.ts';
 import { ADMINISTRATION } from '../../src/partition-calls/administration.ts';
+import { CHANGES } from '../../src/partition-calls/changes.ts';
 import { OPEN_WRITER } from '../../src/partition-calls/open-writer.ts';
 import { APPEND } from '../../src/partition-calls/partition-appender.ts';
 import { readRange } from '../../src/partition-calls/read-range.ts';
@@ -24,7 +25,6 @@ import { CANCEL_TIMER, HANDLER_TIMERS, LIST_TIMERS } from '../../src/partition-c
 import type { PeerCall } from '../../src/peer/call.ts';
 import { RELAY } from '../../src/peer/relay-link.ts';
 import { RealClock } from '../../src/runtime/real-clock.ts';
-import { CHANGES } from '../../src/partition-calls/changes.ts';
 
 /** A value, and its bytes. */
 type Sample = readonly [value: unknown, bytes: Buffer];
@@ -318,7 +318,12 @@ export const SAMPLE_CALLS = {
   80: samples(CATCH_UP, [[null, hex('')]], [[null, hex('')]]),
   100: samples(
     CHANGES,
-    [[{ shard, asker: 2, term: 3, after: 300, waitMilliseconds: 50, filter: hex('80') }, hex('01050203ac02320180')]],
+    [
+      [
+        { shard, asker: 2, term: 3, after: 300, waitMilliseconds: 50, filter: hex('80') },
+        hex('01050203ac02320180'),
+      ],
+    ],
     [
       [{ term: 3, index: 4, highWatermark: 9, firstOffset: 7, hashes: [300] }, hex('01030409070101ac02')],
       [{ term: 3, index: 4, highWatermark: 9, firstOffset: 0, hashes: null }, hex('010304090000')],

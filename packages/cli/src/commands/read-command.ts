@@ -1,4 +1,4 @@
-import type { GroupPosition, StartOptions, SubscriptionStart } from '@seriatim/client';
+import type { MessagePosition, StartOptions, SubscriptionStart } from '@seriatim/client';
 import { count } from '@seriatim/protocol/words';
 import { type TopicOptions, UsageError } from '../options/usage.ts';
 import { lineOf } from '../output/message-line.ts';
@@ -10,7 +10,7 @@ export interface ReadCommandOptions extends TopicOptions {
   readonly partition?: number;
   readonly group?: string;
   readonly from: SubscriptionStart;
-  readonly after?: number | GroupPosition;
+  readonly after?: number | MessagePosition;
   readonly last?: number;
   readonly withEpoch?: boolean;
   readonly untilEnd: boolean;

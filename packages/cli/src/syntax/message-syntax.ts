@@ -1,5 +1,5 @@
 /** The commands that send and receive messages, with their arguments and options. */
-import type { GroupPosition } from '@seriatim/client';
+import type { MessagePosition } from '@seriatim/client';
 import { InvalidArgumentError, Option, type OptionValues } from 'commander';
 import { HEADER_LINES_MAX } from '../input/parser.ts';
 import { dateOf, PLACES, placeOf } from '../options/place.ts';
@@ -88,10 +88,12 @@ export function addMessageCommands(line: CommandLine): void {
   addBench(line);
 }
 
-function position(text: string): number | GroupPosition {
+function position(text: string): number | MessagePosition {
   const [, routeEpoch, sequence] = /^(?:(\d{1,15}):)?(\d{1,15})$/.exec(text) ?? [];
   if (sequence === undefined)
-    throw new InvalidArgumentError('Give a sequence such as 17, or a route epoch and a sequence such as 5:17.');
+    throw new InvalidArgumentError(
+      'Give a sequence such as 17, or a route epoch and a sequence such as 5:17.',
+    );
   if (routeEpoch === undefined) return Number(sequence);
   return { routeEpoch: Number(routeEpoch), sequence: Number(sequence) };
 }

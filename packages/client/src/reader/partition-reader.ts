@@ -1,11 +1,6 @@
 import type { Buffer } from 'node:buffer';
 import { markAsUntransferable } from 'node:worker_threads';
-import {
-  decodeFetchResponse,
-  type FetchRequest,
-  missedBetween,
-  RefusalError,
-} from '@seriatim/protocol';
+import { decodeFetchResponse, type FetchRequest, missedBetween, RefusalError } from '@seriatim/protocol';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import {
   isRetryable,
@@ -18,7 +13,6 @@ import type { IncomingStream } from '../contracts/ports.ts';
 import { messagesOf, type StoredMessage } from '../contracts/record.ts';
 import { Backoff } from '../runtime/backoff.ts';
 import { beginsAtStored, type ReadStart, startFields } from './read-start.ts';
-
 
 /** What to read of one partition. */
 export interface PartitionRead {
@@ -179,7 +173,7 @@ export class PartitionReader {
     return missedBetween(this.#lastSequence, first.sequence);
   }
 
-  /** A node also gives messages before the start time if that is in the future, or the node is old. */
+  /** A node gives earlier messages too if the start time is in the future, or the node is old. */
   #fromStartTime(batch: readonly StoredMessage[]): readonly StoredMessage[] {
     const { from } = this.#read;
     if (typeof from !== 'object' || !('time' in from) || this.#hasReachedTime) return batch;

@@ -9,13 +9,20 @@ import {
   FETCH_FROM_TIME,
   type FetchRequest,
 } from '@seriatim/protocol';
-import { accepting, type Check, invalidArgument, object, orDigits, wholeNumber } from '../contracts/arguments.ts';
+import {
+  accepting,
+  type Check,
+  invalidArgument,
+  object,
+  orDigits,
+  wholeNumber,
+} from '../contracts/arguments.ts';
 
 /** Where to begin: at the first stored message, after the last one, or at an offset. */
 export type ReadFrom = 'earliest' | 'latest' | number;
 
 /** A message's position in its group. Each stored message has these fields. */
-export interface GroupPosition {
+export interface MessagePosition {
   readonly routeEpoch: number;
   readonly sequence: number;
 }
@@ -34,7 +41,7 @@ export interface StartOptions {
    * position, the read then gives all its new messages. A plain sequence means the group as it is
    * now, and one beyond its last fails with OFFSET_OUT_OF_RANGE.
    */
-  readonly after?: number | GroupPosition | undefined;
+  readonly after?: number | MessagePosition | undefined;
   /** Begin with the newest messages of `group`, at most so many. */
   readonly last?: number | undefined;
 }
@@ -43,14 +50,16 @@ export interface StartOptions {
 export type ReadStart =
   | ReadFrom
   | { readonly time: number }
-  | { readonly after: GroupPosition }
+  | { readonly after: MessagePosition }
   | { readonly last: number };
 
 const count = orDigits(wholeNumber());
 const time = accepting<number>('a date, or milliseconds since 1970', (value) => isWhole(value));
 const isWhole = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) >= 0;
 
-export const START_CHECKS: { readonly [Name in keyof StartOptions]-?: Check<NonNullable<StartOptions[Name]>> } = {
+export const START_CHECKS: {
+  readonly [Name in keyof StartOptions]-?: Check<NonNullable<StartOptions[Name]>>;
+} = {
   from: accepting(
     'earliest, latest or an offset (a whole number from 0 on)',
     (value) => value === 'earliest' || value === 'latest' || isWhole(value),
@@ -59,7 +68,10 @@ export const START_CHECKS: { readonly [Name in keyof StartOptions]-?: Check<NonN
   after(value, field) {
     if (typeof value !== 'object') return count(value, field);
     const { routeEpoch, sequence } = object(value, field);
-    return { routeEpoch: count(routeEpoch, `${field}.routeEpoch`), sequence: count(sequence, `${field}.sequence`) };
+    return {
+      routeEpoch: count(routeEpoch, `${field}.routeEpoch`),
+      sequence: count(sequence, `${field}.sequence`),
+    };
   },
   last: count,
 };
@@ -69,7 +81,9 @@ export function startOf(
   options: StartOptions & { readonly partition?: number | undefined; readonly group?: string | undefined },
 ): ReadStart {
   const { from = 'earliest', since, after, last, partition, group = '' } = options;
-  const [name, other] = (['from', 'since', 'after', 'last'] as const).filter((one) => options[one] !== undefined);
+  const [name, other] = (['from', 'since', 'after', 'last'] as const).filter(
+    (one) => options[one] !== undefined,
+  );
   if (other !== undefined) throw invalidArgument(other, `a read has one start, and "${name}" is given too`);
   if (typeof from === 'number' && partition === undefined)
     throw invalidArgument('from', 'an offset needs a partition');
@@ -85,9 +99,12 @@ export function startOf(
 export const beginsAtStored = (start: ReadStart): boolean =>
   start === 'earliest' || (typeof start === 'object' && 'time' in start);
 
-type StartFields = Pick<FetchRequest, 'from' | 'offset' | 'routeEpoch' | 'timeMs' | 'afterSequence' | 'lastMessages'>;
+type StartFields = Pick<
+  FetchRequest,
+  'from' | 'offset' | 'routeEpoch' | 'timeMs' | 'afterSequence' | 'lastMessages'
+>;
 
-/** `routeEpoch` belongs to an offset. Fields that are 0 are not sent, so older nodes accept them. */
+/** `routeEpoch` belongs to an offset. Fields that are 0 are not sent, for older nodes. */
 export function startFields(start: ReadStart, routeEpoch: number): StartFields {
   const none = { offset: 0, routeEpoch, timeMs: 0, afterSequence: 0, lastMessages: 0 };
   if (typeof start === 'number') return { ...none, from: FETCH_FROM_OFFSET, offset: start };

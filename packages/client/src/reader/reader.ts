@@ -119,8 +119,7 @@ export class Reader extends ClusterClient {
         } else {
           // All messages of an added partition are later than the start of this read.
           const added = options.since === undefined ? { ...options, from: 'earliest' as const } : options;
-          while (readers.length < item.partitions)
-            readers.push(this.#open(added, readers.length, queue));
+          while (readers.length < item.partitions) readers.push(this.#open(added, readers.length, queue));
         }
       }
     } finally {

@@ -12,8 +12,8 @@ import { ConsumeChannel } from '../consumers/consume-channel.ts';
 import type { Random } from '../simulation/random.ts';
 import type { Scheduler } from '../simulation/scheduler.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';
-import { addressOf, type ReachedNode } from './node-addresses.ts';
 import { openFetch } from './fetch-channel.ts';
+import { addressOf, type ReachedNode } from './node-addresses.ts';
 
 const WAY = [0.2, 3] as const;
 const DELAY_MIN = 0.001;

@@ -69,9 +69,11 @@ const mutants = [
   },
 ] as const;
 
-const load = mutantLoader<typeof import('./scenarios.ts')>('broker', '../testkit/test/following/scenarios.ts', [
-  { mutants },
-]);
+const load = mutantLoader<typeof import('./scenarios.ts')>(
+  'broker',
+  '../testkit/test/following/scenarios.ts',
+  [{ mutants }],
+);
 
 test.each(inTurn(mutants))('the scenarios of followers notice that $name', async (mutant) => {
   const scenarios = await load(mutant);

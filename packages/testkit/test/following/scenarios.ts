@@ -76,7 +76,8 @@ class Scene extends TopicCluster {
 
   async move(group: string, partition: number): Promise<void> {
     await this.admin.routes.move(TOPIC, [group], partition);
-    while ((await this.admin.routes.get(TOPIC, group)).partition !== partition) await this.scheduler.sleep(50);
+    while ((await this.admin.routes.get(TOPIC, group)).partition !== partition)
+      await this.scheduler.sleep(50);
   }
 
   async restart(node: NodeId, meanwhile: () => Promise<void>): Promise<void> {
@@ -99,7 +100,9 @@ class Scene extends TopicCluster {
   /** Counts the reads and the questions for changes that reach any partition from now on. */
   count(): { reads: number; questions: number } {
     const counts = { reads: 0, questions: 0 };
-    for (const partition of [...this.world.nodes.values()].flatMap(({ partitions }) => [...partitions.all()])) {
+    for (const partition of [...this.world.nodes.values()].flatMap(({ partitions }) => [
+      ...partitions.all(),
+    ])) {
       const [read, changes] = [partition.read.bind(partition), partition.changes.bind(partition)];
       partition.read = (...values) => {
         counts.reads++;
@@ -152,7 +155,7 @@ export const followThroughFaults = (seed: number): Promise<void> =>
     ok(scene.followers.every(({ removed }) => removed === 0));
   });
 
-/** Idle followers cause no reads, and no questions besides the renewals. Each still hears at once. */
+/** Idle followers cause no reads, and no questions but the renewals. Each still hears at once. */
 export const followIdly = (seed: number): Promise<void> =>
   Scene.play(seed, async (scene) => {
     const { admin, scheduler } = scene;

@@ -50,7 +50,7 @@ export async function* fetchRecords(
       watch?.reset();
       const reportedEnd = followers.reportedEnd(shard);
       // Answer at once, if need be without messages. So the reader knows that it was heard. If the
-      // stream breaks before the first message, the reader continues from the offset in this answer.
+      // stream breaks before the first message, the reader continues from this answer's offset.
       const pins = first && !untilEnd;
       const answer = await readLed(stream, partition, {
         from,
@@ -84,7 +84,11 @@ export async function* fetchRecords(
 }
 
 /** Waits at the end of a partition. Resolves like {@link GroupWatch.changed}. */
-async function untilChanged(stream: FetchStream, { routeEpoch }: FetchPlace, watch: GroupWatch): Promise<number> {
+async function untilChanged(
+  stream: FetchStream,
+  { routeEpoch }: FetchPlace,
+  watch: GroupWatch,
+): Promise<number> {
   const isLeaving = routeEpoch > 0 && (routedStay(stream)?.routeEpoch ?? 0) > routeEpoch;
   if (!isLeaving) return watch.changed();
   await pauseUnless(stream.context.clock, ROUTE_MILLISECONDS, stream.signal);

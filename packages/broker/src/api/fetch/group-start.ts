@@ -89,8 +89,12 @@ async function lastSequenceOf(stream: FetchStream, stays: readonly GroupStay[]):
   return null;
 }
 
-/** Searches the stays in their order. Without a wanted message, it gives the end of the last one. */
-async function searchStays(stream: FetchStream, stays: readonly GroupStay[], isWanted: IsWanted): Promise<Search> {
+/** Searches the stays in order. Without a wanted message, it gives the end of the last one. */
+async function searchStays(
+  stream: FetchStream,
+  stays: readonly GroupStay[],
+  isWanted: IsWanted,
+): Promise<Search> {
   for (const stay of stays.slice(0, -1)) {
     const search = await searchStay(stream, stay, isWanted);
     if (search.isFound) return search;
@@ -129,7 +133,11 @@ async function firstMessage(
 ): Promise<{ readonly message: Message | null; readonly highWatermark: number }> {
   const question = { from: 'offset', bytesMax: 1, routeEpoch, waitMilliseconds: 0 } as const;
   for (let next = from; ; ) {
-    const answer = await readLed(stream, partitionOf(stream, partition), { ...question, offset: next, confirm: next === 0 });
+    const answer = await readLed(stream, partitionOf(stream, partition), {
+      ...question,
+      offset: next,
+      confirm: next === 0,
+    });
     if (answer === null) return { message: null, highWatermark: 0 };
     const { range, highWatermark } = answer;
     const [offset] = range.runOffsets;

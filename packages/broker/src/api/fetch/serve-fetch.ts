@@ -1,4 +1,4 @@
-/** Checks a FetchRequest, and serves it from its partition or from all that its group has been in. */
+/** Checks a FetchRequest, and serves it from its partition, or from all stays of its group. */
 import {
   FETCH_FROM_AFTER_SEQUENCE,
   FETCH_FROM_EARLIEST,
@@ -23,7 +23,7 @@ const FIND_MILLISECONDS = 5_000;
 /** Time to find a sleeping group only to name its partition, milliseconds. */
 const HINT_MILLISECONDS = 500;
 
-/** Yields the responses. Throws INVALID_REQUEST, INVALID_GROUP, and as {@link fetchRecords} does. */
+/** Yields the responses. Throws INVALID_REQUEST, INVALID_GROUP, and like {@link fetchRecords}. */
 export async function* serveFetch(stream: FetchStream): AsyncGenerator<Buffer, void, undefined> {
   const { context, request } = stream;
   checkRequest(request, context.limits.groupBytesMax);
@@ -52,7 +52,8 @@ async function* fetchPartition(stream: FetchStream): AsyncGenerator<FetchPart, v
   }
   // Otherwise a reader of the wrong partition would take the group for empty.
   const isElsewhere = present !== undefined && present.partition !== partition;
-  if (!hasAnswered && isElsewhere && place.from !== 'latest') yield named({ partition, baseOffset: place.offset });
+  if (!hasAnswered && isElsewhere && place.from !== 'latest')
+    yield named({ partition, baseOffset: place.offset });
 }
 
 /** Null: the stream's signal aborted. */
@@ -84,7 +85,10 @@ function checkRequest(request: FetchRequest, groupBytesMax: number): void {
   const { from, group, followGroup, responseBytes } = request;
   const bytes = Buffer.byteLength(group);
   if (bytes > groupBytesMax)
-    throw new RefusalError('INVALID_GROUP', `the group to read has ${bytes} bytes, the limit is ${groupBytesMax}`);
+    throw new RefusalError(
+      'INVALID_GROUP',
+      `the group to read has ${bytes} bytes, the limit is ${groupBytesMax}`,
+    );
   if (from < 0 || from > FETCH_FROM_LAST_MESSAGES) {
     const known = '0 (offset), 1 (earliest), 2 (latest), 3 (time), 4 (after sequence), 5 (last messages)';
     throw invalid(`from is ${from}; known are ${known}`);

@@ -17,7 +17,7 @@ const RECORD_MILLISECONDS = 5_000;
 
 type Context = Pick<
   ControlContext,
-  'node' | 'bootNumber' | 'clock' | 'state' | 'submitChecked' | 'waits' | 'token'
+  'node' | 'bootNumber' | 'clock' | 'state' | 'submitChecked' | 'catchUp' | 'waits' | 'token'
 >;
 
 /** Changes and lists identities. Deadlines are monotonic milliseconds. */

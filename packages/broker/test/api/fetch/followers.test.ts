@@ -4,7 +4,10 @@ import { Followers, GROUP_READS_MAX } from '../../../src/api/fetch/followers.ts'
 import { settle } from '../../partition/setup.ts';
 
 it('readers that wake together leave calls to their leader for others', async () => {
-  const followers = new Followers({ node: 1, leaders: { leader: () => ({ node: 2 }) } } as unknown as ApiContext);
+  const followers = new Followers({
+    node: 1,
+    leaders: { leader: () => ({ node: 2 }) },
+  } as unknown as ApiContext);
   const running: (() => void)[] = [];
   const read = () => new Promise<void>((_, reject) => running.push(() => reject(new Error('refused'))));
   const reads = Promise.allSettled(Array.from({ length: 10_000 }, () => followers.inTurn(7 as never, read)));

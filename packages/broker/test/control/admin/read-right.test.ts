@@ -11,7 +11,8 @@ it.each([
   ['read:other', []],
 ])('the grant %s allows %j', (grant, allowed) => {
   const names = ['Fetch', 'FindOffset', 'GetState', 'Consume', 'Work', 'SetState'] as const;
-  const needs = (name: (typeof names)[number]) => CALL_RULES[name].needs({ topic: 't' } as never, null as never);
+  const needs = (name: (typeof names)[number]) =>
+    CALL_RULES[name].needs({ topic: 't' } as never, null as never);
   expect(names.filter((name) => needs(name).every((need) => allows([grant], need)))).toEqual(allowed);
 });
 
@@ -26,7 +27,8 @@ it('an identity gets the right read only when every node knows it', async () => 
     catchUp: async () => Object.assign(state, { featureLevel: finishedLevel }),
     submitChecked: async ({ grants }: { grants: string[] }) => created.push(...grants),
   } as never);
-  const create = (grant: string) => admin.create({ name: 'a', grants: [grant], limits: null, tokenHash: '' }, 0);
+  const create = (grant: string) =>
+    admin.create({ name: 'a', grants: [grant], limits: null, tokenHash: '' }, 0);
   await create('consume:t');
   await expect(create('read:t')).rejects.toMatchObject({ code: 'UNSUPPORTED' });
   finishedLevel = 9;

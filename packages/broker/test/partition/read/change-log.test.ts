@@ -64,5 +64,8 @@ it('a filter passes all its groups, and few others', () => {
 });
 
 it('keeps the hashes and filters that nodes exchange', () => {
-  expect([hash('order-17'), Buffer.from(filterOf([hash('order-17')])).toString('base64')]).toEqual([268737742,"QAAgAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=="]);
+  expect([hash('order-17'), Buffer.from(filterOf([hash('order-17')])).toString('base64')]).toEqual([
+    268737742,
+    'QAAgAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA==',
+  ]);
 });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { LogReader } from '../../../src/partition/read/log-reader.ts';
-import { leading, store } from '../leader/append/appending.ts';
 import { keyOfGroup } from '../../../src/partition/state/group-key.ts';
+import { leading, store } from '../leader/append/appending.ts';
 
 const ANONYMOUS = { id: 0, epoch: 0 };
 

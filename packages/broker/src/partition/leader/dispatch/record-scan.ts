@@ -1,4 +1,5 @@
 import type { Entry } from '@seriatim/raft';
+import { ONE_ENTRY } from '../../read/log-reader.ts';
 import { cutBefore, type RecordRun, RunCursor } from '../../read/run-cursor.ts';
 import { type GroupKey, type GroupNumber, groupOfKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import type { EntriesFound } from '../../state/memory-tail.ts';
@@ -9,8 +10,7 @@ import type { DispatchContext } from './dispatch-context.ts';
 import type { GroupIntake } from './group-intake.ts';
 import type { GroupPositions } from './group-positions.ts';
 import type { GroupQueues } from './group-queues.ts';
-import { ONE_ENTRY } from '../../read/log-reader.ts';
-import { type KeptRuns } from './kept-runs.ts';
+import type { KeptRuns } from './kept-runs.ts';
 import type { LeaseHolder } from './lease-holder.ts';
 import { countRemoved } from './removed-records.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
