@@ -128,6 +128,12 @@ class GroupReader {
     this.#open();
   }
 
+  /** Lets time pass until the reader has so many messages. */
+  async untilSeen(count: number): Promise<void> {
+    for (let turns = 0; turns < 100 && this.seen.length < count; turns++) await this.#node.topic.pass(10);
+    expect(this.seen).toHaveLength(count);
+  }
+
   async break(): Promise<void> {
     this.#stop.abort();
     await this.#node.until(this.reading);
@@ -215,7 +221,7 @@ describe('Fetch that follows a group', () => {
     await topic.send('a', [':1']);
     node.catchUp();
     const reader = new GroupReader(node);
-    await topic.pass(100);
+    await reader.untilSeen(1);
     const cut = { timestamp: 1, lowWatermark: 1, firstIndex: setup.shard.committed };
     setup.shard.propose(encodeRemoveBefore(cut), () => {});
     for (let turns = 0; turns < 5; turns++) await topic.pass(5_000);
@@ -225,8 +231,7 @@ describe('Fetch that follows a group', () => {
     await topic.pass(1_000);
     expect(receipt(await topic.send('a', [':new'])).firstSequence).toEqual([1]);
     node.catchUp();
-    await topic.pass(100);
-    await topic.turn();
+    await reader.untilSeen(2);
     expect(reader.seen).toEqual(['a:1', 'a:new']);
   });
 
@@ -237,7 +242,7 @@ describe('Fetch that follows a group', () => {
     await topic.send('a', [':1']);
     node.catchUp();
     const reader = new GroupReader(node);
-    await topic.pass(100);
+    await reader.untilSeen(1);
     await topic.send('b', [':x', ':y'], undefined, { partition: home, epoch: 1_000 });
     const { shard } = topic.at(home);
     const cut = { timestamp: 1, lowWatermark: 2, firstIndex: shard.committed };
@@ -245,7 +250,7 @@ describe('Fetch that follows a group', () => {
     await topic.turn();
     await reader.break();
     await topic.send('a', [':2']);
-    await topic.pass(100);
+    await reader.untilSeen(2);
     expect(reader.seen).toEqual(['a:1', 'a:2']);
   });
 
