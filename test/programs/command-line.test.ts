@@ -96,6 +96,21 @@ describe('seriatim', () => {
     expect(from.stdout.split('\n')).toEqual(all.stdout.split('\n').slice(7));
   });
 
+  it('reads the last messages of a group, and those after a position', async () => {
+    const read = async (...start: string[]) => {
+      const group = changes[0]?.group ?? '';
+      const { stdout } = await run('read', 'changes', '--group', group, '--until-end', ...start);
+      return stdout
+        .trimEnd()
+        .split('\n')
+        .map((line) => JSON.parse(line));
+    };
+    const [{ routeEpoch }, ...later] = await read('--with-epoch');
+    expect(await read('--with-epoch', '--after', `${routeEpoch}:1`)).toEqual(later);
+    expect(await read('--with-epoch', '--after', '1')).toEqual(later);
+    expect(await read('--with-epoch', '--last', '1')).toEqual(later.slice(-1));
+  });
+
   it('shows a route with the fields that are promised', async () => {
     const { group } = changes[0] ?? { group: '' };
     const count = changes.filter((change) => change.group === group).length;

@@ -1,3 +1,4 @@
+import { CHANGES } from './changes.ts';
 import { type CallPorts, serveLeader } from './leader-call.ts';
 import { OPEN_WRITER } from './open-writer.ts';
 import { APPEND } from './partition-appender.ts';
@@ -10,6 +11,7 @@ import { CANCEL_TIMER, HANDLER_TIMERS, LIST_TIMERS } from './timers.ts';
 export function servePartitionCalls(ports: CallPorts): void {
   serveLeader(ports, APPEND);
   serveLeader(ports, readRange());
+  serveLeader(ports, CHANGES);
   serveLeader(ports, PARTITION_STATUS);
   serveLeader(ports, GROUP_STATUS);
   serveLeader(ports, OPEN_WRITER);

@@ -2,6 +2,7 @@
 
 import type { Leadership, Shard, ShardId, StateMachine } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
+import type { Changes, ChangesQuestion } from '../contracts/changes.ts';
 import type {
   AppendAnswer,
   AppendBatch,
@@ -30,6 +31,7 @@ import { confirmBy } from './leader/term/confirm-by.ts';
 import { Lifetime } from './leader/term/lifetime.ts';
 import { notLeading } from './leader/term/refusals.ts';
 import { Term, type TermPorts } from './leader/term/term.ts';
+import { ChangeLog } from './read/change-log.ts';
 import { LogReader } from './read/log-reader.ts';
 import { readRange } from './read/range-reader.ts';
 import type { RecordSource } from './read/record-source.ts';
@@ -87,6 +89,7 @@ class LocalPartition implements OpenPartition {
   /** Ends when the partition closes. */
   readonly #lifetime: Lifetime;
   readonly #waiters: WatermarkWaiters;
+  readonly #changes: ChangeLog;
   readonly #log: LogReader;
   readonly #sleeping: SleepingGroups;
   readonly #awake: AwakeNames;
@@ -109,6 +112,7 @@ class LocalPartition implements OpenPartition {
     this.#options = options;
     this.#lifetime = new Lifetime(clock);
     this.#waiters = new WatermarkWaiters(config.waitersMax);
+    this.#changes = new ChangeLog(state, clock);
     this.#log = new LogReader(state, source, clock);
     this.#sleeping = new SleepingGroups({ ...options, state, shardId: options.shard });
     this.#awake = new AwakeNames({ ...options, state });
@@ -248,6 +252,10 @@ class LocalPartition implements OpenPartition {
     return this.#waiters.wait(offset, signal);
   }
 
+  changes(question: ChangesQuestion): Promise<Changes> {
+    return this.#changes.changes(question);
+  }
+
   group(name: string): GroupStatus | null {
     const bytes = Buffer.from(name, 'utf8');
     if (bytes.length === 0) return null;
@@ -289,6 +297,7 @@ class LocalPartition implements OpenPartition {
     this.#sleeping.close();
     this.#awake.close();
     this.#waiters.wakeAll();
+    this.#changes.close();
   }
 
   #confirm(): Promise<void> {

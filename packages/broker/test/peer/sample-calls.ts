@@ -15,6 +15,7 @@ import { META_COMMAND } from '../../src/control/client.ts';
 import { AGENT } from '../../src/control/member/node-agent.ts';
 import { RECORDS } from '../../src/node/replica-links.ts';
 import { ADMINISTRATION } from '../../src/partition-calls/administration.ts';
+import { CHANGES } from '../../src/partition-calls/changes.ts';
 import { OPEN_WRITER } from '../../src/partition-calls/open-writer.ts';
 import { APPEND } from '../../src/partition-calls/partition-appender.ts';
 import { readRange } from '../../src/partition-calls/read-range.ts';
@@ -315,6 +316,19 @@ export const SAMPLE_CALLS = {
     [json('{"topics":[]}')],
   ),
   80: samples(CATCH_UP, [[null, hex('')]], [[null, hex('')]]),
+  100: samples(
+    CHANGES,
+    [
+      [
+        { shard, asker: 2, term: 3, after: 300, waitMilliseconds: 50, filter: hex('80') },
+        hex('01050203ac02320180'),
+      ],
+    ],
+    [
+      [{ term: 3, index: 4, highWatermark: 9, firstOffset: 7, hashes: [300] }, hex('01030409070101ac02')],
+      [{ term: 3, index: 4, highWatermark: 9, firstOffset: 0, hashes: null }, hex('010304090000')],
+    ],
+  ),
   112: samples(
     SCREEN_GROUPS,
     [[{ shards: [{ shard, applied: 9 }], names: [utf8('a'), utf8('b')] }, hex('010105090201610162')]],
