@@ -3,7 +3,7 @@ import { ROUTES_PAGE_MAX } from '@seriatim/protocol';
 import type { FoundGroup, FoundGroups, GroupPage } from '../../contracts/sleep.ts';
 import { type GroupNumber, keyOfGroup } from '../state/group-key.ts';
 import type { PartitionState } from '../state/partition-state.ts';
-import { isFormer, nameIn } from '../state/sleep-command.ts';
+import { isFormer, nameIn } from '../state/sleep-record.ts';
 import type { AwakeNames } from './awake-names.ts';
 import type { SleepingGroups } from './sleeping-groups.ts';
 

@@ -15,7 +15,7 @@
 import { ByteReader, ByteWriter, crc32, DecodeError } from '@seriatim/bytes';
 import { hashBytes, type IndexChange } from '@seriatim/storage';
 import type { GroupNumber } from '../state/group-key.ts';
-import type { SleepCommand } from '../state/sleep-command.ts';
+import type { SleepCommand } from '../state/sleep-record.ts';
 import { PointerLists } from './pointer-lists.ts';
 
 /** Raise it when the layout or the hash changes. Nodes then build their indexes again. */

@@ -1,5 +1,5 @@
 import type { GroupNumber } from '../state/group-key.ts';
-import { isFormer, type SleepCommand, type SleepRecord } from '../state/sleep-command.ts';
+import { isFormer, type SleepCommand, type SleepRecord } from '../state/sleep-record.ts';
 import { type IndexKey, nameBucket, nameHash, numberBucket } from './index-table.ts';
 
 /** Fewer records of one command are copied, so that the command can be freed. */

@@ -4,7 +4,7 @@ import { type IndexChange, StorageError } from '@seriatim/storage';
 import { pause, Waiters } from '../../runtime/deadline.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import type { PartitionContext } from '../state/partition-context.ts';
-import type { SleepCommand } from '../state/sleep-command.ts';
+import type { SleepCommand } from '../state/sleep-record.ts';
 import { bucketPrefix, type IndexKey, IndexTable, NAME_BUCKETS, readBucket } from './index-table.ts';
 import type { NameFilter, NameFilters } from './name-filter.ts';
 

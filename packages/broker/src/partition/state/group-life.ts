@@ -9,14 +9,8 @@ import { keepReasons } from './keep-reasons.ts';
 import { writeLastingParts } from './lasting-parts.ts';
 import type { LastingRecord } from './lasting-records.ts';
 import { mustHold } from './shard-fault.ts';
-import {
-  detailsIn,
-  isLasting,
-  type LastingWake,
-  lastingPartsIn,
-  type SleepCommand,
-  type SleepRecord,
-} from './sleep-command.ts';
+import type { LastingWake } from './sleep-command.ts';
+import { detailsIn, isLasting, lastingPartsIn, type SleepCommand, type SleepRecord } from './sleep-record.ts';
 import { PHASE_ACTIVE } from './timers/timer-table.ts';
 
 /** Applies an end or forget command. */

@@ -8,13 +8,13 @@
  */
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
 import type { Timer } from '../../contracts/timers.ts';
+import type { GroupTables } from './former-groups.ts';
 import type { GroupNumber } from './group-key.ts';
 import { readStays, type Stay, writeStays } from './group-records.ts';
-import type { GroupTables } from './former-groups.ts';
-import type { StepsState } from './steps/steps-state.ts';
-import type { TimerTable } from './timers/timer-table.ts';
 import type { StatePointer } from './steps/state-table.ts';
+import type { StepsState } from './steps/steps-state.ts';
 import { readTimers, writeTimers } from './timers/timer-list.ts';
+import type { TimerTable } from './timers/timer-table.ts';
 
 /** The tables that have these parts while the group is in memory. */
 interface PartTables extends GroupTables {

@@ -1,6 +1,7 @@
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
 import { invariant } from '../../runtime/invariant.ts';
 import type { LastingParts, SleepingState } from './lasting-parts.ts';
+import type { NewBounds } from './record-bounds.ts';
 import {
   boundsOf,
   lowerBounds,
@@ -9,7 +10,7 @@ import {
   readBounds,
   writeBounds,
 } from './record-bounds.ts';
-import type { NewBounds, SleepCommand, SleepRecord } from './sleep-command.ts';
+import type { SleepCommand, SleepRecord } from './sleep-record.ts';
 import { VALUE_BYTES } from './steps/step-command.ts';
 import { NEVER } from './timers/due-tree.ts';
 import { isPending, timerBytes } from './timers/timer-list.ts';

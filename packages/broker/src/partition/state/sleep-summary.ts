@@ -2,7 +2,7 @@ import type { ByteReader, ByteWriter } from '@seriatim/bytes';
 import { invariant } from '../../runtime/invariant.ts';
 import { FIRST_GROUP, type GroupNumber, numberAfter } from './group-key.ts';
 import { type LastingRecord, LastingRecords } from './lasting-records.ts';
-import type { SleepCommand } from './sleep-command.ts';
+import type { SleepCommand } from './sleep-record.ts';
 
 /** Numbers are reserved, and groups are counted, in ranges of this size. */
 const RANGE = 1_024;

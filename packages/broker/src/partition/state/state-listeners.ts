@@ -1,7 +1,7 @@
 import type { Leadership } from '@seriatim/multiraft';
 import type { Entry } from '@seriatim/raft';
 import type { GroupNumber } from './group-key.ts';
-import type { SleepCommand } from './sleep-command.ts';
+import type { SleepCommand } from './sleep-record.ts';
 import type { CarryCommand } from './steps/carry-command.ts';
 import type { DecodedSteps } from './steps/step-command.ts';
 

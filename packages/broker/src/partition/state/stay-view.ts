@@ -4,7 +4,7 @@ import type { Timer } from '../../contracts/timers.ts';
 import type { GroupNumber } from './group-key.ts';
 import type { Stay } from './group-records.ts';
 import type { StateTables } from './image-sections.ts';
-import { lastingPartsIn, type SleepRecord } from './sleep-command.ts';
+import { lastingPartsIn, type SleepRecord } from './sleep-record.ts';
 import type { StatePointer } from './steps/state-table.ts';
 
 /** Use a view at once: it is exact only until the next `await`. */

@@ -6,7 +6,7 @@ import { FirstItems } from '../../../runtime/first-items.ts';
 import { timeSlices } from '../../../runtime/time-slices.ts';
 import type { Sleepers } from '../../sleep/sleeping-groups.ts';
 import { EVERY_GROUP, type GroupKey, groupOfKey, UNGROUPED_KEY } from '../../state/group-key.ts';
-import { nameIn } from '../../state/sleep-command.ts';
+import { nameIn } from '../../state/sleep-record.ts';
 import { FLAG_BEHIND, FLAG_PARKED, NO_ROW } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { knownRow, stateOf } from './group-standing.ts';

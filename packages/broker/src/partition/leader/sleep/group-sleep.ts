@@ -8,18 +8,21 @@ import { nameKey } from '../../state/former-groups.ts';
 import type { GroupNumber } from '../../state/group-key.ts';
 import { isAsleep } from '../../state/group-life.ts';
 import { hasLastingParts } from '../../state/lasting-parts.ts';
-import { boundsOf, lowerBounds, NO_BOUNDS, type RecordBounds } from '../../state/record-bounds.ts';
+import {
+  boundsOf,
+  lowerBounds,
+  type NewBounds,
+  NO_BOUNDS,
+  type RecordBounds,
+} from '../../state/record-bounds.ts';
 import {
   COMMAND_SLEEP_AGAIN,
   encodeLastingSleep,
   encodeLastingWake,
   encodeSleep,
   encodeWake,
-  isLasting,
-  lastingPartsIn,
-  type NewBounds,
-  type SleepRecord,
 } from '../../state/sleep-command.ts';
+import { isLasting, lastingPartsIn, type SleepRecord } from '../../state/sleep-record.ts';
 import type { Appender } from '../append/appender.ts';
 import { appendRefusal } from '../append/pending-batch.ts';
 import { committed } from '../term/committed.ts';

@@ -4,7 +4,7 @@ import type { StatePage, StatePageQuestion } from '../../../contracts/steps.ts';
 import type { RecordSource } from '../../read/record-source.ts';
 import type { SleepingGroups } from '../../sleep/sleeping-groups.ts';
 import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
-import { nameIn } from '../../state/sleep-command.ts';
+import { nameIn } from '../../state/sleep-record.ts';
 import { viewOfGroup, viewOfRecord } from '../../state/stay-view.ts';
 import type { StatePointer } from '../../state/steps/state-table.ts';
 import { NO_STATE } from '../../state/steps/step-command.ts';

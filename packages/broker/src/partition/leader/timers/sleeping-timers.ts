@@ -2,7 +2,7 @@ import type { Timer } from '../../../contracts/timers.ts';
 import { FirstItems } from '../../../runtime/first-items.ts';
 import type { SleepingGroups } from '../../sleep/sleeping-groups.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
-import { lastingPartsIn, nameIn } from '../../state/sleep-command.ts';
+import { lastingPartsIn, nameIn } from '../../state/sleep-record.ts';
 import { NEVER } from '../../state/timers/due-tree.ts';
 import { isPending } from '../../state/timers/timer-list.ts';
 
