@@ -42,3 +42,17 @@ it('a large topic estimates the counts', async () => {
   const estimate = Number(/about ([\d,]+) groups with a timer/.exec(message)?.[1]?.replace(',', ''));
   expect(Math.abs(estimate - 4_500)).toBeLessThan(200);
 });
+
+it('idle groups make way for a request that fills a quiet topic', async () => {
+  const broker = await TestBroker.start();
+  onTestFinished(() => broker.close());
+  await broker.cluster.admin.topics.create({ name: 't', partitions: 2, groupsMax: 40 });
+  const producer = broker.cluster.producer();
+  for (let round = 0; round < 12; round++) {
+    const sends = Array.from({ length: 10 }, (_, at) =>
+      producer.send('t', { group: `g${round}-${at}`, value: 'x' }),
+    );
+    expect((await Promise.allSettled(sends)).filter(({ status }) => status === 'rejected')).toEqual([]);
+    await broker.advance('3s');
+  }
+});

@@ -130,6 +130,14 @@ export class NodePartitions implements LocalPartitions {
         if (partition.topic === topic) partition.definitionsChanged();
       }
     });
+    // A request that waits for a free place appends nothing, so the leaders would not notice it.
+    context.state.onRoutes((topics) => {
+      for (const { topic } of topics ?? []) {
+        const { groupsMax = 0, partitions = [] } = context.state.topicById(topic) ?? {};
+        if (context.state.routeCount(topic) < groupsMax) continue;
+        for (const { shard } of partitions) this.#open.get(shard)?.topicIsFull();
+      }
+    });
   }
 
   get(shard: ShardId): OpenPartition | undefined {

@@ -65,6 +65,8 @@ export interface OpenPartition extends Partition {
   readonly leader: Leadership | null;
   /** Call it when the definition of a subscription of this topic changed. */
   definitionsChanged(): void;
+  /** Call it when the topic has reached `groupsMax`. */
+  topicIsFull(): void;
   /** Answers waiting appends and wakes waiting readers. Call it before you close the shard. */
   close(): void;
 }
@@ -186,6 +188,9 @@ class LocalPartition implements OpenPartition {
   /** Like {@link administration}. */
   get timers(): PartitionTimers {
     return this.#leader?.timers ?? (REFUSING as PartitionTimers);
+  }
+  topicIsFull(): void {
+    if (this.#leader?.term.isConfirmed) this.#leader.idleGroups.check();
   }
   definitionsChanged(): void {
     this.#leader?.subscriptions.definitionsChanged();

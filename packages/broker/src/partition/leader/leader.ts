@@ -54,6 +54,7 @@ export class Leader {
   readonly timers: TimerAdministration;
   readonly retention: RetentionCheck;
   readonly outboxes: Outboxes;
+  readonly idleGroups: IdleGroups;
   readonly reports: SubscriptionReports;
   readonly #options: LeaderOptions;
   readonly #sleep: GroupSleep;
@@ -94,6 +95,7 @@ export class Leader {
     this.administration = administration;
     this.retention = retention;
     this.outboxes = outboxes;
+    this.idleGroups = idleGroups;
     this.#options = options;
     this.#sleep = sleep;
     term.onConfirmed(() => {
