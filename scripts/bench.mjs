@@ -5,6 +5,7 @@ import { choose } from './lib/choose.mjs';
 import { root, runSource } from './lib/prepare.mjs';
 
 const BENCHMARKS = {
+  accounts: 'test/accounts/run.ts',
   console: 'test/console/scale.ts',
   costs: 'test/costs/run.ts',
   fairness: 'test/costs/fairness.ts',

@@ -68,6 +68,14 @@ export function logBytes(node: NodeProcess): number {
   return total(sizesIn(node, 'segments'));
 }
 
+/** The size of everything below a directory. */
+export function bytesIn(directory: string): number {
+  return readdirSync(directory, { recursive: true, encoding: 'utf8' }).reduce(
+    (sum, path) => sum + (statSync(join(directory, path), { throwIfNoEntry: false })?.size ?? 0),
+    0,
+  );
+}
+
 export function megabytes(bytes: number): string {
   return `${(bytes / 1e6).toFixed(0)} MB`;
 }

@@ -8,15 +8,14 @@ import { randomBytes } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { randomBelow } from '../support/random.mjs';
-import { ownBytesOf } from './cost.ts';
+import { bulkSend, secondsSince } from './bulk-send.ts';
 import { megabytes } from './image-watch.ts';
+import { scrape, valuesOf, withPeaks } from './node-figures.ts';
 
 const TOPIC = 'orders';
 const GROUPS_MAX = 500_000;
 /** Figures are printed after this many groups. It is the default limit of a topic too. */
 const STEP = 2_000_000;
-const MESSAGES_PER_CALL = 1_000;
-const CALLS_AT_ONCE = 8;
 const WAKINGS = 2_000;
 const KNOWN_GROUPS = 10_000;
 const ROUNDS = 3;
@@ -28,7 +27,6 @@ const { values } = parseArgs({
   options: { groups: { type: 'string', default: '20000000' }, against: { type: 'string' } },
 });
 const nameOf = (number: number): string => `order-${number}`;
-const secondsSince = (start: number): number => (performance.now() - start) / 1_000;
 
 if (values.against === undefined)
   await withNodes(GROUPS_MAX, (nodes) => passThrough(nodes, Number(values.groups)));
@@ -91,20 +89,11 @@ async function restart(
 
 /** Prints the rate of some work, and the figures of the worst node. */
 async function watched(nodes: ProcessCluster, name: string, work: () => Promise<number>): Promise<void> {
-  const scrape = () =>
-    Promise.all(nodes.nodes.map(async (node) => (await nodes.http(node, '/metrics')).text()));
-  let peak = 0;
-  const timer = setInterval(() => {
-    peak = Math.max(peak, ...nodes.nodes.map(({ pid = 0 }) => ownBytesOf(pid)));
-  }, 250);
-  await scrape();
-  const rate = await work().finally(() => clearInterval(timer));
-  const metrics = (await scrape()).join('');
-  const highest = (metric: string): number =>
-    Math.max(
-      0,
-      ...[...metrics.matchAll(new RegExp(`^${metric}\\S* (\\S+)`, 'gm'))].map(([, value]) => Number(value)),
-    );
+  await scrape(nodes);
+  const { result: rate, peaks } = await withPeaks(nodes, work);
+  const peak = Math.max(...peaks);
+  const metrics = (await scrape(nodes)).join('');
+  const highest = (metric: string): number => Math.max(0, ...valuesOf(metrics, metric));
   const delay = Math.round(1_000 * highest('nodejs_eventloop_lag_p99_seconds') - SAMPLE_MILLISECONDS);
   const refused = highest('seriatim_unrouted_groups_total');
   console.log(
@@ -120,21 +109,10 @@ async function send(
   groupOf: (number: number) => string,
 ): Promise<number> {
   const producer = cluster.producer({ timeoutMilliseconds: 300_000 });
-  const start = performance.now();
-  const calls: Promise<unknown>[] = [];
-  for (let first = from; first < to; first += MESSAGES_PER_CALL) {
-    const length = Math.min(MESSAGES_PER_CALL, to - first);
-    calls.push(
-      producer.send(
-        TOPIC,
-        Array.from({ length }, (_, at) => ({ group: groupOf(first + at), value: VALUE })),
-      ),
-    );
-    if (calls.length >= CALLS_AT_ONCE) await calls.shift();
-  }
-  await Promise.all(calls);
+  const messageOf = (number: number) => ({ group: groupOf(number), value: VALUE });
+  const rate = await bulkSend(producer, { topic: TOPIC, from, to, messageOf });
   await producer.close();
-  return Math.round((to - from) / secondsSince(start));
+  return rate;
 }
 
 /** Sends two messages to each of some old groups: the first one wakes it. */

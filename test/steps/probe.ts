@@ -2,7 +2,13 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { until } from '../../scripts/lib/node-process.mjs';
+import { pause, until } from '../../scripts/lib/node-process.mjs';
+import { ownBytesOf } from '../costs/cost.ts';
+
+const QUIET_MILLISECONDS = 3_000;
+
+/** Bytes of a process: its heap and buffers, its memory as `ownBytesOf` counts it, and its RSS. */
+export type Memory = Readonly<Record<'live' | 'own' | 'rss', number>>;
 
 interface Answers {
   memory: NodeJS.MemoryUsage;
@@ -31,4 +37,13 @@ export async function ask<Question extends keyof Answers>(
   const read = (): Answers[Question] => JSON.parse(readFileSync(`${path}.answer`, 'utf8'));
   await until(`an answer of process ${pid}`, 60_000, () => read() !== undefined);
   return read();
+}
+
+/** The memory of a process after a garbage collection. */
+export async function memoryOf(pid: number | undefined): Promise<Memory> {
+  // V8 returns free pages to the system some time after a collection.
+  await ask(pid, 'memory');
+  await pause(QUIET_MILLISECONDS);
+  const { heapUsed, external, rss } = await ask(pid, 'memory');
+  return { live: heapUsed + external, own: ownBytesOf(pid ?? 0), rss };
 }

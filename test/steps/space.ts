@@ -1,21 +1,16 @@
 /** Measures what states of 4 KiB take in memory and on the disk. */
-import { readdirSync, statSync } from 'node:fs';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ownBytesOf } from '../costs/cost.ts';
-import { megabytes } from '../costs/image-watch.ts';
+import { bytesIn, megabytes } from '../costs/image-watch.ts';
 import { LARGE_STATE_BYTES, largeState, nameOf, SUBSCRIPTION } from './account.ts';
-import { ask } from './probe.ts';
+import { type Memory, memoryOf } from './probe.ts';
 import { SPREAD_LEADERS, StepCluster } from './step-cluster.ts';
 
 const TOPIC = 'accounts';
 /** Only the run with states would fill the default cache, whose size is no cost of a group. */
 const MEMORY_SETTINGS = { ...SPREAD_LEADERS, entryCacheBytesMax: '16MiB' };
-const QUIET_MILLISECONDS = 3_000;
 const GROUPS_AT_ONCE = 50_000;
 const CHECKED_GROUPS = 1_000;
 const MEASURES = { live: 'heap and buffers', own: 'own memory', rss: 'RSS' } as const;
-type Memory = Record<keyof typeof MEASURES, number>;
 
 /** With small files and frequent checks, a minute has many rounds of retention. */
 const DISK_SETTINGS = {
@@ -79,14 +74,6 @@ function memoryAt(counts: readonly number[], handler: 'stateless' | 'large'): Pr
   });
 }
 
-async function memoryOf(pid: number | undefined): Promise<Memory> {
-  // V8 returns free pages to the system some time after a collection.
-  await ask(pid, 'memory');
-  await sleep(QUIET_MILLISECONDS);
-  const { heapUsed, external, rss } = await ask(pid, 'memory');
-  return { live: heapUsed + external, own: ownBytesOf(pid ?? 0), rss };
-}
-
 /** Half of the states change in each round, at most once a second. The others never change. */
 export function measureDisk(groups: number, rounds: number): Promise<void> {
   return StepCluster.run({ settings: DISK_SETTINGS }, async (steps) => {
@@ -139,11 +126,4 @@ async function checkStates(
   );
   if (wrong.length > 0)
     throw new Error(`${wrong.length} states are wrong, such as ${wrong.slice(0, 5).map(nameOf)}`);
-}
-
-function bytesIn(directory: string): number {
-  return readdirSync(directory, { recursive: true, encoding: 'utf8' }).reduce(
-    (sum, path) => sum + (statSync(join(directory, path), { throwIfNoEntry: false })?.size ?? 0),
-    0,
-  );
 }

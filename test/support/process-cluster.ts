@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Cluster, type ClusterAdmin, type SecurityOptions } from '@seriatim/client';
@@ -24,6 +24,8 @@ export interface ProcessClusterOptions {
   readonly settingsOf?: (node: number) => object;
   /** Another build of `seriatim-node`. */
   readonly program?: string;
+  /** The data goes into this directory, and stays. A later cluster there continues with it. */
+  readonly keptIn?: string | undefined;
 }
 
 /**
@@ -41,11 +43,13 @@ export class ProcessCluster {
   /** Nodes that ended without being asked to, with the end of their log. */
   readonly unexpectedEnds: string[] = [];
   readonly #settingsOf: (node: number) => object;
+  readonly #isKept: boolean;
   readonly #askedToEnd = new Set<NodeProcess>();
 
   private constructor(directory: string, ports: NodePorts[], options: ProcessClusterOptions) {
     this.directory = directory;
     this.ports = ports;
+    this.#isKept = options.keptIn !== undefined;
     this.#settingsOf = (id) => ({
       logLevel: 'info',
       ...options.security?.settings(id),
@@ -74,7 +78,8 @@ export class ProcessCluster {
   /** Chooses the ports and the directory, and starts no node. */
   static async prepare(options: ProcessClusterOptions): Promise<ProcessCluster> {
     const count = options.nodes ?? 3;
-    const numbers = await freePorts(count * 3);
+    const { keptIn } = options;
+    const numbers = await (keptIn === undefined ? freePorts(count * 3) : keptPorts(keptIn, count * 3));
     const ports = Array.from({ length: count }, (_, node) => ({
       client: numbers[node * 3] ?? 0,
       peer: numbers[node * 3 + 1] ?? 0,
@@ -86,7 +91,7 @@ export class ProcessCluster {
       ports.map(({ client }) => client),
       ports.map(({ peer }) => peer),
     );
-    const directory = mkdtempSync(join(tmpdir(), 'seriatim-cluster-'));
+    const directory = keptIn ?? mkdtempSync(join(tmpdir(), 'seriatim-cluster-'));
     return new ProcessCluster(directory, ports, options);
   }
 
@@ -186,10 +191,18 @@ export class ProcessCluster {
     return fetch(`http://127.0.0.1:${this.ports[node.id - 1]?.http}${path}`);
   }
 
-  /** Kills what runs and removes the data. */
+  /** Kills what runs and removes the data, unless that is kept. */
   async destroy(): Promise<void> {
     this.cluster.close();
     await this.killAll();
-    rmSync(this.directory, { recursive: true, force: true });
+    if (!this.#isKept) rmSync(this.directory, { recursive: true, force: true });
   }
+}
+
+/** The data contains the addresses of its nodes, so a kept directory also keeps its ports. */
+async function keptPorts(directory: string, count: number): Promise<number[]> {
+  const path = join(directory, 'ports.json');
+  mkdirSync(directory, { recursive: true });
+  if (!existsSync(path)) writeFileSync(path, JSON.stringify(await freePorts(count)));
+  return JSON.parse(readFileSync(path, 'utf8'));
 }
