@@ -1,13 +1,10 @@
 /** Damages the indexes of sleeping groups, and kills nodes, while groups sleep and wake. */
 
-import { spawnSync } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster } from '@seriatim/client';
 import { Random } from '@seriatim/testkit';
 import { ProcessCluster } from '../support/process-cluster.ts';
-import { NodeFiles } from './damages.ts';
+import { damageIndex, discardsOf } from './index-files.ts';
 
 const TOPIC = 'orders';
 const FIRST_GROUPS = 3_000;
@@ -33,7 +30,6 @@ export async function runIndexDamage(damagesMin: number, seed: number): Promise<
     damages: 0,
     kills: 0,
     messages: 0,
-    discards: {} as Record<string, number>,
     problems: [] as string[],
   };
   const producer = nodes.cluster.producer({ timeoutMilliseconds: 120_000 });
@@ -87,13 +83,7 @@ export async function runIndexDamage(damagesMin: number, seed: number): Promise<
       for (const node of random.chance(0.5) ? nodes.nodes : [random.pick(nodes.nodes)]) {
         await nodes.kill(node);
         report.kills++;
-        const index = join(node.directory, 'group-index');
-        if (!existsSync(index)) continue;
-        // The process with LevelDB ends a moment after its node.
-        do await sleep(100);
-        while (spawnSync('ps', ['-A', '-ww', '-o', 'args']).stdout?.includes(index));
-        const files = new NodeFiles(node.directory, join(nodes.directory, `older-${node.id}`), ['level']);
-        report.damages += (await files.damageStopped(() => random.next(), 1, 'group-index')).length;
+        report.damages += await damageIndex(nodes, node, random);
       }
       await nodes.startAll();
       await sending;
@@ -110,16 +100,8 @@ export async function runIndexDamage(damagesMin: number, seed: number): Promise<
     }
     if (groups.some(({ sequence }, number) => read[number] !== sequence))
       report.problems.push('messages are lost');
-    for (const node of nodes.nodes) {
-      for (const line of readFileSync(node.logFile, 'utf8').match(
-        /.*index of sleeping groups is built again.*/g,
-      ) ?? []) {
-        const reason = String(JSON.parse(line).reason).replace(/\/\S+|\d+/g, 'N');
-        report.discards[reason] = (report.discards[reason] ?? 0) + 1;
-      }
-    }
     report.problems.push(...nodes.unexpectedEnds);
-    return report;
+    return { ...report, discards: discardsOf(nodes) };
   } finally {
     await nodes.destroy();
   }
