@@ -6,6 +6,7 @@ import { ProcessCluster } from '../support/process-cluster.ts';
 import { repository } from '../support/source-files.ts';
 import { CheckedLoad } from './checked-load.ts';
 import { buildCommit, nodeProgramIn } from './earlier-build.ts';
+import { IdleAccounts } from './idle-accounts.ts';
 import { MixedWork } from './mixed-work.ts';
 import { command, restartWith } from './operator.ts';
 import { TimeoutLoad } from './timeout-load.ts';
@@ -30,6 +31,10 @@ test('a rolling upgrade from the last release loses nothing, and released client
   await subscriptions.create({ topic: 'stamps', name: 'released' });
   await runReleasedClient('send', 'before');
 
+  const idle = new IdleAccounts(cluster.cluster);
+  onTestFinished(() => idle.close());
+  await idle.start();
+
   const load = await CheckedLoad.start(cluster, 5_000);
   const mixed = new MixedWork(cluster.endpoints);
   onTestFinished(() => mixed.close());
@@ -47,8 +52,12 @@ test('a rolling upgrade from the last release loses nothing, and released client
   await roll(current, 1, 2, 3);
   await roll(released, 1);
   await roll(current, 1);
+  // The released version could still come back, and it can't read a sleeping group's state.
+  await idle.expectAccountsAwake();
   await command(cluster, 'cluster upgrade --finish');
+  await idle.allSleep();
   await roll(current, 2, 3);
+  await idle.wakeAndCheck();
   const [plain, steps, timers] = await Promise.all([load.stop(), mixed.stop(), timeouts.stop()]);
   console.log(plain, steps, timers);
   expect(timers).toMatchObject({ opened: timers.sent, stale: 0 });
