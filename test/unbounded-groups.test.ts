@@ -3,9 +3,9 @@ import { TestBroker } from '@seriatim/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 
-const GROUPS_MAX = 40;
+const GROUPS_MAX = 100;
 const GROUPS = 5 * GROUPS_MAX;
-const AT_ONCE = 10;
+const AT_ONCE = 5;
 const NUMBERS = Array.from({ length: GROUPS }, (_, number) => number);
 
 /** The topics have default settings, apart from their small `groupsMax`. */

@@ -18,6 +18,8 @@ export class SleepingTimers {
   readonly #firstDue: number;
   /** Milliseconds from each timer's due time until its handler ran. NaN: it has not run. */
   readonly #lateness: Float64Array;
+  /** The same until its message was stored, by the message's time stamp. */
+  readonly #storedLateness: Float64Array;
   #fired = 0;
   #isOver = false;
 
@@ -25,6 +27,7 @@ export class SleepingTimers {
     this.#accounts = accounts;
     this.#firstDue = Date.now() + Math.round(1_000 * waitSeconds);
     this.#lateness = new Float64Array(count).fill(Number.NaN);
+    this.#storedLateness = new Float64Array(count);
   }
 
   /** Resolves when the timers are stored, and their groups sleep. */
@@ -62,11 +65,11 @@ export class SleepingTimers {
     await accounts.waitFor('timers that have not fired', () => lateness.length - this.#fired);
     await accounts.rest();
     await accounts.checkStored();
-    const [least, median, high, most] = [0, 50, 99, 100].map((percent) => percentile(lateness, percent));
     const pending = await accounts.pendingTimers();
     if (pending > 0) accounts.report(`${pending} timers are left`);
     console.log(`${this.#fired} timers fired, ${DUE_PER_SECOND} due in each second`);
-    console.log(`  lateness at the handler: least ${least}, p50 ${median}, p99 ${high}, most ${most} ms`);
+    console.log(`  lateness in the log: ${spreadOf(this.#storedLateness)}`);
+    console.log(`  lateness at the handler: ${spreadOf(lateness)}`);
   }
 
   get #secondsLeft(): number {
@@ -80,15 +83,22 @@ export class SleepingTimers {
   #listen(): void {
     const accounts = this.#accounts;
     if (accounts.worker === undefined) throw new Error('timers need a worker');
-    accounts.worker.onTimer = ({ group, sequence, timer }) => {
+    accounts.worker.onTimer = ({ group, sequence, timer, timestamp }) => {
       const number = numberOf(group);
       const late = Date.now() - this.#dueOf(number);
+      const storedLate = timestamp - this.#dueOf(number);
       accounts.noteStored(number, sequence);
       if (timer?.due !== this.#dueOf(number)) accounts.report(`the timer of ${group} has a wrong due time`);
-      if (late < 0) accounts.report(`the timer of ${group} fired ${-late} ms early`);
+      if (late < 0 || storedLate < 0) accounts.report(`the timer of ${group} fired early`);
       if (Number.isNaN(this.#lateness[number])) this.#fired++;
       else accounts.report(`${group} got a timer too many`);
       this.#lateness[number] = late;
+      this.#storedLateness[number] = storedLate;
     };
   }
+}
+
+function spreadOf(times: Float64Array): string {
+  const [least, median, high, most] = [0, 50, 99, 100].map((percent) => percentile(times, percent));
+  return `least ${least}, p50 ${median}, p99 ${high}, most ${most} ms`;
 }
