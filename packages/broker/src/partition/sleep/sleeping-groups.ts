@@ -74,7 +74,7 @@ export class SleepingGroups {
     source: 'own' | 'any',
     use: (found: Sleepers, candidates: readonly number[]) => T,
   ): Promise<T> {
-    const positions = this.#candidates(names);
+    const positions = this.candidates(names);
     const asked = positions.map((at) => names[at] as Uint8Array);
     const isPresent = (record: SleepRecord): boolean => !isFormer(record);
     return this.#search(asked, source, (records) =>
@@ -87,7 +87,7 @@ export class SleepingGroups {
     const { state } = this.#options;
     const hasFormer = state.sleep.lasting.sums.former > 0;
     const unknown = hasFormer ? names : names.filter((name) => state.names.find(name, 0, name.length) < 0);
-    if (this.#candidates(unknown).length === 0) return use(names.map(() => []));
+    if (this.candidates(unknown).length === 0) return use(names.map(() => []));
     // Other replicas can't be asked for former stays.
     return this.#search(names, hasFormer ? 'own' : 'any', (found) =>
       use(found.map((records) => records.filter((record) => isAsleep(state, record)))),
@@ -159,14 +159,8 @@ export class SleepingGroups {
   }
 
   /** The positions of the names that pass the filters. Nearly all new groups do not. */
-  #candidates(names: readonly Uint8Array[]): number[] {
-    const positions: number[] = [];
-    if (this.#options.state.sleep.count === 0) return positions;
-    const index = this.#indexUpTo();
-    keysOf(names).forEach(({ bucket, key }, at) => {
-      if (index.mayHave(bucket, key)) positions.push(at);
-    });
-    return positions;
+  candidates(names: readonly Uint8Array[]): readonly number[] {
+    return this.#options.state.sleep.count === 0 ? [] : this.#indexUpTo().candidates(keysOf(names));
   }
 
   #asleep(
@@ -236,6 +230,7 @@ export class SleepingGroups {
   /** The index. If a new one is needed, it covers the sleep commands up to `last`. */
   #indexUpTo(last: number = this.#options.state.sleep.lastIndex): SleepIndex {
     if (this.#index?.hasEnded !== false) {
+      this.#index?.end();
       this.#index = new SleepIndex(
         { ...this.#options, readCommand: (index) => this.#readCommand(index) },
         last,
