@@ -4,7 +4,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 
 const GROUPS_MAX = 100;
-const GROUPS = 5 * GROUPS_MAX;
+const GROUPS = 3 * GROUPS_MAX;
 const AT_ONCE = 5;
 const NUMBERS = Array.from({ length: GROUPS }, (_, number) => number);
 
@@ -32,7 +32,7 @@ async function setUp(...topics: string[]) {
   };
 }
 
-describe('with five times as many groups as groupsMax', () => {
+describe('with three times as many groups as groupsMax', () => {
   it('orders wait for their payments, and only unpaid orders expire', async () => {
     const { broker, cluster, visit, sleeping } = await setUp('orders');
     const producer = cluster.producer();

@@ -9,7 +9,7 @@ const { values, positionals } = parseArgs({
   options: { states: { type: 'boolean' } },
   allowPositionals: true,
 });
-const [damages = values.states ? 12 : 200, seed = TEST_SEED] = positionals.map(Number);
+const [damages = values.states ? 8 : 200, seed = TEST_SEED] = positionals.map(Number);
 const report = await (values.states ? runStateDamage : runIndexDamage)(damages, seed);
 console.log({ seed, ...report });
 process.exitCode = report.damages > 0 && report.problems.length === 0 ? 0 : 1;

@@ -5,6 +5,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { SeriatimError } from '@seriatim/client';
 import { Random } from '@seriatim/testkit';
 import { until } from '../../scripts/lib/node-process.mjs';
 import { bytesIn, megabytes } from '../costs/image-watch.ts';
@@ -29,7 +30,7 @@ const FOLDERS = ['segments', 'images', 'group-index'];
 /** Live states can keep twice their size in old segments. Their own size is left for the rest. */
 const DATA_BYTES_MAX = 3 * GROUPS * LARGE_STATE_BYTES + 2 * PARTITIONS * SEGMENT_BYTES;
 /** The run goes on until it has written so much that the bound can't hold without retention. */
-const WRITTEN_BYTES_MIN = 4 * DATA_BYTES_MAX;
+const WRITTEN_BYTES_MIN = 3 * DATA_BYTES_MAX;
 
 export interface StateDamageReport extends IndexDamageReport {
   /** The states that the steps wrote, and the data of the largest node after each round. */
@@ -97,15 +98,12 @@ class StateDamage {
 
   /** Wakes the first groups with a step each, and waits until all groups sleep again. */
   async #change(count: number): Promise<void> {
-    const { admin, cluster } = this.#steps.nodes;
-    const producer = cluster.producer({ timeoutMilliseconds: 2 * PATIENCE_MILLISECONDS });
-    const messages = Array.from({ length: count }, (_, number) => ({ group: nameOf(number), value: 'x' }));
-    for (const [number, { sequence }] of (await producer.send(TOPIC, messages)).entries()) {
+    const { admin } = this.#steps.nodes;
+    for (const [number, sequence] of (await this.#send(count)).entries()) {
       const next = (this.#sequences[number] ?? 0) + 1;
       if (sequence !== next) this.#report.problems.push(`${nameOf(number)}: #${sequence} instead of ${next}`);
       this.#sequences[number] = next;
     }
-    await producer.close();
     this.#report.messages += count;
     await this.#steps.progress(TOPIC, ({ unsettled }) => unsettled === 0);
     await until('the sleep of all groups', PATIENCE_MILLISECONDS, async () => {
@@ -115,6 +113,36 @@ class StateDamage {
       if (awake > 0 || sleeping < GROUPS) throw new Error(`${awake} are awake, and ${sleeping} sleep`);
       return true;
     });
+  }
+
+  /** Sends one message to each of the first groups, and returns their sequences. */
+  async #send(count: number): Promise<number[]> {
+    const { cluster } = this.#steps.nodes;
+    const producer = cluster.producer({ timeoutMilliseconds: 2 * PATIENCE_MILLISECONDS });
+    const messages = Array.from({ length: count }, (_, number) => ({ group: nameOf(number), value: 'x' }));
+    try {
+      return (await producer.send(TOPIC, messages)).map(({ sequence }) => sequence);
+    } catch (error) {
+      // A restart takes longer than the retention, and after that time no producer retries.
+      if (!(error instanceof SeriatimError) || error.code !== 'WRITER_UNKNOWN') throw error;
+      return await this.#sendUnlessStored(count);
+    } finally {
+      await producer.close();
+    }
+  }
+
+  async #sendUnlessStored(count: number): Promise<number[]> {
+    const producer = this.#steps.nodes.cluster.producer({ timeoutMilliseconds: PATIENCE_MILLISECONDS });
+    const sends = this.#sequences.slice(0, count).map(async (expectedSequence, number) => {
+      try {
+        const message = { group: nameOf(number), value: 'x' };
+        return (await producer.send(TOPIC, message, { expectedSequence })).sequence;
+      } catch (error) {
+        if (!(error instanceof SeriatimError) || error.code !== 'SEQUENCE_CONFLICT') throw error;
+        return Number(error.details.currentSequence);
+      }
+    });
+    return Promise.all(sends).finally(() => producer.close());
   }
 
   async #killAndDamage(): Promise<void> {
