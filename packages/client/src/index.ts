@@ -39,6 +39,7 @@ export type { NodeCalls } from './admin/node-calls.ts';
 export type { OperationCalls } from './admin/operation-calls.ts';
 export type { NewRepair, RepairCalls } from './admin/repair-calls.ts';
 export type { RouteCalls, RouteFilter } from './admin/route-calls.ts';
+export type { ListedState, StateListOptions } from './admin/state-list.ts';
 export type {
   SubscriptionCalls,
   SubscriptionDescription,
@@ -129,12 +130,13 @@ export {
 } from './producer/producer-config.ts';
 export type { ProducerEvents, RetryEvent } from './producer/producer-events.ts';
 export type { SendFailure, SendResult } from './producer/send-call.ts';
-export type { ReadFrom } from './reader/partition-reader.ts';
+export type { MessagePosition, ReadFrom, StartOptions } from './reader/read-start.ts';
 export { Reader, type ReadOptions } from './reader/reader.ts';
 export { type BackoffConfig, DEFAULT_BACKOFF } from './runtime/backoff.ts';
 export type { SchemaIssue, StandardSchema } from './typed/standard-schema.ts';
 export type { TypedConsumer, TypedMessage, TypedStepConsumer } from './typed/typed-consumer.ts';
 export type { TypedOrderedMessage, TypedProducer } from './typed/typed-producer.ts';
+export type { TypedStateListOptions } from './typed/typed-states.ts';
 export type { TypedStep } from './typed/typed-step.ts';
 export type { TypedStoredMessage, TypedTopic } from './typed/typed-topic.ts';
 

@@ -1,5 +1,6 @@
 /** What the other folders may ask of a partition's replica on their node. */
 import type { Shard, ShardId } from '@seriatim/multiraft';
+import type { Changes, ChangesQuestion } from './changes.ts';
 import type { AppendAnswer, AppendBatch, Offset, TopicId, WriterOpening, WriterPosition } from './cluster.ts';
 import type { PartitionDispatch } from './consume.ts';
 import type { PartitionTimers, TimerFigures } from './partition-timers.ts';
@@ -64,6 +65,11 @@ export interface Partition {
    * `signal` aborts.
    */
   waitFor(offset: Offset, signal: AbortSignal): Promise<void>;
+  /**
+   * Gives the groups that changed after a log index. Without one, it waits. The wait ends early if
+   * the leader changes. Refuses with NOT_LEADER if the partition is closed.
+   */
+  changes(question: ChangesQuestion): Promise<Changes>;
   /** The last append to a group, as applied here; null if the group is not in memory. */
   group(name: string): GroupStatus | null;
   /** Groups that have a record here, without those that moved away. */

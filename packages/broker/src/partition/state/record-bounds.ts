@@ -18,6 +18,13 @@ export interface RecordBounds {
   readonly firstMoved: number;
 }
 
+/** The bounds of the records that still sleep in a command, after a lastingWake command. */
+export interface NewBounds extends RecordBounds {
+  readonly index: number;
+  /** The leader's applied index. None of these records has a state that was cleared before. */
+  readonly checkedAt: number;
+}
+
 /** The times in the head of a lastingSleep command. */
 export interface SleepTimes {
   readonly timestamp: number;

@@ -1,7 +1,7 @@
 import type { Leadership } from '@seriatim/multiraft';
 import type { Entry } from '@seriatim/raft';
 import type { GroupNumber } from './group-key.ts';
-import type { SleepCommand } from './sleep-command.ts';
+import type { SleepCommand } from './sleep-record.ts';
 import type { CarryCommand } from './steps/carry-command.ts';
 import type { DecodedSteps } from './steps/step-command.ts';
 
@@ -37,6 +37,8 @@ export class StateListeners {
 export interface StateListener {
   /** Records up to the new high watermark can be read. */
   advanced?(): void;
+  /** An entry has messages of these groups. The high watermark is still before them. */
+  changed?(groups: readonly GroupNumber[]): void;
   /**
    * Retention removed the records below `lowWatermark`, or an image with this low watermark was
    * restored.
@@ -60,8 +62,8 @@ export interface StateListener {
   forwarded?(): void;
   /** The group `name[start, end)` came into memory. Its command is still being applied. */
   groupAdded?(name: Uint8Array, start: number, end: number): void;
-  /** Groups moved away. */
-  sealed?(): void;
+  /** These groups moved away. */
+  sealed?(names: readonly string[]): void;
   /** Retention ended sleeping groups. Numbers from this one on may be free again. */
   freed?(from: GroupNumber): void;
   /** A group woke, and the subscriptions have its counts of dead letters again. */

@@ -12,7 +12,8 @@ import {
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ApiContext } from '../../../src/api/context.ts';
-import { serveFetch } from '../../../src/api/fetch/group-fetch.ts';
+import { Followers } from '../../../src/api/fetch/followers.ts';
+import { serveFetch } from '../../../src/api/fetch/serve-fetch.ts';
 import { Fitness } from '../../../src/contracts/fitness.ts';
 import { encodeRemoveBefore } from '../../../src/partition/state/command.ts';
 import { serveLeader } from '../../../src/partition-calls/leader-call.ts';
@@ -63,6 +64,8 @@ class Node {
         findRoute: () => (this.#routes.has('a') ? 0 : -1),
         routePartition: () => route().partition,
         routeEpoch: () => route().epoch,
+        // At this level, readers poll. The tests with whole nodes cover the later levels.
+        featureLevel: 8,
         shardOwner: () => 1,
         topicById: () => ({ partitions }),
         sleepProgress: () => undefined,
@@ -125,6 +128,12 @@ class GroupReader {
     this.#open();
   }
 
+  /** Lets time pass until the reader has so many messages. */
+  async untilSeen(count: number): Promise<void> {
+    for (let turns = 0; turns < 100 && this.seen.length < count; turns++) await this.#node.topic.pass(10);
+    expect(this.seen).toHaveLength(count);
+  }
+
   async break(): Promise<void> {
     this.#stop.abort();
     await this.#node.until(this.reading);
@@ -137,7 +146,9 @@ class GroupReader {
   }
 
   async #read(signal: AbortSignal): Promise<void> {
-    for await (const answer of serveFetch(this.#node.ports, this.#request, signal, () => 1_000)) {
+    const context = this.#node.ports;
+    const stream = { context, followers: new Followers(context), request: this.#request, signal };
+    for await (const answer of serveFetch({ ...stream, responseBytesMax: () => 1_000 })) {
       const { bytes, messageStarts, messageEnds, ...response } = decodeFetchResponse(answer);
       messageStarts.forEach(
         (start, at) => void this.seen.push(bytes.toString('utf8', start, messageEnds[at])),
@@ -210,7 +221,7 @@ describe('Fetch that follows a group', () => {
     await topic.send('a', [':1']);
     node.catchUp();
     const reader = new GroupReader(node);
-    await topic.pass(100);
+    await reader.untilSeen(1);
     const cut = { timestamp: 1, lowWatermark: 1, firstIndex: setup.shard.committed };
     setup.shard.propose(encodeRemoveBefore(cut), () => {});
     for (let turns = 0; turns < 5; turns++) await topic.pass(5_000);
@@ -220,8 +231,7 @@ describe('Fetch that follows a group', () => {
     await topic.pass(1_000);
     expect(receipt(await topic.send('a', [':new'])).firstSequence).toEqual([1]);
     node.catchUp();
-    await topic.pass(100);
-    await topic.turn();
+    await reader.untilSeen(2);
     expect(reader.seen).toEqual(['a:1', 'a:new']);
   });
 
@@ -232,7 +242,7 @@ describe('Fetch that follows a group', () => {
     await topic.send('a', [':1']);
     node.catchUp();
     const reader = new GroupReader(node);
-    await topic.pass(100);
+    await reader.untilSeen(1);
     await topic.send('b', [':x', ':y'], undefined, { partition: home, epoch: 1_000 });
     const { shard } = topic.at(home);
     const cut = { timestamp: 1, lowWatermark: 2, firstIndex: shard.committed };
@@ -240,7 +250,7 @@ describe('Fetch that follows a group', () => {
     await topic.turn();
     await reader.break();
     await topic.send('a', [':2']);
-    await topic.pass(100);
+    await reader.untilSeen(2);
     expect(reader.seen).toEqual(['a:1', 'a:2']);
   });
 
