@@ -10,6 +10,7 @@ export function applyRemoveBefore(state: CommandTarget, command: RemoveBefore, e
     `entry ${entry.index} removes up to offset ${command.lowWatermark}, index ${command.firstIndex}`,
   );
   state.lowWatermark = Math.max(state.lowWatermark, command.lowWatermark);
+  state.deleted.removeBefore(state.lowWatermark);
   state.firstIndex = Math.max(state.firstIndex, command.firstIndex);
   const freed = state.sleep.removeBefore(state.lowWatermark);
   state.listeners.notify((listener) => listener.freed?.(freed));

@@ -16,6 +16,7 @@ import {
   decodeRemoveBefore,
 } from './command.ts';
 import type { CommandTarget } from './command-target.ts';
+import { applyDeleteGroup, COMMAND_DELETE_GROUP, decodeDeleteGroup } from './delete-command.ts';
 import { applyEnd, applySleep, applySleepAgain, applyWake } from './group-life.ts';
 import {
   applyDropTimers,
@@ -266,6 +267,14 @@ export const COMMANDS: readonly CommandRow[] = [
     hasRecords: false,
     decode: ({ data }) => decodeOutboxPosition(data),
     apply: (state, { subscription, position }) => state.steps.stuck(subscription, position),
+  }),
+  row({
+    kind: COMMAND_DELETE_GROUP,
+    name: 'deleteGroup',
+    level: 9,
+    hasRecords: false,
+    decode: ({ data }) => decodeDeleteGroup(data),
+    apply: applyDeleteGroup,
   }),
 ];
 

@@ -16,17 +16,19 @@
  * - since version 7: the sleeping groups (SleepSummary.write)
  * - since version 8: the timers (TimerTable.image)
  * - since version 9: states, outboxes and marks (StepsState.image)
+ * - since version 10: which records are deleted (DeletedRecords.write)
  *
  * Replicas with the same applied index write the same image. So its checksum is the hash of the
  * applied state.
  */
 import { ByteReader, ByteWriter } from '@seriatim/bytes';
+import { DeletedRecords } from './deleted-records.ts';
 import { FormerGroups, nameKey } from './former-groups.ts';
 import { type GroupKey, type GroupNumber, groupOfKey } from './group-key.ts';
 import type { GroupNames } from './group-names.ts';
 import { GROUP_PARTS } from './group-parts.ts';
 import { GroupRecords } from './group-records.ts';
-import { FENCES_SECTION, SLEEP_SECTION, type StateTables } from './image-sections.ts';
+import { DELETED_SECTION, FENCES_SECTION, SLEEP_SECTION, type StateTables } from './image-sections.ts';
 import { mustHold } from './shard-fault.ts';
 import { SleepSummary } from './sleep-summary.ts';
 import { StepsState } from './steps/steps-state.ts';
@@ -35,9 +37,9 @@ import { TimerTable } from './timers/timer-table.ts';
 import { WriterFences } from './writer-fences.ts';
 
 /** The partition's own sections, and those of its groups' parts, in the order of an image. */
-const SECTIONS = [...new Set([FENCES_SECTION, SLEEP_SECTION, ...GROUP_PARTS.map(({ image }) => image)])].sort(
-  (a, b) => a.since - b.since,
-);
+const SECTIONS = [
+  ...new Set([DELETED_SECTION, FENCES_SECTION, SLEEP_SECTION, ...GROUP_PARTS.map(({ image }) => image)]),
+].sort((a, b) => a.since - b.since);
 const IMAGE_VERSION = Math.max(...SECTIONS.map(({ since }) => since));
 /** The first image version that lists the groups that moved away. No older one is written. */
 const FORMER_GROUPS_SINCE = 5;
@@ -215,6 +217,7 @@ function* readItems(reader: ChunkReader, names: GroupNames): Generator<void, Ima
     names,
     former,
     records: new GroupRecords(names),
+    deleted: new DeletedRecords(),
     fences: new WriterFences(),
     subscriptions: new SubscriptionsState(),
     sleep: new SleepSummary(),

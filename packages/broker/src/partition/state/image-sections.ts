@@ -1,5 +1,6 @@
 /** The sections of an image that follow the groups' names. See image-codec.ts for the layout. */
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
+import { DeletedRecords } from './deleted-records.ts';
 import type { FormerGroups } from './former-groups.ts';
 import type { GroupNames } from './group-names.ts';
 import { GroupRecords } from './group-records.ts';
@@ -15,6 +16,7 @@ export interface StateTables {
   names: GroupNames;
   former: FormerGroups;
   records: GroupRecords;
+  deleted: DeletedRecords;
   fences: WriterFences;
   subscriptions: SubscriptionsState;
   sleep: SleepSummary;
@@ -108,6 +110,17 @@ export const STEPS_SECTION: ImageSection = {
     return { versionMin: steps.isEmpty ? 0 : this.since, write: steps.image() };
   },
   read: ({ steps }, reader) => steps.read(reader),
+};
+
+export const DELETED_SECTION: ImageSection = {
+  since: 10,
+  copy(tables) {
+    const deleted = tables.deleted.copy();
+    return { versionMin: deleted.isEmpty ? 0 : this.since, write: (writer) => deleted.write(writer) };
+  },
+  *read(tables, reader) {
+    tables.deleted = yield* DeletedRecords.read(reader);
+  },
 };
 
 function* writeNoTimers(writer: ByteWriter): Generator<void> {

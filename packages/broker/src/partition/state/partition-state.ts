@@ -5,6 +5,7 @@ import { AppendHeader } from './append-header.ts';
 import { COMMAND_APPEND, commandKind } from './command.ts';
 import { applyCommand } from './command-table.ts';
 import type { CommandTarget } from './command-target.ts';
+import { DeletedRecords } from './deleted-records.ts';
 import { FormerGroups } from './former-groups.ts';
 import { type GroupKey, type GroupNumber, groupOfKey, NO_GROUP, UNGROUPED_KEY } from './group-key.ts';
 import { GroupNames } from './group-names.ts';
@@ -48,6 +49,7 @@ export class PartitionState implements StateMachine, CommandTarget {
   sleep: SleepSummary = new SleepSummary();
   /** Groups that moved away. Their names are not found in {@link names}. */
   former: FormerGroups = new FormerGroups();
+  deleted: DeletedRecords = new DeletedRecords();
   /** Epochs of named producers. */
   fences: WriterFences = new WriterFences();
   subscriptions: SubscriptionsState = new SubscriptionsState();

@@ -44,8 +44,9 @@ export const ACTION_NAMES = [
   'resolve-discard',
   'resolve-replace',
   'set-state',
-  // Needs feature level 9.
+  // These need feature level 9.
   'discard-sends',
+  'delete',
 ] as const;
 
 export interface Position {

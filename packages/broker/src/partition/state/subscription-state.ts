@@ -99,6 +99,15 @@ export class SubscriptionsState {
     }
   }
 
+  /** Empties the reasons in a group's actions, except those of its deletions. */
+  forgetReasons(key: GroupKey, name: string): void {
+    for (const subscription of this.#subscriptions.values()) {
+      subscription.actions = subscription.actions.map((one) =>
+        (one.key === key || one.ended === name) && one.action !== 'delete' ? { ...one, why: '' } : one,
+      );
+    }
+  }
+
   /** True if any subscription has sent dead letters of the group. */
   hasLetters(group: GroupNumber): boolean {
     for (const { rows } of this.all()) if (rows.deadLettersOf(keyOfGroup(group)) > 0) return true;

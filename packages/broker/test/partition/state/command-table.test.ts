@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import {
+  DELETE_GROUP_LEVEL,
   MOVES_LEVEL,
   SAFEGUARDS_LEVEL,
   SLEEP_LEVEL,
@@ -22,6 +23,7 @@ const GATES: [number, string[]][] = [
   [MOVES_LEVEL, ['seal', 'install']],
   [SAFEGUARDS_LEVEL, ['end']],
   [SLEEP_LEVEL, ['sleep', 'wake', 'sleepAgain']],
+  [DELETE_GROUP_LEVEL, ['deleteGroup']],
   [TIMERS_LEVEL, ['dropTimers']],
   [STEPS_LEVEL, ['steps', 'carryStates', 'dropStates', 'forwarded', 'releaseMarks']],
   [STUCK_SENDS_LEVEL, ['carrySends', 'releaseMarksExcept', 'stuck']],

@@ -8,6 +8,7 @@ import {
   encodeOpenWriter,
   encodeRemoveBefore,
 } from '../../../src/partition/state/command.ts';
+import { ALL_SENDS_SO_FAR, encodeDeleteGroup } from '../../../src/partition/state/delete-command.ts';
 import {
   encodeInstall,
   encodeSeal,
@@ -171,6 +172,19 @@ const CARRY = encodeCarry({
   sends: [1, 3].map((position) => ({ ...SEND, position })),
 });
 
+const DELETE = encodeDeleteGroup({
+  group: 0,
+  routeEpoch: 1,
+  marks: [{ source: 's', position: ALL_SENDS_SO_FAR }],
+  actions: [
+    encodeSteps(
+      { ...HEAD, inner: progress({}), values: [{ ...VALUE, stored: new Uint8Array(0) }], source: 's' },
+      [],
+      0,
+    ),
+  ],
+});
+
 /** For each command, a log that ends with it. */
 export const COMMAND_SAMPLES: Record<string, Uint8Array[]> = {
   append: [append()],
@@ -199,6 +213,7 @@ export const COMMAND_SAMPLES: Record<string, Uint8Array[]> = {
     encodeReleaseMarksExcept('s', { position: 9, exceptions: [['g', 5]] }),
   ],
   stuck: [append(), STEPS, encodeStuck(1, 1)],
+  deleteGroup: [...WITH_TIMER, STEPS, PAUSE, DELETE],
 };
 
 /** The last command of a log, and the image after it. */

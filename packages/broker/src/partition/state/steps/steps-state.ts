@@ -50,6 +50,11 @@ export class StepsState {
     return this.#lastPosition + this.tables.size === 0 && this.marks.isEmpty;
   }
 
+  /** The position of the partition's last send; 0: there was none. */
+  get lastPosition(): number {
+    return this.#lastPosition;
+  }
+
   get stateBytes(): number {
     return [...this.tables.values()].reduce((sum, { bytes }) => sum + bytes, 0);
   }

@@ -1,0 +1,36 @@
+/** What partitions are asked when a group is deleted. See docs/internals/deleting-groups.md. */
+import type { GroupRoute } from './move.ts';
+import type { GroupStay } from './partition.ts';
+import type { Actor } from './subscription.ts';
+
+/** The sends of one outbox source, up to a position. */
+export interface SendMark {
+  readonly source: string;
+  readonly position: number;
+}
+
+/** Names the stay to delete, and who deletes it. */
+export interface StayToDelete extends GroupRoute, Actor {
+  /** True if the group's route leads to this stay. */
+  readonly isPresent: boolean;
+  /** For the present stay: the `unsent` of the earlier ones. */
+  readonly refused: readonly SendMark[];
+}
+
+/** What a partition says of a stay that it has deleted. */
+export interface DeletedStay {
+  readonly lastSequence: number;
+  /** The stays before it, the oldest first. */
+  readonly earlier: readonly GroupStay[];
+  /** They cover all that its steps may still send to their own group, such as timer changes. */
+  readonly unsent: readonly SendMark[];
+}
+
+/** The part of PartitionAdministration that deletes groups. Since feature level 9. */
+export interface PartitionDeletion {
+  /**
+   * Deletes all that one stay has of a group. May be repeated. Null: the partition does not have
+   * the stay. Rejects with STALE_ROUTE while the group moves, and with NOT_READY while it is busy.
+   */
+  deleteStay(stay: StayToDelete, deadline: number): Promise<DeletedStay | null>;
+}
