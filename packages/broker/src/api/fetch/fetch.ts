@@ -18,6 +18,7 @@ import { cutRange, readFromLeader } from '../../partition-calls/read-range.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import type { ApiContext } from '../context.ts';
 import { requirePartition, requireTopic } from '../look-up.ts';
+import { withoutGaps } from './without-gaps.ts';
 
 /**
  * A question waits this long at the end of a partition, milliseconds. Then it is asked again, since
@@ -94,8 +95,10 @@ export async function* fetchRecords(
     const range = cutRange(answer.range, end);
     // With a group filter, an empty range can still move on. One that does not move is the end.
     offset = range.nextOffset;
-    if (range.runLengths.length > 0 || pins) yield encode(request, place, answer.highWatermark, range);
-    else if (!hasLeft && request.untilEnd && answer.range.nextOffset === answer.range.baseOffset)
+    if (range.runLengths.length > 0 || pins) {
+      for (const part of request.group === '' ? withoutGaps(range) : [range])
+        yield encode(request, place, answer.highWatermark, part);
+    } else if (!hasLeft && request.untilEnd && answer.range.nextOffset === answer.range.baseOffset)
       return false;
     if (hasLeft && offset >= answer.highWatermark) return true;
   }

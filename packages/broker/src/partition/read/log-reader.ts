@@ -18,6 +18,8 @@ import type { TimerEvent } from './timer-events.ts';
 /** Bytes of entries that {@link LogReader.findRun} reads at a time. */
 const FIND_BYTES = 256 * 1024;
 
+const DELETED = new Uint8Array(0);
+
 /** Reads the entries for a search, like {@link LogReader.read}. */
 type ReadEntries = (offset: number) => Promise<EntriesFound>;
 
@@ -27,7 +29,7 @@ export interface Head {
   readonly sequence: number;
   readonly routeEpoch: number;
   readonly timestamp: number;
-  /** The message's bytes, without tag and length. */
+  /** The message's bytes, without tag and length. A deleted message has only its position. */
   readonly message: Uint8Array;
 }
 
@@ -136,7 +138,8 @@ export class LogReader {
   head(key: GroupKey, offset: number, minSequence = 0, read?: ReadEntries): Promise<Head | null> {
     const take = (run: RecordRun): Head | undefined => {
       cutBefore(run, run.offset + minSequence - run.sequence);
-      return run.count === 0 ? undefined : firstMessage(run);
+      if (run.count === 0) return undefined;
+      return this.state.deleted.covers(run) ? { ...firstMessage(run), message: DELETED } : firstMessage(run);
     };
     return this.findRun(key, offset, Number.POSITIVE_INFINITY, take, read);
   }

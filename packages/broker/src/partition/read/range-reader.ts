@@ -2,6 +2,7 @@ import { RefusalError } from '@seriatim/protocol';
 import type { Entry } from '@seriatim/raft';
 import type { Offset } from '../../contracts/cluster.ts';
 import type { RecordRange } from '../../contracts/partition.ts';
+import type { DeletedRecords } from '../state/deleted-records.ts';
 import { messageEnd } from '../state/field-walk.ts';
 import { groupNumbers } from '../state/former-groups.ts';
 import { EVERY_GROUP, type GroupKey, keyOfGroup, UNGROUPED_KEY } from '../state/group-key.ts';
@@ -35,13 +36,13 @@ export async function readRange(
       range.nextOffset = end as Offset;
       break;
     }
-    const found = await log.read(range.nextOffset, bytesMax, key);
+    const found = await log.read(Math.max(range.nextOffset, log.state.deleted.endOf(key)), bytesMax, key);
     // If retention removed these records meanwhile, another group may have the key now.
     mustBeStored(range.nextOffset, log);
     for (const entry of found.entries) {
       if (range.isFull) break;
       looked += entry.data.length;
-      range.add(entry, key, end);
+      range.add(entry, key, end, log.state.deleted);
     }
     if (!range.isFull) range.nextOffset = Math.min(found.nextOffset, lastOffset + 1, end) as Offset;
     // Without a filter the first round finds records. A second round would only delay the answer.
@@ -108,11 +109,12 @@ class GrowingRange implements RecordRange {
   }
 
   /** Takes a group's runs between {@link nextOffset} and `end`, until the range is full. */
-  add(entry: Entry, key: GroupKey, end: number): void {
+  add(entry: Entry, key: GroupKey, end: number, deleted: DeletedRecords): void {
     const run = this.#runs;
     for (run.open(entry); !this.isFull && run.next(); ) {
       if (run.offset >= end) break;
       if (key !== EVERY_GROUP && run.key !== key) continue;
+      if (deleted.covers(run)) continue;
       cutBefore(run, this.nextOffset);
       if (run.count > 0) this.#take(run);
     }

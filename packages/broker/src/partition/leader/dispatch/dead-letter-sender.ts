@@ -211,6 +211,8 @@ export class DeadLetterSender {
     }
     // Retention removed the message that failed. A later message is the head now.
     if (head === null || (!isTimer && head.sequence !== row.settled + 1)) return HEAD_GONE;
+    // The group was deleted during the read.
+    if (!this.#isWanted(key)) return HEAD_GONE;
     if (view.deadLetterTopic === null) return POLICY_GONE;
     return {
       topic: view.deadLetterTopic,

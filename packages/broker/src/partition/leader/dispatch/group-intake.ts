@@ -45,6 +45,11 @@ export class GroupIntake {
       return;
     }
     this.#position(group, run);
+    if (this.#settlesDeleted(group, run)) {
+      this.#pass(end);
+      this.#groups.retire(group);
+      return;
+    }
     const isPassed = onlyQuiet && !this.#groups.hasFewMessages(group);
     const isFull = isPassed || group.readAheadMessages >= limits.groupReadAheadMax;
     if (isFull || group.lease?.paused === true || this.#leavesGap(group, run)) {
@@ -80,6 +85,7 @@ export class GroupIntake {
     cutBefore(run, state.lowWatermark);
     if (run.count === 0 || run.offset + run.count <= group.readFrom) return true;
     this.#position(group, run);
+    if (this.#settlesDeleted(group, run)) return true;
     if (this.#leavesGap(group, run)) return false;
     cutBefore(run, group.readFrom);
     if (group.empty) this.#replaceHead(group, run);
@@ -101,6 +107,22 @@ export class GroupIntake {
   unreadBefore(group: ActiveGroup, run: RecordRun): number {
     if (group.settled < 0 || group.routeEpoch !== run.routeEpoch) return Number.POSITIVE_INFINITY;
     return run.sequence - this.#lastRead(group) - 1;
+  }
+
+  /**
+   * Settles a run that is deleted, and returns false for any other. Only a generation that began
+   * after the deletion gets here. The group is empty, because its deleted messages come first.
+   */
+  #settlesDeleted(group: ActiveGroup, run: RecordRun): boolean {
+    const { positions, progress, state } = this.#options;
+    if (!state.deleted.covers(run)) return false;
+    cutBefore(run, group.readFrom);
+    progress.done += run.count;
+    group.settled = run.sequence + run.count - 1;
+    group.next = run.offset + run.count;
+    group.readFrom = group.next;
+    positions.writeRow(group, true);
+    return true;
   }
 
   /** True if retention has removed messages between the group's last read message and this run. */

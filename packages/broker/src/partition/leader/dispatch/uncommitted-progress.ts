@@ -84,6 +84,11 @@ export class UncommittedProgress {
     return this.#totalsTold;
   }
 
+  /** True while a command is proposed and not applied. */
+  get isCommitting(): boolean {
+    return this.#flights.length > 0;
+  }
+
   get takesEffects(): boolean {
     return this.effects.unproposedBytes < this.#options.limits.effectBytesMax;
   }

@@ -1,0 +1,35 @@
+import { ByteReader } from '@seriatim/bytes';
+import type { Offset } from '../../contracts/cluster.ts';
+import type { RecordRange } from '../../contracts/partition.ts';
+
+/**
+ * Splits a range where deleted records are missing. Readers of a whole partition count the offsets
+ * from the start of a response, so a response must have no gap.
+ */
+export function withoutGaps(range: RecordRange): readonly RecordRange[] {
+  const { runLengths, runOffsets } = range;
+  const endOf = (run: number): number => (runOffsets[run] as number) + (runLengths[run] as number);
+  const starts = [0];
+  for (let run = 1; run < runOffsets.length; run++) if (runOffsets[run] !== endOf(run - 1)) starts.push(run);
+  if (starts.length === 1) return [range];
+  const body = new ByteReader(Buffer.concat(range.body));
+  return starts.map((from, at) => {
+    const to = starts[at + 1] ?? runOffsets.length;
+    const [baseOffset, nextOffset] = [runOffsets[from], endOf(to - 1)] as [Offset, Offset];
+    const start = body.position;
+    for (let left = nextOffset - baseOffset; left > 0; left--) {
+      body.advance(1);
+      body.advance(body.varint());
+    }
+    return {
+      baseOffset,
+      nextOffset,
+      runLengths: runLengths.slice(from, to),
+      runSequences: range.runSequences.slice(from, to),
+      runRouteEpochs: range.runRouteEpochs.slice(from, to),
+      runTimestampsMs: range.runTimestampsMs.slice(from, to),
+      runOffsets: runOffsets.slice(from, to),
+      body: [body.bytes.subarray(start, body.position)],
+    };
+  });
+}
