@@ -55,8 +55,10 @@ async function readHere(
   // A new leader might not have applied all records that readers got from the old leader. So
   // confirm the high watermark before refusing an offset as too high.
   const ahead = request.from === 'offset' && request.offset > partition.highWatermark;
+  // A new leader, or one that was replaced, might not know yet that a group is deleted.
+  const mayBeStale = !partition.shard.leadsForSure();
   const confirmed =
-    request.confirm || ahead
+    request.confirm || ahead || mayBeStale
       ? await partition.confirmedHighWatermark(clock.now() + CONFIRM_MILLISECONDS)
       : partition.highWatermark;
   const offset = startOf(partition, request, confirmed);

@@ -72,6 +72,7 @@ export class FakePartition {
       id: shardOf(partition),
       replica: status.replica as ReplicaId,
       status: () => status,
+      leadsForSure: () => true,
     } as unknown as Shard;
   }
 
