@@ -6,6 +6,7 @@ import { call, type Json } from './api.ts';
 import { decoded, indented, visible, visibleName } from './bytes.ts';
 import { Head } from './cause-row.tsx';
 import { hasLeader, isPartial } from './coverage.ts';
+import { DeleteGroupButton } from './delete-group.tsx';
 import { ActorFields, question, who } from './dialog.tsx';
 import { ParkedGroups, TopicGroups } from './group-lists.tsx';
 import { ago, may } from './live.ts';
@@ -195,6 +196,7 @@ function Group({
               Discard its stuck sends …
             </button>
           )}
+          <DeleteGroupButton topic={topic} group={group} />
           {isCorrectable && may('resolve', topic) && (
             <button type="button" class="risky" onClick={() => askForState(place, found)}>
               Correct its state …

@@ -66,6 +66,7 @@ export const CALL_RULES: { readonly [Name in MethodName]: CallRule<RequestOf<Nam
   ListRoutes: call(onTopic('consume', 'resolve')),
   MoveGroups: action(onTopic('admin')),
   PinGroup: action(onTopic('admin')),
+  DeleteGroup: action(onTopic('admin')),
   DescribeTraffic: call(onTopic('admin')),
   ListOperations: call(clusterAdmin),
   ListTimers: call(onTopic('consume', 'resolve')),

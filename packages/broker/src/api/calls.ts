@@ -5,6 +5,7 @@ import { type Methods, REQUEST_TYPES, type SmallCalls } from '@seriatim/protocol
 import type { Caller } from '../access/caller.ts';
 import type { BackupAnswers } from '../backup/service.ts';
 import {
+  DELETE_GROUP_LEVEL,
   RELAY_LEVEL,
   STEPS_LEVEL,
   STUCK_SENDS_LEVEL,
@@ -14,6 +15,7 @@ import {
 import { serveLeader } from '../partition-calls/leader-call.ts';
 import { VERSION } from '../runtime/version.ts';
 import { serveCatchUp } from './admin/catch-up-all.ts';
+import { deleteGroup } from './admin/delete-group.ts';
 import { DESCRIBE_HANDLERS } from './admin/describe.ts';
 import { GROUP_HANDLERS, parkedGroups } from './admin/groups.ts';
 import { MOVE_HANDLERS } from './admin/operations.ts';
@@ -37,6 +39,7 @@ const FIRST_EPOCH = 1;
 /** Request types that a node lists only from a feature level on. */
 const REQUEST_LEVELS: Readonly<Record<number, number>> = {
   [REQUEST_TYPES.DISCARD_EMITS]: STUCK_SENDS_LEVEL,
+  [REQUEST_TYPES.DELETE_GROUP]: DELETE_GROUP_LEVEL,
   [REQUEST_TYPES.RELAY]: RELAY_LEVEL,
   [REQUEST_TYPES.WORK]: RELAY_LEVEL,
   [REQUEST_TYPES.LIST_TIMERS]: TIMERS_LEVEL,
@@ -111,6 +114,7 @@ const HANDLERS: Handlers<Exclude<keyof SmallCalls, keyof BackupAnswers | 'GetOve
   ...DESCRIBE_HANDLERS,
   ...MOVE_HANDLERS,
   ...TIMER_HANDLERS,
+  DeleteGroup: deleteGroup,
   GetCapabilities: async ({ limits: all, state: { featureLevel } }) => {
     const { messageBytesMax, requestBytesMax, requestMessagesMax, groupBytesMax } = all;
     const limits = { messageBytesMax, requestBytesMax, requestMessagesMax, groupBytesMax };

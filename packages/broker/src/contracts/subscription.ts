@@ -14,6 +14,7 @@ import type {
   WaitingGroup,
 } from '@seriatim/protocol';
 import type { Offset, TopicId } from './cluster.ts';
+import type { PartitionDeletion } from './deletion.ts';
 import type { PartitionMoves } from './move.ts';
 import type { GroupResult, PartitionPlan, PlannedGroup } from './repair.ts';
 import type { PartitionSteps, UnsentToGroup } from './steps.ts';
@@ -197,7 +198,7 @@ export interface ActionRecord extends Actor {
  * term. It rejects with a RefusalError: NOT_LEADER, UNKNOWN_SUBSCRIPTION, UNKNOWN_GROUP, DEADLINE,
  * or another code that the API names for the call. Deadlines are monotonic milliseconds.
  */
-export interface PartitionAdministration extends PartitionMoves, PartitionSteps {
+export interface PartitionAdministration extends PartitionDeletion, PartitionMoves, PartitionSteps {
   /**
    * What the partition receives, with up to `groupsMax` groups. Rejects with NOT_READY until it has
    * been measured for {@link SETTLED_MILLISECONDS}.

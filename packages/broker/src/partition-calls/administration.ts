@@ -34,6 +34,7 @@ const METHOD_NUMBERS: Readonly<Record<Method, number>> = {
   quickLag: 16,
   stays: 17,
   discardStay: 18,
+  deleteStay: 104,
   parkedByName: 19,
   storedState: 20,
   stayState: 21,
@@ -59,7 +60,7 @@ export const ADMINISTRATION: LeaderCall<MethodCall, unknown> = {
   kind: CALL_KINDS.administration,
   request: { encode: encodeCall, decode: decodeCall },
   answer: { encode: (result) => [Uint8Array.of(VERSION), toJson(result)], decode: decodeResult },
-  isAction: ({ method }) => method === 'act' || method === 'discardStay',
+  isAction: ({ method }) => method === 'act' || method === 'discardStay' || method === 'deleteStay',
   async handle({ partitions }, { shard, method, values }, deadline) {
     const administration = partitions.get(shard)?.administration;
     if (administration === undefined) {

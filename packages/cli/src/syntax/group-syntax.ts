@@ -2,11 +2,13 @@
 import { Option } from 'commander';
 import { stateOption } from '../options/setting-options.ts';
 import { UsageError, WHY, wholeNumber } from '../options/usage.ts';
+import { YES } from '../output/terminal.ts';
 import type { CommandLine } from './command-line.ts';
 
 const commands = () => import('../commands/group-command.ts');
 const subscriptions = () => import('../commands/subscription-command.ts');
 const waiting = () => import('../commands/waiting-command.ts');
+const deletion = () => import('../commands/delete-group-command.ts');
 const repairs = () => import('../commands/repair-command.ts');
 const rate = (text: string): number => wholeNumber(1, 1_000)(text.replace(/\/s$/, ''));
 
@@ -65,6 +67,11 @@ export function addGroupCommands({ root, leaf, run }: CommandLine): void {
   leaf(parent, 'discard-sends <topic> <subscription> <group>', "Give up a group's stuck emits and timers.")
     .option(...WHY)
     .action(run(waiting, 'discardSends'));
+  leaf(parent, 'delete <topic> <group>', "Delete a group's messages, states and timers.")
+    .option('--if-exists', 'succeed also if the topic has no such group')
+    .option(...WHY)
+    .option(...YES)
+    .action(run(deletion, 'deleteGroup'));
   leaf(parent, 'resolve <topic> <subscription> [group]', 'Let waiting groups continue.')
     .option('--retry', 'deliver the failed message again')
     .option('--all', 'retry all parked groups (needs --retry)')

@@ -48,6 +48,10 @@ async function seriatim(
     AlterTopic: change('alter', { topic }),
     DeleteTopic: change('delete'),
     DiscardEmits: change('discard'),
+    DeleteGroup: unaryHandler(async ({ group }: { group: string }) => {
+      if (group !== 'typo') changes.push('delete');
+      return { existed: group !== 'typo' };
+    }),
   });
   const subscription = { topic: 't', name: 's' };
   server.addService(subscriptionsService, {
@@ -131,6 +135,10 @@ describe('on a terminal', () => {
     ['topic discard-emits t', 'This drops the unsent emits of the deleted topic t.\n'],
     ['subscription alter t s --no-retain-unread', REMOVAL],
     ['subscription delete t s', REMOVAL],
+    [
+      'group delete t g',
+      'This deletes the messages, states and timers of group "g" in topic t, for all subscriptions.\n',
+    ],
   ])('%s asks first, unless --yes or --json is given', async (line, effect) => {
     expect(await seriatim(line, REMOVES, '')).toMatchObject({
       code: 1,
@@ -190,4 +198,10 @@ describe('on a terminal', () => {
       previews: [],
     });
   });
+});
+
+it('fails to delete a group that does not exist, unless --if-exists is given', async () => {
+  const err = expect.stringContaining('topic t has no group "typo", so nothing was deleted');
+  expect(await seriatim('group delete t typo')).toMatchObject({ code: 1, err });
+  expect(await seriatim('group delete t typo --if-exists')).toMatchObject({ code: 0 });
 });

@@ -1,4 +1,4 @@
-import type { ParkedGroup } from '@seriatim/protocol';
+import type { DeleteGroupResponse, ParkedGroup } from '@seriatim/protocol';
 import { beginNow, CALL_OPTIONS, callOptions, optionsReader } from '../connection/cluster-client.ts';
 import type { CallOptions } from '../connection/cluster-connection.ts';
 import type { RequestSender } from '../connection/request-sender.ts';
@@ -16,7 +16,7 @@ import {
   STATE_CHOICES,
 } from './action-options.ts';
 import { type GroupResolution, RESOLUTION, resolutionFields } from './group-resolution.ts';
-import { groupIn, placeOf } from './places.ts';
+import { groupIn, placeOf, topicGroup } from './places.ts';
 import { type GroupExplanation, stateName } from './subscription-info.ts';
 import { type WaitingGroup, type WaitingGroupsOptions, waitingGroups } from './waiting-groups.ts';
 
@@ -83,6 +83,14 @@ export interface GroupCalls {
     sequence: number,
     options?: RewindOptions,
   ): Promise<number>;
+
+  /**
+   * Deletes a group's messages, states and timers, for all readers and all subscriptions. Its next
+   * message continues its sequence. `existed` is false if the topic has no such group. If an error
+   * has the outcome `unknown`, the group may be deleted in part: call again. Throws INVALID_GROUP,
+   * and UNSUPPORTED below feature level 9.
+   */
+  delete(topic: string, group: string, options?: ActorOptions): Promise<DeleteGroupResponse>;
 }
 
 /** Options of `groups.listParked`. A group must match all that are given. */
@@ -187,6 +195,11 @@ export function groupCalls(sender: RequestSender): GroupCalls {
         why,
       };
       return (await sender.once('RewindGroup', request, call)).repeatedMessages;
+    },
+
+    async delete(topic, group, options = {}) {
+      const { who = '', why = '', ...call } = actorOptions(options);
+      return sender.once('DeleteGroup', { ...topicGroup(topic, group), who, why }, call);
     },
   };
 }

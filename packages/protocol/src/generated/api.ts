@@ -171,10 +171,19 @@ export interface BrokerService extends ServiceDefinition {
    * OVERLOADED, and NOT_COMMITTED with outcome unknown.
    */
   readonly CancelTimer: MethodDefinition<CancelTimerRequest, CancelTimerResponse>;
+  /**
+   * Makes the messages, states, timers, failure reasons and replacements of a group unreadable, in
+   * all partitions and subscriptions. Its leases end. Its next message continues its sequence. The
+   * bytes stay on disk until retention removes them. After an error with outcome unknown, the group
+   * may be deleted in part: repeat the call. A repeat also deletes what was sent meanwhile.
+   * NOT_FOUND: UNKNOWN_TOPIC. INVALID_ARGUMENT: INVALID_GROUP. UNIMPLEMENTED: UNSUPPORTED (the
+   * feature level is below 9). UNAVAILABLE: NO_LEADER, NOT_LEADER, NOT_READY.
+   */
+  readonly DeleteGroup: MethodDefinition<DeleteGroupRequest, DeleteGroupResponse>;
 }
 
 /** Any RPC of Broker. */
-export type BrokerMethod = 'GetCapabilities' | 'DescribeCluster' | 'CreateTopic' | 'ListTopics' | 'DescribeTopic' | 'AlterTopic' | 'DeleteTopic' | 'DiscardEmits' | 'InitProducer' | 'OpenWriter' | 'OrderedProduce' | 'OrderedProduceStream' | 'Produce' | 'Fetch' | 'GetRoute' | 'ListRoutes' | 'MoveGroups' | 'PinGroup' | 'DescribeTraffic' | 'ListOperations' | 'ListTimers' | 'CancelTimer';
+export type BrokerMethod = 'GetCapabilities' | 'DescribeCluster' | 'CreateTopic' | 'ListTopics' | 'DescribeTopic' | 'AlterTopic' | 'DeleteTopic' | 'DiscardEmits' | 'InitProducer' | 'OpenWriter' | 'OrderedProduce' | 'OrderedProduceStream' | 'Produce' | 'Fetch' | 'GetRoute' | 'ListRoutes' | 'MoveGroups' | 'PinGroup' | 'DescribeTraffic' | 'ListOperations' | 'ListTimers' | 'CancelTimer' | 'DeleteGroup';
 
 /** For clients, and for `server.addService`. */
 export const brokerService: BrokerService = {
@@ -200,6 +209,7 @@ export const brokerService: BrokerService = {
   ListOperations: smallMethod(BROKER_SERVICE_NAME, 'ListOperations'),
   ListTimers: smallMethod(BROKER_SERVICE_NAME, 'ListTimers'),
   CancelTimer: smallMethod(BROKER_SERVICE_NAME, 'CancelTimer'),
+  DeleteGroup: smallMethod(BROKER_SERVICE_NAME, 'DeleteGroup'),
 };
 
 /** Fully qualified name of the service, as health checks ask for it. */
@@ -619,6 +629,7 @@ export interface SmallCalls {
   readonly ListOperations: [ListOperationsRequest, ListOperationsResponse];
   readonly ListTimers: [ListTimersRequest, ListTimersResponse];
   readonly CancelTimer: [CancelTimerRequest, CancelTimerResponse];
+  readonly DeleteGroup: [DeleteGroupRequest, DeleteGroupResponse];
   readonly CreateSubscription: [CreateSubscriptionRequest, CreateSubscriptionResponse];
   readonly AlterSubscription: [AlterSubscriptionRequest, AlterSubscriptionResponse];
   readonly ListSubscriptions: [ListSubscriptionsRequest, ListSubscriptionsResponse];
@@ -725,6 +736,7 @@ export const REQUEST_TYPES = {
   READ_SHARD_LOG: 61,
   READ_SHARD_IMAGE: 62,
   DISCARD_EMITS: 63,
+  DELETE_GROUP: 66,
 } as const;
 
 // MessageStatus
@@ -1328,6 +1340,25 @@ export interface ListTimersResponse {
   readonly held: boolean;
 }
 
+export interface DeleteGroupRequest {
+  readonly topic: string;
+  /** It must not be empty. */
+  readonly group: string;
+  /** For the audit log and the subscriptions' lists of actions; each up to 256 bytes. */
+  readonly who: string;
+  readonly why: string;
+}
+
+export interface DeleteGroupResponse {
+  /**
+   * False: the topic has no such group, so nothing was deleted. A deleted group keeps its name
+   * until it ends, so a repeated call gives true too.
+   */
+  readonly existed: boolean;
+  /** The messages up to this sequence are deleted. */
+  readonly lastSequence: number;
+}
+
 export interface CancelTimerRequest {
   readonly topic: string;
   readonly group: string;
@@ -1483,7 +1514,7 @@ export interface FetchRequest {
  * The `run_` arrays are packed and parallel, one value per run. A response may have no messages;
  * its `base_offset` then says how far the stream is. Unless `until_end` is set, the first response
  * comes at once, also when there is nothing to read. If the stream breaks before the first message,
- * the client continues from its `base_offset`.
+ * the client continues from its `base_offset`. Deleted messages leave gaps between responses.
  */
 export interface FetchResponse {
   readonly partition: number;
@@ -2581,7 +2612,7 @@ export interface SubscriptionAction {
   /**
    * create, alter, reset, pause, resume, rewind, park, dead-letter, resolve-retry, resolve-skip,
    * resolve-replace, resolve-discard, repair-started, repair-paused, repair-continued,
-   * repair-cancelled, set-state, discard-sends.
+   * repair-cancelled, set-state, discard-sends, delete.
    */
   readonly action: string;
   /** Empty: the whole subscription. */

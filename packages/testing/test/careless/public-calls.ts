@@ -249,6 +249,7 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
         options: { ...actor(), headSequence: 1, parkedOnly: true },
       })),
       rewind: () => ({ ...group, sequence: 1, options: actor() }),
+      delete: () => ({ topic, group: 'gone', options: actor() }),
     },
   },
   'admin.routes': {

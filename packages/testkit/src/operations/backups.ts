@@ -123,7 +123,8 @@ async function rollBack({ ledger, world }: Scene, path: string, backedUpAt: numb
   thaw();
 }
 
-async function restoreDisk({ world }: Scene, path: string): Promise<void> {
+/** Restores the backup in `path`/backup onto the empty disk of node 1. */
+export async function restoreDisk({ world }: Pick<Scene, 'world'>, path: string): Promise<void> {
   const thaw = world.scheduler.freeze();
   const flags = [
     `--node-id=${NODE}`,

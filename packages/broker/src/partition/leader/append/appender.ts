@@ -96,6 +96,22 @@ export class Appender {
     return this.#planner.isClosing(group);
   }
 
+  /** Refuses appends to a group with STALE_ROUTE during `run`. Its timers don't fire either. */
+  async whileClosed<T>(group: GroupNumber, run: () => Promise<T>): Promise<T> {
+    const change = { closing: [group], closingNames: [], arriving: [] };
+    this.#planner.change(change);
+    try {
+      return await run();
+    } finally {
+      this.#planner.changed(change);
+    }
+  }
+
+  /** During {@link whileClosed}: true if no entry in flight appends to the group, or closes it. */
+  isQuiet(group: GroupNumber): boolean {
+    return this.#planner.isQuiet(group);
+  }
+
   append(batch: AppendBatch, deadline: number): Promise<AppendAnswer> {
     return this.#accept(batch, deadline, false);
   }

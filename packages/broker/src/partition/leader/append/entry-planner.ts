@@ -86,6 +86,11 @@ export class EntryPlanner {
     return this.#checker.closing.has(group);
   }
 
+  /** See Appender.isQuiet. */
+  isQuiet(group: GroupNumber): boolean {
+    return this.#checker.closing.get(group) === 1 && this.#pending.newest(group) < 0;
+  }
+
   /** The change that these names' groups leave, as far as they are known here. */
   leaving(names: readonly Uint8Array[]): GroupChange {
     const closingNames = names.map((name) => nameKey(name));

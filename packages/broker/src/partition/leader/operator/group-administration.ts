@@ -6,6 +6,7 @@ import {
 } from '@seriatim/protocol';
 import { byGroupName, selects } from '../../../contracts/causes.ts';
 import type { Offset, TopicId } from '../../../contracts/cluster.ts';
+import type { DeletedStay, StayToDelete } from '../../../contracts/deletion.ts';
 import type {
   GroupRoute,
   Remainder,
@@ -75,6 +76,7 @@ import { committedState, type MovedStatesOptions, stayState } from '../steps/mov
 import type { Outboxes } from '../steps/outboxes.ts';
 import { committed } from '../term/committed.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
+import { GroupDeletion, type GroupDeletionOptions } from './group-deletion.ts';
 import { explain } from './group-explanation.ts';
 import { GroupOperator } from './group-operator.ts';
 import { planRepair, repairGroups } from './group-repair.ts';
@@ -100,7 +102,7 @@ export interface GroupAdministrationOptions
     MovedStatesOptions {
   readonly outboxes: Outboxes;
   readonly subscriptions: PartitionSubscriptions;
-  readonly appender: Pick<Appender, 'changeGroups' | 'timers'>;
+  readonly appender: Pick<Appender, 'changeGroups' | 'timers'> & GroupDeletionOptions['appender'];
 }
 
 /**
@@ -110,6 +112,7 @@ export interface GroupAdministrationOptions
 export class GroupAdministration implements PartitionAdministration {
   readonly #options: GroupAdministrationOptions;
   readonly #operator: GroupOperator;
+  readonly #deletion: GroupDeletion;
   readonly #later: LaterStays;
   #goingBack = 0;
 
@@ -117,6 +120,11 @@ export class GroupAdministration implements PartitionAdministration {
     this.#options = options;
     this.#later = new LaterStays(options);
     this.#operator = new GroupOperator({ ...options, later: this.#later });
+    this.#deletion = new GroupDeletion({
+      ...options,
+      // A new generation would deliver the group until the deletion is applied.
+      isActedOn: (all, key) => this.goesBack || all.some((one) => this.#operator.isActing(one, key)),
+    });
   }
 
   /** True while a rewind or a new start is pending. Retention must then keep older records. */
@@ -249,11 +257,16 @@ export class GroupAdministration implements PartitionAdministration {
   ): Promise<GroupActionResult> {
     const run = (): Promise<GroupActionResult> =>
       this.#options.sleep.whileAwake([Buffer.from(group, 'utf8')], () => {
+        this.#deletion.requireIdle(group);
         const dispatcher = this.#dispatcher(subscription);
         const blocked = action.type === 'discard-sends' ? this.#blockedKey(subscription, group) : undefined;
         return this.#operator.act(dispatcher, blocked ?? this.#key(dispatcher, group), action);
       });
     return action.type === 'rewind' ? this.#byGoingBack(deadline, run) : this.#by(deadline, run);
+  }
+
+  deleteStay(stay: StayToDelete, deadline: number): Promise<DeletedStay | null> {
+    return this.#byAwake([stay.group], deadline, () => this.#deletion.delete(stay, deadline));
   }
 
   plan(

@@ -185,6 +185,7 @@ export class GroupOperator {
     const { log, state } = dispatcher;
     const found = await log.head(key, state.lowWatermark, sequence);
     if (found === null || found.sequence !== sequence) throw outOfRange(sequence);
+    if (found.offset < state.deleted.endOf(key)) throw outOfRange(sequence);
     return found;
   }
 

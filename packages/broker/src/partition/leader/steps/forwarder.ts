@@ -160,6 +160,17 @@ export class Forwarder implements EmitSender {
     return next !== undefined && (exceptSource !== this.#newest.source || next.last <= this.#newest.after);
   }
 
+  /** See Outboxes.sourcesToItself. `topic` and `name` are those of the group with this key. */
+  sourcesToItself(key: GroupKey, topic: TopicId, name: string): string[] | null {
+    const { entries, next } = this.outbox;
+    const { source: newest, after } = this.#newest;
+    if (next !== undefined && (newest === '' || next.last <= after)) return null;
+    const isToItself = (send: QueuedSend): boolean =>
+      send.isOpen && send.key === key && send.queue.topic === topic && send.queue.group === name;
+    const loaded = entries.flatMap(({ list }) => list.filter(isToItself).map(({ source }) => source));
+    return next === undefined ? loaded : [...loaded, newest];
+  }
+
   #reachesLimit({ sends, bytes }: SendTotals): boolean {
     const { outboxBytesMax, outboxSendsMax } = this.#options.config;
     return sends >= outboxSendsMax || bytes >= outboxBytesMax;

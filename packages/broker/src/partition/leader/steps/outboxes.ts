@@ -107,6 +107,18 @@ export class Outboxes {
     return this.#forwarders.get(subscription)?.hasUnsentTimers(key, exceptSource) === true;
   }
 
+  /**
+   * The sources that may have unconfirmed sends from a group to itself, such as timer changes.
+   * Null: this leader has not loaded the sends of earlier sources yet.
+   */
+  sourcesToItself(key: GroupKey): string[] | null {
+    const { state, topic } = this.#options;
+    const all = [...this.#forwarders.values()].map((one) =>
+      one.sourcesToItself(key, topic, state.nameOf(key)),
+    );
+    return all.every((sources) => sources !== null) ? all.flat() : null;
+  }
+
   /** The subscription's sends that no target is known to have. */
   unsent(subscription: number): number {
     return this.#forwarders.get(subscription)?.unsent ?? 0;

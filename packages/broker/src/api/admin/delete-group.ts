@@ -1,0 +1,99 @@
+/** The call that deletes a group. See docs/internals/deleting-groups.md. */
+import { type DeleteGroupRequest, type DeleteGroupResponse, ERRORS, RefusalError } from '@seriatim/protocol';
+import type { DeletedStay, SendMark } from '../../contracts/deletion.ts';
+import type { GroupStay } from '../../contracts/partition.ts';
+import { actorOf } from '../../contracts/subscription-check.ts';
+import { DELETE_GROUP_LEVEL } from '../../meta/model.ts';
+import { placeOfGroup } from '../../partition-calls/sleeping-groups.ts';
+import { pause } from '../../runtime/deadline.ts';
+import type { ApiContext } from '../context.ts';
+import { requireGroupName, requirePartition, requireTopic, throwNotApplied } from '../look-up.ts';
+
+const RETRY_MILLISECONDS = 50;
+/** No attempt begins this close to the deadline, so that the caller hears the real reason. */
+const LAST_ATTEMPT_MILLISECONDS = 500;
+
+/** Deletes all stays of a group. If it fails after the first one, the outcome is unknown. */
+export async function deleteGroup(
+  context: ApiContext,
+  request: DeleteGroupRequest,
+  deadline: number,
+): Promise<DeleteGroupResponse> {
+  const { clock, fitness, limits } = context;
+  requireGroupName(limits, request.group);
+  const deletion = new StayByStay(context, { ...request, ...actorOf(request) }, deadline);
+  for (;;) {
+    try {
+      return await deletion.attempt();
+    } catch (error) {
+      if (!(error instanceof RefusalError)) throw error;
+      // A lost call may still arrive. After a success, it would delete the group's new messages.
+      const isKnown = error.outcome !== 'unknown';
+      const hasTime = clock.now() + LAST_ATTEMPT_MILLISECONDS < deadline && fitness.trouble === null;
+      if (isKnown && hasTime && ERRORS[error.code].retryable) await pause(clock, RETRY_MILLISECONDS);
+      else throw isKnown && !deletion.hasBegun ? error : unfinished(error);
+    }
+  }
+}
+
+class StayByStay {
+  /** True once a partition has deleted a stay. */
+  hasBegun = false;
+  readonly #context: ApiContext;
+  readonly #request: DeleteGroupRequest;
+  readonly #deadline: number;
+
+  constructor(context: ApiContext, request: DeleteGroupRequest, deadline: number) {
+    this.#context = context;
+    this.#request = request;
+    this.#deadline = deadline;
+  }
+
+  /**
+   * The newest stay goes first. Otherwise a handler would get its messages without the state of
+   * the earlier ones. It also goes last, because those can send it timers until they are deleted.
+   */
+  async attempt(): Promise<DeleteGroupResponse> {
+    const present = await this.#presentStay().catch(throwNotApplied);
+    const first = present === undefined ? null : await this.#delete(present, true);
+    if (present === undefined || first === null) return { existed: this.hasBegun, lastSequence: 0 };
+    const unsent: SendMark[] = [];
+    for (const stay of first.earlier.toReversed())
+      unsent.push(...((await this.#delete(stay, false))?.unsent ?? []));
+    const last = first.earlier.length === 0 ? first : await this.#delete(present, true, unsent);
+    return { existed: true, lastSequence: (last ?? first).lastSequence };
+  }
+
+  async #presentStay(): Promise<GroupStay | undefined> {
+    const { catchUp, state } = this.#context;
+    const { topic, group } = this.#request;
+    // A node that is behind could miss the route, and deny that the group exists.
+    await catchUp(this.#deadline);
+    if (state.featureLevel < DELETE_GROUP_LEVEL) {
+      const message = `deleting a group needs feature level ${DELETE_GROUP_LEVEL}, and the cluster has ${state.featureLevel}; upgrade all nodes, then run: seriatim cluster upgrade --finish`;
+      throw new RefusalError('UNSUPPORTED', message);
+    }
+    return placeOfGroup(this.#context, requireTopic(state, topic).id, group, this.#deadline);
+  }
+
+  async #delete(
+    { partition, routeEpoch }: GroupStay,
+    isPresent: boolean,
+    refused: readonly SendMark[] = [],
+  ): Promise<DeletedStay | null> {
+    const { administration, state } = this.#context;
+    const { topic, group, who, why } = this.#request;
+    const { replicas, shard } = requirePartition(requireTopic(state, topic), partition);
+    // A recovery has given this partition up, with all its data.
+    if (replicas.length === 0 && !isPresent) return null;
+    const stay = { group, routeEpoch, isPresent, refused, who, why };
+    const deleted = await administration.at(shard).deleteStay(stay, this.#deadline);
+    this.hasBegun ||= deleted !== null;
+    return deleted;
+  }
+}
+
+function unfinished(error: RefusalError): RefusalError {
+  const message = `${error.message}; the group may be deleted in part, so repeat the call`;
+  return new RefusalError(error.code, message, { outcome: 'unknown', cause: error });
+}
