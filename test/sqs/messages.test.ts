@@ -212,6 +212,18 @@ describe('receiving', () => {
     expect(await queue.receive({ ReceiveRequestAttemptId: 'try' })).toEqual(first);
   });
 
+  it('gives no message of a deleted group, not even to a repeated attempt', async () => {
+    const queue = await TestQueue.create(sqs);
+    for (const body of ['a', 'b']) await queue.send('g', body);
+    const attempt = { ReceiveRequestAttemptId: 'try', MaxNumberOfMessages: 1 };
+    const first = await queue.receive(attempt);
+    await admin.groups.delete(queue.name, 'g');
+    await expect.poll(() => queue.receive({ ...attempt, WaitTimeSeconds: 0 }), PATIENCE).toEqual([]);
+    await queue.delete(first[0]);
+    await queue.send('g', 'c');
+    expect([bodies(first), bodies(await queue.receive())]).toEqual([['a'], ['c']]);
+  });
+
   it('gives native messages, with their headers as attributes', async () => {
     const queue = await TestQueue.create(sqs);
     const producer = new OrderedProducer({ cluster: nodes.cluster });

@@ -1,4 +1,4 @@
-import type { Consumer } from '@seriatim/client';
+import { type Consumer, SeriatimError } from '@seriatim/client';
 import { type ClientClock, trustSuspects } from '@seriatim/client/internal';
 import { HeldGroups, type HeldGroupsPorts, type InFlight, LEASE_MILLISECONDS } from './held-groups.ts';
 import type { SqsLimits } from './limits.ts';
@@ -78,7 +78,7 @@ export class Receiver {
     const { clock, limits } = this.#options;
     this.#connect();
     const earlier = poll.attemptId === undefined ? undefined : this.#attempts.get(poll.attemptId);
-    if (earlier?.every(({ handle }) => this.groups.isInFlight(handle))) {
+    if (earlier?.every((flight) => this.groups.isInFlight(flight.handle) && !isWithdrawn(flight))) {
       const [seconds, start] = [poll.visibilitySeconds, Date.now()];
       const changes = earlier.map(({ handle }) => this.groups.changeVisibility(handle, seconds, start));
       const results = await Promise.allSettled(changes);
@@ -230,4 +230,9 @@ export class Receiver {
     this.#serve();
     this.#cancelRenewal = this.#options.clock.schedule(LEASE_MILLISECONDS / 6, () => this.#renew());
   }
+}
+
+/** True if an operator has ended the message's lease, for example by deleting its group. */
+function isWithdrawn({ message: { signal } }: InFlight): boolean {
+  return signal.reason instanceof SeriatimError && signal.reason.details['code'] === 'GROUP_REWOUND';
 }
