@@ -3,7 +3,7 @@ import { parkWithState } from '../steps/parked-state.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { openBrowser } from './browser.ts';
 
-test('the group screen corrects a state, and its rewind asks what happens to the state', async () => {
+test('the group screen corrects a state, asks in a rewind what happens to it, and deletes a group', async () => {
   const browser = await openBrowser();
   onTestFinished(() => browser.close());
   const nodes = await ProcessCluster.start();
@@ -28,4 +28,11 @@ test('the group screen corrects a state, and its rewind asks what happens to the
   await page.locator('dialog [name=why]').fill('replay');
   await press('Rewind the group');
   await state().toBe('(none)');
+
+  await press("Delete this group's data");
+  await page.getByLabel('Yes, delete it').check();
+  await press('Delete the group');
+  await page.getByText('Group a is deleted.').waitFor();
+  const left = nodes.cluster.reader().read({ topic: 'accounts', group: 'a', untilEnd: true });
+  expect(await left.next()).toMatchObject({ done: true });
 });

@@ -10,7 +10,7 @@ export function DeleteGroupButton({ topic, group }: Named) {
   if (!may('admin', topic)) return null;
   return (
     <button type="button" class="risky" onClick={() => askToDelete({ topic, group })}>
-      Delete its data …
+      Delete this group's data …
     </button>
   );
 }

@@ -3,6 +3,7 @@ import { count } from '@seriatim/protocol/words';
 import { useState } from 'preact/hooks';
 import { call } from './api.ts';
 import { decoded, indented, toBase64, visibleName } from './bytes.ts';
+import { DeleteGroupButton } from './delete-group.tsx';
 import { question } from './dialog.tsx';
 import { may } from './live.ts';
 import { PAGE_MESSAGES, readPage, type Start, type StoredMessage } from './messages.ts';
@@ -46,6 +47,7 @@ export function TopicScreen({ topic, group }: { topic: string; group: string }) 
     <>
       <div class="row middle">
         <h1 class="wide">Topic {topic}</h1>
+        {group !== '' && <DeleteGroupButton topic={topic} group={group} />}
         {may('produce', topic) && (
           <button type="button" onClick={() => askToSend(topic, group)}>
             Send a message …

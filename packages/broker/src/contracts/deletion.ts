@@ -1,7 +1,4 @@
 /** What partitions are asked when a group is deleted. See docs/internals/deleting-groups.md. */
-import type { GroupRoute } from './move.ts';
-import type { GroupStay } from './partition.ts';
-import type { Actor } from './subscription.ts';
 
 /** The sends of one outbox source, up to a position. */
 export interface SendMark {
@@ -10,7 +7,11 @@ export interface SendMark {
 }
 
 /** Names the stay to delete, and who deletes it. */
-export interface StayToDelete extends GroupRoute, Actor {
+export interface StayToDelete {
+  readonly group: string;
+  readonly routeEpoch: number;
+  readonly who: string;
+  readonly why: string;
   /** True if the group's route leads to this stay. */
   readonly isPresent: boolean;
   /** For the present stay: the `unsent` of the earlier ones. */
@@ -21,7 +22,7 @@ export interface StayToDelete extends GroupRoute, Actor {
 export interface DeletedStay {
   readonly lastSequence: number;
   /** The stays before it, the oldest first. */
-  readonly earlier: readonly GroupStay[];
+  readonly earlier: readonly { readonly partition: number; readonly routeEpoch: number }[];
   /** They cover all that its steps may still send to their own group, such as timer changes. */
   readonly unsent: readonly SendMark[];
 }

@@ -2,7 +2,7 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type BackupSource, createBackup } from '@seriatim/broker/internal';
+import { type BackupSource, createBackup, verifyBackup } from '@seriatim/broker/internal';
 import { Cluster, type Consumer, type OrderedProducer, SeriatimError } from '@seriatim/client';
 import type { NodeId } from '@seriatim/multiraft';
 import { expect } from 'vitest';
@@ -226,7 +226,10 @@ class DeletionScenario {
         });
     };
     try {
-      await createBackup(source, join(path, 'backup')).finally(() => thaw());
+      const { topics } = await createBackup(source, join(path, 'backup'))
+        .then(() => verifyBackup(join(path, 'backup')))
+        .finally(() => thaw());
+      expect(topics.flatMap(({ problems }) => problems)).toEqual([]);
       // The bytes stay until retention removes them.
       const files = readdirSync(path, { recursive: true, withFileTypes: true }).filter((one) => one.isFile());
       const raw = files.map(({ name, parentPath }) => readFileSync(join(parentPath, name), 'latin1')).join();

@@ -61,6 +61,8 @@ it('refuses the calls of feature level 9 below it', async () => {
   const { call } = setUp();
   const list = call('ListWaitingGroups', { ...PLACE, kind: 0, prefix: '', after: '', limit: 0 });
   await expect(list).rejects.toMatchObject({ code: 'UNSUPPORTED' });
+  const deletion = call('DeleteGroup', { topic: GROUP.topic, group: GROUP.group, who: '', why: '' });
+  await expect(deletion).rejects.toMatchObject({ code: 'UNSUPPORTED' });
   await expect(call('DiscardSends', { ...GROUP, who: '', why: '' })).rejects.toMatchObject({
     code: 'UNSUPPORTED',
   });
