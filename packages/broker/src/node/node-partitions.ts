@@ -12,6 +12,7 @@ import type { LocalReplica } from '../control/member/placement-watcher.ts';
 import type { MetaService } from '../control/service.ts';
 import {
   HANDLER_TIMERS_LEVEL,
+  LASTING_SLEEP_LEVEL,
   SAFEGUARDS_LEVEL,
   SLEEP_LEVEL,
   STUCK_SENDS_LEVEL,
@@ -19,6 +20,7 @@ import {
 } from '../meta/model.ts';
 import {
   defaultPartitionConfig,
+  NameFilters,
   type OpenPartition,
   openPartition,
   type PartitionConfig,
@@ -100,6 +102,7 @@ export class NodePartitions implements LocalPartitions {
   readonly #context: Context;
   readonly #config: PartitionConfig;
   readonly #indexStore: IndexStore;
+  readonly #nameFilters = new NameFilters();
   readonly #warnings: RepeatLog;
   /** How long the last look for unused groups took, of any partition; 0: there was none. */
   cleanupMilliseconds = 0;
@@ -179,7 +182,9 @@ export class NodePartitions implements LocalPartitions {
       partitionOf: (group) => services.partitionOf(wanted.topic.id, group),
       partitionCount: () => state.loads(wanted.topic.id).length,
       canSleep: () => state.featureLevel >= SLEEP_LEVEL,
+      canSleepLasting: () => state.featureLevel >= LASTING_SLEEP_LEVEL,
       indexStore: this.#indexStore,
+      nameFilters: this.#nameFilters,
       askOtherReplicas: (names, applied) => services.askOtherReplicas(shard, names, applied),
       routes: {
         partition,

@@ -35,18 +35,21 @@ import { readRange } from './read/range-reader.ts';
 import type { RecordSource } from './read/record-source.ts';
 import { WatermarkWaiters } from './read/watermark-waiters.ts';
 import { ReplicaDispatch } from './replica-dispatch.ts';
-import { findGroups, listGroups } from './sleep/group-directory.ts';
+import { AwakeNames } from './sleep/awake-names.ts';
+import { findGroups, listGroups, screenGroups } from './sleep/group-directory.ts';
+import type { NameFilters } from './sleep/name-filter.ts';
 import { SleepingGroups } from './sleep/sleeping-groups.ts';
 import type { GroupNumber } from './state/group-key.ts';
 import { stayOf } from './state/group-move.ts';
 import type { NodeServices } from './state/partition-context.ts';
 import { PartitionState } from './state/partition-state.ts';
-import type { SleepRecord } from './state/sleep-command.ts';
+import type { StayView } from './state/stay-view.ts';
 
 /** What a partition's replica is made of. */
 export interface PartitionOptions extends NodeServices {
   readonly shard: ShardId;
   readonly source: RecordSource;
+  readonly nameFilters: NameFilters;
   /** Opens the shard around the state machine: `spec => host.open(...)`. */
   readonly openShard: (stateMachine: StateMachine) => Promise<Shard>;
   readonly subscriptionLimits?: SubscriptionLimits;
@@ -86,6 +89,7 @@ class LocalPartition implements OpenPartition {
   readonly #waiters: WatermarkWaiters;
   readonly #log: LogReader;
   readonly #sleeping: SleepingGroups;
+  readonly #awake: AwakeNames;
   readonly #acrossTerms: AcrossTerms;
   readonly #remover: RouteRemover;
   #shard: Shard | null = null;
@@ -107,6 +111,7 @@ class LocalPartition implements OpenPartition {
     this.#waiters = new WatermarkWaiters(config.waitersMax);
     this.#log = new LogReader(state, source, clock);
     this.#sleeping = new SleepingGroups({ ...options, state, shardId: options.shard });
+    this.#awake = new AwakeNames({ ...options, state });
     this.#acrossTerms = new AcrossTerms(clock);
     this.#remover = new RouteRemover({ ...options, state, lifetime: this.#lifetime });
     this.dispatch = new ReplicaDispatch(this.#acrossTerms);
@@ -215,22 +220,22 @@ class LocalPartition implements OpenPartition {
   }
 
   read(offset: Offset, bytesMax: number, group: string | null, routeEpoch?: number): Promise<RecordRange> {
-    const read = (asleep?: SleepRecord): Promise<RecordRange> =>
-      readRange(this.#log, offset, bytesMax, group, this.#options.config.scanBytesMax, routeEpoch, asleep);
-    return group === null ? read() : this.#sleeping.byName(group, read);
+    const read = (stays?: readonly StayView[]): Promise<RecordRange> =>
+      readRange(this.#log, offset, bytesMax, group, this.#options.config.scanBytesMax, routeEpoch, stays);
+    return group === null ? read() : this.#sleeping.stays(group, read);
   }
 
   stay(group: string, routeEpoch: number): Promise<StayStatus> {
-    return this.#sleeping.byName(group, (asleep) =>
-      asleep?.routeEpoch === routeEpoch
-        ? { isOver: false, earlier: [] }
-        : stayOf(this.state, group, routeEpoch),
-    );
+    return this.#sleeping.stays(group, (stays) => stayOf(this.state, stays, routeEpoch));
+  }
+
+  screenGroups(names: readonly Uint8Array[], applied: number): readonly number[] | null {
+    return this.state.appliedIndex < applied ? null : screenGroups(this.#awake, this.#sleeping, names);
   }
 
   async findGroups(names: readonly Uint8Array[], applied: number): Promise<FoundGroups> {
     if (this.state.appliedIndex < applied) await this.#confirm();
-    return findGroups(this.state, this.#sleeping, names);
+    return findGroups(this.state, this.#awake, this.#sleeping, names);
   }
 
   async listGroups(from: number, prefix: string, applied: number): Promise<GroupPage> {
@@ -255,14 +260,21 @@ class LocalPartition implements OpenPartition {
   }
 
   sleepingCount(): number {
-    const { count, hasBegun } = this.state.sleep;
-    return hasBegun ? Math.max(0, count + this.groupCount() - this.#options.routes.count()) : 0;
+    const { count, hasBegun, lasting } = this.state.sleep;
+    const groups = count - lasting.sums.former + this.groupCount();
+    return hasBegun ? Math.max(0, groups - this.#options.routes.count()) : 0;
   }
 
   timerFigures(): TimerFigures {
-    const { count: pending, bytes, firstDue } = this.state.timers;
-    const overdueMilliseconds = Math.max(0, this.#options.clock.wallTime() - firstDue);
-    return { pending, bytes, fired: this.#acrossTerms.timersFired, overdueMilliseconds };
+    const { sleep, timers } = this.state;
+    const { sums } = sleep.lasting;
+    const firstDue = Math.min(timers.firstDue, sleep.lasting.first('firstDue'));
+    return {
+      pending: timers.count + sums.timers,
+      bytes: timers.bytes + sums.timerBytes,
+      fired: this.#acrossTerms.timersFired,
+      overdueMilliseconds: Math.max(0, this.#options.clock.wallTime() - firstDue),
+    };
   }
 
   previewRetention(change: RetentionChange): Promise<RetentionPreview> {
@@ -275,6 +287,7 @@ class LocalPartition implements OpenPartition {
     this.#acrossTerms.answers.close();
     this.#leader?.term.end();
     this.#sleeping.close();
+    this.#awake.close();
     this.#waiters.wakeAll();
   }
 

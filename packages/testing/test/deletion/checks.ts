@@ -81,6 +81,40 @@ const pendingTimer = (moves: boolean): Mistake<Library> => ({
       ],
 });
 
+const sleepingState = (moves: boolean): Mistake<Library> => ({
+  title: `deletes the state and the timer of a sleeping group${moves ? ' that has moved' : ''} for good`,
+  async check(library) {
+    const topic = { partitions: 2, retentionMs: 600_000, groupTtlMs: 1_000, cleanupIntervalMs: 20_000 };
+    const { admin, broker, consumer, expectSettled, read, send, stateOf } = await setUp(
+      library,
+      STEPS,
+      topic,
+    );
+    void consumer().run(({ value }, step) => {
+      step.set(`${step.state ?? ''}${value}`);
+      step.setTimer('far', { after: '3d', value: 'timer' });
+    });
+    const [{ partition }] = await send('a1');
+    if (moves) await admin.routes.move('t', ['a'], 1 - partition);
+    await send('a2');
+    await broker.advance('2m');
+    expect([(await admin.routes.get('t', 'a')).asleep, await stateOf('a')]).toEqual([true, 'a1a2']);
+    expect(await admin.groups.delete('t', 'a')).toEqual({ existed: true, lastSequence: 2 });
+    for (const time of ['2m', '20m']) {
+      await broker.restart();
+      await broker.advance(time);
+      const { total } = await admin.timers.list('t');
+      expect([await read(), await read({ group: 'a' }), await stateOf('a'), total]).toEqual([[], [], '', 0]);
+    }
+    expect(await admin.groups.delete('t', 'a')).toMatchObject({ existed: false });
+    await send('a3');
+    await broker.advance('1s');
+    expect(await stateOf('a')).toBe('a3');
+    await expectSettled();
+  },
+  mutants: [],
+});
+
 export const CHECKS: readonly Mistake<Library>[] = [
   {
     title: 'hides the messages from all readers, and continues the sequence',
@@ -250,6 +284,7 @@ export const CHECKS: readonly Mistake<Library>[] = [
       without('partition/leader/operator/group-administration.ts', '#byAwake([stay.group]', '#byAwake([]'),
     ],
   },
+  ...[false, true].map(sleepingState),
   {
     title: 'lets retention remove a parked group, and shows the next group with its number',
     async check(library) {

@@ -17,7 +17,9 @@ export async function setUp(
   const producer = cluster.producer();
   await admin.topics.create({ name: 't', partitions: 1, ...topic });
   await admin.topics.create({ name: 'full', partitions: 1, groupsMax: 1 });
-  await producer.send('full', { group: 'x', value: 'x', timers: { awake: { after: '9m', value: 'x' } } });
+  await producer.send('full', { group: 'x', value: 'x' });
+  await admin.subscriptions.create({ topic: 'full', name: 'holds' });
+  await admin.subscriptions.pause('full', 'holds', { group: 'x' });
   await admin.subscriptions.create({ topic: 't', name: 's', ...settings });
   const consumer = (subscription = 's') => {
     const made = cluster.consumer({ topic: 't', subscription, steps: settings.steps });

@@ -314,7 +314,7 @@ export const mutants: readonly OperationMutant[] = [
     rule: ORDER_OR_FOUND,
     actions: 'send,idle,getRoute',
     seed: 1,
-    edits: edit('broker/src/partition/sleep/index-table.ts', 'filters[bucket]?.add(hash);', ''),
+    edits: edit('broker/src/partition/sleep/index-table.ts', 'filter.add(bucket, hash);', ''),
   },
   {
     name: 'the index answers while it is being built',
@@ -368,9 +368,9 @@ export const mutants: readonly OperationMutant[] = [
     actions: 'send,idle,move,reset',
     seed: 1,
     edits: edit(
-      'broker/src/partition/state/keep-reasons.ts',
-      'former.has(group) || records.stays(group).length > 0',
-      'former.has(group)',
+      'broker/src/partition/state/group-life.ts',
+      'state.records.setStays(group, parts.earlier);',
+      '',
     ),
   },
   {

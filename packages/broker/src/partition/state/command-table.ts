@@ -17,7 +17,14 @@ import {
 } from './command.ts';
 import type { CommandTarget } from './command-target.ts';
 import { applyDeleteGroup, COMMAND_DELETE_GROUP, decodeDeleteGroup } from './delete-command.ts';
-import { applyEnd, applySleep, applySleepAgain, applyWake } from './group-life.ts';
+import {
+  applyEnd,
+  applyLastingSleep,
+  applyLastingWake,
+  applySleep,
+  applySleepAgain,
+  applyWake,
+} from './group-life.ts';
 import {
   applyDropTimers,
   applyInstall,
@@ -28,7 +35,15 @@ import {
   decodeSeal,
 } from './group-move.ts';
 import { ShardFault } from './shard-fault.ts';
-import { COMMAND_SLEEP, COMMAND_SLEEP_AGAIN, COMMAND_WAKE, decodeSleep } from './sleep-command.ts';
+import {
+  COMMAND_LASTING_SLEEP,
+  COMMAND_LASTING_WAKE,
+  COMMAND_SLEEP,
+  COMMAND_SLEEP_AGAIN,
+  COMMAND_WAKE,
+  decodeLastingWake,
+  decodeSleep,
+} from './sleep-command.ts';
 import { COMMAND_CARRY_SENDS, decodeCarry } from './steps/carry-command.ts';
 import {
   COMMAND_CARRY_STATES,
@@ -267,6 +282,22 @@ export const COMMANDS: readonly CommandRow[] = [
     hasRecords: false,
     decode: ({ data }) => decodeOutboxPosition(data),
     apply: (state, { subscription, position }) => state.steps.stuck(subscription, position),
+  }),
+  row({
+    kind: COMMAND_LASTING_SLEEP,
+    name: 'lastingSleep',
+    level: 9,
+    hasRecords: false,
+    decode: ({ index, data }) => decodeSleep(index, data),
+    apply: applyLastingSleep,
+  }),
+  row({
+    kind: COMMAND_LASTING_WAKE,
+    name: 'lastingWake',
+    level: 9,
+    hasRecords: false,
+    decode: ({ data }) => decodeLastingWake(data),
+    apply: applyLastingWake,
   }),
   row({
     kind: COMMAND_DELETE_GROUP,

@@ -17,6 +17,7 @@
  * - since version 8: the timers (TimerTable.image)
  * - since version 9: states, outboxes and marks (StepsState.image)
  * - since version 10: which records are deleted (DeletedRecords.write)
+ * - since version 11: the lasting records of sleeping groups (SleepSummary.writeLasting)
  *
  * Replicas with the same applied index write the same image. So its checksum is the hash of the
  * applied state.
@@ -28,7 +29,13 @@ import { type GroupKey, type GroupNumber, groupOfKey } from './group-key.ts';
 import type { GroupNames } from './group-names.ts';
 import { GROUP_PARTS } from './group-parts.ts';
 import { GroupRecords } from './group-records.ts';
-import { DELETED_SECTION, FENCES_SECTION, SLEEP_SECTION, type StateTables } from './image-sections.ts';
+import {
+  DELETED_SECTION,
+  FENCES_SECTION,
+  LASTING_SECTION,
+  SLEEP_SECTION,
+  type StateTables,
+} from './image-sections.ts';
 import { mustHold } from './shard-fault.ts';
 import { SleepSummary } from './sleep-summary.ts';
 import { StepsState } from './steps/steps-state.ts';
@@ -38,7 +45,13 @@ import { WriterFences } from './writer-fences.ts';
 
 /** The partition's own sections, and those of its groups' parts, in the order of an image. */
 const SECTIONS = [
-  ...new Set([DELETED_SECTION, FENCES_SECTION, SLEEP_SECTION, ...GROUP_PARTS.map(({ image }) => image)]),
+  ...new Set([
+    FENCES_SECTION,
+    SLEEP_SECTION,
+    DELETED_SECTION,
+    LASTING_SECTION,
+    ...GROUP_PARTS.map(({ image }) => image),
+  ]),
 ].sort((a, b) => a.since - b.since);
 const IMAGE_VERSION = Math.max(...SECTIONS.map(({ since }) => since));
 /** The first image version that lists the groups that moved away. No older one is written. */
