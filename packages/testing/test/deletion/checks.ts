@@ -105,6 +105,7 @@ const sleepingState = (moves: boolean): Mistake<Library> => ({
       await broker.advance(time);
       const { total } = await admin.timers.list('t');
       expect([await read(), await read({ group: 'a' }), await stateOf('a'), total]).toEqual([[], [], '', 0]);
+      expect(await admin.subscriptions.listStates('t', 's').next()).toMatchObject({ done: true });
     }
     expect(await admin.groups.delete('t', 'a')).toMatchObject({ existed: false });
     await send('a3');
@@ -126,7 +127,8 @@ export const CHECKS: readonly Mistake<Library>[] = [
       expect(await send('a4')).toMatchObject([{ sequence: 4, offset: 5 }]);
       await broker.restart();
       expect(await read({ partition: 0 })).toEqual(['b1', 'b2', 'a4']);
-      expect(await read({ group: 'a' })).toEqual(['a4']);
+      for (const start of [{}, { last: 3 }, { after: 1 }])
+        expect(await read({ group: 'a', ...start })).toEqual(['a4']);
       expect((await broker.messages('t', 'b')).map(({ offset }) => offset)).toEqual([1, 3]);
     },
     mutants: [

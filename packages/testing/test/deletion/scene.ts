@@ -1,4 +1,4 @@
-import type { NewSubscription, NewTopic } from '@seriatim/client';
+import type { NewSubscription, NewTopic, ReadOptions } from '@seriatim/client';
 import { expect, onTestFinished } from 'vitest';
 import type * as library from './library.ts';
 
@@ -51,7 +51,7 @@ export async function setUp(
       void consumer(subscription).run(({ value }) => void handled.push(`${value}`));
       return handled;
     },
-    async read(options: { group?: string; partition?: number } = {}): Promise<string[]> {
+    async read(options: Partial<ReadOptions> = {}): Promise<string[]> {
       const values: string[] = [];
       for await (const { value } of cluster.reader().read({ topic: 't', untilEnd: true, ...options }))
         values.push(`${value}`);

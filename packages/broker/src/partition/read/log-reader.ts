@@ -17,6 +17,8 @@ import type { TimerEvent } from './timer-events.ts';
 
 /** Bytes of entries that {@link LogReader.findRun} reads at a time. */
 const FIND_BYTES = 256 * 1024;
+/** A read of so many bytes returns one entry. */
+export const ONE_ENTRY = 1;
 
 const DELETED = new Uint8Array(0);
 
@@ -141,7 +143,10 @@ export class LogReader {
       if (run.count === 0) return undefined;
       return this.state.deleted.covers(run) ? { ...firstMessage(run), message: DELETED } : firstMessage(run);
     };
-    return this.findRun(key, offset, Number.POSITIVE_INFINITY, take, read);
+    // The group's index finds the entry of its next message. A search needs more entries.
+    const isNext = key !== UNGROUPED_KEY && minSequence === 0;
+    const readEntries: ReadEntries = (from) => this.read(from, isNext ? ONE_ENTRY : FIND_BYTES, key);
+    return this.findRun(key, offset, Number.POSITIVE_INFINITY, take, read ?? readEntries);
   }
 
   /**

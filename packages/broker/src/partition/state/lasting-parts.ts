@@ -8,11 +8,19 @@
  */
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
 import type { Timer } from '../../contracts/timers.ts';
+import type { GroupTables } from './former-groups.ts';
 import type { GroupNumber } from './group-key.ts';
 import { readStays, type Stay, writeStays } from './group-records.ts';
-import type { StateTables } from './image-sections.ts';
 import type { StatePointer } from './steps/state-table.ts';
+import type { StepsState } from './steps/steps-state.ts';
 import { readTimers, writeTimers } from './timers/timer-list.ts';
+import type { TimerTable } from './timers/timer-table.ts';
+
+/** The tables that have these parts while the group is in memory. */
+interface PartTables extends GroupTables {
+  readonly steps: StepsState;
+  readonly timers: TimerTable;
+}
 
 /** Where one subscription's state of a sleeping group lies. */
 export interface SleepingState extends StatePointer {
@@ -28,17 +36,17 @@ export interface LastingParts {
 }
 
 /** True if a group in memory needs a lasting record. It allocates nothing. */
-export function hasLastingParts(state: StateTables, group: GroupNumber): boolean {
+export function hasLastingParts(state: PartTables, group: GroupNumber): boolean {
   return state.steps.hasState(group) || state.timers.has(group) || hasMoved(state, group);
 }
 
 /** True for each stay of a group that has more than one. */
-export function hasMoved({ former, records }: StateTables, group: GroupNumber): boolean {
+export function hasMoved({ former, records }: PartTables, group: GroupNumber): boolean {
   return former.has(group) || records.stays(group).length > 0;
 }
 
 /** Writes the parts of a group in memory. All replicas write the same bytes. */
-export function writeLastingParts(state: StateTables, group: GroupNumber, writer: ByteWriter): void {
+export function writeLastingParts(state: PartTables, group: GroupNumber, writer: ByteWriter): void {
   const { former, records, steps, timers } = state;
   writeStays(writer.u8(Number(former.has(group))), records.stays(group));
   writeTimers(writer, timers.of(group));

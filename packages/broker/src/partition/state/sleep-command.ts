@@ -15,13 +15,13 @@
  * record has its last offset + 1, and ends with the bytes of its lasting parts.
  */
 import { ByteReader, ByteWriter } from '@seriatim/bytes';
-import type { GroupStatus } from '../../contracts/partition.ts';
-import { beginCommand, type GroupEnd } from './command.ts';
+import { beginCommand } from './command.ts';
 import type { GroupNumber } from './group-key.ts';
 import { GROUP_PARTS } from './group-parts.ts';
 import type { StateTables } from './image-sections.ts';
-import { type LastingParts, readLastingParts, writeLastingParts } from './lasting-parts.ts';
-import { type RecordBounds, readBounds, type SleepTimes, writeBounds } from './record-bounds.ts';
+import { writeLastingParts } from './lasting-parts.ts';
+import { type NewBounds, readBounds, type SleepTimes, writeBounds } from './record-bounds.ts';
+import type { SleepCommand, SleepRecord } from './sleep-record.ts';
 
 /** Kind: groups leave memory, and the command keeps their records. */
 export const COMMAND_SLEEP = 12;
@@ -33,36 +33,6 @@ export const COMMAND_SLEEP_AGAIN = 14;
 export const COMMAND_LASTING_SLEEP = 27;
 /** Kind: like {@link COMMAND_WAKE}, for those records. */
 export const COMMAND_LASTING_WAKE = 28;
-
-/** The record of a sleeping group. */
-export interface SleepRecord extends GroupStatus, GroupEnd {
-  /** The command that contains it. The next five fields are places there. */
-  readonly data: Uint8Array;
-  readonly start: number;
-  readonly nameStart: number;
-  readonly nameEnd: number;
-  /** Where the lasting parts begin. It equals `end` if the record has none. */
-  readonly lastingStart: number;
-  readonly end: number;
-  /** The index of its sleep command, and its position among the records there. */
-  readonly index: number;
-  readonly position: number;
-}
-
-/** What a sleep or wake command says. */
-export interface SleepCommand extends SleepTimes {
-  readonly index: number;
-  readonly data: Uint8Array;
-  readonly previous: number;
-  readonly records: readonly SleepRecord[];
-}
-
-/** The bounds of the records that still sleep in a command, after a lastingWake command. */
-export interface NewBounds extends RecordBounds {
-  readonly index: number;
-  /** The leader's applied index. None of these records has a state that was cleared before. */
-  readonly checkedAt: number;
-}
 
 /** What a lastingWake command says. */
 export interface LastingWake {
@@ -177,27 +147,3 @@ function readRecord(reader: ByteReader, index: number, position: number, isLasti
     position,
   };
 }
-
-/** A reader of a record's details. */
-export function detailsIn({ data, nameEnd, end }: SleepRecord): ByteReader {
-  const reader = new ByteReader(data, nameEnd, end);
-  const start = reader.advance(reader.varint());
-  return new ByteReader(data, start, reader.position);
-}
-
-export const isLasting = ({ lastingStart, end }: SleepRecord): boolean => lastingStart < end;
-
-/** True for the record of a stay that its group has left. It decodes nothing. */
-export const isFormer = (record: SleepRecord): boolean =>
-  isLasting(record) && record.data[record.lastingStart] === 1;
-
-const NO_PARTS: LastingParts = { isFormer: false, earlier: [], timers: [], states: [] };
-
-/** The lasting parts as they were written. A reset may have cleared their states since. */
-export const lastingPartsIn = (record: SleepRecord): LastingParts =>
-  isLasting(record)
-    ? readLastingParts(new ByteReader(record.data, record.lastingStart, record.end))
-    : NO_PARTS;
-
-export const nameIn = ({ data, nameStart, nameEnd }: SleepRecord): string =>
-  Buffer.from(data.buffer, data.byteOffset + nameStart, nameEnd - nameStart).toString('utf8');

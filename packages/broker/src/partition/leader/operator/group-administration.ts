@@ -20,6 +20,8 @@ import type {
   ForwardedPosition,
   GroupOutbox,
   OutboxesStatus,
+  StatePage,
+  StatePageQuestion,
   StayQuestion,
   StayState,
 } from '../../../contracts/steps.ts';
@@ -78,6 +80,7 @@ import { type AwakeCountOptions, countAwake } from '../sleep/awake-count.ts';
 import { groupMemory } from '../sleep/group-memory.ts';
 import { type MovedStatesOptions, stateOfStay, stayState } from '../steps/moved-states.ts';
 import type { Outboxes } from '../steps/outboxes.ts';
+import { type StatePageOptions, statePage } from '../steps/state-page.ts';
 import { committed } from '../term/committed.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { GroupDeletion, type GroupDeletionOptions } from './group-deletion.ts';
@@ -102,6 +105,7 @@ export interface GroupAdministrationOptions
   extends Pick<SubscriptionsContext, 'limits' | 'log' | 'partition' | 'term' | 'sleep'>,
     Pick<LeaderContext, 'acrossTerms' | 'catchUp'>,
     AwakeCountOptions,
+    StatePageOptions,
     LaterStaysOptions,
     MovedStatesOptions {
   readonly outboxes: Outboxes;
@@ -407,6 +411,10 @@ export class GroupAdministration implements PartitionAdministration {
 
   stayState(question: StayQuestion, deadline: number): Promise<StayState | null> {
     return this.#by(deadline, () => stayState(this.#options, question));
+  }
+
+  statePage(question: StatePageQuestion, deadline: number): Promise<StatePage> {
+    return this.#by(deadline, () => statePage(this.#options, question, deadline));
   }
 
   groupOutbox(subscription: number, group: string, deadline: number): Promise<GroupOutbox> {
