@@ -10,6 +10,7 @@ import { timeSlices } from '../../runtime/time-slices.ts';
 import { requirePartition, requireTopic } from '../look-up.ts';
 import { type FetchPart, type FetchPlace, type FetchStream, readLed, routedStay } from './fetch-stream.ts';
 import type { GroupWatch } from './group-watch.ts';
+import { withoutGaps } from './without-gaps.ts';
 
 /**
  * A question of a reader without a watch waits this long at the end of a partition, milliseconds.
@@ -69,8 +70,10 @@ export async function* fetchRecords(
       const range = cutRange(answer.range, end);
       // With a group filter, an empty range can still move on. One that does not move is the end.
       offset = range.nextOffset;
-      if (range.runLengths.length > 0 || pins) yield partOf(group, place, highWatermark, range);
-      else if (!hasLeft && untilEnd && answer.range.nextOffset === answer.range.baseOffset) return false;
+      if (range.runLengths.length > 0 || pins) {
+        for (const part of group === '' ? withoutGaps(range) : [range])
+          yield partOf(group, place, highWatermark, part);
+      } else if (!hasLeft && untilEnd && answer.range.nextOffset === answer.range.baseOffset) return false;
       if (hasLeft && offset >= highWatermark) return true;
       // A new leader may not have applied yet what the old one has reported to the watch.
       confirm = watch !== null && !confirm && highWatermark < reportedEnd;

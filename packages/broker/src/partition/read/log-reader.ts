@@ -20,6 +20,8 @@ const FIND_BYTES = 256 * 1024;
 /** A read of so many bytes returns one entry. */
 export const ONE_ENTRY = 1;
 
+const DELETED = new Uint8Array(0);
+
 /** Reads the entries for a search, like {@link LogReader.read}. */
 type ReadEntries = (offset: number) => Promise<EntriesFound>;
 
@@ -29,7 +31,7 @@ export interface Head {
   readonly sequence: number;
   readonly routeEpoch: number;
   readonly timestamp: number;
-  /** The message's bytes, without tag and length. */
+  /** The message's bytes, without tag and length. A deleted message has only its position. */
   readonly message: Uint8Array;
 }
 
@@ -138,7 +140,8 @@ export class LogReader {
   head(key: GroupKey, offset: number, minSequence = 0, read?: ReadEntries): Promise<Head | null> {
     const take = (run: RecordRun): Head | undefined => {
       cutBefore(run, run.offset + minSequence - run.sequence);
-      return run.count === 0 ? undefined : firstMessage(run);
+      if (run.count === 0) return undefined;
+      return this.state.deleted.covers(run) ? { ...firstMessage(run), message: DELETED } : firstMessage(run);
     };
     // The group's index finds the entry of its next message. A search needs more entries.
     const isNext = key !== UNGROUPED_KEY && minSequence === 0;

@@ -16,6 +16,7 @@ import {
   decodeRemoveBefore,
 } from './command.ts';
 import type { CommandTarget } from './command-target.ts';
+import { applyDeleteGroup, COMMAND_DELETE_GROUP, decodeDeleteGroup } from './delete-command.ts';
 import {
   applyEnd,
   applyLastingSleep,
@@ -297,6 +298,14 @@ export const COMMANDS: readonly CommandRow[] = [
     hasRecords: false,
     decode: ({ data }) => decodeLastingWake(data),
     apply: applyLastingWake,
+  }),
+  row({
+    kind: COMMAND_DELETE_GROUP,
+    name: 'deleteGroup',
+    level: 9,
+    hasRecords: false,
+    decode: ({ data }) => decodeDeleteGroup(data),
+    apply: applyDeleteGroup,
   }),
 ];
 
