@@ -24,8 +24,7 @@ export async function fillLedger(cluster: Cluster, prefix: string): Promise<void
   await subscriptions.create({ topic: accounts, name: SUBSCRIPTION, steps: true, emitsTo: [receipts] });
 
   const producer = cluster.producer();
-  // Its timer keeps this group awake, so the topic stays full.
-  await producer.schedule(receipts, { group: RESIDENT, name: 'awake', after: DISTANT, value: '' });
+  await keepLedgerFull(cluster, prefix);
   const headers = [{ name: 'from', value: 'producer' }];
   await producer.send(accounts, {
     group: 'payer',
@@ -53,6 +52,13 @@ export async function fillLedger(cluster: Cluster, prefix: string): Promise<void
   await producer.close();
   await settle(cluster, prefix);
   await stuckEmits(cluster, accounts);
+}
+
+/** Gives the resident a timer that is due and held. It stays awake, so its topic stays full. */
+export async function keepLedgerFull(cluster: Cluster, prefix: string): Promise<void> {
+  const producer = cluster.producer();
+  await producer.schedule(topicsOf(prefix).receipts, { group: RESIDENT, name: 'awake', at: PAST, value: '' });
+  await producer.close();
 }
 
 /** The states, the pending timers, and the emits that have and have not arrived. */

@@ -11,6 +11,7 @@ import { newCluster } from '../support/restored-cluster.ts';
 import { unpack } from './archive.ts';
 import { type Contents, contentsOf } from './contents.ts';
 import { goOn } from './going-on.ts';
+import { keepLedgerFull } from './ledger-scenario.ts';
 import { ReleaseCluster } from './release-cluster.ts';
 import { LEVEL_WITH_EXTRAS, LEVEL_WITH_STEPS, THOUSAND_YEARS, TOPICS } from './scenario.ts';
 
@@ -27,6 +28,11 @@ const RELEASES = ['c67531c', '22d8508', 'cb7c6bed'].map((commit) => {
   const recorded = JSON.parse(readFileSync(`${file}.json`, 'utf8')) as Recorded;
   return { commit, data: readFileSync(`${file}.br`), ...recorded };
 });
+
+/** In the recording of cb7c6bed only a distant timer fills a topic. At level 9 its group sleeps. */
+async function keepEmitsStuck(cluster: Cluster, level: number): Promise<void> {
+  if (level >= LEVEL_WITH_STEPS) await Promise.all(TOPICS.map((topic) => keepLedgerFull(cluster, topic)));
+}
 
 test.each(RELEASES)('the data of $commit opens whole, and its cluster goes on', async (recorded) => {
   const { data, level, contents, afterwards } = recorded;
@@ -45,6 +51,7 @@ test.each(RELEASES)('the data of $commit opens whole, and its cluster goes on', 
   expect(await contentsOf(cluster, level)).toEqual(contents);
   await operationsEnd();
   expect((await cluster.admin.nodes.list()).featureLevel).toBe(level);
+  await keepEmitsStuck(cluster, level);
   expect(await cluster.admin.cluster.finishUpgrade()).toBe(FEATURE_LEVEL);
 
   // New replicas apply the old commands from the beginning.
@@ -73,6 +80,7 @@ test.each(RELEASES.filter(({ level }) => level >= LEVEL_WITH_EXTRAS))(
     unpack(recorded.data, directory);
     const { cluster, start } = await newCluster([1]);
     await start([join(directory, 'backup')]);
+    await keepEmitsStuck(cluster, recorded.level);
     expect(await contentsOf(cluster, recorded.level)).toEqual(recorded.contents);
     expect(await goOn(cluster, recorded.level)).toEqual(recorded.afterwards);
   },

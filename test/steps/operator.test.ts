@@ -114,8 +114,10 @@ test('doctor and explain name an emit that holds up a moved group', { timeout: 1
   await topics.create({ name: 'full', partitions: 1, groupsMax: 1 });
   await subscriptions.create({ topic: 'source', name: 's', steps: true, emitsTo: ['full'] });
   const producer = cluster.producer();
-  // Without its timer, this group would sleep and free its place.
-  await producer.send('full', { group: 'only', value: '', timers: { far: { after: '1h', value: '' } } });
+  await producer.send('full', { group: 'only', value: '' });
+  // Without the pause, this group would sleep and free its place.
+  await subscriptions.create({ topic: 'full', name: 'awake' });
+  await subscriptions.pause('full', 'awake', { group: 'only' });
   await producer.send('source', { group: 'a', value: '1' });
   const consumer = cluster.consumer({ topic: 'source', subscription: 's', steps: true });
   const running = consumer.run(({ value }, step) => step.emit('full', { group: 'other', value }));

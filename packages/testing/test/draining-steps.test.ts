@@ -1,6 +1,7 @@
 /** `drain` and `advance` with emits and the timers of handlers. */
 import { expect, it, onTestFinished } from 'vitest';
 import { TestBroker } from '../src/index.ts';
+import { keepAwake } from './keep-awake.ts';
 
 const group = 'g';
 
@@ -70,6 +71,7 @@ it('names an emit that its target refuses, and sends it when there is room', asy
   const { broker, producer, consumer, values } = await setUp();
   await broker.cluster.admin.topics.alter('b', { groupsMax: 1 });
   await producer.schedule('b', { group: 'awake', after: '1d', value: 'x' });
+  await keepAwake(broker.cluster, 'b', 'awake');
   void consumer('a').run(({ value }, step) => step.emit('b', { group, value }));
   await producer.send('a', { group, value: 'sent' });
   await expect(broker.drain()).rejects.toMatchObject({

@@ -34,39 +34,55 @@ async function setUp(topic: Partial<NewTopic> = {}) {
 
 type Scene = Awaited<ReturnType<typeof setUp>>;
 
-const KEEPERS: Readonly<Record<string, (scene: Scene) => Promise<unknown>>> = {
-  progress: ({ admin }) => admin.subscriptions.pause('t', 's', { group: 'g' }),
-  timers: ({ producer }) =>
-    producer.send('t', { group: 'g', value: '2', timers: { later: { after: '1d', value: 'x' } } }),
-  state: ({ admin }) => admin.subscriptions.setState('t', 's', 'g', 'kept'),
+const withTimer = ({ producer }: Scene, after: string) =>
+  producer.send('t', { group: 'g', value: '2', timers: { later: { after, value: 'x' } } });
+
+const move = async ({ admin }: Scene) =>
+  admin.routes.move('t', ['g'], 1 - (await admin.routes.get('t', 'g')).partition);
+
+const SLEEPERS: Readonly<Record<string, (scene: Scene) => Promise<unknown>>> = {
+  'a message': async () => {},
+  'a distant timer': (scene) => withTimer(scene, '1d'),
+  'a state': ({ admin }) => admin.subscriptions.setState('t', 's', 'g', 'kept'),
+  'an earlier stay': move,
 };
 
 describe('the explanation of a group', () => {
-  it('says that nothing keeps it, before and after it has gone to sleep', async () => {
-    const { cleanUp, isAsleep, memory } = await setUp();
-    const free = { keptBy: '', why: expect.stringContaining('It can sleep') };
-    expect(await memory()).toEqual(free);
-    await cleanUp();
-    expect(await isAsleep()).toBe(true);
-    expect(await memory()).toEqual(free);
-  });
-
-  it.each(Object.entries(KEEPERS))(
-    'names the reason "%s", for which it stays awake',
-    async (keptBy, keep) => {
+  it.each(Object.entries(SLEEPERS))(
+    'says that %s keeps nothing, before and after the sleep',
+    async (_, give) => {
       const scene = await setUp();
-      await keep(scene);
+      const free = { keptBy: '', why: expect.stringContaining('It can sleep') };
+      await give(scene);
+      await scene.broker.advance('1s');
+      expect(await scene.memory()).toEqual(free);
       await scene.cleanUp();
-      expect(await scene.isAsleep()).toBe(false);
-      expect((await scene.memory())?.keptBy).toBe(keptBy);
+      expect(await scene.isAsleep()).toBe(true);
+      expect(await scene.memory()).toEqual(free);
     },
   );
 
-  it('says that it has moved', async () => {
-    const { admin, memory } = await setUp();
-    const { partition } = await admin.routes.get('t', 'g');
-    await admin.routes.move('t', ['g'], 1 - partition);
-    expect((await memory())?.keptBy).toBe('moved');
+  it('names the reason "progress", for which it stays awake', async () => {
+    const { admin, cleanUp, isAsleep, memory } = await setUp();
+    await admin.subscriptions.pause('t', 's', { group: 'g' });
+    await cleanUp();
+    expect([await isAsleep(), (await memory())?.keptBy]).toEqual([false, 'progress']);
+  });
+
+  it('names the reason "timers" while a timer is near', async () => {
+    const scene = await setUp({ groupTtlMs: 1_000, cleanupIntervalMs: 5_000 });
+    await withTimer(scene, '50s');
+    await scene.broker.advance('30s');
+    expect([await scene.isAsleep(), (await scene.memory())?.keptBy]).toEqual([false, 'timers']);
+  });
+
+  it('names the reason "moved" while a subscription has not passed the messages after a move', async () => {
+    const scene = await setUp();
+    await scene.admin.subscriptions.create({ topic: 't', name: 'behind' });
+    await move(scene);
+    await scene.producer.send('t', { group: 'g', value: '2' });
+    await scene.cleanUp();
+    expect((await scene.memory())?.keptBy).toBe('moved');
   });
 
   it('says that it can end when retention has removed its messages', async () => {

@@ -1,8 +1,10 @@
 /** Emits that their target refuses for long, on a whole node with default limits. */
 import { expect, it, onTestFinished } from 'vitest';
 import { TestBroker } from '../src/index.ts';
+import { keepAwake } from './keep-awake.ts';
 
-const AWAKE = { keep: { after: '1d', value: 'x' } } as const;
+/** A timer that is due within a minute keeps its group awake. */
+const AWAKE = { keep: { after: '55s', value: 'x' } } as const;
 
 /** Each message of the topic `t` lists the emits of its step, as `topic/group`. */
 async function setUp(healthy = {}, value: string | Buffer = 'x') {
@@ -15,7 +17,8 @@ async function setUp(healthy = {}, value: string | Buffer = 'x') {
   await admin.topics.create({ name: 'healthy', partitions: 1, ...healthy });
   await admin.topics.create({ name: 't', partitions: 1 });
   await admin.subscriptions.create({ topic: 't', name: 's', steps: true, emitsTo: ['full', 'healthy', 't'] });
-  await producer.send('full', { group: 'only', value: 'x', timers: AWAKE });
+  await producer.send('full', { group: 'only', value: 'x' });
+  await keepAwake(cluster, 'full', 'only');
   const handled: string[] = [];
   const consumer = cluster.consumer({ topic: 't', subscription: 's', steps: true });
   const running = consumer.run((message, step) => {

@@ -2,6 +2,7 @@
 import { type NewSubscription, type NewTopic, Postpone, RejectMessage } from '@seriatim/client';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { TestBroker } from '../src/index.ts';
+import { keepAwake } from './keep-awake.ts';
 
 /** The topic t with the subscription s. The topic full has no room for another group. */
 async function setUp(settings: Partial<NewSubscription> = {}, topic: Partial<NewTopic> = {}) {
@@ -12,7 +13,8 @@ async function setUp(settings: Partial<NewSubscription> = {}, topic: Partial<New
   const producer = cluster.producer();
   await topics.create({ name: 't', partitions: 1, ...topic });
   await topics.create({ name: 'full', partitions: 1, groupsMax: 1 });
-  await producer.send('full', { group: 'x', value: 'x', timers: { awake: { after: '1d', value: 'x' } } });
+  await producer.send('full', { group: 'x', value: 'x' });
+  await keepAwake(cluster, 'full', 'x');
   await subscriptions.create({ topic: 't', name: 's', ...settings });
   /** The first letter of each value is its group. */
   const send = (values: string) =>
@@ -278,7 +280,10 @@ it('lists the four kinds with their causes, and only parked groups as parked', a
   expect((await groups.get('t', 's', 'd')).steps?.stuckSend).toMatchObject(stuckSend);
   const { partitions } = await subscriptions.get('t', 's');
   expect(partitions.map(({ groupsBlocked }) => groupsBlocked).sort()).toEqual([0, 1]);
-  expect((await cluster.admin.cluster.overview()).subscriptions).toMatchObject([{ groupsBlocked: 1 }]);
+  expect((await cluster.admin.cluster.overview()).subscriptions).toMatchObject([
+    { name: 's', groupsBlocked: 1 },
+    { name: 'awake', groupsBlocked: 0 },
+  ]);
 
   expect(await groups.discardSends('t', 's', 'd', { who: 'ann', why: 'obsolete' })).toBe(1);
   const [action] = await subscriptions.listActions('t', 's', { group: 'd' });
