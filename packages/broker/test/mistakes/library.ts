@@ -1,4 +1,6 @@
 /** What the checks use of the broker. A mutant is a bundle of this file. */
+
+export { commit, set, stored } from '../partition/leader/append/timing.ts';
 export {
   consumer,
   nextLeader,
@@ -8,4 +10,6 @@ export {
   subscribed,
   turn,
 } from '../partition/leader/dispatch/subscribed.ts';
+export * as lasting from '../partition/sleep/lasting.ts';
+export * as sleeping from '../partition/sleep/sleeping.ts';
 export { PathNodes } from '../peer/path-nodes.ts';

@@ -7,7 +7,7 @@ import { pin, turn } from '../dispatch/subscribed.ts';
 const sendOf = (text) => ({ topic: 2, group: text[0], isTimers: text[0] === 'T', bytes: Buffer.from(text) });
 
 /** Remembers each group's state, as the SDK does. */
-class Stepper extends FakeConsumer {
+export class Stepper extends FakeConsumer {
   states = new Map();
   rows = 0;
 
@@ -38,11 +38,11 @@ class Stepper extends FakeConsumer {
 }
 
 /** A partition with a consumer of steps. The test answers each of the `runs` that it sends. */
-export async function withSteps(config = {}, others = {}) {
+export async function withSteps(config = {}, others = {}, settings = {}) {
   const runs = [];
   const write = (batch, sender) =>
     runs.push(...batch.runs.map((run) => ({ ...run, done: (result) => sender.answer(run, result) })));
-  const setup = await setUp(config, {}, {}, { emits: { write }, ...others });
+  const setup = await setUp(config, {}, settings, { emits: { write }, ...others });
   setup.shard.leadConfirmed();
   setup.definitions.set(definition(1, { steps: true, retainUnread: true }));
   await pin(setup);
