@@ -108,4 +108,15 @@ describe('a group that has moved', () => {
     for (const setup of [first, second]) await passUntil(setup, setup.clock.wall + HOUR / 2, 3_000);
     expect([await stored(first), await stored(second)]).toEqual([['a:1'], ['a!t']]);
   });
+
+  it('fires that timer although a call has kept it from going to sleep', async () => {
+    const { first, second, move } = await twoPartitions();
+    await commit(first, [{ changes: [set('t', HOUR / 2)] }]);
+    const sealed = await move(first, second);
+    void second.partition.administration.install(2, sealed, second.clock.time + HOUR);
+    await pass(second, IDLE, false);
+    await pass(second, IDLE);
+    await passUntil(second, second.clock.wall + HOUR / 2, 3_000);
+    expect(await stored(second)).toEqual(['a!t']);
+  });
 });

@@ -197,9 +197,10 @@ export class IdleGroups {
         epoch: state.records.routeEpoch(group),
       }));
     const whyAwake = sleepReasons(this.#options);
-    const sleepers = groups.filter((group) => !this.#hasMovedHere(group) || whyAwake(group) === null);
-    if (!(await succeeds(sleep.sleep(sleepers)))) return 0;
-    await remover.remove(routes.filter(({ group }) => !state.names.has(group) || this.#hasMovedHere(group)));
+    const staying = new Set(groups.filter((group) => this.#hasMovedHere(group) && whyAwake(group) !== null));
+    if (!(await succeeds(sleep.sleep(groups.filter((group) => !staying.has(group)))))) return 0;
+    // A group that failed to sleep keeps its route. Timers that a move has brought need it to fire.
+    await remover.remove(routes.filter(({ group }) => !state.names.has(group) || staying.has(group)));
     return groups.length;
   }
 
