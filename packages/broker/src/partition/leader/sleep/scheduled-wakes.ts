@@ -20,7 +20,9 @@ const BACKLOG_MILLISECONDS = 1_000;
 const BACKLOG_PAUSE_MILLISECONDS = 50;
 /** A command takes about 300 bytes of memory. With fewer records on average, small ones merge. */
 const COMMAND_RECORDS_MIN = 64;
-/** Commands that one round merges. A partition with no more than these merges none. */
+/** A command with this many bytes to copy is not small. Merging full commands would never end. */
+const SMALL_COMMAND_BYTES = 32 * 1024;
+/** Commands that one round merges. A partition with no more small ones than these merges none. */
 const MERGED_AT_ONCE = 256;
 
 export interface ScheduledWakesOptions
@@ -130,11 +132,13 @@ export class ScheduledWakes {
   async #mergeSmall(): Promise<void> {
     const { diskHasRoom, state } = this.#options;
     const { commands, sums } = state.sleep.lasting;
-    const areSmall = commands.size > MERGED_AT_ONCE && sums.records < commands.size * COMMAND_RECORDS_MIN;
-    if (!areSmall || !diskHasRoom()) return;
-    const smallest = [...commands.values()].sort((a, b) => a.records - b.records).slice(0, MERGED_AT_ONCE);
-    for (const { index, records } of smallest)
-      if (records < COMMAND_RECORDS_MIN) await this.#wake(index, () => true);
+    if (sums.records >= commands.size * COMMAND_RECORDS_MIN || !diskHasRoom()) return;
+    const small = [...commands.values()].filter(
+      ({ copyBytes, records }) => records < COMMAND_RECORDS_MIN && copyBytes < SMALL_COMMAND_BYTES,
+    );
+    if (small.length <= MERGED_AT_ONCE) return;
+    const smallest = small.sort((a, b) => a.records - b.records).slice(0, MERGED_AT_ONCE);
+    for (const { index } of smallest) await this.#wake(index, () => true);
   }
 
   /** A later round repeats a wake that is refused. */

@@ -1,0 +1,43 @@
+import { expect, it } from 'vitest';
+import { GroupSleep } from '../../../src/partition/leader/sleep/group-sleep.ts';
+import { COMMAND_LASTING_WAKE } from '../../../src/partition/state/sleep-command.ts';
+import { commit, set, tick } from '../leader/append/timing.ts';
+import type { Setup } from '../setup.ts';
+import { apply, commandsOf, HOUR, lastingLeader, lastingSleepOf, numberOf, UPKEEP } from './lasting.ts';
+import { answered, find, pass } from './sleeping.ts';
+
+const SMALL = [set('t', HOUR)];
+/** Four groups with these timers fill a command. */
+const LARGE = [...'vwxyz'].map((name) => set(name, HOUR, name.repeat(4_000)));
+
+async function setTimers(setup: Setup, group: string, routeEpoch: number, changes: typeof SMALL) {
+  expect((await commit(setup, [{ group, routeEpoch, changes }])).errors).toEqual([]);
+}
+
+/** Each of the groups sleeps in a command of its own. */
+async function withCommands(count: number, changes: typeof SMALL): Promise<Setup> {
+  const setup = await lastingLeader();
+  for (let at = 1; at <= count; at++) {
+    await setTimers(setup, `g${at}`, at, changes);
+    apply(setup, lastingSleepOf(setup, [`g${at}`]));
+    await tick(setup, 10);
+  }
+  return setup;
+}
+
+it('many small sleep commands merge once, and keep their timers', async () => {
+  const setup = await withCommands(300, SMALL);
+  const { lasting } = setup.partition.state.sleep;
+  await pass(setup, 2 * UPKEEP);
+  expect(lasting.commands.size).toBeLessThan(100);
+  expect(lasting.sums).toMatchObject({ records: 300, timers: 300 });
+  const { proposed } = setup.shard;
+  await pass(setup, 2 * UPKEEP);
+  expect(setup.shard.proposed).toBe(proposed);
+});
+
+it('sleep commands with few large records do not merge, since that would never end', async () => {
+  const setup = await withCommands(260, LARGE);
+  await pass(setup, UPKEEP);
+  expect(commandsOf(setup, COMMAND_LASTING_WAKE).length).toBe(0);
+});
