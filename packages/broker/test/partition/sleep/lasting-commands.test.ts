@@ -41,3 +41,18 @@ it('sleep commands with few large records do not merge, since that would never e
   await pass(setup, UPKEEP);
   expect(commandsOf(setup, COMMAND_LASTING_WAKE).length).toBe(0);
 });
+
+it('a group that a scan has met twice gets one record', async () => {
+  const setup = await lastingLeader();
+  const { clock, partition, shard } = setup;
+  for (const group of 'abcde') await setTimers(setup, group, 1, LARGE);
+  const sleep = new GroupSleep({
+    clock,
+    state: partition.state,
+    settings: () => setup.settings,
+    term: { listen: () => {} },
+    appender: { changeGroups: (plan, settle) => shard.propose(plan().data, settle) },
+  });
+  await answered(setup, sleep.sleep([...'abcdea'].map((group) => numberOf(setup, group))));
+  expect([partition.groupCount(), await find(setup, 'abcde')]).toEqual([0, 'a0 b0 c0 d0 e0']);
+});

@@ -152,7 +152,8 @@ export class GroupSleep {
     const { state } = this.#options;
     invariant(groups.length <= COMMAND_GROUPS_MAX, 'a sleep command has a limited number of groups');
     const held = new Set([...this.#held].flat().flatMap((name) => this.#numbersOf(name)));
-    const unheld = groups.filter((group) => !held.has(group));
+    // A second record of a group would be dead, and would hide the live one.
+    const unheld = [...new Set(groups)].filter((group) => !held.has(group));
     const lasting = unheld.filter((group) => hasLastingParts(state, group));
     const free = unheld.filter((group) => !hasLastingParts(state, group));
     const isInLog = (group: GroupNumber): boolean =>
