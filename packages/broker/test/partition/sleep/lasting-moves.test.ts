@@ -99,6 +99,14 @@ describe('a group that has moved', () => {
     expect([first, second].map((setup) => commandsOf(setup, COMMAND_LASTING_WAKE).length)).toEqual([1, 1]);
   });
 
+  it('gets no review while the reserve of the disk is used up', async () => {
+    const { first, second, move, passBoth } = await twoPartitions({ diskHasReserve: () => false });
+    await move(first, second);
+    await passBoth(IDLE);
+    await passUntil(first, first.clock.wall + 2 * HOUR, UPKEEP);
+    expect(commandsOf(first, COMMAND_LASTING_WAKE).length).toBe(0);
+  });
+
   it('fires the timer that it brought along after a sleep', async () => {
     const { first, second, move, passBoth, inMemory } = await twoPartitions();
     await commit(first, [{ changes: [set('t', HOUR / 2)] }]);

@@ -114,6 +114,16 @@ describe('a sleeping timer', () => {
     await reach(1.5);
     expect(await stored(setup)).toEqual(['c!m']);
   });
+
+  it('stays asleep while the disk is too full for it to fire', async () => {
+    const { setup, reach } = await withSleepingTimers();
+    setup.diskHasRoom = false;
+    await reach(2);
+    expect(commandsOf(setup, COMMAND_LASTING_WAKE)).toEqual([]);
+    setup.diskHasRoom = true;
+    await pass(setup, 1_200);
+    expect(await stored(setup)).toEqual(['a!x', 'b!y']);
+  });
 });
 
 it('a timer that is due within a minute keeps its group awake', async () => {

@@ -84,7 +84,7 @@ export class ScheduledWakes {
   }
 
   async #wakeForTimers(): Promise<void> {
-    const { clock, holdsTimers, idleGroups, state, term } = this.#options;
+    const { clock, diskHasRoom, holdsTimers, idleGroups, state, term } = this.#options;
     const now = agreedTime(clock);
     if (now === null || holdsTimers() || state.sleep.lasting.sums.timers === 0) return;
     for (const { index, firstDue } of state.sleep.lasting.before('firstDue', now + LEAD_MILLISECONDS)) {
@@ -92,7 +92,8 @@ export class ScheduledWakes {
       const time = clock.wallTime();
       if (state.timers.firstDue < time - BACKLOG_MILLISECONDS) await term.pause(BACKLOG_PAUSE_MILLISECONDS);
       const isCrowded = this.#earlyGroups(time) >= EARLY_GROUPS_MAX;
-      if (holdsTimers() || (isCrowded && firstDue > time)) return;
+      // On a full disk no timer can fire, and the wake commands would use up the reserve.
+      if (holdsTimers() || !diskHasRoom() || (isCrowded && firstDue > time)) return;
       const until = time + (isCrowded ? LEAD_MILLISECONDS : SHARED_LEAD_MILLISECONDS);
       await this.#wake(
         index,
@@ -119,11 +120,12 @@ export class ScheduledWakes {
   }
 
   async #reviewMoved(): Promise<void> {
-    const { clock, clockTrusted, idleGroups, settings, state } = this.#options;
+    const { clock, clockTrusted, diskHasReserve, idleGroups, settings, state } = this.#options;
     const end = clock.wallTime() - reviewAge(settings());
     if (!clockTrusted()) return;
     for (const { index } of state.sleep.lasting.before('firstMoved', end)) {
       await idleGroups.untilFewWoken();
+      if (!diskHasReserve()) return;
       await this.#wake(index, (bounds) => bounds.firstMoved < end);
     }
   }
