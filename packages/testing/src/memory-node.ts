@@ -39,6 +39,8 @@ export interface MemoryNode extends Pick<broker.OpenNode, 'api' | 'caller'> {
   dispatchers(): broker.SubscriptionDispatcher[];
   /** When the first timer of a group is due, on the virtual clock. Infinity: none can fire. */
   nextDue(): number;
+  /** Like {@link nextDue} for sleeping groups. It can be too early, but never too late. */
+  nextSleepingDue(): number;
   /** The partitions with an outbox. It lists a send until shortly after the target has it. */
   sending(): broker.OpenPartition[];
 }
@@ -69,14 +71,19 @@ export async function startMemoryNode(
   const machine = { storage, links: NO_LINKS, random, token: () => `${random()}` };
   const { api, caller, meta, partitions, state } = await broker.openNode(options, stops, machine);
   while (!meta.ready) await new Promise<void>((resolve) => clock.after(1, resolve));
-  const dueIn = (one: broker.Partition): number =>
-    state.topicById(one.topic)?.holdTimers ? Infinity : (one as broker.OpenPartition).state.timers.firstDue;
+  const firstDue = (dueIn: (state: broker.PartitionState) => number): number => {
+    const firing = [...partitions.all()].filter(({ topic }) => !state.topicById(topic)?.holdTimers);
+    const dues = (firing as broker.OpenPartition[]).map((one) => dueIn(one.state));
+    return Math.min(...dues) - time.wallTime() + time.now();
+  };
   return {
     api,
     caller,
     killed,
     delivered: () => api.consumed.delivered,
-    nextDue: () => Math.min(...[...partitions.all()].map(dueIn)) - time.wallTime() + time.now(),
+    nextDue: () =>
+      firstDue(({ sleep, timers }) => Math.min(timers.firstDue, sleep.lasting.first('firstDue'))),
+    nextSleepingDue: () => firstDue(({ sleep }) => sleep.lasting.first('firstDue')),
     sending: () =>
       ([...partitions.all()] as broker.OpenPartition[]).filter(({ state }) => state.steps.outboxes.size > 0),
     dispatchers: () => [...partitions.all()].flatMap(dispatchersOf),

@@ -14,6 +14,8 @@ const LATE_FRACTION = 0.05;
 const RECURRING_FACTOR = 30;
 /** A timer is never later than this fraction of a lease, so that consumers can extend in time. */
 const LEASE_FRACTION = 0.1;
+/** Jumps stop this long before a sleeping timer, so that the node can wake its group in time. */
+const WAKE_MILLISECONDS = 2_000;
 /** `drain` lets time pass in such jumps while no retry is planned, in milliseconds. */
 const JUMP_MILLISECONDS = 250;
 /** `drain` lets at most this much time pass without a settlement or a retry, in milliseconds. */
@@ -67,7 +69,8 @@ export class Pacer {
         (clock.now() - deliveredAt) * (clock.weakLimit() <= end ? RECURRING_FACTOR : LATE_FRACTION),
         this.#shortestLease() * LEASE_FRACTION,
       );
-      const latest = Math.min(clock.now() + Math.floor(jump), this.#nextRetry(), this.#nextDue());
+      const nextEvent = Math.min(this.#nextRetry(), this.#nextDue(), this.#nextWake());
+      const latest = Math.min(clock.now() + Math.floor(jump), nextEvent);
       clock.jumpTo(Math.min(Math.max(end, clock.now() + 1), Math.max(clock.nextTime, latest)));
       await this.#awaitHandlers();
       if (this.#node()?.delivered() !== delivered) deliveredAt = clock.now();
@@ -195,6 +198,10 @@ export class Pacer {
 
   #nextDue(): number {
     return this.#node()?.nextDue() ?? Number.POSITIVE_INFINITY;
+  }
+
+  #nextWake(): number {
+    return (this.#node()?.nextSleepingDue() ?? Number.POSITIVE_INFINITY) - WAKE_MILLISECONDS;
   }
 
   #tooSlow(dispatcher: SubscriptionDispatcher, { group }: Lease): SeriatimError {
