@@ -13,6 +13,7 @@ import { Facts, Figure, GROUP_STATES, Loaded, noneOf, number, Table, Unknown } f
 import { isOpen, RepairCard } from './repair-card.tsx';
 import { askForCause, ResolveButtons } from './resolutions.tsx';
 import { href } from './route.ts';
+import { States } from './state-list.tsx';
 import { useAnswer } from './use-answer.ts';
 
 const ROWS_MAX = 50;
@@ -205,6 +206,7 @@ export function SubscriptionScreen({
       {repair && <RepairCard repair={repair} hasTitle />}
       <Waiting topic={topic} name={name} />
       <SlowestGroups topic={topic} name={name} />
+      <States topic={topic} name={name} />
       <ActionLog topic={topic} name={name} />
     </>
   );

@@ -45,6 +45,10 @@ export const TOGETHER_LEVEL = 8;
 export const SLEEP_LEVEL = 8;
 /** Groups with states, timers or earlier stays sleep too. */
 export const LASTING_SLEEP_LEVEL = 9;
+/** A node screens names for all its replicas of a topic in one call. */
+export const SCREENING_LEVEL = 9;
+/** A partition counts its groups by the reason that keeps them awake. */
+export const AWAKE_COUNT_LEVEL = 9;
 /** Timers, and the settlement that postpones a group. */
 export const TIMERS_LEVEL = 8;
 /** Subscriptions with steps. */
@@ -55,6 +59,8 @@ export const HANDLER_TIMERS_LEVEL = 9;
 export const STUCK_SENDS_LEVEL = 9;
 /** Operators repair all groups that wait, not only parked ones. */
 export const WAITING_GROUPS_LEVEL = 9;
+/** Leaders say which groups have changed, and every node knows the right `read`. */
+export const FOLLOWING_LEVEL = 9;
 /** The topic of a new SQS queue gets an id that differs between clusters. */
 export const QUEUE_IDS_LEVEL = 9;
 /** Most partitions of one topic. */

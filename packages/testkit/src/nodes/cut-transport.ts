@@ -12,6 +12,7 @@ import { ConsumeChannel } from '../consumers/consume-channel.ts';
 import type { Random } from '../simulation/random.ts';
 import type { Scheduler } from '../simulation/scheduler.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';
+import { openFetch } from './fetch-channel.ts';
 import { addressOf, type ReachedNode } from './node-addresses.ts';
 
 const WAY = [0.2, 3] as const;
@@ -109,7 +110,7 @@ export class CutTransport implements BrokerTransport {
         this.#call(broker, timeout, (to, deadline) => to.answer(name, request, deadline)),
       orderedProduce: produce,
       produce,
-      fetch: unsupported('fetch'),
+      fetch: (request) => openFetch(this.#scheduler, broker(), request),
       listRoutes: unsupported('listRoutes'),
       listParkedGroups: unsupported('listParkedGroups'),
       consume: (listener) => this.#consume(broker(), listener),

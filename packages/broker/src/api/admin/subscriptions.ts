@@ -24,6 +24,7 @@ import { readyTopic, requireTopic, throwNotApplied } from '../look-up.ts';
 import { catchUpAll } from './catch-up-all.ts';
 import { actOnGroup, type GroupCall } from './groups.ts';
 import { pauseSubscription } from './pause.ts';
+import { listStates } from './state-list.ts';
 import {
   changesOf,
   requireSubscription,
@@ -145,6 +146,7 @@ export const SUBSCRIPTION_HANDLERS: Handlers<Exclude<SubscriptionsMethod & keyof
   },
 
   ListWaitingGroups: listWaitingGroups,
+  ListStates: listStates,
 
   async ListSubscriptionActions({ administration, state, subscriptions }, request, deadline) {
     const { topic, subscription } = requireSubscription(state, request.topic, request.name);
