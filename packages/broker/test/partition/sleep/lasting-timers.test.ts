@@ -1,7 +1,7 @@
 import { RefusalError } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
 import { COMMAND_LASTING_WAKE } from '../../../src/partition/state/sleep-command.ts';
-import { cancel, commit, enqueue, set, stored } from '../leader/append/timing.ts';
+import { cancel, commit, enqueue, manyGroups, set, stored } from '../leader/append/timing.ts';
 import { nextLeader } from '../leader/dispatch/subscribed.ts';
 import { apply, commandsOf, HOUR, lastingLeader, lastingSleepOf, passUntil } from './lasting.ts';
 import { answered, awake, deadline, find, IDLE, pass, sleep } from './sleeping.ts';
@@ -131,4 +131,17 @@ it('a timer that is due within a minute keeps its group awake', async () => {
   await commit(setup, [{ changes: [set('t', 60_000)] }, { group: 'b', changes: [set('t', 70_000)] }]);
   await pass(setup, IDLE);
   expect(awake(setup, 'ab')).toBe('a');
+});
+
+it('a backlog of sleeping timers wakes no faster than it fires', async () => {
+  let isSlow = true;
+  const setup = await lastingLeader({ paceTimers: () => setup.clock.time + (isSlow ? 1_000 : 0) });
+  await commit(setup, manyGroups(6_000, set('t', HOUR)));
+  await sleep(setup);
+  await passUntil(setup, setup.clock.wall + 2 * HOUR, 0);
+  await pass(setup, 2_000);
+  expect(setup.partition.state.timers.count).toBeLessThan(3_000);
+  isSlow = false;
+  await pass(setup, 10_000);
+  expect(setup.partition.timerFigures()).toMatchObject({ pending: 0, fired: 6_000 });
 });

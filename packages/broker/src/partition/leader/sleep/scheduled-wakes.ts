@@ -15,7 +15,8 @@ const LEAD_MILLISECONDS = 5_000;
 const SHARED_LEAD_MILLISECONDS = 30_000;
 /** While this many groups that woke for a timer wait for it to fire, no further ones wake early. */
 const EARLY_GROUPS_MAX = 65_536;
-/** While the timers in memory are this late, they have enough to do, and wakes slow down. */
+/** Wakes for timers wait while this many groups in memory have a timer that is this late. */
+const BACKLOG_GROUPS = 2_048;
 const BACKLOG_MILLISECONDS = 1_000;
 const BACKLOG_PAUSE_MILLISECONDS = 50;
 /** A command takes about 300 bytes of memory. With fewer records on average, small ones merge. */
@@ -84,16 +85,15 @@ export class ScheduledWakes {
   }
 
   async #wakeForTimers(): Promise<void> {
-    const { clock, diskHasRoom, holdsTimers, idleGroups, state, term } = this.#options;
+    const { clock, idleGroups, state, term } = this.#options;
     const now = agreedTime(clock);
-    if (now === null || holdsTimers() || state.sleep.lasting.sums.timers === 0) return;
+    if (now === null || !this.#canFire || state.sleep.lasting.sums.timers === 0) return;
     for (const { index, firstDue } of state.sleep.lasting.before('firstDue', now + LEAD_MILLISECONDS)) {
       await idleGroups.untilFewWoken();
+      while (this.#canFire && this.#hasBacklog()) await term.pause(BACKLOG_PAUSE_MILLISECONDS);
       const time = clock.wallTime();
-      if (state.timers.firstDue < time - BACKLOG_MILLISECONDS) await term.pause(BACKLOG_PAUSE_MILLISECONDS);
       const isCrowded = this.#earlyGroups(time) >= EARLY_GROUPS_MAX;
-      // On a full disk no timer can fire, and the wake commands would use up the reserve.
-      if (holdsTimers() || !diskHasRoom() || (isCrowded && firstDue > time)) return;
+      if (!this.#canFire || (isCrowded && firstDue > time)) return;
       const until = time + (isCrowded ? LEAD_MILLISECONDS : SHARED_LEAD_MILLISECONDS);
       await this.#wake(
         index,
@@ -101,6 +101,19 @@ export class ScheduledWakes {
         (groups) => this.#early.push({ groups: groups.length, until }),
       );
     }
+  }
+
+  /** On a full disk no timer can fire, and wake commands would use up the reserve. */
+  get #canFire(): boolean {
+    return !this.#options.holdsTimers() && this.#options.diskHasRoom();
+  }
+
+  #hasBacklog(): boolean {
+    const { clock, state } = this.#options;
+    let groups = 0;
+    for (const _ of state.timers.dueGroups(clock.wallTime() - BACKLOG_MILLISECONDS))
+      if (++groups === BACKLOG_GROUPS) return true;
+    return false;
   }
 
   /** About how many groups have woken for a timer that is not due yet. */
