@@ -231,11 +231,11 @@ class LocalPartition implements OpenPartition {
   read(offset: Offset, bytesMax: number, group: string | null, routeEpoch?: number): Promise<RecordRange> {
     const read = (stays?: readonly StayView[]): Promise<RecordRange> =>
       readRange(this.#log, offset, bytesMax, group, this.#options.config.scanBytesMax, routeEpoch, stays);
-    return group === null ? read() : this.#sleeping.stays(group, read);
+    return group === null ? read() : this.#sleeping.staysFor(group, routeEpoch ?? 0, read);
   }
 
   stay(group: string, routeEpoch: number): Promise<StayStatus> {
-    return this.#sleeping.stays(group, (stays) => stayOf(this.state, stays, routeEpoch));
+    return this.#sleeping.staysFor(group, routeEpoch, (stays) => stayOf(this.state, stays, routeEpoch));
   }
 
   screenGroups(names: readonly Uint8Array[], applied: number): readonly number[] | null {

@@ -112,7 +112,7 @@ export class Leader {
   /** See Partition.openWriter. */
   openWriter(opening: WriterOpening, deadline: number): Promise<readonly WriterPosition[]> {
     const names = opening.groups.map(({ name }) => name);
-    return this.#sleep.whileAwake(names, () => this.#opener.open(opening, deadline));
+    return this.#sleep.whileAwake(names, () => this.#opener.open(opening, deadline), 'present');
   }
 
   /** The rhythm counts from the opening of the replica, so that short terms do not put it off. */

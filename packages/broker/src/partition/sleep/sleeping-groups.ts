@@ -112,6 +112,22 @@ export class SleepingGroups {
     return this.staysOf([group], ([stays = []]) => use(stays));
   }
 
+  /**
+   * Like {@link stays}, for a caller that needs only the stay with this route epoch, or the
+   * `present` one. If that is the present stay in memory, the answer does not depend on the index.
+   */
+  async staysFor<T>(
+    group: string,
+    wanted: number | 'present',
+    use: (stays: readonly StayView[]) => T | Promise<T>,
+  ): Promise<T> {
+    const { state } = this.#options;
+    const name = Buffer.from(group, 'utf8');
+    const present = state.names.find(name, 0, name.length);
+    const isEnough = present >= 0 && (wanted === 'present' || wanted === state.records.routeEpoch(present));
+    return isEnough ? use([viewOfGroup(state, present)]) : this.stays(group, use);
+  }
+
   /** Finds former stays too. */
   byNumbers<T>(groups: readonly GroupNumber[], use: (found: Sleepers) => T): Promise<T> {
     const search = RecordSearch.byNumbers(groups);

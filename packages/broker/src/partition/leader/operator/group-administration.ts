@@ -310,7 +310,7 @@ export class GroupAdministration implements PartitionAdministration {
       const { movesOf, sleeping } = this.#options;
       const { id, generation } = this.#dispatcher(subscription).applied;
       // The group may be on its way to yet another partition.
-      const stays = await sleeping.stays(group, (here) => here.at(-1)?.earlier ?? []);
+      const stays = await sleeping.staysFor(group, 'present', (here) => here.at(-1)?.earlier ?? []);
       const about = { id: id, generation };
       for (const { partition: earlier, routeEpoch } of stays) {
         const [left] = await movesOf(earlier).remainders(about, [{ group, routeEpoch }], deadline);
@@ -400,7 +400,7 @@ export class GroupAdministration implements PartitionAdministration {
 
   storedState(subscription: SubscriptionId, name: string, deadline: number): Promise<{ stored: Uint8Array }> {
     return this.#by(deadline, () =>
-      this.#options.sleeping.stays(name, async (stays) => {
+      this.#options.sleeping.staysFor(name, 'present', async (stays) => {
         const stay = stays.at(-1);
         if (stay === undefined) return { stored: NO_STATE };
         if (stay.isFormer) throw new RefusalError('STALE_ROUTE', 'the group moves; try again');

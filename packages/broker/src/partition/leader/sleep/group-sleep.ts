@@ -122,10 +122,14 @@ export class GroupSleep {
     });
   }
 
-  /** Wakes all stays that these groups have here, and keeps them awake during `run`. */
-  whileAwake<T>(names: readonly Uint8Array[], run: () => Promise<T>): Promise<T> {
+  /** Wakes the stays that these groups have here, and keeps them awake during `run`. */
+  whileAwake<T>(
+    names: readonly Uint8Array[],
+    run: () => Promise<T>,
+    stays: 'all' | 'present' = 'all',
+  ): Promise<T> {
     return this.#holding(names, async () => {
-      if (!this.#noneSleeps) await this.#wakeStays(names);
+      if (!this.#noneSleeps) await (stays === 'all' ? this.#wakeStays(names) : this.#wakeHeld(names));
       // Another leader may have put them to sleep again.
       if (this.#options.term.ended) throw notLeading();
       return run();

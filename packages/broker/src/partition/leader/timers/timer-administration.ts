@@ -96,7 +96,7 @@ export class TimerAdministration implements PartitionTimers {
 
   /** Wakes nothing. */
   #timersOf({ group, routeEpoch }: GroupRoute): Promise<readonly Timer[]> {
-    return this.#options.sleeping.stays(group, (stays) => {
+    return this.#options.sleeping.staysFor(group, routeEpoch, (stays) => {
       const stay = stays.find((one) => one.routeEpoch === routeEpoch);
       if (stay?.isFormer) throw moves();
       return stay?.timers() ?? [];
