@@ -1,5 +1,5 @@
 import * as broker from '@seriatim/broker/internal';
-import type { NodeId } from '@seriatim/multiraft';
+import type { NodeId, ShardId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { StorageConfig } from '@seriatim/storage';
 import { SimulatedNetwork } from '../simulation/network.ts';
@@ -107,6 +107,11 @@ export class SimulatedCluster {
     const index = this.#indexes.get(node) ?? new SimulatedIndex(this.#random.fork(`index ${node}`));
     this.#indexes.set(node, index);
     return index;
+  }
+
+  /** The segment files that a running node has of a shard. */
+  segments(node: NodeId, shard: number): readonly { readonly firstIndex: number }[] {
+    return this.#storages.get(node)?.store.segments.segments(shard as ShardId) ?? [];
   }
 
   note(event: string): void {

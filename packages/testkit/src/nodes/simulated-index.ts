@@ -53,6 +53,11 @@ export class SimulatedIndex {
     }
   }
 
+  /** Call it while the node is down. */
+  erase(): void {
+    this.#store.values = new Map();
+  }
+
   #copy(): MemoryIndexStore['values'] {
     return new Map([...this.#store.values].map(([prefix, values]) => [prefix, new Map(values)]));
   }

@@ -2,7 +2,7 @@
 import type { NodeId } from '@seriatim/multiraft';
 import { peerAddressOf } from '../nodes/node-addresses.ts';
 import type { Action } from './actions.ts';
-import type { Change } from './ledger.ts';
+import { type Change, ORDERS } from './ledger.ts';
 import type { Scene } from './scene.ts';
 
 const MINUTE = 60_000;
@@ -20,10 +20,20 @@ export const FAULTS: Readonly<Record<string, Action>> = {
   killAfterGroupEnd: (scene) => killAfter(scene, 'groupEnd'),
   killAfterSleep: (scene) => killAfter(scene, 'sleep'),
   killAfterWake: (scene) => killAfter(scene, 'wake'),
+  killAfterLastingSleep: (scene) => killAfter(scene, 'lastingSleep'),
+  killAfterLastingWake: (scene) => killAfter(scene, 'lastingWake'),
   damageIndex: (scene) => {
     const kind = scene.random.pick(['bits', 'zeros', 'deletion', 'older copy'] as const);
     for (const node of scene.random.chance(0.5) ? scene.founders : [anyNode(scene)])
       scene.world.index(node).damage(kind);
+    countIfStatesSleep(scene, 'indexesDamagedAsleep');
+  },
+  deleteIndex: (scene) => {
+    for (const node of scene.random.chance(0.5) ? [...scene.world.processes.keys()] : [anyNode(scene)]) {
+      scene.kill(node, duration(scene));
+      scene.world.index(node).erase();
+    }
+    countIfStatesSleep(scene, 'indexesDeletedAsleep');
   },
   powerCut: (scene) => {
     for (const node of [...scene.world.processes.keys()]) scene.kill(node, duration(scene));
@@ -88,6 +98,7 @@ export const FAULTS: Readonly<Record<string, Action>> = {
     scene.kill(node, duration(scene));
     scene.world.erase(node);
     scene.count('nodesWiped');
+    countIfStatesSleep(scene, 'nodesWipedAsleep');
   },
   addNode: (scene) => addNode(scene),
   removeNode: async (scene) => {
@@ -96,6 +107,7 @@ export const FAULTS: Readonly<Record<string, Action>> = {
     scene.active.add('removed');
     await scene.clients.admin.nodes.remove(anyNode(scene));
     scene.count('nodesReplaced');
+    countIfStatesSleep(scene, 'nodesReplacedAsleep');
   },
 };
 
@@ -111,8 +123,14 @@ function killAfter(scene: Scene, wanted: Change): void {
     if (change !== wanted) return;
     scene.ledger.onChange = () => {};
     scene.count('killsAfterCommit');
+    if (change === 'lastingSleep') scene.count('killsAfterLastingSleep');
+    if (change === 'lastingWake') scene.count('killsAfterLastingWake');
     scene.kill(node, duration(scene));
   };
+}
+
+function countIfStatesSleep(scene: Scene, name: string): void {
+  if (scene.ledger.sleepers.hasStates(ORDERS)) scene.count(name);
 }
 
 /** Begins a fault, unless the one with this name still lasts. */

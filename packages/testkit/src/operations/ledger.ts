@@ -4,6 +4,7 @@ import type { TopicSettings } from '@seriatim/protocol';
 import type { ServingNode, SimulatedCluster } from '../nodes/simulated-cluster.ts';
 import { readMessages, type StoredMessage } from '../nodes/stored-messages.ts';
 import type { Knowledge, Period } from './knowledge.ts';
+import { SleepWatch } from './sleep-watch.ts';
 
 export const ORDERS = 'orders';
 export const DEAD_LETTERS = 'dead';
@@ -26,7 +27,7 @@ export interface Stored extends Omit<StoredMessage, 'headers'> {
 }
 
 /** What the first replica that applied an entry did. */
-export type Change = 'message' | 'letter' | 'removal' | 'groupEnd' | 'sleep' | 'wake' | 'carry';
+export type Change = 'message' | 'letter' | 'removal' | 'groupEnd' | 'sleep' | 'wake' | 'carry' | 'lastingSleep' | 'lastingWake';
 
 /** The retention settings of a topic, and when they may have been in force. */
 export interface Retention extends Period, Pick<TopicSettings, 'retentionMs' | 'retentionBytes'> {
@@ -51,6 +52,7 @@ interface Log {
 export class Ledger {
   readonly retentions: Retention[] = [];
   readonly changes: Change[] = [];
+  readonly sleepers: SleepWatch;
   onChange: (change: Change, node: NodeId) => void = () => {};
   onStored: (message: Stored) => void = () => {};
   onFired: (message: Stored) => void = () => {};
@@ -66,6 +68,7 @@ export class Ledger {
   constructor(world: SimulatedCluster, knowledge: Knowledge) {
     this.#world = world;
     this.#knowledge = knowledge;
+    this.sleepers = new SleepWatch(world);
     world.scheduler.onEvent(() => {
       for (const node of world.nodes.values())
         for (const replica of node.partitions.all()) this.#follow(node, replica as OpenPartition);
@@ -92,6 +95,7 @@ export class Ledger {
 
   /** Forgets what the shards did after they had these states. */
   rollBack(states: ReadonlyMap<number, OpenPartition['state']>): void {
+    this.sleepers.rollBack(states);
     for (const log of this.#logs.values()) {
       const state = states.get(log.shard);
       const { appliedIndex = 0, nextOffset = 0, lowWatermark = 0 } = state ?? {};
@@ -114,7 +118,7 @@ export class Ledger {
     const { appliedIndex, nextOffset, lowWatermark, names, sleep } = replica.state;
     if (known === undefined || appliedIndex <= known.log.appliedIndex) return;
     const { topic, log } = known;
-    const changes: Change[] = [];
+    const changes: Change[] = this.sleepers.follow(log.shard, replica.state);
     if (nextOffset > log.nextOffset) changes.push(topic === ORDERS ? 'message' : 'letter');
     if (lowWatermark > log.lowWatermark) changes.push('removal');
     if (names.size + sleep.count < log.groups + log.asleep) changes.push('groupEnd');
@@ -162,6 +166,7 @@ export class Ledger {
     const log = this.#logs.get(key) ?? { ...empty, shard, messages: [], reading: Promise.resolve() };
     this.#logs.set(key, log);
     this.#known.set(replica, { topic, log });
+    this.sleepers.meet(topic, shard, replica);
     return { topic, log };
   }
 

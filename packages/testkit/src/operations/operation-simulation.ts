@@ -16,10 +16,12 @@ import {
 import { backUp, removeBackup, restore } from './backups.ts';
 import { SUBSCRIPTION, unlessRefused } from './clients.ts';
 import { FAULTS } from './faults.ts';
-import { DEAD_LETTERS, nameOf, ORDERS } from './ledger.ts';
+import { type Change, DEAD_LETTERS, nameOf, ORDERS } from './ledger.ts';
 import { Scene } from './scene.ts';
-import { closeBank, moveAccount, STEP_ACTIONS, wakeAccount } from './step-actions.ts';
-import { TIMER_ACTIONS } from './timer-actions.ts';
+import { SLEEP_ACTIONS } from './sleep-actions.ts';
+import { countSleeps } from './sleep-counts.ts';
+import { closeBank, moveAccount, restBank, STEP_ACTIONS, wakeAccount } from './step-actions.ts';
+import { FAR_TIMER_ACTIONS, TIMER_ACTIONS } from './timer-actions.ts';
 
 const ROUNDS = 40;
 /** Mean pause between two actions. */
@@ -27,6 +29,8 @@ const PAUSE_MILLISECONDS = 150;
 /** The subscription with steps. It reads the same topic and groups as the one without steps. */
 const ACCOUNTS = 'accounts';
 const RUN_MILLISECONDS_MAX = 900_000;
+const BANK_TABLE = { ...STEP_ACTIONS, ...SLEEP_ACTIONS };
+const COUNTED_CHANGES: readonly Change[] = ['sleep', 'wake', 'lastingSleep', 'lastingWake'];
 
 /** What one run did. */
 export interface OperationResult {
@@ -52,13 +56,14 @@ export async function simulateOperations(
   const random = new Random(`operations ${seed}`);
   const scene = new Scene(random, random.pick([1, 3]));
   const { scheduler, faults, events } = scene.world;
-  const hasSteps = actions?.some((name) => name in STEP_ACTIONS) ?? random.chance(0.5);
+  const hasSteps = actions?.some((name) => name in BANK_TABLE) ?? random.chance(0.5);
   const bank = hasSteps ? new Bank(scene, ACCOUNTS, scene.groups) : undefined;
   const run = async (): Promise<void> => {
     await form(scene, bank);
     const names = actions ?? drawActions(random, hasSteps);
     await act(scene, tableOf(bank), names, actions ? [] : drawExtras(random, bank));
-    await settle(scene, bank);
+    await settle(scene, bank, names.includes('retentionAsleep'));
+    countSleeps(scene);
     await expire(scene, bank);
     scene.count('messages', scene.ledger.all(ORDERS).length);
     scene.count(
@@ -72,7 +77,7 @@ export async function simulateOperations(
     .finish(run(), RUN_MILLISECONDS_MAX)
     .catch((error: Error) => faults.push(error.message))
     .finally(() => removeBackup(scene));
-  for (const change of scene.ledger.changes) if (change === 'sleep' || change === 'wake') scene.count(change);
+  for (const change of scene.ledger.changes) if (COUNTED_CHANGES.includes(change)) scene.count(change);
   scene.count('virtualSeconds', Math.round(scene.now / 1_000));
   return { violations: faults, events, trace: scheduler.trace, counts: scene.counts };
 }
@@ -84,7 +89,10 @@ function drawActions(random: Random, hasSteps: boolean): string[] {
   const faults = Object.keys(FAULTS).filter(() => random.chance(part / 2));
   const ofSteps = hasSteps ? Object.keys(STEP_ACTIONS).filter(() => random.chance(part)) : [];
   const transfers = hasSteps ? Array.from({ length: 2 + actions.length / 2 }, () => 'transfer') : [];
-  return ['send', 'poison', ...actions, ...actions, ...faults, ...ofSteps, ...transfers];
+  // The following actions wait for a sleep, or for a whole minute, so fewer runs take them.
+  const ofSleep = hasSteps && random.chance(0.5) ? Object.keys(SLEEP_ACTIONS).filter(() => random.chance(0.3)) : [];
+  const far = random.chance(0.15) ? ['farTimer', ...Object.keys(FAR_TIMER_ACTIONS)] : [];
+  return ['send', 'poison', ...actions, ...actions, ...faults, ...ofSteps, ...transfers, ...ofSleep, ...far];
 }
 
 /** Actions that a run takes once, whichever subset it has drawn. */
@@ -99,8 +107,8 @@ function drawExtras(random: Random, bank: Bank | undefined): Action[] {
 }
 
 function tableOf(bank: Bank | undefined): Readonly<Record<string, Action>> {
-  const table = { ...ACTIONS, ...TIMER_ACTIONS, ...FAULTS };
-  for (const [name, action] of Object.entries(STEP_ACTIONS))
+  const table = { ...ACTIONS, ...TIMER_ACTIONS, ...FAR_TIMER_ACTIONS, ...FAULTS };
+  for (const [name, action] of Object.entries(BANK_TABLE))
     table[name] = (_, group) => bank !== undefined && action(bank, group);
   return table;
 }
@@ -167,9 +175,9 @@ async function act(
     await scene.send(random.pick(scene.groups), ['sound']).catch(unlessRefused);
 }
 
-/** Lets every group go on, until the subscription is done with each message. */
-async function settle(scene: Scene, bank: Bank | undefined): Promise<void> {
-  const { ledger, checker, clients, timers } = scene;
+/** Waits for all timers and messages. With `rests`, an account sleeps before all are closed. */
+async function settle(scene: Scene, bank: Bank | undefined, rests: boolean): Promise<void> {
+  const { ledger, timers } = scene;
   const groups = new Set([
     ...scene.groups,
     ...timers.calls.map(({ group }) => group),
@@ -179,7 +187,17 @@ async function settle(scene: Scene, bank: Bank | undefined): Promise<void> {
   if (timers.calls.length > 0) await scene.until('timer lost', () => timers.owed()[0]);
   for (const group of groups) await checkActionList(scene, group).catch(unlessRefused);
   scene.handlersFail = false;
+  if (bank !== undefined && rests) {
+    await handleAll(scene, groups);
+    await restBank(bank);
+  }
   if (bank !== undefined) await closeBank(bank);
+  await handleAll(scene, groups);
+}
+
+/** Lets these groups go on, until the subscription without steps is done with each message. */
+async function handleAll(scene: Scene, groups: ReadonlySet<string>): Promise<void> {
+  const { ledger, checker, clients } = scene;
   await scene.until('no loss', async () => {
     const { subscription, partitions } = await clients.admin.subscriptions.get(ORDERS, SUBSCRIPTION);
     if (subscription.paused) await resume(scene, null);

@@ -5,6 +5,8 @@ import { BANK_ACTIONS, type BankAction } from '../steps/bank-actions.ts';
 import { countMeetings } from '../steps/meetings.ts';
 import { QUICK_EXPIRY } from './actions.ts';
 import { ORDERS } from './ledger.ts';
+import type { Scene } from './scene.ts';
+import { checkRest, removeSpare } from './sleep-actions.ts';
 
 /** An account that gets no credits at random, and that no action moves. So it can sleep. */
 const QUIET = 'quiet';
@@ -27,10 +29,7 @@ export async function moveAccount(bank: Bank, group: string): Promise<void> {
   await bank.transfer(group);
 }
 
-/**
- * Closes an account, because a group with a state stays awake. When the group sleeps, it gets a
- * transfer, or a credit from `payer`.
- */
+/** Closes an account. When its group sleeps, it gets a transfer, or a credit from `payer`. */
 export async function wakeAccount(bank: Bank, payer: string): Promise<void> {
   const { scene } = bank;
   const { clients, ledger, random } = scene;
@@ -41,19 +40,30 @@ export async function wakeAccount(bank: Bank, payer: string): Promise<void> {
   await (random.chance(0.5) ? bank.transfer(QUIET) : bank.transfer(payer, { to: QUIET }));
 }
 
+/** Lets an account sleep while retention works. See {@link checkRest}. */
+export async function restBank(bank: Bank): Promise<void> {
+  await removeObstacles(bank.scene);
+  await checkRest(bank);
+}
+
 /** Checks the accounts. Then it closes them, so that their groups can end. */
 export async function closeBank(bank: Bank): Promise<void> {
   const { scene } = bank;
-  // An emit to a new group waits for ever in a topic that is at its limit.
-  await scene.until('no loss', async () => {
-    for (const topic of [ORDERS, RECEIPTS]) await scene.clients.admin.topics.alter(topic, { groupsMax: 0 });
-    return undefined;
-  });
+  await removeObstacles(scene);
   let open = await audit(bank);
   if (scene.world.faults.length === 0) countMeetings(bank);
   await scene.until('left over', async () => {
     for (const group of open) await bank.close(group);
     open = await audit(bank);
     return open.length > 0 ? `${open} still have a state` : undefined;
+  });
+}
+
+async function removeObstacles(scene: Scene): Promise<void> {
+  await removeSpare(scene);
+  // An emit to a new group waits for ever in a topic that is at its limit.
+  await scene.until('no loss', async () => {
+    for (const topic of [ORDERS, RECEIPTS]) await scene.clients.admin.topics.alter(topic, { groupsMax: 0 });
+    return undefined;
   });
 }

@@ -1,6 +1,6 @@
 /** What applications do with timers. Each action follows one timer, beside the later actions. */
 import type { SeriatimError } from '@seriatim/client';
-import type { Action } from './actions.ts';
+import { type Action, QUICK_EXPIRY } from './actions.ts';
 import { unlessRefused } from './clients.ts';
 import { ORDERS, TIMEOUT } from './ledger.ts';
 import type { Scene } from './scene.ts';
@@ -10,6 +10,11 @@ import type { TimerCall } from './timer-checker.ts';
 type Way = 'send' | 'conflict' | 'alone';
 type Ending = 'cancel' | 'replace' | 'fire';
 
+/** A group sleeps only if its timers are more than a minute away. */
+const FAR_MILLISECONDS = 64_000;
+/** Idle nodes cost time too. So all far timers are set early, and a run waits for them only once. */
+const FAR_TIMERS_UNTIL = 25_000;
+
 export const TIMER_ACTIONS: Readonly<Record<string, Action>> = {
   payOrder: (scene, group) => scene.begin(follow(scene, group, 'send', 'cancel')),
   replaceTimer: (scene, group) => scene.begin(follow(scene, group, anyWay(scene), 'replace')),
@@ -17,6 +22,37 @@ export const TIMER_ACTIONS: Readonly<Record<string, Action>> = {
   scheduleAlone: (scene, group) =>
     scene.begin(follow(scene, `empty ${group}`, 'alone', scene.random.pick(['cancel', 'cancel', 'fire']))),
 };
+
+export const FAR_TIMER_ACTIONS: Readonly<Record<string, Action>> = {
+  farTimer: (scene, group) => {
+    const after = farDelay(scene);
+    return after !== undefined && scene.begin(followFar(scene, scene.random.pick([group, 'far']), after));
+  },
+  // The next actions then meet the wakes for these timers.
+  awaitFarTimers: (scene) => {
+    const dues = scene.timers.calls.map(({ timer }) => (timer?.due ?? 0) - scene.now);
+    const left = Math.min(...dues.filter((due) => due > FAR_MILLISECONDS / 2));
+    return Number.isFinite(left) && scene.sleep(left - scene.random.between(4_000, 7_000));
+  },
+};
+
+/** The delay of a timer with which a group can sleep. Undefined: it is too late for one. */
+export function farDelay({ now, random }: Scene): number | undefined {
+  return now < FAR_TIMERS_UNTIL ? FAR_MILLISECONDS + random.below(3_000) : undefined;
+}
+
+/** Some of these timers are cancelled or replaced when their group has had the time to sleep. */
+async function followFar(scene: Scene, group: string, after: number): Promise<void> {
+  const { clients, ledger, random, timers } = scene;
+  await clients.admin.topics.alter(ORDERS, QUICK_EXPIRY);
+  const name = `timer ${timers.calls.length}`;
+  const first = await change(scene, { group, name }, anyWay(scene), after);
+  if (first.outcome !== 'applied' || random.chance(0.6)) return;
+  await scene.sleep(random.between(1_000, 3_000));
+  const isAsleep = ledger.sleepers.current(ORDERS, group) !== undefined;
+  const { outcome } = await change(scene, { group, name }, anyWay(scene), random.pick([null, 100]), first);
+  if (isAsleep && outcome === 'applied') scene.count('timersChangedAsleep');
+}
 
 async function follow(scene: Scene, group: string, way: Way, ending: Ending): Promise<void> {
   const { random, timers, clients } = scene;

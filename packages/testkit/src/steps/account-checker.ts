@@ -34,6 +34,12 @@ export interface Intervention extends Period {
   isConfirmed: boolean;
 }
 
+/** A read of an account's state, while no step of the account was under way. */
+export interface StateRead extends Period {
+  readonly group: string;
+  readonly state: Account | undefined;
+}
+
 export const entryOf = ({ value }: Pick<Stored, 'value'>): Entry =>
   value.startsWith('{') ? JSON.parse(value) : { type: 'note', id: value, cents: 0 };
 
@@ -103,6 +109,17 @@ export function checkAccount(
   for (const { type, from } of owed)
     throw new Error(`operator: the ${type} at ${from} has no effect on ${messages[0]?.group}`);
   return created;
+}
+
+/** Throws unless a read gave the state of the last run before it, or one that an operator chose. */
+export function checkStateRead(read: StateRead, runs: readonly Run[], calls: readonly Intervention[]): void {
+  const last = runs.findLast(({ at }) => at <= read.from);
+  const since = calls.filter(({ from, until }) => from <= read.until && until >= (last?.at ?? 0));
+  const chosen = since.flatMap(({ state }) => (state === 'keep' ? [] : [state === 'clear' ? undefined : state]));
+  if (![last?.after, ...chosen].some((state) => same(state, read.state)))
+    throw new Error(
+      `state: ${read.group} sleeps with ${JSON.stringify(read.state)} after ${JSON.stringify(last?.after)}`,
+    );
 }
 
 /** Throws unless the committed runs of each account have sent just these credits and timeouts. */

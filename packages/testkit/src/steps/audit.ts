@@ -1,6 +1,6 @@
 import { unlessRefused } from '../operations/clients.ts';
 import { nameOf, ORDERS, type Stored } from '../operations/ledger.ts';
-import { checkAccount, checkDueTimes, checkEmits, type Run } from './account-checker.ts';
+import { checkAccount, checkDueTimes, checkEmits, checkStateRead, type Run } from './account-checker.ts';
 import { type Bank, RECEIPTS } from './bank.ts';
 
 /**
@@ -20,6 +20,7 @@ export async function audit(bank: Bank): Promise<string[]> {
   for (const [group, end] of ends) {
     const calls = bank.interventions.filter(({ head }) => head === undefined || head.group === group);
     sum += (end.before?.cents ?? 0) - checkAccount(ledger.of(group), [...bank.committed(group), end], calls);
+    for (const read of bank.reads) if (read.group === group) checkStateRead(read, bank.committed(group), calls);
   }
   const accounts = [...ends.keys()].map((group) => bank.committed(group));
   for (const group of new Set([...bank.accounts, ...ends.keys()]))

@@ -3,7 +3,7 @@ import { RejectMessage } from '@seriatim/client';
 import { type Clients, REPORTED_EVENTS } from '../operations/clients.ts';
 import { DEAD_LETTERS, ORDERS } from '../operations/ledger.ts';
 import type { Scene } from '../operations/scene.ts';
-import { type Account, type Entry, entryOf, type Intervention, type Run } from './account-checker.ts';
+import { type Account, type Entry, entryOf, type Intervention, type Run, type StateRead } from './account-checker.ts';
 
 /** Each run emits its hash to this topic. So the topic shows which runs were committed. */
 export const RECEIPTS: string = DEAD_LETTERS;
@@ -18,6 +18,8 @@ export class Bank {
   /** The runs that have not thrown, by their hash. */
   readonly runs: Map<string, Run> = new Map();
   interventions: readonly Intervention[] = [];
+  /** What was read of accounts that slept before, during and after the read. */
+  reads: StateRead[] = [];
   /** When the cluster was replaced with a restored node. */
   restoredAt: number | undefined;
   /** A handler rejects each of these transfers only once, so that a retry helps. */
@@ -85,12 +87,12 @@ export class Bank {
   /** Sends one or two transfers. Without `to`, each goes to a random account. */
   transfer(
     group: string,
-    options: { readonly isPoison?: boolean; readonly to?: string } = {},
+    options: { readonly isPoison?: boolean; readonly to?: string; readonly timer?: number } = {},
   ): Promise<void> {
     const { scene } = this;
     const { random } = scene;
     const values = Array.from({ length: 1 + random.below(2) }, (_, at) => {
-      const timer = random.pick(['leave', 'leave', 'cancel', 1, 1 + random.below(500)] as const);
+      const timer = options.timer ?? random.pick(['leave', 'leave', 'cancel', 1, 1 + random.below(500)] as const);
       const [id, cents] = [scene.nextValue(group).trim(), -1 - random.below(999)];
       if (options.isPoison && at === 0) this.#poison.add(id);
       return encode({ type: 'transfer', id, cents, to: options.to ?? random.pick(this.accounts), timer });
@@ -98,7 +100,7 @@ export class Bank {
     return scene.sendValues(group, values);
   }
 
-  /** Lets the handler remove the account's state and timer, so that its group can sleep and end. */
+  /** Lets the handler remove the account's state and timer, so that its group can end. */
   close(group: string): Promise<void> {
     const id = this.scene.nextValue(group).trim();
     return this.scene.sendValues(group, [encode({ type: 'close', id, cents: 0 })]);
@@ -137,11 +139,12 @@ export class Bank {
   /** Forgets the calls that a restore has undone. */
   rollBack(backedUpAt: number): void {
     this.interventions = this.interventions.filter(({ from }) => from < backedUpAt);
+    this.reads = [];
     this.restoredAt = this.scene.now;
   }
 }
 
-/** The account after a message. A note opens none, so a group with only notes can sleep. */
+/** The account after a message. A note opens none, so a group with only notes can end. */
 function book(
   before: Account | undefined,
   entry: Entry,

@@ -4,6 +4,7 @@ import { ACTIONS, type Action, QUICK_EXPIRY, retain } from '../operations/action
 import { FAULTS } from '../operations/faults.ts';
 import { ORDERS } from '../operations/ledger.ts';
 import type { Scene } from '../operations/scene.ts';
+import { SLEEP_ACTIONS } from '../operations/sleep-actions.ts';
 import { RECEIPTS } from './bank.ts';
 import { BANK_ACTIONS, type BankAction } from './bank-actions.ts';
 
@@ -12,6 +13,7 @@ export const ROUND_ACTIONS: Readonly<Record<string, BankAction>> = {
   ...borrow(FAULTS, ['powerCut', 'freeze', 'cutOff', 'killConsumer', 'wipeNode', 'removeNode']),
   ...borrow(FAULTS, ['killAfterMessage']),
   ...BANK_ACTIONS,
+  creditAsleep: (bank, group) => SLEEP_ACTIONS['creditAsleep']?.(bank, group),
   killAfterReceipt: ({ scene }, group) => FAULTS['killAfterLetter']?.(scene, group),
   killLeader: ({ scene }) => killLeader(scene),
   // A new leader sends its outbox again, to targets that have moved since the first time.
