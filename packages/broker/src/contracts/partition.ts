@@ -1,5 +1,6 @@
 /** What the other folders may ask of a partition's replica on their node. */
 import type { Shard, ShardId } from '@seriatim/multiraft';
+import type { Changes, ChangesQuestion } from './changes.ts';
 import type { AppendAnswer, AppendBatch, Offset, TopicId, WriterOpening, WriterPosition } from './cluster.ts';
 import type { PartitionDispatch } from './consume.ts';
 import type { PartitionTimers, TimerFigures } from './partition-timers.ts';
@@ -46,6 +47,11 @@ export interface Partition {
   /** Says where a group was before its route led here, in this epoch, and whether it has left. */
   stay(group: string, routeEpoch: number): Promise<StayStatus>;
   /**
+   * The positions of the names that {@link findGroups} might find now. It reads nothing. Null: this
+   * replica has not applied the index `applied`. The list of names must not change afterwards.
+   */
+  screenGroups(names: readonly Uint8Array[], applied: number): readonly number[] | null;
+  /**
    * Finds those of these groups that the partition has, in memory or asleep. Refuses if this
    * replica has neither applied the index `applied` nor leads, or while it builds its index.
    */
@@ -59,6 +65,11 @@ export interface Partition {
    * `signal` aborts.
    */
   waitFor(offset: Offset, signal: AbortSignal): Promise<void>;
+  /**
+   * Gives the groups that changed after a log index. Without one, it waits. The wait ends early if
+   * the leader changes. Refuses with NOT_LEADER if the partition is closed.
+   */
+  changes(question: ChangesQuestion): Promise<Changes>;
   /** The last append to a group, as applied here; null if the group is not in memory. */
   group(name: string): GroupStatus | null;
   /** Groups that have a record here, without those that moved away. */

@@ -28,6 +28,7 @@ const METHOD_NUMBERS: Readonly<Record<Method, number>> = {
   install: 10,
   remainders: 11,
   traffic: 12,
+  awakeGroups: 112,
   plan: 13,
   repair: 14,
   offsetAt: 15,
@@ -43,6 +44,7 @@ const METHOD_NUMBERS: Readonly<Record<Method, number>> = {
   outboxesStatus: 73,
   waiting: 80,
   recall: 81,
+  statePage: 108,
 };
 const METHODS = Object.keys(METHOD_NUMBERS) as Method[];
 /** Names of fields that are bytes. */

@@ -2,6 +2,7 @@
 
 import type { Leadership, Shard, ShardId, StateMachine } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
+import type { Changes, ChangesQuestion } from '../contracts/changes.ts';
 import type {
   AppendAnswer,
   AppendBatch,
@@ -30,12 +31,15 @@ import { confirmBy } from './leader/term/confirm-by.ts';
 import { Lifetime } from './leader/term/lifetime.ts';
 import { notLeading } from './leader/term/refusals.ts';
 import { Term, type TermPorts } from './leader/term/term.ts';
+import { ChangeLog } from './read/change-log.ts';
 import { LogReader } from './read/log-reader.ts';
 import { readRange } from './read/range-reader.ts';
 import type { RecordSource } from './read/record-source.ts';
 import { WatermarkWaiters } from './read/watermark-waiters.ts';
 import { ReplicaDispatch } from './replica-dispatch.ts';
-import { findGroups, listGroups } from './sleep/group-directory.ts';
+import { AwakeNames } from './sleep/awake-names.ts';
+import { findGroups, listGroups, screenGroups } from './sleep/group-directory.ts';
+import type { NameFilters } from './sleep/name-filter.ts';
 import { SleepingGroups } from './sleep/sleeping-groups.ts';
 import type { GroupNumber } from './state/group-key.ts';
 import { stayOf } from './state/group-move.ts';
@@ -47,6 +51,7 @@ import type { StayView } from './state/stay-view.ts';
 export interface PartitionOptions extends NodeServices {
   readonly shard: ShardId;
   readonly source: RecordSource;
+  readonly nameFilters: NameFilters;
   /** Opens the shard around the state machine: `spec => host.open(...)`. */
   readonly openShard: (stateMachine: StateMachine) => Promise<Shard>;
   readonly subscriptionLimits?: SubscriptionLimits;
@@ -84,8 +89,10 @@ class LocalPartition implements OpenPartition {
   /** Ends when the partition closes. */
   readonly #lifetime: Lifetime;
   readonly #waiters: WatermarkWaiters;
+  readonly #changes: ChangeLog;
   readonly #log: LogReader;
   readonly #sleeping: SleepingGroups;
+  readonly #awake: AwakeNames;
   readonly #acrossTerms: AcrossTerms;
   readonly #remover: RouteRemover;
   #shard: Shard | null = null;
@@ -105,8 +112,10 @@ class LocalPartition implements OpenPartition {
     this.#options = options;
     this.#lifetime = new Lifetime(clock);
     this.#waiters = new WatermarkWaiters(config.waitersMax);
+    this.#changes = new ChangeLog(state, clock);
     this.#log = new LogReader(state, source, clock);
     this.#sleeping = new SleepingGroups({ ...options, state, shardId: options.shard });
+    this.#awake = new AwakeNames({ ...options, state });
     this.#acrossTerms = new AcrossTerms(clock);
     this.#remover = new RouteRemover({ ...options, state, lifetime: this.#lifetime });
     this.dispatch = new ReplicaDispatch(this.#acrossTerms);
@@ -224,9 +233,13 @@ class LocalPartition implements OpenPartition {
     return this.#sleeping.stays(group, (stays) => stayOf(this.state, stays, routeEpoch));
   }
 
+  screenGroups(names: readonly Uint8Array[], applied: number): readonly number[] | null {
+    return this.state.appliedIndex < applied ? null : screenGroups(this.#awake, this.#sleeping, names);
+  }
+
   async findGroups(names: readonly Uint8Array[], applied: number): Promise<FoundGroups> {
     if (this.state.appliedIndex < applied) await this.#confirm();
-    return findGroups(this.state, this.#sleeping, names);
+    return findGroups(this.state, this.#awake, this.#sleeping, names);
   }
 
   async listGroups(from: number, prefix: string, applied: number): Promise<GroupPage> {
@@ -237,6 +250,10 @@ class LocalPartition implements OpenPartition {
   waitFor(offset: Offset, signal: AbortSignal): Promise<void> {
     if (this.#lifetime.ended || this.state.nextOffset > offset) return Promise.resolve();
     return this.#waiters.wait(offset, signal);
+  }
+
+  changes(question: ChangesQuestion): Promise<Changes> {
+    return this.#changes.changes(question);
   }
 
   group(name: string): GroupStatus | null {
@@ -278,7 +295,9 @@ class LocalPartition implements OpenPartition {
     this.#acrossTerms.answers.close();
     this.#leader?.term.end();
     this.#sleeping.close();
+    this.#awake.close();
     this.#waiters.wakeAll();
+    this.#changes.close();
   }
 
   #confirm(): Promise<void> {

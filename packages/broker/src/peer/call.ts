@@ -36,6 +36,8 @@ export const CALL_KINDS = {
   forwardedList: 71,
   handlerTimers: 79,
   catchUp: 80,
+  changes: 100,
+  screenGroups: 112,
 } as const;
 
 /** One kind of call, and how its request and its answer travel. */

@@ -149,6 +149,7 @@ export class FakePartition {
       groupCount: () => this.sequences.size,
       previewRetention: () => Promise.reject(new Error('this fake has no retention')),
       sleepingCount: () => 0,
+      screenGroups: () => [],
       findGroups: async () => ({ applied: 1, groups: [] }),
       listGroups: () => Promise.reject(new Error('no group of this fake sleeps')),
       stay: async () => ({ isOver: false, earlier: [] }),
@@ -295,6 +296,10 @@ export class FakeCluster {
           this.lookUps++;
           return state.findRoute(topic, bytes, start, end);
         },
+      },
+      awakeGroups: {
+        explain: () => Promise.reject(new Error('not needed here')),
+        refusal: () => new RefusalError('TOO_MANY_GROUPS', 'the topic is full'),
       },
       assigner: {
         assign: (_topic, groups, deadline) => this.#assign(groups, deadline),

@@ -3,13 +3,13 @@ import { MemoryIndexStore } from '@seriatim/storage';
 import { MANUAL_TURNS, ManualClock } from '../../../testkit/test/support/manual-clock.ts';
 import type { AppendAnswer, AppendReceipt, OldRoute, TopicId } from '../../src/contracts/cluster.ts';
 import type { DeadLetter, DeadLetterResult } from '../../src/contracts/consume.ts';
+import { NameFilters, type PartitionOptions } from '../../src/partition/index.ts';
 import {
   defaultSubscriptionLimits,
   type SubscriptionLimits,
 } from '../../src/partition/leader/dispatch/limits.ts';
 import { type OpenPartition, openPartition } from '../../src/partition/open-partition.ts';
 import { defaultPartitionConfig, type PartitionConfig } from '../../src/partition/state/config.ts';
-import type { NodeServices } from '../../src/partition/state/partition-context.ts';
 import { PartitionState } from '../../src/partition/state/partition-state.ts';
 import { FakeDefinitions } from './fake-definitions.ts';
 import { FakeShard } from './fake-shard.ts';
@@ -52,6 +52,9 @@ export const ALONE = {
   get indexStore() {
     return new MemoryIndexStore();
   },
+  get nameFilters() {
+    return new NameFilters();
+  },
   askOtherReplicas: () => Promise.reject(new RefusalError('NOT_READY', 'there is no other replica')),
   removeRoutes: async () => {},
   movesOf: () => {
@@ -62,14 +65,14 @@ export const ALONE = {
   paceTimers: () => 0,
   diskHasReserve: () => true,
   canCarrySends: () => true,
-} satisfies Partial<NodeServices>;
+} satisfies Partial<PartitionOptions>;
 
 /** A partition on a shard that a test drives by hand. */
 export async function setUp(
   config: Partial<PartitionConfig> = {},
   limits: Partial<SubscriptionLimits> = {},
   settings: Partial<TopicSettings> = {},
-  others: Partial<Pick<NodeServices, keyof typeof ALONE>> = {},
+  others: Partial<Pick<PartitionOptions, keyof typeof ALONE>> = {},
 ): Promise<Setup> {
   const clock = new ManualClock(MANUAL_TURNS);
   const source = new FakeSource();

@@ -332,6 +332,15 @@ export interface SubscriptionsService extends ServiceDefinition {
    */
   readonly GetState: MethodDefinition<GetStateRequest, GetStateResponse>;
   /**
+   * Gives a page of the committed states of a subscription with `steps`, and wakes no group. Call
+   * it with each `next_cursor`, at any node, until that is empty. Any page can be empty. The list
+   * has no order and is no snapshot. A group that has a state all the time comes exactly once,
+   * unless it moves meanwhile. With one move it comes once or twice. With more moves it can also be
+   * missed. It needs feature level 9. Errors as GetState, and INVALID_REQUEST for a wrong cursor or
+   * limit.
+   */
+  readonly ListStates: MethodDefinition<ListStatesRequest, ListStatesResponse>;
+  /**
    * Corrects the state of a group, and records that as an action. A step that began with the old
    * state has no effect, and runs again. A parked group stays parked. Below feature level 9, the
    * group must be parked. Errors as GetState and ResolveGroup.
@@ -340,7 +349,7 @@ export interface SubscriptionsService extends ServiceDefinition {
 }
 
 /** Any RPC of Subscriptions. */
-export type SubscriptionsMethod = 'Consume' | 'CreateSubscription' | 'AlterSubscription' | 'ListSubscriptions' | 'DescribeSubscription' | 'DeleteSubscription' | 'ResetSubscription' | 'PauseSubscription' | 'ResumeSubscription' | 'RewindGroup' | 'ExplainGroup' | 'ListParkedGroups' | 'ListWaitingGroups' | 'ResolveGroup' | 'DiscardSends' | 'ListSubscriptionActions' | 'GetState' | 'SetState';
+export type SubscriptionsMethod = 'Consume' | 'CreateSubscription' | 'AlterSubscription' | 'ListSubscriptions' | 'DescribeSubscription' | 'DeleteSubscription' | 'ResetSubscription' | 'PauseSubscription' | 'ResumeSubscription' | 'RewindGroup' | 'ExplainGroup' | 'ListParkedGroups' | 'ListWaitingGroups' | 'ResolveGroup' | 'DiscardSends' | 'ListSubscriptionActions' | 'GetState' | 'ListStates' | 'SetState';
 
 /** For clients, and for `server.addService`. */
 export const subscriptionsService: SubscriptionsService = {
@@ -361,6 +370,7 @@ export const subscriptionsService: SubscriptionsService = {
   DiscardSends: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'DiscardSends'),
   ListSubscriptionActions: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'ListSubscriptionActions'),
   GetState: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'GetState'),
+  ListStates: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'ListStates'),
   SetState: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'SetState'),
 };
 
@@ -634,6 +644,7 @@ export interface SmallCalls {
   readonly DiscardSends: [DiscardSendsRequest, DiscardSendsResponse];
   readonly ListSubscriptionActions: [ListSubscriptionActionsRequest, ListSubscriptionActionsResponse];
   readonly GetState: [GetStateRequest, GetStateResponse];
+  readonly ListStates: [ListStatesRequest, ListStatesResponse];
   readonly SetState: [SetStateRequest, SetStateResponse];
   readonly CreateIdentity: [CreateIdentityRequest, CreateIdentityResponse];
   readonly ListIdentities: [ListIdentitiesRequest, ListIdentitiesResponse];
@@ -725,6 +736,7 @@ export const REQUEST_TYPES = {
   READ_SHARD_LOG: 61,
   READ_SHARD_IMAGE: 62,
   DISCARD_EMITS: 63,
+  LIST_STATES: 65,
 } as const;
 
 // MessageStatus
@@ -762,6 +774,19 @@ export const FETCH_FROM_OFFSET = 0;
 export const FETCH_FROM_EARLIEST = 1;
 /** After the last record that is readable when the call begins. */
 export const FETCH_FROM_LATEST = 2;
+/**
+ * At the first stored record whose time stamp is at least `time_ms`; without one, at the end.
+ * Earlier releases refuse this value and the next two with INVALID_REQUEST.
+ */
+export const FETCH_FROM_TIME = 3;
+/**
+ * Only with `follow_group`: after the message with `after_sequence` and `route_epoch`. If the group
+ * has ended and begun again since that epoch, at its first message. Without an epoch, a sequence
+ * beyond the group's last one gets OFFSET_OUT_OF_RANGE.
+ */
+export const FETCH_FROM_AFTER_SEQUENCE = 4;
+/** Only with `follow_group`: with the group's newest `last_messages` messages. */
+export const FETCH_FROM_LAST_MESSAGES = 5;
 
 // SettlementKind
 
@@ -1471,11 +1496,18 @@ export interface FetchRequest {
    */
   readonly followGroup: boolean;
   /**
-   * Only with `follow_group` and FETCH_FROM_OFFSET. To continue a broken stream, send `partition`
-   * and `route_epoch` of its last response, and the offset after its last message. If that response
-   * had no messages, send its `base_offset`. Records that retention has removed are passed over.
+   * Only with `follow_group`. FETCH_FROM_OFFSET: to continue a broken stream, send `partition` and
+   * `route_epoch` of its last response, and the offset after its last message. If that response had
+   * no messages, send its `base_offset`. Records that retention has removed are passed over. With
+   * FETCH_FROM_AFTER_SEQUENCE: the route epoch of the message with `after_sequence`, or 0.
    */
   readonly routeEpoch: number;
+  /** Only with FETCH_FROM_TIME: milliseconds since 1970-01-01 UTC. */
+  readonly timeMs: number;
+  /** Only with FETCH_FROM_AFTER_SEQUENCE. */
+  readonly afterSequence: number;
+  /** Only with FETCH_FROM_LAST_MESSAGES. */
+  readonly lastMessages: number;
 }
 
 /**
@@ -1512,6 +1544,19 @@ export interface FetchResponse {
    * messages yet.
    */
   readonly routeEpoch: number;
+  /**
+   * Only with `group` and without `follow_group`: the partition that has the group now, and the
+   * epoch of that route. If the epoch is 0, the node knows of no such partition. A stream with
+   * `until_end` that finds no messages still has one response if the group is in another partition.
+   */
+  readonly groupPartition: number;
+  readonly groupRouteEpoch: number;
+  /**
+   * Only with `follow_group`: how many messages of the group the stream has left out just before
+   * this response, because they are not stored any more. After a start at an offset, at a time or
+   * at the end, the stream counts from its first message on.
+   */
+  readonly removedMessages: number;
 }
 
 export interface GetRouteRequest {
@@ -2676,6 +2721,32 @@ export interface GetStateResponse {
   readonly state: Uint8Array;
 }
 
+export interface ListStatesRequest {
+  readonly topic: string;
+  /** The subscription. */
+  readonly name: string;
+  /** Only groups whose names begin with this text. Give the same one for each page. */
+  readonly prefix: string;
+  /** Empty for the first page, and then the last `next_cursor`. It does not expire. */
+  readonly cursor: string;
+  /** Most states in the page, up to 1,000; 0: 1,000. A page takes no further state at 1 MiB. */
+  readonly limit: number;
+}
+
+export interface ListStatesResponse {
+  readonly states: readonly ListedState[];
+  /** Empty: the list has ended. */
+  readonly nextCursor: string;
+}
+
+export interface ListedState {
+  readonly group: string;
+  /** It is empty only if `code` is set. */
+  readonly state: Uint8Array;
+  /** RECORDS_DAMAGED if no replica can read the state; otherwise empty. */
+  readonly code: string;
+}
+
 export interface SetStateRequest {
   readonly topic: string;
   /** The subscription. */
@@ -2712,8 +2783,8 @@ export interface CreateIdentityRequest {
   /** 1 to 128 of [A-Za-z0-9._@-]. */
   readonly name: string;
   /**
-   * Up to 64 texts of the form RIGHT:TOPIC. RIGHT is produce, consume, resolve or admin. TOPIC is a
-   * name, or a prefix with `*` at its end.
+   * Up to 64 texts of the form RIGHT:TOPIC. RIGHT is produce, read (from feature level 9), consume,
+   * resolve or admin. TOPIC is a name, or a prefix with `*` at its end.
    */
   readonly grants: readonly string[];
   readonly limits: IdentityLimits | null;

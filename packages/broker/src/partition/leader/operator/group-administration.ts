@@ -4,6 +4,7 @@ import {
   SUBSCRIPTION_START_LATEST,
   SUBSCRIPTION_START_OFFSET,
 } from '@seriatim/protocol';
+import type { AwakeCount } from '../../../contracts/awake-count.ts';
 import { byGroupName, selects } from '../../../contracts/causes.ts';
 import type { Offset, TopicId } from '../../../contracts/cluster.ts';
 import type {
@@ -18,6 +19,8 @@ import type {
   ForwardedPosition,
   GroupOutbox,
   OutboxesStatus,
+  StatePage,
+  StatePageQuestion,
   StayQuestion,
   StayState,
 } from '../../../contracts/steps.ts';
@@ -72,9 +75,11 @@ import { type PartitionSubscriptions, unknown } from '../dispatch/partition-subs
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { LaterStays, type LaterStaysOptions, staySizes } from '../moves/later-stays.ts';
 import { remainderOf } from '../moves/remainders.ts';
-import { type GroupMemoryOptions, groupMemory } from '../sleep/group-memory.ts';
+import { type AwakeCountOptions, countAwake } from '../sleep/awake-count.ts';
+import { groupMemory } from '../sleep/group-memory.ts';
 import { type MovedStatesOptions, stateOfStay, stayState } from '../steps/moved-states.ts';
 import type { Outboxes } from '../steps/outboxes.ts';
+import { type StatePageOptions, statePage } from '../steps/state-page.ts';
 import { committed } from '../term/committed.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { explain } from './group-explanation.ts';
@@ -97,7 +102,8 @@ const COMMIT_MILLISECONDS_MAX = 1_000;
 export interface GroupAdministrationOptions
   extends Pick<SubscriptionsContext, 'limits' | 'log' | 'partition' | 'term' | 'sleep'>,
     Pick<LeaderContext, 'acrossTerms' | 'catchUp'>,
-    GroupMemoryOptions,
+    AwakeCountOptions,
+    StatePageOptions,
     LaterStaysOptions,
     MovedStatesOptions {
   readonly outboxes: Outboxes;
@@ -394,6 +400,10 @@ export class GroupAdministration implements PartitionAdministration {
     return this.#by(deadline, () => stayState(this.#options, question));
   }
 
+  statePage(question: StatePageQuestion, deadline: number): Promise<StatePage> {
+    return this.#by(deadline, () => statePage(this.#options, question, deadline));
+  }
+
   groupOutbox(subscription: number, group: string, deadline: number): Promise<GroupOutbox> {
     return this.#by(deadline, async () => this.#options.outboxes.describe(subscription, group));
   }
@@ -413,6 +423,10 @@ export class GroupAdministration implements PartitionAdministration {
       const isDone = [...state.subscriptions.all()].length === 0 && state.steps.outboxes.size === 0;
       return { unsent: outboxes.unsentToOthers, isDone };
     });
+  }
+
+  awakeGroups(deadline: number): Promise<AwakeCount> {
+    return this.#by(deadline, () => countAwake(this.#options));
   }
 
   traffic(groupsMax: number, deadline: number): Promise<PartitionTraffic> {
