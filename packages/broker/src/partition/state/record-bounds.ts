@@ -28,9 +28,12 @@ export interface NewBounds extends RecordBounds {
 /** The times in the head of a lastingSleep command. */
 export interface SleepTimes {
   readonly timestamp: number;
-  /** A stay with an older last message has had a review. Its next one comes at twice its age. */
+  /** A stay with an older last message has had a review. Its age counts from this sleep. */
   readonly reviewedBefore: number;
 }
+
+/** The shortest time between two reviews of a stay, however short the retention is. */
+export const REVIEW_PAUSE_MILLISECONDS = 10_000;
 
 export const NO_BOUNDS: RecordBounds = { firstIndex: NEVER, firstDue: NEVER, firstMoved: NEVER };
 
@@ -42,7 +45,9 @@ export function boundsOf(
 ): RecordBounds {
   // A present stay with a value or a timer can't end. Without these, it lasts because it has moved.
   const mayEnd = isFormer || (timers.length === 0 && states.every(({ length }) => length === 0));
-  const since = lastTimestamp >= reviewedBefore ? lastTimestamp : 2 * timestamp - lastTimestamp;
+  // Retention can be late, and a wrong clock can have stamped the message with a future time.
+  const isFirstReview = reviewedBefore <= lastTimestamp && lastTimestamp <= timestamp;
+  const since = isFirstReview ? lastTimestamp : timestamp + REVIEW_PAUSE_MILLISECONDS;
   return {
     firstIndex: states.reduce((first, state) => Math.min(first, state.index), index),
     firstDue: timers.find(isPending)?.due ?? NEVER,

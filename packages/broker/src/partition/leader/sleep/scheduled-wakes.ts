@@ -1,6 +1,7 @@
-import { agreedTime } from '../../../contracts/node-time.ts';
+import { agreedTime, isFuture } from '../../../contracts/node-time.ts';
 import type { GroupNumber } from '../../state/group-key.ts';
-import type { RecordBounds } from '../../state/record-bounds.ts';
+import { REVIEW_PAUSE_MILLISECONDS, type RecordBounds } from '../../state/record-bounds.ts';
+import { NEVER } from '../../state/timers/due-tree.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { succeeds } from '../term/refusals.ts';
 import type { GroupSleep } from './group-sleep.ts';
@@ -18,6 +19,8 @@ const EARLY_GROUPS_MAX = 65_536;
 /** While the timers in memory are this late, they have enough to do, and wakes slow down. */
 const BACKLOG_MILLISECONDS = 1_000;
 const BACKLOG_PAUSE_MILLISECONDS = 50;
+/** A review keeps its stays awake for so many rounds of the leader's upkeep. */
+const REVIEW_ROUNDS = 2;
 /** A command takes about 300 bytes of memory. With fewer records on average, small ones merge. */
 const COMMAND_RECORDS_MIN = 64;
 /** Commands that one round merges. A partition with no more than these merges none. */
@@ -120,10 +123,25 @@ export class ScheduledWakes {
     const { clock, clockTrusted, idleGroups, settings, state } = this.#options;
     const end = clock.wallTime() - reviewAge(settings());
     if (!clockTrusted()) return;
-    for (const { index } of state.sleep.lasting.before('firstMoved', end)) {
+    // A leader with a wrong clock can have put a review off for years.
+    const isDue = ({ firstMoved }: RecordBounds): boolean =>
+      firstMoved < end || (firstMoved !== NEVER && isFuture(clock, firstMoved - REVIEW_PAUSE_MILLISECONDS));
+    for (const { index } of [...state.sleep.lasting.commands.values()].filter(isDue)) {
       await idleGroups.untilFewWoken();
-      await this.#wake(index, (bounds) => bounds.firstMoved < end);
+      await this.#review(index, isDue);
     }
+  }
+
+  /** Resolves after the wake. The stays remain awake until the cleaner has seen their states. */
+  #review(index: number, isDue: (bounds: RecordBounds) => boolean): Promise<void> {
+    const { config, sleep, term } = this.#options;
+    return new Promise((resolve) => {
+      const hold = (): Promise<void> => {
+        resolve();
+        return term.pause(REVIEW_ROUNDS * config.retentionIntervalMilliseconds);
+      };
+      void succeeds(sleep.wakeIn(index, isDue, hold)).then(() => resolve());
+    });
   }
 
   /** The woken groups go to sleep together, in few commands. */
