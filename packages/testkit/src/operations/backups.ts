@@ -17,7 +17,7 @@ import { peerAddressOf } from '../nodes/node-addresses.ts';
 import { readMessages } from '../nodes/stored-messages.ts';
 import type { SimulatedDisk } from '../simulation/simulated-disk.ts';
 import { Clients } from './clients.ts';
-import { DEAD_LETTERS, isRemoved, nameOf, ORDERS, type Stored } from './ledger.ts';
+import { DEAD_LETTERS, isRemoved, nameOf, ORDERS, type Stored, USERS } from './ledger.ts';
 import type { Scene } from './scene.ts';
 
 const NODE = 1 as NodeId;
@@ -96,6 +96,7 @@ export async function restore(scene: Scene): Promise<number | undefined> {
     }
     const values: unknown[] = [];
     for (const replica of node.partitions.all() as Iterable<OpenPartition>) {
+      if (replica.topic === node.state.topic(USERS)?.id) continue;
       for (let at = replica.state.lowWatermark; timers.length > 0 && at < replica.highWatermark; at++)
         values.push((await readMessages(replica, at))[0]?.value);
     }

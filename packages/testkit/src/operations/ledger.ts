@@ -8,6 +8,8 @@ import { SleepWatch } from './sleep-watch.ts';
 
 export const ORDERS = 'orders';
 export const DEAD_LETTERS = 'dead';
+/** A deletion hides messages, so the ledger does not read those of this topic. */
+export const USERS = 'users';
 /** The value of a timer's message begins with this word, and not with a number. */
 export const TIMEOUT = 'timeout';
 
@@ -101,7 +103,7 @@ export class Ledger {
       const { appliedIndex = 0, nextOffset = 0, lowWatermark = 0 } = state ?? {};
       const [groups, asleep] = [state?.names.size ?? 0, state?.sleep.count ?? 0];
       Object.assign(log, { appliedIndex, nextOffset, lowWatermark, groups, asleep });
-      log.messages.length = nextOffset;
+      log.messages.splice(nextOffset);
       for (const message of log.messages.slice(lowWatermark)) message.removedAt = Number.POSITIVE_INFINITY;
     }
     const stays = ({ topic, partition, offset }: Stored): unknown => this.at(topic, partition, offset);
@@ -119,6 +121,8 @@ export class Ledger {
     if (known === undefined || appliedIndex <= known.log.appliedIndex) return;
     const { topic, log } = known;
     const changes: Change[] = this.sleepers.follow(log.shard, replica.state);
+    log.appliedIndex = appliedIndex;
+    if (topic === USERS) return;
     if (nextOffset > log.nextOffset) changes.push(topic === ORDERS ? 'message' : 'letter');
     if (lowWatermark > log.lowWatermark) changes.push('removal');
     if (names.size + sleep.count < log.groups + log.asleep) changes.push('groupEnd');
@@ -134,7 +138,7 @@ export class Ledger {
     if (sleep.count > 0) this.#markSleepers(topic, replica);
     this.changes.push(...changes);
     const removedFrom = log.lowWatermark;
-    Object.assign(log, { appliedIndex, nextOffset, lowWatermark, groups: names.size, asleep: sleep.count });
+    Object.assign(log, { nextOffset, lowWatermark, groups: names.size, asleep: sleep.count });
     if (changes.length === 0) return;
     log.reading = log.reading
       .then(async () => {

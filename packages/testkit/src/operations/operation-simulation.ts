@@ -16,12 +16,14 @@ import {
 import { backUp, removeBackup, restore } from './backups.ts';
 import { SUBSCRIPTION, unlessRefused } from './clients.ts';
 import { FAULTS } from './faults.ts';
+import { endFollowers, FOLLOW_ACTIONS } from './followers.ts';
 import { type Change, DEAD_LETTERS, nameOf, ORDERS } from './ledger.ts';
 import { Scene } from './scene.ts';
 import { SLEEP_ACTIONS } from './sleep-actions.ts';
 import { countSleeps } from './sleep-counts.ts';
 import { closeBank, moveAccount, restBank, STEP_ACTIONS, wakeAccount } from './step-actions.ts';
 import { FAR_TIMER_ACTIONS, TIMER_ACTIONS } from './timer-actions.ts';
+import { USER_ACTIONS, Users } from './users.ts';
 
 const ROUNDS = 40;
 /** Mean pause between two actions. */
@@ -61,17 +63,21 @@ export async function simulateOperations(
   const run = async (): Promise<void> => {
     await form(scene, bank);
     const names = actions ?? drawActions(random, hasSteps);
-    await act(scene, tableOf(bank), names, actions ? [] : drawExtras(random, bank));
+    const users = names.some((name) => name in USER_ACTIONS) ? new Users(scene) : undefined;
+    await users?.open();
+    await act(scene, tableOf(bank, users), names, actions ? [] : drawExtras(random, bank));
     await settle(scene, bank, names.includes('retentionAsleep'));
+    await endFollowers(scene);
     countSleeps(scene);
+    await users?.close();
     await expire(scene, bank);
     scene.count('messages', scene.ledger.all(ORDERS).length);
     scene.count(
       'letters',
       scene.ledger.all(DEAD_LETTERS).filter(({ origin }) => origin !== undefined).length,
     );
-    const restores = faults.length === 0 && (hasSteps || random.chance(0.25));
-    if (restores && (await checkRestore(scene, bank))) scene.count('restore');
+    const restores = faults.length === 0 && (hasSteps || users !== undefined || random.chance(0.25));
+    if (restores && (await checkRestore(scene, bank, users))) scene.count('restore');
   };
   await scheduler
     .finish(run(), RUN_MILLISECONDS_MAX)
@@ -85,19 +91,20 @@ export async function simulateOperations(
 /** With a few actions at a time, each meets the others more often than with all of them. */
 function drawActions(random: Random, hasSteps: boolean): string[] {
   const part = random.pick([0.2, 0.4]);
-  const actions = Object.keys({ ...ACTIONS, ...TIMER_ACTIONS }).filter(() => random.chance(part));
+  const actions = Object.keys({ ...ACTIONS, ...TIMER_ACTIONS, ...FOLLOW_ACTIONS }).filter(() => random.chance(part));
   const faults = Object.keys(FAULTS).filter(() => random.chance(part / 2));
   const ofSteps = hasSteps ? Object.keys(STEP_ACTIONS).filter(() => random.chance(part)) : [];
   const transfers = hasSteps ? Array.from({ length: 2 + actions.length / 2 }, () => 'transfer') : [];
   // The following actions wait for a sleep, or for a whole minute, so fewer runs take them.
   const ofSleep = hasSteps && random.chance(0.5) ? Object.keys(SLEEP_ACTIONS).filter(() => random.chance(0.3)) : [];
   const far = random.chance(0.15) ? ['farTimer', ...Object.keys(FAR_TIMER_ACTIONS)] : [];
-  return ['send', 'poison', ...actions, ...actions, ...faults, ...ofSteps, ...transfers, ...ofSleep, ...far];
+  const ofUsers = random.chance(0.2) ? ['deleteUser', ...Object.keys(USER_ACTIONS), 'backup'] : [];
+  return ['send', 'poison', ...actions, ...actions, ...faults, ...ofSteps, ...transfers, ...ofSleep, ...far, ...ofUsers];
 }
 
 /** Actions that a run takes once, whichever subset it has drawn. */
 function drawExtras(random: Random, bank: Bank | undefined): Action[] {
-  const extras = Object.values(TIMER_ACTIONS);
+  const extras = Object.values({ ...TIMER_ACTIONS, ...FOLLOW_ACTIONS });
   if (bank === undefined) return extras;
   extras.push((scene, group) => scene.begin(wakeAccount(bank, group)));
   extras.push((scene, group) => scene.begin(moveAccount(bank, group)));
@@ -106,10 +113,12 @@ function drawExtras(random: Random, bank: Bank | undefined): Action[] {
   return extras;
 }
 
-function tableOf(bank: Bank | undefined): Readonly<Record<string, Action>> {
-  const table = { ...ACTIONS, ...TIMER_ACTIONS, ...FAR_TIMER_ACTIONS, ...FAULTS };
+function tableOf(bank: Bank | undefined, users: Users | undefined): Readonly<Record<string, Action>> {
+  const table = { ...ACTIONS, ...TIMER_ACTIONS, ...FAR_TIMER_ACTIONS, ...FOLLOW_ACTIONS, ...FAULTS };
   for (const [name, action] of Object.entries(BANK_TABLE))
     table[name] = (_, group) => bank !== undefined && action(bank, group);
+  for (const [name, action] of Object.entries(USER_ACTIONS))
+    table[name] = (_, group) => users !== undefined && action(users, group);
   return table;
 }
 
@@ -257,16 +266,18 @@ function leftovers({ node, state, partitions }: ServingNode): string[] {
 }
 
 /**
- * A restored cluster has the backup's messages, gives higher tokens, continues the accounts, and
- * can end every group.
+ * A restored cluster has the backup's messages, gives higher tokens, continues the accounts,
+ * hides what was deleted, and can end every group.
  */
-async function checkRestore(scene: Scene, bank: Bank | undefined): Promise<boolean> {
+async function checkRestore(scene: Scene, bank: Bank | undefined, users: Users | undefined): Promise<boolean> {
   const { world, checker, groups } = scene;
   const backedUpAt = await restore(scene);
   if (backedUpAt === undefined) return false;
   const { clients } = scene;
   bank?.rollBack(backedUpAt);
   bank?.work(clients);
+  users?.rollBack(backedUpAt);
+  users?.work(clients);
   const { admin, producer } = clients;
   const waiting = new Set(groups);
   clients.consume((message) => {
@@ -297,6 +308,7 @@ async function checkRestore(scene: Scene, bank: Bank | undefined): Promise<boole
     for (const group of groups) await bank.transfer(group);
     await closeBank(bank);
   }
+  await users?.close();
   await expire(scene, bank);
   return true;
 }

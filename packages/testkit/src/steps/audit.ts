@@ -1,6 +1,6 @@
 import { unlessRefused } from '../operations/clients.ts';
 import { nameOf, ORDERS, type Stored } from '../operations/ledger.ts';
-import { checkAccount, checkDueTimes, checkEmits, checkStateRead, type Run } from './account-checker.ts';
+import { type Account, checkAccount, checkDueTimes, checkEmits, checkStateRead, type Run } from './account-checker.ts';
 import { type Bank, RECEIPTS } from './bank.ts';
 
 /**
@@ -51,12 +51,24 @@ async function drain(bank: Bank): Promise<Map<string, Run>> {
       if (before?.timer !== undefined && !timers.isTimeLost) return `the timer of ${group} is not seen`;
       ends.set(group, { at: scene.now, generation: Number.POSITIVE_INFINITY, before });
     }
+    const asleep = ledger.groups(ORDERS).filter((group) => ledger.sleepers.current(ORDERS, group));
+    const listed = await bank.list();
     const arrives = ledger.changes
       .slice(changes)
       .some((change) => change === 'message' || change === 'letter');
-    return arrives ? 'messages still arrive' : undefined;
+    if (arrives) return 'messages still arrive';
+    checkList(listed, ends);
+    scene.count('statesListedAsleep', listed.filter(([group]) => asleep.includes(group)).length);
+    return undefined;
   });
   return ends;
+}
+
+/** While nothing changes, the list has each state exactly once. */
+function checkList(listed: readonly (readonly [string, Account])[], ends: ReadonlyMap<string, Run>): void {
+  const read = [...ends].flatMap(([group, { before }]) => (before === undefined ? [] : [[group, before]]));
+  const [got, wanted] = [listed, read].map((pairs) => pairs.map((pair) => JSON.stringify(pair)).sort());
+  if (`${got}` !== `${wanted}`) throw new Error(`list: it has ${got}, and not ${wanted}`);
 }
 
 function checkStoredOnce(messages: readonly Stored[]): void {

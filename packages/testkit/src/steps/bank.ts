@@ -110,6 +110,14 @@ export class Bank {
     return accountOf(await this.scene.clients.admin.subscriptions.state(ORDERS, this.subscription, group));
   }
 
+  /** The groups and their accounts, from the list of states. */
+  async list(): Promise<[string, Account][]> {
+    const listed: [string, Account][] = [];
+    for await (const { group, state } of this.scene.clients.admin.subscriptions.listStates(ORDERS, this.subscription))
+      listed.push([group, JSON.parse(`${state}`)]);
+    return listed;
+  }
+
   /** The group's committed runs, in the order of their receipts. */
   committed(group: string): Run[] {
     const receipts = this.scene.ledger.of(group, RECEIPTS).filter(({ origin }) => origin === undefined);

@@ -31,7 +31,7 @@ test.each([
 test.each([
   [
     'transfer,transferAsleep,setStateAsleep,rewindAsleep,resetClearAsleep,unsubscribeAsleep,moveAsleep',
-    'statesReadAsleep,statesAfterSleep,setStateAsleep,rewindAsleep,resetClearAsleep,unsubscribeAsleep,' +
+    'statesReadAsleep,statesListedAsleep,statesAfterSleep,setStateAsleep,rewindAsleep,resetClearAsleep,unsubscribeAsleep,' +
       'presentStaysWoken,formerStaysWoken',
   ],
   ['transfer,transfer,transfer,retentionAsleep,backUpAsleep', 'sleepingStatesCopied,sleepingSegmentsFreed,statesRestoredAsleep'],
@@ -42,6 +42,11 @@ test.each([
       'nodesWipedAsleep,nodesReplacedAsleep',
   ],
 ])('with %s, groups sleep with lasting records: %s', expectCounts);
+
+test.each([
+  ['follow,send,send,idle,move,kill', 'followedAfterSleep,followedAfterMove'],
+  ['deleteUser,sendToUser,resetUsers,backup,wipeNode', 'groupsDeletedAsleep,movedGroupsDeletedAsleep,deletionsRestored'],
+])('with %s, readers get what they should: %s', expectCounts);
 
 test('steps meet nothing that did not happen', async () => {
   const { violations, counts } = await simulateOperations(1, ['transfer']);
