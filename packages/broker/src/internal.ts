@@ -31,7 +31,7 @@ export type { TermPorts } from './partition/leader/term/term.ts';
 export { ReplicaDispatch } from './partition/replica-dispatch.ts';
 export { type GroupKey, keyOfGroup, UNGROUPED_KEY } from './partition/state/group-key.ts';
 export { PartitionState } from './partition/state/partition-state.ts';
-export { lastingPartsIn, nameIn } from './partition/state/sleep-command.ts';
+export { lastingPartsIn, nameIn } from './partition/state/sleep-record.ts';
 export { FLAG_POSTPONED } from './partition/state/subscription-rows.ts';
 export { isPending } from './partition/state/timers/timer-list.ts';
 export { callPeer } from './peer/call.ts';
