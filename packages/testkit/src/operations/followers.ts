@@ -44,7 +44,7 @@ class Follower {
     const known = scene.ledger.of(group).filter(({ storedAt }) => storedAt < scene.knowledge.horizon);
     this.#scene = scene;
     this.#group = group;
-    this.#last = scene.random.pick([undefined, 1, 3]);
+    this.#last = scene.random.chance(0.7) ? scene.random.pick([1, 3]) : undefined;
     this.#first = known.length - (this.#last ?? known.length);
     this.#run().catch((error: Error) => scene.world.faults.push(`follower: ${error.stack}`));
   }

@@ -11,7 +11,7 @@ type Way = 'send' | 'conflict' | 'alone';
 type Ending = 'cancel' | 'replace' | 'fire';
 
 /** A group sleeps only if its timers are more than a minute away. */
-const FAR_MILLISECONDS = 64_000;
+const FAR_MILLISECONDS = 65_000;
 /** Idle nodes cost time too. So all far timers are set early, and a run waits for them only once. */
 const FAR_TIMERS_UNTIL = 25_000;
 
@@ -26,7 +26,7 @@ export const TIMER_ACTIONS: Readonly<Record<string, Action>> = {
 export const FAR_TIMER_ACTIONS: Readonly<Record<string, Action>> = {
   farTimer: (scene, group) => {
     const after = farDelay(scene);
-    return after !== undefined && scene.begin(followFar(scene, scene.random.pick([group, 'far']), after));
+    return after !== undefined && scene.begin(followFar(scene, scene.random.pick([group, `far ${scene.timers.calls.length}`]), after));
   },
   // The next actions then meet the wakes for these timers.
   awaitFarTimers: (scene) => {

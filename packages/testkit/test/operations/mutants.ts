@@ -475,7 +475,7 @@ export const mutants: readonly OperationMutant[] = [
     name: 'an account whose state was set sleeps with its old state',
     rule: '(?:state|operator)',
     actions: 'setStateAsleep,transfer',
-    seed: 1,
+    seed: 3,
     edits: [
       ...edit(
         'broker/src/partition/state/group-life.ts',
@@ -563,15 +563,11 @@ export const mutants: readonly OperationMutant[] = [
     edits: edit('broker/src/partition/leader/sleep/scheduled-wakes.ts', 'await this.#reviewMoved();', ''),
   },
   {
-    name: "a partition's image has no lasting records",
-    rule: '(?:state|order|lasting)',
-    actions: 'backUpAsleep,transfer,transfer,transfer',
+    name: 'a resumed follower misses one message',
+    rule: 'follower',
+    actions: 'follow,send',
     seed: 1,
-    edits: edit(
-      'broker/src/partition/state/image-sections.ts',
-      'sleep.lasting.sums.records > 0 ? this.since : 0',
-      '0',
-    ),
+    edits: edit('client/src/reader/read-start.ts', ', afterSequence, routeEpoch: epoch', ', afterSequence: afterSequence + 1, routeEpoch: epoch'),
   },
   {
     name: 'the old partition of a moved group keeps its state for ever',

@@ -26,27 +26,12 @@ test.each([
   ['transfer,transfer,wakeAccount', 'stepsAfterSleep,emitsAfterSleep'],
   ['transfer,transfer,move,addPartition,backup', 'statesAfterMove,stepsInAddedPartition,statesAfterRestore'],
   ['transfer,retentionByAge,wait', 'statesAfterRetention'],
-])('with %s, committed steps meet other features: %s', expectCounts);
-
-test.each([
-  [
-    'transfer,transferAsleep,setStateAsleep,rewindAsleep,resetClearAsleep,unsubscribeAsleep,moveAsleep',
-    'statesReadAsleep,statesListedAsleep,statesAfterSleep,setStateAsleep,rewindAsleep,resetClearAsleep,unsubscribeAsleep,' +
-      'presentStaysWoken,formerStaysWoken',
-  ],
-  ['transfer,transfer,transfer,retentionAsleep,backUpAsleep', 'sleepingStatesCopied,sleepingSegmentsFreed,statesRestoredAsleep'],
-  ['farTimer,send', 'timersAfterSleep,timersChangedAsleep'],
-  [
-    'transferAsleep,killAfterLastingSleep,killAfterLastingWake,damageIndex,deleteIndex,wipeNode,removeNode',
-    'killsAfterLastingSleep,killsAfterLastingWake,indexesDamagedAsleep,indexesDeletedAsleep,' +
-      'nodesWipedAsleep,nodesReplacedAsleep',
-  ],
-])('with %s, groups sleep with lasting records: %s', expectCounts);
-
-test.each([
-  ['follow,send,send,idle,move,kill', 'followedAfterSleep,followedAfterMove'],
-  ['deleteUser,sendToUser,resetUsers,backup,wipeNode', 'groupsDeletedAsleep,movedGroupsDeletedAsleep,deletionsRestored'],
-])('with %s, readers get what they should: %s', expectCounts);
+  ['transfer,follow,follow,moveAsleep', 'statesAfterSleep,statesReadAsleep,formerStaysWoken,followedAfterSleep'],
+])('with %s, committed steps meet other features: %s', async (actions, meetings) => {
+  const { violations, counts } = await simulateOperations(1, actions.split(','));
+  expect(violations).toEqual([]);
+  for (const name of meetings.split(',')) expect(counts[name], name).toBeGreaterThan(0);
+});
 
 test('steps meet nothing that did not happen', async () => {
   const { violations, counts } = await simulateOperations(1, ['transfer']);
@@ -61,10 +46,3 @@ test('steps meet nothing that did not happen', async () => {
     statesAfterRestore: 0,
   });
 });
-
-/** Runs seed 1 with these actions. It must break no rule, and each of these counts must rise. */
-async function expectCounts(actions: string, names: string): Promise<void> {
-  const { violations, counts } = await simulateOperations(1, actions.split(','));
-  expect(violations).toEqual([]);
-  expect(names.split(',').filter((name) => !((counts[name] ?? 0) > 0))).toEqual([]);
-}

@@ -1,0 +1,28 @@
+/** The simulation must really reach these cases. Otherwise its rules would say nothing about them. */
+import { expect, test } from 'vitest';
+import { bundled } from '../support/bundled.ts';
+
+const SEEDS_MAX = 12;
+
+test.each([
+  ['transferAsleep,creditAsleep,closeAsleep,setStateAsleep', 'statesAsleep,statesAfterSleep,statesReadAsleep,statesListedAsleep,setStateAsleep'],
+  ['transfer,rewindAsleep,resetKeepAsleep,resetClearAsleep,unsubscribeAsleep', 'rewindAsleep,resetKeepAsleep,resetClearAsleep,unsubscribeAsleep'],
+  ['transferAsleep,moveAsleep', 'presentStaysAsleep,presentStaysWoken,formerStaysAsleep,formerStaysWoken'],
+  ['transfer,transfer,retentionAsleep,backUpAsleep', 'sleepingStatesCopied,sleepingSegmentsFreed,statesRestoredAsleep'],
+  ['farTimer,farHandlerTimer,send,awaitFarTimers', 'timersAsleep,timersAfterSleep,timersChangedAsleep'],
+  ['transferAsleep,killAfterLastingSleep', 'killsAfterLastingSleep'],
+  ['transferAsleep,killAfterLastingWake', 'killsAfterLastingWake'],
+  ['transferAsleep,damageIndex,deleteIndex', 'indexesDamagedAsleep,indexesDeletedAsleep'],
+  ['transferAsleep,transferAsleep,wipeNode,removeNode', 'nodesWipedAsleep,nodesReplacedAsleep'],
+  ['follow,send,send,idle,move,kill', 'followedAfterSleep,followedAfterMove'],
+  ['follow,send,send,retentionBySize,powerCut', 'followedAfterRemoval'],
+  ['deleteUser,sendToUser,resetUsers,backup,wipeNode', 'groupsDeletedAsleep,movedGroupsDeletedAsleep,deletionsRestored,nodesWiped'],
+])('with %s, no rule is broken, and these counts rise: %s', async (actions, names) => {
+  let missing = names.split(',');
+  for (let seed = 1; seed <= SEEDS_MAX && missing.length > 0; seed++) {
+    const { violations, counts } = await bundled.simulateOperations(seed, actions.split(','));
+    expect(violations, `seed ${seed}`).toEqual([]);
+    missing = missing.filter((name) => (counts[name] ?? 0) === 0);
+  }
+  expect(missing).toEqual([]);
+});
