@@ -563,6 +563,27 @@ export const mutants: readonly OperationMutant[] = [
     edits: edit('broker/src/partition/leader/sleep/scheduled-wakes.ts', 'await this.#reviewMoved();', ''),
   },
   {
+    name: 'the list of states leaves out sleeping groups',
+    rule: 'list',
+    actions: 'transfer,idle',
+    seed: 1,
+    edits: edit('broker/src/partition/leader/steps/state-page.ts', 'record === undefined && !state.names.has(number)', '!state.names.has(number)'),
+  },
+  {
+    name: 'a reset gives a consumer deleted messages',
+    rule: 'deleted',
+    actions: 'deleteUser,resetUsers',
+    seed: 1,
+    edits: edit('broker/src/partition/leader/dispatch/group-intake.ts', 'if (!state.deleted.covers(run)) return false;', 'return false;'),
+  },
+  {
+    name: 'a restored node forgets deletions',
+    rule: 'deleted',
+    actions: 'deleteUser,sendToUser,backup',
+    seed: 1,
+    edits: edit('broker/src/partition/state/image-sections.ts', 'tables.deleted = yield*', 'yield*'),
+  },
+  {
     name: 'a resumed follower misses one message',
     rule: 'follower',
     actions: 'follow,send',
