@@ -62,7 +62,9 @@ class Follower {
 
   async #run(): Promise<void> {
     while (!this.#stopping.signal.aborted) {
-      await this.#read().catch((error) => unlessRefused(error) ?? this.#scene.world.note(`follower: ${error}`));
+      await this.#read().catch(
+        (error) => unlessRefused(error) ?? this.#scene.world.note(`follower: ${error}`),
+      );
       await this.#scene.sleep(this.#scene.random.exponential(RETRY_MILLISECONDS));
     }
   }
@@ -91,7 +93,9 @@ class Follower {
     const fail = (what: string): void => void scene.world.faults.push(`follower: ${nameOf(stored)} ${what}`);
     const messages = scene.ledger.of(this.#group);
     const [place, previous] = [messages.indexOf(stored), this.#previous?.stored];
-    const next = previous ? messages.indexOf(previous) + 1 : messages.length - (this.#last ?? messages.length);
+    const next = previous
+      ? messages.indexOf(previous) + 1
+      : messages.length - (this.#last ?? messages.length);
     const skipped = messages.slice(Math.max(0, next), place);
     const missed = skipped.find((one) => !isRemoved(one));
     scene.world.note(`followed ${nameOf(stored)}`);

@@ -29,7 +29,16 @@ export interface Stored extends Omit<StoredMessage, 'headers'> {
 }
 
 /** What the first replica that applied an entry did. */
-export type Change = 'message' | 'letter' | 'removal' | 'groupEnd' | 'sleep' | 'wake' | 'carry' | 'lastingSleep' | 'lastingWake';
+export type Change =
+  | 'message'
+  | 'letter'
+  | 'removal'
+  | 'groupEnd'
+  | 'sleep'
+  | 'wake'
+  | 'carry'
+  | 'lastingSleep'
+  | 'lastingWake';
 
 /** The retention settings of a topic, and when they may have been in force. */
 export interface Retention extends Period, Pick<TopicSettings, 'retentionMs' | 'retentionBytes'> {

@@ -91,15 +91,29 @@ export async function simulateOperations(
 /** With a few actions at a time, each meets the others more often than with all of them. */
 function drawActions(random: Random, hasSteps: boolean): string[] {
   const part = random.pick([0.2, 0.4]);
-  const actions = Object.keys({ ...ACTIONS, ...TIMER_ACTIONS, ...FOLLOW_ACTIONS }).filter(() => random.chance(part));
+  const actions = Object.keys({ ...ACTIONS, ...TIMER_ACTIONS, ...FOLLOW_ACTIONS }).filter(() =>
+    random.chance(part),
+  );
   const faults = Object.keys(FAULTS).filter(() => random.chance(part / 2));
   const ofSteps = hasSteps ? Object.keys(STEP_ACTIONS).filter(() => random.chance(part)) : [];
   const transfers = hasSteps ? Array.from({ length: 2 + actions.length / 2 }, () => 'transfer') : [];
   // The following actions wait for a sleep, or for a whole minute, so fewer runs take them.
-  const ofSleep = hasSteps && random.chance(0.5) ? Object.keys(SLEEP_ACTIONS).filter(() => random.chance(0.3)) : [];
+  const ofSleep =
+    hasSteps && random.chance(0.5) ? Object.keys(SLEEP_ACTIONS).filter(() => random.chance(0.3)) : [];
   const far = random.chance(0.15) ? ['farTimer', ...Object.keys(FAR_TIMER_ACTIONS)] : [];
   const ofUsers = random.chance(0.2) ? ['deleteUser', ...Object.keys(USER_ACTIONS), 'backup'] : [];
-  return ['send', 'poison', ...actions, ...actions, ...faults, ...ofSteps, ...transfers, ...ofSleep, ...far, ...ofUsers];
+  return [
+    'send',
+    'poison',
+    ...actions,
+    ...actions,
+    ...faults,
+    ...ofSteps,
+    ...transfers,
+    ...ofSleep,
+    ...far,
+    ...ofUsers,
+  ];
 }
 
 /** Actions that a run takes once, whichever subset it has drawn. */
@@ -269,7 +283,11 @@ function leftovers({ node, state, partitions }: ServingNode): string[] {
  * A restored cluster has the backup's messages, gives higher tokens, continues the accounts,
  * hides what was deleted, and can end every group.
  */
-async function checkRestore(scene: Scene, bank: Bank | undefined, users: Users | undefined): Promise<boolean> {
+async function checkRestore(
+  scene: Scene,
+  bank: Bank | undefined,
+  users: Users | undefined,
+): Promise<boolean> {
   const { world, checker, groups } = scene;
   const backedUpAt = await restore(scene);
   if (backedUpAt === undefined) return false;

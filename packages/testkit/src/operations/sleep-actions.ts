@@ -5,6 +5,7 @@ import { BANK_ACTIONS, type BankAction } from '../steps/bank-actions.ts';
 import { QUICK_EXPIRY, retain } from './actions.ts';
 import { backUp } from './backups.ts';
 import { unlessRefused } from './clients.ts';
+import { FAULTS } from './faults.ts';
 import { ORDERS } from './ledger.ts';
 import type { Scene } from './scene.ts';
 import { isLive, type Sleep } from './sleep-watch.ts';
@@ -34,6 +35,10 @@ export const SLEEP_ACTIONS: Readonly<Record<string, BankAction>> = {
     scene.clients.admin.routes.move(ORDERS, [SAVER], partition === 0 ? 1 : 0),
   ),
   backUpAsleep: whileAsleep(({ scene }) => backUp(scene)),
+  replaceNodeAsleep: whileAsleep(({ scene }) => {
+    scene.hasHadFault = true;
+    return FAULTS[scene.random.pick(['wipeNode', 'removeNode'])]?.(scene, SAVER);
+  }),
   unsubscribeAsleep: whileAsleep(unsubscribe),
   retentionAsleep: whileAsleep(async ({ scene }, sleep) => {
     await prepareRemoval(scene, sleep);

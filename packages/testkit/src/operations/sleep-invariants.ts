@@ -35,7 +35,10 @@ function brokenBy({ names, sleep }: State, lasting: LastingRecord): string | und
   return isMissed ? 'it will not wake for its timer' : undefined;
 }
 
-function wrongStateCount({ sleep, subscriptions }: State, live: readonly LastingRecord[]): string | undefined {
+function wrongStateCount(
+  { sleep, subscriptions }: State,
+  live: readonly LastingRecord[],
+): string | undefined {
   const states = live.flatMap((lasting) => sleep.lasting.validStates(lasting));
   for (const { id } of subscriptions.all()) {
     const { count } = sleep.lasting.statesOf(id);

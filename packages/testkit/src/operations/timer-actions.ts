@@ -26,7 +26,10 @@ export const TIMER_ACTIONS: Readonly<Record<string, Action>> = {
 export const FAR_TIMER_ACTIONS: Readonly<Record<string, Action>> = {
   farTimer: (scene, group) => {
     const after = farDelay(scene);
-    return after !== undefined && scene.begin(followFar(scene, scene.random.pick([group, `far ${scene.timers.calls.length}`]), after));
+    return (
+      after !== undefined &&
+      scene.begin(followFar(scene, scene.random.pick([group, `far ${scene.timers.calls.length}`]), after))
+    );
   },
   // The next actions then meet the wakes for these timers.
   awaitFarTimers: (scene) => {

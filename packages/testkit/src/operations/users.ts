@@ -40,7 +40,12 @@ export class Users {
   async open(): Promise<void> {
     const { clients, consumers, programs } = this.#scene;
     await clients.admin.topics.create({ name: USERS, partitions: 2, ...QUICK_EXPIRY });
-    await clients.admin.subscriptions.create({ topic: USERS, name: PROFILES, steps: true, maxDeliveries: 100 });
+    await clients.admin.subscriptions.create({
+      topic: USERS,
+      name: PROFILES,
+      steps: true,
+      maxDeliveries: 100,
+    });
     programs.push((worker) => this.work(worker));
     for (const worker of consumers) this.work(worker);
   }
@@ -63,7 +68,9 @@ export class Users {
     const scene = this.#scene;
     const { producer } = scene.clients;
     const sent = { group, value: `<${++this.#values}>`, from: scene.now, until: Number.POSITIVE_INFINITY };
-    const timers = scene.random.chance(0.3) ? { reminder: { value: sent.value, after: REMINDER_MILLISECONDS } } : {};
+    const timers = scene.random.chance(0.3)
+      ? { reminder: { value: sent.value, after: REMINDER_MILLISECONDS } }
+      : {};
     producer.resumeGroup(USERS, group);
     await producer.send(USERS, { group, value: sent.value, timers });
     this.#sent.push({ ...sent, until: scene.now });
@@ -88,7 +95,9 @@ export class Users {
   /** Gives the subscription all messages again. */
   async reset(): Promise<void> {
     const { clients, random } = this.#scene;
-    await clients.admin.subscriptions.reset(USERS, PROFILES, 'earliest', { state: random.pick(['keep', 'clear']) });
+    await clients.admin.subscriptions.reset(USERS, PROFILES, 'earliest', {
+      state: random.pick(['keep', 'clear']),
+    });
   }
 
   /** Reads a group's messages and its state in each way. */
@@ -98,12 +107,18 @@ export class Users {
     const owed = this.#sent.filter((sent) => sent.group === group);
     for (const filter of [{ group }, {}]) {
       let text = '';
-      for await (const { value } of cluster.reader().read({ topic: USERS, untilEnd: true, ...filter })) text += value;
+      for await (const { value } of cluster.reader().read({ topic: USERS, untilEnd: true, ...filter }))
+        text += value;
       this.#refuseDeleted(text, from, 'a reader');
       const lost = owed.find((sent) => !text.includes(sent.value) && !this.#mayBeDeleted(sent));
-      if (lost !== undefined) world.faults.push(`no loss: a reader misses ${lost.value} of the user ${group}`);
+      if (lost !== undefined)
+        world.faults.push(`no loss: a reader misses ${lost.value} of the user ${group}`);
     }
-    this.#refuseDeleted(`${await admin.subscriptions.state(USERS, PROFILES, group)}`, from, 'a read of a state');
+    this.#refuseDeleted(
+      `${await admin.subscriptions.state(USERS, PROFILES, group)}`,
+      from,
+      'a read of a state',
+    );
     for await (const { state } of admin.subscriptions.listStates(USERS, PROFILES))
       this.#refuseDeleted(`${state}`, from, 'the list of states');
   }
@@ -112,7 +127,8 @@ export class Users {
   async close(): Promise<void> {
     const scene = this.#scene;
     const { admin } = scene.clients;
-    const retry = (run: () => Promise<void>): Promise<void> => scene.until('deleted', () => run().then(() => undefined));
+    const retry = (run: () => Promise<void>): Promise<void> =>
+      scene.until('deleted', () => run().then(() => undefined));
     await retry(() => this.reset());
     await scene.until('no loss', async () => {
       const { partitions } = await admin.subscriptions.get(USERS, PROFILES);
@@ -148,10 +164,12 @@ export class Users {
   #refuseDeleted(text: string, at: number, who: string): void {
     const isDeleted = (sent: Sent): boolean =>
       this.#deletions.some(
-        ({ group, from, until, isConfirmed }) => isConfirmed && group === sent.group && sent.until <= from && until <= at,
+        ({ group, from, until, isConfirmed }) =>
+          isConfirmed && group === sent.group && sent.until <= from && until <= at,
       );
     const found = this.#sent.find((sent) => text.includes(sent.value) && isDeleted(sent));
-    if (found !== undefined) this.#scene.world.faults.push(`deleted: ${who} gets ${found.value} of the user ${found.group}`);
+    if (found !== undefined)
+      this.#scene.world.faults.push(`deleted: ${who} gets ${found.value} of the user ${found.group}`);
   }
 }
 

@@ -115,7 +115,9 @@ export function checkAccount(
 export function checkStateRead(read: StateRead, runs: readonly Run[], calls: readonly Intervention[]): void {
   const last = runs.findLast(({ at }) => at <= read.from);
   const since = calls.filter(({ from, until }) => from <= read.until && until >= (last?.at ?? 0));
-  const chosen = since.flatMap(({ state }) => (state === 'keep' ? [] : [state === 'clear' ? undefined : state]));
+  const chosen = since.flatMap(({ state }) =>
+    state === 'keep' ? [] : [state === 'clear' ? undefined : state],
+  );
   if (![last?.after, ...chosen].some((state) => same(state, read.state)))
     throw new Error(
       `state: ${read.group} sleeps with ${JSON.stringify(read.state)} after ${JSON.stringify(last?.after)}`,

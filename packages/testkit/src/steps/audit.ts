@@ -1,6 +1,13 @@
 import { unlessRefused } from '../operations/clients.ts';
 import { nameOf, ORDERS, type Stored } from '../operations/ledger.ts';
-import { type Account, checkAccount, checkDueTimes, checkEmits, checkStateRead, type Run } from './account-checker.ts';
+import {
+  type Account,
+  checkAccount,
+  checkDueTimes,
+  checkEmits,
+  checkStateRead,
+  type Run,
+} from './account-checker.ts';
 import { type Bank, RECEIPTS } from './bank.ts';
 
 /**
@@ -20,7 +27,8 @@ export async function audit(bank: Bank): Promise<string[]> {
   for (const [group, end] of ends) {
     const calls = bank.interventions.filter(({ head }) => head === undefined || head.group === group);
     sum += (end.before?.cents ?? 0) - checkAccount(ledger.of(group), [...bank.committed(group), end], calls);
-    for (const read of bank.reads) if (read.group === group) checkStateRead(read, bank.committed(group), calls);
+    for (const read of bank.reads)
+      if (read.group === group) checkStateRead(read, bank.committed(group), calls);
   }
   const accounts = [...ends.keys()].map((group) => bank.committed(group));
   for (const group of new Set([...bank.accounts, ...ends.keys()]))

@@ -3,7 +3,14 @@ import { RejectMessage } from '@seriatim/client';
 import { type Clients, REPORTED_EVENTS } from '../operations/clients.ts';
 import { DEAD_LETTERS, ORDERS } from '../operations/ledger.ts';
 import type { Scene } from '../operations/scene.ts';
-import { type Account, type Entry, entryOf, type Intervention, type Run, type StateRead } from './account-checker.ts';
+import {
+  type Account,
+  type Entry,
+  entryOf,
+  type Intervention,
+  type Run,
+  type StateRead,
+} from './account-checker.ts';
 
 /** Each run emits its hash to this topic. So the topic shows which runs were committed. */
 export const RECEIPTS: string = DEAD_LETTERS;
@@ -92,7 +99,8 @@ export class Bank {
     const { scene } = this;
     const { random } = scene;
     const values = Array.from({ length: 1 + random.below(2) }, (_, at) => {
-      const timer = options.timer ?? random.pick(['leave', 'leave', 'cancel', 1, 1 + random.below(500)] as const);
+      const timer =
+        options.timer ?? random.pick(['leave', 'leave', 'cancel', 1, 1 + random.below(500)] as const);
       const [id, cents] = [scene.nextValue(group).trim(), -1 - random.below(999)];
       if (options.isPoison && at === 0) this.#poison.add(id);
       return encode({ type: 'transfer', id, cents, to: options.to ?? random.pick(this.accounts), timer });
@@ -113,7 +121,10 @@ export class Bank {
   /** The groups and their accounts, from the list of states. */
   async list(): Promise<[string, Account][]> {
     const listed: [string, Account][] = [];
-    for await (const { group, state } of this.scene.clients.admin.subscriptions.listStates(ORDERS, this.subscription))
+    for await (const { group, state } of this.scene.clients.admin.subscriptions.listStates(
+      ORDERS,
+      this.subscription,
+    ))
       listed.push([group, JSON.parse(`${state}`)]);
     return listed;
   }

@@ -27,7 +27,9 @@ export function countMeetings(bank: Bank): void {
       if (message === undefined || at < restoredAt) continue;
       const source = sourceOfState(run, runs[place - 1]);
       const isFirstTime = runs.findIndex((one) => one.message === message) === place;
-      const since = sleeps.filter(({ sleptAt }) => source !== undefined && source.at < sleptAt && sleptAt < at);
+      const since = sleeps.filter(
+        ({ sleptAt }) => source !== undefined && source.at < sleptAt && sleptAt < at,
+      );
       count({
         steps: true,
         stepsForHandlerTimer: entryOf(message).type === 'timeout',
@@ -35,7 +37,9 @@ export function countMeetings(bank: Bank): void {
         stepsAfterSleep: isFirstTime && followsSleep(message),
         stepsInAddedPartition: message.partition >= FIRST_PARTITIONS,
         statesAfterSleep: since.length > 0,
-        statesRestoredAsleep: since.some(({ sleptAt, wokeAt }) => sleptAt < restoredAt && restoredAt < wokeAt),
+        statesRestoredAsleep: since.some(
+          ({ sleptAt, wokeAt }) => sleptAt < restoredAt && restoredAt < wokeAt,
+        ),
         statesAfterMove: source !== undefined && source.message.partition !== message.partition,
         statesAfterRetention: source !== undefined && source.message.removedAt < at,
         statesAfterRestore: source !== undefined && source.at < restoredAt,

@@ -5,18 +5,31 @@ import { bundled } from '../support/bundled.ts';
 const SEEDS_MAX = 12;
 
 test.each([
-  ['transferAsleep,creditAsleep,closeAsleep,setStateAsleep', 'statesAsleep,statesAfterSleep,statesReadAsleep,statesListedAsleep,setStateAsleep'],
-  ['transfer,rewindAsleep,resetKeepAsleep,resetClearAsleep,unsubscribeAsleep', 'rewindAsleep,resetKeepAsleep,resetClearAsleep,unsubscribeAsleep'],
+  [
+    'transferAsleep,creditAsleep,closeAsleep,setStateAsleep',
+    'statesAsleep,statesAfterSleep,statesReadAsleep,statesListedAsleep,setStateAsleep',
+  ],
+  [
+    'transfer,rewindAsleep,resetKeepAsleep,resetClearAsleep,unsubscribeAsleep',
+    'rewindAsleep,resetKeepAsleep,resetClearAsleep,unsubscribeAsleep',
+  ],
   ['transferAsleep,moveAsleep', 'presentStaysAsleep,presentStaysWoken,formerStaysAsleep,formerStaysWoken'],
-  ['transfer,transfer,retentionAsleep,backUpAsleep', 'sleepingStatesCopied,sleepingSegmentsFreed,statesRestoredAsleep'],
-  ['farTimer,farHandlerTimer,send,awaitFarTimers', 'timersAsleep,timersAfterSleep,timersChangedAsleep'],
+  [
+    'transfer,transfer,retentionAsleep,backUpAsleep',
+    'sleepingStatesCopied,sleepingSegmentsFreed,statesRestoredAsleep',
+  ],
+  ['farTimer,farHandlerTimer,send,awaitFarTimers', 'timersAsleep,timersAfterSleep'],
+  ['farTimer,send', 'timersChangedAsleep'],
   ['transferAsleep,killAfterLastingSleep', 'killsAfterLastingSleep'],
   ['transferAsleep,killAfterLastingWake', 'killsAfterLastingWake'],
   ['transferAsleep,damageIndex,deleteIndex', 'indexesDamagedAsleep,indexesDeletedAsleep'],
-  ['transferAsleep,transferAsleep,wipeNode,removeNode', 'nodesWipedAsleep,nodesReplacedAsleep'],
+  ['transferAsleep,replaceNodeAsleep', 'nodesWipedAsleep,nodesReplacedAsleep'],
   ['follow,send,send,idle,move,kill', 'followedAfterSleep,followedAfterMove'],
   ['follow,send,send,retentionBySize,powerCut', 'followedAfterRemoval'],
-  ['deleteUser,sendToUser,resetUsers,backup,wipeNode', 'groupsDeletedAsleep,movedGroupsDeletedAsleep,deletionsRestored,nodesWiped'],
+  [
+    'deleteUser,sendToUser,resetUsers,backup,wipeNode',
+    'groupsDeletedAsleep,movedGroupsDeletedAsleep,deletionsRestored,nodesWiped',
+  ],
 ])('with %s, no rule is broken, and these counts rise: %s', async (actions, names) => {
   let missing = names.split(',');
   for (let seed = 1; seed <= SEEDS_MAX && missing.length > 0; seed++) {

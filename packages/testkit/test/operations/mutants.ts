@@ -528,7 +528,11 @@ export const mutants: readonly OperationMutant[] = [
     rule: 'lasting',
     actions: 'retentionAsleep,transfer',
     seed: 1,
-    edits: edit('broker/src/partition/leader/retention/state-carrier.ts', ", sleep.lasting.first('firstIndex'))", ')'),
+    edits: edit(
+      'broker/src/partition/leader/retention/state-carrier.ts',
+      ", sleep.lasting.first('firstIndex'))",
+      ')',
+    ),
   },
   {
     name: 'sleeping states are never copied forward',
@@ -566,15 +570,23 @@ export const mutants: readonly OperationMutant[] = [
     name: 'the list of states leaves out sleeping groups',
     rule: 'list',
     actions: 'transfer,idle',
-    seed: 1,
-    edits: edit('broker/src/partition/leader/steps/state-page.ts', 'record === undefined && !state.names.has(number)', '!state.names.has(number)'),
+    seed: 2,
+    edits: edit(
+      'broker/src/partition/leader/steps/state-page.ts',
+      'record === undefined && !state.names.has(number)',
+      '!state.names.has(number)',
+    ),
   },
   {
     name: 'a reset gives a consumer deleted messages',
     rule: 'deleted',
     actions: 'deleteUser,resetUsers',
     seed: 1,
-    edits: edit('broker/src/partition/leader/dispatch/group-intake.ts', 'if (!state.deleted.covers(run)) return false;', 'return false;'),
+    edits: edit(
+      'broker/src/partition/leader/dispatch/group-intake.ts',
+      'if (!state.deleted.covers(run)) return false;',
+      'return false;',
+    ),
   },
   {
     name: 'a restored node forgets deletions',
@@ -588,7 +600,11 @@ export const mutants: readonly OperationMutant[] = [
     rule: 'follower',
     actions: 'follow,send',
     seed: 1,
-    edits: edit('client/src/reader/read-start.ts', ', afterSequence, routeEpoch: epoch', ', afterSequence: afterSequence + 1, routeEpoch: epoch'),
+    edits: edit(
+      'client/src/reader/read-start.ts',
+      ', afterSequence, routeEpoch: epoch',
+      ', afterSequence: afterSequence + 1, routeEpoch: epoch',
+    ),
   },
   {
     name: 'the old partition of a moved group keeps its state for ever',

@@ -26,7 +26,10 @@ test.each([
   ['transfer,transfer,wakeAccount', 'stepsAfterSleep,emitsAfterSleep'],
   ['transfer,transfer,move,addPartition,backup', 'statesAfterMove,stepsInAddedPartition,statesAfterRestore'],
   ['transfer,retentionByAge,wait', 'statesAfterRetention'],
-  ['transfer,follow,follow,moveAsleep', 'statesAfterSleep,statesReadAsleep,formerStaysWoken,followedAfterSleep'],
+  [
+    'transfer,follow,follow,moveAsleep',
+    'statesAfterSleep,statesReadAsleep,formerStaysWoken,followedAfterSleep',
+  ],
 ])('with %s, committed steps meet other features: %s', async (actions, meetings) => {
   const { violations, counts } = await simulateOperations(1, actions.split(','));
   expect(violations).toEqual([]);
