@@ -16,14 +16,17 @@ const LEAD_MILLISECONDS = 5_000;
 const SHARED_LEAD_MILLISECONDS = 30_000;
 /** While this many groups that woke for a timer wait for it to fire, no further ones wake early. */
 const EARLY_GROUPS_MAX = 65_536;
-/** While the timers in memory are this late, they have enough to do, and wakes slow down. */
+/** Wakes for timers wait while this many groups in memory have a timer that is this late. */
+const BACKLOG_GROUPS = 2_048;
 const BACKLOG_MILLISECONDS = 1_000;
 const BACKLOG_PAUSE_MILLISECONDS = 50;
 /** A review keeps its stays awake for so many rounds of the leader's upkeep. */
 const REVIEW_ROUNDS = 2;
 /** A command takes about 300 bytes of memory. With fewer records on average, small ones merge. */
 const COMMAND_RECORDS_MIN = 64;
-/** Commands that one round merges. A partition with no more than these merges none. */
+/** A command with this many bytes to copy is not small. Merging full commands would never end. */
+const SMALL_COMMAND_BYTES = 32 * 1024;
+/** Commands that one round merges. A partition with no more small ones than these merges none. */
 const MERGED_AT_ONCE = 256;
 
 export interface ScheduledWakesOptions
@@ -85,15 +88,15 @@ export class ScheduledWakes {
   }
 
   async #wakeForTimers(): Promise<void> {
-    const { clock, holdsTimers, idleGroups, state, term } = this.#options;
+    const { clock, idleGroups, state, term } = this.#options;
     const now = agreedTime(clock);
-    if (now === null || holdsTimers() || state.sleep.lasting.sums.timers === 0) return;
+    if (now === null || !this.#canFire || state.sleep.lasting.sums.timers === 0) return;
     for (const { index, firstDue } of state.sleep.lasting.before('firstDue', now + LEAD_MILLISECONDS)) {
       await idleGroups.untilFewWoken();
+      while (this.#canFire && this.#hasBacklog()) await term.pause(BACKLOG_PAUSE_MILLISECONDS);
       const time = clock.wallTime();
-      if (state.timers.firstDue < time - BACKLOG_MILLISECONDS) await term.pause(BACKLOG_PAUSE_MILLISECONDS);
       const isCrowded = this.#earlyGroups(time) >= EARLY_GROUPS_MAX;
-      if (holdsTimers() || (isCrowded && firstDue > time)) return;
+      if (!this.#canFire || (isCrowded && firstDue > time)) return;
       const until = time + (isCrowded ? LEAD_MILLISECONDS : SHARED_LEAD_MILLISECONDS);
       await this.#wake(
         index,
@@ -101,6 +104,19 @@ export class ScheduledWakes {
         (groups) => this.#early.push({ groups: groups.length, until }),
       );
     }
+  }
+
+  /** On a full disk no timer can fire, and wake commands would use up the reserve. */
+  get #canFire(): boolean {
+    return !this.#options.holdsTimers() && this.#options.diskHasRoom();
+  }
+
+  #hasBacklog(): boolean {
+    const { clock, state } = this.#options;
+    let groups = 0;
+    for (const _ of state.timers.dueGroups(clock.wallTime() - BACKLOG_MILLISECONDS))
+      if (++groups === BACKLOG_GROUPS) return true;
+    return false;
   }
 
   /** About how many groups have woken for a timer that is not due yet. */
@@ -120,7 +136,7 @@ export class ScheduledWakes {
   }
 
   async #reviewMoved(): Promise<void> {
-    const { clock, clockTrusted, idleGroups, settings, state } = this.#options;
+    const { clock, clockTrusted, diskHasReserve, idleGroups, settings, state } = this.#options;
     const end = clock.wallTime() - reviewAge(settings());
     if (!clockTrusted()) return;
     // A leader with a wrong clock can have put a review off for years.
@@ -128,6 +144,7 @@ export class ScheduledWakes {
       firstMoved < end || (firstMoved !== NEVER && isFuture(clock, firstMoved - REVIEW_PAUSE_MILLISECONDS));
     for (const { index } of [...state.sleep.lasting.commands.values()].filter(isDue)) {
       await idleGroups.untilFewWoken();
+      if (!diskHasReserve()) return;
       await this.#review(index, isDue);
     }
   }
@@ -148,11 +165,13 @@ export class ScheduledWakes {
   async #mergeSmall(): Promise<void> {
     const { diskHasRoom, state } = this.#options;
     const { commands, sums } = state.sleep.lasting;
-    const areSmall = commands.size > MERGED_AT_ONCE && sums.records < commands.size * COMMAND_RECORDS_MIN;
-    if (!areSmall || !diskHasRoom()) return;
-    const smallest = [...commands.values()].sort((a, b) => a.records - b.records).slice(0, MERGED_AT_ONCE);
-    for (const { index, records } of smallest)
-      if (records < COMMAND_RECORDS_MIN) await this.#wake(index, () => true);
+    if (sums.records >= commands.size * COMMAND_RECORDS_MIN || !diskHasRoom()) return;
+    const small = [...commands.values()].filter(
+      ({ copyBytes, records }) => records < COMMAND_RECORDS_MIN && copyBytes < SMALL_COMMAND_BYTES,
+    );
+    if (small.length <= MERGED_AT_ONCE) return;
+    const smallest = small.sort((a, b) => a.records - b.records).slice(0, MERGED_AT_ONCE);
+    for (const { index } of smallest) await this.#wake(index, () => true);
   }
 
   /** A later round repeats a wake that is refused. */
