@@ -1,6 +1,13 @@
 import { unlessRefused } from '../operations/clients.ts';
 import { nameOf, ORDERS, type Stored } from '../operations/ledger.ts';
-import { checkAccount, checkDueTimes, checkEmits, type Run } from './account-checker.ts';
+import {
+  type Account,
+  checkAccount,
+  checkDueTimes,
+  checkEmits,
+  checkStateRead,
+  type Run,
+} from './account-checker.ts';
 import { type Bank, RECEIPTS } from './bank.ts';
 
 /**
@@ -20,6 +27,8 @@ export async function audit(bank: Bank): Promise<string[]> {
   for (const [group, end] of ends) {
     const calls = bank.interventions.filter(({ head }) => head === undefined || head.group === group);
     sum += (end.before?.cents ?? 0) - checkAccount(ledger.of(group), [...bank.committed(group), end], calls);
+    for (const read of bank.reads)
+      if (read.group === group) checkStateRead(read, bank.committed(group), calls);
   }
   const accounts = [...ends.keys()].map((group) => bank.committed(group));
   for (const group of new Set([...bank.accounts, ...ends.keys()]))
@@ -50,12 +59,24 @@ async function drain(bank: Bank): Promise<Map<string, Run>> {
       if (before?.timer !== undefined && !timers.isTimeLost) return `the timer of ${group} is not seen`;
       ends.set(group, { at: scene.now, generation: Number.POSITIVE_INFINITY, before });
     }
+    const asleep = ledger.groups(ORDERS).filter((group) => ledger.sleepers.current(ORDERS, group));
+    const listed = await bank.list();
     const arrives = ledger.changes
       .slice(changes)
       .some((change) => change === 'message' || change === 'letter');
-    return arrives ? 'messages still arrive' : undefined;
+    if (arrives) return 'messages still arrive';
+    checkList(listed, ends);
+    scene.count('statesListedAsleep', listed.filter(([group]) => asleep.includes(group)).length);
+    return undefined;
   });
   return ends;
+}
+
+/** While nothing changes, the list has each state exactly once. */
+function checkList(listed: readonly (readonly [string, Account])[], ends: ReadonlyMap<string, Run>): void {
+  const read = [...ends].flatMap(([group, { before }]) => (before === undefined ? [] : [[group, before]]));
+  const [got, wanted] = [listed, read].map((pairs) => pairs.map((pair) => JSON.stringify(pair)).sort());
+  if (`${got}` !== `${wanted}`) throw new Error(`list: it has ${got}, and not ${wanted}`);
 }
 
 function checkStoredOnce(messages: readonly Stored[]): void {
