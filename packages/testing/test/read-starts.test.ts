@@ -1,7 +1,11 @@
 /** Where a read begins, on a whole node. */
 import type { ReadOptions } from '@seriatim/client';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { TestBroker } from '../src/index.ts';
+
+const ANY = {
+  '~standard': { version: 1, vendor: 'test', validate: (value: unknown) => ({ value }) },
+} as const;
 
 /** The group `g` has the messages 1 to 6, a minute apart, and moves after the third. */
 async function setUp() {
@@ -28,7 +32,18 @@ async function setUp() {
     return messages;
   };
   const sequences = async (options: Partial<ReadOptions>) => (await read(options)).map((one) => one.sequence);
-  return { broker, cluster, admin, producer, read, sequences, removed };
+  /** Returns the list that gets the sequences. */
+  const follow = (options: Partial<ReadOptions>): number[] => {
+    const seen: number[] = [];
+    const messages = cluster.reader().read({ topic: 't', group: 'g', onRemoved, ...options });
+    const collect = async () => {
+      for await (const { sequence } of messages) seen.push(sequence);
+    };
+    // The read fails when the broker closes.
+    collect().catch(() => {});
+    return seen;
+  };
+  return { broker, cluster, admin, producer, follow, read, sequences, removed };
 }
 
 describe('a read of a group that has moved', () => {
@@ -42,24 +57,23 @@ describe('a read of a group that has moved', () => {
       expect(await sequences({ after: sequence })).toEqual(later);
       expect(await sequences({ after: message })).toEqual(later);
       expect(await sequences({ last: later.length })).toEqual(later);
-      expect(await sequences({ since: timestamp + 1 })).toEqual(later);
-      expect(await sequences({ since: new Date(timestamp) })).toEqual([sequence, ...later]);
+      expect(await sequences({ from: { time: timestamp + 1 } })).toEqual(later);
+      expect(await sequences({ from: { time: new Date(timestamp) } })).toEqual([sequence, ...later]);
     }
     expect(await sequences({ last: 50 })).toHaveLength(6);
     expect(await sequences({ after: 0 })).toHaveLength(6);
     expect(await sequences({ group: 'nobody', last: 5 })).toEqual([]);
     expect(removed).toEqual([]);
-    await expect(read({ after: 7 })).rejects.toMatchObject({ code: 'OFFSET_OUT_OF_RANGE' });
+    await expect(read({ after: { ...all[5], sequence: 7 } })).rejects.toMatchObject({
+      code: 'OFFSET_OUT_OF_RANGE',
+    });
   });
 
   it('gives typed values', async () => {
     const { cluster } = await setUp();
-    const schema = {
-      '~standard': { version: 1, vendor: 'test', validate: (value: unknown) => ({ value }) },
-    } as const;
     const values = [];
     for await (const { value } of cluster
-      .topic('t', { schema })
+      .topic('t', { schema: ANY })
       .read({ group: 'g', last: 2, untilEnd: true }))
       values.push(value);
     expect(values).toEqual([5, 6]);
@@ -82,23 +96,92 @@ describe('a read of a group that has moved', () => {
 
 it('a read of a whole topic begins at a time', async () => {
   const { read } = await setUp();
-  const since = (await read({}))[4]?.timestamp;
-  const messages = await read({ group: undefined, since });
+  const time = (await read({}))[4]?.timestamp ?? 0;
+  const messages = await read({ group: undefined, from: { time } });
   expect(messages.filter(({ group }) => group === 'g').map(({ sequence }) => sequence)).toEqual([5, 6]);
   expect(messages.length).toBeLessThanOrEqual(4);
 });
 
+it('a sequence that a group does not have gives all its messages, before and after it begins', async () => {
+  const { broker, producer, follow, sequences } = await setUp();
+  const early = follow({ group: 'new', after: 17 });
+  await broker.advance('1s');
+  for (const value of ['1', '2']) await producer.send('t', { group: 'new', value });
+  await broker.advance('1s');
+  expect([early, await sequences({ group: 'new', after: 17 })]).toEqual([
+    [1, 2],
+    [1, 2],
+  ]);
+});
+
+describe('a read of a deleted group that has moved', () => {
+  it('gives only later messages, and counts the deleted ones that it was asked for', async () => {
+    const { admin, producer, read, sequences, removed } = await setUp();
+    const [, second] = await read({});
+    const starts = [{ after: 2 }, { after: second }, { after: 6 }, { last: 3 }, { last: 50 }];
+    const fromEach = async () => {
+      const results = [];
+      for (const start of [...starts, { from: { time: 0 } }])
+        results.push([await sequences(start), removed.splice(0)]);
+      return results;
+    };
+    const wanted = (given: number[], counts: number[]) =>
+      counts.map((count) => [given, count === 0 ? [] : [count]]);
+    await admin.groups.delete('t', 'g');
+    expect(await fromEach()).toEqual(wanted([], [4, 4, 0, 3, 6, 0]));
+    const { partition } = await producer.send('t', { group: 'g', value: '7' });
+    await admin.routes.move('t', ['g'], 1 - partition);
+    await producer.send('t', { group: 'g', value: '8' });
+    expect(await fromEach()).toEqual(wanted([7, 8], [4, 4, 0, 1, 6, 0]));
+    expect([await sequences({ last: 1 }), await sequences({ after: 7 }), removed]).toEqual([[8], [8], []]);
+  });
+
+  it('goes on if it is live, and counts each deleted message once', async () => {
+    const { broker, admin, producer, follow, removed } = await setUp();
+    const live = follow({ last: 2 });
+    await broker.advance('1s');
+    await admin.groups.delete('t', 'g');
+    const late = follow({ after: 4 });
+    await broker.advance('1s');
+    await producer.send('t', { group: 'g', value: '7' });
+    await broker.advance('1s');
+    expect([live, late, removed]).toEqual([[5, 6, 7], [7], [2]]);
+  });
+});
+
+it('a read ignores fields of the program that it cannot use, with a warning', async () => {
+  const { cluster, read, sequences } = await setUp();
+  const all = [1, 2, 3, 4, 5, 6];
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  for (const [options, ignored] of [
+    [{ from: 'earliest', since: Date.now() }, 'since'],
+    [{ from: 'earliest', after: 3 }, 'after'],
+    [{ after: 0, last: 1 }, 'last'],
+    [{ after: new Date() }, 'after'],
+    [{ last: true }, 'last'],
+    [{ onRemoved: 'skip' }, 'onRemoved'],
+  ] as const) {
+    warn.mockClear();
+    expect(await sequences(options as Partial<ReadOptions>)).toEqual(all);
+    expect(`${warn.mock.calls[0]?.[0]}`).toContain(`option "${ignored}" is ignored`);
+  }
+  expect(await read({ group: undefined, last: 1 })).toHaveLength(12);
+  expect(await read({ partition: 0, after: 5 })).toEqual(await read({ partition: 0 }));
+  const typed = cluster
+    .topic('t', { schema: ANY })
+    .read({ group: 'g', after: 'lunch', since: '2026-01-01' } as never);
+  expect((await typed.next()).value).toMatchObject({ value: 1 });
+  await typed.return();
+});
+
 it.each([
-  [{ last: 1, group: undefined }, 'last'],
-  [{ after: 1, partition: 0 }, 'after'],
-  [{ after: 1, last: 1 }, 'last'],
-  [{ from: 'latest', since: 1 }, 'since'],
-  [{ last: -1 }, 'last'],
-  [{ after: { sequence: 1 } }, 'after.routeEpoch'],
-  [{ since: new Date(Number.NaN) }, 'since'],
-])('a read with %j is refused', async (options, field) => {
+  [{ time: new Date(Number.NaN) }, 'from.time'],
+  [{ time: '2026-01-01' }, 'from.time'],
+  [{}, 'from'],
+])('a read from %j is refused', async (from, field) => {
   const { read } = await setUp();
-  await expect(read(options as ReadOptions)).rejects.toMatchObject({
+  await expect(read({ from } as ReadOptions)).rejects.toMatchObject({
     code: 'INVALID_ARGUMENT',
     details: { field },
   });

@@ -55,6 +55,8 @@ export const TIMERS_LEVEL = 8;
 export const STEPS_LEVEL = 8;
 /** A group's list of timers says which handler has set each one, and which have fired. */
 export const HANDLER_TIMERS_LEVEL = 9;
+/** The states of a subscription can be listed. */
+export const STATE_LIST_LEVEL = 9;
 /** Groups can be deleted. */
 export const DELETE_GROUP_LEVEL = 9;
 /** An outbox sets stuck sends aside, and outlives its topic. */

@@ -2,6 +2,7 @@ import { type IdentityLimits, NO_LIMITS } from '@seriatim/protocol';
 import { expect, test } from 'vitest';
 import { ManualClock } from '../../../testkit/test/support/manual-clock.ts';
 import { AuditLog } from '../../src/access/audit-log.ts';
+import { CALL_RULES } from '../../src/access/call-rules.ts';
 import { Caller } from '../../src/access/caller.ts';
 import { Quota } from '../../src/access/quota.ts';
 
@@ -9,16 +10,27 @@ const clock = new ManualClock();
 const reached = (name: string, retryAfterMs: number) =>
   expect.objectContaining({ reached: { name, retryAfterMs } });
 
-function callerWith(limits: Partial<IdentityLimits>): Caller {
+function callerWith(limits: Partial<IdentityLimits>, grants: string[] = []): Caller {
   const identity = {
     name: 'a',
-    grants: [],
+    grants,
     limits: { ...NO_LIMITS, ...limits },
     tokenHash: '',
     createdMs: 0,
   };
   return new Caller(identity, '', new Quota(clock, identity), new AuditLog(1, clock, () => {}));
 }
+
+test('only a caller with admin on the topic may delete a group', () => {
+  const needs = CALL_RULES.DeleteGroup.needs({ topic: 't', group: 'g', who: '', why: '' }, {} as never);
+  const deleteWith = (...grants: string[]): void => {
+    for (const need of needs) callerWith({}, grants).require('DeleteGroup', need);
+  };
+  expect(() => deleteWith('produce:*', 'read:*', 'consume:*', 'resolve:*', 'admin:other')).toThrow(
+    expect.objectContaining({ code: 'PERMISSION_DENIED' }),
+  );
+  deleteWith('admin:t');
+});
 
 test.each([
   ['connections', 'connections'],

@@ -50,7 +50,7 @@ function startOf({ from, after, last, group, partition }: ReadCommandOptions): S
     throw new UsageError(`--${last === undefined ? 'after' : 'last'} needs --group, and no --partition`);
   }
   if (typeof from === 'string') return { from };
-  if ('time' in from) return { since: Math.max(0, Number(from.time)) };
+  if ('time' in from) return { from: { time: Math.max(0, Number(from.time)) } };
   if (partition === undefined) throw new UsageError('--from with an offset needs --partition');
   return { from: from.offset };
 }

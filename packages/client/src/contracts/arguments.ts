@@ -84,7 +84,7 @@ export const shortName = (name: string): string => name.replace(/(Milliseconds|M
 const shownWarnings = new Set<string>();
 
 /** Warns once for each field and reason. */
-function warnIgnored(field: string, reason: string, detail: string): void {
+export function warnIgnored(field: string, reason: string, detail: string): void {
   const warning = `the option "${field}" is ignored, because ${reason}`;
   if (shownWarnings.has(warning)) return;
   shownWarnings.add(warning);
@@ -178,6 +178,19 @@ export function milliseconds(least = 0): Check<number> {
 /** Also accepts `undefined` and `null`. Both mean that the value is absent. */
 export function optional<T>(check: Check<T>): Check<T | undefined> {
   return (value, field) => (value === undefined || value === null ? undefined : check(value, field));
+}
+
+/** For a name that programs also use themselves: it ignores a wrong value with a warning. */
+export function orIgnored<T>(check: Check<T>): Check<T | undefined> {
+  return (value, field) => {
+    try {
+      return optional(check)(value, field);
+    } catch (error) {
+      if (!(error instanceof SeriatimError)) throw error;
+      warnIgnored(field, 'its value is not valid', ` (${error.message})`);
+      return undefined;
+    }
+  };
 }
 
 const array = accepting<readonly unknown[]>('an array', Array.isArray);

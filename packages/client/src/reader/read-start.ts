@@ -11,10 +11,13 @@ import {
 } from '@seriatim/protocol';
 import {
   accepting,
-  type Check,
+  type Checks,
   invalidArgument,
   object,
+  optional,
   orDigits,
+  orIgnored,
+  warnIgnored,
   wholeNumber,
 } from '../contracts/arguments.ts';
 
@@ -27,19 +30,17 @@ export interface MessagePosition {
   readonly sequence: number;
 }
 
-/** The options of a read that say where it begins. Give at most one of them. */
+/** The options of a read that say where it begins. Of several, the first one in this list counts. */
 export interface StartOptions {
-  /** Default: `earliest`. An offset needs a partition. */
-  readonly from?: ReadFrom | undefined;
   /**
-   * Begin with the first message whose time stamp is at least this: a date, or milliseconds since
-   * 1970-01-01 UTC.
+   * Default: `earliest`. An offset needs a partition. `{ time }` means the first message whose time
+   * stamp is at least this: a date, or milliseconds since 1970-01-01 UTC.
    */
-  readonly since?: Date | number | undefined;
+  readonly from?: ReadFrom | { readonly time: Date | number } | undefined;
   /**
    * Begin after this message of `group`. A group that has ended begins at sequence 1 again. With a
-   * position, the read then gives all its new messages. A plain sequence means the group as it is
-   * now, and one beyond its last fails with OFFSET_OUT_OF_RANGE.
+   * position, the read then gives all its new messages. With a plain sequence, it does so only while
+   * the group is below that sequence.
    */
   readonly after?: number | MessagePosition | undefined;
   /** Begin with the newest messages of `group`, at most so many. */
@@ -56,43 +57,48 @@ export type ReadStart =
 const count = orDigits(wholeNumber());
 const time = accepting<number>('a date, or milliseconds since 1970', (value) => isWhole(value));
 const isWhole = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) >= 0;
+const place = accepting<ReadFrom>(
+  'earliest, latest, an offset (a whole number from 0 on) or { time }',
+  (value) => value === 'earliest' || value === 'latest' || isWhole(value),
+);
 
-export const START_CHECKS: {
-  readonly [Name in keyof StartOptions]-?: Check<NonNullable<StartOptions[Name]>>;
-} = {
-  from: accepting(
-    'earliest, latest or an offset (a whole number from 0 on)',
-    (value) => value === 'earliest' || value === 'latest' || isWhole(value),
-  ),
-  since: (value, field) => time(isDate(value) ? value.getTime() : value, field),
-  after(value, field) {
+/** Earlier releases ignored `after` and `last`, so a program can have fields with these names. */
+export const START_CHECKS: Checks<StartOptions> = {
+  from: optional<NonNullable<StartOptions['from']>>((value, field) => {
+    if (typeof value !== 'object' || value === null || !('time' in value)) return place(value, field);
+    const given = value.time;
+    return { time: time(isDate(given) ? given.getTime() : given, `${field}.time`) };
+  }),
+  after: orIgnored<number | MessagePosition>((value, field) => {
     if (typeof value !== 'object') return count(value, field);
     const { routeEpoch, sequence } = object(value, field);
     return {
       routeEpoch: count(routeEpoch, `${field}.routeEpoch`),
       sequence: count(sequence, `${field}.sequence`),
     };
-  },
-  last: count,
+  }),
+  last: orIgnored(count),
 };
 
-/** Throws INVALID_ARGUMENT for options that do not go together. */
+/** Warns of the options that do not count. Throws INVALID_ARGUMENT for an offset alone. */
 export function startOf(
   options: StartOptions & { readonly partition?: number | undefined; readonly group?: string | undefined },
 ): ReadStart {
-  const { from = 'earliest', since, after, last, partition, group = '' } = options;
-  const [name, other] = (['from', 'since', 'after', 'last'] as const).filter(
-    (one) => options[one] !== undefined,
-  );
-  if (other !== undefined) throw invalidArgument(other, `a read has one start, and "${name}" is given too`);
+  const { from = 'earliest', after, last, partition, group = '' } = options;
   if (typeof from === 'number' && partition === undefined)
     throw invalidArgument('from', 'an offset needs a partition');
-  if ((name === 'after' || name === 'last') && (group === '' || partition !== undefined))
-    throw invalidArgument(name, 'it needs a group, and no partition');
-  if (since !== undefined) return { time: Number(since) };
-  if (last !== undefined) return { last };
-  if (after === undefined) return from;
-  return { after: typeof after === 'number' ? { routeEpoch: 0, sequence: after } : after };
+  const followsGroup = group !== '' && partition === undefined;
+  let chosen: keyof StartOptions | null = options.from === undefined ? null : 'from';
+  for (const name of ['after', 'last'] as const) {
+    if (options[name] === undefined) continue;
+    if (chosen !== null) warnIgnored(name, `"${chosen}" is given too`, '');
+    else if (followsGroup) chosen = name;
+    else warnIgnored(name, 'it needs a group, and no partition', '');
+  }
+  if (chosen === 'after' && after !== undefined)
+    return { after: typeof after === 'number' ? { routeEpoch: 0, sequence: after } : after };
+  if (chosen === 'last' && last !== undefined) return { last };
+  return typeof from === 'object' ? { time: Number(from.time) } : from;
 }
 
 /** True if the start means the first message that retention has left, from some point on. */

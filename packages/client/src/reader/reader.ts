@@ -1,7 +1,7 @@
 import { beginNow, CALL_OPTIONS, ClusterClient } from '../connection/cluster-client.ts';
 import { DEFAULT_TIMEOUT_MILLISECONDS } from '../connection/cluster-connection.ts';
 import { refreshWithin } from '../connection/request-sender.ts';
-import { callback, type Durations, fields, flag, optional } from '../contracts/arguments.ts';
+import { callback, type Durations, fields, flag, optional, orIgnored } from '../contracts/arguments.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import type { StoredMessage } from '../contracts/record.ts';
 import { nameText, partitionNumber } from '../contracts/request-checks.ts';
@@ -53,11 +53,8 @@ const READ = fields<ReadOptions>({
   topic: nameText,
   partition: optional(partitionNumber),
   group: optional(nameText),
-  from: optional(START_CHECKS.from),
-  since: optional(START_CHECKS.since),
-  after: optional(START_CHECKS.after),
-  last: optional(START_CHECKS.last),
-  onRemoved: optional(callback()),
+  ...START_CHECKS,
+  onRemoved: orIgnored(callback()),
   untilEnd: optional(flag),
 });
 
@@ -118,7 +115,8 @@ export class Reader extends ClusterClient {
           if (item.batch.length > 0) yield item.batch;
         } else {
           // All messages of an added partition are later than the start of this read.
-          const added = options.since === undefined ? { ...options, from: 'earliest' as const } : options;
+          const added =
+            typeof options.from === 'object' ? options : { ...options, from: 'earliest' as const };
           while (readers.length < item.partitions) readers.push(this.#open(added, readers.length, queue));
         }
       }

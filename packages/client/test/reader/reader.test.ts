@@ -51,7 +51,7 @@ describe('Reader', () => {
       return log(request);
     };
     const messages = await all({ group: 'g1' });
-    expect(await all({ group: 'g1', since: messages[4]?.timestamp })).toEqual(messages.slice(4));
+    expect(await all({ group: 'g1', from: { time: messages[4]?.timestamp } })).toEqual(messages.slice(4));
     expect(await failure(all({ group: 'g1', last: 2 }))).toMatchObject({ code: 'UNSUPPORTED' });
   });
 

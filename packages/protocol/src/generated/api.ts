@@ -794,7 +794,7 @@ export const FETCH_FROM_TIME = 3;
 /**
  * Only with `follow_group`: after the message with `after_sequence` and `route_epoch`. If the group
  * has ended and begun again since that epoch, at its first message. Without an epoch, a sequence
- * beyond the group's last one gets OFFSET_OUT_OF_RANGE.
+ * beyond the group's last one means the same. With one, it gets OFFSET_OUT_OF_RANGE.
  */
 export const FETCH_FROM_AFTER_SEQUENCE = 4;
 /** Only with `follow_group`: with the group's newest `last_messages` messages. */

@@ -15,8 +15,8 @@ const mutants = [
     name: 'the leader answers for groups that nobody follows',
     scenario: 'followIdly',
     file: 'partition/read/change-log.ts',
-    find: 'passesFilter(waiter.filter, hash) ||',
-    replace: 'true ||',
+    find: 'if (passesFilter(waiter.filter, hash))',
+    replace: 'if (true)',
   },
   {
     name: 'a new follower waits for the renewal of the open call',

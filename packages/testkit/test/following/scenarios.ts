@@ -135,7 +135,11 @@ export const followThroughFaults = (seed: number): Promise<void> =>
       scene.follow(group, { after: message }, sequence);
       scene.follow(group, { after: sequence }, sequence);
       scene.follow(group, { last: messages.length - sequence + 1 }, sequence - 1);
-      scene.follow(group, { since: timestamp }, messages.filter((one) => one.timestamp < timestamp).length);
+      scene.follow(
+        group,
+        { from: { time: timestamp } },
+        messages.filter((one) => one.timestamp < timestamp).length,
+      );
       await scene.check(30_000);
     };
     for (let round = 0; round < 10; round++) {

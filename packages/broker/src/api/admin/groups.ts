@@ -26,13 +26,14 @@ import { SAFEGUARDS_LEVEL, TIMERS_LEVEL, WAITING_GROUPS_LEVEL } from '../../meta
 import { placeOfGroup } from '../../partition-calls/sleeping-groups.ts';
 import { before } from '../../runtime/deadline.ts';
 import type { ApiContext, Handlers } from '../context.ts';
+import { requireFeatureLevel } from '../feature-level.ts';
 import { AbsentError, requireGroupName, requireTopic, throwNotApplied } from '../look-up.ts';
 import { catchUpIfPossible } from './catch-up-if-possible.ts';
 import { committedState, NO_STATE, requireSteps, withSteps } from './group-state.ts';
 import { findStuckSend } from './stuck-send.ts';
 import { requireSubscription, resolutionOf, stateChoiceOf } from './subscription-requests.ts';
 import { groupTimers } from './timers.ts';
-import { firstByName, requirePageLimit, requireWaitingGroups } from './waiting-groups.ts';
+import { firstByName, requirePageLimit } from './waiting-groups.ts';
 
 /** Weight of a refusal that decides the whole answer, whatever the other partitions said. */
 const OF_ALL = 2;
@@ -145,7 +146,7 @@ export const GROUP_HANDLERS: Handlers<GroupCall> = {
 
   async DiscardSends(context, request, deadline) {
     const action = { type: 'discard-sends', ...actorOf(request) } as const;
-    await requireWaitingGroups(context, 'discarding sends', deadline);
+    await requireFeatureLevel(context, WAITING_GROUPS_LEVEL, 'discarding sends', deadline);
     if (request.group === '')
       return { discarded: (await actWithoutGroup(context, request, action, deadline)).settled };
     const { subscription, partition, hasMoved } = await placeOf(context, request, deadline);

@@ -44,7 +44,8 @@ export function firstCursor(meta: Meta, topic: TopicId, subscription: number): S
 export function mayHaveArrivals(meta: Meta, topic: TopicId, { operation, partition }: StateCursor): boolean {
   const later = meta.operations().filter(({ id }) => id >= operation);
   // Operation ids have no gaps, but the cluster keeps only the last operations that have ended.
-  if (later.length <= lastOperation(meta) - operation) return true;
+  const someAreForgotten = later.length <= lastOperation(meta) - operation;
+  if (someAreForgotten) return true;
   return later.some((one) => one.kind === 'moveGroups' && one.topic === topic && one.to === partition);
 }
 

@@ -9,13 +9,14 @@ import {
   STATES_PAGE_MAX,
 } from '@seriatim/protocol';
 import type { StatePage } from '../../contracts/steps.ts';
+import { STATE_LIST_LEVEL } from '../../meta/model.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import type { ApiContext } from '../context.ts';
+import { requireFeatureLevel } from '../feature-level.ts';
 import { AbsentError, requirePartition } from '../look-up.ts';
 import { requireSteps } from './group-state.ts';
 import { firstCursor, mayHaveArrivals, readCursor, type StateCursor, writeCursor } from './state-cursor.ts';
 import { requireSubscription } from './subscription-requests.ts';
-import { requireWaitingGroups } from './waiting-groups.ts';
 
 /** A page asks no further partition after this time, or after this many questions. */
 const PAGE_MILLISECONDS = 250;
@@ -29,7 +30,7 @@ export async function listStates(
 ): Promise<ListStatesResponse> {
   const { clock } = context;
   const limit = limitOf(request);
-  await requireWaitingGroups(context, 'the list of states', deadline);
+  await requireFeatureLevel(context, STATE_LIST_LEVEL, 'the list of states', deadline);
   const walk = new StateWalk(context, request, deadline);
   const end = Math.min(clock.now() + PAGE_MILLISECONDS, (clock.now() + deadline) / 2);
   const slices = timeSlices(clock);

@@ -11,6 +11,7 @@ import type { MetaView } from '../../contracts/cluster.ts';
 import { PARKED_PAGE_MAX, type WaitingGroupStatus } from '../../contracts/subscription.ts';
 import { WAITING_GROUPS_LEVEL } from '../../meta/model.ts';
 import type { ApiContext } from '../context.ts';
+import { requireFeatureLevel } from '../feature-level.ts';
 import { requireSubscription } from './subscription-requests.ts';
 
 /** One page of the groups that are parked, paused, postponed or blocked. */
@@ -24,7 +25,7 @@ export async function listWaitingGroups(
   if (kind > WAIT_KIND_BLOCKED)
     throw new RefusalError('INVALID_REQUEST', `kind is ${kind}; known are 0 to ${WAIT_KIND_BLOCKED}`);
   const { topic, subscription } = requireSubscription(state, place.topic, place.name);
-  await requireWaitingGroups(context, 'the list of waiting groups', deadline);
+  await requireFeatureLevel(context, WAITING_GROUPS_LEVEL, 'the list of waiting groups', deadline);
   const size = limit || PARKED_PAGE_MAX;
   const pages = topic.partitions.map(async ({ partition, shard }) => {
     // Ask for one more group, because the nameless group comes first and does not count.
@@ -59,17 +60,4 @@ export function requirePageLimit(limit: number): void {
   if (limit <= PARKED_PAGE_MAX) return;
   const message = `limit is ${limit}, allowed are 0 to ${PARKED_PAGE_MAX}; use "after" to get more groups`;
   throw new RefusalError('INVALID_REQUEST', message);
-}
-
-/** Rejects with UNSUPPORTED below feature level 9. `what` names the call for people. */
-export async function requireWaitingGroups(
-  { catchUp, state }: ApiContext,
-  what: string,
-  deadline: number,
-): Promise<void> {
-  // The upgrade may have been finished through another node.
-  if (state.featureLevel < WAITING_GROUPS_LEVEL) await catchUp(deadline);
-  if (state.featureLevel >= WAITING_GROUPS_LEVEL) return;
-  const message = `${what} needs feature level ${WAITING_GROUPS_LEVEL}, and the cluster has ${state.featureLevel}; upgrade all nodes, then run: seriatim cluster upgrade --finish`;
-  throw new RefusalError('UNSUPPORTED', message);
 }

@@ -29,6 +29,8 @@ export class ChangeFeed {
   /** The hashes that the filter of the open call may lack. */
   readonly #added = new Set<number>();
   #filter: Uint8Array = NO_GROUPS;
+  /** How many hashes the filter was made of. */
+  #filterHashes = 0;
   #last: Pick<ChangesAnswer, 'term' | 'index' | 'highWatermark'> = { term: 0, index: 0, highWatermark: 0 };
   #isInterrupting = false;
 
@@ -55,7 +57,7 @@ export class ChangeFeed {
   async run(onEnd: () => void): Promise<void> {
     try {
       while (!this.#watches.isEmpty) {
-        this.#takeAdded();
+        this.#renewFilter();
         const answer = await this.#nextAnswer();
         if (answer !== null) this.#wakeChanged(answer);
       }
@@ -76,10 +78,15 @@ export class ChangeFeed {
     }
   }
 
-  /** Puts new groups into the filter. Their readers read once more, for what it has left out. */
-  #takeAdded(): void {
-    if (this.#added.size === 0) return;
+  /**
+   * Makes a new filter if groups were added, or half of its groups have gone. Readers of added
+   * groups read once more, for what the old filter has left out.
+   */
+  #renewFilter(): void {
+    const hasShrunk = this.#watches.size <= this.#filterHashes / 2;
+    if (this.#added.size === 0 && !hasShrunk) return;
     this.#filter = filterOf(this.#watches.hashes());
+    this.#filterHashes = this.#watches.size;
     for (const hash of this.#added) this.#watches.wake(hash, 0);
     this.#added.clear();
   }

@@ -44,8 +44,8 @@ export function readLed(
 ): Promise<ReadAnswer | null> {
   const read = () => readFromLeader(context, partition, { ...question, group }, signal);
   const takesTurns = group !== '' && question.waitMilliseconds === 0;
-  const ask = takesTurns ? () => followers.inTurn(partition.shard, read) : read;
-  return untilLed(context, partition, ask, signal);
+  const ask = takesTurns ? () => followers.inTurn(partition.shard, read, signal) : read;
+  return untilLed<ReadAnswer | null>(context, partition, ask, signal);
 }
 
 /** The stays of the group up to `present`, oldest first. Null: the stream's signal aborted. */

@@ -5,12 +5,7 @@ import { FOLLOWING_LEVEL, type GroupColumns } from '../../meta/model.ts';
 import type { ApiContext } from '../context.ts';
 import { ChangeFeed } from './change-feed.ts';
 import { GroupWatch, WatchTable } from './group-watch.ts';
-
-/**
- * Reads of groups that this node has under way at one other node. Further ones wait here. A
- * fail-over wakes all readers of a partition, and they must leave calls for the sends.
- */
-export const GROUP_READS_MAX = 256;
+import { ReadLines } from './read-lines.ts';
 
 /** What a reader of a group waits for. */
 export interface WatchedGroup {
@@ -21,17 +16,12 @@ export interface WatchedGroup {
   readonly topic: TopicId | null;
 }
 
-interface ReadLine {
-  running: number;
-  readonly waiting: Set<() => void>;
-}
-
 /** The readers of single groups on this node. One that waits has no timer and no call. */
 export class Followers {
   readonly #context: ApiContext;
   readonly #feeds = new Map<ShardId, ChangeFeed>();
   readonly #topics = new Map<TopicId, WatchTable>();
-  readonly #lines = new Map<NodeId, ReadLine>();
+  readonly #lines = new Map<NodeId, ReadLines>();
   #hearsOfRoutes = false;
 
   constructor(context: ApiContext) {
@@ -53,22 +43,13 @@ export class Followers {
     return this.#feeds.get(shard)?.highWatermark ?? 0;
   }
 
-  /** Runs a read that does not wait for messages, within {@link GROUP_READS_MAX}. */
-  async inTurn<Answer>(shard: ShardId, read: () => Promise<Answer>): Promise<Answer> {
+  /** Runs a read that does not wait for messages. At another node, see {@link ReadLines.run}. */
+  inTurn<Answer>(shard: ShardId, read: () => Promise<Answer>, signal: AbortSignal): Promise<Answer | null> {
     const leader = this.#context.leaders.leader(shard)?.node;
     if (leader === undefined || leader === this.#context.node) return read();
-    const line = this.#lines.get(leader) ?? { running: 0, waiting: new Set() };
-    this.#lines.set(leader, line);
-    if (line.running < GROUP_READS_MAX) line.running++;
-    else await new Promise<void>((resolve) => line.waiting.add(resolve));
-    try {
-      return await read();
-    } finally {
-      const [next] = line.waiting;
-      if (next === undefined) line.running--;
-      else line.waiting.delete(next);
-      next?.();
-    }
+    const lines = this.#lines.get(leader) ?? new ReadLines();
+    this.#lines.set(leader, lines);
+    return lines.run(shard, read, signal);
   }
 
   #watchChanges(shard: ShardId, watch: GroupWatch): void {

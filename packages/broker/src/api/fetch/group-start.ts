@@ -42,7 +42,7 @@ interface Search {
   readonly before: Message | null;
 }
 
-/** Null: the stream's signal aborted. Throws OFFSET_OUT_OF_RANGE for a sequence beyond the last. */
+/** Null: the stream's signal aborted. Throws OFFSET_OUT_OF_RANGE for a position beyond the last. */
 export async function findStart(stream: FetchStream, present: GroupStay): Promise<GroupStart | null> {
   const { request } = stream;
   const stays = await staysUpTo(stream, present);
@@ -65,7 +65,9 @@ function sequenceBefore(request: FetchRequest, stays: readonly GroupStay[], last
   const hasBegunAgain = routeEpoch > 0 && stays.every((stay) => stay.routeEpoch > routeEpoch);
   if (hasBegunAgain) return 0;
   if (last === null || afterSequence <= last) return afterSequence;
-  const message = `sequence ${afterSequence} is beyond the group's last one, ${last}; if the group may have ended and begun again, give the route epoch too`;
+  // The reader has seen this sequence, so the group has ended and begun again.
+  if (routeEpoch === 0) return 0;
+  const message = `sequence ${afterSequence} of route epoch ${routeEpoch} is beyond the group's last one, ${last}`;
   throw new RefusalError('OFFSET_OUT_OF_RANGE', message);
 }
 
@@ -78,7 +80,7 @@ async function lastSequenceOf(stream: FetchStream, stays: readonly GroupStay[]):
   // No replica has applied this index, so the leader confirms that it leads.
   const question = { shard, applied: Number.MAX_SAFE_INTEGER, names: [Buffer.from(request.group, 'utf8')] };
   const find = () => askLeader(context, FIND_GROUPS, question, context.clock.now() + LOOK_UP_MILLISECONDS);
-  const found = await untilLed(context, partition, () => followers.inTurn(shard, find), signal);
+  const found = await untilLed(context, partition, () => followers.inTurn(shard, find, signal), signal);
   const status = found?.groups.find(({ routeEpoch }) => routeEpoch === present.routeEpoch);
   if (status !== undefined) return status.lastSequence;
   // The group is being moved, or has had no message yet.
@@ -110,7 +112,7 @@ async function searchStay(stream: FetchStream, stay: GroupStay, isWanted: IsWant
   let before: Message | null = null;
   let end = 0;
   for (let offset = 0; low < high; offset = Math.floor((low + high) / 2)) {
-    const { message, highWatermark } = await firstMessage(stream, stay, offset);
+    const { message, highWatermark } = await firstMessage(stream, stay, offset, end);
     if (offset === 0) end = highWatermark;
     high = Math.min(high, end);
     if (message === null || isWanted(message)) {
@@ -125,21 +127,29 @@ async function searchStay(stream: FetchStream, stay: GroupStay, isWanted: IsWant
   return { place: { ...stay, from: 'offset', offset }, isFound, before };
 }
 
-/** The first message of a stay from an offset on. A quorum confirms the answer for offset 0. */
+/**
+ * The first message of a stay from an offset on. A quorum confirms the answer for offset 0. Other
+ * answers come from a leader that has applied all offsets below `end`.
+ */
 async function firstMessage(
   stream: FetchStream,
   { partition, routeEpoch }: GroupStay,
   from: number,
+  end: number,
 ): Promise<{ readonly message: Message | null; readonly highWatermark: number }> {
   const question = { from: 'offset', bytesMax: 1, routeEpoch, waitMilliseconds: 0 } as const;
+  let confirm = from === 0;
   for (let next = from; ; ) {
     const answer = await readLed(stream, partitionOf(stream, partition), {
       ...question,
       offset: next,
-      confirm: next === 0,
+      confirm,
     });
     if (answer === null) return { message: null, highWatermark: 0 };
     const { range, highWatermark } = answer;
+    // A new leader of an earlier release answers before it has applied all committed entries.
+    confirm = !confirm && highWatermark < end;
+    if (confirm) continue;
     const [offset] = range.runOffsets;
     if (offset !== undefined) {
       const [sequence = 0] = range.runSequences;

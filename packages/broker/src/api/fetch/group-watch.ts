@@ -64,6 +64,11 @@ export class WatchTable {
     return this.#byHash.size === 0;
   }
 
+  /** The number of different hashes. */
+  get size(): number {
+    return this.#byHash.size;
+  }
+
   has(hash: number): boolean {
     return this.#byHash.has(hash);
   }

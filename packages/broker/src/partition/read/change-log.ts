@@ -6,18 +6,21 @@ import type { PartitionState } from '../state/partition-state.ts';
 
 /** At this many changes, the log drops the older half. */
 export const CHANGES_MAX = 65_536;
-/** A question is answered after so many changes of other groups, before its index gets too old. */
-const PASSED_CHANGES_MAX = 4_096;
+/** The log keeps a change for one to two times this long, milliseconds. */
+export const CHANGES_KEEP_MILLISECONDS = 3_000;
 
 interface Waiter {
   readonly filter: Uint8Array;
-  readonly wake: () => void;
-  passed: number;
+  wake: () => void;
+  /** No group of the filter has changed between the question's index and this one. */
+  after: number;
+  isWoken: boolean;
 }
 
 /**
  * Remembers which groups the newest log entries have changed. It is no part of the replicated
- * state. It begins at the first question, and stops when nobody asks any more.
+ * state. It begins at the first question, and stops when nobody asks any more, or the replica
+ * stops leading.
  */
 export class ChangeLog {
   readonly #state: PartitionState;
@@ -25,13 +28,15 @@ export class ChangeLog {
   /** At most one for each node. */
   readonly #waiters = new Map<number, Waiter>();
   /** Columns with one row for each change, oldest first. `#offsets`: the high watermark before. */
-  readonly #indexes: number[] = [];
-  readonly #hashes: number[] = [];
-  readonly #offsets: number[] = [];
+  #indexes: number[] = [];
+  #hashes: number[] = [];
+  #offsets: number[] = [];
   /** The log has all changes after this index. Null: it notes nothing. */
   #completeAfter: number | null = null;
-  /** True if a question has come since the log last dropped changes. */
-  #wasAsked = false;
+  /** When the last question was answered, in monotonic milliseconds. */
+  #answeredAt = 0;
+  /** Null: no sweep is planned, because the log has no rows. */
+  #cancelSweep: (() => void) | null = null;
   #isClosed = false;
 
   constructor(state: PartitionState, clock: Clock) {
@@ -46,7 +51,7 @@ export class ChangeLog {
         for (const name of names) this.#note(Buffer.from(name, 'utf8'));
       },
       restored: () => this.#stop(),
-      leadership: () => this.#wakeAll(),
+      leadership: ({ leads }) => (leads ? this.#wakeAll() : this.#stop()),
     });
   }
 
@@ -56,13 +61,17 @@ export class ChangeLog {
     this.#waiters.get(asker)?.wake();
     const known = this.#after(after, filter);
     if (known.hashes?.length !== 0 || waitMilliseconds === 0) return known;
-    let waiter: Waiter | undefined;
-    await pause(this.#clock, waitMilliseconds, (wake) => {
-      waiter = { filter, wake, passed: 0 };
-      this.#waiters.set(asker, waiter);
+    const waiter: Waiter = { filter, after: known.index, isWoken: false, wake: () => {} };
+    this.#waiters.set(asker, waiter);
+    await pause(this.#clock, waitMilliseconds, (resolve) => {
+      waiter.wake = () => {
+        waiter.isWoken = true;
+        resolve();
+      };
     });
     if (this.#waiters.get(asker) === waiter) this.#waiters.delete(asker);
-    return this.#after(known.index, filter);
+    // A log that has stopped begins again only at a new question.
+    return this.#completeAfter === null ? known : this.#after(waiter.after, filter);
   }
 
   close(): void {
@@ -72,7 +81,7 @@ export class ChangeLog {
 
   #after(after: number, filter: Uint8Array): Changes {
     const { appliedIndex: index, nextOffset: highWatermark } = this.#state;
-    this.#wasAsked = true;
+    this.#answeredAt = this.#clock.now();
     this.#completeAfter ??= index;
     if (after < this.#completeAfter) return { index, highWatermark, hashes: null, firstOffset: 0 };
     const hashes = new Set<number>();
@@ -94,27 +103,45 @@ export class ChangeLog {
     this.#hashes.push(hash);
     this.#offsets.push(this.#state.nextOffset);
     for (const waiter of this.#waiters.values()) {
-      if (passesFilter(waiter.filter, hash) || ++waiter.passed >= PASSED_CHANGES_MAX) waiter.wake();
+      if (passesFilter(waiter.filter, hash)) waiter.wake();
     }
-    if (this.#indexes.length < CHANGES_MAX) return;
-    if (this.#wasAsked) this.#dropOlderHalf();
-    else this.#stop();
+    if (this.#cancelSweep === null) this.#planSweep();
+    if (this.#indexes.length >= CHANGES_MAX) this.#dropUpTo(this.#indexes[CHANGES_MAX / 2 - 1] as number);
   }
 
-  #dropOlderHalf(): void {
-    this.#completeAfter = this.#indexes[CHANGES_MAX / 2 - 1] as number;
-    this.#wasAsked = false;
-    this.#drop(CHANGES_MAX / 2);
+  /** The sweep drops the rows that the log has now. */
+  #planSweep(): void {
+    const newest = this.#indexes.at(-1) as number;
+    this.#cancelSweep = this.#clock.after(CHANGES_KEEP_MILLISECONDS, () => {
+      this.#cancelSweep = null;
+      const wasAsked = this.#clock.now() - this.#answeredAt < CHANGES_KEEP_MILLISECONDS;
+      if (wasAsked || this.#waiters.size > 0) this.#dropUpTo(newest);
+      else this.#stop();
+      if (this.#indexes.length > 0) this.#planSweep();
+    });
+  }
+
+  #dropUpTo(index: number): void {
+    this.#completeAfter = Math.max(this.#completeAfter ?? index, index);
+    const kept = this.#indexes.findIndex((one) => one > index);
+    this.#keepFrom(kept < 0 ? this.#indexes.length : kept);
+    // An open question needs none of these rows. The entry being applied can still wake it.
+    for (const waiter of this.#waiters.values()) if (!waiter.isWoken) waiter.after = this.#state.appliedIndex;
   }
 
   #stop(): void {
     this.#completeAfter = null;
-    this.#drop(this.#indexes.length);
+    this.#cancelSweep?.();
+    this.#cancelSweep = null;
+    this.#keepFrom(this.#indexes.length);
     this.#wakeAll();
   }
 
-  #drop(rows: number): void {
-    for (const column of [this.#indexes, this.#hashes, this.#offsets]) column.splice(0, rows);
+  /** Copies the columns, since an array that shrinks can keep its memory. */
+  #keepFrom(row: number): void {
+    this.#indexes = this.#indexes.slice(row);
+    this.#hashes = this.#hashes.slice(row);
+    this.#offsets = this.#offsets.slice(row);
   }
 
   #wakeAll(): void {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { filterOf, hashOfGroup, passesFilter } from '../../../src/contracts/changes.ts';
-import { CHANGES_MAX } from '../../../src/partition/read/change-log.ts';
+import { CHANGES_KEEP_MILLISECONDS, CHANGES_MAX } from '../../../src/partition/read/change-log.ts';
 import { leading, store } from '../leader/append/appending.ts';
 import { peek, settle } from '../setup.ts';
 
@@ -51,7 +51,36 @@ describe('the changes of a partition', () => {
     const others = Array.from({ length: 1_024 }, (_, at) => `other-${at}`);
     const answer = ask(index + 1, 10_000);
     for (let changes = 0; changes < CHANGES_MAX; changes += others.length) await send(...others);
-    expect((await answer).hashes).not.toBeNull();
+    // The open question outlasts the burst.
+    await send('a');
+    expect((await answer).hashes).toEqual([hash('a')]);
+    expect((await ask(index)).hashes).toBeNull();
+  });
+
+  it('are dropped after a few seconds, while an open question stays exact', async () => {
+    const { setup, ask, send, index } = await asked();
+    const answer = ask(index, 10_000);
+    await send('b');
+    setup.clock.advance(2 * CHANGES_KEEP_MILLISECONDS);
+    await send('a');
+    expect(await answer).toMatchObject({ hashes: [hash('a')], firstOffset: 2 });
+    expect((await ask(index)).hashes).toBeNull();
+  });
+
+  it('are not noted when nobody asks any more', async () => {
+    const { setup, ask, send, index } = await asked();
+    await send('b');
+    setup.clock.advance(2 * CHANGES_KEEP_MILLISECONDS);
+    await send('a');
+    expect((await ask(index + 1)).hashes).toBeNull();
+  });
+
+  it('are dropped when the replica stops leading', async () => {
+    const { setup, ask, send, index } = await asked();
+    await send('a');
+    const answer = ask(index + 1, 10_000);
+    setup.shard.lose();
+    expect((await answer).hashes).toEqual([]);
     expect((await ask(index)).hashes).toBeNull();
   });
 });
