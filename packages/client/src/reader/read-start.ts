@@ -30,7 +30,7 @@ export interface MessagePosition {
   readonly sequence: number;
 }
 
-/** The options of a read that say where it begins. Of several, the first one in this list counts. */
+/** The options of a read that say where it begins. Of several, the first one here counts. */
 export interface StartOptions {
   /**
    * Default: `earliest`. An offset needs a partition. `{ time }` means the first message whose time
@@ -39,8 +39,8 @@ export interface StartOptions {
   readonly from?: ReadFrom | { readonly time: Date | number } | undefined;
   /**
    * Begin after this message of `group`. A group that has ended begins at sequence 1 again. With a
-   * position, the read then gives all its new messages. With a plain sequence, it does so only while
-   * the group is below that sequence.
+   * position, the read then gives all its new messages. With a plain sequence, it does so only
+   * while the group is below that sequence.
    */
   readonly after?: number | MessagePosition | undefined;
   /** Begin with the newest messages of `group`, at most so many. */

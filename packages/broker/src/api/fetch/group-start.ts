@@ -139,6 +139,7 @@ async function firstMessage(
 ): Promise<{ readonly message: Message | null; readonly highWatermark: number }> {
   const question = { from: 'offset', bytesMax: 1, routeEpoch, waitMilliseconds: 0 } as const;
   let confirm = from === 0;
+  let knownEnd = end;
   for (let next = from; ; ) {
     const answer = await readLed(stream, partitionOf(stream, partition), {
       ...question,
@@ -148,7 +149,8 @@ async function firstMessage(
     if (answer === null) return { message: null, highWatermark: 0 };
     const { range, highWatermark } = answer;
     // A new leader of an earlier release answers before it has applied all committed entries.
-    confirm = !confirm && highWatermark < end;
+    confirm = !confirm && highWatermark < knownEnd;
+    knownEnd = Math.max(knownEnd, highWatermark);
     if (confirm) continue;
     const [offset] = range.runOffsets;
     if (offset !== undefined) {

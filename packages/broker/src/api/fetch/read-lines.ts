@@ -62,7 +62,7 @@ export class ReadLines {
     });
   }
 
-  /** Serves the line with the fewest running reads, so stalled partitions don't gather all calls. */
+  /** Serves the line with the fewest running reads, so stalled ones don't gather all calls. */
   #startNext(): void {
     let next: Line | undefined;
     for (const line of this.#queued) {
