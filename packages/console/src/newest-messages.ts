@@ -1,7 +1,7 @@
 import type { PartitionInfo } from '@seriatim/protocol';
 import { type CallError, call, type Json } from './api.ts';
 import { isUnavailable } from './coverage.ts';
-import { PAGE_MESSAGES, readPage, type StoredMessage } from './messages.ts';
+import { PAGE_MESSAGES, readLast, type StoredMessage } from './messages.ts';
 
 /** A browser has six connections to a node, and the rest of the page needs some of them. */
 const READS_AT_ONCE_MAX = 3;
@@ -45,9 +45,7 @@ async function lastMessages(
 ): Promise<StoredMessage[]> {
   const first =
     timeMs === undefined ? 0 : (await call('FindOffset', { topic, partition, timeMs }, signal)).offset;
-  const offset = Math.max(first, lowWatermark, highWatermark - PAGE_MESSAGES);
-  if (offset >= highWatermark) return [];
-  const { messages } = await readPage(topic, { type: 'offset', partition, offset }, signal);
+  if (first >= highWatermark) return [];
   // All partitions are shown as they were at one moment, even while producers send.
-  return messages.filter((message) => message.offset < highWatermark);
+  return readLast(topic, partition, Math.max(first, lowWatermark), highWatermark, signal);
 }
