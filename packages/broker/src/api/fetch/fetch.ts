@@ -70,7 +70,8 @@ export async function* fetchRecords(
       const range = cutRange(answer.range, end);
       // With a group filter, an empty range can still move on. One that does not move is the end.
       offset = range.nextOffset;
-      if (range.runLengths.length > 0 || pins) {
+      const skipsDeleted = group === '' && range.nextOffset > range.baseOffset;
+      if (range.runLengths.length > 0 || skipsDeleted || pins) {
         for (const part of group === '' ? withoutGaps(range) : [range])
           yield partOf(group, place, highWatermark, part);
       } else if (!hasLeft && untilEnd && answer.range.nextOffset === answer.range.baseOffset) return false;

@@ -2,11 +2,30 @@ import { ByteReader } from '@seriatim/bytes';
 import type { Offset } from '../../contracts/cluster.ts';
 import type { RecordRange } from '../../contracts/partition.ts';
 
+const NO_RUNS = {
+  runLengths: [],
+  runSequences: [],
+  runRouteEpochs: [],
+  runTimestampsMs: [],
+  runOffsets: [],
+  body: [],
+};
+
 /**
- * Splits a range where deleted records are missing. Readers of a whole partition count the offsets
- * from the start of a response, so a response must have no gap.
+ * Splits a range of a whole partition where deleted records are missing. Readers count the offsets
+ * from the start of a response, so a response must have no gap. If the range ends with a gap, the
+ * last part is empty, and tells the reader where to continue.
  */
 export function withoutGaps(range: RecordRange): readonly RecordRange[] {
+  const { nextOffset, runLengths, runOffsets } = range;
+  const empty = { ...NO_RUNS, baseOffset: nextOffset, nextOffset };
+  if (runLengths.length === 0) return [empty];
+  const parts = splitAtGaps(range);
+  const end = (runOffsets.at(-1) as number) + (runLengths.at(-1) as number);
+  return end < nextOffset ? [...parts, empty] : parts;
+}
+
+function splitAtGaps(range: RecordRange): readonly RecordRange[] {
   const { runLengths, runOffsets } = range;
   const endOf = (run: number): number => (runOffsets[run] as number) + (runLengths[run] as number);
   const starts = [0];

@@ -98,6 +98,19 @@ describe('Fetch', () => {
     await expect(read(cluster, { offset: 3 })).rejects.toMatchObject({ code: 'OFFSET_OUT_OF_RANGE' });
   });
 
+  test('answers a range of only deleted records with the offset after it', async () => {
+    const cluster = await filled(1);
+    const [partition] = cluster.partitions as [FakePartition];
+    const readStored = partition.read.bind(partition);
+    partition.read = (offset, bytesMax) => ({
+      ...readStored(offset, bytesMax, 'nobody'),
+      nextOffset: offset + 5,
+    });
+    expect(await read(cluster, {})).toMatchObject(
+      [5, 10].map((baseOffset) => ({ baseOffset, runLengths: [] })),
+    );
+  });
+
   test('gives the records of one group with their offsets', async () => {
     const cluster = await filled(1);
     const responses = await read(cluster, { group: 'odd', offset: 2 });
