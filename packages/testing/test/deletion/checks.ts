@@ -5,6 +5,7 @@ import type { Mistake } from '../../../testkit/test/mutants/mistakes.ts';
 import { type Library, setUp } from './scene.ts';
 
 const STEPS = { steps: true, emitsTo: ['full', 't'] };
+const SLEEPY = { groupTtlMs: 1_000, cleanupIntervalMs: 5_000 };
 const API = 'api/admin/delete-group.ts';
 const COMMAND = 'partition/state/delete-command.ts';
 const DELETION = 'partition/leader/operator/group-deletion.ts';
@@ -116,6 +117,38 @@ const sleepingState = (moves: boolean): Mistake<Library> => ({
   mutants: [],
 });
 
+const withoutScan = (kind: string): Mistake<Library> => ({
+  title: `lets the group sleep while a subscription's consumer is ${kind}`,
+  async check(library) {
+    // Groups with unread messages sleep only in a topic that is nearly full.
+    const scene = await setUp(library, {}, { ...SLEEPY, groupsMax: 4 });
+    const { admin, broker, collect, consumer, expectSettled, send, totals } = scene;
+    const parks = kind.startsWith('gone');
+    const first = consumer();
+    if (kind === 'paused') await admin.subscriptions.pause('t', 's');
+    if (kind !== 'idle') void first.run(() => Promise.reject(new library.RejectMessage('broken')));
+    await send('a1');
+    await broker.advance('1s');
+    if (parks) await first.close();
+    await send('a2 b1 c1 d1');
+    await admin.groups.delete('t', 'a');
+    await broker.advance('1m');
+    expect((await admin.routes.get('t', 'a')).asleep).toBe(true);
+    expect(await totals()).toEqual({ unsettled: parks ? 4 : 5, lost: 0 });
+    await first.close();
+    if (kind === 'paused') await admin.subscriptions.resume('t', 's');
+    await send('a3');
+    const handled = collect();
+    await broker.advance('1s');
+    expect(handled.sort()).toEqual(['a3', 'b1', 'c1', 'd1']);
+    await expectSettled();
+  },
+  mutants: {
+    idle: [without(STANDING, 'if (this.#isScanned) return', 'return')],
+    paused: [],
+  }[kind] ?? [without(STANDING, 'told.done + done', 'told.done')],
+});
+
 export const CHECKS: readonly Mistake<Library>[] = [
   {
     title: 'hides the messages from all readers, and continues the sequence',
@@ -151,12 +184,12 @@ export const CHECKS: readonly Mistake<Library>[] = [
     mutants: [],
   },
   {
-    title: 'settles unread messages at once, and gives them to no later generation',
+    title: 'gives unread messages to no consumer, and to no later generation',
     async check(library) {
       const { admin, broker, collect, expectSettled, send, totals } = await setUp(library);
       await send('a1 b1 a2');
       await admin.groups.delete('t', 'a');
-      expect(await totals()).toEqual({ unsettled: 1, lost: 0 });
+      expect(await totals()).toEqual({ unsettled: 3, lost: 0 });
       await send('a3');
       await admin.subscriptions.create({ topic: 't', name: 'new', start: 'earliest' });
       const [old, fresh] = [collect(), collect('new')];
@@ -173,7 +206,6 @@ export const CHECKS: readonly Mistake<Library>[] = [
     },
     mutants: [
       without(INTAKE, 'if (this.#settlesDeleted(group, run)) {', 'if (run.count < 0) {'),
-      without(STANDING, ' + lastSequence + 1 - firstStored'),
       without('partition/leader/operator/group-operator.ts', 'state.deleted.endOf(key)', '0'),
     ],
   },
@@ -264,8 +296,7 @@ export const CHECKS: readonly Mistake<Library>[] = [
   {
     title: 'deletes a sleeping group, which stays deleted when it sleeps again',
     async check(library) {
-      const sleepy = { groupTtlMs: 1_000, cleanupIntervalMs: 5_000 };
-      const { admin, broker, collect, read, send } = await setUp(library, {}, sleepy);
+      const { admin, broker, collect, read, send } = await setUp(library, {}, SLEEPY);
       const handled = collect();
       await send('a1 b1');
       const sleep = async (): Promise<void> => {
@@ -308,6 +339,53 @@ export const CHECKS: readonly Mistake<Library>[] = [
       await expectSettled();
     },
     mutants: [],
+  },
+  ...['idle', 'paused', 'gone after it has parked the group'].map(withoutScan),
+  {
+    title: 'lets the group end although a subscription has no consumer',
+    async check(library) {
+      const { admin, broker, send } = await setUp(library, {}, { ...SLEEPY, retentionMs: 60_000 });
+      await send('a1');
+      await admin.groups.delete('t', 'a');
+      await broker.advance('15m');
+      expect(await admin.groups.delete('t', 'a')).toMatchObject({ existed: false });
+    },
+    mutants: [],
+  },
+  {
+    title: 'hides no loss of another group',
+    async check(library) {
+      const { admin, broker, collect, send, totals } = await setUp(library, {}, { retentionMs: 60_000 });
+      await send('b1 b2');
+      await broker.advance('5m');
+      await send('a1 a2');
+      await admin.groups.delete('t', 'a');
+      expect(await totals()).toEqual({ unsettled: 2, lost: 2 });
+      const handled = collect();
+      await broker.advance('1s');
+      expect([handled, await totals()]).toEqual([[], { unsettled: 0, lost: 2 }]);
+    },
+    mutants: [],
+  },
+  {
+    title: 'tells a reader of the partition where to continue after deleted messages',
+    async check(library) {
+      const { admin, broker, send } = await setUp(library, {}, { retentionMs: 60_000 });
+      await send('b1 a1 a2');
+      await admin.groups.delete('t', 'a');
+      const values: string[] = [];
+      const reading = (async () => {
+        for await (const { value } of broker.cluster.reader().read({ topic: 't', partition: 0, from: 0 }))
+          if (values.push(`${value}`) === 2) break;
+      })().catch(({ code }) => values.push(code));
+      await broker.advance('5m');
+      await broker.restart();
+      await send('b2');
+      await broker.advance('20s');
+      await reading;
+      expect(values).toEqual(['b1', 'b2']);
+    },
+    mutants: [without('api/fetch/without-gaps.ts', 'end < nextOffset ?', 'false ?')],
   },
   {
     title: 'counts as lost only what retention had removed before',

@@ -140,13 +140,18 @@ export class LogReader {
   head(key: GroupKey, offset: number, minSequence = 0, read?: ReadEntries): Promise<Head | null> {
     const take = (run: RecordRun): Head | undefined => {
       cutBefore(run, run.offset + minSequence - run.sequence);
-      if (run.count === 0) return undefined;
-      return this.state.deleted.covers(run) ? { ...firstMessage(run), message: DELETED } : firstMessage(run);
+      return run.count === 0 ? undefined : this.headOf(run);
     };
     // The group's index finds the entry of its next message. A search needs more entries.
     const isNext = key !== UNGROUPED_KEY && minSequence === 0;
     const readEntries: ReadEntries = (from) => this.read(from, isNext ? ONE_ENTRY : FIND_BYTES, key);
     return this.findRun(key, offset, Number.POSITIVE_INFINITY, take, read ?? readEntries);
+  }
+
+  /** The first message of a run that is not empty. */
+  headOf(run: RecordRun): Head {
+    const head = firstMessage(run);
+    return this.state.deleted.covers(run) ? { ...head, message: DELETED } : head;
   }
 
   /**
@@ -179,7 +184,7 @@ function groupToRead(key: GroupKey): GroupNumber | null {
 }
 
 /** The first message of a run that is not empty. */
-export function firstMessage({ offset, sequence, routeEpoch, timestamp, data, start, end }: RecordRun): Head {
+function firstMessage({ offset, sequence, routeEpoch, timestamp, data, start, end }: RecordRun): Head {
   let at = start + 1;
   while ((data[at] as number) >= 0x80) at++;
   const message = data.subarray(at + 1, messageEnd(data, start, end));

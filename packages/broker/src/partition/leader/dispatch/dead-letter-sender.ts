@@ -68,7 +68,8 @@ export interface DeadLetterSenderOptions
 export class DeadLetterSender {
   readonly #options: DeadLetterSenderOptions;
   readonly #queue = new NumberQueue<GroupKey>();
-  #writing = 0;
+  /** The group of each letter that is being read or written. */
+  readonly #writing: GroupKey[] = [];
   #hindrance: ErrorCode | null = null;
 
   constructor(options: DeadLetterSenderOptions) {
@@ -86,6 +87,11 @@ export class DeadLetterSender {
     return this.#hindrance;
   }
 
+  /** True from the read of the group's head until that attempt has its answer, or has timed out. */
+  isWriting(key: GroupKey): boolean {
+    return this.#writing.includes(key);
+  }
+
   /** Queues the letter for a group's head. It waits there until the flagged row is applied. */
   add(key: GroupKey): void {
     this.#queue.push(key);
@@ -94,7 +100,7 @@ export class DeadLetterSender {
 
   /** Starts the letters whose rows are applied. */
   #writeNext(): void {
-    for (let left = this.#queue.length; left > 0 && this.#writing < LETTERS_MAX; left--) {
+    for (let left = this.#queue.length; left > 0 && this.#writing.length < LETTERS_MAX; left--) {
       if (this.#options.term.ended) return;
       const key = this.#queue.shift();
       // Wait until the flagged row is applied, so that a new leader would repeat the same letter.
@@ -119,13 +125,13 @@ export class DeadLetterSender {
 
   async #write(key: GroupKey): Promise<void> {
     const { term } = this.#options;
-    this.#writing++;
+    this.#writing.push(key);
     const { rows } = this.#options.applied;
     const row = rows.row(rows.find(key));
     const letter = await this.#letter(key, row);
     const isLetter = letter !== null && typeof letter !== 'symbol';
     const written = isLetter ? await this.#attempt(letter) : NOT_WRITTEN;
-    this.#writing--;
+    this.#writing.splice(this.#writing.indexOf(key), 1);
     if (this.#options.term.ended) return;
     if (isLetter) this.#hindrance = written.result.type === 'retry' ? (written.result.code ?? null) : null;
     if (letter === HEAD_GONE) this.#dropHead(key, row);
@@ -211,8 +217,6 @@ export class DeadLetterSender {
     }
     // Retention removed the message that failed. A later message is the head now.
     if (head === null || (!isTimer && head.sequence !== row.settled + 1)) return HEAD_GONE;
-    // The group was deleted during the read.
-    if (!this.#isWanted(key)) return HEAD_GONE;
     if (view.deadLetterTopic === null) return POLICY_GONE;
     return {
       topic: view.deadLetterTopic,

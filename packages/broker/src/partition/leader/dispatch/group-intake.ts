@@ -110,12 +110,12 @@ export class GroupIntake {
   }
 
   /**
-   * Settles a run that is deleted, and returns false for any other. Only a generation that began
-   * after the deletion gets here. The group is empty, because its deleted messages come first.
+   * Settles a run that is deleted, and returns false for any other. The group is empty, because its
+   * deleted messages come first.
    */
   #settlesDeleted(group: ActiveGroup, run: RecordRun): boolean {
-    const { positions, progress, state } = this.#options;
-    if (!state.deleted.covers(run)) return false;
+    const { positions, progress } = this.#options;
+    if (!progress.isDeleted(run)) return false;
     cutBefore(run, group.readFrom);
     progress.done += run.count;
     group.settled = run.sequence + run.count - 1;

@@ -1,5 +1,5 @@
 import type { Entry } from '@seriatim/raft';
-import { firstMessage, type Head, ONE_ENTRY } from '../../read/log-reader.ts';
+import { type Head, ONE_ENTRY } from '../../read/log-reader.ts';
 import { cutBefore, type RecordRun, RunCursor } from '../../read/run-cursor.ts';
 import { type GroupKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import type { EntriesFound } from '../../state/memory-tail.ts';
@@ -93,7 +93,7 @@ export class KeptRuns {
       if (kept?.routeEpoch === routeEpoch) {
         const run = { ...kept };
         cutBefore(run, from);
-        if (run.sequence === settled + 1) return firstMessage(run);
+        if (run.sequence === settled + 1) return log.headOf(run);
       }
       const other = this.#reading ?? this.#scanTurn;
       // After the end, no timer would limit the wait.

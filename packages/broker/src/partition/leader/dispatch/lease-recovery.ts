@@ -276,6 +276,7 @@ export class LeaseRecovery {
     const rewound = ofEpoch && (rows.flags(row) & FLAG_REWOUND) !== 0;
     if (rewound || (settled >= 0 && named.settledSequence > settled)) return 'GROUP_REWOUND';
     if (named.headOffset < 0) return null;
+    if (this.#options.progress.isDeleted({ key, offset: named.headOffset })) return 'GROUP_REWOUND';
     if (named.headOffset < next) return 'LEASE_TAKEN';
     const failed = ofEpoch && rows.tries(row) >= named.headAttempt;
     return failed ? 'LEASE_EXPIRED' : null;

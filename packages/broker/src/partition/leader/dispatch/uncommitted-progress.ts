@@ -39,6 +39,8 @@ export class UncommittedProgress {
   readonly effects: UncommittedEffects;
   /** Notified after each command that was applied. */
   readonly commandApplied: Listeners = new Listeners();
+  /** The groups whose deletion is proposed and not applied. They take no appends until then. */
+  readonly deleting: Set<GroupKey> = new Set();
   done: number;
   lost: number;
   readonly #options: UncommittedProgressOptions;
@@ -91,6 +93,11 @@ export class UncommittedProgress {
 
   get takesEffects(): boolean {
     return this.effects.unproposedBytes < this.#options.limits.effectBytesMax;
+  }
+
+  /** Like DeletedRecords.covers, but a proposed deletion counts too. */
+  isDeleted(record: { readonly key: GroupKey; readonly offset: number }): boolean {
+    return this.#options.state.deleted.covers(record) || this.deleting.has(record.key);
   }
 
   /** Returns the number of a group's row. Adds a row of zeros if the group has none. */

@@ -5,7 +5,7 @@ import { encodeSteps, NO_STATE } from '../../state/steps/step-command.ts';
 import { ACTION_NAMES, encodeAction } from '../../state/subscription-command.ts';
 import { FLAG_BEHIND, NO_ROW, type Row, SubscriptionRows } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
-import { look, type Seen, standingBy } from './group-standing.ts';
+import { knownRow, look, type Seen, standingBy } from './group-standing.ts';
 
 const NO_REPLACEMENT = new Uint8Array(0);
 
@@ -14,13 +14,22 @@ export interface PlannedAction {
   readonly command: Uint8Array;
   /** Updates the leader's memory. Call it as soon as Raft has accepted the command. */
   adopt(): void;
+  /** Call it when the command is applied, before the group takes appends again. */
+  finish(): void;
 }
 
-/** Finds where a subscription stands in a group that takes no appends, and settles the rest. */
+/**
+ * Finds where a subscription stands in a group that takes no appends, and settles the messages that
+ * its scan has passed. The scan settles the others when it meets them. A row ahead of the scan would
+ * keep the group in memory for as long as the subscription has no consumer.
+ */
 export class DeletedStanding {
   readonly #dispatcher: SubscriptionDispatcher;
   readonly #key: GroupKey;
+  /** A read from the group's position, or from the floor if that position is unknown. */
   #seen: Seen | null = null;
+  /** A read from the scan position. */
+  #unscanned: Seen | null = null;
 
   constructor(dispatcher: SubscriptionDispatcher, key: GroupKey) {
     this.#dispatcher = dispatcher;
@@ -30,13 +39,16 @@ export class DeletedStanding {
   /** True if {@link plan} needs no {@link read} at this moment. */
   get isKnown(): boolean {
     const before = this.#row;
-    return before !== null && (!this.#mayLackMessages(before) || this.#seen?.from === before.next);
+    return before !== null && !this.#mustFindStored(before) && !this.#mustFindUnscanned(before);
   }
 
   /** Rejects like LogReader.read. */
   async read(): Promise<void> {
-    const dispatcher = this.#dispatcher;
-    this.#seen = await look(dispatcher, this.#key, this.#row?.next ?? dispatcher.window.floor);
+    const [dispatcher, key, before] = [this.#dispatcher, this.#key, this.#row];
+    const { floor, end } = dispatcher.window;
+    if (before !== null && this.#mustFindUnscanned(before))
+      this.#unscanned = await look(dispatcher, key, end);
+    else this.#seen = await look(dispatcher, key, before?.next ?? floor);
   }
 
   /** Call it only while {@link isKnown} is true, and after the progress has been proposed. */
@@ -44,19 +56,17 @@ export class DeletedStanding {
     const [dispatcher, key] = [this.#dispatcher, this.#key];
     const { applied, clock, progress, state } = dispatcher;
     const before = this.#row ?? NO_ROW;
-    const { routeEpoch, lastSequence, lastOffset } = state.records.status(groupOfKey(key));
+    const { settled, next } = this.#positionAfter(before);
     const { deadLetters } = before;
-    const row = { ...NO_ROW, routeEpoch, settled: lastSequence, next: lastOffset + 1, deadLetters };
+    const row = { ...NO_ROW, routeEpoch: state.routeEpochOf(key), settled, next, deadLetters };
     const rows = new SubscriptionRows();
     rows.setRow(rows.add(key), row);
 
-    const firstStored = this.#mayLackMessages(before)
-      ? (this.#seen?.head?.sequence ?? lastSequence + 1)
-      : before.settled + 1;
-    const lost = this.#countsOwnLosses(before) ? firstStored - 1 - before.settled : 0;
+    const done = this.#hasBacklog(before) ? settled - before.settled : 0;
+    const firstStored = this.#seen?.head?.sequence ?? Number.POSITIVE_INFINITY;
+    const lost = this.#mayLackMessages(before) ? Math.min(done, firstStored - 1 - before.settled) : 0;
     const told = progress.totalsTold;
-    const done = told.done + lost + lastSequence + 1 - firstStored;
-    const totals = { floor: told.floor, done, lost: told.lost + lost };
+    const totals = { floor: told.floor, done: told.done + done, lost: told.lost + lost };
 
     const about = { time: clock.wallTime(), subscription: applied.id, generation: applied.generation };
     const action = { action: ACTION_NAMES.indexOf('delete'), headBefore: before.settled + 1, who, why };
@@ -66,9 +76,11 @@ export class DeletedStanding {
     return {
       command: dispatcher.timers === null ? inner : encodeSteps({ ...about, inner, values, source }, [], 0),
       adopt() {
+        progress.deleting.add(key);
         progress.rows.details.delete(key);
         dispatcher.takeRow(key, row, { restarts: true, replacement: NO_REPLACEMENT, totals });
       },
+      finish: () => void progress.deleting.delete(key),
     };
   }
 
@@ -76,14 +88,43 @@ export class DeletedStanding {
     return standingBy(this.#dispatcher, this.#key, this.#seen);
   }
 
-  /** True if retention may have removed unsettled messages. */
-  #mayLackMessages({ next, settled }: Row): boolean {
-    const { state } = this.#dispatcher;
-    return next < state.lowWatermark && settled < state.lastSequenceOf(this.#key);
+  #positionAfter(before: Row): Pick<Row, 'next' | 'settled'> {
+    const [dispatcher, key] = [this.#dispatcher, this.#key];
+    const { state, window } = dispatcher;
+    const atEnd = { settled: state.lastSequenceOf(key), next: state.lastOffsetOf(key) + 1 };
+    if (this.#isScanned) return atEnd;
+    if (!this.#hasBacklog(before))
+      return knownRow(dispatcher, key) ?? { settled: before.settled, next: window.floor };
+    const head = this.#unscanned?.head ?? null;
+    if (head === null) return { settled: atEnd.settled, next: window.end };
+    // The scan has moved during the read. So it has a consumer, and soon passes the whole group.
+    if (head.offset < window.end) return atEnd;
+    return head.sequence <= before.settled ? before : { settled: head.sequence - 1, next: window.end };
   }
 
-  /** False if the scan counts the group's removed messages, or has counted them. */
-  #countsOwnLosses({ flags }: Row): boolean {
+  /** True if the scan has passed all messages of the group. */
+  get #isScanned(): boolean {
+    const { state, window } = this.#dispatcher;
+    return state.lastOffsetOf(this.#key) < window.end;
+  }
+
+  /** True if the group may have unsettled messages that the scan does not count any more. */
+  #hasBacklog({ flags }: Row): boolean {
     return (flags & FLAG_BEHIND) !== 0 || this.#dispatcher.groups.active.get(this.#key)?.empty === false;
+  }
+
+  /** True if retention may have removed messages of that backlog. */
+  #mayLackMessages(before: Row): boolean {
+    const { state } = this.#dispatcher;
+    const isOpen = this.#hasBacklog(before) && before.settled < state.lastSequenceOf(this.#key);
+    return isOpen && before.next < state.lowWatermark;
+  }
+
+  #mustFindStored(before: Row): boolean {
+    return this.#mayLackMessages(before) && this.#seen?.from !== before.next;
+  }
+
+  #mustFindUnscanned(before: Row): boolean {
+    return this.#hasBacklog(before) && !this.#isScanned && this.#unscanned === null;
   }
 }

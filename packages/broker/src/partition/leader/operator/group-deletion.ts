@@ -21,7 +21,7 @@ const READS_MAX = 20;
 
 export interface GroupDeletionOptions extends Pick<LeaderContext, 'clock' | 'state' | 'term'> {
   readonly appender: Pick<Appender, 'isClosing' | 'isQuiet' | 'whileClosed'>;
-  readonly outboxes: Pick<Outboxes, 'sourcesToItself'>;
+  readonly outboxes: Pick<Outboxes, 'sourcesToItself' | 'unreadable'>;
   readonly subscriptions: Pick<PartitionSubscriptions, 'dispatcher' | 'dropDeleted'>;
   /** True while an operator's call is under way that could change the group's position. */
   readonly isActedOn: (dispatchers: readonly SubscriptionDispatcher[], key: GroupKey) => boolean;
@@ -52,6 +52,7 @@ export class GroupDeletion {
     const group = this.#find(stay);
     if (group < 0) return null;
     if (appender.isClosing(group)) throw moves();
+    this.#requireReadableOutboxes();
     subscriptions.dropDeleted();
     this.#running.add(stay);
     try {
@@ -59,6 +60,17 @@ export class GroupDeletion {
     } finally {
       this.#running.delete(stay);
     }
+  }
+
+  /** An unreadable entry may have sends of the group to itself, which the command must refuse. */
+  #requireReadableOutboxes(): void {
+    const { outboxes, subscriptions } = this.#options;
+    const failure = outboxes.unreadable;
+    if (failure === null) return;
+    const name = subscriptions.dispatcher(failure.subscription)?.settings().name;
+    const owner = name === undefined ? 'a deleted subscription' : `subscription ${JSON.stringify(name)}`;
+    const message = `the unsent emits and timer changes of ${owner} can't be read (${failure.code}), so no group of this partition can be deleted; bring back a replica that has them`;
+    throw new RefusalError(failure.code, message);
   }
 
   #find({ group: name, routeEpoch, isPresent }: StayToDelete): GroupNumber {
@@ -73,7 +85,7 @@ export class GroupDeletion {
   }
 
   async #deleteWhenReady(group: GroupNumber, stay: StayToDelete, deadline: number): Promise<DeletedStay> {
-    const { appender, clock, isActedOn, term } = this.#options;
+    const { clock, term } = this.#options;
     const key = keyOfGroup(group);
     const standings = new Map<SubscriptionDispatcher, DeletedStanding>();
     const standingIn = (dispatcher: SubscriptionDispatcher): DeletedStanding => {
@@ -86,7 +98,7 @@ export class GroupDeletion {
       if (term.ended) throw notLeading();
       if (this.#find(stay) !== group) throw moves();
       const dispatchers = this.#dispatchers();
-      const isReady = dispatchers !== null && appender.isQuiet(group) && !isActedOn(dispatchers, key);
+      const isReady = dispatchers !== null && this.#isQuiet(group, dispatchers);
       const sources = isReady ? this.#sourcesToItself(dispatchers, key) : null;
       const all = dispatchers?.map(standingIn) ?? [];
       const unknown = all.filter(({ isKnown }) => !isKnown);
@@ -99,6 +111,14 @@ export class GroupDeletion {
       else break;
     }
     throw new RefusalError('NOT_READY', 'the group or a subscription of its topic is busy; try again');
+  }
+
+  /** True if no append, operator's action or dead letter of the group is in flight. */
+  #isQuiet(group: GroupNumber, dispatchers: readonly SubscriptionDispatcher[]): boolean {
+    const { appender, isActedOn } = this.#options;
+    const key = keyOfGroup(group);
+    const writesLetter = dispatchers.some(({ letters }) => letters.isWriting(key));
+    return appender.isQuiet(group) && !isActedOn(dispatchers, key) && !writesLetter;
   }
 
   /** Null: this node does not know the definition of a subscription yet. */
@@ -138,7 +158,9 @@ export class GroupDeletion {
     const command = encodeDeleteGroup({ group, routeEpoch, marks, actions });
     const whenApplied = committed((settle) => term.propose(command, settle));
     for (const action of planned) action.adopt();
+    // If the command is not applied, the term ends, and these dispatchers with it.
     await whenApplied;
+    for (const action of planned) action.finish();
     const position = state.steps.lastPosition;
     // A position of 0 would mean all sends of the partition that gets the mark.
     const unsent = position === 0 ? [] : sources.map((source) => ({ source, position }));

@@ -54,7 +54,7 @@ export class Forwarder implements EmitSender {
   readonly outbox: LoadedOutbox;
   readonly carrier: SendCarrier;
   /** Why the next entry could not be loaded, and since when; null: nothing has failed. */
-  readFailure: { readonly code: string; readonly since: number } | null = null;
+  readFailure: { readonly code: ErrorCode; readonly since: number } | null = null;
   readonly #options: ForwarderOptions;
   readonly #ready: TargetQueue[] = [];
   /** The queues that lie beyond a topic's window, and where that ended then. */
@@ -160,15 +160,21 @@ export class Forwarder implements EmitSender {
     return next !== undefined && (exceptSource !== this.#newest.source || next.last <= this.#newest.after);
   }
 
+  /** False while entries of unknown sources are not loaded. */
+  get knowsSources(): boolean {
+    const { next } = this.outbox;
+    const { source, after } = this.#newest;
+    return next === undefined || (source !== '' && next.last > after);
+  }
+
   /** See Outboxes.sourcesToItself. `topic` and `name` are those of the group with this key. */
   sourcesToItself(key: GroupKey, topic: TopicId, name: string): string[] | null {
     const { entries, next } = this.outbox;
-    const { source: newest, after } = this.#newest;
-    if (next !== undefined && (newest === '' || next.last <= after)) return null;
+    if (!this.knowsSources) return null;
     const isToItself = (send: QueuedSend): boolean =>
       send.isOpen && send.key === key && send.queue.topic === topic && send.queue.group === name;
     const loaded = entries.flatMap(({ list }) => list.filter(isToItself).map(({ source }) => source));
-    return next === undefined ? loaded : [...loaded, newest];
+    return next === undefined ? loaded : [...loaded, this.#newest.source];
   }
 
   #reachesLimit({ sends, bytes }: SendTotals): boolean {

@@ -1,4 +1,4 @@
-import { RefusalError } from '@seriatim/protocol';
+import { type ErrorCode, RefusalError } from '@seriatim/protocol';
 import type { TopicId } from '../../../contracts/cluster.ts';
 import type {
   ForwardedPosition,
@@ -8,6 +8,7 @@ import type {
   StuckSend,
   UnsentToGroup,
 } from '../../../contracts/steps.ts';
+import type { SubscriptionId } from '../../../contracts/subscription.ts';
 import { Listeners } from '../../../runtime/listeners.ts';
 import { groupNumbers } from '../../state/former-groups.ts';
 import { type GroupKey, type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
@@ -117,6 +118,14 @@ export class Outboxes {
       one.sourcesToItself(key, topic, state.nameOf(key)),
     );
     return all.every((sources) => sources !== null) ? all.flat() : null;
+  }
+
+  /** An outbox that keeps {@link sourcesToItself} null because a read fails, if there is one. */
+  get unreadable(): { readonly subscription: SubscriptionId; readonly code: ErrorCode } | null {
+    for (const [subscription, { knowsSources, readFailure }] of this.#forwarders)
+      if (readFailure !== null && !knowsSources)
+        return { subscription: subscription as SubscriptionId, code: readFailure.code };
+    return null;
   }
 
   /** The subscription's sends that no target is known to have. */
