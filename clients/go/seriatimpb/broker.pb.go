@@ -95,6 +95,10 @@ const (
 	RequestType_REQUEST_TYPE_READ_SHARD_IMAGE    RequestType = 62
 	// It needs feature level 9.
 	RequestType_REQUEST_TYPE_DISCARD_EMITS RequestType = 63
+	// It needs feature level 9.
+	RequestType_REQUEST_TYPE_LIST_STATES RequestType = 65
+	// It needs feature level 9.
+	RequestType_REQUEST_TYPE_DELETE_GROUP RequestType = 66
 )
 
 // Enum value maps for RequestType.
@@ -164,6 +168,8 @@ var (
 		61: "REQUEST_TYPE_READ_SHARD_LOG",
 		62: "REQUEST_TYPE_READ_SHARD_IMAGE",
 		63: "REQUEST_TYPE_DISCARD_EMITS",
+		65: "REQUEST_TYPE_LIST_STATES",
+		66: "REQUEST_TYPE_DELETE_GROUP",
 	}
 	RequestType_value = map[string]int32{
 		"REQUEST_TYPE_UNSPECIFIED":               0,
@@ -230,6 +236,8 @@ var (
 		"REQUEST_TYPE_READ_SHARD_LOG":            61,
 		"REQUEST_TYPE_READ_SHARD_IMAGE":          62,
 		"REQUEST_TYPE_DISCARD_EMITS":             63,
+		"REQUEST_TYPE_LIST_STATES":               65,
+		"REQUEST_TYPE_DELETE_GROUP":              66,
 	}
 )
 
@@ -380,6 +388,15 @@ const (
 	FetchFrom_FETCH_FROM_EARLIEST FetchFrom = 1
 	// After the last record that is readable when the call begins.
 	FetchFrom_FETCH_FROM_LATEST FetchFrom = 2
+	// At the first stored record whose time stamp is at least `time_ms`; without one, at the end.
+	// Earlier releases refuse this value and the next two with INVALID_REQUEST.
+	FetchFrom_FETCH_FROM_TIME FetchFrom = 3
+	// Only with `follow_group`: after the message with `after_sequence` and `route_epoch`. If the
+	// group has ended and begun again since that epoch, at its first message. Without an epoch, a
+	// sequence beyond the group's last one means the same. With one, it gets OFFSET_OUT_OF_RANGE.
+	FetchFrom_FETCH_FROM_AFTER_SEQUENCE FetchFrom = 4
+	// Only with `follow_group`: with the group's newest `last_messages` messages.
+	FetchFrom_FETCH_FROM_LAST_MESSAGES FetchFrom = 5
 )
 
 // Enum value maps for FetchFrom.
@@ -388,11 +405,17 @@ var (
 		0: "FETCH_FROM_OFFSET",
 		1: "FETCH_FROM_EARLIEST",
 		2: "FETCH_FROM_LATEST",
+		3: "FETCH_FROM_TIME",
+		4: "FETCH_FROM_AFTER_SEQUENCE",
+		5: "FETCH_FROM_LAST_MESSAGES",
 	}
 	FetchFrom_value = map[string]int32{
-		"FETCH_FROM_OFFSET":   0,
-		"FETCH_FROM_EARLIEST": 1,
-		"FETCH_FROM_LATEST":   2,
+		"FETCH_FROM_OFFSET":         0,
+		"FETCH_FROM_EARLIEST":       1,
+		"FETCH_FROM_LATEST":         2,
+		"FETCH_FROM_TIME":           3,
+		"FETCH_FROM_AFTER_SEQUENCE": 4,
+		"FETCH_FROM_LAST_MESSAGES":  5,
 	}
 )
 
@@ -2419,6 +2442,131 @@ func (x *ListTimersResponse) GetHeld() bool {
 	return false
 }
 
+type DeleteGroupRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Topic string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	// It must not be empty.
+	Group string `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
+	// For the audit log and the subscriptions' lists of actions; each up to 256 bytes.
+	Who           string `protobuf:"bytes,3,opt,name=who,proto3" json:"who,omitempty"`
+	Why           string `protobuf:"bytes,4,opt,name=why,proto3" json:"why,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeleteGroupRequest) Reset() {
+	*x = DeleteGroupRequest{}
+	mi := &file_seriatim_v1_broker_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeleteGroupRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeleteGroupRequest) ProtoMessage() {}
+
+func (x *DeleteGroupRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_broker_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeleteGroupRequest.ProtoReflect.Descriptor instead.
+func (*DeleteGroupRequest) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *DeleteGroupRequest) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *DeleteGroupRequest) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *DeleteGroupRequest) GetWho() string {
+	if x != nil {
+		return x.Who
+	}
+	return ""
+}
+
+func (x *DeleteGroupRequest) GetWhy() string {
+	if x != nil {
+		return x.Why
+	}
+	return ""
+}
+
+type DeleteGroupResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// False: the topic has no such group, so nothing was deleted. A deleted group keeps its name
+	// until it ends, so a repeated call gives true too.
+	Existed bool `protobuf:"varint,1,opt,name=existed,proto3" json:"existed,omitempty"`
+	// The messages up to this sequence are deleted.
+	LastSequence  uint64 `protobuf:"varint,2,opt,name=last_sequence,json=lastSequence,proto3" json:"last_sequence,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeleteGroupResponse) Reset() {
+	*x = DeleteGroupResponse{}
+	mi := &file_seriatim_v1_broker_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeleteGroupResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeleteGroupResponse) ProtoMessage() {}
+
+func (x *DeleteGroupResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_broker_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeleteGroupResponse.ProtoReflect.Descriptor instead.
+func (*DeleteGroupResponse) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *DeleteGroupResponse) GetExisted() bool {
+	if x != nil {
+		return x.Existed
+	}
+	return false
+}
+
+func (x *DeleteGroupResponse) GetLastSequence() uint64 {
+	if x != nil {
+		return x.LastSequence
+	}
+	return 0
+}
+
 type CancelTimerRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Topic         string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
@@ -2430,7 +2578,7 @@ type CancelTimerRequest struct {
 
 func (x *CancelTimerRequest) Reset() {
 	*x = CancelTimerRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[29]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2442,7 +2590,7 @@ func (x *CancelTimerRequest) String() string {
 func (*CancelTimerRequest) ProtoMessage() {}
 
 func (x *CancelTimerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[29]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2455,7 +2603,7 @@ func (x *CancelTimerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelTimerRequest.ProtoReflect.Descriptor instead.
 func (*CancelTimerRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{29}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *CancelTimerRequest) GetTopic() string {
@@ -2490,7 +2638,7 @@ type CancelTimerResponse struct {
 
 func (x *CancelTimerResponse) Reset() {
 	*x = CancelTimerResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[30]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2502,7 +2650,7 @@ func (x *CancelTimerResponse) String() string {
 func (*CancelTimerResponse) ProtoMessage() {}
 
 func (x *CancelTimerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[30]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2515,7 +2663,7 @@ func (x *CancelTimerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelTimerResponse.ProtoReflect.Descriptor instead.
 func (*CancelTimerResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{30}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *CancelTimerResponse) GetCancelled() bool {
@@ -2552,7 +2700,7 @@ type OrderedProduceResponse struct {
 
 func (x *OrderedProduceResponse) Reset() {
 	*x = OrderedProduceResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[31]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2564,7 +2712,7 @@ func (x *OrderedProduceResponse) String() string {
 func (*OrderedProduceResponse) ProtoMessage() {}
 
 func (x *OrderedProduceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[31]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2577,7 +2725,7 @@ func (x *OrderedProduceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderedProduceResponse.ProtoReflect.Descriptor instead.
 func (*OrderedProduceResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{31}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *OrderedProduceResponse) GetPartitionResponses() []*PartitionResponse {
@@ -2657,7 +2805,7 @@ type OrderedProduceCall struct {
 
 func (x *OrderedProduceCall) Reset() {
 	*x = OrderedProduceCall{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[32]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2669,7 +2817,7 @@ func (x *OrderedProduceCall) String() string {
 func (*OrderedProduceCall) ProtoMessage() {}
 
 func (x *OrderedProduceCall) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[32]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2682,7 +2830,7 @@ func (x *OrderedProduceCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderedProduceCall.ProtoReflect.Descriptor instead.
 func (*OrderedProduceCall) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{32}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *OrderedProduceCall) GetCall() uint64 {
@@ -2719,7 +2867,7 @@ type OrderedProduceReply struct {
 
 func (x *OrderedProduceReply) Reset() {
 	*x = OrderedProduceReply{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[33]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2731,7 +2879,7 @@ func (x *OrderedProduceReply) String() string {
 func (*OrderedProduceReply) ProtoMessage() {}
 
 func (x *OrderedProduceReply) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[33]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2744,7 +2892,7 @@ func (x *OrderedProduceReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderedProduceReply.ProtoReflect.Descriptor instead.
 func (*OrderedProduceReply) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{33}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *OrderedProduceReply) GetCall() uint64 {
@@ -2788,7 +2936,7 @@ type CallError struct {
 
 func (x *CallError) Reset() {
 	*x = CallError{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[34]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2800,7 +2948,7 @@ func (x *CallError) String() string {
 func (*CallError) ProtoMessage() {}
 
 func (x *CallError) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[34]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2813,7 +2961,7 @@ func (x *CallError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallError.ProtoReflect.Descriptor instead.
 func (*CallError) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{34}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *CallError) GetCode() string {
@@ -2875,7 +3023,7 @@ type PartitionResponse struct {
 
 func (x *PartitionResponse) Reset() {
 	*x = PartitionResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[35]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2887,7 +3035,7 @@ func (x *PartitionResponse) String() string {
 func (*PartitionResponse) ProtoMessage() {}
 
 func (x *PartitionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[35]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2900,7 +3048,7 @@ func (x *PartitionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionResponse.ProtoReflect.Descriptor instead.
 func (*PartitionResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{35}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *PartitionResponse) GetPartition() uint32 {
@@ -2962,7 +3110,7 @@ type PartitionError struct {
 
 func (x *PartitionError) Reset() {
 	*x = PartitionError{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[36]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2974,7 +3122,7 @@ func (x *PartitionError) String() string {
 func (*PartitionError) ProtoMessage() {}
 
 func (x *PartitionError) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[36]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2987,7 +3135,7 @@ func (x *PartitionError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionError.ProtoReflect.Descriptor instead.
 func (*PartitionError) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{36}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *PartitionError) GetPartition() uint32 {
@@ -3052,7 +3200,7 @@ type ProduceRequest struct {
 
 func (x *ProduceRequest) Reset() {
 	*x = ProduceRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[37]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3064,7 +3212,7 @@ func (x *ProduceRequest) String() string {
 func (*ProduceRequest) ProtoMessage() {}
 
 func (x *ProduceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[37]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3077,7 +3225,7 @@ func (x *ProduceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProduceRequest.ProtoReflect.Descriptor instead.
 func (*ProduceRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{37}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ProduceRequest) GetTopic() string {
@@ -3116,7 +3264,7 @@ type ProduceResponse struct {
 
 func (x *ProduceResponse) Reset() {
 	*x = ProduceResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[38]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3128,7 +3276,7 @@ func (x *ProduceResponse) String() string {
 func (*ProduceResponse) ProtoMessage() {}
 
 func (x *ProduceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[38]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3141,7 +3289,7 @@ func (x *ProduceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProduceResponse.ProtoReflect.Descriptor instead.
 func (*ProduceResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{38}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ProduceResponse) GetPartition() uint32 {
@@ -3190,17 +3338,24 @@ type FetchRequest struct {
 	// Read all messages of `group` in their order, from each partition that has stored some. The
 	// stream goes on in the next partition when the group moves. False: only those in `partition`.
 	FollowGroup bool `protobuf:"varint,8,opt,name=follow_group,json=followGroup,proto3" json:"follow_group,omitempty"`
-	// Only with `follow_group` and FETCH_FROM_OFFSET. To continue a broken stream, send `partition`
+	// Only with `follow_group`. FETCH_FROM_OFFSET: to continue a broken stream, send `partition`
 	// and `route_epoch` of its last response, and the offset after its last message. If that response
 	// had no messages, send its `base_offset`. Records that retention has removed are passed over.
-	RouteEpoch    uint64 `protobuf:"varint,9,opt,name=route_epoch,json=routeEpoch,proto3" json:"route_epoch,omitempty"`
+	// With FETCH_FROM_AFTER_SEQUENCE: the route epoch of the message with `after_sequence`, or 0.
+	RouteEpoch uint64 `protobuf:"varint,9,opt,name=route_epoch,json=routeEpoch,proto3" json:"route_epoch,omitempty"`
+	// Only with FETCH_FROM_TIME: milliseconds since 1970-01-01 UTC.
+	TimeMs uint64 `protobuf:"varint,10,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
+	// Only with FETCH_FROM_AFTER_SEQUENCE.
+	AfterSequence uint64 `protobuf:"varint,11,opt,name=after_sequence,json=afterSequence,proto3" json:"after_sequence,omitempty"`
+	// Only with FETCH_FROM_LAST_MESSAGES.
+	LastMessages  uint64 `protobuf:"varint,12,opt,name=last_messages,json=lastMessages,proto3" json:"last_messages,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FetchRequest) Reset() {
 	*x = FetchRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[39]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3212,7 +3367,7 @@ func (x *FetchRequest) String() string {
 func (*FetchRequest) ProtoMessage() {}
 
 func (x *FetchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[39]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3225,7 +3380,7 @@ func (x *FetchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchRequest.ProtoReflect.Descriptor instead.
 func (*FetchRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{39}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *FetchRequest) GetTopic() string {
@@ -3291,11 +3446,32 @@ func (x *FetchRequest) GetRouteEpoch() uint64 {
 	return 0
 }
 
+func (x *FetchRequest) GetTimeMs() uint64 {
+	if x != nil {
+		return x.TimeMs
+	}
+	return 0
+}
+
+func (x *FetchRequest) GetAfterSequence() uint64 {
+	if x != nil {
+		return x.AfterSequence
+	}
+	return 0
+}
+
+func (x *FetchRequest) GetLastMessages() uint64 {
+	if x != nil {
+		return x.LastMessages
+	}
+	return 0
+}
+
 // Records of one partition, in order of their offsets. Adjacent messages of one group form a run.
 // The `run_` arrays are packed and parallel, one value per run. A response may have no messages;
 // its `base_offset` then says how far the stream is. Unless `until_end` is set, the first response
 // comes at once, also when there is nothing to read. If the stream breaks before the first message,
-// the client continues from its `base_offset`.
+// the client continues from its `base_offset`. Deleted messages leave gaps between responses.
 type FetchResponse struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Partition uint32                 `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`
@@ -3318,6 +3494,15 @@ type FetchResponse struct {
 	// Only with `follow_group`: the epoch of the group's route to this partition. 0: the group has no
 	// messages yet.
 	RouteEpoch uint64 `protobuf:"varint,9,opt,name=route_epoch,json=routeEpoch,proto3" json:"route_epoch,omitempty"`
+	// Only with `group` and without `follow_group`: the partition that has the group now, and the
+	// epoch of that route. If the epoch is 0, the node knows of no such partition. A stream with
+	// `until_end` that finds no messages still has one response if the group is in another partition.
+	GroupPartition  uint32 `protobuf:"varint,10,opt,name=group_partition,json=groupPartition,proto3" json:"group_partition,omitempty"`
+	GroupRouteEpoch uint64 `protobuf:"varint,11,opt,name=group_route_epoch,json=groupRouteEpoch,proto3" json:"group_route_epoch,omitempty"`
+	// Only with `follow_group`: how many messages of the group the stream has left out just before
+	// this response, because they are not stored any more. After a start at an offset, at a time or
+	// at the end, the stream counts from its first message on.
+	RemovedMessages uint64 `protobuf:"varint,12,opt,name=removed_messages,json=removedMessages,proto3" json:"removed_messages,omitempty"`
 	// As their producers sent them, byte for byte.
 	Messages      []*Message `protobuf:"bytes,15,rep,name=messages,proto3" json:"messages,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3326,7 +3511,7 @@ type FetchResponse struct {
 
 func (x *FetchResponse) Reset() {
 	*x = FetchResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[40]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3338,7 +3523,7 @@ func (x *FetchResponse) String() string {
 func (*FetchResponse) ProtoMessage() {}
 
 func (x *FetchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[40]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3351,7 +3536,7 @@ func (x *FetchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchResponse.ProtoReflect.Descriptor instead.
 func (*FetchResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{40}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *FetchResponse) GetPartition() uint32 {
@@ -3417,6 +3602,27 @@ func (x *FetchResponse) GetRouteEpoch() uint64 {
 	return 0
 }
 
+func (x *FetchResponse) GetGroupPartition() uint32 {
+	if x != nil {
+		return x.GroupPartition
+	}
+	return 0
+}
+
+func (x *FetchResponse) GetGroupRouteEpoch() uint64 {
+	if x != nil {
+		return x.GroupRouteEpoch
+	}
+	return 0
+}
+
+func (x *FetchResponse) GetRemovedMessages() uint64 {
+	if x != nil {
+		return x.RemovedMessages
+	}
+	return 0
+}
+
 func (x *FetchResponse) GetMessages() []*Message {
 	if x != nil {
 		return x.Messages
@@ -3435,7 +3641,7 @@ type GetRouteRequest struct {
 
 func (x *GetRouteRequest) Reset() {
 	*x = GetRouteRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[41]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3447,7 +3653,7 @@ func (x *GetRouteRequest) String() string {
 func (*GetRouteRequest) ProtoMessage() {}
 
 func (x *GetRouteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[41]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3460,7 +3666,7 @@ func (x *GetRouteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRouteRequest.ProtoReflect.Descriptor instead.
 func (*GetRouteRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{41}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *GetRouteRequest) GetTopic() string {
@@ -3486,7 +3692,7 @@ type GetRouteResponse struct {
 
 func (x *GetRouteResponse) Reset() {
 	*x = GetRouteResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[42]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3498,7 +3704,7 @@ func (x *GetRouteResponse) String() string {
 func (*GetRouteResponse) ProtoMessage() {}
 
 func (x *GetRouteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[42]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3511,7 +3717,7 @@ func (x *GetRouteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRouteResponse.ProtoReflect.Descriptor instead.
 func (*GetRouteResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{42}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *GetRouteResponse) GetRoute() *Route {
@@ -3547,7 +3753,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[43]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3559,7 +3765,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[43]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3572,7 +3778,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{43}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Route) GetTopic() string {
@@ -3661,7 +3867,7 @@ type ListRoutesRequest struct {
 
 func (x *ListRoutesRequest) Reset() {
 	*x = ListRoutesRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[44]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3673,7 +3879,7 @@ func (x *ListRoutesRequest) String() string {
 func (*ListRoutesRequest) ProtoMessage() {}
 
 func (x *ListRoutesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[44]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3686,7 +3892,7 @@ func (x *ListRoutesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRoutesRequest.ProtoReflect.Descriptor instead.
 func (*ListRoutesRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{44}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ListRoutesRequest) GetTopic() string {
@@ -3736,7 +3942,7 @@ type MoveGroupsRequest struct {
 
 func (x *MoveGroupsRequest) Reset() {
 	*x = MoveGroupsRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[45]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3748,7 +3954,7 @@ func (x *MoveGroupsRequest) String() string {
 func (*MoveGroupsRequest) ProtoMessage() {}
 
 func (x *MoveGroupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[45]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3761,7 +3967,7 @@ func (x *MoveGroupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveGroupsRequest.ProtoReflect.Descriptor instead.
 func (*MoveGroupsRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{45}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *MoveGroupsRequest) GetTopic() string {
@@ -3798,7 +4004,7 @@ type PinGroupRequest struct {
 
 func (x *PinGroupRequest) Reset() {
 	*x = PinGroupRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[46]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3810,7 +4016,7 @@ func (x *PinGroupRequest) String() string {
 func (*PinGroupRequest) ProtoMessage() {}
 
 func (x *PinGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[46]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3823,7 +4029,7 @@ func (x *PinGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinGroupRequest.ProtoReflect.Descriptor instead.
 func (*PinGroupRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{46}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *PinGroupRequest) GetTopic() string {
@@ -3862,7 +4068,7 @@ type PinGroupResponse struct {
 
 func (x *PinGroupResponse) Reset() {
 	*x = PinGroupResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[47]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3874,7 +4080,7 @@ func (x *PinGroupResponse) String() string {
 func (*PinGroupResponse) ProtoMessage() {}
 
 func (x *PinGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[47]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3887,7 +4093,7 @@ func (x *PinGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinGroupResponse.ProtoReflect.Descriptor instead.
 func (*PinGroupResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{47}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{49}
 }
 
 type MoveGroupsResponse struct {
@@ -3901,7 +4107,7 @@ type MoveGroupsResponse struct {
 
 func (x *MoveGroupsResponse) Reset() {
 	*x = MoveGroupsResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[48]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3913,7 +4119,7 @@ func (x *MoveGroupsResponse) String() string {
 func (*MoveGroupsResponse) ProtoMessage() {}
 
 func (x *MoveGroupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[48]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3926,7 +4132,7 @@ func (x *MoveGroupsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveGroupsResponse.ProtoReflect.Descriptor instead.
 func (*MoveGroupsResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{48}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *MoveGroupsResponse) GetMovedGroups() uint32 {
@@ -3947,7 +4153,7 @@ type DescribeTrafficRequest struct {
 
 func (x *DescribeTrafficRequest) Reset() {
 	*x = DescribeTrafficRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[49]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3959,7 +4165,7 @@ func (x *DescribeTrafficRequest) String() string {
 func (*DescribeTrafficRequest) ProtoMessage() {}
 
 func (x *DescribeTrafficRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[49]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3972,7 +4178,7 @@ func (x *DescribeTrafficRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeTrafficRequest.ProtoReflect.Descriptor instead.
 func (*DescribeTrafficRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{49}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *DescribeTrafficRequest) GetTopic() string {
@@ -4004,7 +4210,7 @@ type DescribeTrafficResponse struct {
 
 func (x *DescribeTrafficResponse) Reset() {
 	*x = DescribeTrafficResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[50]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4016,7 +4222,7 @@ func (x *DescribeTrafficResponse) String() string {
 func (*DescribeTrafficResponse) ProtoMessage() {}
 
 func (x *DescribeTrafficResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[50]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4029,7 +4235,7 @@ func (x *DescribeTrafficResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeTrafficResponse.ProtoReflect.Descriptor instead.
 func (*DescribeTrafficResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{50}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *DescribeTrafficResponse) GetPartitions() []*PartitionTraffic {
@@ -4070,7 +4276,7 @@ type PartitionTraffic struct {
 
 func (x *PartitionTraffic) Reset() {
 	*x = PartitionTraffic{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[51]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4082,7 +4288,7 @@ func (x *PartitionTraffic) String() string {
 func (*PartitionTraffic) ProtoMessage() {}
 
 func (x *PartitionTraffic) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[51]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4095,7 +4301,7 @@ func (x *PartitionTraffic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionTraffic.ProtoReflect.Descriptor instead.
 func (*PartitionTraffic) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{51}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *PartitionTraffic) GetPartition() uint32 {
@@ -4145,7 +4351,7 @@ type GroupTraffic struct {
 
 func (x *GroupTraffic) Reset() {
 	*x = GroupTraffic{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[52]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4157,7 +4363,7 @@ func (x *GroupTraffic) String() string {
 func (*GroupTraffic) ProtoMessage() {}
 
 func (x *GroupTraffic) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[52]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4170,7 +4376,7 @@ func (x *GroupTraffic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupTraffic.ProtoReflect.Descriptor instead.
 func (*GroupTraffic) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{52}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *GroupTraffic) GetGroup() string {
@@ -4212,7 +4418,7 @@ type PlannedMove struct {
 
 func (x *PlannedMove) Reset() {
 	*x = PlannedMove{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[53]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4224,7 +4430,7 @@ func (x *PlannedMove) String() string {
 func (*PlannedMove) ProtoMessage() {}
 
 func (x *PlannedMove) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[53]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4237,7 +4443,7 @@ func (x *PlannedMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlannedMove.ProtoReflect.Descriptor instead.
 func (*PlannedMove) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{53}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *PlannedMove) GetGroup() string {
@@ -4269,7 +4475,7 @@ type ListOperationsRequest struct {
 
 func (x *ListOperationsRequest) Reset() {
 	*x = ListOperationsRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[54]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4281,7 +4487,7 @@ func (x *ListOperationsRequest) String() string {
 func (*ListOperationsRequest) ProtoMessage() {}
 
 func (x *ListOperationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[54]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4294,7 +4500,7 @@ func (x *ListOperationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOperationsRequest.ProtoReflect.Descriptor instead.
 func (*ListOperationsRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{54}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{56}
 }
 
 type ListOperationsResponse struct {
@@ -4307,7 +4513,7 @@ type ListOperationsResponse struct {
 
 func (x *ListOperationsResponse) Reset() {
 	*x = ListOperationsResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[55]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4319,7 +4525,7 @@ func (x *ListOperationsResponse) String() string {
 func (*ListOperationsResponse) ProtoMessage() {}
 
 func (x *ListOperationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[55]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4332,7 +4538,7 @@ func (x *ListOperationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOperationsResponse.ProtoReflect.Descriptor instead.
 func (*ListOperationsResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{55}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ListOperationsResponse) GetOperations() []*OperationInfo {
@@ -4364,7 +4570,7 @@ type OperationInfo struct {
 
 func (x *OperationInfo) Reset() {
 	*x = OperationInfo{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[56]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4376,7 +4582,7 @@ func (x *OperationInfo) String() string {
 func (*OperationInfo) ProtoMessage() {}
 
 func (x *OperationInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[56]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4389,7 +4595,7 @@ func (x *OperationInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OperationInfo.ProtoReflect.Descriptor instead.
 func (*OperationInfo) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{56}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *OperationInfo) GetId() uint64 {
@@ -4458,7 +4664,7 @@ type ListRoutesResponse struct {
 
 func (x *ListRoutesResponse) Reset() {
 	*x = ListRoutesResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[57]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4470,7 +4676,7 @@ func (x *ListRoutesResponse) String() string {
 func (*ListRoutesResponse) ProtoMessage() {}
 
 func (x *ListRoutesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[57]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4483,7 +4689,7 @@ func (x *ListRoutesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRoutesResponse.ProtoReflect.Descriptor instead.
 func (*ListRoutesResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{57}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ListRoutesResponse) GetRoutes() []*Route {
@@ -4656,7 +4862,15 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x12ListTimersResponse\x121\n" +
 	"\x06timers\x18\x01 \x03(\v2\x19.seriatim.v1.PendingTimerR\x06timers\x12\x14\n" +
 	"\x05total\x18\x02 \x01(\x04R\x05total\x12\x12\n" +
-	"\x04held\x18\x03 \x01(\bR\x04held\"T\n" +
+	"\x04held\x18\x03 \x01(\bR\x04held\"d\n" +
+	"\x12DeleteGroupRequest\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +
+	"\x05group\x18\x02 \x01(\tR\x05group\x12\x10\n" +
+	"\x03who\x18\x03 \x01(\tR\x03who\x12\x10\n" +
+	"\x03why\x18\x04 \x01(\tR\x03why\"T\n" +
+	"\x13DeleteGroupResponse\x12\x18\n" +
+	"\aexisted\x18\x01 \x01(\bR\aexisted\x12#\n" +
+	"\rlast_sequence\x18\x02 \x01(\x04R\flastSequence\"T\n" +
 	"\x12CancelTimerRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12\x12\n" +
@@ -4717,7 +4931,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\vbase_offset\x18\x02 \x01(\x04R\n" +
 	"baseOffset\x12\x1a\n" +
 	"\bmessages\x18\x03 \x01(\rR\bmessages\x12!\n" +
-	"\ftimestamp_ms\x18\x04 \x01(\x03R\vtimestampMs\"\xa4\x02\n" +
+	"\ftimestamp_ms\x18\x04 \x01(\x03R\vtimestampMs\"\x89\x03\n" +
 	"\fFetchRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\rR\tpartition\x12\x16\n" +
@@ -4728,7 +4942,11 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x0eresponse_bytes\x18\a \x01(\rR\rresponseBytes\x12!\n" +
 	"\ffollow_group\x18\b \x01(\bR\vfollowGroup\x12\x1f\n" +
 	"\vroute_epoch\x18\t \x01(\x04R\n" +
-	"routeEpoch\"\x85\x03\n" +
+	"routeEpoch\x12\x17\n" +
+	"\atime_ms\x18\n" +
+	" \x01(\x04R\x06timeMs\x12%\n" +
+	"\x0eafter_sequence\x18\v \x01(\x04R\rafterSequence\x12#\n" +
+	"\rlast_messages\x18\f \x01(\x04R\flastMessages\"\x85\x04\n" +
 	"\rFetchResponse\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x1f\n" +
 	"\vbase_offset\x18\x02 \x01(\x04R\n" +
@@ -4742,7 +4960,11 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\vrun_offsets\x18\b \x03(\x04R\n" +
 	"runOffsets\x12\x1f\n" +
 	"\vroute_epoch\x18\t \x01(\x04R\n" +
-	"routeEpoch\x120\n" +
+	"routeEpoch\x12'\n" +
+	"\x0fgroup_partition\x18\n" +
+	" \x01(\rR\x0egroupPartition\x12*\n" +
+	"\x11group_route_epoch\x18\v \x01(\x04R\x0fgroupRouteEpoch\x12)\n" +
+	"\x10removed_messages\x18\f \x01(\x04R\x0fremovedMessages\x120\n" +
 	"\bmessages\x18\x0f \x03(\v2\x14.seriatim.v1.MessageR\bmessages\"=\n" +
 	"\x0fGetRouteRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +
@@ -4821,7 +5043,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x05total\x18\a \x01(\x04R\x05total\x12\x1b\n" +
 	"\twaits_for\x18\b \x03(\tR\bwaitsFor\"@\n" +
 	"\x12ListRoutesResponse\x12*\n" +
-	"\x06routes\x18\x01 \x03(\v2\x12.seriatim.v1.RouteR\x06routes*\xa4\x10\n" +
+	"\x06routes\x18\x01 \x03(\v2\x12.seriatim.v1.RouteR\x06routes*\xe1\x10\n" +
 	"\vRequestType\x12\x1c\n" +
 	"\x18REQUEST_TYPE_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14REQUEST_TYPE_PRODUCE\x10\x01\x12\x16\n" +
@@ -4887,7 +5109,9 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x15REQUEST_TYPE_TAKE_CUT\x10<\x12\x1f\n" +
 	"\x1bREQUEST_TYPE_READ_SHARD_LOG\x10=\x12!\n" +
 	"\x1dREQUEST_TYPE_READ_SHARD_IMAGE\x10>\x12\x1e\n" +
-	"\x1aREQUEST_TYPE_DISCARD_EMITS\x10?*\x84\x01\n" +
+	"\x1aREQUEST_TYPE_DISCARD_EMITS\x10?\x12\x1c\n" +
+	"\x18REQUEST_TYPE_LIST_STATES\x10A\x12\x1d\n" +
+	"\x19REQUEST_TYPE_DELETE_GROUP\x10B*\x84\x01\n" +
 	"\rMessageStatus\x12\x19\n" +
 	"\x15MESSAGE_STATUS_STORED\x10\x00\x12\x1c\n" +
 	"\x18MESSAGE_STATUS_DUPLICATE\x10\x01\x12\x1e\n" +
@@ -4896,11 +5120,14 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\fCancelResult\x12\x19\n" +
 	"\x15CANCEL_RESULT_UNKNOWN\x10\x00\x12\x1b\n" +
 	"\x17CANCEL_RESULT_CANCELLED\x10\x01\x12\x1d\n" +
-	"\x19CANCEL_RESULT_NOT_PENDING\x10\x02*R\n" +
+	"\x19CANCEL_RESULT_NOT_PENDING\x10\x02*\xa4\x01\n" +
 	"\tFetchFrom\x12\x15\n" +
 	"\x11FETCH_FROM_OFFSET\x10\x00\x12\x17\n" +
 	"\x13FETCH_FROM_EARLIEST\x10\x01\x12\x15\n" +
-	"\x11FETCH_FROM_LATEST\x10\x022\xa5\x0e\n" +
+	"\x11FETCH_FROM_LATEST\x10\x02\x12\x13\n" +
+	"\x0fFETCH_FROM_TIME\x10\x03\x12\x1d\n" +
+	"\x19FETCH_FROM_AFTER_SEQUENCE\x10\x04\x12\x1c\n" +
+	"\x18FETCH_FROM_LAST_MESSAGES\x10\x052\xf7\x0e\n" +
 	"\x06Broker\x12\\\n" +
 	"\x0fGetCapabilities\x12#.seriatim.v1.GetCapabilitiesRequest\x1a$.seriatim.v1.GetCapabilitiesResponse\x12\\\n" +
 	"\x0fDescribeCluster\x12#.seriatim.v1.DescribeClusterRequest\x1a$.seriatim.v1.DescribeClusterResponse\x12P\n" +
@@ -4929,7 +5156,8 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x0eListOperations\x12\".seriatim.v1.ListOperationsRequest\x1a#.seriatim.v1.ListOperationsResponse\x12M\n" +
 	"\n" +
 	"ListTimers\x12\x1e.seriatim.v1.ListTimersRequest\x1a\x1f.seriatim.v1.ListTimersResponse\x12P\n" +
-	"\vCancelTimer\x12\x1f.seriatim.v1.CancelTimerRequest\x1a .seriatim.v1.CancelTimerResponseB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
+	"\vCancelTimer\x12\x1f.seriatim.v1.CancelTimerRequest\x1a .seriatim.v1.CancelTimerResponse\x12P\n" +
+	"\vDeleteGroup\x12\x1f.seriatim.v1.DeleteGroupRequest\x1a .seriatim.v1.DeleteGroupResponseB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
 
 var (
 	file_seriatim_v1_broker_proto_rawDescOnce sync.Once
@@ -4944,7 +5172,7 @@ func file_seriatim_v1_broker_proto_rawDescGZIP() []byte {
 }
 
 var file_seriatim_v1_broker_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_seriatim_v1_broker_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
+var file_seriatim_v1_broker_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
 var file_seriatim_v1_broker_proto_goTypes = []any{
 	(RequestType)(0),                // 0: seriatim.v1.RequestType
 	(MessageStatus)(0),              // 1: seriatim.v1.MessageStatus
@@ -4979,38 +5207,40 @@ var file_seriatim_v1_broker_proto_goTypes = []any{
 	(*OrderedProduceRequest)(nil),   // 30: seriatim.v1.OrderedProduceRequest
 	(*ListTimersRequest)(nil),       // 31: seriatim.v1.ListTimersRequest
 	(*ListTimersResponse)(nil),      // 32: seriatim.v1.ListTimersResponse
-	(*CancelTimerRequest)(nil),      // 33: seriatim.v1.CancelTimerRequest
-	(*CancelTimerResponse)(nil),     // 34: seriatim.v1.CancelTimerResponse
-	(*OrderedProduceResponse)(nil),  // 35: seriatim.v1.OrderedProduceResponse
-	(*OrderedProduceCall)(nil),      // 36: seriatim.v1.OrderedProduceCall
-	(*OrderedProduceReply)(nil),     // 37: seriatim.v1.OrderedProduceReply
-	(*CallError)(nil),               // 38: seriatim.v1.CallError
-	(*PartitionResponse)(nil),       // 39: seriatim.v1.PartitionResponse
-	(*PartitionError)(nil),          // 40: seriatim.v1.PartitionError
-	(*ProduceRequest)(nil),          // 41: seriatim.v1.ProduceRequest
-	(*ProduceResponse)(nil),         // 42: seriatim.v1.ProduceResponse
-	(*FetchRequest)(nil),            // 43: seriatim.v1.FetchRequest
-	(*FetchResponse)(nil),           // 44: seriatim.v1.FetchResponse
-	(*GetRouteRequest)(nil),         // 45: seriatim.v1.GetRouteRequest
-	(*GetRouteResponse)(nil),        // 46: seriatim.v1.GetRouteResponse
-	(*Route)(nil),                   // 47: seriatim.v1.Route
-	(*ListRoutesRequest)(nil),       // 48: seriatim.v1.ListRoutesRequest
-	(*MoveGroupsRequest)(nil),       // 49: seriatim.v1.MoveGroupsRequest
-	(*PinGroupRequest)(nil),         // 50: seriatim.v1.PinGroupRequest
-	(*PinGroupResponse)(nil),        // 51: seriatim.v1.PinGroupResponse
-	(*MoveGroupsResponse)(nil),      // 52: seriatim.v1.MoveGroupsResponse
-	(*DescribeTrafficRequest)(nil),  // 53: seriatim.v1.DescribeTrafficRequest
-	(*DescribeTrafficResponse)(nil), // 54: seriatim.v1.DescribeTrafficResponse
-	(*PartitionTraffic)(nil),        // 55: seriatim.v1.PartitionTraffic
-	(*GroupTraffic)(nil),            // 56: seriatim.v1.GroupTraffic
-	(*PlannedMove)(nil),             // 57: seriatim.v1.PlannedMove
-	(*ListOperationsRequest)(nil),   // 58: seriatim.v1.ListOperationsRequest
-	(*ListOperationsResponse)(nil),  // 59: seriatim.v1.ListOperationsResponse
-	(*OperationInfo)(nil),           // 60: seriatim.v1.OperationInfo
-	(*ListRoutesResponse)(nil),      // 61: seriatim.v1.ListRoutesResponse
-	(*TimerChange)(nil),             // 62: seriatim.v1.TimerChange
-	(*Message)(nil),                 // 63: seriatim.v1.Message
-	(*PendingTimer)(nil),            // 64: seriatim.v1.PendingTimer
+	(*DeleteGroupRequest)(nil),      // 33: seriatim.v1.DeleteGroupRequest
+	(*DeleteGroupResponse)(nil),     // 34: seriatim.v1.DeleteGroupResponse
+	(*CancelTimerRequest)(nil),      // 35: seriatim.v1.CancelTimerRequest
+	(*CancelTimerResponse)(nil),     // 36: seriatim.v1.CancelTimerResponse
+	(*OrderedProduceResponse)(nil),  // 37: seriatim.v1.OrderedProduceResponse
+	(*OrderedProduceCall)(nil),      // 38: seriatim.v1.OrderedProduceCall
+	(*OrderedProduceReply)(nil),     // 39: seriatim.v1.OrderedProduceReply
+	(*CallError)(nil),               // 40: seriatim.v1.CallError
+	(*PartitionResponse)(nil),       // 41: seriatim.v1.PartitionResponse
+	(*PartitionError)(nil),          // 42: seriatim.v1.PartitionError
+	(*ProduceRequest)(nil),          // 43: seriatim.v1.ProduceRequest
+	(*ProduceResponse)(nil),         // 44: seriatim.v1.ProduceResponse
+	(*FetchRequest)(nil),            // 45: seriatim.v1.FetchRequest
+	(*FetchResponse)(nil),           // 46: seriatim.v1.FetchResponse
+	(*GetRouteRequest)(nil),         // 47: seriatim.v1.GetRouteRequest
+	(*GetRouteResponse)(nil),        // 48: seriatim.v1.GetRouteResponse
+	(*Route)(nil),                   // 49: seriatim.v1.Route
+	(*ListRoutesRequest)(nil),       // 50: seriatim.v1.ListRoutesRequest
+	(*MoveGroupsRequest)(nil),       // 51: seriatim.v1.MoveGroupsRequest
+	(*PinGroupRequest)(nil),         // 52: seriatim.v1.PinGroupRequest
+	(*PinGroupResponse)(nil),        // 53: seriatim.v1.PinGroupResponse
+	(*MoveGroupsResponse)(nil),      // 54: seriatim.v1.MoveGroupsResponse
+	(*DescribeTrafficRequest)(nil),  // 55: seriatim.v1.DescribeTrafficRequest
+	(*DescribeTrafficResponse)(nil), // 56: seriatim.v1.DescribeTrafficResponse
+	(*PartitionTraffic)(nil),        // 57: seriatim.v1.PartitionTraffic
+	(*GroupTraffic)(nil),            // 58: seriatim.v1.GroupTraffic
+	(*PlannedMove)(nil),             // 59: seriatim.v1.PlannedMove
+	(*ListOperationsRequest)(nil),   // 60: seriatim.v1.ListOperationsRequest
+	(*ListOperationsResponse)(nil),  // 61: seriatim.v1.ListOperationsResponse
+	(*OperationInfo)(nil),           // 62: seriatim.v1.OperationInfo
+	(*ListRoutesResponse)(nil),      // 63: seriatim.v1.ListRoutesResponse
+	(*TimerChange)(nil),             // 64: seriatim.v1.TimerChange
+	(*Message)(nil),                 // 65: seriatim.v1.Message
+	(*PendingTimer)(nil),            // 66: seriatim.v1.PendingTimer
 }
 var file_seriatim_v1_broker_proto_depIdxs = []int32{
 	8,  // 0: seriatim.v1.DescribeClusterResponse.nodes:type_name -> seriatim.v1.NodeInfo
@@ -5023,26 +5253,26 @@ var file_seriatim_v1_broker_proto_depIdxs = []int32{
 	10, // 7: seriatim.v1.DescribeTopicResponse.partitions:type_name -> seriatim.v1.PartitionInfo
 	19, // 8: seriatim.v1.AlterTopicRequest.settings:type_name -> seriatim.v1.TopicSetting
 	14, // 9: seriatim.v1.AlterTopicResponse.topic:type_name -> seriatim.v1.TopicInfo
-	40, // 10: seriatim.v1.OpenWriterResponse.partition_errors:type_name -> seriatim.v1.PartitionError
-	62, // 11: seriatim.v1.OrderedProduceRequest.timers:type_name -> seriatim.v1.TimerChange
-	63, // 12: seriatim.v1.OrderedProduceRequest.messages:type_name -> seriatim.v1.Message
-	64, // 13: seriatim.v1.ListTimersResponse.timers:type_name -> seriatim.v1.PendingTimer
-	39, // 14: seriatim.v1.OrderedProduceResponse.partition_responses:type_name -> seriatim.v1.PartitionResponse
-	40, // 15: seriatim.v1.OrderedProduceResponse.partition_errors:type_name -> seriatim.v1.PartitionError
+	42, // 10: seriatim.v1.OpenWriterResponse.partition_errors:type_name -> seriatim.v1.PartitionError
+	64, // 11: seriatim.v1.OrderedProduceRequest.timers:type_name -> seriatim.v1.TimerChange
+	65, // 12: seriatim.v1.OrderedProduceRequest.messages:type_name -> seriatim.v1.Message
+	66, // 13: seriatim.v1.ListTimersResponse.timers:type_name -> seriatim.v1.PendingTimer
+	41, // 14: seriatim.v1.OrderedProduceResponse.partition_responses:type_name -> seriatim.v1.PartitionResponse
+	42, // 15: seriatim.v1.OrderedProduceResponse.partition_errors:type_name -> seriatim.v1.PartitionError
 	1,  // 16: seriatim.v1.OrderedProduceResponse.statuses:type_name -> seriatim.v1.MessageStatus
 	2,  // 17: seriatim.v1.OrderedProduceResponse.cancel_results:type_name -> seriatim.v1.CancelResult
 	30, // 18: seriatim.v1.OrderedProduceCall.request:type_name -> seriatim.v1.OrderedProduceRequest
-	35, // 19: seriatim.v1.OrderedProduceReply.response:type_name -> seriatim.v1.OrderedProduceResponse
-	38, // 20: seriatim.v1.OrderedProduceReply.error:type_name -> seriatim.v1.CallError
-	63, // 21: seriatim.v1.ProduceRequest.messages:type_name -> seriatim.v1.Message
+	37, // 19: seriatim.v1.OrderedProduceReply.response:type_name -> seriatim.v1.OrderedProduceResponse
+	40, // 20: seriatim.v1.OrderedProduceReply.error:type_name -> seriatim.v1.CallError
+	65, // 21: seriatim.v1.ProduceRequest.messages:type_name -> seriatim.v1.Message
 	3,  // 22: seriatim.v1.FetchRequest.from:type_name -> seriatim.v1.FetchFrom
-	63, // 23: seriatim.v1.FetchResponse.messages:type_name -> seriatim.v1.Message
-	47, // 24: seriatim.v1.GetRouteResponse.route:type_name -> seriatim.v1.Route
-	55, // 25: seriatim.v1.DescribeTrafficResponse.partitions:type_name -> seriatim.v1.PartitionTraffic
-	56, // 26: seriatim.v1.DescribeTrafficResponse.groups:type_name -> seriatim.v1.GroupTraffic
-	57, // 27: seriatim.v1.DescribeTrafficResponse.moves:type_name -> seriatim.v1.PlannedMove
-	60, // 28: seriatim.v1.ListOperationsResponse.operations:type_name -> seriatim.v1.OperationInfo
-	47, // 29: seriatim.v1.ListRoutesResponse.routes:type_name -> seriatim.v1.Route
+	65, // 23: seriatim.v1.FetchResponse.messages:type_name -> seriatim.v1.Message
+	49, // 24: seriatim.v1.GetRouteResponse.route:type_name -> seriatim.v1.Route
+	57, // 25: seriatim.v1.DescribeTrafficResponse.partitions:type_name -> seriatim.v1.PartitionTraffic
+	58, // 26: seriatim.v1.DescribeTrafficResponse.groups:type_name -> seriatim.v1.GroupTraffic
+	59, // 27: seriatim.v1.DescribeTrafficResponse.moves:type_name -> seriatim.v1.PlannedMove
+	62, // 28: seriatim.v1.ListOperationsResponse.operations:type_name -> seriatim.v1.OperationInfo
+	49, // 29: seriatim.v1.ListRoutesResponse.routes:type_name -> seriatim.v1.Route
 	4,  // 30: seriatim.v1.Broker.GetCapabilities:input_type -> seriatim.v1.GetCapabilitiesRequest
 	6,  // 31: seriatim.v1.Broker.DescribeCluster:input_type -> seriatim.v1.DescribeClusterRequest
 	12, // 32: seriatim.v1.Broker.CreateTopic:input_type -> seriatim.v1.CreateTopicRequest
@@ -5054,41 +5284,43 @@ var file_seriatim_v1_broker_proto_depIdxs = []int32{
 	26, // 38: seriatim.v1.Broker.InitProducer:input_type -> seriatim.v1.InitProducerRequest
 	28, // 39: seriatim.v1.Broker.OpenWriter:input_type -> seriatim.v1.OpenWriterRequest
 	30, // 40: seriatim.v1.Broker.OrderedProduce:input_type -> seriatim.v1.OrderedProduceRequest
-	36, // 41: seriatim.v1.Broker.OrderedProduceStream:input_type -> seriatim.v1.OrderedProduceCall
-	41, // 42: seriatim.v1.Broker.Produce:input_type -> seriatim.v1.ProduceRequest
-	43, // 43: seriatim.v1.Broker.Fetch:input_type -> seriatim.v1.FetchRequest
-	45, // 44: seriatim.v1.Broker.GetRoute:input_type -> seriatim.v1.GetRouteRequest
-	48, // 45: seriatim.v1.Broker.ListRoutes:input_type -> seriatim.v1.ListRoutesRequest
-	49, // 46: seriatim.v1.Broker.MoveGroups:input_type -> seriatim.v1.MoveGroupsRequest
-	50, // 47: seriatim.v1.Broker.PinGroup:input_type -> seriatim.v1.PinGroupRequest
-	53, // 48: seriatim.v1.Broker.DescribeTraffic:input_type -> seriatim.v1.DescribeTrafficRequest
-	58, // 49: seriatim.v1.Broker.ListOperations:input_type -> seriatim.v1.ListOperationsRequest
+	38, // 41: seriatim.v1.Broker.OrderedProduceStream:input_type -> seriatim.v1.OrderedProduceCall
+	43, // 42: seriatim.v1.Broker.Produce:input_type -> seriatim.v1.ProduceRequest
+	45, // 43: seriatim.v1.Broker.Fetch:input_type -> seriatim.v1.FetchRequest
+	47, // 44: seriatim.v1.Broker.GetRoute:input_type -> seriatim.v1.GetRouteRequest
+	50, // 45: seriatim.v1.Broker.ListRoutes:input_type -> seriatim.v1.ListRoutesRequest
+	51, // 46: seriatim.v1.Broker.MoveGroups:input_type -> seriatim.v1.MoveGroupsRequest
+	52, // 47: seriatim.v1.Broker.PinGroup:input_type -> seriatim.v1.PinGroupRequest
+	55, // 48: seriatim.v1.Broker.DescribeTraffic:input_type -> seriatim.v1.DescribeTrafficRequest
+	60, // 49: seriatim.v1.Broker.ListOperations:input_type -> seriatim.v1.ListOperationsRequest
 	31, // 50: seriatim.v1.Broker.ListTimers:input_type -> seriatim.v1.ListTimersRequest
-	33, // 51: seriatim.v1.Broker.CancelTimer:input_type -> seriatim.v1.CancelTimerRequest
-	5,  // 52: seriatim.v1.Broker.GetCapabilities:output_type -> seriatim.v1.GetCapabilitiesResponse
-	7,  // 53: seriatim.v1.Broker.DescribeCluster:output_type -> seriatim.v1.DescribeClusterResponse
-	13, // 54: seriatim.v1.Broker.CreateTopic:output_type -> seriatim.v1.CreateTopicResponse
-	16, // 55: seriatim.v1.Broker.ListTopics:output_type -> seriatim.v1.ListTopicsResponse
-	18, // 56: seriatim.v1.Broker.DescribeTopic:output_type -> seriatim.v1.DescribeTopicResponse
-	21, // 57: seriatim.v1.Broker.AlterTopic:output_type -> seriatim.v1.AlterTopicResponse
-	23, // 58: seriatim.v1.Broker.DeleteTopic:output_type -> seriatim.v1.DeleteTopicResponse
-	25, // 59: seriatim.v1.Broker.DiscardEmits:output_type -> seriatim.v1.DiscardEmitsResponse
-	27, // 60: seriatim.v1.Broker.InitProducer:output_type -> seriatim.v1.InitProducerResponse
-	29, // 61: seriatim.v1.Broker.OpenWriter:output_type -> seriatim.v1.OpenWriterResponse
-	35, // 62: seriatim.v1.Broker.OrderedProduce:output_type -> seriatim.v1.OrderedProduceResponse
-	37, // 63: seriatim.v1.Broker.OrderedProduceStream:output_type -> seriatim.v1.OrderedProduceReply
-	42, // 64: seriatim.v1.Broker.Produce:output_type -> seriatim.v1.ProduceResponse
-	44, // 65: seriatim.v1.Broker.Fetch:output_type -> seriatim.v1.FetchResponse
-	46, // 66: seriatim.v1.Broker.GetRoute:output_type -> seriatim.v1.GetRouteResponse
-	61, // 67: seriatim.v1.Broker.ListRoutes:output_type -> seriatim.v1.ListRoutesResponse
-	52, // 68: seriatim.v1.Broker.MoveGroups:output_type -> seriatim.v1.MoveGroupsResponse
-	51, // 69: seriatim.v1.Broker.PinGroup:output_type -> seriatim.v1.PinGroupResponse
-	54, // 70: seriatim.v1.Broker.DescribeTraffic:output_type -> seriatim.v1.DescribeTrafficResponse
-	59, // 71: seriatim.v1.Broker.ListOperations:output_type -> seriatim.v1.ListOperationsResponse
-	32, // 72: seriatim.v1.Broker.ListTimers:output_type -> seriatim.v1.ListTimersResponse
-	34, // 73: seriatim.v1.Broker.CancelTimer:output_type -> seriatim.v1.CancelTimerResponse
-	52, // [52:74] is the sub-list for method output_type
-	30, // [30:52] is the sub-list for method input_type
+	35, // 51: seriatim.v1.Broker.CancelTimer:input_type -> seriatim.v1.CancelTimerRequest
+	33, // 52: seriatim.v1.Broker.DeleteGroup:input_type -> seriatim.v1.DeleteGroupRequest
+	5,  // 53: seriatim.v1.Broker.GetCapabilities:output_type -> seriatim.v1.GetCapabilitiesResponse
+	7,  // 54: seriatim.v1.Broker.DescribeCluster:output_type -> seriatim.v1.DescribeClusterResponse
+	13, // 55: seriatim.v1.Broker.CreateTopic:output_type -> seriatim.v1.CreateTopicResponse
+	16, // 56: seriatim.v1.Broker.ListTopics:output_type -> seriatim.v1.ListTopicsResponse
+	18, // 57: seriatim.v1.Broker.DescribeTopic:output_type -> seriatim.v1.DescribeTopicResponse
+	21, // 58: seriatim.v1.Broker.AlterTopic:output_type -> seriatim.v1.AlterTopicResponse
+	23, // 59: seriatim.v1.Broker.DeleteTopic:output_type -> seriatim.v1.DeleteTopicResponse
+	25, // 60: seriatim.v1.Broker.DiscardEmits:output_type -> seriatim.v1.DiscardEmitsResponse
+	27, // 61: seriatim.v1.Broker.InitProducer:output_type -> seriatim.v1.InitProducerResponse
+	29, // 62: seriatim.v1.Broker.OpenWriter:output_type -> seriatim.v1.OpenWriterResponse
+	37, // 63: seriatim.v1.Broker.OrderedProduce:output_type -> seriatim.v1.OrderedProduceResponse
+	39, // 64: seriatim.v1.Broker.OrderedProduceStream:output_type -> seriatim.v1.OrderedProduceReply
+	44, // 65: seriatim.v1.Broker.Produce:output_type -> seriatim.v1.ProduceResponse
+	46, // 66: seriatim.v1.Broker.Fetch:output_type -> seriatim.v1.FetchResponse
+	48, // 67: seriatim.v1.Broker.GetRoute:output_type -> seriatim.v1.GetRouteResponse
+	63, // 68: seriatim.v1.Broker.ListRoutes:output_type -> seriatim.v1.ListRoutesResponse
+	54, // 69: seriatim.v1.Broker.MoveGroups:output_type -> seriatim.v1.MoveGroupsResponse
+	53, // 70: seriatim.v1.Broker.PinGroup:output_type -> seriatim.v1.PinGroupResponse
+	56, // 71: seriatim.v1.Broker.DescribeTraffic:output_type -> seriatim.v1.DescribeTrafficResponse
+	61, // 72: seriatim.v1.Broker.ListOperations:output_type -> seriatim.v1.ListOperationsResponse
+	32, // 73: seriatim.v1.Broker.ListTimers:output_type -> seriatim.v1.ListTimersResponse
+	36, // 74: seriatim.v1.Broker.CancelTimer:output_type -> seriatim.v1.CancelTimerResponse
+	34, // 75: seriatim.v1.Broker.DeleteGroup:output_type -> seriatim.v1.DeleteGroupResponse
+	53, // [53:76] is the sub-list for method output_type
+	30, // [30:53] is the sub-list for method input_type
 	30, // [30:30] is the sub-list for extension type_name
 	30, // [30:30] is the sub-list for extension extendee
 	0,  // [0:30] is the sub-list for field type_name
@@ -5106,7 +5338,7 @@ func file_seriatim_v1_broker_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_seriatim_v1_broker_proto_rawDesc), len(file_seriatim_v1_broker_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   58,
+			NumMessages:   60,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -40,6 +40,7 @@ const (
 	Broker_ListOperations_FullMethodName       = "/seriatim.v1.Broker/ListOperations"
 	Broker_ListTimers_FullMethodName           = "/seriatim.v1.Broker/ListTimers"
 	Broker_CancelTimer_FullMethodName          = "/seriatim.v1.Broker/CancelTimer"
+	Broker_DeleteGroup_FullMethodName          = "/seriatim.v1.Broker/DeleteGroup"
 )
 
 // BrokerClient is the client API for Broker service.
@@ -169,6 +170,13 @@ type BrokerClient interface {
 	// with the sends of a producer, as a TimerChange has. Errors as ListTimers, and also DISK_FULL,
 	// OVERLOADED, and NOT_COMMITTED with outcome unknown.
 	CancelTimer(ctx context.Context, in *CancelTimerRequest, opts ...grpc.CallOption) (*CancelTimerResponse, error)
+	// Makes the messages, states, timers, failure reasons and replacements of a group unreadable, in
+	// all partitions and subscriptions. Its leases end. Its next message continues its sequence. The
+	// bytes stay on disk until retention removes them. After an error with outcome unknown, the group
+	// may be deleted in part: repeat the call. A repeat also deletes what was sent meanwhile.
+	// NOT_FOUND: UNKNOWN_TOPIC. INVALID_ARGUMENT: INVALID_GROUP. UNIMPLEMENTED: UNSUPPORTED (the
+	// feature level is below 9). UNAVAILABLE: NO_LEADER, NOT_LEADER, NOT_READY.
+	DeleteGroup(ctx context.Context, in *DeleteGroupRequest, opts ...grpc.CallOption) (*DeleteGroupResponse, error)
 }
 
 type brokerClient struct {
@@ -420,6 +428,16 @@ func (c *brokerClient) CancelTimer(ctx context.Context, in *CancelTimerRequest, 
 	return out, nil
 }
 
+func (c *brokerClient) DeleteGroup(ctx context.Context, in *DeleteGroupRequest, opts ...grpc.CallOption) (*DeleteGroupResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(DeleteGroupResponse)
+	err := c.cc.Invoke(ctx, Broker_DeleteGroup_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // BrokerServer is the server API for Broker service.
 // All implementations must embed UnimplementedBrokerServer
 // for forward compatibility.
@@ -547,6 +565,13 @@ type BrokerServer interface {
 	// with the sends of a producer, as a TimerChange has. Errors as ListTimers, and also DISK_FULL,
 	// OVERLOADED, and NOT_COMMITTED with outcome unknown.
 	CancelTimer(context.Context, *CancelTimerRequest) (*CancelTimerResponse, error)
+	// Makes the messages, states, timers, failure reasons and replacements of a group unreadable, in
+	// all partitions and subscriptions. Its leases end. Its next message continues its sequence. The
+	// bytes stay on disk until retention removes them. After an error with outcome unknown, the group
+	// may be deleted in part: repeat the call. A repeat also deletes what was sent meanwhile.
+	// NOT_FOUND: UNKNOWN_TOPIC. INVALID_ARGUMENT: INVALID_GROUP. UNIMPLEMENTED: UNSUPPORTED (the
+	// feature level is below 9). UNAVAILABLE: NO_LEADER, NOT_LEADER, NOT_READY.
+	DeleteGroup(context.Context, *DeleteGroupRequest) (*DeleteGroupResponse, error)
 	mustEmbedUnimplementedBrokerServer()
 }
 
@@ -622,6 +647,9 @@ func (UnimplementedBrokerServer) ListTimers(context.Context, *ListTimersRequest)
 }
 func (UnimplementedBrokerServer) CancelTimer(context.Context, *CancelTimerRequest) (*CancelTimerResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method CancelTimer not implemented")
+}
+func (UnimplementedBrokerServer) DeleteGroup(context.Context, *DeleteGroupRequest) (*DeleteGroupResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method DeleteGroup not implemented")
 }
 func (UnimplementedBrokerServer) mustEmbedUnimplementedBrokerServer() {}
 func (UnimplementedBrokerServer) testEmbeddedByValue()                {}
@@ -1015,6 +1043,24 @@ func _Broker_CancelTimer_Handler(srv interface{}, ctx context.Context, dec func(
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Broker_DeleteGroup_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(DeleteGroupRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(BrokerServer).DeleteGroup(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Broker_DeleteGroup_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(BrokerServer).DeleteGroup(ctx, req.(*DeleteGroupRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Broker_ServiceDesc is the grpc.ServiceDesc for Broker service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -1097,6 +1143,10 @@ var Broker_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "CancelTimer",
 			Handler:    _Broker_CancelTimer_Handler,
+		},
+		{
+			MethodName: "DeleteGroup",
+			Handler:    _Broker_DeleteGroup_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

@@ -4458,7 +4458,7 @@ type SubscriptionAction struct {
 	TimeMs uint64 `protobuf:"varint,1,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
 	// create, alter, reset, pause, resume, rewind, park, dead-letter, resolve-retry, resolve-skip,
 	// resolve-replace, resolve-discard, repair-started, repair-paused, repair-continued,
-	// repair-cancelled, set-state, discard-sends.
+	// repair-cancelled, set-state, discard-sends, delete.
 	Action string `protobuf:"bytes,2,opt,name=action,proto3" json:"action,omitempty"`
 	// Empty: the whole subscription.
 	Group string `protobuf:"bytes,3,opt,name=group,proto3" json:"group,omitempty"`
@@ -5003,6 +5003,201 @@ func (x *GetStateResponse) GetState() []byte {
 	return nil
 }
 
+type ListStatesRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Topic string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	// The subscription.
+	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// Only groups whose names begin with this text. Give the same one for each page.
+	Prefix string `protobuf:"bytes,3,opt,name=prefix,proto3" json:"prefix,omitempty"`
+	// Empty for the first page, and then the last `next_cursor`. It does not expire.
+	Cursor string `protobuf:"bytes,4,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	// Most states in the page, up to 1,000; 0: 1,000. A page takes no further state at 1 MiB.
+	Limit         uint32 `protobuf:"varint,5,opt,name=limit,proto3" json:"limit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListStatesRequest) Reset() {
+	*x = ListStatesRequest{}
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[49]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListStatesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListStatesRequest) ProtoMessage() {}
+
+func (x *ListStatesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[49]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListStatesRequest.ProtoReflect.Descriptor instead.
+func (*ListStatesRequest) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{49}
+}
+
+func (x *ListStatesRequest) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *ListStatesRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ListStatesRequest) GetPrefix() string {
+	if x != nil {
+		return x.Prefix
+	}
+	return ""
+}
+
+func (x *ListStatesRequest) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+func (x *ListStatesRequest) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+type ListStatesResponse struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	States []*ListedState         `protobuf:"bytes,1,rep,name=states,proto3" json:"states,omitempty"`
+	// Empty: the list has ended.
+	NextCursor    string `protobuf:"bytes,2,opt,name=next_cursor,json=nextCursor,proto3" json:"next_cursor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListStatesResponse) Reset() {
+	*x = ListStatesResponse{}
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[50]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListStatesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListStatesResponse) ProtoMessage() {}
+
+func (x *ListStatesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[50]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListStatesResponse.ProtoReflect.Descriptor instead.
+func (*ListStatesResponse) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{50}
+}
+
+func (x *ListStatesResponse) GetStates() []*ListedState {
+	if x != nil {
+		return x.States
+	}
+	return nil
+}
+
+func (x *ListStatesResponse) GetNextCursor() string {
+	if x != nil {
+		return x.NextCursor
+	}
+	return ""
+}
+
+type ListedState struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Group string                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
+	// It is empty only if `code` is set.
+	State []byte `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`
+	// RECORDS_DAMAGED if no replica can read the state; otherwise empty.
+	Code          string `protobuf:"bytes,3,opt,name=code,proto3" json:"code,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListedState) Reset() {
+	*x = ListedState{}
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[51]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListedState) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListedState) ProtoMessage() {}
+
+func (x *ListedState) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[51]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListedState.ProtoReflect.Descriptor instead.
+func (*ListedState) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{51}
+}
+
+func (x *ListedState) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *ListedState) GetState() []byte {
+	if x != nil {
+		return x.State
+	}
+	return nil
+}
+
+func (x *ListedState) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
 type SetStateRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Topic string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
@@ -5022,7 +5217,7 @@ type SetStateRequest struct {
 
 func (x *SetStateRequest) Reset() {
 	*x = SetStateRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[49]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5034,7 +5229,7 @@ func (x *SetStateRequest) String() string {
 func (*SetStateRequest) ProtoMessage() {}
 
 func (x *SetStateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[49]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5047,7 +5242,7 @@ func (x *SetStateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetStateRequest.ProtoReflect.Descriptor instead.
 func (*SetStateRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{49}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *SetStateRequest) GetTopic() string {
@@ -5107,7 +5302,7 @@ type SetStateResponse struct {
 
 func (x *SetStateResponse) Reset() {
 	*x = SetStateResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[50]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5119,7 +5314,7 @@ func (x *SetStateResponse) String() string {
 func (*SetStateResponse) ProtoMessage() {}
 
 func (x *SetStateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[50]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5132,7 +5327,7 @@ func (x *SetStateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetStateResponse.ProtoReflect.Descriptor instead.
 func (*SetStateResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{50}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{53}
 }
 
 var File_seriatim_v1_subscription_proto protoreflect.FileDescriptor
@@ -5531,7 +5726,21 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
 	"\x05group\x18\x03 \x01(\tR\x05group\"(\n" +
 	"\x10GetStateResponse\x12\x14\n" +
-	"\x05state\x18\x01 \x01(\fR\x05state\"\xb0\x01\n" +
+	"\x05state\x18\x01 \x01(\fR\x05state\"\x83\x01\n" +
+	"\x11ListStatesRequest\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
+	"\x06prefix\x18\x03 \x01(\tR\x06prefix\x12\x16\n" +
+	"\x06cursor\x18\x04 \x01(\tR\x06cursor\x12\x14\n" +
+	"\x05limit\x18\x05 \x01(\rR\x05limit\"g\n" +
+	"\x12ListStatesResponse\x120\n" +
+	"\x06states\x18\x01 \x03(\v2\x18.seriatim.v1.ListedStateR\x06states\x12\x1f\n" +
+	"\vnext_cursor\x18\x02 \x01(\tR\n" +
+	"nextCursor\"M\n" +
+	"\vListedState\x12\x14\n" +
+	"\x05group\x18\x01 \x01(\tR\x05group\x12\x14\n" +
+	"\x05state\x18\x02 \x01(\fR\x05state\x12\x12\n" +
+	"\x04code\x18\x03 \x01(\tR\x04code\"\xb0\x01\n" +
 	"\x0fSetStateRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -5598,7 +5807,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\vStateChoice\x12\x1c\n" +
 	"\x18STATE_CHOICE_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11STATE_CHOICE_KEEP\x10\x01\x12\x16\n" +
-	"\x12STATE_CHOICE_CLEAR\x10\x022\xab\r\n" +
+	"\x12STATE_CHOICE_CLEAR\x10\x022\xfa\r\n" +
 	"\rSubscriptions\x12H\n" +
 	"\aConsume\x12\x1b.seriatim.v1.ConsumeRequest\x1a\x1c.seriatim.v1.ConsumeResponse(\x010\x01\x12e\n" +
 	"\x12CreateSubscription\x12&.seriatim.v1.CreateSubscriptionRequest\x1a'.seriatim.v1.CreateSubscriptionResponse\x12b\n" +
@@ -5616,7 +5825,9 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\fResolveGroup\x12 .seriatim.v1.ResolveGroupRequest\x1a!.seriatim.v1.ResolveGroupResponse\x12S\n" +
 	"\fDiscardSends\x12 .seriatim.v1.DiscardSendsRequest\x1a!.seriatim.v1.DiscardSendsResponse\x12t\n" +
 	"\x17ListSubscriptionActions\x12+.seriatim.v1.ListSubscriptionActionsRequest\x1a,.seriatim.v1.ListSubscriptionActionsResponse\x12G\n" +
-	"\bGetState\x12\x1c.seriatim.v1.GetStateRequest\x1a\x1d.seriatim.v1.GetStateResponse\x12G\n" +
+	"\bGetState\x12\x1c.seriatim.v1.GetStateRequest\x1a\x1d.seriatim.v1.GetStateResponse\x12M\n" +
+	"\n" +
+	"ListStates\x12\x1e.seriatim.v1.ListStatesRequest\x1a\x1f.seriatim.v1.ListStatesResponse\x12G\n" +
 	"\bSetState\x12\x1c.seriatim.v1.SetStateRequest\x1a\x1d.seriatim.v1.SetStateResponseB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
 
 var (
@@ -5632,7 +5843,7 @@ func file_seriatim_v1_subscription_proto_rawDescGZIP() []byte {
 }
 
 var file_seriatim_v1_subscription_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_seriatim_v1_subscription_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
+var file_seriatim_v1_subscription_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
 var file_seriatim_v1_subscription_proto_goTypes = []any{
 	(SettlementKind)(0),                     // 0: seriatim.v1.SettlementKind
 	(TimerKeeping)(0),                       // 1: seriatim.v1.TimerKeeping
@@ -5692,18 +5903,21 @@ var file_seriatim_v1_subscription_proto_goTypes = []any{
 	(*GroupSteps)(nil),                      // 55: seriatim.v1.GroupSteps
 	(*GetStateRequest)(nil),                 // 56: seriatim.v1.GetStateRequest
 	(*GetStateResponse)(nil),                // 57: seriatim.v1.GetStateResponse
-	(*SetStateRequest)(nil),                 // 58: seriatim.v1.SetStateRequest
-	(*SetStateResponse)(nil),                // 59: seriatim.v1.SetStateResponse
-	(*Message)(nil),                         // 60: seriatim.v1.Message
-	(*PendingTimer)(nil),                    // 61: seriatim.v1.PendingTimer
-	(*Effects)(nil),                         // 62: seriatim.v1.Effects
+	(*ListStatesRequest)(nil),               // 58: seriatim.v1.ListStatesRequest
+	(*ListStatesResponse)(nil),              // 59: seriatim.v1.ListStatesResponse
+	(*ListedState)(nil),                     // 60: seriatim.v1.ListedState
+	(*SetStateRequest)(nil),                 // 61: seriatim.v1.SetStateRequest
+	(*SetStateResponse)(nil),                // 62: seriatim.v1.SetStateResponse
+	(*Message)(nil),                         // 63: seriatim.v1.Message
+	(*PendingTimer)(nil),                    // 64: seriatim.v1.PendingTimer
+	(*Effects)(nil),                         // 65: seriatim.v1.Effects
 }
 var file_seriatim_v1_subscription_proto_depIdxs = []int32{
 	10, // 0: seriatim.v1.ConsumeRequest.open:type_name -> seriatim.v1.ConsumeOpen
 	0,  // 1: seriatim.v1.ConsumeRequest.settle_kinds:type_name -> seriatim.v1.SettlementKind
 	51, // 2: seriatim.v1.ConsumeRequest.steps:type_name -> seriatim.v1.Step
 	12, // 3: seriatim.v1.ConsumeResponse.events:type_name -> seriatim.v1.ConsumeEvent
-	60, // 4: seriatim.v1.ConsumeResponse.messages:type_name -> seriatim.v1.Message
+	63, // 4: seriatim.v1.ConsumeResponse.messages:type_name -> seriatim.v1.Message
 	1,  // 5: seriatim.v1.ConsumeResponse.timer_keeping:type_name -> seriatim.v1.TimerKeeping
 	2,  // 6: seriatim.v1.ConsumeEvent.kind:type_name -> seriatim.v1.ConsumeEventKind
 	3,  // 7: seriatim.v1.CreateSubscriptionRequest.start:type_name -> seriatim.v1.SubscriptionStart
@@ -5723,7 +5937,7 @@ var file_seriatim_v1_subscription_proto_depIdxs = []int32{
 	28, // 21: seriatim.v1.ResetSubscriptionResponse.partitions:type_name -> seriatim.v1.PartitionReset
 	8,  // 22: seriatim.v1.RewindGroupRequest.state:type_name -> seriatim.v1.StateChoice
 	5,  // 23: seriatim.v1.ExplainGroupResponse.state:type_name -> seriatim.v1.GroupState
-	61, // 24: seriatim.v1.ExplainGroupResponse.timers:type_name -> seriatim.v1.PendingTimer
+	64, // 24: seriatim.v1.ExplainGroupResponse.timers:type_name -> seriatim.v1.PendingTimer
 	55, // 25: seriatim.v1.ExplainGroupResponse.steps:type_name -> seriatim.v1.GroupSteps
 	37, // 26: seriatim.v1.ExplainGroupResponse.memory:type_name -> seriatim.v1.GroupMemory
 	40, // 27: seriatim.v1.ListParkedGroupsResponse.groups:type_name -> seriatim.v1.ParkedGroup
@@ -5732,54 +5946,57 @@ var file_seriatim_v1_subscription_proto_depIdxs = []int32{
 	6,  // 30: seriatim.v1.WaitingGroup.kind:type_name -> seriatim.v1.WaitKind
 	54, // 31: seriatim.v1.WaitingGroup.stuck_send:type_name -> seriatim.v1.UnsentMessages
 	7,  // 32: seriatim.v1.ResolveGroupRequest.resolution:type_name -> seriatim.v1.GroupResolution
-	60, // 33: seriatim.v1.ResolveGroupRequest.replacement:type_name -> seriatim.v1.Message
+	63, // 33: seriatim.v1.ResolveGroupRequest.replacement:type_name -> seriatim.v1.Message
 	50, // 34: seriatim.v1.ListSubscriptionActionsResponse.actions:type_name -> seriatim.v1.SubscriptionAction
-	62, // 35: seriatim.v1.Step.effects:type_name -> seriatim.v1.Effects
+	65, // 35: seriatim.v1.Step.effects:type_name -> seriatim.v1.Effects
 	53, // 36: seriatim.v1.StoredState.timers:type_name -> seriatim.v1.StoredTimer
 	54, // 37: seriatim.v1.GroupSteps.unsent:type_name -> seriatim.v1.UnsentMessages
 	54, // 38: seriatim.v1.GroupSteps.blocked_by:type_name -> seriatim.v1.UnsentMessages
 	54, // 39: seriatim.v1.GroupSteps.stuck_send:type_name -> seriatim.v1.UnsentMessages
-	9,  // 40: seriatim.v1.Subscriptions.Consume:input_type -> seriatim.v1.ConsumeRequest
-	13, // 41: seriatim.v1.Subscriptions.CreateSubscription:input_type -> seriatim.v1.CreateSubscriptionRequest
-	15, // 42: seriatim.v1.Subscriptions.AlterSubscription:input_type -> seriatim.v1.AlterSubscriptionRequest
-	18, // 43: seriatim.v1.Subscriptions.ListSubscriptions:input_type -> seriatim.v1.ListSubscriptionsRequest
-	20, // 44: seriatim.v1.Subscriptions.DescribeSubscription:input_type -> seriatim.v1.DescribeSubscriptionRequest
-	24, // 45: seriatim.v1.Subscriptions.DeleteSubscription:input_type -> seriatim.v1.DeleteSubscriptionRequest
-	26, // 46: seriatim.v1.Subscriptions.ResetSubscription:input_type -> seriatim.v1.ResetSubscriptionRequest
-	29, // 47: seriatim.v1.Subscriptions.PauseSubscription:input_type -> seriatim.v1.PauseSubscriptionRequest
-	31, // 48: seriatim.v1.Subscriptions.ResumeSubscription:input_type -> seriatim.v1.ResumeSubscriptionRequest
-	33, // 49: seriatim.v1.Subscriptions.RewindGroup:input_type -> seriatim.v1.RewindGroupRequest
-	35, // 50: seriatim.v1.Subscriptions.ExplainGroup:input_type -> seriatim.v1.ExplainGroupRequest
-	38, // 51: seriatim.v1.Subscriptions.ListParkedGroups:input_type -> seriatim.v1.ListParkedGroupsRequest
-	41, // 52: seriatim.v1.Subscriptions.ListWaitingGroups:input_type -> seriatim.v1.ListWaitingGroupsRequest
-	46, // 53: seriatim.v1.Subscriptions.ResolveGroup:input_type -> seriatim.v1.ResolveGroupRequest
-	44, // 54: seriatim.v1.Subscriptions.DiscardSends:input_type -> seriatim.v1.DiscardSendsRequest
-	48, // 55: seriatim.v1.Subscriptions.ListSubscriptionActions:input_type -> seriatim.v1.ListSubscriptionActionsRequest
-	56, // 56: seriatim.v1.Subscriptions.GetState:input_type -> seriatim.v1.GetStateRequest
-	58, // 57: seriatim.v1.Subscriptions.SetState:input_type -> seriatim.v1.SetStateRequest
-	11, // 58: seriatim.v1.Subscriptions.Consume:output_type -> seriatim.v1.ConsumeResponse
-	14, // 59: seriatim.v1.Subscriptions.CreateSubscription:output_type -> seriatim.v1.CreateSubscriptionResponse
-	16, // 60: seriatim.v1.Subscriptions.AlterSubscription:output_type -> seriatim.v1.AlterSubscriptionResponse
-	19, // 61: seriatim.v1.Subscriptions.ListSubscriptions:output_type -> seriatim.v1.ListSubscriptionsResponse
-	21, // 62: seriatim.v1.Subscriptions.DescribeSubscription:output_type -> seriatim.v1.DescribeSubscriptionResponse
-	25, // 63: seriatim.v1.Subscriptions.DeleteSubscription:output_type -> seriatim.v1.DeleteSubscriptionResponse
-	27, // 64: seriatim.v1.Subscriptions.ResetSubscription:output_type -> seriatim.v1.ResetSubscriptionResponse
-	30, // 65: seriatim.v1.Subscriptions.PauseSubscription:output_type -> seriatim.v1.PauseSubscriptionResponse
-	32, // 66: seriatim.v1.Subscriptions.ResumeSubscription:output_type -> seriatim.v1.ResumeSubscriptionResponse
-	34, // 67: seriatim.v1.Subscriptions.RewindGroup:output_type -> seriatim.v1.RewindGroupResponse
-	36, // 68: seriatim.v1.Subscriptions.ExplainGroup:output_type -> seriatim.v1.ExplainGroupResponse
-	39, // 69: seriatim.v1.Subscriptions.ListParkedGroups:output_type -> seriatim.v1.ListParkedGroupsResponse
-	42, // 70: seriatim.v1.Subscriptions.ListWaitingGroups:output_type -> seriatim.v1.ListWaitingGroupsResponse
-	47, // 71: seriatim.v1.Subscriptions.ResolveGroup:output_type -> seriatim.v1.ResolveGroupResponse
-	45, // 72: seriatim.v1.Subscriptions.DiscardSends:output_type -> seriatim.v1.DiscardSendsResponse
-	49, // 73: seriatim.v1.Subscriptions.ListSubscriptionActions:output_type -> seriatim.v1.ListSubscriptionActionsResponse
-	57, // 74: seriatim.v1.Subscriptions.GetState:output_type -> seriatim.v1.GetStateResponse
-	59, // 75: seriatim.v1.Subscriptions.SetState:output_type -> seriatim.v1.SetStateResponse
-	58, // [58:76] is the sub-list for method output_type
-	40, // [40:58] is the sub-list for method input_type
-	40, // [40:40] is the sub-list for extension type_name
-	40, // [40:40] is the sub-list for extension extendee
-	0,  // [0:40] is the sub-list for field type_name
+	60, // 40: seriatim.v1.ListStatesResponse.states:type_name -> seriatim.v1.ListedState
+	9,  // 41: seriatim.v1.Subscriptions.Consume:input_type -> seriatim.v1.ConsumeRequest
+	13, // 42: seriatim.v1.Subscriptions.CreateSubscription:input_type -> seriatim.v1.CreateSubscriptionRequest
+	15, // 43: seriatim.v1.Subscriptions.AlterSubscription:input_type -> seriatim.v1.AlterSubscriptionRequest
+	18, // 44: seriatim.v1.Subscriptions.ListSubscriptions:input_type -> seriatim.v1.ListSubscriptionsRequest
+	20, // 45: seriatim.v1.Subscriptions.DescribeSubscription:input_type -> seriatim.v1.DescribeSubscriptionRequest
+	24, // 46: seriatim.v1.Subscriptions.DeleteSubscription:input_type -> seriatim.v1.DeleteSubscriptionRequest
+	26, // 47: seriatim.v1.Subscriptions.ResetSubscription:input_type -> seriatim.v1.ResetSubscriptionRequest
+	29, // 48: seriatim.v1.Subscriptions.PauseSubscription:input_type -> seriatim.v1.PauseSubscriptionRequest
+	31, // 49: seriatim.v1.Subscriptions.ResumeSubscription:input_type -> seriatim.v1.ResumeSubscriptionRequest
+	33, // 50: seriatim.v1.Subscriptions.RewindGroup:input_type -> seriatim.v1.RewindGroupRequest
+	35, // 51: seriatim.v1.Subscriptions.ExplainGroup:input_type -> seriatim.v1.ExplainGroupRequest
+	38, // 52: seriatim.v1.Subscriptions.ListParkedGroups:input_type -> seriatim.v1.ListParkedGroupsRequest
+	41, // 53: seriatim.v1.Subscriptions.ListWaitingGroups:input_type -> seriatim.v1.ListWaitingGroupsRequest
+	46, // 54: seriatim.v1.Subscriptions.ResolveGroup:input_type -> seriatim.v1.ResolveGroupRequest
+	44, // 55: seriatim.v1.Subscriptions.DiscardSends:input_type -> seriatim.v1.DiscardSendsRequest
+	48, // 56: seriatim.v1.Subscriptions.ListSubscriptionActions:input_type -> seriatim.v1.ListSubscriptionActionsRequest
+	56, // 57: seriatim.v1.Subscriptions.GetState:input_type -> seriatim.v1.GetStateRequest
+	58, // 58: seriatim.v1.Subscriptions.ListStates:input_type -> seriatim.v1.ListStatesRequest
+	61, // 59: seriatim.v1.Subscriptions.SetState:input_type -> seriatim.v1.SetStateRequest
+	11, // 60: seriatim.v1.Subscriptions.Consume:output_type -> seriatim.v1.ConsumeResponse
+	14, // 61: seriatim.v1.Subscriptions.CreateSubscription:output_type -> seriatim.v1.CreateSubscriptionResponse
+	16, // 62: seriatim.v1.Subscriptions.AlterSubscription:output_type -> seriatim.v1.AlterSubscriptionResponse
+	19, // 63: seriatim.v1.Subscriptions.ListSubscriptions:output_type -> seriatim.v1.ListSubscriptionsResponse
+	21, // 64: seriatim.v1.Subscriptions.DescribeSubscription:output_type -> seriatim.v1.DescribeSubscriptionResponse
+	25, // 65: seriatim.v1.Subscriptions.DeleteSubscription:output_type -> seriatim.v1.DeleteSubscriptionResponse
+	27, // 66: seriatim.v1.Subscriptions.ResetSubscription:output_type -> seriatim.v1.ResetSubscriptionResponse
+	30, // 67: seriatim.v1.Subscriptions.PauseSubscription:output_type -> seriatim.v1.PauseSubscriptionResponse
+	32, // 68: seriatim.v1.Subscriptions.ResumeSubscription:output_type -> seriatim.v1.ResumeSubscriptionResponse
+	34, // 69: seriatim.v1.Subscriptions.RewindGroup:output_type -> seriatim.v1.RewindGroupResponse
+	36, // 70: seriatim.v1.Subscriptions.ExplainGroup:output_type -> seriatim.v1.ExplainGroupResponse
+	39, // 71: seriatim.v1.Subscriptions.ListParkedGroups:output_type -> seriatim.v1.ListParkedGroupsResponse
+	42, // 72: seriatim.v1.Subscriptions.ListWaitingGroups:output_type -> seriatim.v1.ListWaitingGroupsResponse
+	47, // 73: seriatim.v1.Subscriptions.ResolveGroup:output_type -> seriatim.v1.ResolveGroupResponse
+	45, // 74: seriatim.v1.Subscriptions.DiscardSends:output_type -> seriatim.v1.DiscardSendsResponse
+	49, // 75: seriatim.v1.Subscriptions.ListSubscriptionActions:output_type -> seriatim.v1.ListSubscriptionActionsResponse
+	57, // 76: seriatim.v1.Subscriptions.GetState:output_type -> seriatim.v1.GetStateResponse
+	59, // 77: seriatim.v1.Subscriptions.ListStates:output_type -> seriatim.v1.ListStatesResponse
+	62, // 78: seriatim.v1.Subscriptions.SetState:output_type -> seriatim.v1.SetStateResponse
+	60, // [60:79] is the sub-list for method output_type
+	41, // [41:60] is the sub-list for method input_type
+	41, // [41:41] is the sub-list for extension type_name
+	41, // [41:41] is the sub-list for extension extendee
+	0,  // [0:41] is the sub-list for field type_name
 }
 
 func init() { file_seriatim_v1_subscription_proto_init() }
@@ -5794,7 +6011,7 @@ func file_seriatim_v1_subscription_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_seriatim_v1_subscription_proto_rawDesc), len(file_seriatim_v1_subscription_proto_rawDesc)),
 			NumEnums:      9,
-			NumMessages:   51,
+			NumMessages:   54,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -35,6 +35,7 @@ const (
 	Subscriptions_DiscardSends_FullMethodName            = "/seriatim.v1.Subscriptions/DiscardSends"
 	Subscriptions_ListSubscriptionActions_FullMethodName = "/seriatim.v1.Subscriptions/ListSubscriptionActions"
 	Subscriptions_GetState_FullMethodName                = "/seriatim.v1.Subscriptions/GetState"
+	Subscriptions_ListStates_FullMethodName              = "/seriatim.v1.Subscriptions/ListStates"
 	Subscriptions_SetState_FullMethodName                = "/seriatim.v1.Subscriptions/SetState"
 )
 
@@ -134,6 +135,13 @@ type SubscriptionsClient interface {
 	// INVALID_ARGUMENT: INVALID_SUBSCRIPTION (it has no steps), INVALID_GROUP. Also RECORDS_DAMAGED,
 	// and the retryable errors of ExplainGroup.
 	GetState(ctx context.Context, in *GetStateRequest, opts ...grpc.CallOption) (*GetStateResponse, error)
+	// Gives a page of the committed states of a subscription with `steps`, and wakes no group. Call
+	// it with each `next_cursor`, at any node, until that is empty. Any page can be empty. The list
+	// has no order and is no snapshot. A group that has a state all the time comes exactly once,
+	// unless it moves meanwhile. With one move it comes once or twice. With more moves it can also
+	// be missed. It needs feature level 9. Errors as GetState, and INVALID_REQUEST for a wrong
+	// cursor or limit.
+	ListStates(ctx context.Context, in *ListStatesRequest, opts ...grpc.CallOption) (*ListStatesResponse, error)
 	// Corrects the state of a group, and records that as an action. A step that began with the old
 	// state has no effect, and runs again. A parked group stays parked. Below feature level 9, the
 	// group must be parked. Errors as GetState and ResolveGroup.
@@ -330,6 +338,16 @@ func (c *subscriptionsClient) GetState(ctx context.Context, in *GetStateRequest,
 	return out, nil
 }
 
+func (c *subscriptionsClient) ListStates(ctx context.Context, in *ListStatesRequest, opts ...grpc.CallOption) (*ListStatesResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListStatesResponse)
+	err := c.cc.Invoke(ctx, Subscriptions_ListStates_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *subscriptionsClient) SetState(ctx context.Context, in *SetStateRequest, opts ...grpc.CallOption) (*SetStateResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(SetStateResponse)
@@ -436,6 +454,13 @@ type SubscriptionsServer interface {
 	// INVALID_ARGUMENT: INVALID_SUBSCRIPTION (it has no steps), INVALID_GROUP. Also RECORDS_DAMAGED,
 	// and the retryable errors of ExplainGroup.
 	GetState(context.Context, *GetStateRequest) (*GetStateResponse, error)
+	// Gives a page of the committed states of a subscription with `steps`, and wakes no group. Call
+	// it with each `next_cursor`, at any node, until that is empty. Any page can be empty. The list
+	// has no order and is no snapshot. A group that has a state all the time comes exactly once,
+	// unless it moves meanwhile. With one move it comes once or twice. With more moves it can also
+	// be missed. It needs feature level 9. Errors as GetState, and INVALID_REQUEST for a wrong
+	// cursor or limit.
+	ListStates(context.Context, *ListStatesRequest) (*ListStatesResponse, error)
 	// Corrects the state of a group, and records that as an action. A step that began with the old
 	// state has no effect, and runs again. A parked group stays parked. Below feature level 9, the
 	// group must be parked. Errors as GetState and ResolveGroup.
@@ -500,6 +525,9 @@ func (UnimplementedSubscriptionsServer) ListSubscriptionActions(context.Context,
 }
 func (UnimplementedSubscriptionsServer) GetState(context.Context, *GetStateRequest) (*GetStateResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method GetState not implemented")
+}
+func (UnimplementedSubscriptionsServer) ListStates(context.Context, *ListStatesRequest) (*ListStatesResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListStates not implemented")
 }
 func (UnimplementedSubscriptionsServer) SetState(context.Context, *SetStateRequest) (*SetStateResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method SetState not implemented")
@@ -813,6 +841,24 @@ func _Subscriptions_GetState_Handler(srv interface{}, ctx context.Context, dec f
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Subscriptions_ListStates_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListStatesRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SubscriptionsServer).ListStates(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Subscriptions_ListStates_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SubscriptionsServer).ListStates(ctx, req.(*ListStatesRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Subscriptions_SetState_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(SetStateRequest)
 	if err := dec(in); err != nil {
@@ -897,6 +943,10 @@ var Subscriptions_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "GetState",
 			Handler:    _Subscriptions_GetState_Handler,
+		},
+		{
+			MethodName: "ListStates",
+			Handler:    _Subscriptions_ListStates_Handler,
 		},
 		{
 			MethodName: "SetState",

@@ -96,6 +96,10 @@ class _RequestTypeEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._En
     REQUEST_TYPE_READ_SHARD_IMAGE: _RequestType.ValueType  # 62
     REQUEST_TYPE_DISCARD_EMITS: _RequestType.ValueType  # 63
     """It needs feature level 9."""
+    REQUEST_TYPE_LIST_STATES: _RequestType.ValueType  # 65
+    """It needs feature level 9."""
+    REQUEST_TYPE_DELETE_GROUP: _RequestType.ValueType  # 66
+    """It needs feature level 9."""
 
 class RequestType(_RequestType, metaclass=_RequestTypeEnumTypeWrapper):
     """The calls that a server may support. GetCapabilities answers with these numbers, so that a client
@@ -172,6 +176,10 @@ REQUEST_TYPE_READ_SHARD_LOG: RequestType.ValueType  # 61
 REQUEST_TYPE_READ_SHARD_IMAGE: RequestType.ValueType  # 62
 REQUEST_TYPE_DISCARD_EMITS: RequestType.ValueType  # 63
 """It needs feature level 9."""
+REQUEST_TYPE_LIST_STATES: RequestType.ValueType  # 65
+"""It needs feature level 9."""
+REQUEST_TYPE_DELETE_GROUP: RequestType.ValueType  # 66
+"""It needs feature level 9."""
 global___RequestType = RequestType
 
 class _MessageStatus:
@@ -242,6 +250,17 @@ class _FetchFromEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._Enum
     """At the first record that is still stored."""
     FETCH_FROM_LATEST: _FetchFrom.ValueType  # 2
     """After the last record that is readable when the call begins."""
+    FETCH_FROM_TIME: _FetchFrom.ValueType  # 3
+    """At the first stored record whose time stamp is at least `time_ms`; without one, at the end.
+    Earlier releases refuse this value and the next two with INVALID_REQUEST.
+    """
+    FETCH_FROM_AFTER_SEQUENCE: _FetchFrom.ValueType  # 4
+    """Only with `follow_group`: after the message with `after_sequence` and `route_epoch`. If the
+    group has ended and begun again since that epoch, at its first message. Without an epoch, a
+    sequence beyond the group's last one means the same. With one, it gets OFFSET_OUT_OF_RANGE.
+    """
+    FETCH_FROM_LAST_MESSAGES: _FetchFrom.ValueType  # 5
+    """Only with `follow_group`: with the group's newest `last_messages` messages."""
 
 class FetchFrom(_FetchFrom, metaclass=_FetchFromEnumTypeWrapper): ...
 
@@ -251,6 +270,17 @@ FETCH_FROM_EARLIEST: FetchFrom.ValueType  # 1
 """At the first record that is still stored."""
 FETCH_FROM_LATEST: FetchFrom.ValueType  # 2
 """After the last record that is readable when the call begins."""
+FETCH_FROM_TIME: FetchFrom.ValueType  # 3
+"""At the first stored record whose time stamp is at least `time_ms`; without one, at the end.
+Earlier releases refuse this value and the next two with INVALID_REQUEST.
+"""
+FETCH_FROM_AFTER_SEQUENCE: FetchFrom.ValueType  # 4
+"""Only with `follow_group`: after the message with `after_sequence` and `route_epoch`. If the
+group has ended and begun again since that epoch, at its first message. Without an epoch, a
+sequence beyond the group's last one means the same. With one, it gets OFFSET_OUT_OF_RANGE.
+"""
+FETCH_FROM_LAST_MESSAGES: FetchFrom.ValueType  # 5
+"""Only with `follow_group`: with the group's newest `last_messages` messages."""
 global___FetchFrom = FetchFrom
 
 @typing.final
@@ -1112,6 +1142,54 @@ class ListTimersResponse(google.protobuf.message.Message):
 global___ListTimersResponse = ListTimersResponse
 
 @typing.final
+class DeleteGroupRequest(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    TOPIC_FIELD_NUMBER: builtins.int
+    GROUP_FIELD_NUMBER: builtins.int
+    WHO_FIELD_NUMBER: builtins.int
+    WHY_FIELD_NUMBER: builtins.int
+    topic: builtins.str
+    group: builtins.str
+    """It must not be empty."""
+    who: builtins.str
+    """For the audit log and the subscriptions' lists of actions; each up to 256 bytes."""
+    why: builtins.str
+    def __init__(
+        self,
+        *,
+        topic: builtins.str = ...,
+        group: builtins.str = ...,
+        who: builtins.str = ...,
+        why: builtins.str = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["group", b"group", "topic", b"topic", "who", b"who", "why", b"why"]) -> None: ...
+
+global___DeleteGroupRequest = DeleteGroupRequest
+
+@typing.final
+class DeleteGroupResponse(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    EXISTED_FIELD_NUMBER: builtins.int
+    LAST_SEQUENCE_FIELD_NUMBER: builtins.int
+    existed: builtins.bool
+    """False: the topic has no such group, so nothing was deleted. A deleted group keeps its name
+    until it ends, so a repeated call gives true too.
+    """
+    last_sequence: builtins.int
+    """The messages up to this sequence are deleted."""
+    def __init__(
+        self,
+        *,
+        existed: builtins.bool = ...,
+        last_sequence: builtins.int = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["existed", b"existed", "last_sequence", b"last_sequence"]) -> None: ...
+
+global___DeleteGroupResponse = DeleteGroupResponse
+
+@typing.final
 class CancelTimerRequest(google.protobuf.message.Message):
     DESCRIPTOR: google.protobuf.descriptor.Descriptor
 
@@ -1447,6 +1525,9 @@ class FetchRequest(google.protobuf.message.Message):
     RESPONSE_BYTES_FIELD_NUMBER: builtins.int
     FOLLOW_GROUP_FIELD_NUMBER: builtins.int
     ROUTE_EPOCH_FIELD_NUMBER: builtins.int
+    TIME_MS_FIELD_NUMBER: builtins.int
+    AFTER_SEQUENCE_FIELD_NUMBER: builtins.int
+    LAST_MESSAGES_FIELD_NUMBER: builtins.int
     topic: builtins.str
     partition: builtins.int
     """From 0. With `follow_group` only FETCH_FROM_OFFSET uses it."""
@@ -1465,10 +1546,17 @@ class FetchRequest(google.protobuf.message.Message):
     stream goes on in the next partition when the group moves. False: only those in `partition`.
     """
     route_epoch: builtins.int
-    """Only with `follow_group` and FETCH_FROM_OFFSET. To continue a broken stream, send `partition`
+    """Only with `follow_group`. FETCH_FROM_OFFSET: to continue a broken stream, send `partition`
     and `route_epoch` of its last response, and the offset after its last message. If that response
     had no messages, send its `base_offset`. Records that retention has removed are passed over.
+    With FETCH_FROM_AFTER_SEQUENCE: the route epoch of the message with `after_sequence`, or 0.
     """
+    time_ms: builtins.int
+    """Only with FETCH_FROM_TIME: milliseconds since 1970-01-01 UTC."""
+    after_sequence: builtins.int
+    """Only with FETCH_FROM_AFTER_SEQUENCE."""
+    last_messages: builtins.int
+    """Only with FETCH_FROM_LAST_MESSAGES."""
     def __init__(
         self,
         *,
@@ -1480,8 +1568,11 @@ class FetchRequest(google.protobuf.message.Message):
         response_bytes: builtins.int = ...,
         follow_group: builtins.bool = ...,
         route_epoch: builtins.int = ...,
+        time_ms: builtins.int = ...,
+        after_sequence: builtins.int = ...,
+        last_messages: builtins.int = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["follow_group", b"follow_group", "from", b"from", "group", b"group", "offset", b"offset", "partition", b"partition", "response_bytes", b"response_bytes", "route_epoch", b"route_epoch", "topic", b"topic", "until_end", b"until_end"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["after_sequence", b"after_sequence", "follow_group", b"follow_group", "from", b"from", "group", b"group", "last_messages", b"last_messages", "offset", b"offset", "partition", b"partition", "response_bytes", b"response_bytes", "route_epoch", b"route_epoch", "time_ms", b"time_ms", "topic", b"topic", "until_end", b"until_end"]) -> None: ...
 
 global___FetchRequest = FetchRequest
 
@@ -1491,7 +1582,7 @@ class FetchResponse(google.protobuf.message.Message):
     The `run_` arrays are packed and parallel, one value per run. A response may have no messages;
     its `base_offset` then says how far the stream is. Unless `until_end` is set, the first response
     comes at once, also when there is nothing to read. If the stream breaks before the first message,
-    the client continues from its `base_offset`.
+    the client continues from its `base_offset`. Deleted messages leave gaps between responses.
     """
 
     DESCRIPTOR: google.protobuf.descriptor.Descriptor
@@ -1505,6 +1596,9 @@ class FetchResponse(google.protobuf.message.Message):
     RUN_TIMESTAMPS_MS_FIELD_NUMBER: builtins.int
     RUN_OFFSETS_FIELD_NUMBER: builtins.int
     ROUTE_EPOCH_FIELD_NUMBER: builtins.int
+    GROUP_PARTITION_FIELD_NUMBER: builtins.int
+    GROUP_ROUTE_EPOCH_FIELD_NUMBER: builtins.int
+    REMOVED_MESSAGES_FIELD_NUMBER: builtins.int
     MESSAGES_FIELD_NUMBER: builtins.int
     partition: builtins.int
     base_offset: builtins.int
@@ -1514,6 +1608,17 @@ class FetchResponse(google.protobuf.message.Message):
     route_epoch: builtins.int
     """Only with `follow_group`: the epoch of the group's route to this partition. 0: the group has no
     messages yet.
+    """
+    group_partition: builtins.int
+    """Only with `group` and without `follow_group`: the partition that has the group now, and the
+    epoch of that route. If the epoch is 0, the node knows of no such partition. A stream with
+    `until_end` that finds no messages still has one response if the group is in another partition.
+    """
+    group_route_epoch: builtins.int
+    removed_messages: builtins.int
+    """Only with `follow_group`: how many messages of the group the stream has left out just before
+    this response, because they are not stored any more. After a start at an offset, at a time or
+    at the end, the stream counts from its first message on.
     """
     @property
     def run_lengths(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
@@ -1555,9 +1660,12 @@ class FetchResponse(google.protobuf.message.Message):
         run_timestamps_ms: collections.abc.Iterable[builtins.int] | None = ...,
         run_offsets: collections.abc.Iterable[builtins.int] | None = ...,
         route_epoch: builtins.int = ...,
+        group_partition: builtins.int = ...,
+        group_route_epoch: builtins.int = ...,
+        removed_messages: builtins.int = ...,
         messages: collections.abc.Iterable[seriatim.v1.message_pb2.Message] | None = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["base_offset", b"base_offset", "high_watermark", b"high_watermark", "messages", b"messages", "partition", b"partition", "route_epoch", b"route_epoch", "run_lengths", b"run_lengths", "run_offsets", b"run_offsets", "run_route_epochs", b"run_route_epochs", "run_sequences", b"run_sequences", "run_timestamps_ms", b"run_timestamps_ms"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["base_offset", b"base_offset", "group_partition", b"group_partition", "group_route_epoch", b"group_route_epoch", "high_watermark", b"high_watermark", "messages", b"messages", "partition", b"partition", "removed_messages", b"removed_messages", "route_epoch", b"route_epoch", "run_lengths", b"run_lengths", "run_offsets", b"run_offsets", "run_route_epochs", b"run_route_epochs", "run_sequences", b"run_sequences", "run_timestamps_ms", b"run_timestamps_ms"]) -> None: ...
 
 global___FetchResponse = FetchResponse
 

@@ -142,6 +142,11 @@ class BrokerStub(object):
                 request_serializer=seriatim_dot_v1_dot_broker__pb2.CancelTimerRequest.SerializeToString,
                 response_deserializer=seriatim_dot_v1_dot_broker__pb2.CancelTimerResponse.FromString,
                 )
+        self.DeleteGroup = channel.unary_unary(
+                '/seriatim.v1.Broker/DeleteGroup',
+                request_serializer=seriatim_dot_v1_dot_broker__pb2.DeleteGroupRequest.SerializeToString,
+                response_deserializer=seriatim_dot_v1_dot_broker__pb2.DeleteGroupResponse.FromString,
+                )
 
 
 class BrokerServicer(object):
@@ -379,6 +384,18 @@ class BrokerServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def DeleteGroup(self, request, context):
+        """Makes the messages, states, timers, failure reasons and replacements of a group unreadable, in
+        all partitions and subscriptions. Its leases end. Its next message continues its sequence. The
+        bytes stay on disk until retention removes them. After an error with outcome unknown, the group
+        may be deleted in part: repeat the call. A repeat also deletes what was sent meanwhile.
+        NOT_FOUND: UNKNOWN_TOPIC. INVALID_ARGUMENT: INVALID_GROUP. UNIMPLEMENTED: UNSUPPORTED (the
+        feature level is below 9). UNAVAILABLE: NO_LEADER, NOT_LEADER, NOT_READY.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_BrokerServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -491,6 +508,11 @@ def add_BrokerServicer_to_server(servicer, server):
                     servicer.CancelTimer,
                     request_deserializer=seriatim_dot_v1_dot_broker__pb2.CancelTimerRequest.FromString,
                     response_serializer=seriatim_dot_v1_dot_broker__pb2.CancelTimerResponse.SerializeToString,
+            ),
+            'DeleteGroup': grpc.unary_unary_rpc_method_handler(
+                    servicer.DeleteGroup,
+                    request_deserializer=seriatim_dot_v1_dot_broker__pb2.DeleteGroupRequest.FromString,
+                    response_serializer=seriatim_dot_v1_dot_broker__pb2.DeleteGroupResponse.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -891,5 +913,22 @@ class Broker(object):
         return grpc.experimental.unary_unary(request, target, '/seriatim.v1.Broker/CancelTimer',
             seriatim_dot_v1_dot_broker__pb2.CancelTimerRequest.SerializeToString,
             seriatim_dot_v1_dot_broker__pb2.CancelTimerResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def DeleteGroup(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/seriatim.v1.Broker/DeleteGroup',
+            seriatim_dot_v1_dot_broker__pb2.DeleteGroupRequest.SerializeToString,
+            seriatim_dot_v1_dot_broker__pb2.DeleteGroupResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)

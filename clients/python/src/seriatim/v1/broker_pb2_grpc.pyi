@@ -251,6 +251,18 @@ class BrokerStub:
     OVERLOADED, and NOT_COMMITTED with outcome unknown.
     """
 
+    DeleteGroup: grpc.UnaryUnaryMultiCallable[
+        seriatim.v1.broker_pb2.DeleteGroupRequest,
+        seriatim.v1.broker_pb2.DeleteGroupResponse,
+    ]
+    """Makes the messages, states, timers, failure reasons and replacements of a group unreadable, in
+    all partitions and subscriptions. Its leases end. Its next message continues its sequence. The
+    bytes stay on disk until retention removes them. After an error with outcome unknown, the group
+    may be deleted in part: repeat the call. A repeat also deletes what was sent meanwhile.
+    NOT_FOUND: UNKNOWN_TOPIC. INVALID_ARGUMENT: INVALID_GROUP. UNIMPLEMENTED: UNSUPPORTED (the
+    feature level is below 9). UNAVAILABLE: NO_LEADER, NOT_LEADER, NOT_READY.
+    """
+
 class BrokerAsyncStub:
     """The broker's public API. Any node answers any call. If another node leads the partition, the
     request is forwarded once.
@@ -482,6 +494,18 @@ class BrokerAsyncStub:
     """Cancels one timer, and says whether it was pending. This call is for operators: it has no order
     with the sends of a producer, as a TimerChange has. Errors as ListTimers, and also DISK_FULL,
     OVERLOADED, and NOT_COMMITTED with outcome unknown.
+    """
+
+    DeleteGroup: grpc.aio.UnaryUnaryMultiCallable[
+        seriatim.v1.broker_pb2.DeleteGroupRequest,
+        seriatim.v1.broker_pb2.DeleteGroupResponse,
+    ]
+    """Makes the messages, states, timers, failure reasons and replacements of a group unreadable, in
+    all partitions and subscriptions. Its leases end. Its next message continues its sequence. The
+    bytes stay on disk until retention removes them. After an error with outcome unknown, the group
+    may be deleted in part: repeat the call. A repeat also deletes what was sent meanwhile.
+    NOT_FOUND: UNKNOWN_TOPIC. INVALID_ARGUMENT: INVALID_GROUP. UNIMPLEMENTED: UNSUPPORTED (the
+    feature level is below 9). UNAVAILABLE: NO_LEADER, NOT_LEADER, NOT_READY.
     """
 
 class BrokerServicer(metaclass=abc.ABCMeta):
@@ -759,6 +783,20 @@ class BrokerServicer(metaclass=abc.ABCMeta):
         """Cancels one timer, and says whether it was pending. This call is for operators: it has no order
         with the sends of a producer, as a TimerChange has. Errors as ListTimers, and also DISK_FULL,
         OVERLOADED, and NOT_COMMITTED with outcome unknown.
+        """
+
+    @abc.abstractmethod
+    def DeleteGroup(
+        self,
+        request: seriatim.v1.broker_pb2.DeleteGroupRequest,
+        context: _ServicerContext,
+    ) -> typing.Union[seriatim.v1.broker_pb2.DeleteGroupResponse, collections.abc.Awaitable[seriatim.v1.broker_pb2.DeleteGroupResponse]]:
+        """Makes the messages, states, timers, failure reasons and replacements of a group unreadable, in
+        all partitions and subscriptions. Its leases end. Its next message continues its sequence. The
+        bytes stay on disk until retention removes them. After an error with outcome unknown, the group
+        may be deleted in part: repeat the call. A repeat also deletes what was sent meanwhile.
+        NOT_FOUND: UNKNOWN_TOPIC. INVALID_ARGUMENT: INVALID_GROUP. UNIMPLEMENTED: UNSUPPORTED (the
+        feature level is below 9). UNAVAILABLE: NO_LEADER, NOT_LEADER, NOT_READY.
         """
 
 def add_BrokerServicer_to_server(servicer: BrokerServicer, server: typing.Union[grpc.Server, grpc.aio.Server]) -> None: ...

@@ -2088,7 +2088,7 @@ class SubscriptionAction(google.protobuf.message.Message):
     action: builtins.str
     """create, alter, reset, pause, resume, rewind, park, dead-letter, resolve-retry, resolve-skip,
     resolve-replace, resolve-discard, repair-started, repair-paused, repair-continued,
-    repair-cancelled, set-state, discard-sends.
+    repair-cancelled, set-state, discard-sends, delete.
     """
     group: builtins.str
     """Empty: the whole subscription."""
@@ -2312,6 +2312,80 @@ class GetStateResponse(google.protobuf.message.Message):
     def ClearField(self, field_name: typing.Literal["state", b"state"]) -> None: ...
 
 global___GetStateResponse = GetStateResponse
+
+@typing.final
+class ListStatesRequest(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    TOPIC_FIELD_NUMBER: builtins.int
+    NAME_FIELD_NUMBER: builtins.int
+    PREFIX_FIELD_NUMBER: builtins.int
+    CURSOR_FIELD_NUMBER: builtins.int
+    LIMIT_FIELD_NUMBER: builtins.int
+    topic: builtins.str
+    name: builtins.str
+    """The subscription."""
+    prefix: builtins.str
+    """Only groups whose names begin with this text. Give the same one for each page."""
+    cursor: builtins.str
+    """Empty for the first page, and then the last `next_cursor`. It does not expire."""
+    limit: builtins.int
+    """Most states in the page, up to 1,000; 0: 1,000. A page takes no further state at 1 MiB."""
+    def __init__(
+        self,
+        *,
+        topic: builtins.str = ...,
+        name: builtins.str = ...,
+        prefix: builtins.str = ...,
+        cursor: builtins.str = ...,
+        limit: builtins.int = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["cursor", b"cursor", "limit", b"limit", "name", b"name", "prefix", b"prefix", "topic", b"topic"]) -> None: ...
+
+global___ListStatesRequest = ListStatesRequest
+
+@typing.final
+class ListStatesResponse(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    STATES_FIELD_NUMBER: builtins.int
+    NEXT_CURSOR_FIELD_NUMBER: builtins.int
+    next_cursor: builtins.str
+    """Empty: the list has ended."""
+    @property
+    def states(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___ListedState]: ...
+    def __init__(
+        self,
+        *,
+        states: collections.abc.Iterable[global___ListedState] | None = ...,
+        next_cursor: builtins.str = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["next_cursor", b"next_cursor", "states", b"states"]) -> None: ...
+
+global___ListStatesResponse = ListStatesResponse
+
+@typing.final
+class ListedState(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    GROUP_FIELD_NUMBER: builtins.int
+    STATE_FIELD_NUMBER: builtins.int
+    CODE_FIELD_NUMBER: builtins.int
+    group: builtins.str
+    state: builtins.bytes
+    """It is empty only if `code` is set."""
+    code: builtins.str
+    """RECORDS_DAMAGED if no replica can read the state; otherwise empty."""
+    def __init__(
+        self,
+        *,
+        group: builtins.str = ...,
+        state: builtins.bytes = ...,
+        code: builtins.str = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["code", b"code", "group", b"group", "state", b"state"]) -> None: ...
+
+global___ListedState = ListedState
 
 @typing.final
 class SetStateRequest(google.protobuf.message.Message):

@@ -119,6 +119,11 @@ class SubscriptionsStub(object):
                 request_serializer=seriatim_dot_v1_dot_subscription__pb2.GetStateRequest.SerializeToString,
                 response_deserializer=seriatim_dot_v1_dot_subscription__pb2.GetStateResponse.FromString,
                 )
+        self.ListStates = channel.unary_unary(
+                '/seriatim.v1.Subscriptions/ListStates',
+                request_serializer=seriatim_dot_v1_dot_subscription__pb2.ListStatesRequest.SerializeToString,
+                response_deserializer=seriatim_dot_v1_dot_subscription__pb2.ListStatesResponse.FromString,
+                )
         self.SetState = channel.unary_unary(
                 '/seriatim.v1.Subscriptions/SetState',
                 request_serializer=seriatim_dot_v1_dot_subscription__pb2.SetStateRequest.SerializeToString,
@@ -305,6 +310,18 @@ class SubscriptionsServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def ListStates(self, request, context):
+        """Gives a page of the committed states of a subscription with `steps`, and wakes no group. Call
+        it with each `next_cursor`, at any node, until that is empty. Any page can be empty. The list
+        has no order and is no snapshot. A group that has a state all the time comes exactly once,
+        unless it moves meanwhile. With one move it comes once or twice. With more moves it can also
+        be missed. It needs feature level 9. Errors as GetState, and INVALID_REQUEST for a wrong
+        cursor or limit.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def SetState(self, request, context):
         """Corrects the state of a group, and records that as an action. A step that began with the old
         state has no effect, and runs again. A parked group stays parked. Below feature level 9, the
@@ -401,6 +418,11 @@ def add_SubscriptionsServicer_to_server(servicer, server):
                     servicer.GetState,
                     request_deserializer=seriatim_dot_v1_dot_subscription__pb2.GetStateRequest.FromString,
                     response_serializer=seriatim_dot_v1_dot_subscription__pb2.GetStateResponse.SerializeToString,
+            ),
+            'ListStates': grpc.unary_unary_rpc_method_handler(
+                    servicer.ListStates,
+                    request_deserializer=seriatim_dot_v1_dot_subscription__pb2.ListStatesRequest.FromString,
+                    response_serializer=seriatim_dot_v1_dot_subscription__pb2.ListStatesResponse.SerializeToString,
             ),
             'SetState': grpc.unary_unary_rpc_method_handler(
                     servicer.SetState,
@@ -723,6 +745,23 @@ class Subscriptions(object):
         return grpc.experimental.unary_unary(request, target, '/seriatim.v1.Subscriptions/GetState',
             seriatim_dot_v1_dot_subscription__pb2.GetStateRequest.SerializeToString,
             seriatim_dot_v1_dot_subscription__pb2.GetStateResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ListStates(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/seriatim.v1.Subscriptions/ListStates',
+            seriatim_dot_v1_dot_subscription__pb2.ListStatesRequest.SerializeToString,
+            seriatim_dot_v1_dot_subscription__pb2.ListStatesResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 

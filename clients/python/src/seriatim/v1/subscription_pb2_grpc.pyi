@@ -196,6 +196,18 @@ class SubscriptionsStub:
     and the retryable errors of ExplainGroup.
     """
 
+    ListStates: grpc.UnaryUnaryMultiCallable[
+        seriatim.v1.subscription_pb2.ListStatesRequest,
+        seriatim.v1.subscription_pb2.ListStatesResponse,
+    ]
+    """Gives a page of the committed states of a subscription with `steps`, and wakes no group. Call
+    it with each `next_cursor`, at any node, until that is empty. Any page can be empty. The list
+    has no order and is no snapshot. A group that has a state all the time comes exactly once,
+    unless it moves meanwhile. With one move it comes once or twice. With more moves it can also
+    be missed. It needs feature level 9. Errors as GetState, and INVALID_REQUEST for a wrong
+    cursor or limit.
+    """
+
     SetState: grpc.UnaryUnaryMultiCallable[
         seriatim.v1.subscription_pb2.SetStateRequest,
         seriatim.v1.subscription_pb2.SetStateResponse,
@@ -381,6 +393,18 @@ class SubscriptionsAsyncStub:
     """Gives the committed state of a group in a subscription with `steps`. An unknown group has none.
     INVALID_ARGUMENT: INVALID_SUBSCRIPTION (it has no steps), INVALID_GROUP. Also RECORDS_DAMAGED,
     and the retryable errors of ExplainGroup.
+    """
+
+    ListStates: grpc.aio.UnaryUnaryMultiCallable[
+        seriatim.v1.subscription_pb2.ListStatesRequest,
+        seriatim.v1.subscription_pb2.ListStatesResponse,
+    ]
+    """Gives a page of the committed states of a subscription with `steps`, and wakes no group. Call
+    it with each `next_cursor`, at any node, until that is empty. Any page can be empty. The list
+    has no order and is no snapshot. A group that has a state all the time comes exactly once,
+    unless it moves meanwhile. With one move it comes once or twice. With more moves it can also
+    be missed. It needs feature level 9. Errors as GetState, and INVALID_REQUEST for a wrong
+    cursor or limit.
     """
 
     SetState: grpc.aio.UnaryUnaryMultiCallable[
@@ -602,6 +626,20 @@ class SubscriptionsServicer(metaclass=abc.ABCMeta):
         """Gives the committed state of a group in a subscription with `steps`. An unknown group has none.
         INVALID_ARGUMENT: INVALID_SUBSCRIPTION (it has no steps), INVALID_GROUP. Also RECORDS_DAMAGED,
         and the retryable errors of ExplainGroup.
+        """
+
+    @abc.abstractmethod
+    def ListStates(
+        self,
+        request: seriatim.v1.subscription_pb2.ListStatesRequest,
+        context: _ServicerContext,
+    ) -> typing.Union[seriatim.v1.subscription_pb2.ListStatesResponse, collections.abc.Awaitable[seriatim.v1.subscription_pb2.ListStatesResponse]]:
+        """Gives a page of the committed states of a subscription with `steps`, and wakes no group. Call
+        it with each `next_cursor`, at any node, until that is empty. Any page can be empty. The list
+        has no order and is no snapshot. A group that has a state all the time comes exactly once,
+        unless it moves meanwhile. With one move it comes once or twice. With more moves it can also
+        be missed. It needs feature level 9. Errors as GetState, and INVALID_REQUEST for a wrong
+        cursor or limit.
         """
 
     @abc.abstractmethod
