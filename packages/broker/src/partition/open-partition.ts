@@ -231,7 +231,7 @@ class LocalPartition implements OpenPartition {
   read(offset: Offset, bytesMax: number, group: string | null, routeEpoch?: number): Promise<RecordRange> {
     const read = (stays?: readonly StayView[]): Promise<RecordRange> =>
       readRange(this.#log, offset, bytesMax, group, this.#options.config.scanBytesMax, routeEpoch, stays);
-    return group === null ? read() : this.#sleeping.staysFor(group, routeEpoch ?? 0, read);
+    return group === null ? read() : this.#sleeping.staysFor(group, routeEpoch || 'messages', read);
   }
 
   stay(group: string, routeEpoch: number): Promise<StayStatus> {

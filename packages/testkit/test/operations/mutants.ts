@@ -584,7 +584,7 @@ export const mutants: readonly OperationMutant[] = [
     seed: 1,
     edits: edit(
       'broker/src/partition/leader/dispatch/group-intake.ts',
-      'if (!state.deleted.covers(run)) return false;',
+      'if (!progress.isDeleted(run)) return false;',
       'return false;',
     ),
   },
@@ -611,7 +611,11 @@ export const mutants: readonly OperationMutant[] = [
     rule: 'left over',
     actions: 'transfer,move',
     seed: 1,
-    edits: edit('broker/src/partition/leader/steps/step-cleaner.ts', 'if (isUnused) term', 'if (false) term'),
+    edits: edit(
+      'broker/src/partition/leader/steps/step-cleaner.ts',
+      'if (isUnused) await',
+      'if (false) await',
+    ),
   },
   {
     name: "a partition's image has no states",

@@ -9,6 +9,7 @@ import type {
 import type { LogReader } from '../read/log-reader.ts';
 import type { RecordSource } from '../read/record-source.ts';
 import type { SleepingGroups } from '../sleep/sleeping-groups.ts';
+import type { GroupNumber } from '../state/group-key.ts';
 import { Appender } from './append/appender.ts';
 import { WriterOpener } from './append/writer-opener.ts';
 import type { SubscriptionLimits } from './dispatch/limits.ts';
@@ -84,10 +85,14 @@ export class Leader {
 
     const idleGroups = new IdleGroups({ ...context, subscriptions });
     const expiry = new GroupExpiry({ ...context, idleGroups, subscriptions, unusedRoutes });
-    const wakes = new ScheduledWakes({ ...context, idleGroups });
+    this.#cleaner = new StepCleaner({ ...context, subscriptions });
+    const review = async (groups: readonly GroupNumber[]): Promise<void> => {
+      await this.#cleaner.dropStatesOf(groups);
+      await expiry.endAmong(groups);
+    };
+    const wakes = new ScheduledWakes({ ...context, idleGroups, review });
     const carrier = new StateCarrier({ ...context, idleGroups });
     const retention = new RetentionCheck({ ...context, administration, carrier, subscriptions });
-    this.#cleaner = new StepCleaner({ ...context, subscriptions });
     this.reports = new SubscriptionReports({ ...context, retention, subscriptions });
 
     this.term = term;

@@ -18,7 +18,7 @@ const RECENT_RECORDS_MAX = 1_024;
 
 export interface SleepingGroupsOptions
   extends Omit<SleepIndexOptions, 'readCommand'>,
-    Pick<PartitionContext, 'askOtherReplicas'> {
+    Pick<PartitionContext, 'askOtherReplicas' | 'partition'> {
   readonly source: Pick<RecordSource, 'command'>;
 }
 
@@ -113,19 +113,26 @@ export class SleepingGroups {
   }
 
   /**
-   * Like {@link stays}, for a caller that needs only the stay with this route epoch, or the
-   * `present` one. If that is the present stay in memory, the answer does not depend on the index.
+   * Like {@link stays}, for a caller that needs only the stay with this route epoch, the `present`
+   * one, or all that have `messages`. If the present stay is in memory and is enough, the answer
+   * does not depend on the index.
    */
   async staysFor<T>(
     group: string,
-    wanted: number | 'present',
+    wanted: number | 'present' | 'messages',
     use: (stays: readonly StayView[]) => T | Promise<T>,
   ): Promise<T> {
-    const { state } = this.#options;
+    const { partition, state } = this.#options;
     const name = Buffer.from(group, 'utf8');
-    const present = state.names.find(name, 0, name.length);
-    const isEnough = present >= 0 && (wanted === 'present' || wanted === state.records.routeEpoch(present));
-    return isEnough ? use([viewOfGroup(state, present)]) : this.stays(group, use);
+    const number = state.names.find(name, 0, name.length);
+    if (number < 0) return this.stays(group, use);
+    const present = viewOfGroup(state, number);
+    const isEnough =
+      wanted === 'messages'
+        ? !present.earlier.some((stay) => stay.partition === partition) &&
+          state.former.of(nameKey(name)).length === 0
+        : wanted === 'present' || wanted === present.routeEpoch;
+    return isEnough ? use([present]) : this.stays(group, use);
   }
 
   /** Finds former stays too. */

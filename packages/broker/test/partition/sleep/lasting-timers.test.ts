@@ -3,7 +3,15 @@ import { describe, expect, it } from 'vitest';
 import { COMMAND_LASTING_WAKE } from '../../../src/partition/state/sleep-command.ts';
 import { cancel, commit, enqueue, manyGroups, set, stored } from '../leader/append/timing.ts';
 import { nextLeader } from '../leader/dispatch/subscribed.ts';
-import { apply, commandsOf, HOUR, lastingLeader, lastingSleepOf, passUntil } from './lasting.ts';
+import {
+  apply,
+  commandsOf,
+  expireSegments,
+  HOUR,
+  lastingLeader,
+  lastingSleepOf,
+  passUntil,
+} from './lasting.ts';
 import { answered, awake, deadline, find, IDLE, pass, sleep } from './sleeping.ts';
 
 const route = (group: string) => ({ group, routeEpoch: 1 });
@@ -145,3 +153,21 @@ it('a backlog of sleeping timers wakes no faster than it fires', async () => {
   await pass(setup, 10_000);
   expect(setup.partition.timerFigures()).toMatchObject({ pending: 0, fired: 6_000 });
 });
+
+it('retention stops waking groups while those before cannot sleep again', async () => {
+  const setup = await lastingLeader({ partitionCount: () => 128 });
+  const { state } = setup.partition;
+  await commit(setup, manyGroups(30_000, set('t', HOUR)));
+  await pass(setup, 2 * IDLE);
+  expect(state.names.size).toBe(0);
+  expireSegments(setup, [state.appliedIndex], 1e9);
+  // No group counts as idle without a trusted clock, but a size limit still applies.
+  setup.settings = { ...setup.settings, retentionBytes: 1 };
+  setup.clockTrusted = false;
+  await pass(setup, 40_000);
+  expect(state.names.size).toBeGreaterThan(16_000);
+  expect(state.names.size).toBeLessThan(17_000);
+  setup.clockTrusted = true;
+  await pass(setup, 40_000);
+  expect([state.names.size, state.sleep.lasting.sums.timers]).toEqual([0, 30_000]);
+}, 60_000);

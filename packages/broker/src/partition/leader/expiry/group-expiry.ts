@@ -85,7 +85,7 @@ export class GroupExpiry {
   }
 
   async #round(): Promise<void> {
-    const { acrossTerms, clock, onCleanup, state, term } = this.#options;
+    const { acrossTerms, clock, onCleanup, state } = this.#options;
     const began = clock.now();
     acrossTerms.expiryRoundAt = began;
     // Routes that wait for their removal would be found again.
@@ -101,13 +101,24 @@ export class GroupExpiry {
         if (isUnused(group)) unused.push(group);
       },
     );
-    while (unused.length > 0 && !term.ended) {
-      const groups = await this.#storedNowhere(unused.splice(-GROUPS_AT_ONCE));
-      if (state.sleep.hasBegun && !(await this.#knowsRoutes(groups))) break;
-      if (!(await this.#end(groups, idle))) break;
-    }
+    await this.#endAll(unused, idle);
     await this.#options.idleGroups.round();
     onCleanup(clock.now() - began);
+  }
+
+  /** Ends those of these groups that are unused for `groupTtl`, without waiting for a round. */
+  endAmong(groups: readonly GroupNumber[]): Promise<void> {
+    const { groupTtlMs } = this.#options.settings();
+    return this.#endAll(groups.filter(this.#unused(groupTtlMs)), groupTtlMs);
+  }
+
+  async #endAll(unused: GroupNumber[], idleMilliseconds: number): Promise<void> {
+    const { state, term } = this.#options;
+    while (unused.length > 0 && !term.ended) {
+      const groups = await this.#storedNowhere(unused.splice(-GROUPS_AT_ONCE));
+      if (state.sleep.hasBegun && !(await this.#knowsRoutes(groups))) return;
+      if (!(await this.#end(groups, idleMilliseconds))) return;
+    }
   }
 
   /** Frees the timers of groups whose move is over. The next round repeats what gets lost. */
@@ -202,7 +213,7 @@ export class GroupExpiry {
     const stored = new Set<GroupNumber>();
     const earlier = new Map<number, { readonly groups: GroupNumber[]; readonly routes: GroupRoute[] }>();
     for (const group of groups) {
-      if (state.former.has(group)) continue;
+      if (state.former.has(group) || !state.names.has(group)) continue;
       const name = state.nameOf(keyOfGroup(group));
       for (const { partition, routeEpoch } of state.records.stays(group)) {
         const asked = earlier.get(partition) ?? { groups: [], routes: [] };

@@ -88,6 +88,16 @@ export class DeletedStanding {
     return standingBy(this.#dispatcher, this.#key, this.#seen);
   }
 
+  /**
+   * The deletion settles what the scan has passed, and the scan settles the rest. A position above
+   * the scan would keep the group in memory until a consumer comes.
+   *
+   * | The scan has passed | The group continues |
+   * |---|---|
+   * | all its messages | after the last one |
+   * | none of its unsettled messages | where it stands |
+   * | some of them | at the first message that the scan has not passed |
+   */
   #positionAfter(before: Row): Pick<Row, 'next' | 'settled'> {
     const [dispatcher, key] = [this.#dispatcher, this.#key];
     const { state, window } = dispatcher;

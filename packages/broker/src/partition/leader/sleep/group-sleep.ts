@@ -55,6 +55,8 @@ export interface GroupSleepOptions
 export class GroupSleep {
   /** The groups that this leader woke, each with its last offset at that time, or CHANGED. */
   readonly woken: Map<GroupNumber, number> = new Map();
+  /** Those of them that {@link wakeIn} woke. */
+  readonly unasked: Set<GroupNumber> = new Set();
   /** Notified when groups have come into memory. */
   readonly groupsWoke: Listeners = new Listeners();
   readonly #options: GroupSleepOptions;
@@ -71,9 +73,15 @@ export class GroupSleep {
       // The group's writers may have changed without a new offset.
       timersChanged: (group) => this.#noteChanged(group),
       forgotten: (groups) => {
-        for (const group of groups) this.woken.delete(group);
+        for (const group of groups) this.forgetWoken(group);
       },
     });
+  }
+
+  /** Call it when a woken group has left memory, or is in use like any other. */
+  forgetWoken(group: GroupNumber): void {
+    this.woken.delete(group);
+    this.unasked.delete(group);
   }
 
   /** True if a group with stored messages is in memory, and no command in flight changes that. */
@@ -116,6 +124,7 @@ export class GroupSleep {
       const names = wanted.map(({ data, nameStart, nameEnd }) => data.subarray(nameStart, nameEnd));
       await this.#holding(names, async () => {
         const groups = await this.#commitWake(wanted, { ...rest, index, checkedAt: state.appliedIndex });
+        for (const group of groups) this.unasked.add(group);
         this.groupsWoke.notify();
         await run(groups);
       });

@@ -24,6 +24,8 @@ const PAUSE_MILLISECONDS_MAX = 800;
 const COMMANDS_AT_ONCE = 24;
 /** The woken groups are looked at again when there are at least this many more. */
 const WOKEN_GROUPS_GROWTH = 8_192;
+/** A topic's background work stops while this many groups that it woke can't sleep again. */
+const UNASKED_GROUPS_MAX = 500_000;
 /** Woken groups with unread messages can fill this part of a partition's share of `groupsMax`. */
 const WOKEN_PART_MAX = 0.25;
 
@@ -74,8 +76,9 @@ export class IdleGroups {
 
   /** Background work waits here before it wakes groups, so that those before can sleep again. */
   async untilFewWoken(): Promise<void> {
-    const { sleep, term } = this.#options;
-    while (this.#isActive && sleep.woken.size >= this.#wokenMax) {
+    const { partitionCount, sleep, term } = this.#options;
+    const unaskedMax = Math.max(UNASKED_GROUPS_MAX / partitionCount(), 2 * WOKEN_GROUPS_GROWTH);
+    while (this.#isActive && (sleep.woken.size >= this.#wokenMax || sleep.unasked.size >= unaskedMax)) {
       this.check();
       await term.pause(PAUSE_MILLISECONDS_MIN);
     }
@@ -145,7 +148,7 @@ export class IdleGroups {
       (at) => {
         const group = woken[at] as GroupNumber;
         if (!sleep.woken.has(group)) return;
-        if (isInUse(group)) sleep.woken.delete(group);
+        if (isInUse(group)) sleep.forgetWoken(group);
         else if (areTooMany || isRead(group)) groups.push(group);
       },
     );
@@ -201,7 +204,7 @@ export class IdleGroups {
     if (!(await succeeds(sleep.sleep(groups.filter((group) => !staying.has(group)))))) return 0;
     // A group that failed to sleep keeps its route. Timers that a move has brought need it to fire.
     await remover.remove(routes.filter(({ group }) => !state.names.has(group) || staying.has(group)));
-    return groups.length;
+    return groups.filter((group) => !state.names.has(group) || staying.has(group)).length;
   }
 
   /** Whether a group may go to sleep now, apart from its age. */

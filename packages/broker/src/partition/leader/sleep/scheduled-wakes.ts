@@ -20,8 +20,6 @@ const EARLY_GROUPS_MAX = 65_536;
 const BACKLOG_GROUPS = 2_048;
 const BACKLOG_MILLISECONDS = 1_000;
 const BACKLOG_PAUSE_MILLISECONDS = 50;
-/** A review keeps its stays awake for so many rounds of the leader's upkeep. */
-const REVIEW_ROUNDS = 2;
 /** A command takes about 300 bytes of memory. With fewer records on average, small ones merge. */
 const COMMAND_RECORDS_MIN = 64;
 /** A command with this many bytes to copy is not small. Merging full commands would never end. */
@@ -44,6 +42,8 @@ export interface ScheduledWakesOptions
   > {
   readonly sleep: Pick<GroupSleep, 'wakeIn'>;
   readonly idleGroups: Pick<IdleGroups, 'untilFewWoken'>;
+  /** Drops what the woken stays of moved groups no longer need, and ends those that may end. */
+  readonly review: (groups: readonly GroupNumber[]) => Promise<void>;
 }
 
 /**
@@ -88,11 +88,10 @@ export class ScheduledWakes {
   }
 
   async #wakeForTimers(): Promise<void> {
-    const { clock, idleGroups, state, term } = this.#options;
+    const { clock, state, term } = this.#options;
     const now = agreedTime(clock);
     if (now === null || !this.#canFire || state.sleep.lasting.sums.timers === 0) return;
     for (const { index, firstDue } of state.sleep.lasting.before('firstDue', now + LEAD_MILLISECONDS)) {
-      await idleGroups.untilFewWoken();
       while (this.#canFire && this.#hasBacklog()) await term.pause(BACKLOG_PAUSE_MILLISECONDS);
       const time = clock.wallTime();
       const isCrowded = this.#earlyGroups(time) >= EARLY_GROUPS_MAX;
@@ -136,7 +135,7 @@ export class ScheduledWakes {
   }
 
   async #reviewMoved(): Promise<void> {
-    const { clock, clockTrusted, diskHasReserve, idleGroups, settings, state } = this.#options;
+    const { clock, clockTrusted, diskHasReserve, idleGroups, review, settings, sleep, state } = this.#options;
     const end = clock.wallTime() - reviewAge(settings());
     if (!clockTrusted()) return;
     // A leader with a wrong clock can have put a review off for years.
@@ -145,20 +144,8 @@ export class ScheduledWakes {
     for (const { index } of [...state.sleep.lasting.commands.values()].filter(isDue)) {
       await idleGroups.untilFewWoken();
       if (!diskHasReserve()) return;
-      await this.#review(index, isDue);
+      await succeeds(sleep.wakeIn(index, isDue, review));
     }
-  }
-
-  /** Resolves after the wake. The stays remain awake until the cleaner has seen their states. */
-  #review(index: number, isDue: (bounds: RecordBounds) => boolean): Promise<void> {
-    const { config, sleep, term } = this.#options;
-    return new Promise((resolve) => {
-      const hold = (): Promise<void> => {
-        resolve();
-        return term.pause(REVIEW_ROUNDS * config.retentionIntervalMilliseconds);
-      };
-      void succeeds(sleep.wakeIn(index, isDue, hold)).then(() => resolve());
-    });
   }
 
   /** The woken groups go to sleep together, in few commands. */

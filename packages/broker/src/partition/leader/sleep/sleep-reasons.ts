@@ -29,7 +29,7 @@ const ENDS_SOON: KeepReason = {
 
 export interface SleepReasonsOptions
   extends LeaderKeepReasonsOptions,
-    Pick<LeaderContext, 'canSleepLasting' | 'clock' | 'diskHasRoom' | 'routeEpochOf' | 'settings'> {}
+    Pick<LeaderContext, 'canSleepLasting' | 'clock' | 'diskHasReserve' | 'routeEpochOf' | 'settings'> {}
 
 type ReasonOf = (group: GroupNumber) => KeepReason | null;
 
@@ -53,7 +53,7 @@ export function reviewedBefore({ clock, settings }: Pick<SleepReasonsOptions, 'c
   return Math.max(0, Math.floor(clock.wallTime() - reviewAge(settings()) - chance));
 }
 
-function timerReasons({ clock, diskHasRoom, routeEpochOf, state }: SleepReasonsOptions): ReasonOf {
+function timerReasons({ clock, diskHasReserve, routeEpochOf, state }: SleepReasonsOptions): ReasonOf {
   const { names, records, timers } = state;
   const near = clock.wallTime() + SLEEP_MILLISECONDS_MIN;
   const isRead = readTest(state);
@@ -65,7 +65,7 @@ function timerReasons({ clock, diskHasRoom, routeEpochOf, state }: SleepReasonsO
     // Timers fire after a wake, so their move must be over. See mayChangeTimers.
     const hasArrived = timers.phaseOf(group) === PHASE_ARRIVED && records.lastOffset(group) < 0;
     if (hasArrived && routeEpochOf(names.view(group)) !== records.routeEpoch(group)) return MOVING;
-    return diskHasRoom() ? null : NO_ROOM_FOR_TIMERS;
+    return diskHasReserve() ? null : NO_ROOM_FOR_TIMERS;
   };
 }
 

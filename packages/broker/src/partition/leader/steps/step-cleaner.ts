@@ -66,17 +66,31 @@ export class StepCleaner {
     if (positions.size > 0) term.propose(encodeReleaseMarks(positions));
   }
 
-  /** Looks only at stays without stored messages, because no other stay could end. */
-  async #dropStates(): Promise<void> {
-    const { former, lowWatermark, records, steps } = this.#options.state;
-    if (this.#stays.length === 0 && steps.tables.size > 0) {
-      const stays = new Set([...records.moved(), ...former.numbers()]);
-      this.#stays = [...stays].filter(
-        (group) => records.lastOffset(group) < lowWatermark && steps.keeps(group),
-      );
+  /** Looks at these stays now. Rejects with a RefusalError. */
+  async dropStatesOf(groups: readonly GroupNumber[]): Promise<void> {
+    for (const group of groups.filter((one) => this.#mayEnd(one))) {
+      for (const subscription of this.#options.state.steps.tables.keys())
+        await this.#dropState(subscription, group);
     }
-    for (const group of this.#stays.splice(-STAYS_AT_ONCE))
-      for (const subscription of steps.tables.keys()) await this.#dropState(subscription, group);
+  }
+
+  async #dropStates(): Promise<void> {
+    const { former, records, steps } = this.#options.state;
+    if (this.#stays.length === 0 && steps.tables.size > 0)
+      this.#stays = [...new Set([...records.moved(), ...former.numbers()])].filter((one) =>
+        this.#mayEnd(one),
+      );
+    // Stays that have gone to sleep since don't count for this round.
+    const stays: GroupNumber[] = [];
+    for (let stay = this.#stays.pop(); stay !== undefined; stay = this.#stays.pop())
+      if (this.#mayEnd(stay) && stays.push(stay) === STAYS_AT_ONCE) break;
+    await this.dropStatesOf(stays);
+  }
+
+  /** Only a stay without stored messages could end if it had no state. */
+  #mayEnd(group: GroupNumber): boolean {
+    const { lowWatermark, records, steps } = this.#options.state;
+    return records.lastOffset(group) < lowWatermark && steps.keeps(group);
   }
 
   /** Drops a value that a later stay has replaced, or an empty value that hides no other one. */
@@ -99,6 +113,6 @@ export class StepCleaner {
         ? pointer.length === 0
         : other.routeEpoch > routeEpoch && byVersion(other, { ...pointer, routeEpoch }) > 0;
     const value = { group, replaces: pointer.index, stored: NO_STATE };
-    if (isUnused) term.propose(encodeValues(COMMAND_DROP_STATES, subscription, [value]));
+    if (isUnused) await term.commit(encodeValues(COMMAND_DROP_STATES, subscription, [value]));
   }
 }
