@@ -1,4 +1,4 @@
-import { type GroupNumber, numberAfter } from '../../state/group-key.ts';
+import type { GroupNumber } from '../../state/group-key.ts';
 
 const GROUP = 0;
 const ROUTE_EPOCH = 1;
@@ -11,7 +11,9 @@ const CHECKSUM = 7;
 const FIRST_OFFSET = 8;
 const TIMESTAMP = 9;
 const PREVIOUS = 10;
-const STRIDE = 11;
+/** The newest earlier run of another group in the same slot. */
+const OTHER = 11;
+const STRIDE = 12;
 const CAPACITY_AT_FIRST = 256;
 const NONE = -1;
 
@@ -33,8 +35,11 @@ export class PendingRuns {
   #mask = CAPACITY_AT_FIRST - 1;
   #first = 0;
   #next = 0;
-  /** Id of each group's newest run. If it is below `#first`, the group has no run in flight. */
-  #newest: Float64Array = new Float64Array(0);
+  /**
+   * A hash table by the low bits of the group number: the id of each slot's newest run. An id below
+   * `#first` means none. A table by number would take 8 bytes for each sleeping group.
+   */
+  #slots: Float64Array = new Float64Array(CAPACITY_AT_FIRST).fill(NONE);
   readonly #names = new Map<string, GroupNumber>();
 
   get count(): number {
@@ -48,8 +53,9 @@ export class PendingRuns {
 
   /** The group's newest run in flight, or -1. */
   newest(group: GroupNumber): number {
-    const id = this.#newest[group];
-    return id === undefined || id < this.#first ? NONE : id;
+    let id = this.#slots[group & this.#mask] as number;
+    while (id >= this.#first && this.#field(id, GROUP) !== group) id = this.#field(id, OTHER);
+    return id < this.#first ? NONE : id;
   }
 
   /**
@@ -106,7 +112,6 @@ export class PendingRuns {
     timestamp: number,
   ): void {
     if (this.count > this.#mask) this.#growRows();
-    if (group >= this.#newest.length) this.#growGroups(group);
     const id = this.#next++;
     const rows = this.#rows;
     const at = (id & this.#mask) * STRIDE;
@@ -120,8 +125,8 @@ export class PendingRuns {
     rows[at + CHECKSUM] = checksum;
     rows[at + FIRST_OFFSET] = firstOffset;
     rows[at + TIMESTAMP] = timestamp;
-    rows[at + PREVIOUS] = this.#newest[group] as number;
-    this.#newest[group] = id;
+    rows[at + PREVIOUS] = this.newest(group);
+    this.#link(id);
   }
 
   /** Number of a name that a run in flight adds, or undefined. */
@@ -139,7 +144,8 @@ export class PendingRuns {
   rollBack(runId: number): void {
     while (this.#next > runId) {
       const id = --this.#next;
-      this.#newest[this.#field(id, GROUP)] = this.#field(id, PREVIOUS);
+      const before = Math.max(this.#field(id, PREVIOUS), this.#field(id, OTHER));
+      this.#slots[this.#field(id, GROUP) & this.#mask] = before;
     }
   }
 
@@ -152,6 +158,15 @@ export class PendingRuns {
     return this.#rows[(id & this.#mask) * STRIDE + field] as number;
   }
 
+  /** Makes a run the newest of its slot. */
+  #link(id: number): void {
+    const group = this.#field(id, GROUP);
+    const before = this.#slots[group & this.#mask] as number;
+    const isSameGroup = before >= this.#first && this.#field(before, GROUP) === group;
+    this.#rows[(id & this.#mask) * STRIDE + OTHER] = isSameGroup ? this.#field(before, OTHER) : before;
+    this.#slots[group & this.#mask] = id;
+  }
+
   #growRows(): void {
     const capacity = (this.#mask + 1) * 2;
     const larger = new Float64Array(capacity * STRIDE);
@@ -161,14 +176,7 @@ export class PendingRuns {
     }
     this.#rows = larger;
     this.#mask = capacity - 1;
-  }
-
-  #growGroups(group: GroupNumber): void {
-    const larger = new Float64Array(
-      Math.max(CAPACITY_AT_FIRST, 2 ** Math.ceil(Math.log2(numberAfter(group)))),
-    );
-    larger.fill(NONE);
-    larger.set(this.#newest);
-    this.#newest = larger;
+    this.#slots = new Float64Array(capacity).fill(NONE);
+    for (let id = this.#first; id < this.#next; id++) this.#link(id);
   }
 }
