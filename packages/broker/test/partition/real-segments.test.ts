@@ -10,7 +10,9 @@ import type { Offset } from '../../src/contracts/cluster.ts';
 import { segmentSource } from '../../src/node/disk/segment-source.ts';
 import { LogReader } from '../../src/partition/read/log-reader.ts';
 import { readRange } from '../../src/partition/read/range-reader.ts';
+import { groupNumbers } from '../../src/partition/state/former-groups.ts';
 import { PartitionState } from '../../src/partition/state/partition-state.ts';
+import { viewOfGroup } from '../../src/partition/state/stay-view.ts';
 import { RealClock } from '../../src/runtime/real-clock.ts';
 import { batch, contents } from './batches.ts';
 import { setUp } from './setup.ts';
@@ -69,8 +71,9 @@ describe('a partition whose records lie in real segments', () => {
     }
     const source = segmentSource(store.segments, SHARD);
     const log = new LogReader(state, source, new RealClock());
+    const staysOf = (group: string) => groupNumbers(state, group).map((stay) => viewOfGroup(state, stay));
     const rangeAt = (offset: number, group: string | null) =>
-      readRange(log, offset as Offset, 700, group, 1_000_000);
+      readRange(log, offset as Offset, 700, group, 1_000_000, 0, staysOf(group ?? ''));
     const read = async (offset: number, group: string | null): Promise<string[]> => {
       const found: string[] = [];
       for (let next = offset; next < state.nextOffset; ) {

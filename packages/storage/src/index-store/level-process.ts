@@ -7,12 +7,14 @@ import type { LevelAnswer, LevelQuestion } from './level-index-store.ts';
 const OPEN_FILES_MAX = 128;
 const READ_BYTES = 1024 * 1024;
 /** A closed iterator keeps its values in memory that V8 does not count, until it is collected. */
-const READS_PER_COLLECTION = 256;
+const BYTES_PER_COLLECTION = 4 * 1024 * 1024;
+/** What a read counts for besides its values. */
+const ITERATOR_BYTES = 16 * 1024;
 
 const [directory = '', mode] = process.argv.slice(2);
 const opened = open();
 let written: Promise<unknown> = opened;
-let reads = 0;
+let uncollectedBytes = 0;
 
 // A terminal and a service manager signal all processes of a node. This one ends with its node.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => {});
@@ -42,12 +44,17 @@ async function answer(question: LevelQuestion): Promise<readonly Uint8Array[]> {
   const level = await opened;
   switch (question.type) {
     case 'read': {
-      const read = (prefix: string): Promise<Uint8Array[]> => {
-        if (++reads % READS_PER_COLLECTION === 0) globalThis.gc?.();
+      const read = async (prefix: string): Promise<Uint8Array> => {
         const options = { ...rangeOf(prefix), highWaterMarkBytes: READ_BYTES };
-        return level.values(options).all();
+        const joined = Buffer.concat(await level.values(options).all());
+        uncollectedBytes += ITERATOR_BYTES + joined.length;
+        return joined;
       };
-      return (await Promise.all(question.prefixes.map(read))).map((values) => Buffer.concat(values));
+      if (uncollectedBytes >= BYTES_PER_COLLECTION) {
+        uncollectedBytes = 0;
+        globalThis.gc?.();
+      }
+      return Promise.all(question.prefixes.map(read));
     }
     case 'write':
       await level.batch(

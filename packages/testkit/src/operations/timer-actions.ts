@@ -12,7 +12,7 @@ type Ending = 'cancel' | 'replace' | 'fire';
 
 /** A group sleeps only if its timers are more than a minute away. */
 const FAR_MILLISECONDS = 65_000;
-/** Idle nodes cost time too. So all far timers are set early, and a run waits for them only once. */
+/** Idle nodes cost time too. So all far timers are set early, and a run waits only once. */
 const FAR_TIMERS_UNTIL = 25_000;
 
 export const TIMER_ACTIONS: Readonly<Record<string, Action>> = {

@@ -1,4 +1,4 @@
-/** The simulation must really reach these cases. Otherwise its rules would say nothing about them. */
+/** The simulation must reach these cases. Otherwise its rules would say nothing about them. */
 import { expect, test } from 'vitest';
 import { bundled } from '../support/bundled.ts';
 

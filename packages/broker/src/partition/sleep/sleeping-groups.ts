@@ -95,7 +95,7 @@ export class SleepingGroups {
     );
   }
 
-  /** Gives `use` the stays of each group in this partition, in memory or asleep, the oldest first. */
+  /** Gives `use` each group's stays in this partition, in memory or asleep, the oldest first. */
   staysOf<T>(groups: readonly string[], use: (stays: readonly (readonly StayView[])[]) => T): Promise<T> {
     const { state } = this.#options;
     const viewsOf = (records: readonly SleepRecord[], at: number): StayView[] =>
@@ -142,7 +142,7 @@ export class SleepingGroups {
     return this.#run(search, pointers, (records) => use(this.#asleep([...groups.keys()], records)));
   }
 
-  /** Gives `use` the live lasting records of one sleep command, if it has any. It needs no index. */
+  /** Gives `use` the live lasting records of one command, if it has any. It needs no index. */
   async inCommand<T>(
     index: number,
     use: (records: readonly SleepRecord[], times: SleepTimes) => T,

@@ -20,8 +20,8 @@ export interface PlannedAction {
 
 /**
  * Finds where a subscription stands in a group that takes no appends, and settles the messages that
- * its scan has passed. The scan settles the others when it meets them. A row ahead of the scan would
- * keep the group in memory for as long as the subscription has no consumer.
+ * its scan has passed. The scan settles the others when it meets them. A row ahead of the scan
+ * would keep the group in memory for as long as the subscription has no consumer.
  */
 export class DeletedStanding {
   readonly #dispatcher: SubscriptionDispatcher;

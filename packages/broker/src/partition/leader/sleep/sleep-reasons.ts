@@ -60,7 +60,7 @@ function timerReasons({ clock, diskHasReserve, routeEpochOf, state }: SleepReaso
   return (group) => {
     if (!timers.has(group)) return null;
     if (timers.dueOf(group) < near) return NEAR_TIMER;
-    // The scan wakes a group that is unread. Other fired timers must stay in reach of their cleaner.
+    // The scan wakes an unread group. Other fired timers must stay in reach of their cleaner.
     if (timers.withFired.has(group) && isRead(group)) return NEAR_TIMER;
     // Timers fire after a wake, so their move must be over. See mayChangeTimers.
     const hasArrived = timers.phaseOf(group) === PHASE_ARRIVED && records.lastOffset(group) < 0;
