@@ -36,11 +36,15 @@ export async function unseal(keys: KeyStore, group: string, sealed: Uint8Array):
   return Buffer.concat([decipher.update(sealed.subarray(TAG_END)), decipher.final()]);
 }
 
-/** Erases a group. If it rejects, call it again. */
-export async function erase(cluster: Cluster, keys: KeyStore, topic: string, group: string): Promise<void> {
+/**
+ * Erases a group. If it rejects, call it again. Resolves with false if the topic has no such group:
+ * the name is wrong, or the group has ended.
+ */
+export async function erase(cluster: Cluster, keys: KeyStore, topic: string, group: string): Promise<boolean> {
   // The key goes first, so that the data is gone even while the cluster is down.
   await keys.destroy(group);
-  await cluster.admin.groups.delete(topic, group, { why: 'erasure' });
+  const { existed } = await cluster.admin.groups.delete(topic, group, { why: 'erasure' });
   // A step that was running may have made a new key, and sealed old data with it.
   await keys.destroy(group);
+  return existed;
 }

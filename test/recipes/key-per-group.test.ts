@@ -49,7 +49,8 @@ it('makes every copy of an erased group useless, and leaves other groups alone',
   const copies = await read();
   expect(copies.filter(({ value }) => value.includes('Street'))).toEqual([]);
 
-  await erase(cluster, keys, 'users', 'ann');
+  expect(await erase(cluster, keys, 'users', 'anne')).toBe(false);
+  expect(await erase(cluster, keys, 'users', 'ann')).toBe(true);
   expect([await stateOf('ann'), (await read()).map(({ group }) => group)]).toEqual([null, ['bob']]);
   await send('ann', 'Ash Street');
   const opened = await Promise.all(copies.map(({ group, value }) => unseal(keys, group, value)));

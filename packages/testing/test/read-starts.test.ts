@@ -1,4 +1,5 @@
 /** Where a read begins, on a whole node. */
+import { Readable } from 'node:stream';
 import type { ReadOptions } from '@seriatim/client';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { TestBroker } from '../src/index.ts';
@@ -56,6 +57,7 @@ describe('a read of a group that has moved', () => {
       const later = [1, 2, 3, 4, 5, 6].slice(sequence);
       expect(await sequences({ after: sequence })).toEqual(later);
       expect(await sequences({ after: message })).toEqual(later);
+      expect(await sequences({ after: `${message.routeEpoch}:${sequence}` })).toEqual(later);
       expect(await sequences({ last: later.length })).toEqual(later);
       expect(await sequences({ from: { time: timestamp + 1 } })).toEqual(later);
       expect(await sequences({ from: { time: new Date(timestamp) } })).toEqual([sequence, ...later]);
@@ -64,9 +66,9 @@ describe('a read of a group that has moved', () => {
     expect(await sequences({ after: 0 })).toHaveLength(6);
     expect(await sequences({ group: 'nobody', last: 5 })).toEqual([]);
     expect(removed).toEqual([]);
-    await expect(read({ after: { ...all[5], sequence: 7 } })).rejects.toMatchObject({
-      code: 'OFFSET_OUT_OF_RANGE',
-    });
+    const { routeEpoch } = all[5];
+    for (const after of [{ routeEpoch, sequence: 7 }, { routeEpoch: routeEpoch + 1, sequence: 2 }])
+      await expect(read({ after })).rejects.toMatchObject({ code: 'OFFSET_OUT_OF_RANGE' });
   });
 
   it('gives typed values', async () => {
@@ -118,7 +120,7 @@ describe('a read of a deleted group that has moved', () => {
   it('gives only later messages, and counts the deleted ones that it was asked for', async () => {
     const { admin, producer, read, sequences, removed } = await setUp();
     const [, second] = await read({});
-    const starts = [{ after: 2 }, { after: second }, { after: 6 }, { last: 3 }, { last: 50 }];
+    const starts = [{ after: 2 }, { after: second }, { after: 6 }, { last: 3 }, { last: 50 }, {}];
     const fromEach = async () => {
       const results = [];
       for (const start of [...starts, { from: { time: 0 } }])
@@ -128,12 +130,40 @@ describe('a read of a deleted group that has moved', () => {
     const wanted = (given: number[], counts: number[]) =>
       counts.map((count) => [given, count === 0 ? [] : [count]]);
     await admin.groups.delete('t', 'g');
-    expect(await fromEach()).toEqual(wanted([], [4, 4, 0, 3, 6, 0]));
+    expect(await fromEach()).toEqual(wanted([], [4, 4, 0, 3, 6, 6, 0]));
     const { partition } = await producer.send('t', { group: 'g', value: '7' });
     await admin.routes.move('t', ['g'], 1 - partition);
     await producer.send('t', { group: 'g', value: '8' });
-    expect(await fromEach()).toEqual(wanted([7, 8], [4, 4, 0, 1, 6, 0]));
+    expect(await fromEach()).toEqual(wanted([7, 8], [4, 4, 0, 1, 6, 6, 0]));
     expect([await sequences({ last: 1 }), await sequences({ after: 7 }), removed]).toEqual([[8], [8], []]);
+  });
+
+  it('counts the deleted messages at once for a follower from the start, and only once', async () => {
+    const { broker, admin, producer, follow, removed } = await setUp();
+    await admin.groups.delete('t', 'g');
+    const seen = follow({ from: 'earliest' });
+    await broker.advance('1s');
+    expect(removed).toEqual([6]);
+    await producer.send('t', { group: 'g', value: '7' });
+    await broker.advance('1s');
+    expect([seen, removed]).toEqual([[7], [6]]);
+  });
+
+  it('fails if onRemoved rejects', async () => {
+    const { admin, read } = await setUp();
+    await admin.groups.delete('t', 'g');
+    const onRemoved = () => Promise.reject(new Error('socket closed'));
+    await expect(read({ last: 1, onRemoved })).rejects.toThrow('socket closed');
+  });
+
+  it('gives all messages if the deletion had an unknown option', async () => {
+    const { admin, sequences } = await setUp();
+    await expect(admin.groups.delete('t', 'g', { dryRun: true } as never)).rejects.toMatchObject({
+      code: 'INVALID_ARGUMENT',
+      details: { field: 'dryRun' },
+    });
+    expect(await sequences({})).toHaveLength(6);
+    expect(await admin.groups.delete('t', 'g', { timeout: '5s', why: 'x' })).toMatchObject({ existed: true });
   });
 
   it('goes on if it is live, and counts each deleted message once', async () => {
@@ -166,7 +196,8 @@ it('a read ignores fields of the program that it cannot use, with a warning', as
     expect(await sequences(options as Partial<ReadOptions>)).toEqual(all);
     expect(`${warn.mock.calls[0]?.[0]}`).toContain(`option "${ignored}" is ignored`);
   }
-  expect(await read({ group: undefined, last: 1 })).toHaveLength(12);
+  const wholeTopic = cluster.reader().read({ topic: 't', last: 1, untilEnd: true });
+  expect(await Readable.from(wholeTopic).toArray()).toHaveLength(12);
   expect(await read({ partition: 0, after: 5 })).toEqual(await read({ partition: 0 }));
   const typed = cluster
     .topic('t', { schema: ANY })
@@ -185,4 +216,44 @@ it.each([
     code: 'INVALID_ARGUMENT',
     details: { field },
   });
+});
+
+it('an empty group reads all groups with a warning, but never with after or last', async () => {
+  const { read } = await setUp();
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  for (const group of ['', null, undefined] as (string | undefined)[]) {
+    expect(await read({ group })).toHaveLength(12);
+    for (const start of [{ last: 50 }, { after: 0 }]) {
+      await expect(read({ group, ...start })).rejects.toMatchObject({
+        code: 'INVALID_ARGUMENT',
+        details: { field: 'group' },
+      });
+    }
+  }
+  expect(warn.mock.calls.map(([text]) => text)).toEqual([
+    'the option "group" is ignored, because it is empty; the read gives the messages of all groups',
+  ]);
+});
+
+it.each(['messages', 'batches', 'typed values'])('a quiet follower of %s can be ended', async (kind) => {
+  const { broker, cluster } = await setUp();
+  const options = { topic: 't', group: 'g', last: 0 };
+  const open = () => {
+    if (kind === 'typed values') return cluster.topic('t', { schema: ANY }).read(options);
+    return kind === 'batches' ? cluster.reader().readBatches(options) : cluster.reader().read(options);
+  };
+  const iterator = open();
+  const waiting = iterator.next();
+  const streams = [undefined, new Error('gone')].map((error) => {
+    const stream = Readable.from(open()).on('error', () => {});
+    return { error, stream, closed: new Promise((resolve) => stream.resume().on('close', resolve)) };
+  });
+  await broker.advance('1s');
+  expect([await iterator.return(), await waiting]).toMatchObject([{ done: true }, { done: true }]);
+  for (const { error, stream, closed } of streams) {
+    stream.destroy(error);
+    await closed;
+    expect(stream.closed).toBe(true);
+  }
 });

@@ -44,8 +44,8 @@ const WORDINGS: Readonly<Record<string, Wording>> = {
   },
   'timers-change': { text: 'with a timer that is being changed', advice: 'Try again in a moment.' },
   marks: {
-    text: 'with an emit that its source may send again',
-    advice: 'If that lasts, look for stuck emits in the topics that emit to this one.',
+    text: 'with a recent emit or timer change of a step',
+    advice: 'If that lasts, look for stuck sends in this topic, and in the topics that emit to it.',
   },
   moved: {
     text: 'moved between partitions',

@@ -140,7 +140,7 @@ export const lastingMistakes: readonly Mistake<Library>[] = [
       mutants: [
         {
           file: 'partition/state/apply-subscription.ts',
-          find: 'state.sleep.lasting.clearStates(position.subscription, index);',
+          find: 'state.sleep.lasting.clearStates(position.subscription, index, by);',
           replace: '',
         },
         {

@@ -19,8 +19,10 @@ export interface ReadCommandOptions extends TopicOptions {
 
 /** `read`: prints stored messages as NDJSON, one per line. */
 export async function read(terminal: Terminal, options: ReadCommandOptions): Promise<void> {
-  const { topic, partition, group, untilEnd, limit = Number.POSITIVE_INFINITY } = options;
+  const { topic, partition, untilEnd, limit = Number.POSITIVE_INFINITY } = options;
+  const group = options.group || undefined;
   const start = startOf(options);
+  if (options.group === '') note(terminal, '--group is empty, so this reads the messages of all groups');
   const onRemoved = (removed: number): void =>
     note(terminal, `left out ${count(removed, 'message')} that the topic no longer stores`);
   await readingCluster(terminal, options, async (cluster, call) => {
@@ -46,6 +48,7 @@ export async function read(terminal: Terminal, options: ReadCommandOptions): Pro
 
 function startOf({ from, after, last, group, partition }: ReadCommandOptions): StartOptions {
   if (after !== undefined || last !== undefined) {
+    if (group === '') throw new UsageError('--group is empty; give the name of a group');
     if (group !== undefined && partition === undefined) return { after, last };
     throw new UsageError(`--${last === undefined ? 'after' : 'last'} needs --group, and no --partition`);
   }

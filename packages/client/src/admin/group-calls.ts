@@ -9,6 +9,7 @@ import { nameText, uint32, uint64 } from '../contracts/request-checks.ts';
 import {
   type ActorOptions,
   actorOptions,
+  deletionOptions,
   type GroupResolveOptions,
   groupResolveOptions,
   REWIND,
@@ -88,7 +89,7 @@ export interface GroupCalls {
    * Deletes a group's messages, states and timers, for all readers and all subscriptions. Its next
    * message continues its sequence. `existed` is false if the topic has no such group. If an error
    * has the outcome `unknown`, the group may be deleted in part: call again. Throws INVALID_GROUP,
-   * and UNSUPPORTED below feature level 9.
+   * INVALID_ARGUMENT for an unknown option, and UNSUPPORTED below feature level 9.
    */
   delete(topic: string, group: string, options?: ActorOptions): Promise<DeleteGroupResponse>;
 }
@@ -198,7 +199,7 @@ export function groupCalls(sender: RequestSender): GroupCalls {
     },
 
     async delete(topic, group, options = {}) {
-      const { who = '', why = '', ...call } = actorOptions(options);
+      const { who = '', why = '', ...call } = deletionOptions(options);
       return sender.once('DeleteGroup', { ...topicGroup(topic, group), who, why }, call);
     },
   };

@@ -40,9 +40,9 @@ export interface StartOptions {
   /**
    * Begin after this message of `group`. A group that has ended begins at sequence 1 again. With a
    * position, the read then gives all its new messages. With a plain sequence, it does so only
-   * while the group is below that sequence.
+   * while the group is below that sequence. A text is a sequence, or a position as `'5:17'`.
    */
-  readonly after?: number | MessagePosition | undefined;
+  readonly after?: number | string | MessagePosition | undefined;
   /** Begin with the newest messages of `group`, at most so many. */
   readonly last?: number | undefined;
 }
@@ -54,6 +54,7 @@ export type ReadStart =
   | { readonly after: MessagePosition }
   | { readonly last: number };
 
+const POSITION_TEXT = /^(?<routeEpoch>\d+):(?<sequence>\d+)$/;
 const count = orDigits(wholeNumber());
 const time = accepting<number>('a date, or milliseconds since 1970', (value) => isWhole(value));
 const isWhole = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) >= 0;
@@ -70,8 +71,9 @@ export const START_CHECKS: Checks<StartOptions> = {
     return { time: time(isDate(given) ? given.getTime() : given, `${field}.time`) };
   }),
   after: orIgnored<number | MessagePosition>((value, field) => {
-    if (typeof value !== 'object') return count(value, field);
-    const { routeEpoch, sequence } = object(value, field);
+    const inText = typeof value === 'string' ? POSITION_TEXT.exec(value)?.groups : undefined;
+    if (inText === undefined && typeof value !== 'object') return count(value, field);
+    const { routeEpoch, sequence } = inText ?? object(value, field);
     return {
       routeEpoch: count(routeEpoch, `${field}.routeEpoch`),
       sequence: count(sequence, `${field}.sequence`),
@@ -96,7 +98,7 @@ export function startOf(
     else warnIgnored(name, 'it needs a group, and no partition', '');
   }
   if (chosen === 'after' && after !== undefined)
-    return { after: typeof after === 'number' ? { routeEpoch: 0, sequence: after } : after };
+    return { after: typeof after === 'object' ? after : { routeEpoch: 0, sequence: Number(after) } };
   if (chosen === 'last' && last !== undefined) return { last };
   return typeof from === 'object' ? { time: Number(from.time) } : from;
 }

@@ -1,7 +1,7 @@
 import { beginNow, CALL_OPTIONS, ClusterClient } from '../connection/cluster-client.ts';
 import { DEFAULT_TIMEOUT_MILLISECONDS } from '../connection/cluster-connection.ts';
 import { refreshWithin } from '../connection/request-sender.ts';
-import { callback, type Durations, fields, flag, optional, orIgnored } from '../contracts/arguments.ts';
+import { callback, type Durations, fields, flag, invalidArgument, optional, orIgnored, warnIgnored } from '../contracts/arguments.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import type { StoredMessage } from '../contracts/record.ts';
 import { nameText, partitionNumber } from '../contracts/request-checks.ts';
@@ -9,6 +9,7 @@ import { MergeQueue } from './merge-queue.ts';
 import { PartitionLookups } from './partition-lookups.ts';
 import { PartitionReader } from './partition-reader.ts';
 import { START_CHECKS, type StartOptions, startOf } from './read-start.ts';
+import { interruptible } from '../runtime/interruptible.ts';
 
 /** What to read. */
 export interface ReadOptions extends StartOptions, Durations<'timeoutMilliseconds'> {
@@ -21,14 +22,16 @@ export interface ReadOptions extends StartOptions, Durations<'timeoutMillisecond
   readonly partition?: number | undefined;
   /**
    * Only messages of this group, in the order of their sequences. Without `partition`, the read
-   * follows the group to each partition that it moves to. Default: messages of all groups.
+   * follows the group to each partition that it moves to. Default: messages of all groups. An
+   * empty text and null mean the same, with a warning. `after` and `last` refuse an empty group.
    */
   readonly group?: string | undefined;
   /**
    * With `group` and without `partition`: called before the read leaves out messages that are not
-   * stored any more, with their number. If it throws, the read fails. Default: none.
+   * stored any more, with their number. The read waits for a promise that it returns. If it
+   * throws or rejects, the read fails. Default: none.
    */
-  readonly onRemoved?: ((count: number) => void) | undefined;
+  readonly onRemoved?: ((count: number) => unknown) | undefined;
   /**
    * End where each partition ended when the read began, instead of waiting for more messages.
    * Default: false.
@@ -61,13 +64,22 @@ const READ = fields<ReadOptions>({
 /** Checks and copies the options of a read. */
 function readOptions(given: unknown): ReadOptions {
   const options = READ(given, 'options');
+  if (!options.group && 'group' in (given as object)) checkEmptyGroup(options, (given as ReadOptions).group);
   startOf(options);
   return options;
+}
+
+/** An empty group is often a missing id, and the read would show the data of all other groups. */
+function checkEmptyGroup({ after, from, last, partition }: ReadOptions, given: unknown): void {
+  if ((after ?? last) !== undefined && from === undefined && partition === undefined)
+    throw invalidArgument('group', `it is empty, but "${after === undefined ? 'last' : 'after'}" needs one`);
+  if (given !== undefined) warnIgnored('group', 'it is empty', '; the read gives the messages of all groups');
 }
 
 type Item =
   | { readonly type: 'batch'; readonly batch: readonly StoredMessage[]; readonly removed: number }
   | { readonly type: 'end' }
+  | { readonly type: 'stop' }
   | { readonly type: 'described'; readonly partitions: number }
   | { readonly type: 'error'; readonly error: unknown };
 
@@ -75,10 +87,11 @@ type Item =
 export class Reader extends ClusterClient {
   /**
    * Gives one message after another: `for await (const message of reader.read({ topic }))`. Throws
-   * a {@link SeriatimError}.
+   * a {@link SeriatimError}. The iterator's `return` ends the read, also while it waits.
    */
   read(options: ReadOptions): AsyncGenerator<StoredMessage, void, void> {
-    return oneByOne(this.readBatches(options));
+    const batches = this.readBatches(options);
+    return interruptible(oneByOne(batches), () => batches.return());
   }
 
   /**
@@ -86,17 +99,18 @@ export class Reader extends ClusterClient {
    * is faster than single messages.
    */
   readBatches(options: ReadOptions): AsyncGenerator<readonly StoredMessage[], void, void> {
-    return beginNow(() => this.#batches(readOptions(options)));
+    const queue = new MergeQueue<Item>();
+    const batches = beginNow(() => this.#batches(readOptions(options), queue));
+    return interruptible(batches, () => queue.put({ type: 'stop' }));
   }
 
-  async *#batches(options: ReadOptions): AsyncGenerator<readonly StoredMessage[], void, void> {
+  async *#batches(options: ReadOptions, queue: MergeQueue<Item>): AsyncGenerator<readonly StoredMessage[], void, void> {
     const { signal, partition, group = '' } = options;
     const lookups = PartitionLookups.of(this.cluster);
     const { begun } = lookups;
     await refreshWithin(this.cluster, options.timeoutMilliseconds ?? DEFAULT_TIMEOUT_MILLISECONDS, signal);
     const isWholeTopic = partition === undefined && group === '';
     const places = isWholeTopic ? await lookups.find(options, begun) : [partition];
-    const queue = new MergeQueue<Item>();
     const readers = places.map((place) => this.#open(options, place, queue));
     const stopWatching = isWholeTopic && options.untilEnd !== true ? this.#watch(options, queue) : undefined;
     const abort = (): void => {
@@ -109,9 +123,10 @@ export class Reader extends ClusterClient {
       for (let ended = 0; ended < readers.length; ) {
         const item = await queue.take();
         if (item.type === 'error') throw item.error;
+        if (item.type === 'stop') return;
         if (item.type === 'end') ended++;
         else if (item.type === 'batch') {
-          if (item.removed > 0) options.onRemoved?.(item.removed);
+          if (item.removed > 0) await options.onRemoved?.(item.removed);
           if (item.batch.length > 0) yield item.batch;
         } else {
           // All messages of an added partition are later than the start of this read.

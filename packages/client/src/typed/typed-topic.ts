@@ -19,6 +19,7 @@ import { TypedConsumer, type TypedStepConsumer } from './typed-consumer.ts';
 import { TypedProducer } from './typed-producer.ts';
 import { type TypedStateListOptions, typedStates } from './typed-states.ts';
 import { topicSchemas } from './typed-step.ts';
+import { interruptible } from '../runtime/interruptible.ts';
 
 /** A stored message whose value fits the schema of its topic. */
 export interface TypedStoredMessage<Value> extends Omit<StoredMessage, 'value'> {
@@ -138,7 +139,8 @@ export class TypedTopic<Input, Output = Input> {
   read(options: Omit<ReadOptions, 'topic'> = {}): AsyncGenerator<TypedStoredMessage<Output>, void, void> {
     return beginNow(() => {
       object(options ?? {}, 'options');
-      return this.#parsed(new Reader({ cluster: this.#cluster }).read({ ...options, topic: this.name }));
+      const messages = new Reader({ cluster: this.#cluster }).read({ ...options, topic: this.name });
+      return interruptible(this.#parsed(messages), () => messages.return());
     });
   }
 

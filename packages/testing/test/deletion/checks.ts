@@ -41,7 +41,7 @@ const waiting = (kind: string): Mistake<Library> => ({
     const explained = await admin.groups.get('t', 's', 'a');
     expect(explained).toMatchObject({ state: 'drained', why: '', failures: 0, headReplaced: false });
     const actions = await admin.subscriptions.listActions('t', 's', { group: 'a' });
-    expect(actions[0]).toMatchObject({ action: 'delete', who: 'ann', why: 'request 7' });
+    expect(actions[0]).toMatchObject({ action: 'delete', sequence: 0, who: 'ann', why: 'request 7' });
     expect(JSON.stringify(actions)).not.toContain('secret');
     await send('a3');
     await broker.advance('1s');

@@ -2,7 +2,7 @@
  * Reads a group in the order of its sequences, wherever its messages are stored. Each move begins a
  * *stay* in another partition, with a higher route epoch. The stays are read one after the other.
  */
-import { FETCH_FROM_EARLIEST, FETCH_FROM_LATEST, FETCH_FROM_OFFSET, missedBetween } from '@seriatim/protocol';
+import { FETCH_FROM_AFTER_SEQUENCE, FETCH_FROM_EARLIEST, FETCH_FROM_LATEST, FETCH_FROM_OFFSET, missedBetween } from '@seriatim/protocol';
 import type { GroupStay } from '../../contracts/partition.ts';
 import { placeOfGroup } from '../../partition-calls/sleeping-groups.ts';
 import { pauseUnless } from '../../runtime/deadline.ts';
@@ -11,6 +11,7 @@ import { fetchRecords, ROUTE_MILLISECONDS } from './fetch.ts';
 import { type FetchPart, type FetchPlace, type FetchStream, routedStay, staysUpTo } from './fetch-stream.ts';
 import { findStart, type GroupStart } from './group-start.ts';
 import type { GroupWatch } from './group-watch.ts';
+import { FOLLOWING_LEVEL } from '../../meta/model.ts';
 
 /** Time to bring the route table up to date, milliseconds. */
 const CATCH_UP_MILLISECONDS = 5_000;
@@ -22,10 +23,7 @@ export async function* fetchGroup(stream: FetchStream): AsyncGenerator<FetchPart
   const { request, signal } = stream;
   const start = await startOf(stream);
   let { place, previous } = start;
-  if (place !== null && start.removed > 0) {
-    const { partition, routeEpoch, offset } = place;
-    yield { partition, routeEpoch, baseOffset: offset, removedMessages: start.removed };
-  }
+  yield* removedAt(start);
   // An empty response says that the stream begins before the group's first message.
   if (place === null && !request.untilEnd) yield {};
   const withRemoved = (part: FetchPart): FetchPart => {
@@ -36,19 +34,45 @@ export async function* fetchGroup(stream: FetchStream): AsyncGenerator<FetchPart
     previous = (runSequences.at(-1) as number) + (runLengths.at(-1) as number) - 1;
     return { ...part, removedMessages };
   };
+  // No later message shows the gap if all messages are removed. Only a read without any must look.
+  let mayAllBeRemoved = start === AT_FIRST && stream.context.state.featureLevel >= FOLLOWING_LEVEL;
+  const lookForRemoved = async (): Promise<FetchPart[]> => {
+    mayAllBeRemoved = false;
+    const first = previous === 0 ? await findFirst(stream) : AT_FIRST;
+    if (first.removed > 0) previous = first.previous;
+    return removedAt(first);
+  };
   for (let after = 0; !signal.aborted; place = null) {
     place ??= await nextPlace(stream, after);
     if (place === null) return;
     const parts = fetchRecords(stream, place);
     try {
       let next = await parts.next();
-      for (; next.done !== true; next = await parts.next()) yield withRemoved(next.value);
+      for (; next.done !== true; next = await parts.next()) {
+        yield withRemoved(next.value);
+        if (mayAllBeRemoved) yield* await lookForRemoved();
+      }
+      if (mayAllBeRemoved && !signal.aborted) yield* await lookForRemoved();
       if (!next.value) return;
     } finally {
       await parts.return(false);
     }
     after = place.routeEpoch;
   }
+}
+
+/** The response that reports the removed messages of a start, if it has any. */
+function removedAt({ place, removed }: GroupStart): FetchPart[] {
+  if (place === null || removed === 0) return [];
+  const { partition, routeEpoch, offset } = place;
+  return [{ partition, routeEpoch, baseOffset: offset, removedMessages: removed }];
+}
+
+/** The start of a read after sequence 0. */
+async function findFirst(stream: FetchStream): Promise<GroupStart> {
+  const request = { ...stream.request, from: FETCH_FROM_AFTER_SEQUENCE, afterSequence: 0, routeEpoch: 0 };
+  const present = await presentStay(stream);
+  return (present && (await findStart({ ...stream, request }, present))) ?? AT_FIRST;
 }
 
 /** Where the request says that it begins. */

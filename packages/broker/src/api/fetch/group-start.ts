@@ -62,6 +62,9 @@ export async function findStart(stream: FetchStream, present: GroupStay): Promis
 function sequenceBefore(request: FetchRequest, stays: readonly GroupStay[], last: number | null): number {
   if (request.from === FETCH_FROM_LAST_MESSAGES) return Math.max(0, (last ?? 0) - request.lastMessages);
   const { afterSequence, routeEpoch } = request;
+  const present = (stays.at(-1) as GroupStay).routeEpoch;
+  if (routeEpoch > present)
+    throw new RefusalError('OFFSET_OUT_OF_RANGE', `route epoch ${routeEpoch} is beyond the group's, ${present}`);
   const hasBegunAgain = routeEpoch > 0 && stays.every((stay) => stay.routeEpoch > routeEpoch);
   if (hasBegunAgain) return 0;
   if (last === null || afterSequence <= last) return afterSequence;

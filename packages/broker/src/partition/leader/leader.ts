@@ -32,6 +32,8 @@ import type { Term } from './term/term.ts';
 import { FiredTimerCleaner } from './timers/fired-timer-cleaner.ts';
 import { TimerAdministration } from './timers/timer-administration.ts';
 import { TimerFiring } from './timers/timer-firing.ts';
+import { ClearedTimerCleaner } from './timers/cleared-timer-cleaner.ts';
+import { TimerClearings } from './timers/timer-clearings.ts';
 
 /** What a leader gets from its replica. */
 export interface LeaderOptions extends LeaderContext {
@@ -70,7 +72,7 @@ export class Leader {
     const removeRoutes = (routes: readonly OldRoute[]): void => void remover.remove(routes);
     const appender = new Appender({ ...base, onOldRoutes: removeRoutes });
     const sleep = new GroupSleep({ ...base, appender });
-    const context = { ...base, appender, outboxes, sleep };
+    const context = { ...base, appender, clearings: new TimerClearings(base), outboxes, sleep };
 
     const unusedRoutes = new UnusedRoutes(context);
     // A first message by such a route may be in the log behind the producer's fence.
@@ -80,7 +82,8 @@ export class Leader {
     const subscriptions = new PartitionSubscriptions(context);
     const administration = new GroupAdministration({ ...context, subscriptions });
     const firing = new TimerFiring(context);
-    this.timers = new TimerAdministration(context);
+    const clearedTimers = new ClearedTimerCleaner(context);
+    this.timers = new TimerAdministration({ ...context, clearedTimers });
     this.#timerCleaner = new FiredTimerCleaner(context);
 
     const idleGroups = new IdleGroups({ ...context, subscriptions });
@@ -104,7 +107,8 @@ export class Leader {
     this.#options = options;
     this.#sleep = sleep;
     term.onConfirmed(() => {
-      for (const part of [outboxes, appender, subscriptions, firing, idleGroups, expiry, wakes]) part.start();
+      const parts = [outboxes, appender, subscriptions, clearedTimers, firing, idleGroups, expiry, wakes];
+      for (const part of parts) part.start();
       this.#startUpkeep();
     });
   }

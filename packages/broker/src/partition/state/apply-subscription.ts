@@ -8,7 +8,8 @@ export function applyPosition(state: CommandTarget, position: Position, { index 
   if (!state.subscriptions.applyPosition(position)) return;
   if (position.type === 'drop' || position.clearsState) {
     state.steps.tables.delete(position.subscription);
-    state.sleep.lasting.clearStates(position.subscription, index);
+    const by = position.type === 'drop' ? 'deletion' : 'reset';
+    state.sleep.lasting.clearStates(position.subscription, index, by);
   }
   state.listeners.notify((listener) => listener.repositioned?.(position.subscription));
 }

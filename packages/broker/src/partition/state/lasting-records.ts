@@ -14,6 +14,7 @@ import type { SleepCommand, SleepRecord } from './sleep-record.ts';
 import { VALUE_BYTES } from './steps/step-command.ts';
 import { NEVER } from './timers/due-tree.ts';
 import { isPending, timerBytes } from './timers/timer-list.ts';
+import { ownerOf } from '../../contracts/timers.ts';
 
 /** What is still in use of one sleep command. A change replaces the object. */
 export interface LastingCommand extends NewBounds {
@@ -83,7 +84,7 @@ export class LastingRecords {
     return this.#states.get(subscription) ?? NO_STATES;
   }
 
-  /** The commands that may have live records with cleared states. */
+  /** The commands that may have live records with cleared states or timers. */
   unchecked(): LastingCommand[] {
     const cleared = Math.max(0, ...this.#clearedAt.values());
     return cleared === 0 ? [] : [...this.#commands.values()].filter(({ checkedAt }) => checkedAt < cleared);
@@ -97,6 +98,13 @@ export class LastingRecords {
   validStates({ record, parts }: LastingRecord): readonly SleepingState[] {
     if (this.#clearedAt.size === 0) return parts.states;
     return parts.states.filter(({ subscription }) => record.index > (this.#clearedAt.get(subscription) ?? 0));
+  }
+
+  /** True if a subscription with a state or a timer in a live record was cleared or deleted since. */
+  isOutdated({ record, parts }: LastingRecord): boolean {
+    if (this.#clearedAt.size === 0) return false;
+    const owners = [...parts.states.map(({ subscription }) => subscription), ...parts.timers.map(ownerOf)];
+    return owners.some((owner) => record.index <= (this.#clearedAt.get(owner) ?? 0));
   }
 
   /** Makes these records of one new sleep command live. */
@@ -143,9 +151,10 @@ export class LastingRecords {
     });
   }
 
-  /** The entry at `index` has removed all states of a subscription. */
-  clearStates(subscription: number, index: number): void {
-    if (this.#states.delete(subscription)) this.#clearedAt.set(subscription, index);
+  /** The entry at `index` has removed all states of a subscription. A reset ends its timers too. */
+  clearStates(subscription: number, index: number, by: 'reset' | 'deletion'): void {
+    const mayEndTimers = by === 'reset' && this.#sums.timers > 0;
+    if (this.#states.delete(subscription) || mayEndTimers) this.#clearedAt.set(subscription, index);
   }
 
   copy(): LastingRecords {

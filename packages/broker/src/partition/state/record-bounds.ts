@@ -21,7 +21,7 @@ export interface RecordBounds {
 /** The bounds of the records that still sleep in a command, after a lastingWake command. */
 export interface NewBounds extends RecordBounds {
   readonly index: number;
-  /** The leader's applied index. None of these records has a state that was cleared before. */
+  /** The leader's applied index. No earlier entry has cleared a part of these records. */
   readonly checkedAt: number;
 }
 

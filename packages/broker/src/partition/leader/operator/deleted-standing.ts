@@ -69,7 +69,8 @@ export class DeletedStanding {
     const totals = { floor: told.floor, done: told.done + done, lost: told.lost + lost };
 
     const about = { time: clock.wallTime(), subscription: applied.id, generation: applied.generation };
-    const action = { action: ACTION_NAMES.indexOf('delete'), headBefore: before.settled + 1, who, why };
+    // A deletion concerns all messages, so it names no head.
+    const action = { action: ACTION_NAMES.indexOf('delete'), headBefore: 0, who, why };
     const inner = encodeAction({ ...about, ...action, replacement: NO_REPLACEMENT }, totals, rows, key);
     const values = [{ group: groupOfKey(key), replaces: 0, stored: NO_STATE }];
     const { source } = progress.effects;

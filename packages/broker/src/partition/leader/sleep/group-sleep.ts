@@ -102,8 +102,8 @@ export class GroupSleep {
 
   /**
    * Wakes the wanted lasting records of one sleep command, and raises the bounds of the others. The
-   * woken groups stay awake during `run`. A record with a cleared state is always wanted, and so is
-   * that of a group that has ended.
+   * woken groups stay awake during `run`. A record with a cleared state or timer is always wanted,
+   * and so is that of a group that has ended.
    */
   async wakeIn(
     index: number,
@@ -117,7 +117,7 @@ export class GroupSleep {
       for (const record of records) {
         const parts = lastingPartsIn(record);
         const bounds = boundsOf(record, parts, times);
-        const isCleared = state.sleep.lasting.validStates({ record, parts }).length < parts.states.length;
+        const isCleared = state.sleep.lasting.isOutdated({ record, parts });
         if (isWanted(bounds) || isCleared || !isAsleep(state, record)) wanted.push(record);
         else rest = lowerBounds(rest, bounds);
       }

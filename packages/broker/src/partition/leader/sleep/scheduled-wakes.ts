@@ -48,8 +48,8 @@ export interface ScheduledWakesOptions
 
 /**
  * Wakes groups with lasting records although nobody has asked for them: before their timers are
- * due, after their states were cleared, when a moved group may end, and to merge small sleep
- * commands. They sleep again by themselves. A command that can't be read holds up no other one.
+ * due, after a reset with `clear`, when a moved group may end, and to merge small sleep commands.
+ * They sleep again by themselves. A command that can't be read holds up no other one.
  */
 export class ScheduledWakes {
   readonly #options: ScheduledWakesOptions;
@@ -124,7 +124,7 @@ export class ScheduledWakes {
     return this.#early.reduce((sum, { groups }) => sum + groups, 0);
   }
 
-  /** Records with cleared states would keep their segments, and their groups might never end. */
+  /** Cleared states and timers would keep their segments, and their groups might never end. */
   async #dropCleared(): Promise<void> {
     const { diskHasReserve, idleGroups, state } = this.#options;
     for (const { index } of state.sleep.lasting.unchecked()) {

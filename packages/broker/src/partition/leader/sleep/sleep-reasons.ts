@@ -6,6 +6,7 @@ import { hasMoved } from '../../state/lasting-parts.ts';
 import { PHASE_ARRIVED } from '../../state/timers/timer-table.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { type LeaderKeepReasonsOptions, leaderKeepReasons, readTest } from './leader-keep-reasons.ts';
+import type { TimerClearings } from '../timers/timer-clearings.ts';
 
 /** A group stays awake if it would have to wake again within this time. */
 export const SLEEP_MILLISECONDS_MIN = 60_000;
@@ -13,6 +14,10 @@ export const SLEEP_MILLISECONDS_MIN = 60_000;
 const NEAR_TIMER: KeepReason = {
   name: 'timers',
   sentence: 'A timer of the group is due within a minute, or waits for its handler.',
+};
+const CLEARED_TIMER: KeepReason = {
+  name: 'timers-change',
+  sentence: 'A reset has cleared a timer of the group, and its removal is not committed yet.',
 };
 const NO_ROOM_FOR_TIMERS: KeepReason = {
   name: 'timers',
@@ -29,7 +34,9 @@ const ENDS_SOON: KeepReason = {
 
 export interface SleepReasonsOptions
   extends LeaderKeepReasonsOptions,
-    Pick<LeaderContext, 'canSleepLasting' | 'clock' | 'diskHasReserve' | 'routeEpochOf' | 'settings'> {}
+    Pick<LeaderContext, 'canSleepLasting' | 'clock' | 'diskHasReserve' | 'routeEpochOf' | 'settings'> {
+  readonly clearings: Pick<TimerClearings, 'coversAnyOf'>;
+}
 
 type ReasonOf = (group: GroupNumber) => KeepReason | null;
 
@@ -53,12 +60,14 @@ export function reviewedBefore({ clock, settings }: Pick<SleepReasonsOptions, 'c
   return Math.max(0, Math.floor(clock.wallTime() - reviewAge(settings()) - chance));
 }
 
-function timerReasons({ clock, diskHasReserve, routeEpochOf, state }: SleepReasonsOptions): ReasonOf {
+function timerReasons(options: SleepReasonsOptions): ReasonOf {
+  const { clearings, clock, diskHasReserve, routeEpochOf, state } = options;
   const { names, records, timers } = state;
   const near = clock.wallTime() + SLEEP_MILLISECONDS_MIN;
   const isRead = readTest(state);
   return (group) => {
     if (!timers.has(group)) return null;
+    if (clearings.coversAnyOf(group)) return CLEARED_TIMER;
     if (timers.dueOf(group) < near) return NEAR_TIMER;
     // The scan wakes a group that is unread. Other fired timers must stay in reach of their cleaner.
     if (timers.withFired.has(group) && isRead(group)) return NEAR_TIMER;

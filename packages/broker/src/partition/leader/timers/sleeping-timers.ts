@@ -4,7 +4,6 @@ import type { SleepingGroups } from '../../sleep/sleeping-groups.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
 import { lastingPartsIn, nameIn } from '../../state/sleep-record.ts';
 import { NEVER } from '../../state/timers/due-tree.ts';
-import { isPending } from '../../state/timers/timer-list.ts';
 
 /** A timer and the name of its group. */
 export interface GroupTimer {
@@ -12,11 +11,12 @@ export interface GroupTimer {
   readonly timer: Timer;
 }
 
-/** The first `limit` pending timers of sleeping groups. Rejects like SleepingGroups.inCommand. */
+/** The first `limit` wanted timers of sleeping groups. Rejects like SleepingGroups.inCommand. */
 export async function firstSleepingTimers(
   state: PartitionState,
   sleeping: Pick<SleepingGroups, 'inCommand'>,
   limit: number,
+  isWanted: (timer: Timer) => boolean,
 ): Promise<readonly GroupTimer[]> {
   const first = new FirstItems<GroupTimer>(limit, (a, b) => a.timer.due - b.timer.due);
   let lastDue = NEVER;
@@ -25,7 +25,7 @@ export async function firstSleepingTimers(
     await sleeping.inCommand(index, (records) => {
       for (const record of records) {
         for (const timer of lastingPartsIn(record).timers)
-          if (isPending(timer) && timer.due < lastDue) first.add({ group: nameIn(record), timer });
+          if (isWanted(timer) && timer.due < lastDue) first.add({ group: nameIn(record), timer });
       }
     });
     lastDue = first.take()[limit - 1]?.timer.due ?? NEVER;

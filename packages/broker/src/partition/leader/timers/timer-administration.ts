@@ -16,10 +16,14 @@ import { confirmBy } from '../term/confirm-by.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { firstSleepingTimers, type GroupTimer } from './sleeping-timers.ts';
 import { timerBatch } from './timer-batch.ts';
+import type { ClearedTimerCleaner } from './cleared-timer-cleaner.ts';
+import type { TimerClearings } from './timer-clearings.ts';
 
 export interface TimerAdministrationOptions
   extends Pick<LeaderContext, 'acrossTerms' | 'clock' | 'definitions' | 'state' | 'term'> {
   readonly appender: Pick<Appender, 'appendNow' | 'isClosing' | 'timers'>;
+  readonly clearedTimers: Pick<ClearedTimerCleaner, 'isRunning'>;
+  readonly clearings: TimerClearings;
   readonly sleep: Pick<GroupSleep, 'whileAwake'>;
   readonly sleeping: SleepingGroups;
 }
@@ -33,30 +37,47 @@ export class TimerAdministration implements PartitionTimers {
   }
 
   async list(route: GroupRoute | null, limit: number, deadline: number): Promise<TimerPage> {
-    const { clock, sleeping, state } = this.#options;
+    const { clearings, clock, sleeping, state } = this.#options;
     await confirmBy(this.#options, deadline, () => {});
+    await clearings.catchUp(deadline);
+    let hasMetCleared = false;
+    const willFire = (timer: Timer): boolean => {
+      const isCleared = clearings.covers(timer);
+      hasMetCleared ||= isCleared;
+      return isPending(timer) && !isCleared;
+    };
     if (route !== null) {
-      const timers = (await this.#timersOf(route)).filter(isPending);
+      const timers = (await this.#timersOf(route)).filter(willFire);
       const listed = timers.slice(0, limit).map((timer) => this.#describe({ group: route.group, timer }));
       return { timers: listed, total: timers.length };
     }
     const first = new FirstItems<PendingTimer>(limit, (a, b) => a.dueMs - b.dueMs);
-    const asleep = await firstSleepingTimers(state, sleeping, limit);
+    const asleep = await firstSleepingTimers(state, sleeping, limit, willFire);
     for (const timer of asleep) first.add(this.#describe(timer));
     // Such a group may have woken meanwhile.
     const listed = new Set(asleep.map(({ group }) => group));
-    const groups: GroupNumber[] = [];
-    for (const group of state.timers.dueGroups(NEVER)) if (groups.push(group) === limit) break;
     const slices = timeSlices(clock, 'records');
-    for (const number of groups) {
+    for (const number of this.#candidates(limit)) {
       if (slices.over) await slices.next();
       if (!state.timers.has(number)) continue;
       const group = state.nameOf(keyOfGroup(number));
       if (listed.has(group)) continue;
-      for (const timer of state.timers.of(number).filter(isPending))
+      for (const timer of state.timers.of(number).filter(willFire))
         first.add(this.#describe({ group, timer }));
     }
-    return { timers: first.take(), total: state.timers.count + state.sleep.lasting.sums.timers };
+    const timers = first.take();
+    // The counts include cleared timers until these are removed.
+    const stored = state.timers.count + state.sleep.lasting.sums.timers;
+    return { timers, total: hasMetCleared && timers.length < limit ? timers.length : stored };
+  }
+
+  /** The groups in memory that can have one of the first `limit` timers. */
+  #candidates(limit: number): Iterable<GroupNumber> {
+    const { clearedTimers, state } = this.#options;
+    if (clearedTimers.isRunning) return state.timers.pendingGroups();
+    const groups: GroupNumber[] = [];
+    for (const group of state.timers.dueGroups(NEVER)) if (groups.push(group) === limit) break;
+    return groups;
   }
 
   async ofHandlers(route: GroupRoute, subscription: number, deadline: number): Promise<readonly Timer[]> {
@@ -75,10 +96,10 @@ export class TimerAdministration implements PartitionTimers {
     name: string,
     deadline: number,
   ): Promise<boolean> {
-    const { appender, state } = this.#options;
+    const { appender, clearings, state } = this.#options;
     const group = groupAt(state, Buffer.from(groupName, 'utf8'), routeEpoch);
     if (state.former.has(group)) throw moves();
-    const isMeant = (timer: Timer): boolean => timer.name === name && isPending(timer);
+    const isMeant = (timer: Timer): boolean => timer.name === name && isPending(timer) && !clearings.covers(timer);
     if (!state.timers.of(group).some(isMeant)) return false;
     const timers = appender.timers.of(group).filter(isMeant);
     if (appender.isClosing(group) || timers.length === 0) {

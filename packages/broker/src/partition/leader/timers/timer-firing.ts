@@ -8,6 +8,7 @@ import type { Appender } from '../append/appender.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { succeeds } from '../term/refusals.ts';
 import { mayChangeTimers, timerBatch } from './timer-batch.ts';
+import type { TimerClearings } from './timer-clearings.ts';
 
 /** An entry takes no further group when it has this many timers, or lists of this weight. */
 const SLICE_TIMERS = 128;
@@ -25,6 +26,7 @@ export interface TimerFiringOptions
     'acrossTerms' | 'term' | 'catchUp' | 'clock' | 'holdsTimers' | 'paceTimers' | 'routeEpochOf' | 'state'
   > {
   readonly appender: Pick<Appender, 'appendNow' | 'isClosing' | 'timers'>;
+  readonly clearings: TimerClearings;
 }
 
 /**
@@ -89,7 +91,10 @@ export class TimerFiring {
 
   /** Fires one slice of the timers that are due at `time`. Returns the pause until the next one. */
   async #fire(time: number): Promise<number> {
-    const { clock, appender, paceTimers, state } = this.#options;
+    const { clock, appender, clearings, paceTimers, state } = this.#options;
+    if (!(clearings.learn() || (await succeeds(clearings.catchUp(clock.now() + ANSWER_MILLISECONDS)))))
+      return RETRY_MILLISECONDS;
+    const cleared = new Map<GroupNumber, readonly Timer[]>();
     const slice = new Map<GroupNumber, readonly Timer[]>();
     let count = 0;
     let weight = 0;
@@ -100,19 +105,25 @@ export class TimerFiring {
       if (due.length === 0) continue;
       invariant(!slice.has(group), 'a group fires once in an entry');
       slice.set(group, due);
+      const ended = due.filter((timer) => clearings.covers(timer));
+      if (ended.length > 0) cleared.set(group, ended);
       count += due.length;
       weight += state.timers.weightOf(group);
       isFull = count >= SLICE_TIMERS || weight >= SLICE_WEIGHT;
       if (isFull) break;
     }
     if (count === 0) return GATHER_MILLISECONDS;
+    if (cleared.size > 0) return (await this.#append(cleared, 'cancel')) ? 0 : RETRY_MILLISECONDS;
     const next = Math.max(paceTimers(count), clock.now() + (isFull ? 0 : GATHER_MILLISECONDS));
-    const answer = await appender.appendNow(
-      timerBatch(state, slice, 'fire'),
-      clock.now() + ANSWER_MILLISECONDS,
-    );
-    const isStored = answer.type === 'receipt' && answer.errors.length === 0;
+    const isStored = await this.#append(slice, 'fire');
     if (isStored) this.#options.acrossTerms.timersFired += count;
     return Math.max(next - clock.now(), isStored ? 0 : RETRY_MILLISECONDS);
+  }
+
+  /** Resolves with true if the whole entry is stored. */
+  async #append(slice: ReadonlyMap<GroupNumber, readonly Timer[]>, action: 'fire' | 'cancel'): Promise<boolean> {
+    const { appender, clock, state } = this.#options;
+    const answer = await appender.appendNow(timerBatch(state, slice, action), clock.now() + ANSWER_MILLISECONDS);
+    return answer.type === 'receipt' && answer.errors.length === 0;
   }
 }

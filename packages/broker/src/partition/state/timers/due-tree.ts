@@ -11,6 +11,11 @@ export class DueTree {
     return this.#nodes[1] as number;
   }
 
+  /** No row from this one on has a time. */
+  get end(): number {
+    return this.#nodes.length >> 1;
+  }
+
   get(row: number): number {
     return this.#nodes[(this.#nodes.length >> 1) + row] ?? NEVER;
   }

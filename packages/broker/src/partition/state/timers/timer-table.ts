@@ -80,6 +80,12 @@ export class TimerTable {
     for (const row of this.#dues.rows(time)) yield this.#names.groupIn(row);
   }
 
+  /** The groups with a pending timer, in no order. The table may change meanwhile. */
+  *pendingGroups(): Generator<GroupNumber> {
+    for (let row = 0; row < this.#dues.end; row++)
+      if (this.#dues.get(row) !== NEVER) yield this.#names.groupIn(row);
+  }
+
   change(group: GroupNumber, changes: readonly Timer[]): void {
     this.#put(group, withChanges(this.take(group), changes), PHASE_ACTIVE);
   }

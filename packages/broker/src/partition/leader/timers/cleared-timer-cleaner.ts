@@ -1,0 +1,115 @@
+import type { Timer } from '../../../contracts/timers.ts';
+import { timeSlices } from '../../../runtime/time-slices.ts';
+import type { GroupNumber } from '../../state/group-key.ts';
+import type { Appender } from '../append/appender.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
+import { succeeds } from '../term/refusals.ts';
+import { mayChangeTimers, timerBatch } from './timer-batch.ts';
+import type { TimerClearings } from './timer-clearings.ts';
+
+/** An entry takes no further group when their lists have this weight. */
+const SLICE_WEIGHT = 256;
+const RETRY_MILLISECONDS = 1_000;
+const ANSWER_MILLISECONDS = 5_000;
+
+export interface ClearedTimerCleanerOptions
+  extends Pick<LeaderContext, 'clock' | 'routeEpochOf' | 'state' | 'term'> {
+  readonly appender: Pick<Appender, 'appendNow' | 'isClosing' | 'timers'>;
+  readonly clearings: TimerClearings;
+}
+
+/**
+ * Removes the pending timers that a reset has cleared. It searches the groups in memory after such
+ * a reset. Later, a wake, a move or an outbox can bring more of these timers.
+ */
+export class ClearedTimerCleaner {
+  readonly #options: ClearedTimerCleanerOptions;
+  /** The groups that were found with a cleared timer. */
+  readonly #groups = new Set<GroupNumber>();
+  /** TimerClearings.count at the last search. */
+  #searchedAt = 0;
+  #mustLook = false;
+  #isRunning = false;
+
+  constructor(options: ClearedTimerCleanerOptions) {
+    this.#options = options;
+  }
+
+  /** True while groups in memory may have cleared timers. */
+  get isRunning(): boolean {
+    return this.#isRunning;
+  }
+
+  /** Call it when the term is confirmed. */
+  start(): void {
+    this.#options.term.listen({
+      repositioned: () => this.#look(),
+      timersChanged: (group) => this.#check(group),
+    });
+    this.#look();
+  }
+
+  #look(): void {
+    const { clearings } = this.#options;
+    if (clearings.learn() && clearings.count === this.#searchedAt) return;
+    this.#mustLook = true;
+    if (!this.#isRunning) void this.#run();
+  }
+
+  #check(group: GroupNumber): void {
+    if (!this.#options.clearings.coversAnyOf(group)) return;
+    this.#groups.add(group);
+    if (!this.#isRunning) void this.#run();
+  }
+
+  async #run(): Promise<void> {
+    const { term } = this.#options;
+    this.#isRunning = true;
+    // The caller may be applying an entry, and nothing must be proposed in the middle of that.
+    await Promise.resolve();
+    while (!term.ended && (this.#mustLook || this.#groups.size > 0)) {
+      const hasWorked = await (this.#mustLook ? this.#search() : this.#removeSlice());
+      if (!hasWorked) await term.pause(RETRY_MILLISECONDS);
+    }
+    this.#isRunning = false;
+  }
+
+  /** Resolves with false if the definitions are out of date. */
+  async #search(): Promise<boolean> {
+    const { clearings, clock, state } = this.#options;
+    this.#mustLook = false;
+    if (!(await succeeds(clearings.catchUp(clock.now() + ANSWER_MILLISECONDS)))) {
+      this.#mustLook = true;
+      return false;
+    }
+    if (clearings.count === this.#searchedAt) return true;
+    this.#searchedAt = clearings.count;
+    const slices = timeSlices(clock, 'records');
+    for (const group of state.timers.pendingGroups()) {
+      if (slices.over) await slices.next();
+      this.#check(group);
+    }
+    return true;
+  }
+
+  /** Resolves with false if the remaining groups can't be changed now. */
+  async #removeSlice(): Promise<boolean> {
+    const { appender, clearings, clock, state } = this.#options;
+    const slice = new Map<GroupNumber, readonly Timer[]>();
+    let weight = 0;
+    for (const group of this.#groups) {
+      if (!clearings.coversAnyOf(group)) this.#groups.delete(group);
+      else if (mayChangeTimers(this.#options, group)) {
+        // A replay may just be setting the timer again.
+        const cleared = appender.timers.of(group).filter((timer) => clearings.covers(timer));
+        if (cleared.length > 0) slice.set(group, cleared);
+        weight += state.timers.weightOf(group);
+        if (weight >= SLICE_WEIGHT) break;
+      }
+    }
+    if (slice.size === 0) return this.#groups.size === 0;
+    const batch = timerBatch(state, slice, 'cancel');
+    const answer = await appender.appendNow(batch, clock.now() + ANSWER_MILLISECONDS);
+    return answer.type === 'receipt' && answer.errors.length === 0;
+  }
+}
