@@ -40,7 +40,12 @@ export async function unseal(keys: KeyStore, group: string, sealed: Uint8Array):
  * Erases a group. If it rejects, call it again. Resolves with false if the topic has no such group:
  * the name is wrong, or the group has ended.
  */
-export async function erase(cluster: Cluster, keys: KeyStore, topic: string, group: string): Promise<boolean> {
+export async function erase(
+  cluster: Cluster,
+  keys: KeyStore,
+  topic: string,
+  group: string,
+): Promise<boolean> {
   // The key goes first, so that the data is gone even while the cluster is down.
   await keys.destroy(group);
   const { existed } = await cluster.admin.groups.delete(topic, group, { why: 'erasure' });

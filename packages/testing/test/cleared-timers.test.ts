@@ -2,6 +2,8 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ClearedTimerCleaner } from '../../broker/src/partition/leader/timers/cleared-timer-cleaner.ts';
 import { TestBroker } from '../src/index.ts';
+import { RefusalError } from '@seriatim/protocol';
+import { TimerClearings } from '../../broker/src/partition/leader/timers/timer-clearings.ts';
 
 /** The handler of `s` has set the timers `near` and `far` in the group `g`, and no state. */
 async function setUp(place: string) {
@@ -90,4 +92,22 @@ it("a step's own timer change is named as the reason why its group stays in memo
   await broker.advance('1s');
   const { memory } = await admin.groups.get('t', 's', 'g');
   expect(memory).toMatchObject({ keptBy: 'marks', why: expect.stringContaining('changed its timers') });
+});
+
+it('fires no cleared timer while the leader has not heard of the reset', async () => {
+  const { broker, clear, listed, stored } = await setUp('awake');
+  // The leader sees old definitions, and can't catch up.
+  const spies = [
+    vi.spyOn(TimerClearings.prototype, 'learn').mockReturnValue(false),
+    vi.spyOn(TimerClearings.prototype, 'catchUp').mockRejectedValue(new RefusalError('NO_LEADER', 'away')),
+  ];
+  const restore = () => {
+    for (const spy of spies) spy.mockRestore();
+  };
+  onTestFinished(restore);
+  await clear('latest');
+  await broker.advance('11m');
+  restore();
+  await broker.advance('1m');
+  expect([await listed(), await stored()]).toEqual([[0], ['created']]);
 });

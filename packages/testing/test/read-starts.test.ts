@@ -67,7 +67,10 @@ describe('a read of a group that has moved', () => {
     expect(await sequences({ group: 'nobody', last: 5 })).toEqual([]);
     expect(removed).toEqual([]);
     const { routeEpoch } = all[5];
-    for (const after of [{ routeEpoch, sequence: 7 }, { routeEpoch: routeEpoch + 1, sequence: 2 }])
+    for (const after of [
+      { routeEpoch, sequence: 7 },
+      { routeEpoch: routeEpoch + 1, sequence: 2 },
+    ])
       await expect(read({ after })).rejects.toMatchObject({ code: 'OFFSET_OUT_OF_RANGE' });
   });
 

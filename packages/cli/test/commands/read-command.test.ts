@@ -13,7 +13,9 @@ async function readEmptyGroup(...more: string[]) {
 }
 
 it('warns that an empty group means all groups', async () => {
-  expect((await readEmptyGroup()).err).toContain('--group is empty, so this reads the messages of all groups');
+  expect((await readEmptyGroup()).err).toContain(
+    '--group is empty, so this reads the messages of all groups',
+  );
 });
 
 it.each(['--last', '--after'])('refuses an empty group with %s', async (option) => {

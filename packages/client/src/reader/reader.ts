@@ -1,15 +1,24 @@
 import { beginNow, CALL_OPTIONS, ClusterClient } from '../connection/cluster-client.ts';
 import { DEFAULT_TIMEOUT_MILLISECONDS } from '../connection/cluster-connection.ts';
 import { refreshWithin } from '../connection/request-sender.ts';
-import { callback, type Durations, fields, flag, invalidArgument, optional, orIgnored, warnIgnored } from '../contracts/arguments.ts';
+import {
+  callback,
+  type Durations,
+  fields,
+  flag,
+  invalidArgument,
+  optional,
+  orIgnored,
+  warnIgnored,
+} from '../contracts/arguments.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import type { StoredMessage } from '../contracts/record.ts';
 import { nameText, partitionNumber } from '../contracts/request-checks.ts';
+import { interruptible } from '../runtime/interruptible.ts';
 import { MergeQueue } from './merge-queue.ts';
 import { PartitionLookups } from './partition-lookups.ts';
 import { PartitionReader } from './partition-reader.ts';
 import { START_CHECKS, type StartOptions, startOf } from './read-start.ts';
-import { interruptible } from '../runtime/interruptible.ts';
 
 /** What to read. */
 export interface ReadOptions extends StartOptions, Durations<'timeoutMilliseconds'> {
@@ -104,7 +113,10 @@ export class Reader extends ClusterClient {
     return interruptible(batches, () => queue.put({ type: 'stop' }));
   }
 
-  async *#batches(options: ReadOptions, queue: MergeQueue<Item>): AsyncGenerator<readonly StoredMessage[], void, void> {
+  async *#batches(
+    options: ReadOptions,
+    queue: MergeQueue<Item>,
+  ): AsyncGenerator<readonly StoredMessage[], void, void> {
     const { signal, partition, group = '' } = options;
     const lookups = PartitionLookups.of(this.cluster);
     const { begun } = lookups;

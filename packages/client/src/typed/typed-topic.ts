@@ -13,13 +13,13 @@ import type { StoredMessage } from '../contracts/record.ts';
 import { textOrBytes } from '../contracts/request-checks.ts';
 import type { ProducerSettings } from '../producer/producer-config.ts';
 import { Reader, type ReadOptions } from '../reader/reader.ts';
+import { interruptible } from '../runtime/interruptible.ts';
 import { describeIssues, fitting, readValue } from './json-value.ts';
 import type { StandardSchema } from './standard-schema.ts';
 import { TypedConsumer, type TypedStepConsumer } from './typed-consumer.ts';
 import { TypedProducer } from './typed-producer.ts';
 import { type TypedStateListOptions, typedStates } from './typed-states.ts';
 import { topicSchemas } from './typed-step.ts';
-import { interruptible } from '../runtime/interruptible.ts';
 
 /** A stored message whose value fits the schema of its topic. */
 export interface TypedStoredMessage<Value> extends Omit<StoredMessage, 'value'> {

@@ -2,8 +2,15 @@
  * Reads a group in the order of its sequences, wherever its messages are stored. Each move begins a
  * *stay* in another partition, with a higher route epoch. The stays are read one after the other.
  */
-import { FETCH_FROM_AFTER_SEQUENCE, FETCH_FROM_EARLIEST, FETCH_FROM_LATEST, FETCH_FROM_OFFSET, missedBetween } from '@seriatim/protocol';
+import {
+  FETCH_FROM_AFTER_SEQUENCE,
+  FETCH_FROM_EARLIEST,
+  FETCH_FROM_LATEST,
+  FETCH_FROM_OFFSET,
+  missedBetween,
+} from '@seriatim/protocol';
 import type { GroupStay } from '../../contracts/partition.ts';
+import { FOLLOWING_LEVEL } from '../../meta/model.ts';
 import { placeOfGroup } from '../../partition-calls/sleeping-groups.ts';
 import { pauseUnless } from '../../runtime/deadline.ts';
 import { requireTopic } from '../look-up.ts';
@@ -11,7 +18,6 @@ import { fetchRecords, ROUTE_MILLISECONDS } from './fetch.ts';
 import { type FetchPart, type FetchPlace, type FetchStream, routedStay, staysUpTo } from './fetch-stream.ts';
 import { findStart, type GroupStart } from './group-start.ts';
 import type { GroupWatch } from './group-watch.ts';
-import { FOLLOWING_LEVEL } from '../../meta/model.ts';
 
 /** Time to bring the route table up to date, milliseconds. */
 const CATCH_UP_MILLISECONDS = 5_000;

@@ -64,7 +64,10 @@ function sequenceBefore(request: FetchRequest, stays: readonly GroupStay[], last
   const { afterSequence, routeEpoch } = request;
   const present = (stays.at(-1) as GroupStay).routeEpoch;
   if (routeEpoch > present)
-    throw new RefusalError('OFFSET_OUT_OF_RANGE', `route epoch ${routeEpoch} is beyond the group's, ${present}`);
+    throw new RefusalError(
+      'OFFSET_OUT_OF_RANGE',
+      `route epoch ${routeEpoch} is beyond the group's, ${present}`,
+    );
   const hasBegunAgain = routeEpoch > 0 && stays.every((stay) => stay.routeEpoch > routeEpoch);
   if (hasBegunAgain) return 0;
   if (last === null || afterSequence <= last) return afterSequence;

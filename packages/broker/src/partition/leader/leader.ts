@@ -29,11 +29,11 @@ import { StepCleaner } from './steps/step-cleaner.ts';
 import { StepEntries } from './steps/step-entries.ts';
 import type { LeaderContext } from './term/leader-context.ts';
 import type { Term } from './term/term.ts';
+import { ClearedTimerCleaner } from './timers/cleared-timer-cleaner.ts';
 import { FiredTimerCleaner } from './timers/fired-timer-cleaner.ts';
 import { TimerAdministration } from './timers/timer-administration.ts';
-import { TimerFiring } from './timers/timer-firing.ts';
-import { ClearedTimerCleaner } from './timers/cleared-timer-cleaner.ts';
 import { TimerClearings } from './timers/timer-clearings.ts';
+import { TimerFiring } from './timers/timer-firing.ts';
 
 /** What a leader gets from its replica. */
 export interface LeaderOptions extends LeaderContext {

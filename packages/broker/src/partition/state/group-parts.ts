@@ -153,7 +153,10 @@ export const GROUP_PARTS: readonly GroupPart[] = [
     name: 'marks',
     image: STEPS_SECTION,
     keeps: {
-      reason: { name: 'marks', sentence: 'A step has just emitted to the group or changed its timers, and may repeat that.' },
+      reason: {
+        name: 'marks',
+        sentence: 'A step has just emitted to the group or changed its timers, and may repeat that.',
+      },
       test: (state) => (group) => state.steps.marks.has(group),
     },
     move: {

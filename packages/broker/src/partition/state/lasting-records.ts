@@ -1,4 +1,5 @@
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
+import { ownerOf } from '../../contracts/timers.ts';
 import { invariant } from '../../runtime/invariant.ts';
 import type { LastingParts, SleepingState } from './lasting-parts.ts';
 import type { NewBounds } from './record-bounds.ts';
@@ -14,7 +15,6 @@ import type { SleepCommand, SleepRecord } from './sleep-record.ts';
 import { VALUE_BYTES } from './steps/step-command.ts';
 import { NEVER } from './timers/due-tree.ts';
 import { isPending, timerBytes } from './timers/timer-list.ts';
-import { ownerOf } from '../../contracts/timers.ts';
 
 /** What is still in use of one sleep command. A change replaces the object. */
 export interface LastingCommand extends NewBounds {

@@ -6,7 +6,6 @@ import { hasMoved } from '../../state/lasting-parts.ts';
 import { PHASE_ARRIVED } from '../../state/timers/timer-table.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { type LeaderKeepReasonsOptions, leaderKeepReasons, readTest } from './leader-keep-reasons.ts';
-import type { TimerClearings } from '../timers/timer-clearings.ts';
 
 /** A group stays awake if it would have to wake again within this time. */
 export const SLEEP_MILLISECONDS_MIN = 60_000;
@@ -35,7 +34,8 @@ const ENDS_SOON: KeepReason = {
 export interface SleepReasonsOptions
   extends LeaderKeepReasonsOptions,
     Pick<LeaderContext, 'canSleepLasting' | 'clock' | 'diskHasReserve' | 'routeEpochOf' | 'settings'> {
-  readonly clearings: Pick<TimerClearings, 'coversAnyOf'>;
+  /** See TimerClearings. */
+  readonly clearings: { coversAnyOf(group: GroupNumber): boolean };
 }
 
 type ReasonOf = (group: GroupNumber) => KeepReason | null;

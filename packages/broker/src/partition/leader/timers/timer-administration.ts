@@ -14,9 +14,9 @@ import type { Appender } from '../append/appender.ts';
 import type { GroupSleep } from '../sleep/group-sleep.ts';
 import { confirmBy } from '../term/confirm-by.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
+import type { ClearedTimerCleaner } from './cleared-timer-cleaner.ts';
 import { firstSleepingTimers, type GroupTimer } from './sleeping-timers.ts';
 import { timerBatch } from './timer-batch.ts';
-import type { ClearedTimerCleaner } from './cleared-timer-cleaner.ts';
 import type { TimerClearings } from './timer-clearings.ts';
 
 export interface TimerAdministrationOptions
@@ -87,6 +87,7 @@ export class TimerAdministration implements PartitionTimers {
 
   async cancel(route: GroupRoute, name: string, deadline: number): Promise<boolean> {
     await confirmBy(this.#options, deadline, () => {});
+    await this.#options.clearings.catchUp(deadline);
     const names = [Buffer.from(route.group, 'utf8')];
     return this.#options.sleep.whileAwake(names, () => this.#cancelAwake(route, name, deadline));
   }
@@ -99,7 +100,8 @@ export class TimerAdministration implements PartitionTimers {
     const { appender, clearings, state } = this.#options;
     const group = groupAt(state, Buffer.from(groupName, 'utf8'), routeEpoch);
     if (state.former.has(group)) throw moves();
-    const isMeant = (timer: Timer): boolean => timer.name === name && isPending(timer) && !clearings.covers(timer);
+    const isMeant = (timer: Timer): boolean =>
+      timer.name === name && isPending(timer) && !clearings.covers(timer);
     if (!state.timers.of(group).some(isMeant)) return false;
     const timers = appender.timers.of(group).filter(isMeant);
     if (appender.isClosing(group) || timers.length === 0) {

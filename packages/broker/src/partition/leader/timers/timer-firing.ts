@@ -121,9 +121,15 @@ export class TimerFiring {
   }
 
   /** Resolves with true if the whole entry is stored. */
-  async #append(slice: ReadonlyMap<GroupNumber, readonly Timer[]>, action: 'fire' | 'cancel'): Promise<boolean> {
+  async #append(
+    slice: ReadonlyMap<GroupNumber, readonly Timer[]>,
+    action: 'fire' | 'cancel',
+  ): Promise<boolean> {
     const { appender, clock, state } = this.#options;
-    const answer = await appender.appendNow(timerBatch(state, slice, action), clock.now() + ANSWER_MILLISECONDS);
+    const answer = await appender.appendNow(
+      timerBatch(state, slice, action),
+      clock.now() + ANSWER_MILLISECONDS,
+    );
     return answer.type === 'receipt' && answer.errors.length === 0;
   }
 }
