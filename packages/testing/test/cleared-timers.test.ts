@@ -1,9 +1,10 @@
 /** A reset with `clear` ends the pending timers of its subscription, awake or asleep. */
+
+import { RefusalError } from '@seriatim/protocol';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ClearedTimerCleaner } from '../../broker/src/partition/leader/timers/cleared-timer-cleaner.ts';
-import { TestBroker } from '../src/index.ts';
-import { RefusalError } from '@seriatim/protocol';
 import { TimerClearings } from '../../broker/src/partition/leader/timers/timer-clearings.ts';
+import { TestBroker } from '../src/index.ts';
 
 /** The handler of `s` has set the timers `near` and `far` in the group `g`, and no state. */
 async function setUp(place: string) {

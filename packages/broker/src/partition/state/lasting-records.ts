@@ -100,7 +100,7 @@ export class LastingRecords {
     return parts.states.filter(({ subscription }) => record.index > (this.#clearedAt.get(subscription) ?? 0));
   }
 
-  /** True if a subscription with a state or a timer in a live record was cleared or deleted since. */
+  /** True if the owner of a state or a timer in a live record was cleared or deleted since. */
   isOutdated({ record, parts }: LastingRecord): boolean {
     if (this.#clearedAt.size === 0) return false;
     const owners = [...parts.states.map(({ subscription }) => subscription), ...parts.timers.map(ownerOf)];
