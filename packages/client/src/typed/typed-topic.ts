@@ -13,6 +13,7 @@ import type { StoredMessage } from '../contracts/record.ts';
 import { textOrBytes } from '../contracts/request-checks.ts';
 import type { ProducerSettings } from '../producer/producer-config.ts';
 import { Reader, type ReadOptions } from '../reader/reader.ts';
+import { interruptible } from '../runtime/interruptible.ts';
 import { describeIssues, fitting, readValue } from './json-value.ts';
 import type { StandardSchema } from './standard-schema.ts';
 import { TypedConsumer, type TypedStepConsumer } from './typed-consumer.ts';
@@ -138,7 +139,8 @@ export class TypedTopic<Input, Output = Input> {
   read(options: Omit<ReadOptions, 'topic'> = {}): AsyncGenerator<TypedStoredMessage<Output>, void, void> {
     return beginNow(() => {
       object(options ?? {}, 'options');
-      return this.#parsed(new Reader({ cluster: this.#cluster }).read({ ...options, topic: this.name }));
+      const messages = new Reader({ cluster: this.#cluster }).read({ ...options, topic: this.name });
+      return interruptible(this.#parsed(messages), () => messages.return());
     });
   }
 

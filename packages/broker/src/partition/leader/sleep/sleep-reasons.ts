@@ -14,6 +14,10 @@ const NEAR_TIMER: KeepReason = {
   name: 'timers',
   sentence: 'A timer of the group is due within a minute, or waits for its handler.',
 };
+const CLEARED_TIMER: KeepReason = {
+  name: 'timers-change',
+  sentence: 'A reset has cleared a timer of the group, and its removal is not committed yet.',
+};
 const NO_ROOM_FOR_TIMERS: KeepReason = {
   name: 'timers',
   sentence: "The disk is too full for a copy of the group's timers.",
@@ -29,7 +33,10 @@ const ENDS_SOON: KeepReason = {
 
 export interface SleepReasonsOptions
   extends LeaderKeepReasonsOptions,
-    Pick<LeaderContext, 'canSleepLasting' | 'clock' | 'diskHasReserve' | 'routeEpochOf' | 'settings'> {}
+    Pick<LeaderContext, 'canSleepLasting' | 'clock' | 'diskHasReserve' | 'routeEpochOf' | 'settings'> {
+  /** See TimerClearings. */
+  readonly clearings: { coversAnyOf(group: GroupNumber): boolean };
+}
 
 type ReasonOf = (group: GroupNumber) => KeepReason | null;
 
@@ -53,12 +60,14 @@ export function reviewedBefore({ clock, settings }: Pick<SleepReasonsOptions, 'c
   return Math.max(0, Math.floor(clock.wallTime() - reviewAge(settings()) - chance));
 }
 
-function timerReasons({ clock, diskHasReserve, routeEpochOf, state }: SleepReasonsOptions): ReasonOf {
+function timerReasons(options: SleepReasonsOptions): ReasonOf {
+  const { clearings, clock, diskHasReserve, routeEpochOf, state } = options;
   const { names, records, timers } = state;
   const near = clock.wallTime() + SLEEP_MILLISECONDS_MIN;
   const isRead = readTest(state);
   return (group) => {
     if (!timers.has(group)) return null;
+    if (clearings.coversAnyOf(group)) return CLEARED_TIMER;
     if (timers.dueOf(group) < near) return NEAR_TIMER;
     // The scan wakes an unread group. Other fired timers must stay in reach of their cleaner.
     if (timers.withFired.has(group) && isRead(group)) return NEAR_TIMER;
