@@ -199,8 +199,7 @@ it('a read ignores fields of the program that it cannot use, with a warning', as
     expect(await sequences(options as Partial<ReadOptions>)).toEqual(all);
     expect(`${warn.mock.calls[0]?.[0]}`).toContain(`option "${ignored}" is ignored`);
   }
-  const wholeTopic = cluster.reader().read({ topic: 't', last: 1, untilEnd: true });
-  expect(await Readable.from(wholeTopic).toArray()).toHaveLength(12);
+  expect(await read({ group: undefined, last: 1 })).toHaveLength(12);
   expect(await read({ partition: 0, after: 5 })).toEqual(await read({ partition: 0 }));
   const typed = cluster
     .topic('t', { schema: ANY })
@@ -221,18 +220,12 @@ it.each([
   });
 });
 
-it('an empty group reads all groups with a warning, but never with after or last', async () => {
+it('an empty group reads all groups with a warning', async () => {
   const { read } = await setUp();
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
   onTestFinished(() => warn.mockRestore());
   for (const group of ['', null, undefined] as (string | undefined)[]) {
     expect(await read({ group })).toHaveLength(12);
-    for (const start of [{ last: 50 }, { after: 0 }]) {
-      await expect(read({ group, ...start })).rejects.toMatchObject({
-        code: 'INVALID_ARGUMENT',
-        details: { field: 'group' },
-      });
-    }
   }
   expect(warn.mock.calls.map(([text]) => text)).toEqual([
     'the option "group" is ignored, because it is empty; the read gives the messages of all groups',

@@ -6,7 +6,6 @@ import {
   type Durations,
   fields,
   flag,
-  invalidArgument,
   optional,
   orIgnored,
   warnIgnored,
@@ -32,7 +31,7 @@ export interface ReadOptions extends StartOptions, Durations<'timeoutMillisecond
   /**
    * Only messages of this group, in the order of their sequences. Without `partition`, the read
    * follows the group to each partition that it moves to. Default: messages of all groups. An
-   * empty text and null mean the same, with a warning. `after` and `last` refuse an empty group.
+   * empty text and null mean the same, with a warning.
    */
   readonly group?: string | undefined;
   /**
@@ -73,16 +72,11 @@ const READ = fields<ReadOptions>({
 /** Checks and copies the options of a read. */
 function readOptions(given: unknown): ReadOptions {
   const options = READ(given, 'options');
-  if (!options.group && 'group' in (given as object)) checkEmptyGroup(options, (given as ReadOptions).group);
+  // An empty group is often a missing id, and the read shows the data of all other groups.
+  if (!options.group && (given as ReadOptions).group !== undefined)
+    warnIgnored('group', 'it is empty', '; the read gives the messages of all groups');
   startOf(options);
   return options;
-}
-
-/** An empty group is often a missing id, and the read would show the data of all other groups. */
-function checkEmptyGroup({ after, from, last, partition }: ReadOptions, given: unknown): void {
-  if ((after ?? last) !== undefined && from === undefined && partition === undefined)
-    throw invalidArgument('group', `it is empty, but "${after === undefined ? 'last' : 'after'}" needs one`);
-  if (given !== undefined) warnIgnored('group', 'it is empty', '; the read gives the messages of all groups');
 }
 
 type Item =

@@ -90,9 +90,6 @@ export class DeletedStanding {
   }
 
   /**
-   * The deletion settles what the scan has passed, and the scan settles the rest. A position above
-   * the scan would keep the group in memory until a consumer comes.
-   *
    * | The scan has passed | The group continues |
    * |---|---|
    * | all its messages | after the last one |

@@ -76,12 +76,17 @@ export class IdleGroups {
 
   /** Background work waits here before it wakes groups, so that those before can sleep again. */
   async untilFewWoken(): Promise<void> {
-    const { partitionCount, sleep, term } = this.#options;
-    const unaskedMax = Math.max(UNASKED_GROUPS_MAX / partitionCount(), 2 * WOKEN_GROUPS_GROWTH);
-    while (this.#isActive && (sleep.woken.size >= this.#wokenMax || sleep.unasked.size >= unaskedMax)) {
+    while (this.#isActive && this.#hasManyWoken) {
       this.check();
-      await term.pause(PAUSE_MILLISECONDS_MIN);
+      await this.#options.term.pause(PAUSE_MILLISECONDS_MIN);
     }
+  }
+
+  get #hasManyWoken(): boolean {
+    const { partitionCount, sleep } = this.#options;
+    if (sleep.woken.size < WOKEN_GROUPS_GROWTH) return false;
+    const unaskedMax = Math.max(UNASKED_GROUPS_MAX / partitionCount(), 2 * WOKEN_GROUPS_GROWTH);
+    return sleep.woken.size >= this.#wokenMax || sleep.unasked.size >= unaskedMax;
   }
 
   get #isActive(): boolean {
@@ -93,15 +98,15 @@ export class IdleGroups {
   }
 
   get #needsRoom(): boolean {
-    return this.#isActive && (this.#isNearlyFull || this.#options.sleep.woken.size >= this.#wokenMax);
+    return this.#isActive && (this.#isNearlyFull || this.#hasManyWoken);
   }
 
   async #makeRoom(): Promise<void> {
-    const { sleep, term } = this.#options;
+    const { term } = this.#options;
     this.#isMakingRoom = true;
     for (let wait = PAUSE_MILLISECONDS_MIN; this.#needsRoom; ) {
       await term.pause(wait);
-      const returned = sleep.woken.size >= this.#wokenMax ? await this.#returnWoken() : 0;
+      const returned = this.#hasManyWoken ? await this.#returnWoken() : 0;
       const slept = this.#isActive && this.#isNearlyFull ? await this.#sleepEarly() : 0;
       wait = returned + slept > 0 ? PAUSE_MILLISECONDS_MIN : Math.min(2 * wait, PAUSE_MILLISECONDS_MAX);
     }

@@ -80,8 +80,8 @@ export class ScheduledWakes {
       }
     };
     void repeat(LOOK_MILLISECONDS, () => this.#wakeForTimers());
+    void repeat(config.retentionIntervalMilliseconds, () => this.#dropCleared());
     void repeat(config.retentionIntervalMilliseconds, async () => {
-      await this.#dropCleared();
       await this.#reviewMoved();
       await this.#mergeSmall();
     });

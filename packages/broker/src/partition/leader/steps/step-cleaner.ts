@@ -11,7 +11,7 @@ import {
 } from '../../state/steps/step-command.ts';
 import { ANSWER_MILLISECONDS } from '../moves/ask-remainders.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
-import { asRefusal } from '../term/refusals.ts';
+import { asRefusal, succeeds } from '../term/refusals.ts';
 import { askStays, byVersion, type MovedStatesOptions, namedStay } from './moved-states.ts';
 
 /** Stays that one round asks other partitions about. */
@@ -39,7 +39,7 @@ export class StepCleaner {
   async round(): Promise<void> {
     if (this.#isRunning) return;
     this.#isRunning = true;
-    await Promise.all([this.#releaseMarks(), this.#dropStates().catch(asRefusal)]);
+    await Promise.all([this.#releaseMarks(), this.#dropStates()]);
     this.#isRunning = false;
   }
 
@@ -66,11 +66,11 @@ export class StepCleaner {
     if (positions.size > 0) term.propose(encodeReleaseMarks(positions));
   }
 
-  /** Looks at these stays now. Rejects with a RefusalError. */
+  /** Looks at these stays now, until one is refused. The others would wait for the same partition. */
   async dropStatesOf(groups: readonly GroupNumber[]): Promise<void> {
     for (const group of groups.filter((one) => this.#mayEnd(one))) {
       for (const subscription of this.#options.state.steps.tables.keys())
-        await this.#dropState(subscription, group);
+        if (!(await succeeds(this.#dropState(subscription, group)))) return;
     }
   }
 
