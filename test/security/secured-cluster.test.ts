@@ -291,7 +291,7 @@ test('the command line creates, lists and revokes a token', async () => {
     stderr: '',
   });
   expect((await run(admin, 'token list')).stdout).toContain('cli\ttoken\tconsume:a produce:b-*\tstreams=7');
-  expect((await run(admin, 'token create --name x --allow read:a')).stderr).toContain('RIGHT is one of');
+  expect((await run(admin, 'token create --name x --allow write:a')).stderr).toContain('RIGHT is one of');
   expect((await run(admin, 'token revoke cli')).code).toBe(0);
   expect((await run(token, 'whoami')).stderr).toContain('UNAUTHENTICATED: the token was revoked');
   await expect

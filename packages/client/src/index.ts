@@ -2,6 +2,7 @@
 
 export type {
   AuditEvent,
+  DeleteGroupResponse,
   DescribeCallerResponse,
   DescribeClusterResponse,
   DescribeTopicResponse,

@@ -51,9 +51,7 @@ export function transferRefusal(core: Core, to: ReplicaId): Refusal | null {
 
 /** Tells the target to campaign as soon as it has the whole log. Gives up if it declines by now. */
 export function continueTransfer(core: Core, leading: Leading, progress: Progress): void {
-  if (progress.replica === leading.transferee && progress.declines) {
-    leading.transferee = NO_REPLICA;
-  }
+  if (progress.replica === leading.transferee && progress.declines) leading.transferee = NO_REPLICA;
   if (progress.replica === leading.transferee && progress.match === core.log.last) {
     leading.ordered = { to: progress.replica, round: leading.round };
     core.send({ type: 'timeoutNow', from: core.id, to: progress.replica, term: core.term });

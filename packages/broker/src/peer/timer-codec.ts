@@ -1,4 +1,5 @@
 /** Encodes timers and their changes for other nodes, and for an outbox. */
+import { DecodeError } from '@seriatim/bytes';
 import type { RunTimers } from '../contracts/cluster.ts';
 import type { FiredAt, Timer, TimerOrigin, WantedChange } from '../contracts/timers.ts';
 import { bytes, type Field, flag, list, nullable, record, text, varint } from './codec.ts';
@@ -42,18 +43,23 @@ const detailed = record<Changes>({
 /** The form of feature level 8. A run's checksum covers it, so a retry matches at every level. */
 export const PLAIN_RUN_TIMERS: Field<Changes | null> = nullable(plain);
 
+const hasDetails = ({ changes }: Changes): boolean =>
+  changes.some(({ origin, place }) => origin !== undefined || Boolean(place));
+
 /** u8 form, then the changes. It uses the plain form if that has all their fields. */
 export const RUN_TIMERS: Field<Changes | null> = {
   write(writer, timers) {
-    const isDetailed = timers?.changes.some(({ origin, place }) => origin !== undefined || Boolean(place));
     if (timers === null) writer.u8(NONE);
-    else if (isDetailed) detailed.write(writer.u8(DETAILED), timers);
+    else if (hasDetails(timers)) detailed.write(writer.u8(DETAILED), timers);
     else plain.write(writer.u8(PLAIN), timers);
   },
   read(reader) {
     const form = reader.u8();
     if (form === NONE) return null;
-    return form === DETAILED ? detailed.read(reader) : plain.read(reader);
+    if (form !== DETAILED) return plain.read(reader);
+    const timers = detailed.read(reader);
+    if (!hasDetails(timers)) throw new DecodeError('timer changes without details are in the detailed form');
+    return timers;
   },
 };
 

@@ -66,7 +66,7 @@ export class StepCleaner {
     if (positions.size > 0) term.propose(encodeReleaseMarks(positions));
   }
 
-  /** Looks at these stays now, until one is refused. The others would wait for the same partition. */
+  /** Looks at these stays now, until one is refused. The others would meet the same cause. */
   async dropStatesOf(groups: readonly GroupNumber[]): Promise<void> {
     for (const group of groups.filter((one) => this.#mayEnd(one))) {
       for (const subscription of this.#options.state.steps.tables.keys())
