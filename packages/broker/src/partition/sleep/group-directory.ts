@@ -32,10 +32,15 @@ export function findGroups(
     if (group >= 0) groups.set(at, { ...state.records.status(group), at, index: 0 });
   };
   awake.among(names).forEach(lookInMemory);
-  return sleeping.byNames(names, 'own', (found, candidates) => {
+  const absent = [...names.keys()].filter((at) => !groups.has(at));
+  const asked = groups.size === 0 ? names : absent.map((at) => names[at] as Uint8Array);
+  return sleeping.byNames(asked, 'own', (found, candidates) => {
     // These groups may have woken during the search.
-    candidates.forEach(lookInMemory);
-    for (const [at, record] of found) groups.set(at, { ...record, at });
+    for (const place of candidates) lookInMemory(absent[place] as number);
+    for (const [place, record] of found) {
+      const at = absent[place] as number;
+      groups.set(at, { ...record, at });
+    }
     return { applied: state.appliedIndex, groups: [...groups.values()] };
   });
 }

@@ -66,6 +66,12 @@ export class RecordSearch {
       for (const at of taken) this.#newest[at] = detached(this.#newest[at] as SleepRecord);
   }
 
+  /** Begins with an earlier result of {@link recordsAt} for this name. */
+  know(at: number, records: readonly SleepRecord[]): void {
+    this.#newest[at] = records.find((record) => !isFormer(record));
+    for (const record of records.filter(isFormer)) this.#takeFormer(at, record);
+  }
+
   /** The records that may be valid for a key: those of former stays, and then the newest one. */
   recordsAt(at: number): readonly SleepRecord[] {
     const newest = this.#newest[at];

@@ -8,13 +8,16 @@ import type { SleepTimes } from '../state/record-bounds.ts';
 import { decodeSleep } from '../state/sleep-command.ts';
 import { isFormer, type SleepCommand, type SleepRecord } from '../state/sleep-record.ts';
 import { type StayView, viewOfGroup, viewOfRecord } from '../state/stay-view.ts';
+import type { IndexKey } from './index-table.ts';
 import { keysOf, RecordSearch } from './record-search.ts';
 import { SleepIndex, type SleepIndexOptions } from './sleep-index.ts';
 
 /** Sleep commands that one look-up reads at the same time. */
 const READS_AT_ONCE = 8;
 /** Records that are kept for the next look-up of their names. At this limit all are dropped. */
-const RECENT_RECORDS_MAX = 1_024;
+const RECENT_RECORDS_MAX = 2_048;
+/** A search for this many names tries a few first. It goes on so while that finds this many. */
+const PROBE_GAIN_MIN = 16;
 
 export interface SleepingGroupsOptions
   extends Omit<SleepIndexOptions, 'readCommand'>,
@@ -46,7 +49,7 @@ export class SleepingGroups {
     this.#options = options;
     options.state.listen({
       slept: (command) => {
-        this.#recent.clear();
+        this.#outdateRecent(command);
         this.#indexUpTo(command.previous).add(command);
         for (const search of this.#searches) search.take(command);
       },
@@ -162,7 +165,11 @@ export class SleepingGroups {
     const recent = names.map((name) => this.#recent.get(nameKey(name)));
     if (!recent.includes(undefined)) return use(recent as Records);
     const search = RecordSearch.byNames(names);
-    const own = this.#indexUpTo().pointers(search.keys);
+    for (const [at, records] of recent.entries()) if (records !== undefined) search.know(at, records);
+    const own = this.#ownPointers(
+      search,
+      [...recent.keys()].filter((at) => recent[at] === undefined),
+    );
     let isWhole = true;
     const askOthers = (error: unknown): Promise<Pointers> => {
       isWhole = false;
@@ -172,6 +179,45 @@ export class SleepingGroups {
       if (isWhole) this.#remember(names, found);
       return use(found);
     });
+  }
+
+  /**
+   * The pointers of the keys at these positions. Each key costs a read of the index. But groups
+   * that slept together often wake together, and a live lasting record needs no pointer: it is the
+   * newest one. So the commands of a few keys can answer for many.
+   */
+  async #ownPointers(search: RecordSearch, positions: readonly number[]): Promise<Pointers> {
+    const { lasting } = this.#options.state.sleep;
+    const index = this.#indexUpTo();
+    const pointers = search.keys.map((): readonly number[] => []);
+    const lookUp = async (some: readonly number[]): Promise<void> => {
+      const found = await index.pointers(some.map((at) => search.keys[at] as IndexKey));
+      for (const [place, at] of some.entries()) pointers[at] = found[place] ?? [];
+    };
+    const hasLiveRecord = (at: number): boolean =>
+      search.recordsAt(at).some((one) => !isFormer(one) && lasting.isLive(one));
+    // Only the pointers lead to all former stays of a name.
+    let pays = lasting.sums.records > 0 && lasting.sums.former === 0;
+    let left = positions;
+    while (pays && left.length >= PROBE_GAIN_MIN) {
+      const probes = [left[0], left[left.length >> 1], left.at(-1)] as number[];
+      await lookUp(probes);
+      const newest = new Set(probes.map((at) => (pointers[at] ?? []).reduce((a, b) => Math.max(a, b), 0)));
+      for (const command of await Promise.all(
+        [...newest].filter((one) => one > 0).map((one) => this.#readCommand(one)),
+      ))
+        if (command !== null) search.take(command);
+      const rest = left.filter((at) => !probes.includes(at) && !hasLiveRecord(at));
+      pays = left.length - rest.length >= PROBE_GAIN_MIN;
+      left = rest;
+    }
+    await lookUp(left);
+    return pointers;
+  }
+
+  #outdateRecent({ data, records }: SleepCommand): void {
+    if (this.#recent.size === 0) return;
+    for (const { nameStart, nameEnd } of records) this.#recent.delete(nameKey(data, nameStart, nameEnd));
   }
 
   #remember(names: readonly Uint8Array[], found: Records): void {

@@ -1,5 +1,6 @@
 import { RefusalError } from '@seriatim/protocol';
-import { describe, expect, it } from 'vitest';
+import { MemoryIndexStore } from '@seriatim/storage';
+import { describe, expect, it, vi } from 'vitest';
 import { COMMAND_LASTING_WAKE } from '../../../src/partition/state/sleep-command.ts';
 import { cancel, commit, enqueue, manyGroups, set, stored } from '../leader/append/timing.ts';
 import { nextLeader } from '../leader/dispatch/subscribed.ts';
@@ -12,7 +13,7 @@ import {
   lastingSleepOf,
   passUntil,
 } from './lasting.ts';
-import { answered, awake, deadline, find, IDLE, pass, sleep } from './sleeping.ts';
+import { answered, awake, deadline, find, IDLE, pass, send, sleep } from './sleeping.ts';
 
 const route = (group: string) => ({ group, routeEpoch: 1 });
 
@@ -171,3 +172,18 @@ it('retention stops waking groups while those before cannot sleep again', async 
   await pass(setup, 40_000);
   expect([state.names.size, state.sleep.lasting.sums.timers]).toEqual([0, 30_000]);
 }, 60_000);
+
+it('finds many groups that slept together with few reads of the index', async () => {
+  const indexStore = new MemoryIndexStore();
+  const setup = await lastingLeader({ indexStore });
+  await commit(setup, manyGroups(1_000, set('t', HOUR)));
+  await sleep(setup);
+  await send(setup, { group: 'g7' });
+  await sleep(setup);
+  const read = vi.spyOn(indexStore, 'read');
+  const names = Array.from({ length: 1_000 }, (_, at) => Buffer.from(`g${at}`));
+  const { groups } = await answered(setup, setup.partition.findGroups(names, 0));
+  expect(groups.length).toBe(1_000);
+  expect(groups.filter(({ lastSequence }) => lastSequence > 0)).toMatchObject([{ at: 7, lastSequence: 1 }]);
+  expect(read.mock.calls.flatMap(([prefixes]) => prefixes).length).toBeLessThan(20);
+});
