@@ -6,7 +6,7 @@ import { isAsleep } from '../state/group-life.ts';
 import type { PartitionContext } from '../state/partition-context.ts';
 import type { SleepTimes } from '../state/record-bounds.ts';
 import { decodeSleep } from '../state/sleep-command.ts';
-import { isFormer, type SleepCommand, type SleepRecord } from '../state/sleep-record.ts';
+import { isFormer, isLasting, type SleepCommand, type SleepRecord } from '../state/sleep-record.ts';
 import { type StayView, viewOfGroup, viewOfRecord } from '../state/stay-view.ts';
 import type { IndexKey } from './index-table.ts';
 import { keysOf, RecordSearch } from './record-search.ts';
@@ -183,19 +183,20 @@ export class SleepingGroups {
 
   /**
    * The pointers of the keys at these positions. Each key costs a read of the index. But groups
-   * that slept together often wake together, and a live lasting record needs no pointer: it is the
-   * newest one. So the commands of a few keys can answer for many.
+   * that slept together often wake together. A lasting record whose group sleeps needs no pointer,
+   * because it is the newest one. So the commands of a few keys can answer for many.
    */
   async #ownPointers(search: RecordSearch, positions: readonly number[]): Promise<Pointers> {
-    const { lasting } = this.#options.state.sleep;
+    const { state } = this.#options;
+    const { lasting } = state.sleep;
     const index = this.#indexUpTo();
     const pointers = search.keys.map((): readonly number[] => []);
     const lookUp = async (some: readonly number[]): Promise<void> => {
       const found = await index.pointers(some.map((at) => search.keys[at] as IndexKey));
       for (const [place, at] of some.entries()) pointers[at] = found[place] ?? [];
     };
-    const hasLiveRecord = (at: number): boolean =>
-      search.recordsAt(at).some((one) => !isFormer(one) && lasting.isLive(one));
+    const isFound = (at: number): boolean =>
+      search.recordsAt(at).some((one) => isLasting(one) && !isFormer(one) && isAsleep(state, one));
     // Only the pointers lead to all former stays of a name.
     let pays = lasting.sums.records > 0 && lasting.sums.former === 0;
     let left = positions;
@@ -207,7 +208,7 @@ export class SleepingGroups {
         [...newest].filter((one) => one > 0).map((one) => this.#readCommand(one)),
       ))
         if (command !== null) search.take(command);
-      const rest = left.filter((at) => !probes.includes(at) && !hasLiveRecord(at));
+      const rest = left.filter((at) => !probes.includes(at) && !isFound(at));
       pays = left.length - rest.length >= PROBE_GAIN_MIN;
       left = rest;
     }

@@ -1,0 +1,18 @@
+import { expect, it } from 'vitest';
+import { removeMessages, withStates } from './lasting.ts';
+import { answered, find, send, sleep } from './sleeping.ts';
+
+it('a search for many names finds a group that has begun again beside its old live record', async () => {
+  const names = 'abcdefghijklmnopqrst';
+  let hasReserve = true;
+  const { setup, clear } = await withStates(names, { diskHasReserve: () => hasReserve });
+  await sleep(setup);
+  removeMessages(setup);
+  // Without a reserve, no wake clears the bits of the groups that have ended.
+  hasReserve = false;
+  await answered(setup, clear('drop'));
+  await send(setup, { group: 'c', routeEpoch: 9 });
+  await sleep(setup);
+  expect(setup.partition.state.sleep.lasting.sums.records).toBe(names.length);
+  expect(await find(setup, names)).toBe('c1');
+});
