@@ -14,6 +14,10 @@ import { GROUP_STATUS_FIELDS } from './status.ts';
 
 /** If a replica takes longer than this, the next one is asked too. */
 const ANSWER_MILLISECONDS = 500;
+/** If this many names pass a partition's screening, their groups are about to wake there. */
+const MANY_NAMES = 16;
+/** A replica gets this much more time for each of so many names. It reads a command for each. */
+const NAME_MILLISECONDS = 4;
 /** Pause after all replicas have refused. */
 const RETRY_MILLISECONDS = 50;
 /** The time for a look-up whose caller has no deadline. */
@@ -163,7 +167,12 @@ class TopicSearch {
   async lookUp({ partition, shard, applied }: Target, positions: Screening, first: NodeId): Promise<void> {
     const names = positions?.map((at) => this.#names[at] as Uint8Array) ?? this.#names;
     const request = { shard, applied, names };
-    const { groups } = await askAnyReplica(this.#ports, FIND_GROUPS, request, first, this.#deadline);
+    const ports = this.#ports;
+    const areMany = positions !== null && positions.length >= MANY_NAMES;
+    // The leader must find these records to wake the groups, and it keeps what it has found.
+    const node = (areMany ? ports.leaders.leader(shard)?.node : undefined) ?? first;
+    const patience = ANSWER_MILLISECONDS + (areMany ? NAME_MILLISECONDS * names.length : 0);
+    const { groups } = await askAnyReplica(ports, FIND_GROUPS, request, node, this.#deadline, patience);
     for (const group of groups) {
       const at = positions?.[group.at] ?? group.at;
       // A replica that is behind may still have a group that has moved away.
@@ -202,8 +211,8 @@ export function sleepIndexOf(
 
 /**
  * Asks a shard's replicas in turn until one answers. It begins at the node `first`; with null it
- * leaves this node out. Rejects with RECORDS_DAMAGED, or with NOT_READY: by `deadline`, or after
- * one round if this node has a trouble.
+ * leaves this node out. After `patience` milliseconds it asks the next one too. Rejects with
+ * RECORDS_DAMAGED, or with NOT_READY: by `deadline`, or after one round if this node has a trouble.
  */
 export async function askAnyReplica<Request extends ReplicaRequest, Answer>(
   ports: Ports,
@@ -211,6 +220,7 @@ export async function askAnyReplica<Request extends ReplicaRequest, Answer>(
   request: Request,
   first: NodeId | null,
   deadline: number,
+  patience: number = ANSWER_MILLISECONDS,
 ): Promise<Answer> {
   const { calls, clock, state } = ports;
   const asked = new Map<NodeId, Promise<Answer>>();
@@ -232,7 +242,7 @@ export async function askAnyReplica<Request extends ReplicaRequest, Answer>(
     for (const node of nodes) {
       if (!asked.has(node)) asked.set(node, ask(node));
       try {
-        const until = Math.min(deadline, clock.now() + ANSWER_MILLISECONDS);
+        const until = Math.min(deadline, clock.now() + patience);
         return await before(clock, until, Promise.race(asked.values()), late);
       } catch (error) {
         if (!(error instanceof RefusalError) || error.code === 'RECORDS_DAMAGED') throw error;

@@ -92,6 +92,17 @@ describe('a search for sleeping groups', () => {
     expect(clock.now() - begin).toBe(trouble === 'frozen' ? 500 : 0);
   });
 
+  it('asks the leader for many names, and gives it more time', async () => {
+    const { clock, find, lookUps, network } = cluster([1, 2, 3]);
+    const groups = Array.from({ length: 100 }, () => 'g4');
+    expect(await find(...groups)).toHaveLength(100);
+    network.frozen.add(2);
+    const begin = clock.now();
+    expect(await find(...groups)).toHaveLength(100);
+    expect(clock.now() - begin).toBe(900);
+    expect(lookUps.map((lookUp) => lookUp.slice(-4))).toEqual(['at 2', 'at 1']);
+  });
+
   it('fails if no replica of a partition can answer', async () => {
     const { behind, find } = cluster([2, 3]);
     behind.add(2).add(3);

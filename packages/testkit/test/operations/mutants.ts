@@ -272,7 +272,7 @@ export const mutants: readonly OperationMutant[] = [
     seed: 1,
     edits: edit(
       'broker/src/partition/sleep/sleeping-groups.ts',
-      'slept: (command) => {\n        this.#outdateRecent(command);',
+      'slept: (command) => {\n        this.#recent.outdate(command);',
       'slept: (command) => {',
     ),
   },

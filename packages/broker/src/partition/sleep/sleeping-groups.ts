@@ -9,13 +9,14 @@ import { decodeSleep } from '../state/sleep-command.ts';
 import { isFormer, isLasting, type SleepCommand, type SleepRecord } from '../state/sleep-record.ts';
 import { type StayView, viewOfGroup, viewOfRecord } from '../state/stay-view.ts';
 import type { IndexKey } from './index-table.ts';
+import { RecentRecords } from './recent-records.ts';
 import { keysOf, RecordSearch } from './record-search.ts';
 import { SleepIndex, type SleepIndexOptions } from './sleep-index.ts';
 
 /** Sleep commands that one look-up reads at the same time. */
 const READS_AT_ONCE = 8;
-/** Records that are kept for the next look-up of their names. At this limit all are dropped. */
-const RECENT_RECORDS_MAX = 2_048;
+/** Searches for at least this many names take turns. */
+const LARGE_SEARCH_NAMES = 16;
 /** A search for this many names tries a few first. It goes on so while that finds this many. */
 const PROBE_GAIN_MIN = 16;
 
@@ -40,16 +41,18 @@ export class SleepingGroups {
   readonly #options: SleepingGroupsOptions;
   /** Running searches. They also get the sleep commands that are applied meanwhile. */
   readonly #searches = new Set<RecordSearch>();
-  /** A send, and each turn of a reader, looks for the same name several times. */
-  readonly #recent = new Map<string, readonly SleepRecord[]>();
+  readonly #recent: RecentRecords;
+  /** Resolves when the large searches that have begun have their results. */
+  #largeSearches: Promise<void> = Promise.resolve();
   #index: SleepIndex | null = null;
   #closed = false;
 
   constructor(options: SleepingGroupsOptions) {
     this.#options = options;
+    this.#recent = new RecentRecords(options);
     options.state.listen({
       slept: (command) => {
-        this.#outdateRecent(command);
+        this.#recent.outdate(command);
         this.#indexUpTo(command.previous).add(command);
         for (const search of this.#searches) search.take(command);
       },
@@ -60,6 +63,7 @@ export class SleepingGroups {
 
   /** Begins to build the index if it is needed and missing. Repeats writes that have failed. */
   prepare(): void {
+    this.#recent.trim();
     if (this.#options.state.sleep.hasBegun) void this.#indexUpTo().store();
   }
 
@@ -162,22 +166,41 @@ export class SleepingGroups {
     source: 'own' | 'any',
     use: (found: Records) => T,
   ): Promise<T> {
-    const recent = names.map((name) => this.#recent.get(nameKey(name)));
-    if (!recent.includes(undefined)) return use(recent as Records);
+    const recent = names.map((name) => this.#recent.of(name));
+    const unknown = recent.filter((records) => records === undefined).length;
+    if (unknown === 0) return use(recent as Records);
     const search = RecordSearch.byNames(names);
-    for (const [at, records] of recent.entries()) if (records !== undefined) search.know(at, records);
-    const own = this.#ownPointers(
-      search,
-      [...recent.keys()].filter((at) => recent[at] === undefined),
-    );
+    const begin = (): Promise<Pointers> => this.#ownPointers(search, this.#takeRecent(search, names));
+    // In turns, a repeat gets the results of its first try, and does not slow that try down.
+    const isLarge = unknown >= LARGE_SEARCH_NAMES;
+    const own = isLarge ? this.#largeSearches.then(begin) : begin();
+    let endTurn = (): void => {};
+    if (isLarge)
+      this.#largeSearches = new Promise((resolve) => {
+        endTurn = resolve;
+      });
     let isWhole = true;
     const askOthers = (error: unknown): Promise<Pointers> => {
       isWhole = false;
       return this.#askOthers(names, error);
     };
-    return this.#run(search, source === 'own' ? own : own.catch(askOthers), (found) => {
-      if (isWhole) this.#remember(names, found);
-      return use(found);
+    try {
+      return await this.#run(search, source === 'own' ? own : own.catch(askOthers), (found) => {
+        if (isWhole) this.#recent.add(names, found, isLarge);
+        endTurn();
+        return use(found);
+      });
+    } finally {
+      endTurn();
+    }
+  }
+
+  /** Gives a search the recent results. Returns the positions of the other names. */
+  #takeRecent(search: RecordSearch, names: readonly Uint8Array[]): number[] {
+    return [...names.keys()].filter((at) => {
+      const records = this.#recent.of(names[at] as Uint8Array);
+      if (records !== undefined) search.know(at, records);
+      return records === undefined;
     });
   }
 
@@ -214,19 +237,6 @@ export class SleepingGroups {
     }
     await lookUp(left);
     return pointers;
-  }
-
-  #outdateRecent({ data, records }: SleepCommand): void {
-    if (this.#recent.size === 0) return;
-    for (const { nameStart, nameEnd } of records) this.#recent.delete(nameKey(data, nameStart, nameEnd));
-  }
-
-  #remember(names: readonly Uint8Array[], found: Records): void {
-    for (const [at, records] of found.entries()) {
-      if (records.length === 0) continue;
-      if (this.#recent.size >= RECENT_RECORDS_MAX) this.#recent.clear();
-      this.#recent.set(nameKey(names[at] as Uint8Array), records);
-    }
   }
 
   /** The positions of the names that pass the filters. Nearly all new groups do not. */

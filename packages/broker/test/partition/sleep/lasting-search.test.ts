@@ -16,3 +16,19 @@ it('a search for many names finds a group that has begun again beside its old li
   expect(setup.partition.state.sleep.lasting.sums.records).toBe(names.length);
   expect(await find(setup, names)).toBe('c1');
 });
+
+it('a repeat of a large search that is still running reads nothing', async () => {
+  const names = 'abcdefghijklmnopqrst';
+  const { setup } = await withStates(names);
+  await sleep(setup);
+  const { command } = setup.source;
+  let reads = 0;
+  setup.source.command = (index) => {
+    reads++;
+    return command.call(setup.source, index);
+  };
+  const search = () => setup.partition.findGroups([...names].map((name) => Buffer.from(name)), 0);
+  const answers = await answered(setup, Promise.all([search(), search(), search()]));
+  expect(answers.map(({ groups }) => groups.length)).toEqual([20, 20, 20]);
+  expect(reads).toBe(1);
+});
