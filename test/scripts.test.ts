@@ -48,9 +48,11 @@ it.each([
   expect({ status, stderr }).toEqual({ status: 2, stderr: expect.stringContaining(message) });
 });
 
-it('CI runs each file with real processes in some turn', () => {
+it('CI runs each file outside the quick suite in some turn', () => {
   const reached = new Set(Array.from({ length: 1_000 }, (_, seed) => ciSuite(seed).paths ?? []).flat());
-  const files = sourceFiles('test', ['.test.ts', '.proof.ts']).map(({ path }) => path);
+  const files = ['test', 'packages']
+    .flatMap((folder) => sourceFiles(folder, ['.test.ts', '.proof.ts']))
+    .map(({ path }) => path);
   const quick = /^test\/(?:[^/]+$|fuzz\/|peers\/|smoke\/)/;
   expect(files.filter((path) => !quick.test(path) && !reached.has(path))).toEqual([]);
 });

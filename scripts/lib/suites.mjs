@@ -1,6 +1,7 @@
 /** Which tests run when. vitest.config.ts has the projects, which say how a file runs. */
-import { readdirSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { crc32 } from 'node:zlib';
 import { root } from './prepare.mjs';
 import { TEST_SEED } from './test-seed.mjs';
 
@@ -22,17 +23,23 @@ const REAL_NODES = [...CLUSTER, 'tools', ...CLUSTER_PROOFS];
 export const ALL_PROJECTS = [...QUICK, ...IN_PROCESS, ...REAL_NODES];
 
 /** CI tries one of so many parts of the mutants. */
-const MUTANT_PARTS = 6;
+const MUTANT_PARTS = 12;
+/** CI runs one of so many parts of the files of `long-unit` and `simulations`. */
+const IN_PROCESS_PARTS = 3;
+
+/** The test files of the packages. */
+const PACKAGE_FILES = readdirSync(join(root, 'packages'))
+  .map((name) => `packages/${name}/test`)
+  .filter((folder) => existsSync(join(root, folder)))
+  .flatMap(testFilesIn);
 
 /** The folders of `test` that belong to the quick suite. */
 const QUICK_FOLDERS = ['fuzz', 'peers', 'smoke'];
 
 /** The other test files in the folders of `test`. They start real processes. */
-const REAL_NODE_FILES = readdirSync(join(root, 'test'), { recursive: true, encoding: 'utf8' })
-  .map((path) => path.replaceAll('\\', '/'))
-  .filter((path) => /\/.*\.(?:test|proof)\.ts$/.test(path))
-  .filter((path) => !QUICK_FOLDERS.some((folder) => path.startsWith(`${folder}/`)))
-  .map((path) => `test/${path}`);
+const REAL_NODE_FILES = testFilesIn('test')
+  .filter((path) => path.split('/').length > 2)
+  .filter((path) => !QUICK_FOLDERS.some((folder) => path.startsWith(`test/${folder}/`)));
 
 /** The tests with real nodes or with other languages that CI always runs. Paths are in `test`. */
 const ALWAYS = {
@@ -46,10 +53,7 @@ const ALWAYS = {
     'security/every-call',
     'security/secured-cluster',
     'sqs/dead-letters',
-    'sqs/infrastructure',
-    'sqs/messages',
     'sqs/sending',
-    'sqs/without-strict',
   ],
   languages: ['languages/go-client', 'languages/java-client', 'languages/python-client', 'languages/ruby'],
 };
@@ -119,11 +123,20 @@ export function ciSuite(seed) {
   const inTurn = longProofs[Math.floor(seed / MUTANT_PARTS) % longProofs.length] ?? '';
   const files = [...Object.keys(ALWAYS), inTurn].flatMap((name) => REAL_NODE_SUITES[name]?.paths ?? []);
   const part = (seed % MUTANT_PARTS) + 1;
+  const share = seed % IN_PROCESS_PARTS;
+  // A file of mutants chooses among them itself.
+  const inProcess = PACKAGE_FILES.filter(
+    (path) => /(?:mutants|mistakes)\.proof\.ts$/.test(path) || crc32(path) % IN_PROCESS_PARTS === share,
+  );
+  const parts = [
+    `part ${share + 1} of ${IN_PROCESS_PARTS} of the simulations`,
+    `part ${part} of ${MUTANT_PARTS} of the mutants`,
+  ];
   return {
     projects: [...IN_PROCESS, ...REAL_NODES],
-    paths: ['packages/', ...files],
+    paths: [...inProcess, ...files],
     env: { MUTANT_PARTS: `${MUTANT_PARTS}` },
-    note: `In turn: the suite "${inTurn}", and part ${part} of ${MUTANT_PARTS} of the mutants.`,
+    note: `In turn: the suite "${inTurn}", ${parts.join(', and ')}.`,
   };
 }
 
@@ -134,4 +147,15 @@ export function ciSuite(seed) {
  */
 function suiteOf(file, suites) {
   return Object.keys(suites).find((name) => suites[name]?.some((path) => file.startsWith(`test/${path}`)));
+}
+
+/**
+ * @param {string} folder relative to the repository
+ * @returns {string[]} the test files in it and below it
+ */
+function testFilesIn(folder) {
+  return readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
+    .map((path) => `${folder}/${path.replaceAll('\\', '/')}`)
+    .filter((path) => /\.(?:test|proof)\.ts$/.test(path))
+    .sort();
 }
