@@ -9,14 +9,22 @@ import type { ShardSegments } from './shard-segments.ts';
  * least one record if there is one.
  */
 export type RecordQuestion =
-  /** Entries from `from` on. */
-  | { readonly type: 'index'; readonly from: Index; readonly bytesMax: number }
+  | IndexQuestion
   /** Entries with records at or after `offset`. The first entry may begin below it. */
   | { readonly type: 'offset'; readonly offset: number; readonly bytesMax: number }
   /** Like `offset`, but only entries with records of one group. */
   | GroupQuestion
   /** The first entry with records whose time stamp is at or above `timestamp`. */
   | { readonly type: 'time'; readonly timestamp: number };
+
+/** Entries from `from` on. */
+interface IndexQuestion {
+  readonly type: 'index';
+  readonly from: Index;
+  readonly bytesMax: number;
+  /** The answer may lack `previousTerm`. That saves reading the entry before. */
+  readonly skipsTerm?: boolean;
+}
 
 interface GroupQuestion {
   readonly type: 'group';
@@ -63,7 +71,7 @@ const FIRST_READ_BYTES = 512;
 export function readRecords(shard: ShardSegments, question: RecordQuestion): Promise<RecordAnswer> {
   switch (question.type) {
     case 'index':
-      return readByIndex(shard, question.from, question.bytesMax);
+      return readByIndex(shard, question);
     case 'offset':
       return readByOffset(shard, question.offset, question.bytesMax);
     case 'group':
@@ -73,7 +81,10 @@ export function readRecords(shard: ShardSegments, question: RecordQuestion): Pro
   }
 }
 
-async function readByIndex(shard: ShardSegments, from: Index, bytesMax: number): Promise<RecordAnswer> {
+async function readByIndex(
+  shard: ShardSegments,
+  { from, bytesMax, skipsTerm }: IndexQuestion,
+): Promise<RecordAnswer> {
   if (from >= shard.tail.first) return byIndexFromTail(shard, from, bytesMax);
   const segment = shard.segments.find(({ index }) => index.last >= from);
   if (segment === undefined || from < segment.index.head.first) return { type: 'below', first: shard.first };
@@ -81,8 +92,9 @@ async function readByIndex(shard: ShardSegments, from: Index, bytesMax: number):
   const records: SegmentRecord[] = [];
   let previousTerm = index.head.previousTerm;
   let bytes = 0;
-  const start = index.positionOfIndex(Math.max(from - 1, index.head.first) as Index);
-  await scanSegment(shard.options.files, segment, start, window(bytesMax), (record) => {
+  const start = index.positionOfIndex(skipsTerm ? from : (Math.max(from - 1, index.head.first) as Index));
+  const windowBytes = bytesMax <= 1 ? index.positionAfterIndex(from) - start : window(bytesMax);
+  await scanSegment(shard.options.files, segment, start, windowBytes, (record) => {
     const { entry } = record;
     if (entry.index < from) {
       previousTerm = entry.term;

@@ -100,6 +100,11 @@ export class SegmentIndex {
     return positionOf(this.#last((point) => point.index <= index));
   }
 
+  /** A position at or after the end of the entry with this index. */
+  positionAfterIndex(index: Index): number {
+    return this.#seekPoints[this.#count((point) => point.index <= index)]?.position ?? this.bytes;
+  }
+
   /** Reading from this position finds the record with `offset`. */
   positionOfOffset(offset: number): number {
     return positionOf(this.#last((point) => point.offset <= offset));
@@ -169,6 +174,11 @@ export class SegmentIndex {
   }
 
   #last(holds: (point: SeekPoint) => boolean): SeekPoint | undefined {
+    return this.#seekPoints[this.#count(holds) - 1];
+  }
+
+  /** How many seek points at the start fulfil `holds`. */
+  #count(holds: (point: SeekPoint) => boolean): number {
     let low = 0;
     let high = this.#seekPoints.length;
     while (low < high) {
@@ -176,7 +186,7 @@ export class SegmentIndex {
       if (holds(this.#seekPoints[middle] as SeekPoint)) low = middle + 1;
       else high = middle;
     }
-    return this.#seekPoints[low - 1];
+    return low;
   }
 
   /**

@@ -104,7 +104,10 @@ export function segmentReader(
         nextOffset: offset,
       },
     readEntry: async (shard, from) =>
-      (await damaged.read(shard, { type: 'index', from, bytesMax: 1 })) ?? { ...none, nextOffset: 0 },
+      (await damaged.read(shard, { type: 'index', from, bytesMax: 1, skipsTerm: true })) ?? {
+        ...none,
+        nextOffset: 0,
+      },
     offsetAtTime: async (shard, timestamp) => {
       const found = await damaged.read(shard, { type: 'time', timestamp });
       if (found?.type === 'unreadable') return found;

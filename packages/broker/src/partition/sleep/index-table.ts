@@ -91,18 +91,24 @@ export class IndexTable {
   }
 
   /**
-   * Appends a bucket's pairs of key and index to `pairs`. `stored` is the result of
+   * Adds a bucket's log indexes to the lists of the `wanted` keys. `stored` is the result of
    * {@link readBucket}. Throws a DecodeError if the table's value there is missing or wrong.
    */
-  collect(bucket: number, stored: ReadonlyMap<number, Uint8Array>, pairs: number[]): void {
-    this.#pointers?.each(bucket, (key, index) => pairs.push(key, index));
+  collect(
+    bucket: number,
+    stored: ReadonlyMap<number, Uint8Array>,
+    wanted: ReadonlyMap<number, number[]>,
+  ): void {
+    this.#pointers?.each(bucket, (key, index) => wanted.get(key)?.push(index));
     if (!this.isStored || this.#checksums[bucket] === EMPTY) return;
     const bytes = stored.get(this.last);
     if (bytes === undefined || checksumOf(bytes) !== this.#checksums[bucket]) {
       throw new DecodeError(`bucket ${bucket} of table ${this.last} is missing or damaged`);
     }
     for (const reader = new ByteReader(bytes); !reader.done; ) {
-      pairs.push(reader.u32() | 0, this.last - reader.varint());
+      const indexes = wanted.get(reader.u32() | 0);
+      const index = this.last - reader.varint();
+      indexes?.push(index);
     }
   }
 

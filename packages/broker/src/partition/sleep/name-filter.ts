@@ -11,22 +11,26 @@ const PLACES = 128;
 const COLOUR = PLACES;
 const HASH_SHIFT = 8;
 const HASHES = 2 ** (32 - HASH_SHIFT);
-/** The part of a bucket's slots that entries take: at most, and after it has grown. */
-const LOAD_MAX = 0.9;
-const LOAD_MIN = 0.78;
+/**
+ * The part of a bucket's slots that entries take: at most, and after it has grown. Sleeping groups
+ * are many, so their filter is dense. Each new group goes into the other one, so that one is quick.
+ */
+const LOADS = { asleep: { max: 0.9, min: 0.78 }, awake: { max: 0.7, min: 0.3 } } as const;
 const FREE = 0;
 const NO_ENTRIES = new Int32Array(1);
 const NO_POSITIONS: readonly number[] = [];
+
+type Kind = keyof typeof LOADS;
 
 /** The filters of a node. */
 export class NameFilters {
   readonly #filters = new Map<string, readonly SharedFilter[]>();
 
   /** An empty filter for a replica's names of one kind. Close it when it is not needed any more. */
-  open(topic: TopicId, kind: 'awake' | 'asleep'): NameFilter {
+  open(topic: TopicId, kind: Kind): NameFilter {
     const key = `${topic}/${kind}`;
     const filters = this.#filters.get(key) ?? [];
-    const shared = filters.find(({ users }) => users < PLACES) ?? new SharedFilter();
+    const shared = filters.find(({ users }) => users < PLACES) ?? new SharedFilter(kind);
     if (!filters.includes(shared)) this.#filters.set(key, [...filters, shared]);
     return new NameFilter(shared, () => {
       const used = this.#filters.get(key)?.filter(({ users }) => users > 0) ?? [];
@@ -91,6 +95,7 @@ export class NameFilter {
  * its entries its present *colour*. Entries of a dropped colour leave when their bucket is full.
  */
 class SharedFilter {
+  readonly #load: (typeof LOADS)[Kind];
   readonly #buckets = new Array<Int32Array>(NAME_BUCKETS).fill(NO_ENTRIES);
   readonly #counts = new Int32Array(NAME_BUCKETS);
   readonly #freePlaces = Array.from({ length: PLACES }, (_, place) => place);
@@ -104,6 +109,10 @@ class SharedFilter {
     readonly IndexKey[],
     { readonly added: number; readonly positions: ReadonlyMap<number, readonly number[]> }
   >();
+
+  constructor(kind: Kind) {
+    this.#load = LOADS[kind];
+  }
 
   get users(): number {
     return PLACES - this.#freePlaces.length;
@@ -132,7 +141,7 @@ class SharedFilter {
   /** False if the place has the key already, in its present colour. */
   add(place: number, bucket: number, key: number): boolean {
     const count = this.#counts[bucket] as number;
-    if (count + 1 > LOAD_MAX * (this.#buckets[bucket] as Int32Array).length) this.#rebuild(bucket);
+    if (count + 1 > this.#load.max * (this.#buckets[bucket] as Int32Array).length) this.#rebuild(bucket);
     const entries = this.#buckets[bucket] as Int32Array;
     const entry = (hashOf(key) << HASH_SHIFT) | (this.#tags[place] as number);
     const slot = slotFor(entries, entry);
@@ -180,7 +189,7 @@ class SharedFilter {
     for (const entry of old) {
       if (entry !== FREE && this.#dropped[entry & (2 * PLACES - 1)] === 0) old[count++] = entry;
     }
-    const entries = new Int32Array(Math.ceil((count + 4) / LOAD_MIN));
+    const entries = new Int32Array(Math.ceil((count + 4) / this.#load.min));
     for (const entry of old.subarray(0, count)) entries[slotFor(entries, entry)] = entry;
     this.#buckets[bucket] = entries;
     this.#counts[bucket] = count;

@@ -140,11 +140,7 @@ export class SleepIndex {
     if (this.hasEnded) throw this.#notReady();
     for (const [at, [bucket, found]] of wanted.entries()) {
       const stored = readBucket(values[at] ?? NO_BYTES);
-      const pairs: number[] = [];
-      for (const table of [...this.#older, this.#newest]) table.collect(bucket, stored, pairs);
-      for (let pair = 0; pair < pairs.length; pair += 2) {
-        found.get(pairs[pair] as number)?.push(pairs[pair + 1] as number);
-      }
+      for (const table of [...this.#older, this.#newest]) table.collect(bucket, stored, found);
     }
   }
 
