@@ -1,6 +1,6 @@
 /** A repair in the meta state, and the rules by which it goes on. */
 import type { RepairInfo } from '@seriatim/protocol';
-import type { GroupResult, PlannedGroup } from '../contracts/repair.ts';
+import { ALL_CAUSES, type GroupResult, type PlannedGroup } from '../contracts/repair.ts';
 import type { SubscriptionId } from '../contracts/subscription.ts';
 
 /** Each failure adds these points, and each success takes one away. So recent results count. */
@@ -9,6 +9,8 @@ const FAILURE_POINTS = 10;
 const POINTS_MAX = 50;
 /** The repair waits when consumers are this many seconds behind. */
 const PENDING_SECONDS = 2;
+/** Replaces the cause of a repair whose example was deleted. */
+const DELETED_TEXT = '(deleted with its group)';
 
 /** What an operator has asked for. */
 export interface RepairOrder extends Omit<RepairInfo, 'id' | keyof RepairProgress> {
@@ -16,8 +18,9 @@ export interface RepairOrder extends Omit<RepairInfo, 'id' | keyof RepairProgres
   readonly token: string;
   readonly subscriptionId: SubscriptionId;
   readonly generation: number;
-  /** A message without a group, in Base64. It and the plan are dropped at the end. */
+  /** A message without a group, in Base64. It is dropped at the end. */
   readonly replacement: string;
+  /** At the end only its first group stays, whose deletion removes the cause's text. */
   readonly plan: readonly PlannedGroup[];
 }
 
@@ -51,7 +54,7 @@ export function advance(
   let [failure, note] = ['', ''];
   const pending = progress.pending.filter((place) => {
     const { type = 'pending', reason = '' } = results.get(place) ?? {};
-    const group = `group ${JSON.stringify(plan[place]?.group)}`;
+    const group = labelOf(plan[place]?.group ?? '');
     const hasFailed = type === 'failed' || (type === 'failing' && place < trial);
     if (type === 'succeeded') succeeded++;
     else if (hasFailed) {
@@ -80,6 +83,27 @@ export function advance(
   const turns = state === 'running' ? Math.min(allowance, turnsMax, plan.length - next) : 0;
   for (let turn = 0; turn < turns; turn++) pending.push(next + turn);
   return { ...counts, state, note };
+}
+
+/** How a note names a group. The group's reason follows after the next colon. */
+const labelOf = (group: string): string => `group ${JSON.stringify(group)}`;
+
+/**
+ * The repair without what it quotes of a group's failures. Null: it has nothing of the group, and
+ * will get nothing. All groups of a plan share its cause, so the first one stands for them.
+ */
+export function withoutFailuresOf(repair: Repair, group: string): Repair | null {
+  const { cause, plan, progress } = repair;
+  const label = labelOf(group);
+  const at = progress.note.indexOf('group "');
+  const isNamed = at >= 0 && progress.note.startsWith(label, at);
+  const colon = isNamed ? progress.note.indexOf(':', at + label.length) : -1;
+  const note = colon < 0 ? progress.note : `${progress.note.slice(0, colon)}. The group was deleted.`;
+  const text = cause !== ALL_CAUSES && (isNamed || plan[0]?.group === group) ? DELETED_TEXT : repair.text;
+  const mayQuote = isOpen(progress) && plan.some((one) => one.group === group);
+  if (note === progress.note && text === repair.text && !mayQuote) return null;
+  // The new version refuses a note with a reason that the meta leader has read before.
+  return { ...repair, text, version: repair.version + 1, progress: { ...progress, note } };
 }
 
 /** The reason that is stored with the actions of a repair. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { GroupResult } from '../../src/contracts/repair.ts';
-import { advance, type Repair, type RepairProgress } from '../../src/meta/repair.ts';
+import { advance, type Repair, type RepairProgress, withoutFailuresOf } from '../../src/meta/repair.ts';
 
 /** Runs a repair of 1,000 groups, five in each round. */
 function run(resultOf: (place: number) => GroupResult['type']): RepairProgress {
@@ -38,4 +38,15 @@ test('rare failures do not stop a repair, but a late outage does at once', () =>
     state: 'stopped',
     failed: 5,
   });
+});
+
+test('a deletion cuts only the reason of its own group, and outdates a note on its way', () => {
+  const progress = { state: 'running', note: 'Waiting for group "a: b": group "c": secret' };
+  const plan = ['x', 'a: b', 'y'].map((group) => ({ group }));
+  const repair = { cause: '1f', text: 'no *', version: 3, plan, progress } as unknown as Repair;
+  expect(withoutFailuresOf(repair, 'a: b')?.progress.note).toBe(
+    'Waiting for group "a: b". The group was deleted.',
+  );
+  expect(['a', 'c'].map((group) => withoutFailuresOf(repair, group))).toEqual([null, null]);
+  expect(withoutFailuresOf(repair, 'y')).toEqual({ ...repair, version: 4 });
 });

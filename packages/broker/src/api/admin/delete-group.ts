@@ -4,6 +4,7 @@ import type { DeletedStay, SendMark } from '../../contracts/deletion.ts';
 import type { GroupStay } from '../../contracts/partition.ts';
 import { actorOf } from '../../contracts/subscription-check.ts';
 import { DELETE_GROUP_LEVEL } from '../../meta/model.ts';
+import { withoutFailuresOf } from '../../meta/repair.ts';
 import { placeOfGroup } from '../../partition-calls/sleeping-groups.ts';
 import { pause } from '../../runtime/deadline.ts';
 import type { ApiContext } from '../context.ts';
@@ -22,9 +23,12 @@ export async function deleteGroup(
   const { clock, fitness, limits } = context;
   requireGroupName(limits, request.group);
   const deletion = new StayByStay(context, { ...request, ...actorOf(request) }, deadline);
+  let response: DeleteGroupResponse | undefined;
   for (;;) {
     try {
-      return await deletion.attempt();
+      response ??= await deletion.attempt();
+      await forgetFailures(context, request, deadline);
+      return response;
     } catch (error) {
       if (!(error instanceof RefusalError)) throw error;
       // A lost call may still arrive. After a success, it would delete the group's new messages.
@@ -34,6 +38,18 @@ export async function deleteGroup(
       else throw isKnown && !deletion.hasBegun ? error : unfinished(error);
     }
   }
+}
+
+/** A repair can quote a group that has ended, so this does not depend on its stays. */
+async function forgetFailures(
+  { catchUp, state, submitChecked }: ApiContext,
+  { topic, group }: DeleteGroupRequest,
+  deadline: number,
+): Promise<void> {
+  await catchUp(deadline).catch(throwNotApplied);
+  const repairs = [...state.repairs.values()].filter((repair) => repair.topic === topic);
+  if (repairs.some((repair) => withoutFailuresOf(repair, group) !== null))
+    await submitChecked({ type: 'forgetFailures', topic, group }, deadline);
 }
 
 class StayByStay {

@@ -2,8 +2,15 @@
 import { ALL_CAUSES } from '../../contracts/repair.ts';
 import type { Actor } from '../../contracts/subscription.ts';
 import type { MetaTables } from '../meta-tables.ts';
-import { DONE, type Done, type Refused, refused } from '../model.ts';
-import { isOpen, type Repair, type RepairOrder, type RepairProgress, whyOf } from '../repair.ts';
+import { DELETE_GROUP_LEVEL, DONE, type Done, type Refused, refused } from '../model.ts';
+import {
+  isOpen,
+  type Repair,
+  type RepairOrder,
+  type RepairProgress,
+  whyOf,
+  withoutFailuresOf,
+} from '../repair.ts';
 
 const OPEN_REPAIRS_MAX = 16;
 /** So one topic can't take all places. */
@@ -66,11 +73,24 @@ export function controlRepair(
   return DONE;
 }
 
-function change({ repairs }: MetaTables, repair: Repair, progress: RepairProgress): void {
+/** Removes the failures of a deleted group from the repairs of its topic. Since feature level 9. */
+export function forgetFailures(
+  { repairs }: MetaTables,
+  { topic, group }: { readonly topic: string; readonly group: string },
+): Done {
+  for (const repair of repairs.values()) {
+    const changed = repair.topic === topic ? withoutFailuresOf(repair, group) : null;
+    if (changed !== null) repairs.set(repair.id, changed);
+  }
+  return DONE;
+}
+
+function change({ featureLevel, repairs }: MetaTables, repair: Repair, progress: RepairProgress): void {
   const changed = { ...repair, version: repair.version + 1, progress };
+  const plan = featureLevel < DELETE_GROUP_LEVEL ? [] : repair.plan.slice(0, 1);
   // The map keeps the repairs in the order of their last changes.
   repairs.delete(repair.id);
-  repairs.set(repair.id, isOpen(progress) ? changed : { ...changed, plan: [], replacement: '' });
+  repairs.set(repair.id, isOpen(progress) ? changed : { ...changed, plan, replacement: '' });
   const ended = [...repairs.values()].filter((one) => !isOpen(one.progress));
   for (const { id } of ended.slice(0, -ENDED_REPAIRS_MAX)) repairs.delete(id);
 }
