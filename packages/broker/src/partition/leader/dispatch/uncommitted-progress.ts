@@ -222,7 +222,8 @@ export class UncommittedProgress {
    * without a group, whose loss cannot be seen from a gap in their sequences.
    */
   #correct(end: number): void {
-    if (end < this.#settledTo) return;
+    // `done` can count deleted messages that retention has removed ahead of the scan.
+    if (end < Math.max(this.#settledTo, this.#options.state.lowWatermark)) return;
     if (this.#options.state.lowWatermark > 0) this.lost = Math.max(0, this.lost + end - this.done);
     this.done = end;
   }

@@ -13,6 +13,7 @@ import { positionPreview } from '../operator/position-preview.ts';
 import { protectedAge } from '../sleep/idle-groups.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { succeeds } from '../term/refusals.ts';
+import { DeletedRuns, type DeletedRunsOptions } from './deleted-runs.ts';
 import {
   decideRetention,
   keptMessages,
@@ -33,11 +34,19 @@ type Shared = 'acrossTerms' | 'catchUp' | 'clock' | 'clockTrusted' | 'majorityHa
 
 /** What retention works with. */
 export interface RetentionCheckOptions extends Pick<LeaderContext, Shared>, WaitingGroupsOptions {
+  readonly log: DeletedRunsOptions['log'];
   readonly source: Pick<RecordSource, 'segments'>;
   readonly subscriptions: PartitionSubscriptions;
   readonly carrier: StateCarrier;
   /** `goesBack` is true while a rewind or a new start is pending. It needs older records. */
   readonly administration: { readonly goesBack: boolean };
+}
+
+interface CutOptions {
+  /** The change that a preview asks about. */
+  readonly change?: RetentionChange;
+  /** The records from this offset on stay. */
+  readonly end?: number | undefined;
 }
 
 /** Applies the topic's retention and says what other limits would do. */
@@ -60,7 +69,7 @@ export class RetentionCheck {
 
   /** Proposes to remove what retention no longer keeps. If Raft refuses, a later run does. */
   async run(): Promise<void> {
-    const { catchUp, clock, majorityHasRoom, settings, subscriptions, term } = this.#options;
+    const { catchUp, clock, majorityHasRoom, settings, state, subscriptions, term } = this.#options;
     const isFull = !majorityHasRoom();
     this.#fullSince = isFull ? Math.min(this.#fullSince, clock.now()) : Number.POSITIVE_INFINITY;
     if (this.#phase !== 'idle') return;
@@ -75,12 +84,13 @@ export class RetentionCheck {
     this.#phase = 'asking';
     const waiting = await this.#refresh();
     const isDue = this.#isDue(waiting.values());
+    const deleted = isDue && !state.deleted.isEmpty ? await this.#findDeleted(waiting.values()) : null;
     // A node that may have missed a pause or a longer retention removes nothing by age.
     const isCurrent = isDue && (await succeeds(catchUp(clock.now() + CATCH_UP_MILLISECONDS)));
     this.#phase = 'idle';
     if (term.ended) return;
     this.#noteKept(waiting);
-    if (isDue) this.#apply(isCurrent);
+    if (isDue) this.#apply(isCurrent, deleted);
   }
 
   /** See Partition.previewRetention. */
@@ -90,7 +100,7 @@ export class RetentionCheck {
     const waiting = await Promise.all(
       this.#staying(change).map((one) => WaitingGroups.preview(this.#options, one)),
     );
-    const { lowWatermark } = this.#cut(change, clock.wallTime(), waiting, change);
+    const { lowWatermark } = this.#cut(change, clock.wallTime(), waiting, { change });
     const messages = Math.max(0, lowWatermark - state.lowWatermark);
     const unsettled: RetentionPreview['unsettled'][number][] = [];
     for (const dispatcher of this.#staying(change)) {
@@ -109,6 +119,13 @@ export class RetentionCheck {
     return this.#removes(this.#cut(limits, this.#ageTime(), waiting));
   }
 
+  #findDeleted(waiting: Iterable<number>): Promise<DeletedRuns> {
+    const { settings, state } = this.#options;
+    const { lowWatermark } = this.#cut(settings(), this.#ageTime(), waiting);
+    const from = Math.min(...this.#staying().map(({ window }) => window.end));
+    return DeletedRuns.find(this.#options, from, Math.max(lowWatermark, state.lowWatermark));
+  }
+
   #noteKept(waiting: ReadonlyMap<number, number>): void {
     const { definitions, settings, source, state } = this.#options;
     const segments = source.segments();
@@ -120,18 +137,23 @@ export class RetentionCheck {
   }
 
   /** Decides and proposes in one step, so that no group is parked or paused in between. */
-  #apply(isCurrent: boolean): void {
+  #apply(isCurrent: boolean, deleted: DeletedRuns | null): void {
     const { carrier, clock, clockTrusted, administration, settings, term, source } = this.#options;
     const timestamp = clock.wallTime();
     const limits = settings();
     const since = this.#graceStart(limits);
     const waiting = this.#staying().map((one) => this.#waitingOf(one).firstOffset(since));
-    const due = this.#cut(limits, isCurrent && clockTrusted() ? this.#ageTime() : null, waiting);
+    const wallTime = isCurrent && clockTrusted() ? this.#ageTime() : null;
+    // A full disk can't wait for the next search.
+    const end = Number.isFinite(this.#fullSince) ? undefined : deleted?.end;
+    const due = this.#cut(limits, wallTime, waiting, { end });
     const cut = { ...due, firstIndex: carrier.firstKept(source.segments(), due.firstIndex) };
     if (cut.firstIndex < due.firstIndex) void carrier.carry(source.segments(), due.firstIndex);
     if (administration.goesBack || !this.#removes(cut)) return;
-    const result = term.propose(encodeRemoveBefore({ timestamp, ...cut }), () => {
+    const result = term.propose(encodeRemoveBefore({ timestamp, ...cut }), (fate) => {
       this.#phase = 'idle';
+      if (deleted === null || fate.type !== 'applied' || term.ended) return;
+      for (const dispatcher of this.#staying()) deleted.settleIn(dispatcher);
     });
     if (result.type === 'accepted') this.#phase = 'proposed';
   }
@@ -140,7 +162,7 @@ export class RetentionCheck {
     limits: RetentionLimits,
     wallTime: number | null,
     waitingFrom: Iterable<number>,
-    change?: RetentionChange,
+    { change, end = Number.POSITIVE_INFINITY }: CutOptions = {},
   ): RetentionCut {
     const { acrossTerms, clock, definitions, source, state } = this.#options;
     const segments = acrossTerms.futureStamps.retention.correct(
@@ -161,7 +183,7 @@ export class RetentionCheck {
       segments,
       { ...limits, retentionBytes },
       wallTime,
-      Math.min(needed, young),
+      Math.min(needed, young, end),
       waiting,
     );
   }
