@@ -66,6 +66,18 @@ describe.each(['awake', 'asleep'])('the timers of a group that is %s', (place) =
     expect(await stored()).toEqual(['created', 'note', 'own']);
   });
 
+  it('do not fire at a new leader after the subscription is deleted', async () => {
+    const start = vi.spyOn(ClearedTimerCleaner.prototype, 'start').mockImplementation(() => {});
+    onTestFinished(() => start.mockRestore());
+    const { admin, broker, clear, listed, stored } = await setUp(place);
+    await clear('latest');
+    await admin.subscriptions.delete('t', 's');
+    start.mockRestore();
+    await broker.restart();
+    await broker.advance('20m');
+    expect([await listed(), await stored()]).toEqual([[0], ['created']]);
+  });
+
   it('come back with a replay, and fire once', async () => {
     const { broker, clear, listed, stored } = await setUp(place);
     await clear('earliest');

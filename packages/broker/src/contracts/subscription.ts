@@ -87,6 +87,12 @@ export interface SubscriptionView extends SubscriptionSettings {
   readonly deadLetterProducer: number;
 }
 
+/** A subscription, and its {@link SubscriptionView.clearedIn}. */
+export interface TimerClearing {
+  readonly id: SubscriptionId;
+  readonly clearedIn: number;
+}
+
 /**
  * Definitions of subscriptions in the local replica of the meta state. The class that implements
  * {@link MetaView} implements this too.
@@ -97,6 +103,8 @@ export interface SubscriptionDefinitions {
   subscriptionById(id: SubscriptionId): SubscriptionView | undefined;
   /** True if the subscription was deleted. False if this replica has not heard of it yet. */
   wasDeleted(id: SubscriptionId): boolean;
+  /** The topic's subscriptions whose timers a reset has cleared, with the deleted ones. */
+  timerClearings(topic: TopicId): readonly TimerClearing[];
   /** The actions on the whole subscription, the oldest first. */
   subscriptionActions(id: SubscriptionId): readonly ActionRecord[];
   /**

@@ -14,7 +14,12 @@ import type {
   TopicView,
   WriterView,
 } from '../contracts/cluster.ts';
-import type { StartPosition, SubscriptionId, SubscriptionView } from '../contracts/subscription.ts';
+import type {
+  StartPosition,
+  SubscriptionId,
+  SubscriptionView,
+  TimerClearing,
+} from '../contracts/subscription.ts';
 import type { Labels } from './placement.ts';
 import type { TrafficLoads } from './route-table.ts';
 
@@ -123,6 +128,8 @@ export interface TopicRecord extends TopicView {
   readonly traffic?: TrafficLoads | undefined;
   /** A subscription with steps was deleted, so the topic can have outboxes without one. */
   readonly hadSteps?: true;
+  /** The deleted subscriptions whose timers a reset had cleared, the oldest first. */
+  readonly clearings?: readonly TimerClearing[];
   /** Some subscription was deleted below feature level 9. It may have left an outbox here. */
   readonly mayHaveOldOutbox?: true;
   /** The topic is deleted, and its shards only send their outboxes. */

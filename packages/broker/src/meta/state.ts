@@ -3,7 +3,12 @@
 import type { EntryDescription, Leadership, NodeId, ShardId, StateMachine } from '@seriatim/multiraft';
 import type { Entry, Index, ReplicaId, Term } from '@seriatim/raft';
 import type { MetaView, ReplicaPlacement, SleepProgress, TopicId, WriterView } from '../contracts/cluster.ts';
-import type { ActionRecord, SubscriptionDefinitions, SubscriptionId } from '../contracts/subscription.ts';
+import type {
+  ActionRecord,
+  SubscriptionDefinitions,
+  SubscriptionId,
+  TimerClearing,
+} from '../contracts/subscription.ts';
 import type { AccessTable } from './access-table.ts';
 import { decodeCommand } from './command-codec.ts';
 import { executeCommand, type MetaResult } from './execute.ts';
@@ -347,6 +352,13 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   }
   wasDeleted(id: SubscriptionId): boolean {
     return id < this.#tables.next.subscription && this.#tables.subscriptions.get(id) === undefined;
+  }
+  timerClearings(topic: TopicId): readonly TimerClearing[] {
+    const deleted = this.#tables.topics.get(topic)?.clearings ?? [];
+    const present = this.subscriptions(topic).flatMap(({ id, clearedIn }) =>
+      clearedIn === undefined ? [] : { id, clearedIn },
+    );
+    return [...deleted, ...present];
   }
   onSubscriptionChange(listener: (topic: TopicId) => void): void {
     this.#subscriptionListeners.push(listener);

@@ -4,6 +4,7 @@ import type {
   SubscriptionDefinitions,
   SubscriptionId,
   SubscriptionView,
+  TimerClearing,
 } from '../../src/contracts/subscription.ts';
 
 /** A definition as most tests want it. */
@@ -62,6 +63,9 @@ export class FakeDefinitions implements SubscriptionDefinitions {
   }
   wasDeleted(id: SubscriptionId): boolean {
     return this.#deleted.has(id) && !this.#views.has(id);
+  }
+  timerClearings(): readonly TimerClearing[] {
+    return this.subscriptions().flatMap(({ id, clearedIn }) => (clearedIn ? { id, clearedIn } : []));
   }
   subscriptionActions(): readonly ActionRecord[] {
     return this.actions;

@@ -25,6 +25,9 @@ import {
   type SubscriptionRecord,
 } from '../model.ts';
 
+/** A topic notes the cleared timers of this many deleted subscriptions, and forgets the oldest. */
+const CLEARINGS_MAX = 256;
+
 /** `operation` is the one that the caller waits for; 0 if the subscription is ready. */
 interface Started {
   readonly type: 'subscription';
@@ -187,7 +190,7 @@ export function pauseSubscription(
 export function endSubscriptionOperation(tables: MetaTables, operation: SubscriptionOperation): void {
   const known = tables.subscriptions.get(operation.subscription);
   if (known === undefined) return;
-  if (operation.kind === 'deleteSubscription') tables.subscriptions.drop(known);
+  if (operation.kind === 'deleteSubscription') drop(tables, known);
   else tables.subscriptions.put({ ...known, ready: true });
   const topic = tables.topics.get(known.topic);
   const leavesOutbox = operation.kind === 'deleteSubscription' && known.steps;
@@ -267,3 +270,13 @@ const notReady = ({ name }: SubscriptionRecord): Refused =>
     'SUBSCRIPTION_NOT_READY',
     `subscription "${name}" is being created, reset or deleted; try again when that has ended`,
   );
+
+/** Sleeping groups can still have the timers that a reset has cleared, so the topic notes it. */
+function drop(tables: MetaTables, subscription: SubscriptionRecord): void {
+  const { id, clearedIn } = subscription;
+  tables.subscriptions.drop(subscription);
+  const topic = tables.topics.get(subscription.topic);
+  if (topic === undefined || clearedIn === undefined) return;
+  const clearings = [...(topic.clearings ?? []), { id, clearedIn }].slice(-CLEARINGS_MAX);
+  tables.putTopic({ ...topic, clearings });
+}

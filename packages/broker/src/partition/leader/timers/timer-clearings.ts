@@ -5,12 +5,12 @@ import { NEVER } from '../../state/timers/due-tree.ts';
 import { isPending } from '../../state/timers/timer-list.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 
-type TimerClearingsOptions = Pick<LeaderContext, 'catchUp' | 'definitions' | 'state'>;
+type TimerClearingsOptions = Pick<LeaderContext, 'catchUp' | 'definitions' | 'state' | 'topic'>;
 
 /** Says which pending timers a reset with `clear` has ended, although they are still stored. */
 export class TimerClearings {
   readonly #options: TimerClearingsOptions;
-  /** By subscription. An entry outlasts its subscription, so that a deletion revives no timer. */
+  /** By subscription, also for deleted ones: a deletion must revive no timer. */
   readonly #clearedIn = new Map<number, number>();
   #count = 0;
 
@@ -25,14 +25,16 @@ export class TimerClearings {
 
   /** Reads the definitions. False: the partition has applied a change that they don't have yet. */
   learn(): boolean {
-    const { definitions, state } = this.#options;
+    const { definitions, state, topic } = this.#options;
     let isCurrent = true;
     for (const applied of state.subscriptions.all()) {
       const id = applied.id as SubscriptionId;
       const view = definitions.subscriptionById(id);
       isCurrent &&= view === undefined ? definitions.wasDeleted(id) : view.generation >= applied.generation;
-      if (view?.clearedIn === undefined || view.clearedIn === this.#clearedIn.get(id)) continue;
-      this.#clearedIn.set(id, view.clearedIn);
+    }
+    for (const { id, clearedIn } of definitions.timerClearings(topic)) {
+      if (clearedIn === this.#clearedIn.get(id)) continue;
+      this.#clearedIn.set(id, clearedIn);
       this.#count++;
     }
     return isCurrent;
