@@ -370,7 +370,7 @@ export const CHECKS: readonly Mistake<Library>[] = [
   {
     title: 'tells a reader of the partition where to continue after deleted messages',
     async check(library) {
-      const { admin, broker, send } = await setUp(library, {}, { retentionMs: 60_000 });
+      const { admin, broker, read, send } = await setUp(library, {}, { retentionMs: 60_000 });
       await send('b1 a1 a2');
       await admin.groups.delete('t', 'a');
       const values: string[] = [];
@@ -384,8 +384,10 @@ export const CHECKS: readonly Mistake<Library>[] = [
       await broker.advance('20s');
       await reading;
       expect(values).toEqual(['b1', 'b2']);
+      // A reader of an earlier release asks for the offset after its last message.
+      expect(await read({ partition: 0, from: 1 })).toEqual(['b2']);
     },
-    mutants: [without('api/fetch/without-gaps.ts', 'end < nextOffset ?', 'false ?')],
+    mutants: [without('partition/read/range-reader.ts', ' - deleted.lastRemoved', '')],
   },
   {
     title: 'counts as lost only what retention had removed before',

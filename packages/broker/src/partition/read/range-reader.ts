@@ -24,8 +24,8 @@ export async function readRange(
   known: readonly StayView[] = [],
 ): Promise<RecordRange> {
   const { nextOffset: end } = log.state;
-  mustBeStored(offset, log);
   const range = new GrowingRange(offset, bytesMax);
+  passRemoved(range, log);
   const stays = staysOf(known, routeEpoch);
   for (let looked = 0; range.nextOffset < end && !range.isFull && looked < lookBytesMax; ) {
     const stay = stays.find(({ lastOffset }) => lastOffset >= range.nextOffset);
@@ -36,21 +36,27 @@ export async function readRange(
     }
     const found = await log.read(Math.max(range.nextOffset, log.state.deleted.endOf(key)), bytesMax, key);
     // If retention removed these records meanwhile, another group may have the key now.
-    mustBeStored(range.nextOffset, log);
+    passRemoved(range, log);
     for (const entry of found.entries) {
       if (range.isFull) break;
       looked += entry.data.length;
       range.add(entry, key, end, log.state.deleted);
     }
-    if (!range.isFull) range.nextOffset = Math.min(found.nextOffset, lastOffset + 1, end) as Offset;
+    const readTo = Math.min(found.nextOffset, lastOffset + 1, end);
+    if (!range.isFull) range.nextOffset = Math.max(range.nextOffset, readTo) as Offset;
     // Without a filter the first round finds records. A second round would only delay the answer.
     if (key === EVERY_GROUP) break;
   }
   return range;
 }
 
-function mustBeStored(offset: number, { state: { lowWatermark, nextOffset } }: LogReader): void {
-  if (offset >= lowWatermark && offset <= nextOffset) return;
+/** Throws if the range continues at an offset that is not stored, unless it misses nothing. */
+function passRemoved(range: GrowingRange, { state: { deleted, lowWatermark, nextOffset } }: LogReader): void {
+  const offset = range.nextOffset;
+  if (offset >= lowWatermark - deleted.lastRemoved && offset <= nextOffset) {
+    range.nextOffset = Math.max(offset, lowWatermark) as Offset;
+    return;
+  }
   const message = `offset ${offset} is not stored: the partition holds ${lowWatermark} to ${nextOffset}`;
   throw new RefusalError('OFFSET_OUT_OF_RANGE', message);
 }

@@ -9,6 +9,7 @@ export function applyRemoveBefore(state: CommandTarget, command: RemoveBefore, e
     command.lowWatermark <= state.nextOffset && command.firstIndex <= entry.index,
     `entry ${entry.index} removes up to offset ${command.lowWatermark}, index ${command.firstIndex}`,
   );
+  state.deleted.noteRemoved(command.lowWatermark - state.lowWatermark, command.deletedAtEnd ?? 0);
   state.lowWatermark = Math.max(state.lowWatermark, command.lowWatermark);
   state.deleted.removeBefore(state.lowWatermark);
   state.firstIndex = Math.max(state.firstIndex, command.firstIndex);

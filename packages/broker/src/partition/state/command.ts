@@ -8,7 +8,8 @@
  *
  * command-table.ts lists all kinds. Those of this file have these bytes after version and kind:
  * - append: see below
- * - removeBefore: v timestamp, v low watermark (offset), v first index kept
+ * - removeBefore: v timestamp, v low watermark (offset), v first index kept; since feature
+ *   level 9 and unless it is 0, v deleted records at the end
  * - openWriter: v timestamp, v producer id, v epoch
  * - forget, end, dropTimers: v groups, each (v group number, v route epoch, v last sequence)
  *
@@ -66,6 +67,8 @@ export interface RemoveBefore {
   readonly timestamp: number;
   readonly lowWatermark: number;
   readonly firstIndex: number;
+  /** How many of the last records that this command removes are deleted ones. */
+  readonly deletedAtEnd?: number;
 }
 
 /** Kind: groups end, see {@link GroupEnd}. */
@@ -104,13 +107,15 @@ export function encodeRemoveBefore(command: RemoveBefore): Uint8Array {
   writer.varint(command.timestamp);
   writer.varint(command.lowWatermark);
   writer.varint(command.firstIndex);
+  if (command.deletedAtEnd) writer.varint(command.deletedAtEnd);
   return writer.copy();
 }
 
 /** Throws a DecodeError for bytes that end early. */
 export function decodeRemoveBefore(data: Uint8Array): RemoveBefore {
   const reader = new ByteReader(data, 2);
-  return { timestamp: reader.varint(), lowWatermark: reader.varint(), firstIndex: reader.varint() };
+  const command = { timestamp: reader.varint(), lowWatermark: reader.varint(), firstIndex: reader.varint() };
+  return reader.done ? command : { ...command, deletedAtEnd: reader.varint() };
 }
 
 /** The command's bytes. */

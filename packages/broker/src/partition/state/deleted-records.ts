@@ -13,6 +13,8 @@ const NO_PAGE = new Float64Array(0);
  * A new group can get the number of a deleted one. All its records then have higher offsets.
  */
 export class DeletedRecords {
+  /** So many records directly below the low watermark were deleted. Their reader loses nothing. */
+  lastRemoved = 0;
   /** Pairs of number and offset, sorted by number. A page never changes, so copies share it. */
   #pages = new Map<number, Float64Array>();
   /** No pair has a lower offset. */
@@ -49,6 +51,12 @@ export class DeletedRecords {
     this.#lowestEnd = Math.min(this.#lowestEnd, end);
   }
 
+  /** Retention has removed further `records`. The last `deletedAtEnd` of them were deleted. */
+  noteRemoved(records: number, deletedAtEnd: number): void {
+    if (records <= 0) return;
+    this.lastRemoved = deletedAtEnd < records ? deletedAtEnd : this.lastRemoved + records;
+  }
+
   /** Forgets the deletions whose records retention has removed. */
   removeBefore(lowWatermark: number): void {
     if (lowWatermark < this.#lowestEnd) return;
@@ -66,6 +74,7 @@ export class DeletedRecords {
     const copy = new DeletedRecords();
     copy.#pages = new Map(this.#pages);
     copy.#lowestEnd = this.#lowestEnd;
+    copy.lastRemoved = this.lastRemoved;
     return copy;
   }
 

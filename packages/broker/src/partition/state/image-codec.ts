@@ -18,6 +18,7 @@
  * - since version 9: states, outboxes and marks (StepsState.image)
  * - since version 10: which records are deleted (DeletedRecords.write)
  * - since version 11: the lasting records of sleeping groups (SleepSummary.writeLasting)
+ * - since version 12: v deleted records directly below the low watermark
  *
  * Replicas with the same applied index write the same image. So its checksum is the hash of the
  * applied state.
@@ -32,6 +33,7 @@ import { GroupRecords } from './group-records.ts';
 import {
   DELETED_SECTION,
   FENCES_SECTION,
+  LAST_REMOVED_SECTION,
   LASTING_SECTION,
   SLEEP_SECTION,
   type StateTables,
@@ -50,6 +52,7 @@ const SECTIONS = [
     SLEEP_SECTION,
     DELETED_SECTION,
     LASTING_SECTION,
+    LAST_REMOVED_SECTION,
     ...GROUP_PARTS.map(({ image }) => image),
   ]),
 ].sort((a, b) => a.since - b.since);

@@ -133,6 +133,21 @@ export const LASTING_SECTION: ImageSection = {
   read: ({ sleep }, reader) => sleep.readLasting(reader),
 };
 
+export const LAST_REMOVED_SECTION: ImageSection = {
+  since: 12,
+  copy({ deleted: { lastRemoved } }) {
+    function* write(writer: ByteWriter): Generator<void> {
+      writer.varint(lastRemoved);
+      yield;
+    }
+    return { versionMin: lastRemoved === 0 ? 0 : this.since, write };
+  },
+  *read({ deleted }, reader) {
+    deleted.lastRemoved = reader.varint();
+    yield;
+  },
+};
+
 function* writeNoTimers(writer: ByteWriter): Generator<void> {
   writer.varint(0);
   yield;

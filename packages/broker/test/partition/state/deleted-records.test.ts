@@ -52,3 +52,11 @@ it('is in an image until retention has removed the deleted records', () => {
   apply(state, encodeRemoveBefore({ timestamp: 5, lowWatermark: 1, firstIndex: 2 }));
   expect(state.deleted.isEmpty).toBe(true);
 });
+
+it('keeps the number of deleted records below the low watermark in an image', () => {
+  const state = stateAfter(...COMMAND_SAMPLES.deleteGroup);
+  apply(state, encodeRemoveBefore({ timestamp: 5, lowWatermark: 1, firstIndex: 2, deletedAtEnd: 1 }));
+  const restored = stateAfter();
+  restored.restore([...state.image()]);
+  expect([restored.deleted.lastRemoved, restored.hash()]).toEqual([1, state.hash()]);
+});

@@ -33,7 +33,10 @@ export class DeletedRuns {
     this.end = end;
   }
 
-  /** Searches `[from, to)`. Records that can't be read hold up no retention, and count as lost. */
+  /**
+   * Searches `[from, to)`, or everything below `to` if that ends with a deleted record. Records
+   * that can't be read hold up no retention, and count as lost.
+   */
   static async find(options: DeletedRunsOptions, from: number, to: number): Promise<DeletedRuns> {
     const { clock, log, source, term } = options;
     const deadline = clock.now() + SEARCH_MILLISECONDS;
@@ -41,7 +44,9 @@ export class DeletedRuns {
     const take = ({ count, key, offset, routeEpoch, sequence }: RecordRun): undefined => {
       if (log.state.deleted.covers({ key, offset })) runs.push({ count, key, offset, routeEpoch, sequence });
     };
-    let next = Math.max(from, log.state.lowWatermark);
+    const isDeleted = (run: RecordRun): boolean => log.state.deleted.covers(run);
+    const endsDeleted = await log.findRun(EVERY_GROUP, to - 1, to, isDeleted).catch(ignoreRefusal);
+    let next = Math.max(endsDeleted === true ? 0 : from, log.state.lowWatermark);
     // A limit of size removes only whole segments, so the search stops only between two.
     const ends = source.segments().map(({ nextOffset }) => nextOffset);
     for (const end of [...ends.filter((offset) => offset < to), to]) {
@@ -51,6 +56,16 @@ export class DeletedRuns {
       if (term.ended || clock.now() >= deadline || runs.length >= RUNS_MAX) return new DeletedRuns(runs, end);
     }
     return new DeletedRuns(runs, to);
+  }
+
+  /** How many records directly below this offset are deleted. */
+  countBefore(end: number): number {
+    let start = end;
+    for (const { count, offset } of this.#runs.toReversed()) {
+      if (offset + count < start) break;
+      start = Math.min(start, offset);
+    }
+    return end - start;
   }
 
   /**
@@ -70,7 +85,7 @@ export class DeletedRuns {
       progress.done += end - from;
       progress.change();
       if (!hasRow || rows.settled(row) !== sequence + (from - offset) - 1) continue;
-      // Otherwise the next message would show a gap. A higher `next` would keep the group in memory.
+      // Otherwise the next message would show a gap. A higher `next` would keep the group awake.
       const settled = sequence + (end - offset) - 1;
       rows.setPosition(row, routeEpoch, settled, rows.next(row));
       progress.touch(key);

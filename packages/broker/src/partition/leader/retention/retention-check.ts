@@ -150,7 +150,8 @@ export class RetentionCheck {
     const cut = { ...due, firstIndex: carrier.firstKept(source.segments(), due.firstIndex) };
     if (cut.firstIndex < due.firstIndex) void carrier.carry(source.segments(), due.firstIndex);
     if (administration.goesBack || !this.#removes(cut)) return;
-    const result = term.propose(encodeRemoveBefore({ timestamp, ...cut }), (fate) => {
+    const deletedAtEnd = deleted?.countBefore(cut.lowWatermark) ?? 0;
+    const result = term.propose(encodeRemoveBefore({ timestamp, ...cut, deletedAtEnd }), (fate) => {
       this.#phase = 'idle';
       if (deleted === null || fate.type !== 'applied' || term.ended) return;
       for (const dispatcher of this.#staying()) deleted.settleIn(dispatcher);
