@@ -103,20 +103,23 @@ export class Reader extends ClusterClient {
    */
   readBatches(options: ReadOptions): AsyncGenerator<readonly StoredMessage[], void, void> {
     const queue = new MergeQueue<Item>();
-    const batches = beginNow(() => this.#batches(readOptions(options), queue));
-    return interruptible(batches, () => queue.put({ type: 'stop' }));
+    const stop = new AbortController();
+    const batches = beginNow(() => this.#batches(readOptions(options), queue, stop.signal));
+    return interruptible(batches, () => {
+      stop.abort();
+      void queue.put({ type: 'stop' });
+    });
   }
 
   async *#batches(
     options: ReadOptions,
     queue: MergeQueue<Item>,
+    stopped: AbortSignal,
   ): AsyncGenerator<readonly StoredMessage[], void, void> {
     const { signal, partition, group = '' } = options;
-    const lookups = PartitionLookups.of(this.cluster);
-    const { begun } = lookups;
-    await refreshWithin(this.cluster, options.timeoutMilliseconds ?? DEFAULT_TIMEOUT_MILLISECONDS, signal);
     const isWholeTopic = partition === undefined && group === '';
-    const places = isWholeTopic ? await lookups.find(options, begun) : [partition];
+    const places = await this.#places(options, isWholeTopic, stopped);
+    if (stopped.aborted) return;
     const readers = places.map((place) => this.#open(options, place, queue));
     const stopWatching = isWholeTopic && options.untilEnd !== true ? this.#watch(options, queue) : undefined;
     const abort = (): void => {
@@ -146,6 +149,31 @@ export class Reader extends ClusterClient {
       stopWatching?.();
       queue.close();
       for (const reader of readers) reader.close();
+    }
+  }
+
+  /** Finds what to read. If the cluster is down, that takes until the timeout or a signal. */
+  async #places(
+    options: ReadOptions,
+    isWholeTopic: boolean,
+    stopped: AbortSignal,
+  ): Promise<readonly (number | undefined)[]> {
+    const either = new AbortController();
+    const { signal } = either;
+    const abort = (): void => either.abort(options.signal?.reason);
+    const causes = options.signal === undefined ? [stopped] : [stopped, options.signal];
+    for (const cause of causes) cause.addEventListener('abort', abort, { once: true });
+    if (causes.some(({ aborted }) => aborted)) abort();
+    const lookups = PartitionLookups.of(this.cluster);
+    const { begun } = lookups;
+    try {
+      await refreshWithin(this.cluster, options.timeoutMilliseconds ?? DEFAULT_TIMEOUT_MILLISECONDS, signal);
+      return isWholeTopic ? await lookups.find({ ...options, signal }, begun) : [options.partition];
+    } catch (error) {
+      if (stopped.aborted) return [];
+      throw error;
+    } finally {
+      for (const cause of causes) cause.removeEventListener('abort', abort);
     }
   }
 

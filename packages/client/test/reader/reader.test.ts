@@ -251,6 +251,17 @@ describe('Reader', () => {
     await clock.until(messages.return());
   });
 
+  it('ends at once on return while the cluster is down', async () => {
+    const { clock, reader, transport } = await setUp(0);
+    for (const address of ADDRESSES) transport.down.add(address);
+    const messages = reader.read({ topic: 't' });
+    const next = messages.next();
+    await clock.pass(100);
+    const started = clock.now();
+    await clock.until(messages.return());
+    expect([await next, clock.now() - started]).toEqual([{ done: true, value: undefined }, 0]);
+  });
+
   it('does not wait for ever for a broker that says nothing', async () => {
     const { clock, all, transport } = await setUp(3, 3);
     transport.silent = true;
