@@ -67,6 +67,7 @@ export const CALL_RULES: { readonly [Name in MethodName]: CallRule<RequestOf<Nam
   MoveGroups: action(onTopic('admin')),
   PinGroup: action(onTopic('admin')),
   DeleteGroup: action(onTopic('admin')),
+  DiscardDamagedGroups: action(onTopic('admin')),
   DescribeTraffic: call(onTopic('admin')),
   ListOperations: call(clusterAdmin),
   ListTimers: call(onTopic('consume', 'resolve')),

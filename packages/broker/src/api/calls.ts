@@ -6,6 +6,7 @@ import type { Caller } from '../access/caller.ts';
 import type { BackupAnswers } from '../backup/service.ts';
 import {
   DELETE_GROUP_LEVEL,
+  LASTING_SLEEP_LEVEL,
   RELAY_LEVEL,
   STEPS_LEVEL,
   STUCK_SENDS_LEVEL,
@@ -17,6 +18,7 @@ import { VERSION } from '../runtime/version.ts';
 import { serveCatchUp } from './admin/catch-up-all.ts';
 import { deleteGroup } from './admin/delete-group.ts';
 import { DESCRIBE_HANDLERS } from './admin/describe.ts';
+import { discardDamagedGroups } from './admin/discard-damaged.ts';
 import { GROUP_HANDLERS, parkedGroups } from './admin/groups.ts';
 import { MOVE_HANDLERS } from './admin/operations.ts';
 import { maySee, OverviewService } from './admin/overview-service.ts';
@@ -41,6 +43,7 @@ const FIRST_EPOCH = 1;
 const REQUEST_LEVELS: Readonly<Record<number, number>> = {
   [REQUEST_TYPES.DISCARD_EMITS]: STUCK_SENDS_LEVEL,
   [REQUEST_TYPES.DELETE_GROUP]: DELETE_GROUP_LEVEL,
+  [REQUEST_TYPES.DISCARD_DAMAGED_GROUPS]: LASTING_SLEEP_LEVEL,
   [REQUEST_TYPES.RELAY]: RELAY_LEVEL,
   [REQUEST_TYPES.WORK]: RELAY_LEVEL,
   [REQUEST_TYPES.LIST_TIMERS]: TIMERS_LEVEL,
@@ -119,6 +122,7 @@ const HANDLERS: Handlers<Exclude<keyof SmallCalls, keyof BackupAnswers | 'GetOve
   ...MOVE_HANDLERS,
   ...TIMER_HANDLERS,
   DeleteGroup: deleteGroup,
+  DiscardDamagedGroups: discardDamagedGroups,
   GetCapabilities: async ({ limits: all, state: { featureLevel } }) => {
     const { messageBytesMax, requestBytesMax, requestMessagesMax, groupBytesMax } = all;
     const limits = { messageBytesMax, requestBytesMax, requestMessagesMax, groupBytesMax };

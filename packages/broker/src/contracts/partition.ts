@@ -5,6 +5,7 @@ import type { AppendAnswer, AppendBatch, Offset, TopicId, WriterOpening, WriterP
 import type { PartitionDispatch } from './consume.ts';
 import type { PartitionTimers, TimerFigures } from './partition-timers.ts';
 import type { FoundGroups, GroupPage } from './sleep.ts';
+import type { SleepDamage } from './sleep-damage.ts';
 import type { PartitionAdministration, SubscriptionId } from './subscription.ts';
 
 /** A partition's replica on this node. */
@@ -60,6 +61,8 @@ export interface Partition {
   listGroups(from: number, prefix: string, applied: number): Promise<GroupPage>;
   /** The partition's groups that have no route. */
   sleepingCount(): number;
+  /** The sleep commands that this replica has found damaged on all replicas; null: none. */
+  sleepDamage(): SleepDamage | null;
   /**
    * Resolves when the high watermark passes `offset`, or groups leave, or the partition closes, or
    * `signal` aborts.

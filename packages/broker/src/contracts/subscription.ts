@@ -18,6 +18,7 @@ import type { Offset, TopicId } from './cluster.ts';
 import type { PartitionDeletion } from './deletion.ts';
 import type { PartitionMoves } from './move.ts';
 import type { GroupResult, PartitionPlan, PlannedGroup } from './repair.ts';
+import type { SleepLoss } from './sleep-damage.ts';
 import type { PartitionSteps, UnsentToGroup } from './steps.ts';
 import type { PartitionTraffic } from './traffic.ts';
 
@@ -207,6 +208,12 @@ export interface PartitionAdministration extends PartitionDeletion, PartitionMov
   traffic(groupsMax: number, deadline: number): Promise<PartitionTraffic>;
   /** Why the groups stay awake although the topic is nearly full. Since feature level 9. */
   awakeGroups(deadline: number): Promise<AwakeCount>;
+  /**
+   * Gives up the sleep command at `entry`, and the earlier ones that the leader has found damaged.
+   * It first makes sure that no replica can read them. Returns all that is given up until `entry`.
+   * Since feature level 9.
+   */
+  discardDamaged(entry: number, deadline: number): Promise<SleepLoss>;
   /**
    * A job of an operation, see {@link PositionChange}. Resolves when it is committed and applied.
    */

@@ -6,6 +6,7 @@ import type { DeadLetterWriter } from '../contracts/consume.ts';
 import type { PartitionMoves } from '../contracts/move.ts';
 import type { LocalPartitions, Partition } from '../contracts/partition.ts';
 import type { FoundGroups } from '../contracts/sleep.ts';
+import { discardCommandLine } from '../contracts/sleep-damage.ts';
 import type { EmitWriter, ForwardedPosition, PartitionSteps } from '../contracts/steps.ts';
 import type { ControlContext } from '../control/context.ts';
 import type { LocalReplica } from '../control/member/placement-watcher.ts';
@@ -33,6 +34,8 @@ import { RepeatLog } from '../runtime/repeat-log.ts';
 
 /** Above all positions of an outbox. */
 const POSITION_MAX = 2 ** 52;
+const DAMAGED_SLEEP =
+  'no replica can read an entry with sleeping groups, so retention frees no later file; see runbook 22';
 const LATE_HAND_OVER =
   'a hand-over could not commit all settlements in time, so messages may repeat; look for slow disks or busy nodes';
 
@@ -207,6 +210,13 @@ export class NodePartitions implements LocalPartitions {
       },
       onLateHandOver: () =>
         this.#warnings.note('hand-over', LATE_HAND_OVER, { topic: wanted.topic.name, partition }),
+      onDamagedSleep: (entry) =>
+        this.#warnings.note(`sleep of ${shard}`, DAMAGED_SLEEP, {
+          topic: wanted.topic.name,
+          partition,
+          entry,
+          command: discardCommandLine(wanted.topic.name, partition, entry),
+        }),
       settings: () => state.shardOwner(shard)?.topic ?? wanted.topic,
       openShard: (stateMachine) =>
         host.open({

@@ -29,6 +29,7 @@ const METHOD_NUMBERS: Readonly<Record<Method, number>> = {
   remainders: 11,
   traffic: 12,
   awakeGroups: 112,
+  discardDamaged: 113,
   plan: 13,
   repair: 14,
   offsetAt: 15,
@@ -48,6 +49,7 @@ const METHOD_NUMBERS: Readonly<Record<Method, number>> = {
   statePage: 108,
 };
 const METHODS = Object.keys(METHOD_NUMBERS) as Method[];
+const ACTIONS: readonly Method[] = ['act', 'discardStay', 'deleteStay', 'discardDamaged'];
 /** Names of fields that are bytes. */
 const BYTES: readonly string[] = ['replacement', 'records', 'headMessage', 'stored'];
 
@@ -62,7 +64,7 @@ export const ADMINISTRATION: LeaderCall<MethodCall, unknown> = {
   kind: CALL_KINDS.administration,
   request: { encode: encodeCall, decode: decodeCall },
   answer: { encode: (result) => [Uint8Array.of(VERSION), toJson(result)], decode: decodeResult },
-  isAction: ({ method }) => method === 'act' || method === 'discardStay' || method === 'deleteStay',
+  isAction: ({ method }) => ACTIONS.includes(method),
   async handle({ partitions }, { shard, method, values }, deadline) {
     const administration = partitions.get(shard)?.administration;
     if (administration === undefined) {

@@ -21,6 +21,7 @@ import type {
 } from '../contracts/partition.ts';
 import type { PartitionTimers, TimerFigures } from '../contracts/partition-timers.ts';
 import type { FoundGroups, GroupPage } from '../contracts/sleep.ts';
+import type { SleepDamage } from '../contracts/sleep-damage.ts';
 import type { PartitionAdministration } from '../contracts/subscription.ts';
 import { refusalWithoutLeader } from './leader/append/appender.ts';
 import { defaultSubscriptionLimits, type SubscriptionLimits } from './leader/dispatch/limits.ts';
@@ -38,6 +39,7 @@ import type { RecordSource } from './read/record-source.ts';
 import { WatermarkWaiters } from './read/watermark-waiters.ts';
 import { ReplicaDispatch } from './replica-dispatch.ts';
 import { AwakeNames } from './sleep/awake-names.ts';
+import { DamagedCommands } from './sleep/damaged-commands.ts';
 import { findGroups, listGroups, screenGroups } from './sleep/group-directory.ts';
 import type { NameFilters } from './sleep/name-filter.ts';
 import { SleepingGroups } from './sleep/sleeping-groups.ts';
@@ -93,6 +95,7 @@ class LocalPartition implements OpenPartition {
   readonly #waiters: WatermarkWaiters;
   readonly #changes: ChangeLog;
   readonly #log: LogReader;
+  readonly #damaged: DamagedCommands;
   readonly #sleeping: SleepingGroups;
   readonly #awake: AwakeNames;
   readonly #acrossTerms: AcrossTerms;
@@ -116,7 +119,8 @@ class LocalPartition implements OpenPartition {
     this.#waiters = new WatermarkWaiters(config.waitersMax);
     this.#changes = new ChangeLog(state, clock);
     this.#log = new LogReader(state, source, clock);
-    this.#sleeping = new SleepingGroups({ ...options, state, shardId: options.shard });
+    this.#damaged = new DamagedCommands({ ...options, state });
+    this.#sleeping = new SleepingGroups({ ...options, state, shardId: options.shard, source: this.#damaged });
     this.#awake = new AwakeNames({ ...options, state });
     this.#acrossTerms = new AcrossTerms(clock);
     this.#remover = new RouteRemover({ ...options, state, lifetime: this.#lifetime });
@@ -139,7 +143,10 @@ class LocalPartition implements OpenPartition {
     this.#shard = await openShard(this.state);
     this.#followLeadership();
     this.#sleeping.prepare();
-    this.#lifetime.every(config.retentionIntervalMilliseconds, () => this.#sleeping.prepare());
+    this.#lifetime.every(config.retentionIntervalMilliseconds, () => {
+      this.#sleeping.prepare();
+      void this.#damaged.review();
+    });
   }
 
   /** Ends, begins or confirms a term, as Raft has told. */
@@ -167,6 +174,7 @@ class LocalPartition implements OpenPartition {
       shardId: options.shard,
       log: this.#log,
       sleeping: this.#sleeping,
+      damagedCommands: this.#damaged,
       remover: this.#remover,
       limits: options.subscriptionLimits ?? defaultSubscriptionLimits,
     });
@@ -276,6 +284,10 @@ class LocalPartition implements OpenPartition {
     const { count, hasBegun, lasting } = this.state.sleep;
     const groups = count - lasting.sums.former + this.groupCount();
     return hasBegun ? Math.max(0, groups - this.#options.routes.count()) : 0;
+  }
+
+  sleepDamage(): SleepDamage | null {
+    return this.#damaged.report();
   }
 
   timerFigures(): TimerFigures {

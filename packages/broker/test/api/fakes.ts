@@ -150,6 +150,7 @@ export class FakePartition {
       groupCount: () => this.sequences.size,
       previewRetention: () => Promise.reject(new Error('this fake has no retention')),
       sleepingCount: () => 0,
+      sleepDamage: () => null,
       screenGroups: () => [],
       findGroups: async () => ({ applied: 1, groups: [] }),
       listGroups: () => Promise.reject(new Error('no group of this fake sleeps')),

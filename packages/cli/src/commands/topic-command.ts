@@ -122,6 +122,26 @@ export async function deleteTopic(
   await say(terminal, options, { deleted: name, ...report }, `topic ${name} deleted${emits}`);
 }
 
+/** `topic discard-damaged` */
+export async function discardDamaged(
+  terminal: Terminal,
+  options: TopicOptions & ConfirmOptions & { readonly partition: number; readonly entry: number },
+): Promise<void> {
+  const { topic, partition, entry } = options;
+  const outlook = `When retention has removed entry ${entry}, they begin again at sequence 1 without a state.`;
+  await confirm(
+    terminal,
+    options,
+    async () =>
+      `This gives up the unreadable sleeping groups in partition ${partition} of topic ${topic}, with their states and timers. ${outlook}`,
+  );
+  const lost = await withAdmin(options, (admin, call) =>
+    admin.topics.discardDamaged(topic, partition, entry, call),
+  );
+  const text = `Gave up ${count(lost.groups, 'group')} with ${count(lost.timers, 'timer')}. ${outlook}`;
+  await say(terminal, options, lost, text);
+}
+
 /** `topic discard-emits` */
 export async function discardEmits(
   terminal: Terminal,

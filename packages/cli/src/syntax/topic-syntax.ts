@@ -47,4 +47,9 @@ export function addTopicCommands({ root, leaf, run, terminal }: CommandLine): vo
   leaf(topic, 'discard-emits <topic>', 'Give up the unsent emits of a deleted topic.')
     .option(...YES)
     .action(run(commands, 'discardEmits'));
+  leaf(topic, 'discard-damaged <topic>', 'Give up sleeping groups that no replica can read.')
+    .argument('<partition>', 'the partition that doctor names', wholeNumber(0))
+    .argument('<entry>', 'the log entry that doctor names', wholeNumber(1))
+    .option(...YES)
+    .action(run(commands, 'discardDamaged'));
 }

@@ -48,6 +48,10 @@ async function seriatim(
     AlterTopic: change('alter', { topic }),
     DeleteTopic: change('delete'),
     DiscardEmits: change('discard'),
+    DiscardDamagedGroups: unaryHandler(async ({ partition, entry }: { partition: number; entry: number }) => {
+      if (partition === 2 && entry === 40) changes.push('discard');
+      return { groups: 3, timers: 1 };
+    }),
     DeleteGroup: unaryHandler(async ({ group }: { group: string }) => {
       if (group !== 'typo') changes.push('delete');
       return { existed: group !== 'typo' };
@@ -133,6 +137,10 @@ describe('on a terminal', () => {
       'This deletes topic t with 1,500 messages and all its subscriptions. Its unsent emits are dropped.\n',
     ],
     ['topic discard-emits t', 'This drops the unsent emits of the deleted topic t.\n'],
+    [
+      'topic discard-damaged t 2 40',
+      'This gives up the unreadable sleeping groups in partition 2 of topic t, with their states and timers. When retention has removed entry 40, they begin again at sequence 1 without a state.\n',
+    ],
     ['subscription alter t s --no-retain-unread', REMOVAL],
     ['subscription delete t s', REMOVAL],
     [

@@ -3,6 +3,7 @@ import {
   type DeleteTopicResponse,
   type DescribeTopicResponse,
   type DescribeTrafficResponse,
+  type DiscardDamagedGroupsResponse,
   type PreviewRetentionResponse,
   protoName,
   type TopicInfo,
@@ -32,7 +33,7 @@ import {
 } from '../contracts/arguments.ts';
 import { toSeriatimError } from '../contracts/error.ts';
 import type { LegacyRetentionOption } from '../contracts/legacy.ts';
-import { nameText, rounded, uint32, uint64 } from '../contracts/request-checks.ts';
+import { nameText, partitionNumber, rounded, uint32, uint64 } from '../contracts/request-checks.ts';
 
 /** The options of {@link TopicCalls.delete}. */
 export interface DeleteTopicOptions extends CallOptions {
@@ -82,6 +83,19 @@ export interface TopicCalls {
    * topic that exists. Throws UNKNOWN_TOPIC if no such topic has any, and UNSUPPORTED.
    */
   discardEmits(name: string, options?: CallOptions): Promise<void>;
+
+  /**
+   * Gives up the sleeping groups that no replica can read, with their states and timers, so that
+   * retention can go on. `doctor` names the partition and the log entry. When retention has removed
+   * that entry, the groups begin again without a state. Throws INVALID_REQUEST if the entry is not
+   * damaged, UNKNOWN_TOPIC, UNKNOWN_PARTITION and UNSUPPORTED.
+   */
+  discardDamaged(
+    topic: string,
+    partition: number,
+    entry: number,
+    options?: CallOptions,
+  ): Promise<DiscardDamagedGroupsResponse>;
 
   /**
    * Says what the partitions of a topic receive, which groups send most (up to 1,000), and which
@@ -216,6 +230,15 @@ export function topicCalls(sender: RequestSender): TopicCalls {
         callOptions(options),
         'UNKNOWN_TOPIC',
       );
+    },
+
+    async discardDamaged(topic, partition, entry, options = {}) {
+      const request = {
+        topic: nameText(topic, 'topic'),
+        partition: partitionNumber(partition, 'partition'),
+        entry: uint64()(entry, 'entry'),
+      };
+      return sender.call('DiscardDamagedGroups', request, callOptions(options));
     },
 
     async traffic(topic, topGroups, options = {}) {

@@ -180,10 +180,19 @@ export interface BrokerService extends ServiceDefinition {
    * feature level is below 9). UNAVAILABLE: NO_LEADER, NOT_LEADER, NOT_READY.
    */
   readonly DeleteGroup: MethodDefinition<DeleteGroupRequest, DeleteGroupResponse>;
+  /**
+   * Gives up the sleeping groups of log entries that no replica can read, with their states and
+   * timers, so that retention can go on. The groups fail with RECORDS_DAMAGED until retention has
+   * removed their entry. Then they begin again at sequence 1 without a state. It is safe to repeat.
+   * INVALID_ARGUMENT: INVALID_REQUEST (the entry is readable, or has no such groups). NOT_FOUND:
+   * UNKNOWN_TOPIC, UNKNOWN_PARTITION. UNAVAILABLE: NOT_LEADER, NOT_READY (a replica that may have
+   * the entry is silent). UNIMPLEMENTED: UNSUPPORTED below feature level 9.
+   */
+  readonly DiscardDamagedGroups: MethodDefinition<DiscardDamagedGroupsRequest, DiscardDamagedGroupsResponse>;
 }
 
 /** Any RPC of Broker. */
-export type BrokerMethod = 'GetCapabilities' | 'DescribeCluster' | 'CreateTopic' | 'ListTopics' | 'DescribeTopic' | 'AlterTopic' | 'DeleteTopic' | 'DiscardEmits' | 'InitProducer' | 'OpenWriter' | 'OrderedProduce' | 'OrderedProduceStream' | 'Produce' | 'Fetch' | 'GetRoute' | 'ListRoutes' | 'MoveGroups' | 'PinGroup' | 'DescribeTraffic' | 'ListOperations' | 'ListTimers' | 'CancelTimer' | 'DeleteGroup';
+export type BrokerMethod = 'GetCapabilities' | 'DescribeCluster' | 'CreateTopic' | 'ListTopics' | 'DescribeTopic' | 'AlterTopic' | 'DeleteTopic' | 'DiscardEmits' | 'InitProducer' | 'OpenWriter' | 'OrderedProduce' | 'OrderedProduceStream' | 'Produce' | 'Fetch' | 'GetRoute' | 'ListRoutes' | 'MoveGroups' | 'PinGroup' | 'DescribeTraffic' | 'ListOperations' | 'ListTimers' | 'CancelTimer' | 'DeleteGroup' | 'DiscardDamagedGroups';
 
 /** For clients, and for `server.addService`. */
 export const brokerService: BrokerService = {
@@ -210,6 +219,7 @@ export const brokerService: BrokerService = {
   ListTimers: smallMethod(BROKER_SERVICE_NAME, 'ListTimers'),
   CancelTimer: smallMethod(BROKER_SERVICE_NAME, 'CancelTimer'),
   DeleteGroup: smallMethod(BROKER_SERVICE_NAME, 'DeleteGroup'),
+  DiscardDamagedGroups: smallMethod(BROKER_SERVICE_NAME, 'DiscardDamagedGroups'),
 };
 
 /** Fully qualified name of the service, as health checks ask for it. */
@@ -640,6 +650,7 @@ export interface SmallCalls {
   readonly ListTimers: [ListTimersRequest, ListTimersResponse];
   readonly CancelTimer: [CancelTimerRequest, CancelTimerResponse];
   readonly DeleteGroup: [DeleteGroupRequest, DeleteGroupResponse];
+  readonly DiscardDamagedGroups: [DiscardDamagedGroupsRequest, DiscardDamagedGroupsResponse];
   readonly CreateSubscription: [CreateSubscriptionRequest, CreateSubscriptionResponse];
   readonly AlterSubscription: [AlterSubscriptionRequest, AlterSubscriptionResponse];
   readonly ListSubscriptions: [ListSubscriptionsRequest, ListSubscriptionsResponse];
@@ -749,6 +760,7 @@ export const REQUEST_TYPES = {
   DISCARD_EMITS: 63,
   LIST_STATES: 65,
   DELETE_GROUP: 66,
+  DISCARD_DAMAGED_GROUPS: 67,
 } as const;
 
 // MessageStatus
@@ -1220,6 +1232,22 @@ export interface DiscardEmitsRequest {
 }
 
 export type DiscardEmitsResponse = Record<never, never>;
+
+export interface DiscardDamagedGroupsRequest {
+  readonly topic: string;
+  readonly partition: number;
+  /**
+   * The log index that a finding of the overview names. The call also gives up the earlier entries
+   * that the partition's leader has found damaged.
+   */
+  readonly entry: number;
+}
+
+/** What is given up in the entries up to `entry`, by this call or an earlier one. */
+export interface DiscardDamagedGroupsResponse {
+  readonly groups: number;
+  readonly timers: number;
+}
 
 export type InitProducerRequest = Record<never, never>;
 

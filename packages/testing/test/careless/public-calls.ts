@@ -210,6 +210,10 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
       alter: () => ({ name: topic, changes: topicSettings(), options: call() }),
       delete: () => ({ name: topic, options: call() }),
       discardEmits: { given: () => ({ name: topic, options: call() }), refusal: 'UNKNOWN_TOPIC' },
+      discardDamaged: {
+        given: () => ({ topic, partition: 0, entry: 1, options: call() }),
+        refusal: 'INVALID_REQUEST',
+      },
       traffic: () => ({ topic, topGroups: 5, options: call() }),
       previewRetention: () => ({
         change: { topic, retentionMs: 1, retentionBytes: 1, subscription: 's', deleted: false },

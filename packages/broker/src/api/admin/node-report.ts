@@ -3,6 +3,7 @@ import { addCause, largestCauses } from '../../contracts/causes.ts';
 import type { PathReport } from '../../contracts/cluster.ts';
 import type { ClockHealth } from '../../contracts/node-time.ts';
 import type { KeptMessages, StuckGroups, SubscriptionFigures } from '../../contracts/repair.ts';
+import type { SleepDamage } from '../../contracts/sleep-damage.ts';
 import type { OutboxFigures } from '../../contracts/steps.ts';
 import { partitionStatus } from '../../partition-calls/status.ts';
 import { CALL_KINDS, type PeerCall } from '../../peer/call.ts';
@@ -49,6 +50,8 @@ export interface NodeReport extends NodeHealth {
     readonly behind: readonly number[];
   }[];
   readonly subscriptions: readonly SubscriptionFigures[];
+  /** From followers too, because they serve look-ups. Nodes of earlier releases do not report it. */
+  readonly sleepDamage?: readonly (SleepDamage & { readonly shard: number })[];
 }
 
 /** Asks a node for {@link reportOf}. */
@@ -66,10 +69,13 @@ export async function reportOf(
   const slices = timeSlices(clock);
   const led: NodeReport['partitions'][number][] = [];
   const figures: SubscriptionFigures[] = [];
+  const sleepDamage: (SleepDamage & { shard: number })[] = [];
   for (const partition of partitions.all()) {
     if (slices.over) await slices.next();
     const shard = partition.shard.id;
     const owner = state.shardOwner(shard);
+    const damage = partition.sleepDamage();
+    if (damage !== null) sleepDamage.push({ ...damage, shard });
     if (!partition.dispatch.leads || owner === undefined) continue;
     const replicas = replicaInfos(owner.partition, partitionStatus(partition), node);
     const behind = replicas.flatMap((replica) => (replica.reason === '' ? [] : replica.node));
@@ -82,7 +88,7 @@ export async function reportOf(
     });
     figures.push(...(await partition.dispatch.figures()));
   }
-  return { ...health, node, partitions: led, subscriptions: [...sumFigures(figures).values()] };
+  return { ...health, node, partitions: led, subscriptions: [...sumFigures(figures).values()], sleepDamage };
 }
 
 /** Adds up the figures of each subscription. */

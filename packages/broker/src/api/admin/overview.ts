@@ -21,6 +21,7 @@ import {
 import { isBehindCutLink, linkFindings } from './link-findings.ts';
 import { type NodeReport, sumFigures } from './node-report.ts';
 import { leftOutboxFindings, outboxFindings, sendingTopicFindings } from './outbox-findings.ts';
+import { sleepFindings } from './sleep-findings.ts';
 
 const NO_FIGURES: SubscriptionFigures = {
   id: 0,
@@ -84,6 +85,7 @@ export function overviewOf(
     };
     const found = [
       ...topicFindings(summary, record, fullTopics.get(id)),
+      ...sleepFindings(record, reports),
       ...leftOutboxFindings(record, led, state),
     ];
     for (const { id: subscription, name, paused } of state.subscriptions(id)) {

@@ -8,6 +8,7 @@ import type {
 } from '../../contracts/cluster.ts';
 import type { LogReader } from '../read/log-reader.ts';
 import type { RecordSource } from '../read/record-source.ts';
+import type { DamagedCommands } from '../sleep/damaged-commands.ts';
 import type { SleepingGroups } from '../sleep/sleeping-groups.ts';
 import type { GroupNumber } from '../state/group-key.ts';
 import { Appender } from './append/appender.ts';
@@ -41,6 +42,7 @@ export interface LeaderOptions extends LeaderContext {
   readonly source: RecordSource;
   readonly log: LogReader;
   readonly sleeping: SleepingGroups;
+  readonly damagedCommands: DamagedCommands;
   readonly remover: RouteRemover;
   readonly limits: SubscriptionLimits;
 }

@@ -1,6 +1,7 @@
 import type { Entry } from '@seriatim/raft';
 import type { RemoveBefore } from './command.ts';
 import type { CommandTarget } from './command-target.ts';
+import type { GroupNumber } from './group-key.ts';
 import { mustHold } from './shard-fault.ts';
 
 /** Applies a removeBefore command. Sleeping groups end with their last messages. */
@@ -13,6 +14,7 @@ export function applyRemoveBefore(state: CommandTarget, command: RemoveBefore, e
   state.deleted.removeBefore(state.lowWatermark);
   state.firstIndex = Math.max(state.firstIndex, command.firstIndex);
   const freed = state.sleep.removeBefore(state.lowWatermark);
-  state.listeners.notify((listener) => listener.freed?.(freed));
+  const discarded = state.sleep.removeDiscarded(state.firstIndex);
+  state.listeners.notify((listener) => listener.freed?.(Math.min(freed, discarded) as GroupNumber));
   state.listeners.notify((listener) => listener.removed?.(state.lowWatermark, state.firstIndex));
 }

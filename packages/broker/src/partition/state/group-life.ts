@@ -78,6 +78,8 @@ export function applyLastingWake(state: CommandTarget, { bounds, records }: Last
   let freed = Number.POSITIVE_INFINITY;
   for (const record of records) {
     if (!sleep.lasting.isLive(record)) continue;
+    // Retention may have removed the states of a discarded record.
+    if (sleep.lasting.isDiscarded(record.index)) continue;
     const lasting = withParts(record);
     if (!hasEnded(state, lasting)) {
       restoreLasting(state, lasting);

@@ -94,6 +94,19 @@ export class LastingRecords {
     return ((this.#commands.get(index)?.live ?? 0n) & bitOf(position)) !== 0n;
   }
 
+  /**
+   * True if an operator has given up the live records of this command. They never wake, and they
+   * end when retention removes the command. The mark is a `firstIndex` that keeps no entry.
+   */
+  isDiscarded(index: number): boolean {
+    return this.#commands.get(index)?.firstIndex === NEVER;
+  }
+
+  /** The commands that are {@link isDiscarded}, in rising order. */
+  discarded(): LastingCommand[] {
+    return [...this.#commands.values()].filter(({ firstIndex }) => firstIndex === NEVER);
+  }
+
   /** The states of a live record that no reset or deletion has cleared since. */
   validStates({ record, parts }: LastingRecord): readonly SleepingState[] {
     if (this.#clearedAt.size === 0) return parts.states;
@@ -135,7 +148,22 @@ export class LastingRecords {
     const command = this.#count(this.#commands.get(index) as LastingCommand, record, -1);
     if (command.records === 0) this.#commands.delete(index);
     else this.#commands.set(index, command.timers === 0 ? { ...command, firstDue: NEVER } : command);
-    if (this.#commands.size === 0) this.#clearedAt.clear();
+    if (this.#commands.size === 0) this.#startAfresh();
+  }
+
+  /**
+   * Drops the discarded commands that retention has removed. Only their records knew their states
+   * and the bytes of their timers, so these sums stay too high until no command is left.
+   */
+  removeBefore(firstIndex: number): void {
+    for (const command of this.#commands.values()) {
+      if (command.index >= firstIndex) return;
+      if (!this.isDiscarded(command.index)) continue;
+      for (const sum of ['records', 'former', 'timers', 'copyBytes'] as const)
+        this.#sums[sum] -= command[sum];
+      this.#commands.delete(command.index);
+      if (this.#commands.size === 0) this.#startAfresh();
+    }
   }
 
   /** Raises the bounds of a command. They only rise, because its live records only get fewer. */
@@ -201,6 +229,13 @@ export class LastingRecords {
       this.#commands.set(index, { ...bounds, index, checkedAt, live, records, former, timers, copyBytes });
       yield;
     }
+  }
+
+  /** An image leaves out a table without commands, so such a table must equal a new one. */
+  #startAfresh(): void {
+    this.#sums.timerBytes = 0;
+    this.#states.clear();
+    this.#clearedAt.clear();
   }
 
   /** Adds a record to the sums or takes it away, and returns its changed command. */

@@ -63,6 +63,8 @@ export interface NodeServices {
   readonly onCleanup: (milliseconds: number) => void;
   /** Called when a hand-over has ended the leadership before all settlements had their answers. */
   readonly onLateHandOver?: () => void;
+  /** Called when it turns out that no replica can read a command with live lasting records. */
+  readonly onDamagedSleep?: (index: number) => void;
   /**
    * For how many milliseconds the node that runs a worker's session has been silent. It is 0 if
    * that node answers, and for the session of a client.

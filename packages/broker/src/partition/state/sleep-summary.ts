@@ -71,7 +71,13 @@ export class SleepSummary {
     this.lasting.remove(lasting);
     if (left > 0) this.#lastingCounts.set(range, left);
     else this.#lastingCounts.delete(range);
-    return left > 0 ? Number.POSITIVE_INFINITY : range * RANGE;
+    return Math.min(left > 0 ? Number.POSITIVE_INFINITY : range * RANGE, this.#freeDiscarded());
+  }
+
+  /** Ends the discarded records before this index. Returns the lowest freed number, or infinity. */
+  removeDiscarded(firstIndex: number): number {
+    this.lasting.removeBefore(firstIndex);
+    return this.#freeDiscarded();
   }
 
   /** Drops the ranges whose groups have all ended. Returns the lowest freed number, or infinity. */
@@ -139,6 +145,13 @@ export class SleepSummary {
   *readLasting(reader: ByteReader): Generator<void> {
     yield* readMap(reader, this.#lastingCounts);
     yield* this.lasting.read(reader);
+  }
+
+  /** The numbers of discarded records are unknown, so they are free only when no record is live. */
+  #freeDiscarded(): number {
+    if (this.lasting.sums.records > 0 || this.#lastingCounts.size === 0) return Number.POSITIVE_INFINITY;
+    this.#lastingCounts.clear();
+    return FIRST_GROUP;
   }
 
   #note(group: GroupNumber, lastTimestamp: number): void {

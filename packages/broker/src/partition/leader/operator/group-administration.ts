@@ -16,6 +16,7 @@ import type {
   SubscriptionGeneration,
 } from '../../../contracts/move.ts';
 import type { GroupResult, PartitionPlan, PlannedGroup } from '../../../contracts/repair.ts';
+import type { SleepLoss } from '../../../contracts/sleep-damage.ts';
 import type {
   ForwardedPosition,
   GroupOutbox,
@@ -83,6 +84,7 @@ import type { Outboxes } from '../steps/outboxes.ts';
 import { type StatePageOptions, statePage } from '../steps/state-page.ts';
 import { committed } from '../term/committed.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
+import { type DamageDiscardOptions, discardDamaged } from './damage-discard.ts';
 import { GroupDeletion, type GroupDeletionOptions } from './group-deletion.ts';
 import { explain } from './group-explanation.ts';
 import { GroupOperator } from './group-operator.ts';
@@ -105,6 +107,7 @@ export interface GroupAdministrationOptions
   extends Pick<SubscriptionsContext, 'limits' | 'log' | 'partition' | 'term' | 'sleep'>,
     Pick<LeaderContext, 'acrossTerms' | 'catchUp'>,
     AwakeCountOptions,
+    DamageDiscardOptions,
     StatePageOptions,
     LaterStaysOptions,
     MovedStatesOptions {
@@ -440,6 +443,10 @@ export class GroupAdministration implements PartitionAdministration {
 
   awakeGroups(deadline: number): Promise<AwakeCount> {
     return this.#by(deadline, () => countAwake(this.#options));
+  }
+
+  discardDamaged(entry: number, deadline: number): Promise<SleepLoss> {
+    return this.#by(deadline, () => discardDamaged(this.#options, entry));
   }
 
   traffic(groupsMax: number, deadline: number): Promise<PartitionTraffic> {

@@ -111,6 +111,9 @@ export class StateCarrier {
       for (const { index, bytes } of entries) if (index < after) add(index, bytes);
     for (const { firstIndex, copyBytes } of state.sleep.lasting.before('firstIndex', after))
       add(firstIndex, copyBytes);
+    const discarded = state.sleep.lasting.discarded().findLast(({ index }) => index < after);
+    // Discarded groups can begin again only when their command is gone, so that is worth any copy.
+    const forced = discarded === undefined ? -1 : placeOf(segments, discarded.index);
     let end = 0;
     let copied = 0;
     let freed = 0;
@@ -120,6 +123,7 @@ export class StateCarrier {
       if (copied === 0) continue;
       freed += bytes;
       if (freed >= GAIN_MIN * copied) end = lastIndex + 1;
+      if (at === forced) end = lastIndex + 1;
     }
     return end;
   }

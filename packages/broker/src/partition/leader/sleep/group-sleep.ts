@@ -275,7 +275,9 @@ export class GroupSleep {
     const areLasting = bounds !== null || records.some(isLasting);
     const data = areLasting ? encodeLastingWake({ bounds, records }) : encodeWake(records);
     const closingNames = records.map(({ data, nameStart, nameEnd }) => nameKey(data, nameStart, nameEnd));
+    this.#requireKept(records);
     await appender.commitChange(data, { closing: [], closingNames, arriving: [] });
+    this.#requireKept(records);
     // Another group can have the number of one that has ended.
     const woken = records.filter(({ group, routeEpoch }) => state.records.routeEpoch(group) === routeEpoch);
     for (const { group, lastOffset } of woken) {
@@ -283,6 +285,14 @@ export class GroupSleep {
       this.woken.set(group, isChanged ? CHANGED : lastOffset);
     }
     return woken.map(({ group }) => group);
+  }
+
+  /** A discarded record never wakes, even if a cache has it, or its command is readable again. */
+  #requireKept(records: readonly SleepRecord[]): void {
+    const lost = records.find(({ index }) => this.#options.state.sleep.lasting.isDiscarded(index));
+    if (lost === undefined) return;
+    const message = `an operator has given up the sleeping groups of entry ${lost.index}; they can begin again when retention has removed it`;
+    throw new RefusalError('RECORDS_DAMAGED', message);
   }
 
   async #proposeSleep(data: Uint8Array, closing: readonly GroupNumber[], hasRecords: boolean): Promise<void> {
