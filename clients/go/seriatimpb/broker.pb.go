@@ -99,6 +99,8 @@ const (
 	RequestType_REQUEST_TYPE_LIST_STATES RequestType = 65
 	// It needs feature level 9.
 	RequestType_REQUEST_TYPE_DELETE_GROUP RequestType = 66
+	// It needs feature level 9.
+	RequestType_REQUEST_TYPE_DISCARD_DAMAGED_GROUPS RequestType = 67
 )
 
 // Enum value maps for RequestType.
@@ -170,6 +172,7 @@ var (
 		63: "REQUEST_TYPE_DISCARD_EMITS",
 		65: "REQUEST_TYPE_LIST_STATES",
 		66: "REQUEST_TYPE_DELETE_GROUP",
+		67: "REQUEST_TYPE_DISCARD_DAMAGED_GROUPS",
 	}
 	RequestType_value = map[string]int32{
 		"REQUEST_TYPE_UNSPECIFIED":               0,
@@ -238,6 +241,7 @@ var (
 		"REQUEST_TYPE_DISCARD_EMITS":             63,
 		"REQUEST_TYPE_LIST_STATES":               65,
 		"REQUEST_TYPE_DELETE_GROUP":              66,
+		"REQUEST_TYPE_DISCARD_DAMAGED_GROUPS":    67,
 	}
 )
 
@@ -1882,6 +1886,121 @@ func (*DiscardEmitsResponse) Descriptor() ([]byte, []int) {
 	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{21}
 }
 
+type DiscardDamagedGroupsRequest struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Topic     string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	Partition uint32                 `protobuf:"varint,2,opt,name=partition,proto3" json:"partition,omitempty"`
+	// The log index that a finding of the overview names. The call also gives up the earlier
+	// entries that the partition's leader has found damaged.
+	Entry         uint64 `protobuf:"varint,3,opt,name=entry,proto3" json:"entry,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DiscardDamagedGroupsRequest) Reset() {
+	*x = DiscardDamagedGroupsRequest{}
+	mi := &file_seriatim_v1_broker_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DiscardDamagedGroupsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DiscardDamagedGroupsRequest) ProtoMessage() {}
+
+func (x *DiscardDamagedGroupsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_broker_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DiscardDamagedGroupsRequest.ProtoReflect.Descriptor instead.
+func (*DiscardDamagedGroupsRequest) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *DiscardDamagedGroupsRequest) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *DiscardDamagedGroupsRequest) GetPartition() uint32 {
+	if x != nil {
+		return x.Partition
+	}
+	return 0
+}
+
+func (x *DiscardDamagedGroupsRequest) GetEntry() uint64 {
+	if x != nil {
+		return x.Entry
+	}
+	return 0
+}
+
+// What is given up in the entries up to `entry`, by this call or an earlier one.
+type DiscardDamagedGroupsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Groups        uint64                 `protobuf:"varint,1,opt,name=groups,proto3" json:"groups,omitempty"`
+	Timers        uint64                 `protobuf:"varint,2,opt,name=timers,proto3" json:"timers,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DiscardDamagedGroupsResponse) Reset() {
+	*x = DiscardDamagedGroupsResponse{}
+	mi := &file_seriatim_v1_broker_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DiscardDamagedGroupsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DiscardDamagedGroupsResponse) ProtoMessage() {}
+
+func (x *DiscardDamagedGroupsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_broker_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DiscardDamagedGroupsResponse.ProtoReflect.Descriptor instead.
+func (*DiscardDamagedGroupsResponse) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *DiscardDamagedGroupsResponse) GetGroups() uint64 {
+	if x != nil {
+		return x.Groups
+	}
+	return 0
+}
+
+func (x *DiscardDamagedGroupsResponse) GetTimers() uint64 {
+	if x != nil {
+		return x.Timers
+	}
+	return 0
+}
+
 type InitProducerRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1890,7 +2009,7 @@ type InitProducerRequest struct {
 
 func (x *InitProducerRequest) Reset() {
 	*x = InitProducerRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[22]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1902,7 +2021,7 @@ func (x *InitProducerRequest) String() string {
 func (*InitProducerRequest) ProtoMessage() {}
 
 func (x *InitProducerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[22]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1915,7 +2034,7 @@ func (x *InitProducerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InitProducerRequest.ProtoReflect.Descriptor instead.
 func (*InitProducerRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{22}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{24}
 }
 
 type InitProducerResponse struct {
@@ -1931,7 +2050,7 @@ type InitProducerResponse struct {
 
 func (x *InitProducerResponse) Reset() {
 	*x = InitProducerResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[23]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1943,7 +2062,7 @@ func (x *InitProducerResponse) String() string {
 func (*InitProducerResponse) ProtoMessage() {}
 
 func (x *InitProducerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[23]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1956,7 +2075,7 @@ func (x *InitProducerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InitProducerResponse.ProtoReflect.Descriptor instead.
 func (*InitProducerResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{23}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *InitProducerResponse) GetProducerId() uint64 {
@@ -2010,7 +2129,7 @@ type OpenWriterRequest struct {
 
 func (x *OpenWriterRequest) Reset() {
 	*x = OpenWriterRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[24]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2022,7 +2141,7 @@ func (x *OpenWriterRequest) String() string {
 func (*OpenWriterRequest) ProtoMessage() {}
 
 func (x *OpenWriterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[24]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2035,7 +2154,7 @@ func (x *OpenWriterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenWriterRequest.ProtoReflect.Descriptor instead.
 func (*OpenWriterRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{24}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *OpenWriterRequest) GetTopic() string {
@@ -2113,7 +2232,7 @@ type OpenWriterResponse struct {
 
 func (x *OpenWriterResponse) Reset() {
 	*x = OpenWriterResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[25]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2125,7 +2244,7 @@ func (x *OpenWriterResponse) String() string {
 func (*OpenWriterResponse) ProtoMessage() {}
 
 func (x *OpenWriterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[25]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2138,7 +2257,7 @@ func (x *OpenWriterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenWriterResponse.ProtoReflect.Descriptor instead.
 func (*OpenWriterResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{25}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *OpenWriterResponse) GetProducerId() uint64 {
@@ -2234,7 +2353,7 @@ type OrderedProduceRequest struct {
 
 func (x *OrderedProduceRequest) Reset() {
 	*x = OrderedProduceRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[26]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2246,7 +2365,7 @@ func (x *OrderedProduceRequest) String() string {
 func (*OrderedProduceRequest) ProtoMessage() {}
 
 func (x *OrderedProduceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[26]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2259,7 +2378,7 @@ func (x *OrderedProduceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderedProduceRequest.ProtoReflect.Descriptor instead.
 func (*OrderedProduceRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{26}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *OrderedProduceRequest) GetTopic() string {
@@ -2331,7 +2450,7 @@ type ListTimersRequest struct {
 
 func (x *ListTimersRequest) Reset() {
 	*x = ListTimersRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[27]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2343,7 +2462,7 @@ func (x *ListTimersRequest) String() string {
 func (*ListTimersRequest) ProtoMessage() {}
 
 func (x *ListTimersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[27]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2356,7 +2475,7 @@ func (x *ListTimersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTimersRequest.ProtoReflect.Descriptor instead.
 func (*ListTimersRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{27}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ListTimersRequest) GetTopic() string {
@@ -2393,7 +2512,7 @@ type ListTimersResponse struct {
 
 func (x *ListTimersResponse) Reset() {
 	*x = ListTimersResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[28]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2405,7 +2524,7 @@ func (x *ListTimersResponse) String() string {
 func (*ListTimersResponse) ProtoMessage() {}
 
 func (x *ListTimersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[28]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2418,7 +2537,7 @@ func (x *ListTimersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTimersResponse.ProtoReflect.Descriptor instead.
 func (*ListTimersResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{28}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ListTimersResponse) GetTimers() []*PendingTimer {
@@ -2456,7 +2575,7 @@ type DeleteGroupRequest struct {
 
 func (x *DeleteGroupRequest) Reset() {
 	*x = DeleteGroupRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[29]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2468,7 +2587,7 @@ func (x *DeleteGroupRequest) String() string {
 func (*DeleteGroupRequest) ProtoMessage() {}
 
 func (x *DeleteGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[29]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2481,7 +2600,7 @@ func (x *DeleteGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteGroupRequest.ProtoReflect.Descriptor instead.
 func (*DeleteGroupRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{29}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *DeleteGroupRequest) GetTopic() string {
@@ -2525,7 +2644,7 @@ type DeleteGroupResponse struct {
 
 func (x *DeleteGroupResponse) Reset() {
 	*x = DeleteGroupResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[30]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2537,7 +2656,7 @@ func (x *DeleteGroupResponse) String() string {
 func (*DeleteGroupResponse) ProtoMessage() {}
 
 func (x *DeleteGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[30]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2550,7 +2669,7 @@ func (x *DeleteGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteGroupResponse.ProtoReflect.Descriptor instead.
 func (*DeleteGroupResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{30}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *DeleteGroupResponse) GetExisted() bool {
@@ -2578,7 +2697,7 @@ type CancelTimerRequest struct {
 
 func (x *CancelTimerRequest) Reset() {
 	*x = CancelTimerRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[31]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2590,7 +2709,7 @@ func (x *CancelTimerRequest) String() string {
 func (*CancelTimerRequest) ProtoMessage() {}
 
 func (x *CancelTimerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[31]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2603,7 +2722,7 @@ func (x *CancelTimerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelTimerRequest.ProtoReflect.Descriptor instead.
 func (*CancelTimerRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{31}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *CancelTimerRequest) GetTopic() string {
@@ -2638,7 +2757,7 @@ type CancelTimerResponse struct {
 
 func (x *CancelTimerResponse) Reset() {
 	*x = CancelTimerResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[32]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2650,7 +2769,7 @@ func (x *CancelTimerResponse) String() string {
 func (*CancelTimerResponse) ProtoMessage() {}
 
 func (x *CancelTimerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[32]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2663,7 +2782,7 @@ func (x *CancelTimerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelTimerResponse.ProtoReflect.Descriptor instead.
 func (*CancelTimerResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{32}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *CancelTimerResponse) GetCancelled() bool {
@@ -2700,7 +2819,7 @@ type OrderedProduceResponse struct {
 
 func (x *OrderedProduceResponse) Reset() {
 	*x = OrderedProduceResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[33]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2712,7 +2831,7 @@ func (x *OrderedProduceResponse) String() string {
 func (*OrderedProduceResponse) ProtoMessage() {}
 
 func (x *OrderedProduceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[33]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2725,7 +2844,7 @@ func (x *OrderedProduceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderedProduceResponse.ProtoReflect.Descriptor instead.
 func (*OrderedProduceResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{33}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *OrderedProduceResponse) GetPartitionResponses() []*PartitionResponse {
@@ -2805,7 +2924,7 @@ type OrderedProduceCall struct {
 
 func (x *OrderedProduceCall) Reset() {
 	*x = OrderedProduceCall{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[34]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2817,7 +2936,7 @@ func (x *OrderedProduceCall) String() string {
 func (*OrderedProduceCall) ProtoMessage() {}
 
 func (x *OrderedProduceCall) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[34]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2830,7 +2949,7 @@ func (x *OrderedProduceCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderedProduceCall.ProtoReflect.Descriptor instead.
 func (*OrderedProduceCall) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{34}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *OrderedProduceCall) GetCall() uint64 {
@@ -2867,7 +2986,7 @@ type OrderedProduceReply struct {
 
 func (x *OrderedProduceReply) Reset() {
 	*x = OrderedProduceReply{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[35]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2879,7 +2998,7 @@ func (x *OrderedProduceReply) String() string {
 func (*OrderedProduceReply) ProtoMessage() {}
 
 func (x *OrderedProduceReply) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[35]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2892,7 +3011,7 @@ func (x *OrderedProduceReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderedProduceReply.ProtoReflect.Descriptor instead.
 func (*OrderedProduceReply) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{35}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *OrderedProduceReply) GetCall() uint64 {
@@ -2936,7 +3055,7 @@ type CallError struct {
 
 func (x *CallError) Reset() {
 	*x = CallError{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[36]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2948,7 +3067,7 @@ func (x *CallError) String() string {
 func (*CallError) ProtoMessage() {}
 
 func (x *CallError) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[36]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2961,7 +3080,7 @@ func (x *CallError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallError.ProtoReflect.Descriptor instead.
 func (*CallError) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{36}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *CallError) GetCode() string {
@@ -3023,7 +3142,7 @@ type PartitionResponse struct {
 
 func (x *PartitionResponse) Reset() {
 	*x = PartitionResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[37]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3035,7 +3154,7 @@ func (x *PartitionResponse) String() string {
 func (*PartitionResponse) ProtoMessage() {}
 
 func (x *PartitionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[37]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3048,7 +3167,7 @@ func (x *PartitionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionResponse.ProtoReflect.Descriptor instead.
 func (*PartitionResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{37}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *PartitionResponse) GetPartition() uint32 {
@@ -3110,7 +3229,7 @@ type PartitionError struct {
 
 func (x *PartitionError) Reset() {
 	*x = PartitionError{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[38]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3122,7 +3241,7 @@ func (x *PartitionError) String() string {
 func (*PartitionError) ProtoMessage() {}
 
 func (x *PartitionError) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[38]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3135,7 +3254,7 @@ func (x *PartitionError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionError.ProtoReflect.Descriptor instead.
 func (*PartitionError) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{38}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *PartitionError) GetPartition() uint32 {
@@ -3200,7 +3319,7 @@ type ProduceRequest struct {
 
 func (x *ProduceRequest) Reset() {
 	*x = ProduceRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[39]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3212,7 +3331,7 @@ func (x *ProduceRequest) String() string {
 func (*ProduceRequest) ProtoMessage() {}
 
 func (x *ProduceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[39]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3225,7 +3344,7 @@ func (x *ProduceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProduceRequest.ProtoReflect.Descriptor instead.
 func (*ProduceRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{39}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ProduceRequest) GetTopic() string {
@@ -3264,7 +3383,7 @@ type ProduceResponse struct {
 
 func (x *ProduceResponse) Reset() {
 	*x = ProduceResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[40]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3276,7 +3395,7 @@ func (x *ProduceResponse) String() string {
 func (*ProduceResponse) ProtoMessage() {}
 
 func (x *ProduceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[40]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3289,7 +3408,7 @@ func (x *ProduceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProduceResponse.ProtoReflect.Descriptor instead.
 func (*ProduceResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{40}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ProduceResponse) GetPartition() uint32 {
@@ -3355,7 +3474,7 @@ type FetchRequest struct {
 
 func (x *FetchRequest) Reset() {
 	*x = FetchRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[41]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3367,7 +3486,7 @@ func (x *FetchRequest) String() string {
 func (*FetchRequest) ProtoMessage() {}
 
 func (x *FetchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[41]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3380,7 +3499,7 @@ func (x *FetchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchRequest.ProtoReflect.Descriptor instead.
 func (*FetchRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{41}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *FetchRequest) GetTopic() string {
@@ -3511,7 +3630,7 @@ type FetchResponse struct {
 
 func (x *FetchResponse) Reset() {
 	*x = FetchResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[42]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3523,7 +3642,7 @@ func (x *FetchResponse) String() string {
 func (*FetchResponse) ProtoMessage() {}
 
 func (x *FetchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[42]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3536,7 +3655,7 @@ func (x *FetchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchResponse.ProtoReflect.Descriptor instead.
 func (*FetchResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{42}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *FetchResponse) GetPartition() uint32 {
@@ -3641,7 +3760,7 @@ type GetRouteRequest struct {
 
 func (x *GetRouteRequest) Reset() {
 	*x = GetRouteRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[43]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3653,7 +3772,7 @@ func (x *GetRouteRequest) String() string {
 func (*GetRouteRequest) ProtoMessage() {}
 
 func (x *GetRouteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[43]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3666,7 +3785,7 @@ func (x *GetRouteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRouteRequest.ProtoReflect.Descriptor instead.
 func (*GetRouteRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{43}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *GetRouteRequest) GetTopic() string {
@@ -3692,7 +3811,7 @@ type GetRouteResponse struct {
 
 func (x *GetRouteResponse) Reset() {
 	*x = GetRouteResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[44]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3704,7 +3823,7 @@ func (x *GetRouteResponse) String() string {
 func (*GetRouteResponse) ProtoMessage() {}
 
 func (x *GetRouteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[44]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3717,7 +3836,7 @@ func (x *GetRouteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRouteResponse.ProtoReflect.Descriptor instead.
 func (*GetRouteResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{44}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *GetRouteResponse) GetRoute() *Route {
@@ -3753,7 +3872,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[45]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3765,7 +3884,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[45]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3778,7 +3897,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{45}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Route) GetTopic() string {
@@ -3867,7 +3986,7 @@ type ListRoutesRequest struct {
 
 func (x *ListRoutesRequest) Reset() {
 	*x = ListRoutesRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[46]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3879,7 +3998,7 @@ func (x *ListRoutesRequest) String() string {
 func (*ListRoutesRequest) ProtoMessage() {}
 
 func (x *ListRoutesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[46]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3892,7 +4011,7 @@ func (x *ListRoutesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRoutesRequest.ProtoReflect.Descriptor instead.
 func (*ListRoutesRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{46}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ListRoutesRequest) GetTopic() string {
@@ -3942,7 +4061,7 @@ type MoveGroupsRequest struct {
 
 func (x *MoveGroupsRequest) Reset() {
 	*x = MoveGroupsRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[47]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3954,7 +4073,7 @@ func (x *MoveGroupsRequest) String() string {
 func (*MoveGroupsRequest) ProtoMessage() {}
 
 func (x *MoveGroupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[47]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3967,7 +4086,7 @@ func (x *MoveGroupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveGroupsRequest.ProtoReflect.Descriptor instead.
 func (*MoveGroupsRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{47}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *MoveGroupsRequest) GetTopic() string {
@@ -4004,7 +4123,7 @@ type PinGroupRequest struct {
 
 func (x *PinGroupRequest) Reset() {
 	*x = PinGroupRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[48]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4016,7 +4135,7 @@ func (x *PinGroupRequest) String() string {
 func (*PinGroupRequest) ProtoMessage() {}
 
 func (x *PinGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[48]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4029,7 +4148,7 @@ func (x *PinGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinGroupRequest.ProtoReflect.Descriptor instead.
 func (*PinGroupRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{48}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *PinGroupRequest) GetTopic() string {
@@ -4068,7 +4187,7 @@ type PinGroupResponse struct {
 
 func (x *PinGroupResponse) Reset() {
 	*x = PinGroupResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[49]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4080,7 +4199,7 @@ func (x *PinGroupResponse) String() string {
 func (*PinGroupResponse) ProtoMessage() {}
 
 func (x *PinGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[49]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4093,7 +4212,7 @@ func (x *PinGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinGroupResponse.ProtoReflect.Descriptor instead.
 func (*PinGroupResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{49}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{51}
 }
 
 type MoveGroupsResponse struct {
@@ -4107,7 +4226,7 @@ type MoveGroupsResponse struct {
 
 func (x *MoveGroupsResponse) Reset() {
 	*x = MoveGroupsResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[50]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4119,7 +4238,7 @@ func (x *MoveGroupsResponse) String() string {
 func (*MoveGroupsResponse) ProtoMessage() {}
 
 func (x *MoveGroupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[50]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4132,7 +4251,7 @@ func (x *MoveGroupsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveGroupsResponse.ProtoReflect.Descriptor instead.
 func (*MoveGroupsResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{50}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *MoveGroupsResponse) GetMovedGroups() uint32 {
@@ -4153,7 +4272,7 @@ type DescribeTrafficRequest struct {
 
 func (x *DescribeTrafficRequest) Reset() {
 	*x = DescribeTrafficRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[51]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4165,7 +4284,7 @@ func (x *DescribeTrafficRequest) String() string {
 func (*DescribeTrafficRequest) ProtoMessage() {}
 
 func (x *DescribeTrafficRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[51]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4178,7 +4297,7 @@ func (x *DescribeTrafficRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeTrafficRequest.ProtoReflect.Descriptor instead.
 func (*DescribeTrafficRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{51}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *DescribeTrafficRequest) GetTopic() string {
@@ -4210,7 +4329,7 @@ type DescribeTrafficResponse struct {
 
 func (x *DescribeTrafficResponse) Reset() {
 	*x = DescribeTrafficResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[52]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4222,7 +4341,7 @@ func (x *DescribeTrafficResponse) String() string {
 func (*DescribeTrafficResponse) ProtoMessage() {}
 
 func (x *DescribeTrafficResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[52]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4235,7 +4354,7 @@ func (x *DescribeTrafficResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeTrafficResponse.ProtoReflect.Descriptor instead.
 func (*DescribeTrafficResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{52}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *DescribeTrafficResponse) GetPartitions() []*PartitionTraffic {
@@ -4276,7 +4395,7 @@ type PartitionTraffic struct {
 
 func (x *PartitionTraffic) Reset() {
 	*x = PartitionTraffic{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[53]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4288,7 +4407,7 @@ func (x *PartitionTraffic) String() string {
 func (*PartitionTraffic) ProtoMessage() {}
 
 func (x *PartitionTraffic) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[53]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4301,7 +4420,7 @@ func (x *PartitionTraffic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionTraffic.ProtoReflect.Descriptor instead.
 func (*PartitionTraffic) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{53}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *PartitionTraffic) GetPartition() uint32 {
@@ -4351,7 +4470,7 @@ type GroupTraffic struct {
 
 func (x *GroupTraffic) Reset() {
 	*x = GroupTraffic{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[54]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4363,7 +4482,7 @@ func (x *GroupTraffic) String() string {
 func (*GroupTraffic) ProtoMessage() {}
 
 func (x *GroupTraffic) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[54]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4376,7 +4495,7 @@ func (x *GroupTraffic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupTraffic.ProtoReflect.Descriptor instead.
 func (*GroupTraffic) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{54}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *GroupTraffic) GetGroup() string {
@@ -4418,7 +4537,7 @@ type PlannedMove struct {
 
 func (x *PlannedMove) Reset() {
 	*x = PlannedMove{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[55]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4430,7 +4549,7 @@ func (x *PlannedMove) String() string {
 func (*PlannedMove) ProtoMessage() {}
 
 func (x *PlannedMove) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[55]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4443,7 +4562,7 @@ func (x *PlannedMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlannedMove.ProtoReflect.Descriptor instead.
 func (*PlannedMove) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{55}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *PlannedMove) GetGroup() string {
@@ -4475,7 +4594,7 @@ type ListOperationsRequest struct {
 
 func (x *ListOperationsRequest) Reset() {
 	*x = ListOperationsRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[56]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4487,7 +4606,7 @@ func (x *ListOperationsRequest) String() string {
 func (*ListOperationsRequest) ProtoMessage() {}
 
 func (x *ListOperationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[56]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4500,7 +4619,7 @@ func (x *ListOperationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOperationsRequest.ProtoReflect.Descriptor instead.
 func (*ListOperationsRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{56}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{58}
 }
 
 type ListOperationsResponse struct {
@@ -4513,7 +4632,7 @@ type ListOperationsResponse struct {
 
 func (x *ListOperationsResponse) Reset() {
 	*x = ListOperationsResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[57]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4525,7 +4644,7 @@ func (x *ListOperationsResponse) String() string {
 func (*ListOperationsResponse) ProtoMessage() {}
 
 func (x *ListOperationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[57]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4538,7 +4657,7 @@ func (x *ListOperationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOperationsResponse.ProtoReflect.Descriptor instead.
 func (*ListOperationsResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{57}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ListOperationsResponse) GetOperations() []*OperationInfo {
@@ -4570,7 +4689,7 @@ type OperationInfo struct {
 
 func (x *OperationInfo) Reset() {
 	*x = OperationInfo{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[58]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4582,7 +4701,7 @@ func (x *OperationInfo) String() string {
 func (*OperationInfo) ProtoMessage() {}
 
 func (x *OperationInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[58]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4595,7 +4714,7 @@ func (x *OperationInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OperationInfo.ProtoReflect.Descriptor instead.
 func (*OperationInfo) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{58}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *OperationInfo) GetId() uint64 {
@@ -4664,7 +4783,7 @@ type ListRoutesResponse struct {
 
 func (x *ListRoutesResponse) Reset() {
 	*x = ListRoutesResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[59]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4676,7 +4795,7 @@ func (x *ListRoutesResponse) String() string {
 func (*ListRoutesResponse) ProtoMessage() {}
 
 func (x *ListRoutesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[59]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4689,7 +4808,7 @@ func (x *ListRoutesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRoutesResponse.ProtoReflect.Descriptor instead.
 func (*ListRoutesResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{59}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ListRoutesResponse) GetRoutes() []*Route {
@@ -4818,7 +4937,14 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x14uncounted_partitions\x18\x02 \x01(\rR\x13uncountedPartitions\")\n" +
 	"\x13DiscardEmitsRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"\x16\n" +
-	"\x14DiscardEmitsResponse\"\x15\n" +
+	"\x14DiscardEmitsResponse\"g\n" +
+	"\x1bDiscardDamagedGroupsRequest\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
+	"\tpartition\x18\x02 \x01(\rR\tpartition\x12\x14\n" +
+	"\x05entry\x18\x03 \x01(\x04R\x05entry\"N\n" +
+	"\x1cDiscardDamagedGroupsResponse\x12\x16\n" +
+	"\x06groups\x18\x01 \x01(\x04R\x06groups\x12\x16\n" +
+	"\x06timers\x18\x02 \x01(\x04R\x06timers\"\x15\n" +
 	"\x13InitProducerRequest\"M\n" +
 	"\x14InitProducerResponse\x12\x1f\n" +
 	"\vproducer_id\x18\x01 \x01(\x04R\n" +
@@ -5043,7 +5169,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x05total\x18\a \x01(\x04R\x05total\x12\x1b\n" +
 	"\twaits_for\x18\b \x03(\tR\bwaitsFor\"@\n" +
 	"\x12ListRoutesResponse\x12*\n" +
-	"\x06routes\x18\x01 \x03(\v2\x12.seriatim.v1.RouteR\x06routes*\xe1\x10\n" +
+	"\x06routes\x18\x01 \x03(\v2\x12.seriatim.v1.RouteR\x06routes*\x8a\x11\n" +
 	"\vRequestType\x12\x1c\n" +
 	"\x18REQUEST_TYPE_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14REQUEST_TYPE_PRODUCE\x10\x01\x12\x16\n" +
@@ -5111,7 +5237,8 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x1dREQUEST_TYPE_READ_SHARD_IMAGE\x10>\x12\x1e\n" +
 	"\x1aREQUEST_TYPE_DISCARD_EMITS\x10?\x12\x1c\n" +
 	"\x18REQUEST_TYPE_LIST_STATES\x10A\x12\x1d\n" +
-	"\x19REQUEST_TYPE_DELETE_GROUP\x10B*\x84\x01\n" +
+	"\x19REQUEST_TYPE_DELETE_GROUP\x10B\x12'\n" +
+	"#REQUEST_TYPE_DISCARD_DAMAGED_GROUPS\x10C*\x84\x01\n" +
 	"\rMessageStatus\x12\x19\n" +
 	"\x15MESSAGE_STATUS_STORED\x10\x00\x12\x1c\n" +
 	"\x18MESSAGE_STATUS_DUPLICATE\x10\x01\x12\x1e\n" +
@@ -5127,7 +5254,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x11FETCH_FROM_LATEST\x10\x02\x12\x13\n" +
 	"\x0fFETCH_FROM_TIME\x10\x03\x12\x1d\n" +
 	"\x19FETCH_FROM_AFTER_SEQUENCE\x10\x04\x12\x1c\n" +
-	"\x18FETCH_FROM_LAST_MESSAGES\x10\x052\xf7\x0e\n" +
+	"\x18FETCH_FROM_LAST_MESSAGES\x10\x052\xe4\x0f\n" +
 	"\x06Broker\x12\\\n" +
 	"\x0fGetCapabilities\x12#.seriatim.v1.GetCapabilitiesRequest\x1a$.seriatim.v1.GetCapabilitiesResponse\x12\\\n" +
 	"\x0fDescribeCluster\x12#.seriatim.v1.DescribeClusterRequest\x1a$.seriatim.v1.DescribeClusterResponse\x12P\n" +
@@ -5157,7 +5284,8 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\n" +
 	"ListTimers\x12\x1e.seriatim.v1.ListTimersRequest\x1a\x1f.seriatim.v1.ListTimersResponse\x12P\n" +
 	"\vCancelTimer\x12\x1f.seriatim.v1.CancelTimerRequest\x1a .seriatim.v1.CancelTimerResponse\x12P\n" +
-	"\vDeleteGroup\x12\x1f.seriatim.v1.DeleteGroupRequest\x1a .seriatim.v1.DeleteGroupResponseB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
+	"\vDeleteGroup\x12\x1f.seriatim.v1.DeleteGroupRequest\x1a .seriatim.v1.DeleteGroupResponse\x12k\n" +
+	"\x14DiscardDamagedGroups\x12(.seriatim.v1.DiscardDamagedGroupsRequest\x1a).seriatim.v1.DiscardDamagedGroupsResponseB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
 
 var (
 	file_seriatim_v1_broker_proto_rawDescOnce sync.Once
@@ -5172,75 +5300,77 @@ func file_seriatim_v1_broker_proto_rawDescGZIP() []byte {
 }
 
 var file_seriatim_v1_broker_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_seriatim_v1_broker_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
+var file_seriatim_v1_broker_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
 var file_seriatim_v1_broker_proto_goTypes = []any{
-	(RequestType)(0),                // 0: seriatim.v1.RequestType
-	(MessageStatus)(0),              // 1: seriatim.v1.MessageStatus
-	(CancelResult)(0),               // 2: seriatim.v1.CancelResult
-	(FetchFrom)(0),                  // 3: seriatim.v1.FetchFrom
-	(*GetCapabilitiesRequest)(nil),  // 4: seriatim.v1.GetCapabilitiesRequest
-	(*GetCapabilitiesResponse)(nil), // 5: seriatim.v1.GetCapabilitiesResponse
-	(*DescribeClusterRequest)(nil),  // 6: seriatim.v1.DescribeClusterRequest
-	(*DescribeClusterResponse)(nil), // 7: seriatim.v1.DescribeClusterResponse
-	(*NodeInfo)(nil),                // 8: seriatim.v1.NodeInfo
-	(*MetaInfo)(nil),                // 9: seriatim.v1.MetaInfo
-	(*PartitionInfo)(nil),           // 10: seriatim.v1.PartitionInfo
-	(*ReplicaInfo)(nil),             // 11: seriatim.v1.ReplicaInfo
-	(*CreateTopicRequest)(nil),      // 12: seriatim.v1.CreateTopicRequest
-	(*CreateTopicResponse)(nil),     // 13: seriatim.v1.CreateTopicResponse
-	(*TopicInfo)(nil),               // 14: seriatim.v1.TopicInfo
-	(*ListTopicsRequest)(nil),       // 15: seriatim.v1.ListTopicsRequest
-	(*ListTopicsResponse)(nil),      // 16: seriatim.v1.ListTopicsResponse
-	(*DescribeTopicRequest)(nil),    // 17: seriatim.v1.DescribeTopicRequest
-	(*DescribeTopicResponse)(nil),   // 18: seriatim.v1.DescribeTopicResponse
-	(*TopicSetting)(nil),            // 19: seriatim.v1.TopicSetting
-	(*AlterTopicRequest)(nil),       // 20: seriatim.v1.AlterTopicRequest
-	(*AlterTopicResponse)(nil),      // 21: seriatim.v1.AlterTopicResponse
-	(*DeleteTopicRequest)(nil),      // 22: seriatim.v1.DeleteTopicRequest
-	(*DeleteTopicResponse)(nil),     // 23: seriatim.v1.DeleteTopicResponse
-	(*DiscardEmitsRequest)(nil),     // 24: seriatim.v1.DiscardEmitsRequest
-	(*DiscardEmitsResponse)(nil),    // 25: seriatim.v1.DiscardEmitsResponse
-	(*InitProducerRequest)(nil),     // 26: seriatim.v1.InitProducerRequest
-	(*InitProducerResponse)(nil),    // 27: seriatim.v1.InitProducerResponse
-	(*OpenWriterRequest)(nil),       // 28: seriatim.v1.OpenWriterRequest
-	(*OpenWriterResponse)(nil),      // 29: seriatim.v1.OpenWriterResponse
-	(*OrderedProduceRequest)(nil),   // 30: seriatim.v1.OrderedProduceRequest
-	(*ListTimersRequest)(nil),       // 31: seriatim.v1.ListTimersRequest
-	(*ListTimersResponse)(nil),      // 32: seriatim.v1.ListTimersResponse
-	(*DeleteGroupRequest)(nil),      // 33: seriatim.v1.DeleteGroupRequest
-	(*DeleteGroupResponse)(nil),     // 34: seriatim.v1.DeleteGroupResponse
-	(*CancelTimerRequest)(nil),      // 35: seriatim.v1.CancelTimerRequest
-	(*CancelTimerResponse)(nil),     // 36: seriatim.v1.CancelTimerResponse
-	(*OrderedProduceResponse)(nil),  // 37: seriatim.v1.OrderedProduceResponse
-	(*OrderedProduceCall)(nil),      // 38: seriatim.v1.OrderedProduceCall
-	(*OrderedProduceReply)(nil),     // 39: seriatim.v1.OrderedProduceReply
-	(*CallError)(nil),               // 40: seriatim.v1.CallError
-	(*PartitionResponse)(nil),       // 41: seriatim.v1.PartitionResponse
-	(*PartitionError)(nil),          // 42: seriatim.v1.PartitionError
-	(*ProduceRequest)(nil),          // 43: seriatim.v1.ProduceRequest
-	(*ProduceResponse)(nil),         // 44: seriatim.v1.ProduceResponse
-	(*FetchRequest)(nil),            // 45: seriatim.v1.FetchRequest
-	(*FetchResponse)(nil),           // 46: seriatim.v1.FetchResponse
-	(*GetRouteRequest)(nil),         // 47: seriatim.v1.GetRouteRequest
-	(*GetRouteResponse)(nil),        // 48: seriatim.v1.GetRouteResponse
-	(*Route)(nil),                   // 49: seriatim.v1.Route
-	(*ListRoutesRequest)(nil),       // 50: seriatim.v1.ListRoutesRequest
-	(*MoveGroupsRequest)(nil),       // 51: seriatim.v1.MoveGroupsRequest
-	(*PinGroupRequest)(nil),         // 52: seriatim.v1.PinGroupRequest
-	(*PinGroupResponse)(nil),        // 53: seriatim.v1.PinGroupResponse
-	(*MoveGroupsResponse)(nil),      // 54: seriatim.v1.MoveGroupsResponse
-	(*DescribeTrafficRequest)(nil),  // 55: seriatim.v1.DescribeTrafficRequest
-	(*DescribeTrafficResponse)(nil), // 56: seriatim.v1.DescribeTrafficResponse
-	(*PartitionTraffic)(nil),        // 57: seriatim.v1.PartitionTraffic
-	(*GroupTraffic)(nil),            // 58: seriatim.v1.GroupTraffic
-	(*PlannedMove)(nil),             // 59: seriatim.v1.PlannedMove
-	(*ListOperationsRequest)(nil),   // 60: seriatim.v1.ListOperationsRequest
-	(*ListOperationsResponse)(nil),  // 61: seriatim.v1.ListOperationsResponse
-	(*OperationInfo)(nil),           // 62: seriatim.v1.OperationInfo
-	(*ListRoutesResponse)(nil),      // 63: seriatim.v1.ListRoutesResponse
-	(*TimerChange)(nil),             // 64: seriatim.v1.TimerChange
-	(*Message)(nil),                 // 65: seriatim.v1.Message
-	(*PendingTimer)(nil),            // 66: seriatim.v1.PendingTimer
+	(RequestType)(0),                     // 0: seriatim.v1.RequestType
+	(MessageStatus)(0),                   // 1: seriatim.v1.MessageStatus
+	(CancelResult)(0),                    // 2: seriatim.v1.CancelResult
+	(FetchFrom)(0),                       // 3: seriatim.v1.FetchFrom
+	(*GetCapabilitiesRequest)(nil),       // 4: seriatim.v1.GetCapabilitiesRequest
+	(*GetCapabilitiesResponse)(nil),      // 5: seriatim.v1.GetCapabilitiesResponse
+	(*DescribeClusterRequest)(nil),       // 6: seriatim.v1.DescribeClusterRequest
+	(*DescribeClusterResponse)(nil),      // 7: seriatim.v1.DescribeClusterResponse
+	(*NodeInfo)(nil),                     // 8: seriatim.v1.NodeInfo
+	(*MetaInfo)(nil),                     // 9: seriatim.v1.MetaInfo
+	(*PartitionInfo)(nil),                // 10: seriatim.v1.PartitionInfo
+	(*ReplicaInfo)(nil),                  // 11: seriatim.v1.ReplicaInfo
+	(*CreateTopicRequest)(nil),           // 12: seriatim.v1.CreateTopicRequest
+	(*CreateTopicResponse)(nil),          // 13: seriatim.v1.CreateTopicResponse
+	(*TopicInfo)(nil),                    // 14: seriatim.v1.TopicInfo
+	(*ListTopicsRequest)(nil),            // 15: seriatim.v1.ListTopicsRequest
+	(*ListTopicsResponse)(nil),           // 16: seriatim.v1.ListTopicsResponse
+	(*DescribeTopicRequest)(nil),         // 17: seriatim.v1.DescribeTopicRequest
+	(*DescribeTopicResponse)(nil),        // 18: seriatim.v1.DescribeTopicResponse
+	(*TopicSetting)(nil),                 // 19: seriatim.v1.TopicSetting
+	(*AlterTopicRequest)(nil),            // 20: seriatim.v1.AlterTopicRequest
+	(*AlterTopicResponse)(nil),           // 21: seriatim.v1.AlterTopicResponse
+	(*DeleteTopicRequest)(nil),           // 22: seriatim.v1.DeleteTopicRequest
+	(*DeleteTopicResponse)(nil),          // 23: seriatim.v1.DeleteTopicResponse
+	(*DiscardEmitsRequest)(nil),          // 24: seriatim.v1.DiscardEmitsRequest
+	(*DiscardEmitsResponse)(nil),         // 25: seriatim.v1.DiscardEmitsResponse
+	(*DiscardDamagedGroupsRequest)(nil),  // 26: seriatim.v1.DiscardDamagedGroupsRequest
+	(*DiscardDamagedGroupsResponse)(nil), // 27: seriatim.v1.DiscardDamagedGroupsResponse
+	(*InitProducerRequest)(nil),          // 28: seriatim.v1.InitProducerRequest
+	(*InitProducerResponse)(nil),         // 29: seriatim.v1.InitProducerResponse
+	(*OpenWriterRequest)(nil),            // 30: seriatim.v1.OpenWriterRequest
+	(*OpenWriterResponse)(nil),           // 31: seriatim.v1.OpenWriterResponse
+	(*OrderedProduceRequest)(nil),        // 32: seriatim.v1.OrderedProduceRequest
+	(*ListTimersRequest)(nil),            // 33: seriatim.v1.ListTimersRequest
+	(*ListTimersResponse)(nil),           // 34: seriatim.v1.ListTimersResponse
+	(*DeleteGroupRequest)(nil),           // 35: seriatim.v1.DeleteGroupRequest
+	(*DeleteGroupResponse)(nil),          // 36: seriatim.v1.DeleteGroupResponse
+	(*CancelTimerRequest)(nil),           // 37: seriatim.v1.CancelTimerRequest
+	(*CancelTimerResponse)(nil),          // 38: seriatim.v1.CancelTimerResponse
+	(*OrderedProduceResponse)(nil),       // 39: seriatim.v1.OrderedProduceResponse
+	(*OrderedProduceCall)(nil),           // 40: seriatim.v1.OrderedProduceCall
+	(*OrderedProduceReply)(nil),          // 41: seriatim.v1.OrderedProduceReply
+	(*CallError)(nil),                    // 42: seriatim.v1.CallError
+	(*PartitionResponse)(nil),            // 43: seriatim.v1.PartitionResponse
+	(*PartitionError)(nil),               // 44: seriatim.v1.PartitionError
+	(*ProduceRequest)(nil),               // 45: seriatim.v1.ProduceRequest
+	(*ProduceResponse)(nil),              // 46: seriatim.v1.ProduceResponse
+	(*FetchRequest)(nil),                 // 47: seriatim.v1.FetchRequest
+	(*FetchResponse)(nil),                // 48: seriatim.v1.FetchResponse
+	(*GetRouteRequest)(nil),              // 49: seriatim.v1.GetRouteRequest
+	(*GetRouteResponse)(nil),             // 50: seriatim.v1.GetRouteResponse
+	(*Route)(nil),                        // 51: seriatim.v1.Route
+	(*ListRoutesRequest)(nil),            // 52: seriatim.v1.ListRoutesRequest
+	(*MoveGroupsRequest)(nil),            // 53: seriatim.v1.MoveGroupsRequest
+	(*PinGroupRequest)(nil),              // 54: seriatim.v1.PinGroupRequest
+	(*PinGroupResponse)(nil),             // 55: seriatim.v1.PinGroupResponse
+	(*MoveGroupsResponse)(nil),           // 56: seriatim.v1.MoveGroupsResponse
+	(*DescribeTrafficRequest)(nil),       // 57: seriatim.v1.DescribeTrafficRequest
+	(*DescribeTrafficResponse)(nil),      // 58: seriatim.v1.DescribeTrafficResponse
+	(*PartitionTraffic)(nil),             // 59: seriatim.v1.PartitionTraffic
+	(*GroupTraffic)(nil),                 // 60: seriatim.v1.GroupTraffic
+	(*PlannedMove)(nil),                  // 61: seriatim.v1.PlannedMove
+	(*ListOperationsRequest)(nil),        // 62: seriatim.v1.ListOperationsRequest
+	(*ListOperationsResponse)(nil),       // 63: seriatim.v1.ListOperationsResponse
+	(*OperationInfo)(nil),                // 64: seriatim.v1.OperationInfo
+	(*ListRoutesResponse)(nil),           // 65: seriatim.v1.ListRoutesResponse
+	(*TimerChange)(nil),                  // 66: seriatim.v1.TimerChange
+	(*Message)(nil),                      // 67: seriatim.v1.Message
+	(*PendingTimer)(nil),                 // 68: seriatim.v1.PendingTimer
 }
 var file_seriatim_v1_broker_proto_depIdxs = []int32{
 	8,  // 0: seriatim.v1.DescribeClusterResponse.nodes:type_name -> seriatim.v1.NodeInfo
@@ -5253,26 +5383,26 @@ var file_seriatim_v1_broker_proto_depIdxs = []int32{
 	10, // 7: seriatim.v1.DescribeTopicResponse.partitions:type_name -> seriatim.v1.PartitionInfo
 	19, // 8: seriatim.v1.AlterTopicRequest.settings:type_name -> seriatim.v1.TopicSetting
 	14, // 9: seriatim.v1.AlterTopicResponse.topic:type_name -> seriatim.v1.TopicInfo
-	42, // 10: seriatim.v1.OpenWriterResponse.partition_errors:type_name -> seriatim.v1.PartitionError
-	64, // 11: seriatim.v1.OrderedProduceRequest.timers:type_name -> seriatim.v1.TimerChange
-	65, // 12: seriatim.v1.OrderedProduceRequest.messages:type_name -> seriatim.v1.Message
-	66, // 13: seriatim.v1.ListTimersResponse.timers:type_name -> seriatim.v1.PendingTimer
-	41, // 14: seriatim.v1.OrderedProduceResponse.partition_responses:type_name -> seriatim.v1.PartitionResponse
-	42, // 15: seriatim.v1.OrderedProduceResponse.partition_errors:type_name -> seriatim.v1.PartitionError
+	44, // 10: seriatim.v1.OpenWriterResponse.partition_errors:type_name -> seriatim.v1.PartitionError
+	66, // 11: seriatim.v1.OrderedProduceRequest.timers:type_name -> seriatim.v1.TimerChange
+	67, // 12: seriatim.v1.OrderedProduceRequest.messages:type_name -> seriatim.v1.Message
+	68, // 13: seriatim.v1.ListTimersResponse.timers:type_name -> seriatim.v1.PendingTimer
+	43, // 14: seriatim.v1.OrderedProduceResponse.partition_responses:type_name -> seriatim.v1.PartitionResponse
+	44, // 15: seriatim.v1.OrderedProduceResponse.partition_errors:type_name -> seriatim.v1.PartitionError
 	1,  // 16: seriatim.v1.OrderedProduceResponse.statuses:type_name -> seriatim.v1.MessageStatus
 	2,  // 17: seriatim.v1.OrderedProduceResponse.cancel_results:type_name -> seriatim.v1.CancelResult
-	30, // 18: seriatim.v1.OrderedProduceCall.request:type_name -> seriatim.v1.OrderedProduceRequest
-	37, // 19: seriatim.v1.OrderedProduceReply.response:type_name -> seriatim.v1.OrderedProduceResponse
-	40, // 20: seriatim.v1.OrderedProduceReply.error:type_name -> seriatim.v1.CallError
-	65, // 21: seriatim.v1.ProduceRequest.messages:type_name -> seriatim.v1.Message
+	32, // 18: seriatim.v1.OrderedProduceCall.request:type_name -> seriatim.v1.OrderedProduceRequest
+	39, // 19: seriatim.v1.OrderedProduceReply.response:type_name -> seriatim.v1.OrderedProduceResponse
+	42, // 20: seriatim.v1.OrderedProduceReply.error:type_name -> seriatim.v1.CallError
+	67, // 21: seriatim.v1.ProduceRequest.messages:type_name -> seriatim.v1.Message
 	3,  // 22: seriatim.v1.FetchRequest.from:type_name -> seriatim.v1.FetchFrom
-	65, // 23: seriatim.v1.FetchResponse.messages:type_name -> seriatim.v1.Message
-	49, // 24: seriatim.v1.GetRouteResponse.route:type_name -> seriatim.v1.Route
-	57, // 25: seriatim.v1.DescribeTrafficResponse.partitions:type_name -> seriatim.v1.PartitionTraffic
-	58, // 26: seriatim.v1.DescribeTrafficResponse.groups:type_name -> seriatim.v1.GroupTraffic
-	59, // 27: seriatim.v1.DescribeTrafficResponse.moves:type_name -> seriatim.v1.PlannedMove
-	62, // 28: seriatim.v1.ListOperationsResponse.operations:type_name -> seriatim.v1.OperationInfo
-	49, // 29: seriatim.v1.ListRoutesResponse.routes:type_name -> seriatim.v1.Route
+	67, // 23: seriatim.v1.FetchResponse.messages:type_name -> seriatim.v1.Message
+	51, // 24: seriatim.v1.GetRouteResponse.route:type_name -> seriatim.v1.Route
+	59, // 25: seriatim.v1.DescribeTrafficResponse.partitions:type_name -> seriatim.v1.PartitionTraffic
+	60, // 26: seriatim.v1.DescribeTrafficResponse.groups:type_name -> seriatim.v1.GroupTraffic
+	61, // 27: seriatim.v1.DescribeTrafficResponse.moves:type_name -> seriatim.v1.PlannedMove
+	64, // 28: seriatim.v1.ListOperationsResponse.operations:type_name -> seriatim.v1.OperationInfo
+	51, // 29: seriatim.v1.ListRoutesResponse.routes:type_name -> seriatim.v1.Route
 	4,  // 30: seriatim.v1.Broker.GetCapabilities:input_type -> seriatim.v1.GetCapabilitiesRequest
 	6,  // 31: seriatim.v1.Broker.DescribeCluster:input_type -> seriatim.v1.DescribeClusterRequest
 	12, // 32: seriatim.v1.Broker.CreateTopic:input_type -> seriatim.v1.CreateTopicRequest
@@ -5281,46 +5411,48 @@ var file_seriatim_v1_broker_proto_depIdxs = []int32{
 	20, // 35: seriatim.v1.Broker.AlterTopic:input_type -> seriatim.v1.AlterTopicRequest
 	22, // 36: seriatim.v1.Broker.DeleteTopic:input_type -> seriatim.v1.DeleteTopicRequest
 	24, // 37: seriatim.v1.Broker.DiscardEmits:input_type -> seriatim.v1.DiscardEmitsRequest
-	26, // 38: seriatim.v1.Broker.InitProducer:input_type -> seriatim.v1.InitProducerRequest
-	28, // 39: seriatim.v1.Broker.OpenWriter:input_type -> seriatim.v1.OpenWriterRequest
-	30, // 40: seriatim.v1.Broker.OrderedProduce:input_type -> seriatim.v1.OrderedProduceRequest
-	38, // 41: seriatim.v1.Broker.OrderedProduceStream:input_type -> seriatim.v1.OrderedProduceCall
-	43, // 42: seriatim.v1.Broker.Produce:input_type -> seriatim.v1.ProduceRequest
-	45, // 43: seriatim.v1.Broker.Fetch:input_type -> seriatim.v1.FetchRequest
-	47, // 44: seriatim.v1.Broker.GetRoute:input_type -> seriatim.v1.GetRouteRequest
-	50, // 45: seriatim.v1.Broker.ListRoutes:input_type -> seriatim.v1.ListRoutesRequest
-	51, // 46: seriatim.v1.Broker.MoveGroups:input_type -> seriatim.v1.MoveGroupsRequest
-	52, // 47: seriatim.v1.Broker.PinGroup:input_type -> seriatim.v1.PinGroupRequest
-	55, // 48: seriatim.v1.Broker.DescribeTraffic:input_type -> seriatim.v1.DescribeTrafficRequest
-	60, // 49: seriatim.v1.Broker.ListOperations:input_type -> seriatim.v1.ListOperationsRequest
-	31, // 50: seriatim.v1.Broker.ListTimers:input_type -> seriatim.v1.ListTimersRequest
-	35, // 51: seriatim.v1.Broker.CancelTimer:input_type -> seriatim.v1.CancelTimerRequest
-	33, // 52: seriatim.v1.Broker.DeleteGroup:input_type -> seriatim.v1.DeleteGroupRequest
-	5,  // 53: seriatim.v1.Broker.GetCapabilities:output_type -> seriatim.v1.GetCapabilitiesResponse
-	7,  // 54: seriatim.v1.Broker.DescribeCluster:output_type -> seriatim.v1.DescribeClusterResponse
-	13, // 55: seriatim.v1.Broker.CreateTopic:output_type -> seriatim.v1.CreateTopicResponse
-	16, // 56: seriatim.v1.Broker.ListTopics:output_type -> seriatim.v1.ListTopicsResponse
-	18, // 57: seriatim.v1.Broker.DescribeTopic:output_type -> seriatim.v1.DescribeTopicResponse
-	21, // 58: seriatim.v1.Broker.AlterTopic:output_type -> seriatim.v1.AlterTopicResponse
-	23, // 59: seriatim.v1.Broker.DeleteTopic:output_type -> seriatim.v1.DeleteTopicResponse
-	25, // 60: seriatim.v1.Broker.DiscardEmits:output_type -> seriatim.v1.DiscardEmitsResponse
-	27, // 61: seriatim.v1.Broker.InitProducer:output_type -> seriatim.v1.InitProducerResponse
-	29, // 62: seriatim.v1.Broker.OpenWriter:output_type -> seriatim.v1.OpenWriterResponse
-	37, // 63: seriatim.v1.Broker.OrderedProduce:output_type -> seriatim.v1.OrderedProduceResponse
-	39, // 64: seriatim.v1.Broker.OrderedProduceStream:output_type -> seriatim.v1.OrderedProduceReply
-	44, // 65: seriatim.v1.Broker.Produce:output_type -> seriatim.v1.ProduceResponse
-	46, // 66: seriatim.v1.Broker.Fetch:output_type -> seriatim.v1.FetchResponse
-	48, // 67: seriatim.v1.Broker.GetRoute:output_type -> seriatim.v1.GetRouteResponse
-	63, // 68: seriatim.v1.Broker.ListRoutes:output_type -> seriatim.v1.ListRoutesResponse
-	54, // 69: seriatim.v1.Broker.MoveGroups:output_type -> seriatim.v1.MoveGroupsResponse
-	53, // 70: seriatim.v1.Broker.PinGroup:output_type -> seriatim.v1.PinGroupResponse
-	56, // 71: seriatim.v1.Broker.DescribeTraffic:output_type -> seriatim.v1.DescribeTrafficResponse
-	61, // 72: seriatim.v1.Broker.ListOperations:output_type -> seriatim.v1.ListOperationsResponse
-	32, // 73: seriatim.v1.Broker.ListTimers:output_type -> seriatim.v1.ListTimersResponse
-	36, // 74: seriatim.v1.Broker.CancelTimer:output_type -> seriatim.v1.CancelTimerResponse
-	34, // 75: seriatim.v1.Broker.DeleteGroup:output_type -> seriatim.v1.DeleteGroupResponse
-	53, // [53:76] is the sub-list for method output_type
-	30, // [30:53] is the sub-list for method input_type
+	28, // 38: seriatim.v1.Broker.InitProducer:input_type -> seriatim.v1.InitProducerRequest
+	30, // 39: seriatim.v1.Broker.OpenWriter:input_type -> seriatim.v1.OpenWriterRequest
+	32, // 40: seriatim.v1.Broker.OrderedProduce:input_type -> seriatim.v1.OrderedProduceRequest
+	40, // 41: seriatim.v1.Broker.OrderedProduceStream:input_type -> seriatim.v1.OrderedProduceCall
+	45, // 42: seriatim.v1.Broker.Produce:input_type -> seriatim.v1.ProduceRequest
+	47, // 43: seriatim.v1.Broker.Fetch:input_type -> seriatim.v1.FetchRequest
+	49, // 44: seriatim.v1.Broker.GetRoute:input_type -> seriatim.v1.GetRouteRequest
+	52, // 45: seriatim.v1.Broker.ListRoutes:input_type -> seriatim.v1.ListRoutesRequest
+	53, // 46: seriatim.v1.Broker.MoveGroups:input_type -> seriatim.v1.MoveGroupsRequest
+	54, // 47: seriatim.v1.Broker.PinGroup:input_type -> seriatim.v1.PinGroupRequest
+	57, // 48: seriatim.v1.Broker.DescribeTraffic:input_type -> seriatim.v1.DescribeTrafficRequest
+	62, // 49: seriatim.v1.Broker.ListOperations:input_type -> seriatim.v1.ListOperationsRequest
+	33, // 50: seriatim.v1.Broker.ListTimers:input_type -> seriatim.v1.ListTimersRequest
+	37, // 51: seriatim.v1.Broker.CancelTimer:input_type -> seriatim.v1.CancelTimerRequest
+	35, // 52: seriatim.v1.Broker.DeleteGroup:input_type -> seriatim.v1.DeleteGroupRequest
+	26, // 53: seriatim.v1.Broker.DiscardDamagedGroups:input_type -> seriatim.v1.DiscardDamagedGroupsRequest
+	5,  // 54: seriatim.v1.Broker.GetCapabilities:output_type -> seriatim.v1.GetCapabilitiesResponse
+	7,  // 55: seriatim.v1.Broker.DescribeCluster:output_type -> seriatim.v1.DescribeClusterResponse
+	13, // 56: seriatim.v1.Broker.CreateTopic:output_type -> seriatim.v1.CreateTopicResponse
+	16, // 57: seriatim.v1.Broker.ListTopics:output_type -> seriatim.v1.ListTopicsResponse
+	18, // 58: seriatim.v1.Broker.DescribeTopic:output_type -> seriatim.v1.DescribeTopicResponse
+	21, // 59: seriatim.v1.Broker.AlterTopic:output_type -> seriatim.v1.AlterTopicResponse
+	23, // 60: seriatim.v1.Broker.DeleteTopic:output_type -> seriatim.v1.DeleteTopicResponse
+	25, // 61: seriatim.v1.Broker.DiscardEmits:output_type -> seriatim.v1.DiscardEmitsResponse
+	29, // 62: seriatim.v1.Broker.InitProducer:output_type -> seriatim.v1.InitProducerResponse
+	31, // 63: seriatim.v1.Broker.OpenWriter:output_type -> seriatim.v1.OpenWriterResponse
+	39, // 64: seriatim.v1.Broker.OrderedProduce:output_type -> seriatim.v1.OrderedProduceResponse
+	41, // 65: seriatim.v1.Broker.OrderedProduceStream:output_type -> seriatim.v1.OrderedProduceReply
+	46, // 66: seriatim.v1.Broker.Produce:output_type -> seriatim.v1.ProduceResponse
+	48, // 67: seriatim.v1.Broker.Fetch:output_type -> seriatim.v1.FetchResponse
+	50, // 68: seriatim.v1.Broker.GetRoute:output_type -> seriatim.v1.GetRouteResponse
+	65, // 69: seriatim.v1.Broker.ListRoutes:output_type -> seriatim.v1.ListRoutesResponse
+	56, // 70: seriatim.v1.Broker.MoveGroups:output_type -> seriatim.v1.MoveGroupsResponse
+	55, // 71: seriatim.v1.Broker.PinGroup:output_type -> seriatim.v1.PinGroupResponse
+	58, // 72: seriatim.v1.Broker.DescribeTraffic:output_type -> seriatim.v1.DescribeTrafficResponse
+	63, // 73: seriatim.v1.Broker.ListOperations:output_type -> seriatim.v1.ListOperationsResponse
+	34, // 74: seriatim.v1.Broker.ListTimers:output_type -> seriatim.v1.ListTimersResponse
+	38, // 75: seriatim.v1.Broker.CancelTimer:output_type -> seriatim.v1.CancelTimerResponse
+	36, // 76: seriatim.v1.Broker.DeleteGroup:output_type -> seriatim.v1.DeleteGroupResponse
+	27, // 77: seriatim.v1.Broker.DiscardDamagedGroups:output_type -> seriatim.v1.DiscardDamagedGroupsResponse
+	54, // [54:78] is the sub-list for method output_type
+	30, // [30:54] is the sub-list for method input_type
 	30, // [30:30] is the sub-list for extension type_name
 	30, // [30:30] is the sub-list for extension extendee
 	0,  // [0:30] is the sub-list for field type_name
@@ -5338,7 +5470,7 @@ func file_seriatim_v1_broker_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_seriatim_v1_broker_proto_rawDesc), len(file_seriatim_v1_broker_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   60,
+			NumMessages:   62,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -41,6 +41,7 @@ const (
 	Broker_ListTimers_FullMethodName           = "/seriatim.v1.Broker/ListTimers"
 	Broker_CancelTimer_FullMethodName          = "/seriatim.v1.Broker/CancelTimer"
 	Broker_DeleteGroup_FullMethodName          = "/seriatim.v1.Broker/DeleteGroup"
+	Broker_DiscardDamagedGroups_FullMethodName = "/seriatim.v1.Broker/DiscardDamagedGroups"
 )
 
 // BrokerClient is the client API for Broker service.
@@ -177,6 +178,14 @@ type BrokerClient interface {
 	// NOT_FOUND: UNKNOWN_TOPIC. INVALID_ARGUMENT: INVALID_GROUP. UNIMPLEMENTED: UNSUPPORTED (the
 	// feature level is below 9). UNAVAILABLE: NO_LEADER, NOT_LEADER, NOT_READY.
 	DeleteGroup(ctx context.Context, in *DeleteGroupRequest, opts ...grpc.CallOption) (*DeleteGroupResponse, error)
+	// Gives up the sleeping groups of log entries that no replica can read, with their states
+	// and timers, so that retention can go on. The groups fail with RECORDS_DAMAGED until
+	// retention has removed their entry. Then they begin again at sequence 1 without a state.
+	// It is safe to repeat. INVALID_ARGUMENT: INVALID_REQUEST (the entry is readable, or has no
+	// such groups). NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_PARTITION. UNAVAILABLE: NOT_LEADER,
+	// NOT_READY (a replica that may have the entry is silent). UNIMPLEMENTED: UNSUPPORTED below
+	// feature level 9.
+	DiscardDamagedGroups(ctx context.Context, in *DiscardDamagedGroupsRequest, opts ...grpc.CallOption) (*DiscardDamagedGroupsResponse, error)
 }
 
 type brokerClient struct {
@@ -438,6 +447,16 @@ func (c *brokerClient) DeleteGroup(ctx context.Context, in *DeleteGroupRequest, 
 	return out, nil
 }
 
+func (c *brokerClient) DiscardDamagedGroups(ctx context.Context, in *DiscardDamagedGroupsRequest, opts ...grpc.CallOption) (*DiscardDamagedGroupsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(DiscardDamagedGroupsResponse)
+	err := c.cc.Invoke(ctx, Broker_DiscardDamagedGroups_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // BrokerServer is the server API for Broker service.
 // All implementations must embed UnimplementedBrokerServer
 // for forward compatibility.
@@ -572,6 +591,14 @@ type BrokerServer interface {
 	// NOT_FOUND: UNKNOWN_TOPIC. INVALID_ARGUMENT: INVALID_GROUP. UNIMPLEMENTED: UNSUPPORTED (the
 	// feature level is below 9). UNAVAILABLE: NO_LEADER, NOT_LEADER, NOT_READY.
 	DeleteGroup(context.Context, *DeleteGroupRequest) (*DeleteGroupResponse, error)
+	// Gives up the sleeping groups of log entries that no replica can read, with their states
+	// and timers, so that retention can go on. The groups fail with RECORDS_DAMAGED until
+	// retention has removed their entry. Then they begin again at sequence 1 without a state.
+	// It is safe to repeat. INVALID_ARGUMENT: INVALID_REQUEST (the entry is readable, or has no
+	// such groups). NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_PARTITION. UNAVAILABLE: NOT_LEADER,
+	// NOT_READY (a replica that may have the entry is silent). UNIMPLEMENTED: UNSUPPORTED below
+	// feature level 9.
+	DiscardDamagedGroups(context.Context, *DiscardDamagedGroupsRequest) (*DiscardDamagedGroupsResponse, error)
 	mustEmbedUnimplementedBrokerServer()
 }
 
@@ -650,6 +677,9 @@ func (UnimplementedBrokerServer) CancelTimer(context.Context, *CancelTimerReques
 }
 func (UnimplementedBrokerServer) DeleteGroup(context.Context, *DeleteGroupRequest) (*DeleteGroupResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method DeleteGroup not implemented")
+}
+func (UnimplementedBrokerServer) DiscardDamagedGroups(context.Context, *DiscardDamagedGroupsRequest) (*DiscardDamagedGroupsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method DiscardDamagedGroups not implemented")
 }
 func (UnimplementedBrokerServer) mustEmbedUnimplementedBrokerServer() {}
 func (UnimplementedBrokerServer) testEmbeddedByValue()                {}
@@ -1061,6 +1091,24 @@ func _Broker_DeleteGroup_Handler(srv interface{}, ctx context.Context, dec func(
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Broker_DiscardDamagedGroups_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(DiscardDamagedGroupsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(BrokerServer).DiscardDamagedGroups(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Broker_DiscardDamagedGroups_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(BrokerServer).DiscardDamagedGroups(ctx, req.(*DiscardDamagedGroupsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Broker_ServiceDesc is the grpc.ServiceDesc for Broker service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -1147,6 +1195,10 @@ var Broker_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "DeleteGroup",
 			Handler:    _Broker_DeleteGroup_Handler,
+		},
+		{
+			MethodName: "DiscardDamagedGroups",
+			Handler:    _Broker_DiscardDamagedGroups_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

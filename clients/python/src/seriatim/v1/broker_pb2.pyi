@@ -100,6 +100,8 @@ class _RequestTypeEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._En
     """It needs feature level 9."""
     REQUEST_TYPE_DELETE_GROUP: _RequestType.ValueType  # 66
     """It needs feature level 9."""
+    REQUEST_TYPE_DISCARD_DAMAGED_GROUPS: _RequestType.ValueType  # 67
+    """It needs feature level 9."""
 
 class RequestType(_RequestType, metaclass=_RequestTypeEnumTypeWrapper):
     """The calls that a server may support. GetCapabilities answers with these numbers, so that a client
@@ -179,6 +181,8 @@ REQUEST_TYPE_DISCARD_EMITS: RequestType.ValueType  # 63
 REQUEST_TYPE_LIST_STATES: RequestType.ValueType  # 65
 """It needs feature level 9."""
 REQUEST_TYPE_DELETE_GROUP: RequestType.ValueType  # 66
+"""It needs feature level 9."""
+REQUEST_TYPE_DISCARD_DAMAGED_GROUPS: RequestType.ValueType  # 67
 """It needs feature level 9."""
 global___RequestType = RequestType
 
@@ -863,6 +867,50 @@ class DiscardEmitsResponse(google.protobuf.message.Message):
     ) -> None: ...
 
 global___DiscardEmitsResponse = DiscardEmitsResponse
+
+@typing.final
+class DiscardDamagedGroupsRequest(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    TOPIC_FIELD_NUMBER: builtins.int
+    PARTITION_FIELD_NUMBER: builtins.int
+    ENTRY_FIELD_NUMBER: builtins.int
+    topic: builtins.str
+    partition: builtins.int
+    entry: builtins.int
+    """The log index that a finding of the overview names. The call also gives up the earlier
+    entries that the partition's leader has found damaged.
+    """
+    def __init__(
+        self,
+        *,
+        topic: builtins.str = ...,
+        partition: builtins.int = ...,
+        entry: builtins.int = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["entry", b"entry", "partition", b"partition", "topic", b"topic"]) -> None: ...
+
+global___DiscardDamagedGroupsRequest = DiscardDamagedGroupsRequest
+
+@typing.final
+class DiscardDamagedGroupsResponse(google.protobuf.message.Message):
+    """What is given up in the entries up to `entry`, by this call or an earlier one."""
+
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    GROUPS_FIELD_NUMBER: builtins.int
+    TIMERS_FIELD_NUMBER: builtins.int
+    groups: builtins.int
+    timers: builtins.int
+    def __init__(
+        self,
+        *,
+        groups: builtins.int = ...,
+        timers: builtins.int = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["groups", b"groups", "timers", b"timers"]) -> None: ...
+
+global___DiscardDamagedGroupsResponse = DiscardDamagedGroupsResponse
 
 @typing.final
 class InitProducerRequest(google.protobuf.message.Message):

@@ -147,6 +147,11 @@ class BrokerStub(object):
                 request_serializer=seriatim_dot_v1_dot_broker__pb2.DeleteGroupRequest.SerializeToString,
                 response_deserializer=seriatim_dot_v1_dot_broker__pb2.DeleteGroupResponse.FromString,
                 )
+        self.DiscardDamagedGroups = channel.unary_unary(
+                '/seriatim.v1.Broker/DiscardDamagedGroups',
+                request_serializer=seriatim_dot_v1_dot_broker__pb2.DiscardDamagedGroupsRequest.SerializeToString,
+                response_deserializer=seriatim_dot_v1_dot_broker__pb2.DiscardDamagedGroupsResponse.FromString,
+                )
 
 
 class BrokerServicer(object):
@@ -396,6 +401,19 @@ class BrokerServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def DiscardDamagedGroups(self, request, context):
+        """Gives up the sleeping groups of log entries that no replica can read, with their states
+        and timers, so that retention can go on. The groups fail with RECORDS_DAMAGED until
+        retention has removed their entry. Then they begin again at sequence 1 without a state.
+        It is safe to repeat. INVALID_ARGUMENT: INVALID_REQUEST (the entry is readable, or has no
+        such groups). NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_PARTITION. UNAVAILABLE: NOT_LEADER,
+        NOT_READY (a replica that may have the entry is silent). UNIMPLEMENTED: UNSUPPORTED below
+        feature level 9.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_BrokerServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -513,6 +531,11 @@ def add_BrokerServicer_to_server(servicer, server):
                     servicer.DeleteGroup,
                     request_deserializer=seriatim_dot_v1_dot_broker__pb2.DeleteGroupRequest.FromString,
                     response_serializer=seriatim_dot_v1_dot_broker__pb2.DeleteGroupResponse.SerializeToString,
+            ),
+            'DiscardDamagedGroups': grpc.unary_unary_rpc_method_handler(
+                    servicer.DiscardDamagedGroups,
+                    request_deserializer=seriatim_dot_v1_dot_broker__pb2.DiscardDamagedGroupsRequest.FromString,
+                    response_serializer=seriatim_dot_v1_dot_broker__pb2.DiscardDamagedGroupsResponse.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -930,5 +953,22 @@ class Broker(object):
         return grpc.experimental.unary_unary(request, target, '/seriatim.v1.Broker/DeleteGroup',
             seriatim_dot_v1_dot_broker__pb2.DeleteGroupRequest.SerializeToString,
             seriatim_dot_v1_dot_broker__pb2.DeleteGroupResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def DiscardDamagedGroups(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/seriatim.v1.Broker/DiscardDamagedGroups',
+            seriatim_dot_v1_dot_broker__pb2.DiscardDamagedGroupsRequest.SerializeToString,
+            seriatim_dot_v1_dot_broker__pb2.DiscardDamagedGroupsResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)

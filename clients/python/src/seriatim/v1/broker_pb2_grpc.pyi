@@ -263,6 +263,19 @@ class BrokerStub:
     feature level is below 9). UNAVAILABLE: NO_LEADER, NOT_LEADER, NOT_READY.
     """
 
+    DiscardDamagedGroups: grpc.UnaryUnaryMultiCallable[
+        seriatim.v1.broker_pb2.DiscardDamagedGroupsRequest,
+        seriatim.v1.broker_pb2.DiscardDamagedGroupsResponse,
+    ]
+    """Gives up the sleeping groups of log entries that no replica can read, with their states
+    and timers, so that retention can go on. The groups fail with RECORDS_DAMAGED until
+    retention has removed their entry. Then they begin again at sequence 1 without a state.
+    It is safe to repeat. INVALID_ARGUMENT: INVALID_REQUEST (the entry is readable, or has no
+    such groups). NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_PARTITION. UNAVAILABLE: NOT_LEADER,
+    NOT_READY (a replica that may have the entry is silent). UNIMPLEMENTED: UNSUPPORTED below
+    feature level 9.
+    """
+
 class BrokerAsyncStub:
     """The broker's public API. Any node answers any call. If another node leads the partition, the
     request is forwarded once.
@@ -506,6 +519,19 @@ class BrokerAsyncStub:
     may be deleted in part: repeat the call. A repeat also deletes what was sent meanwhile.
     NOT_FOUND: UNKNOWN_TOPIC. INVALID_ARGUMENT: INVALID_GROUP. UNIMPLEMENTED: UNSUPPORTED (the
     feature level is below 9). UNAVAILABLE: NO_LEADER, NOT_LEADER, NOT_READY.
+    """
+
+    DiscardDamagedGroups: grpc.aio.UnaryUnaryMultiCallable[
+        seriatim.v1.broker_pb2.DiscardDamagedGroupsRequest,
+        seriatim.v1.broker_pb2.DiscardDamagedGroupsResponse,
+    ]
+    """Gives up the sleeping groups of log entries that no replica can read, with their states
+    and timers, so that retention can go on. The groups fail with RECORDS_DAMAGED until
+    retention has removed their entry. Then they begin again at sequence 1 without a state.
+    It is safe to repeat. INVALID_ARGUMENT: INVALID_REQUEST (the entry is readable, or has no
+    such groups). NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_PARTITION. UNAVAILABLE: NOT_LEADER,
+    NOT_READY (a replica that may have the entry is silent). UNIMPLEMENTED: UNSUPPORTED below
+    feature level 9.
     """
 
 class BrokerServicer(metaclass=abc.ABCMeta):
@@ -797,6 +823,21 @@ class BrokerServicer(metaclass=abc.ABCMeta):
         may be deleted in part: repeat the call. A repeat also deletes what was sent meanwhile.
         NOT_FOUND: UNKNOWN_TOPIC. INVALID_ARGUMENT: INVALID_GROUP. UNIMPLEMENTED: UNSUPPORTED (the
         feature level is below 9). UNAVAILABLE: NO_LEADER, NOT_LEADER, NOT_READY.
+        """
+
+    @abc.abstractmethod
+    def DiscardDamagedGroups(
+        self,
+        request: seriatim.v1.broker_pb2.DiscardDamagedGroupsRequest,
+        context: _ServicerContext,
+    ) -> typing.Union[seriatim.v1.broker_pb2.DiscardDamagedGroupsResponse, collections.abc.Awaitable[seriatim.v1.broker_pb2.DiscardDamagedGroupsResponse]]:
+        """Gives up the sleeping groups of log entries that no replica can read, with their states
+        and timers, so that retention can go on. The groups fail with RECORDS_DAMAGED until
+        retention has removed their entry. Then they begin again at sequence 1 without a state.
+        It is safe to repeat. INVALID_ARGUMENT: INVALID_REQUEST (the entry is readable, or has no
+        such groups). NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_PARTITION. UNAVAILABLE: NOT_LEADER,
+        NOT_READY (a replica that may have the entry is silent). UNIMPLEMENTED: UNSUPPORTED below
+        feature level 9.
         """
 
 def add_BrokerServicer_to_server(servicer: BrokerServicer, server: typing.Union[grpc.Server, grpc.aio.Server]) -> None: ...
