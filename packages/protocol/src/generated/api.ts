@@ -776,6 +776,11 @@ export const MESSAGE_STATUS_NOT_APPLIED = 2;
  * out.
  */
 export const MESSAGE_STATUS_UNKNOWN = 3;
+/**
+ * Only for a run with an id: another send with that id has stored it, and the receipt is that
+ * send's. The run has used none of its producer's sequences, and has changed no timer.
+ */
+export const MESSAGE_STATUS_REPEAT = 4;
 
 // CancelResult
 
@@ -1142,6 +1147,11 @@ export interface CreateTopicRequest {
   readonly autoBalance: number;
   /** 1: timers do not fire. They can still be set and cancelled. 0: they fire when they are due. */
   readonly holdTimers?: number;
+  /**
+   * Milliseconds for which the topic remembers the id of a send, and the reply to a call; 0: 10
+   * minutes.
+   */
+  readonly idWindowMs: number;
 }
 
 export interface CreateTopicResponse {
@@ -1173,6 +1183,8 @@ export interface TopicInfo {
   readonly autoBalance: number;
   /** 1: timers do not fire. */
   readonly holdTimers: number;
+  /** Milliseconds for which the topic remembers ids and replies. 0: the node knows no ids. */
+  readonly idWindowMs: number;
 }
 
 export type ListTopicsRequest = Record<never, never>;
@@ -1375,6 +1387,15 @@ export interface OrderedProduceRequest {
    * request is refused with UNSUPPORTED.
    */
   readonly timers?: readonly TimerChange[];
+  /**
+   * Left out, or one value per run: the run's id, up to 256 bytes; empty: none. An id names one run
+   * of one group for the topic's `id_window_ms`, and for as long as a step for it is outstanding. A
+   * repeat from any process gets MESSAGE_STATUS_REPEAT and the first receipt. Other values under
+   * that id are refused with ID_REUSED, and an id beyond a limit with TOO_MANY_IDS. Ids need no
+   * `producer_id`: give `run_lengths` without `run_sequences` then. Below feature level 9, the
+   * request is refused with UNSUPPORTED.
+   */
+  readonly runIds: readonly string[];
 }
 
 export interface ListTimersRequest {
@@ -1448,6 +1469,11 @@ export interface OrderedProduceResponse {
   readonly sequences: readonly number[];
   /** One for each of the request's `timers`, in their order; empty if all are unknown. */
   readonly cancelResults: readonly number[];
+  /**
+   * One for each message: the route epoch that its sequence belongs to; 0 where not stored, or not
+   * known. Empty below feature level 9.
+   */
+  readonly routeEpochs: readonly number[];
 }
 
 export interface OrderedProduceCall {
@@ -1890,6 +1916,18 @@ export interface Effects {
    * KiB. The timers count for the limits of their group; below feature level 9, for 32.
    */
   readonly timers: readonly TimerChange[];
+  /**
+   * The answers for callers, at most one for each message of the step. They count for the 2 MiB.
+   * Below feature level 9, leave them out.
+   */
+  readonly replies: readonly Reply[];
+}
+
+export interface Reply {
+  /** The sequence of the message that it answers; 0: the step's last message. */
+  readonly sequence: number;
+  /** Up to 64 KiB. It may be empty. */
+  readonly value: Uint8Array;
 }
 
 export interface Emit {
@@ -2766,6 +2804,67 @@ export interface GroupSteps {
   readonly blockedBy: UnsentMessages | null;
   /** Set while this group is blocked: the target that does not store its sends. */
   readonly stuckSend: UnsentMessages | null;
+}
+
+export interface CallRequest {
+  readonly topic: string;
+  /** The subscription. */
+  readonly name: string;
+  /**
+   * Up to 256 bytes; see `OrderedProduceRequest.run_ids`. Empty: the node makes one up, so a repeat
+   * of this request is a new call.
+   */
+  readonly id: string;
+  /** How long to wait for the reply in milliseconds, at most 60,000; 0: 30,000. */
+  readonly timeoutMs: number;
+  /** It must have a `message_group`. */
+  readonly message: Message | null;
+}
+
+export interface CallResponse {
+  readonly receipt: CallReceipt | null;
+  /** An earlier call with this id has stored the message. */
+  readonly duplicate: boolean;
+  readonly answer: CallAnswer | null;
+}
+
+/** Where a message is stored. */
+export interface CallReceipt {
+  readonly group: string;
+  readonly partition: number;
+  readonly offset: number;
+  readonly sequence: number;
+  readonly routeEpoch: number;
+}
+
+/** The reply to a stored message, or the reason why there is none. */
+export interface CallAnswer {
+  /** Valid if `code` is empty. */
+  readonly reply: Uint8Array;
+  /**
+   * GROUP_BLOCKED: the group is parked or paused. DEADLINE: the time is over. In both cases, the
+   * message will still be handled, and AwaitReplies can wait again. NO_REPLY: the message is
+   * settled, and has no reply. Any other code: the node could not find out.
+   */
+  readonly code: string;
+  /** With `code`: why, for people. */
+  readonly message: string;
+}
+
+export interface AwaitRepliesRequest {
+  readonly topic: string;
+  /** The subscription. */
+  readonly name: string;
+  /** 1 to 1,024. */
+  readonly receipts: readonly CallReceipt[];
+  /** As in CallRequest. */
+  readonly timeoutMs: number;
+}
+
+export interface AwaitRepliesResponse {
+  /** Parallel to `answers`: the place of each one's receipt in the request, from 0. */
+  readonly places: readonly number[];
+  readonly answers: readonly CallAnswer[];
 }
 
 export interface GetStateRequest {

@@ -18,6 +18,7 @@ import type {
   FetchResponse,
   TimerChange,
   Effects,
+  Reply,
   Emit,
   ConsumeRequest,
   ConsumeOpen,
@@ -46,6 +47,7 @@ export function writeOrderedProduceRequest(writer: WireWriter, from: Fields<Orde
   writer.packedField(5, from.runSequences ?? NONE);
   writer.packedField(6, from.runExpectedSequences ?? NONE);
   if (from.timers?.length) for (const one of from.timers) messageField(writer, 7, one, writeTimerChange);
+  if (from.runIds?.length) for (const one of from.runIds) stringItem(writer, 8, one);
 }
 
 /** Appends the fields of OrderedProduceResponse. */
@@ -59,6 +61,7 @@ export function writeOrderedProduceResponse(writer: WireWriter, from: Fields<Ord
   writer.packedField(7, from.offsets ?? NONE);
   writer.packedField(8, from.sequences ?? NONE);
   writer.packedField(9, from.cancelResults ?? NONE);
+  writer.packedField(10, from.routeEpochs ?? NONE);
 }
 
 /** Reads OrderedProduceResponse. Throws a RangeError where the bytes are none. */
@@ -72,6 +75,7 @@ export function readOrderedProduceResponse(reader: WireReader): OrderedProduceRe
   const offsets: number[] = [];
   const sequences: number[] = [];
   const cancelResults: number[] = [];
+  const routeEpochs: number[] = [];
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -84,10 +88,11 @@ export function readOrderedProduceResponse(reader: WireReader): OrderedProduceRe
       case 58: case 56: reader.repeated(tag & 7, offsets); break;
       case 66: case 64: reader.repeated(tag & 7, sequences); break;
       case 74: case 72: reader.repeated(tag & 7, cancelResults); break;
+      case 82: case 80: reader.repeated(tag & 7, routeEpochs); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { partitionResponses, partitionErrors, totalMessages, successfulMessages, statuses, partitions, offsets, sequences, cancelResults };
+  return { partitionResponses, partitionErrors, totalMessages, successfulMessages, statuses, partitions, offsets, sequences, cancelResults, routeEpochs };
 }
 
 /** The bytes of OrderedProduceResponse. */
@@ -376,6 +381,7 @@ function writeEffects(writer: WireWriter, from: Fields<Effects>): void {
   writer.varintField(2, from.clearsState ? 1 : 0);
   if (from.emits?.length) for (const one of from.emits) messageField(writer, 3, one, writeEmit);
   if (from.timers?.length) for (const one of from.timers) messageField(writer, 4, one, writeTimerChange);
+  if (from.replies?.length) for (const one of from.replies) messageField(writer, 5, one, writeReply);
 }
 
 /** Reads Effects. Throws a RangeError where the bytes are none. */
@@ -384,6 +390,7 @@ function readEffects(reader: WireReader): Effects {
   let clearsState: boolean = false;
   const emits: Emit[] = [];
   const timers: TimerChange[] = [];
+  const replies: Reply[] = [];
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -391,10 +398,32 @@ function readEffects(reader: WireReader): Effects {
       case 16: clearsState = reader.varint() !== 0; break;
       case 26: emits.push(readEmit(innerReader(reader))); break;
       case 34: timers.push(readTimerChange(innerReader(reader))); break;
+      case 42: replies.push(readReply(innerReader(reader))); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { state, clearsState, emits, timers };
+  return { state, clearsState, emits, timers, replies };
+}
+
+/** Appends the fields of Reply. */
+function writeReply(writer: WireWriter, from: Fields<Reply>): void {
+  writer.varintField(1, from.sequence ?? 0);
+  if (from.value?.length) bytesField(writer, 2, from.value);
+}
+
+/** Reads Reply. Throws a RangeError where the bytes are none. */
+function readReply(reader: WireReader): Reply {
+  let sequence: number = 0;
+  let value: Uint8Array = NO_BYTES;
+  while (!reader.done) {
+    const tag = reader.varint();
+    switch (tag) {
+      case 8: sequence = reader.varint(); break;
+      case 18: value = reader.delimited(); break;
+      default: reader.skip(tag & 7);
+    }
+  }
+  return { sequence, value };
 }
 
 /** Appends the fields of Emit. */
