@@ -6,6 +6,14 @@ import { WireReader, WireWriter } from './wire.ts';
 
 /** Maximum bytes of a group's state. */
 export const STATE_BYTES_MAX: number = 64 * 1024;
+/** Maximum bytes of a reply. */
+export const REPLY_BYTES_MAX: number = 64 * 1024;
+/** Maximum number of receipts in one AwaitRepliesRequest. */
+export const AWAITED_RECEIPTS_MAX = 1024;
+/** How long a caller waits for a reply if it names no time, milliseconds. */
+export const CALL_MILLISECONDS_DEFAULT = 30_000;
+/** The longest wait for a reply in one request, milliseconds. */
+export const CALL_MILLISECONDS_MAX = 60_000;
 /** Maximum number of emits and timer changes of one step. */
 export const STEP_SENDS_MAX = 1024;
 /** Maximum bytes of their encoded messages together. */

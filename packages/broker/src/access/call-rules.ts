@@ -91,6 +91,8 @@ export const CALL_RULES: { readonly [Name in MethodName]: CallRule<RequestOf<Nam
   DiscardSends: action(onTopic('resolve')),
   GetState: call(onTopic('read', 'resolve')),
   ListStates: call(onTopic('read', 'resolve')),
+  Call: call(({ topic }) => [...need(topic, 'produce'), ...need(topic, 'read')]),
+  AwaitReplies: call(onTopic('read')),
   SetState: action(onTopic('resolve')),
   ListSubscriptionActions: call(onTopic('consume', 'resolve')),
 

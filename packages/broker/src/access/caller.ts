@@ -5,7 +5,7 @@ import type { Identity } from './identity.ts';
 import type { Held, Quota } from './quota.ts';
 
 /** Calls whose size counts against the rates of messages and bytes. */
-const PRODUCING: ReadonlySet<string> = new Set(['OrderedProduce', 'Produce']);
+const PRODUCING: ReadonlySet<string> = new Set(['OrderedProduce', 'Produce', 'Call']);
 
 /** Who opened a stream, as the relaying node tells the node that serves it. */
 export interface Origin extends Pick<Identity, 'name' | 'createdMs'> {

@@ -7,6 +7,7 @@ import { servePartitionCalls } from '../partition-calls/service.ts';
 import { servePeer } from '../peer/call.ts';
 import { pauseUnless } from '../runtime/deadline.ts';
 import { catchUpIfPossible } from './admin/catch-up-if-possible.ts';
+import { CallHandler } from './call/call-handler.ts';
 import { type Answers, callsOf, PAGE_MILLISECONDS, type StreamName, type Streams } from './calls.ts';
 import { type ConsumeEnd, ConsumeRelay } from './consume/consume-relay.ts';
 import type { ConsumeWire } from './consume/consume-responses.ts';
@@ -61,6 +62,8 @@ export class Api {
   /** The streams that this node passes to other nodes, or serves for them. */
   readonly relay: ConsumeRelay;
   readonly heapGuard: HeapGuard;
+  /** The callers that wait for a reply. */
+  readonly calls: CallHandler;
   readonly #context: ApiContext;
   readonly #produce: ProduceHandler;
   readonly #answers: Answers;
@@ -78,7 +81,10 @@ export class Api {
     this.heapGuard = new HeapGuard(context);
     this.#produce = new ProduceHandler(context);
     this.produced = this.#produce.counters;
-    ({ answers: this.#answers, streams: this.#streams } = callsOf(context, backup));
+    this.calls = new CallHandler(context, (caller, request, deadline) =>
+      this.produce('Call', caller, request, deadline),
+    );
+    ({ answers: this.#answers, streams: this.#streams } = callsOf(context, backup, this.calls));
     servePartitionCalls(context);
     servePeer(context.calls, FORWARDED_PRODUCE, async ({ origin, request }, deadline) =>
       this.produce('OrderedProduce', await callerOf(context, origin, deadline), request, deadline, false),
@@ -177,7 +183,7 @@ export class Api {
 
   /** Answers one produce request. The node's own requests have no caller, and no limits. */
   async produce(
-    name: ProduceName,
+    name: ProduceName | 'Call',
     caller: Caller | null,
     request: Buffer,
     deadline: number,

@@ -8,6 +8,7 @@ import {
   DELETE_GROUP_LEVEL,
   LASTING_SLEEP_LEVEL,
   RELAY_LEVEL,
+  REPLIES_LEVEL,
   STEPS_LEVEL,
   STUCK_SENDS_LEVEL,
   TIMERS_LEVEL,
@@ -29,6 +30,7 @@ import { SUBSCRIPTION_HANDLERS } from './admin/subscriptions.ts';
 import { TIMER_HANDLERS } from './admin/timers.ts';
 import { TOPIC_DELETION_HANDLERS } from './admin/topic-deletion.ts';
 import { TOPIC_HANDLERS } from './admin/topics.ts';
+import type { CallHandler } from './call/call-handler.ts';
 import type { ApiContext, Handlers } from './context.ts';
 import { Followers } from './fetch/followers.ts';
 import { serveFetch } from './fetch/serve-fetch.ts';
@@ -50,6 +52,8 @@ const REQUEST_LEVELS: Readonly<Record<number, number>> = {
   [REQUEST_TYPES.CANCEL_TIMER]: TIMERS_LEVEL,
   [REQUEST_TYPES.GET_STATE]: STEPS_LEVEL,
   [REQUEST_TYPES.SET_STATE]: STEPS_LEVEL,
+  [REQUEST_TYPES.CALL]: REPLIES_LEVEL,
+  [REQUEST_TYPES.AWAIT_REPLIES]: REPLIES_LEVEL,
   [REQUEST_TYPES.LIST_STATES]: WAITING_GROUPS_LEVEL,
   [REQUEST_TYPES.LIST_WAITING_GROUPS]: WAITING_GROUPS_LEVEL,
   [REQUEST_TYPES.DISCARD_SENDS]: WAITING_GROUPS_LEVEL,
@@ -77,11 +81,15 @@ type Stream<Method> =
   Method extends MethodDefinition<infer Request, infer Response> ? OpenStream<Request, Response> : never;
 
 /** The calls with one request and many responses. */
-export type StreamName = 'Fetch' | 'ListRoutes' | 'ListParkedGroups' | 'WatchOverview';
+export type StreamName = 'Fetch' | 'ListRoutes' | 'ListParkedGroups' | 'WatchOverview' | 'AwaitReplies';
 export type Streams = { readonly [Name in StreamName]: Stream<Methods[Name]> };
 
 /** The functions that answer the unary calls, and those that open the streams. */
-export function callsOf(context: ApiContext, backup: BackupAnswers): { answers: Answers; streams: Streams } {
+export function callsOf(
+  context: ApiContext,
+  backup: BackupAnswers,
+  replies: CallHandler,
+): { answers: Answers; streams: Streams } {
   const overviews = new OverviewService(context);
   const followers = new Followers(context);
   serveLeader(context, RETENTION_PREVIEW);
@@ -91,6 +99,7 @@ export function callsOf(context: ApiContext, backup: BackupAnswers): { answers: 
     answers: {
       ...backup,
       ...bind(context, HANDLERS),
+      Call: (request, deadline, caller) => replies.call(request, deadline, caller),
       GetOverview: async (request, _deadline, { identity }) => ({
         overview: await overviews.overview(request, identity),
       }),
@@ -98,6 +107,8 @@ export function callsOf(context: ApiContext, backup: BackupAnswers): { answers: 
     streams: {
       Fetch: (request, signal, responseBytesMax) =>
         serveFetch({ context, followers, request, signal, responseBytesMax }),
+      AwaitReplies: (request, signal, responseBytesMax) =>
+        replies.awaitReplies(request, signal, responseBytesMax),
       ListRoutes: (request, signal) => listRoutes(context, request, signal),
       ListParkedGroups: (request, signal) => parkedGroups(context, request, signal, pageDeadline),
       WatchOverview: (_request, signal, _bytes, { identity }) => overviews.watch(identity, signal),
@@ -114,7 +125,7 @@ function bind<Name extends keyof SmallCalls>(context: ApiContext, handlers: Hand
 }
 
 /** The unary calls that keep no state of their own. */
-const HANDLERS: Handlers<Exclude<keyof SmallCalls, keyof BackupAnswers | 'GetOverview'>> = {
+const HANDLERS: Handlers<Exclude<keyof SmallCalls, keyof BackupAnswers | 'GetOverview' | 'Call'>> = {
   // The service Broker.
   ...TOPIC_HANDLERS,
   ...TOPIC_DELETION_HANDLERS,

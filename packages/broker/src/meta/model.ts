@@ -62,6 +62,8 @@ export const STEPS_LEVEL = 8;
 export const HANDLER_TIMERS_LEVEL = 9;
 /** The states of a subscription can be listed. */
 export const STATE_LIST_LEVEL = 9;
+/** From this level on, a step can reply to a caller. */
+export const REPLIES_LEVEL = 9;
 /** Groups can be deleted. */
 export const DELETE_GROUP_LEVEL = 9;
 /** An outbox sets stuck sends aside, and outlives its topic. */

@@ -366,10 +366,25 @@ export interface SubscriptionsService extends ServiceDefinition {
    * group must be parked. Errors as GetState and ResolveGroup.
    */
   readonly SetState: MethodDefinition<SetStateRequest, SetStateResponse>;
+  /**
+   * Stores a message under an id, and waits for the reply of its step. Once the message is stored,
+   * the call ends with OK, and `answer` says why there is no reply. It waits until `timeout_ms` or
+   * its deadline, whichever comes first. Errors as OrderedProduce, and these, which store nothing.
+   * NOT_FOUND: UNKNOWN_SUBSCRIPTION. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (it has no steps).
+   * UNIMPLEMENTED: UNSUPPORTED (the feature level is below 9).
+   */
+  readonly Call: MethodDefinition<CallRequest, CallResponse>;
+  /**
+   * Waits for the replies to stored messages, and never sends. It answers each receipt once, as
+   * soon as it can, and then ends. Any node serves it, and the partition's leader is quickest. A
+   * receipt that names no stored message of its group gets the `code` INVALID_REQUEST. Errors as
+   * Call.
+   */
+  readonly AwaitReplies: MethodDefinition<AwaitRepliesRequest, AwaitRepliesResponse>;
 }
 
 /** Any RPC of Subscriptions. */
-export type SubscriptionsMethod = 'Consume' | 'CreateSubscription' | 'AlterSubscription' | 'ListSubscriptions' | 'DescribeSubscription' | 'DeleteSubscription' | 'ResetSubscription' | 'PauseSubscription' | 'ResumeSubscription' | 'RewindGroup' | 'ExplainGroup' | 'ListParkedGroups' | 'ListWaitingGroups' | 'ResolveGroup' | 'DiscardSends' | 'ListSubscriptionActions' | 'GetState' | 'ListStates' | 'SetState';
+export type SubscriptionsMethod = 'Consume' | 'CreateSubscription' | 'AlterSubscription' | 'ListSubscriptions' | 'DescribeSubscription' | 'DeleteSubscription' | 'ResetSubscription' | 'PauseSubscription' | 'ResumeSubscription' | 'RewindGroup' | 'ExplainGroup' | 'ListParkedGroups' | 'ListWaitingGroups' | 'ResolveGroup' | 'DiscardSends' | 'ListSubscriptionActions' | 'GetState' | 'ListStates' | 'SetState' | 'Call' | 'AwaitReplies';
 
 /** For clients, and for `server.addService`. */
 export const subscriptionsService: SubscriptionsService = {
@@ -392,6 +407,8 @@ export const subscriptionsService: SubscriptionsService = {
   GetState: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'GetState'),
   ListStates: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'ListStates'),
   SetState: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'SetState'),
+  Call: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'Call'),
+  AwaitReplies: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'AwaitReplies'),
 };
 
 /** Fully qualified name of the service, as health checks ask for it. */
@@ -668,6 +685,7 @@ export interface SmallCalls {
   readonly GetState: [GetStateRequest, GetStateResponse];
   readonly ListStates: [ListStatesRequest, ListStatesResponse];
   readonly SetState: [SetStateRequest, SetStateResponse];
+  readonly Call: [CallRequest, CallResponse];
   readonly CreateIdentity: [CreateIdentityRequest, CreateIdentityResponse];
   readonly ListIdentities: [ListIdentitiesRequest, ListIdentitiesResponse];
   readonly RevokeIdentity: [RevokeIdentityRequest, RevokeIdentityResponse];
@@ -761,6 +779,8 @@ export const REQUEST_TYPES = {
   LIST_STATES: 65,
   DELETE_GROUP: 66,
   DISCARD_DAMAGED_GROUPS: 67,
+  CALL: 68,
+  AWAIT_REPLIES: 69,
 } as const;
 
 // MessageStatus
@@ -1918,7 +1938,7 @@ export interface Effects {
   readonly timers: readonly TimerChange[];
   /**
    * The answers for callers, at most one for each message of the step. They count for the 2 MiB.
-   * Below feature level 9, leave them out.
+   * Send them only if the delivery or the task has `can_reply`, as from feature level 9 on.
    */
   readonly replies: readonly Reply[];
 }
@@ -2185,6 +2205,11 @@ export interface ConsumeResponse {
    * On a stream with `steps`: who knows which timers are stale. It holds for the response's runs.
    */
   readonly timerKeeping: number;
+  /**
+   * On a stream with `steps`: the steps of the response's runs may have `Effects.replies`. Without
+   * it, leave the replies out: nobody can wait for one, and an older node would end the stream.
+   */
+  readonly canReply: boolean;
 }
 
 export interface ConsumeEvent {
@@ -3464,6 +3489,11 @@ export interface Task {
   readonly state: Uint8Array;
   /** Only for a subscription with `steps`: the node knows TASK_OUTCOME_PARKED. */
   readonly canPark: boolean;
+  /**
+   * Only for a subscription with `steps`: the result may have `Effects.replies`. Without it, leave
+   * the replies out: nobody can wait for one, and an older node would end the stream.
+   */
+  readonly canReply: boolean;
 }
 
 /**

@@ -616,6 +616,7 @@ export function writeConsumeResponse(writer: WireWriter, from: Fields<ConsumeRes
   writer.packedField(19, from.stateRuns ?? NONE);
   if (from.states?.length) for (const one of from.states) bytesField(writer, 20, one);
   writer.varintField(21, from.timerKeeping ?? 0);
+  writer.varintField(22, from.canReply ? 1 : 0);
 }
 
 /** {@link ConsumeResponse} as read. */
@@ -643,6 +644,7 @@ export function readConsumeResponse(reader: WireReader): DecodedConsumeResponse 
   const stateRuns: number[] = [];
   const states: Uint8Array[] = [];
   let timerKeeping: number = 0;
+  let canReply: boolean = false;
   const messageStarts: number[] = [];
   const messageEnds: number[] = [];
   while (!reader.done) {
@@ -675,10 +677,11 @@ export function readConsumeResponse(reader: WireReader): DecodedConsumeResponse 
       case 154: case 152: reader.repeated(tag & 7, stateRuns); break;
       case 162: states.push(reader.delimited()); break;
       case 168: timerKeeping = reader.varint(); break;
+      case 176: canReply = reader.varint() !== 0; break;
       default: reader.skip(tag & 7);
     }
   }
-  return { partition, runLengths, runOffsets, runSequences, runRouteEpochs, runTimestampsMs, runAttempts, runTokenCounters, tokenEpoch, leaseMilliseconds, settledRows, refusedRows, refusedCodes, events, suspectRuns, generation, quietRuns, stateRuns, states, timerKeeping, bytes: reader.bytes, messageStarts, messageEnds };
+  return { partition, runLengths, runOffsets, runSequences, runRouteEpochs, runTimestampsMs, runAttempts, runTokenCounters, tokenEpoch, leaseMilliseconds, settledRows, refusedRows, refusedCodes, events, suspectRuns, generation, quietRuns, stateRuns, states, timerKeeping, canReply, bytes: reader.bytes, messageStarts, messageEnds };
 }
 
 /** The bytes of ConsumeResponse. `messages` holds its messages as they are stored: tag, length, bytes. */
@@ -927,6 +930,7 @@ export function writeTask(writer: WireWriter, from: Fields<Task>): void {
   if (from.token) messageField(writer, 9, from.token, writeFencingToken);
   if (from.state?.length) bytesField(writer, 10, from.state);
   writer.varintField(11, from.canPark ? 1 : 0);
+  writer.varintField(12, from.canReply ? 1 : 0);
 }
 
 /** {@link Task} as read. */
@@ -944,6 +948,7 @@ export function readTask(reader: WireReader): DecodedTask {
   let token: FencingToken | null = null;
   let state: Uint8Array = NO_BYTES;
   let canPark: boolean = false;
+  let canReply: boolean = false;
   const messageStarts: number[] = [];
   const messageEnds: number[] = [];
   while (!reader.done) {
@@ -966,10 +971,11 @@ export function readTask(reader: WireReader): DecodedTask {
       case 74: token = readFencingToken(innerReader(reader)); break;
       case 82: state = reader.delimited(); break;
       case 88: canPark = reader.varint() !== 0; break;
+      case 96: canReply = reader.varint() !== 0; break;
       default: reader.skip(tag & 7);
     }
   }
-  return { id, group, sequences, offsets, timestampsMs, partition, attempt, token, state, canPark, bytes: reader.bytes, messageStarts, messageEnds };
+  return { id, group, sequences, offsets, timestampsMs, partition, attempt, token, state, canPark, canReply, bytes: reader.bytes, messageStarts, messageEnds };
 }
 
 /** Appends the fields of FencingToken. */
