@@ -42,10 +42,13 @@ function checkMessage(type: protobuf.Type, given: unknown): void {
     if (field.repeated && !Array.isArray(value)) throw new RangeError(`field ${name} must be an array`);
     for (const one of field.repeated ? value : [value]) {
       if (field.resolvedType instanceof protobuf.Type) checkMessage(field.resolvedType, one);
-      else if (!fits(field.type, one)) throw new RangeError(`field ${name} must be of type ${field.type}`);
+      else if (!fits(field.type, one)) throw new RangeError(`field ${name} must be ${expected(field.type)}`);
     }
   }
 }
+
+const expected = (type: string): string =>
+  type === 'bytes' ? 'Base64, with + and /, padded with =, and on one line' : `of type ${type}`;
 
 function fits(type: string, value: unknown): boolean {
   if (type === 'string' || type === 'bytes') {

@@ -71,6 +71,14 @@ export class ConnectionTable {
     return true;
   }
 
+  /** True if `part` of the port's connections stays available while this one is busy. */
+  hasSpare(socket: Socket, part: number): boolean {
+    const { connectionsMax, descriptorMax } = this.#limits;
+    const spare = Math.ceil(Math.min(connectionsMax, descriptorMax) * part);
+    const busy = this.#calls.size - this.#idle.size;
+    return busy + spare <= connectionsMax && descriptorOf(tcpSocketOf(socket)) + spare <= descriptorMax;
+  }
+
   began(socket: Socket): void {
     const calls = this.#calls.get(socket);
     if (calls === undefined) return;

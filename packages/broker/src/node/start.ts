@@ -122,14 +122,18 @@ async function serve(
     clock,
     onFailure: page.onFailure,
   });
-  page.api = new HttpApi(api, clock);
+  const { messageBytesMax } = config.limits;
+  const http = new HttpApi({ api, clock, messageBytesMax, unsent: grpc.unsent });
+  page.api = http;
   page.metrics = new NodeMetrics({ ...node, security, grpc }, clock);
   await grpc.listen();
   stops.add('grpc', () => grpc.close());
   stops.add('clients', async () => {
     grpc.serve(false);
     page.notReady = 'the node is shutting down';
-    await stopServing(node, clock, (milliseconds) => grpc.finishCalls(milliseconds));
+    await stopServing(node, clock, async (milliseconds) => {
+      await Promise.all([grpc.finishCalls(milliseconds), http.finishCalls(milliseconds)]);
+    });
   });
 
   await untilReady(options, node);

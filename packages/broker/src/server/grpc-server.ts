@@ -161,6 +161,11 @@ export class GrpcServer {
     return this.#bytesInFlight;
   }
 
+  /** The limit of unsent bytes, for the streams of the node's other port. */
+  get unsent(): UnsentBytes {
+    return this.#unsent;
+  }
+
   /** Bytes that were sent to clients and not taken yet. */
   get unsentBytes(): number {
     return this.#unsent.bytes;

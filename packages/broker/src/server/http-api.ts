@@ -1,14 +1,20 @@
 import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { status } from '@grpc/grpc-js';
 import type { Clock } from '@seriatim/multiraft';
-import { ERRORS, RefusalError, requestFromJson, responseToJson } from '@seriatim/protocol';
+import { type MethodName, RefusalError, requestFromJson, responseToJson } from '@seriatim/protocol';
 import type { Caller } from '../access/caller.ts';
 import type { Api } from '../api/api.ts';
 import type { StreamName } from '../api/calls.ts';
-import { slowLinkMilliseconds } from './unsent-bytes.ts';
+import { REPLIES_LEVEL } from '../meta/model.ts';
+import { pause } from '../runtime/deadline.ts';
+import { discardBody, readBody, valueBytesOf } from './http-body.ts';
+import { serveEvents } from './http-events.ts';
+import { produceWithKey } from './http-keyed-produce.ts';
+import { serveCall, serveSend, serveState } from './http-messages.ts';
+import { HTTP_ROUTES, type HttpExchange, type HttpRouteName, type RouteMatch, readTarget } from './http-routes.ts';
+import { slowLinkMilliseconds, type UnsentBytes } from './unsent-bytes.ts';
 
-/** Largest request. A message of the default maximum size fits, in Base64. */
+/** Largest request with JSON. A message of the default maximum size fits, in Base64. */
 const BODY_BYTES_MAX: number = 2 * 1024 * 1024;
 /** Most bytes of all requests being read or handled. Above it, callers get OVERLOADED. */
 const BYTES_IN_FLIGHT_MAX: number = 32 * 1024 * 1024;
@@ -17,98 +23,154 @@ const SMALL_BYTES_MAX: number = 8 * 1024;
 const RESPONSE_BYTES_MAX: number = 64 * 1024;
 /** What a call may take, and how long a stream waits for its reader beyond a slow link's time. */
 const CALL_MILLISECONDS = 30_000;
+const FINISH_LOOK_MILLISECONDS = 10;
 
-const HTTP_STATUS: Readonly<Partial<Record<status, number>>> = {
-  [status.INVALID_ARGUMENT]: 400,
-  [status.OUT_OF_RANGE]: 400,
-  [status.UNAUTHENTICATED]: 401,
-  [status.PERMISSION_DENIED]: 403,
-  [status.NOT_FOUND]: 404,
-  [status.ALREADY_EXISTS]: 409,
-  [status.FAILED_PRECONDITION]: 409,
-  [status.RESOURCE_EXHAUSTED]: 429,
-  [status.UNIMPLEMENTED]: 501,
-  [status.UNAVAILABLE]: 503,
-  [status.DEADLINE_EXCEEDED]: 504,
-};
+/** What the calls over HTTP need of their node. */
+export interface HttpApiOptions {
+  readonly api: Api;
+  readonly clock: Clock;
+  readonly messageBytesMax: number;
+  /** Event streams share this limit with the streams of gRPC. */
+  readonly unsent: UnsentBytes;
+}
 
-/**
- * Serves `POST /api/NAME`: the call NAME with JSON in place of protobuf. A streaming call answers
- * with one line for each response.
- */
+/** Serves the calls of the HTTP port: `/api/NAME` and the plain routes. */
 export class HttpApi {
-  readonly #api: Api;
-  readonly #clock: Clock;
+  readonly #options: HttpApiOptions;
   /** Many streams may send the same response. It is encoded once. */
   readonly #lines = new WeakMap<object, Buffer>();
+  /** The requests to plain routes that are under way. */
+  readonly #exchanges = new Set<AbortController>();
   #bytesInFlight = 0;
+  #isFinishing = false;
 
-  constructor(api: Api, clock: Clock) {
-    this.#api = api;
-    this.#clock = clock;
+  constructor(options: HttpApiOptions) {
+    this.#options = options;
   }
 
-  /** Rejects with a refusal, which {@link sendRefusal} must answer. */
+  /**
+   * Serves `POST /api/NAME`: the call NAME with JSON in place of protobuf. A streaming call answers
+   * with one line for each response. Rejects with a refusal, which the caller must send.
+   */
   async serve(
     name: string,
     caller: Caller,
     request: IncomingMessage,
     response: ServerResponse,
   ): Promise<void> {
-    const api = this.#api;
+    const { api, clock } = this.#options;
     if (!api.answers(name) && !api.streams(name) && name !== 'OrderedProduce') {
       throw new RefusalError('UNSUPPORTED', 'HTTP does not offer this call');
     }
-    const bytes = this.#bytesOf(request);
-    const release = caller.hold(name, api.streams(name) ? 'streams' : 'requestsInFlight');
-    this.#bytesInFlight += bytes;
-    try {
-      const given = requestFromJson(name, await bodyOf(request));
-      if (api.streams(name)) return await this.#stream(name, caller, given, response);
-      const deadline = this.#clock.now() + CALL_MILLISECONDS;
+    await this.#holding(name, caller, jsonBytesOf(request), async () => {
+      const json = textOf(await readBody(request, response));
+      const given = requestFromJson(name, json);
+      if (api.streams(name)) return this.#stream(name, caller, given, response);
+      const deadline = clock.now() + CALL_MILLISECONDS;
       const answer = await (name === 'OrderedProduce'
-        ? api.produce(name, caller, given as Buffer, deadline)
+        ? this.#produce(caller, request, { json, bytes: given as Buffer }, deadline)
         : api.answer(name, caller, given as never, deadline));
       response.writeHead(200, { 'content-type': 'application/json' }).end(responseToJson(name, answer));
+    });
+  }
+
+  /** Serves a plain route. Rejects like {@link serve}. */
+  async serveRoute(
+    match: RouteMatch,
+    caller: Caller,
+    request: IncomingMessage,
+    response: ServerResponse,
+  ): Promise<void> {
+    const { api, clock, messageBytesMax } = this.#options;
+    const { action, method } = HTTP_ROUTES[match.name];
+    if (response.destroyed) return;
+    const controller = new AbortController();
+    response.once('close', () => controller.abort());
+    this.#exchanges.add(controller);
+    try {
+      if (this.#isFinishing) throw shuttingDown();
+      const target = readTarget(match, request, response);
+      const exchange = { ...target, api, clock, caller, request, response, signal: controller.signal };
+      const bytes = method === 'POST' ? valueBytesOf(request, messageBytesMax) : 0;
+      await this.#holding(action, caller, bytes, () => this.#route(match.name, exchange));
+    } catch (error) {
+      await discardBody(request, clock);
+      throw error;
+    } finally {
+      this.#exchanges.delete(controller);
+    }
+  }
+
+  /**
+   * Ends the event streams and the retries of the plain routes, and refuses later requests to them.
+   * Waits until those under way are answered, at most `milliseconds`.
+   */
+  async finishCalls(milliseconds: number): Promise<void> {
+    const { clock } = this.#options;
+    this.#isFinishing = true;
+    for (const exchange of this.#exchanges) exchange.abort(shuttingDown());
+    const end = clock.now() + milliseconds;
+    while (this.#exchanges.size > 0 && clock.now() < end) await pause(clock, FINISH_LOOK_MILLISECONDS);
+  }
+
+  #route(name: HttpRouteName, exchange: HttpExchange): Promise<void> {
+    const readValue = () => readBody(exchange.request, exchange.response);
+    switch (name) {
+      case 'send':
+        return serveSend(exchange, readValue);
+      case 'call':
+        return serveCall(exchange, readValue);
+      case 'state':
+        return serveState(exchange);
+      case 'events':
+        return serveEvents(exchange, this.#options.unsent);
+    }
+  }
+
+  /** Counts a request against the limits of the port and of its caller while `work` runs. */
+  async #holding(name: MethodName, caller: Caller, bytes: number, work: () => Promise<void>): Promise<void> {
+    if (bytes > SMALL_BYTES_MAX && this.#bytesInFlight + bytes > BYTES_IN_FLIGHT_MAX)
+      throw new RefusalError('OVERLOADED', 'too many large requests are being handled; try again');
+    const release = caller.hold(name, this.#options.api.streams(name) ? 'streams' : 'requestsInFlight');
+    this.#bytesInFlight += bytes;
+    try {
+      await work();
     } finally {
       this.#bytesInFlight -= bytes;
       release();
     }
   }
 
-  #bytesOf({ method, headers }: IncomingMessage): number {
-    // A page of another site can't send this content type without the server's consent.
-    const isJson = /^application\/json(?:;|$)/.test(headers['content-type'] ?? '');
-    if (method !== 'POST' || !isJson || headers['content-length'] === undefined) {
-      throw new RefusalError(
-        'INVALID_REQUEST',
-        'use POST, with content-type application/json and a content-length',
-      );
-    }
-    const bytes = Number(headers['content-length']);
-    if (bytes > BODY_BYTES_MAX) {
-      throw new RefusalError(
-        'BATCH_TOO_LARGE',
-        `the request has ${bytes} bytes, the limit is ${BODY_BYTES_MAX}`,
-      );
-    }
-    if (bytes <= SMALL_BYTES_MAX || this.#bytesInFlight + bytes <= BYTES_IN_FLIGHT_MAX) return bytes;
-    throw new RefusalError('OVERLOADED', 'too many large requests are being handled; try again');
+  async #produce(
+    caller: Caller,
+    { headers }: IncomingMessage,
+    { json, bytes }: { readonly json: string; readonly bytes: Buffer },
+    deadline: number,
+  ): Promise<Buffer> {
+    const { api } = this.#options;
+    const produce = (request: Buffer) => api.produce('OrderedProduce', caller, request, deadline);
+    const key = String(headers['idempotency-key'] ?? '');
+    if (key === '') return produce(bytes);
+    // Until an upgrade is finished, the header has no effect, as on the nodes that are not upgraded.
+    const { featureLevel } = await api.answer('GetCapabilities', caller, {}, deadline);
+    const answer = featureLevel >= REPLIES_LEVEL ? await produceWithKey(key, json, produce) : null;
+    return answer ?? produce(bytes);
   }
 
   async #stream(name: StreamName, caller: Caller, given: unknown, response: ServerResponse): Promise<void> {
     if (response.destroyed) return;
+    const { api, clock } = this.#options;
     const controller = new AbortController();
     const { signal } = controller;
     response.once('close', () => controller.abort());
     response.setHeader('content-type', 'application/x-ndjson');
-    for await (const one of this.#api.stream(name, caller, given, signal, () => RESPONSE_BYTES_MAX)) {
+    for await (const one of api.stream(name, caller, given, signal, () => RESPONSE_BYTES_MAX)) {
       if (signal.aborted) break;
       const line = this.#lines.get(one as object) ?? Buffer.from(`${responseToJson(name, one)}\n`);
       this.#lines.set(one as object, line);
       if (response.write(line)) continue;
       const patience = CALL_MILLISECONDS + slowLinkMilliseconds(response.writableLength);
-      const cancel = this.#clock.after(patience, () => response.destroy());
+      const cancel = clock.after(patience, () => response.destroy());
       await once(response, 'drain', { signal }).catch(() => controller.abort());
       cancel();
     }
@@ -116,23 +178,26 @@ export class HttpApi {
   }
 }
 
-/** Answers with `{"error": …}`. In a stream that has begun, this is the last line. */
-export function sendRefusal(
-  response: ServerResponse,
-  { code, message, outcome, reached: limit }: RefusalError,
-): void {
-  if (!response.headersSent) {
-    if (limit !== undefined) response.setHeader('retry-after', Math.ceil(limit.retryAfterMs / 1_000));
-    if (code === 'UNAUTHENTICATED') response.setHeader('www-authenticate', 'Bearer');
-    response.writeHead(HTTP_STATUS[ERRORS[code].status] ?? 500, { 'content-type': 'application/json' });
+function jsonBytesOf({ method, headers }: IncomingMessage): number {
+  // A page of another site can't send this content type without the server's consent.
+  const isJson = /^application\/json(?:;|$)/.test(headers['content-type'] ?? '');
+  if (method !== 'POST' || !isJson || headers['content-length'] === undefined) {
+    throw new RefusalError(
+      'INVALID_REQUEST',
+      'use POST, with content-type application/json and a content-length',
+    );
   }
-  response.end(`${JSON.stringify({ error: { code, message, outcome, limit } })}\n`);
+  const bytes = Number(headers['content-length']);
+  if (bytes <= BODY_BYTES_MAX) return bytes;
+  throw new RefusalError('BATCH_TOO_LARGE', `the request has ${bytes} bytes, the limit is ${BODY_BYTES_MAX}`);
 }
 
-async function bodyOf(request: IncomingMessage): Promise<string> {
+function textOf(body: Buffer): string {
   try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(Buffer.concat(await request.toArray()));
+    return new TextDecoder('utf-8', { fatal: true }).decode(body);
   } catch (cause) {
-    throw new RefusalError('INVALID_REQUEST', 'the request is incomplete, or it is not UTF-8', { cause });
+    throw new RefusalError('INVALID_REQUEST', 'the request is not UTF-8', { cause });
   }
 }
+
+const shuttingDown = (): RefusalError => new RefusalError('SHUTTING_DOWN', 'this node is shutting down');

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { createServer, IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { isIP, type Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
 import { CLUSTER_HEADER, type FailureListener, METHODS, RefusalError, toRefusal } from '@seriatim/protocol';
 import type { Caller } from '../access/caller.ts';
 import type { Guard } from '../access/guard.ts';
@@ -8,7 +9,11 @@ import { type HostPort, listenAt } from '../net/address.ts';
 import { type ConnectionLimits, ConnectionTable } from '../net/connection-table.ts';
 import { TlsGate, type TlsOptions } from '../net/tls-gate.ts';
 import { sendPage } from './console-pages.ts';
-import { type HttpApi, sendRefusal } from './http-api.ts';
+import type { HttpApi } from './http-api.ts';
+import { refuseEvents } from './http-events.ts';
+import { openApiText } from './http-openapi.ts';
+import { HttpRefusal, refuseUnreadable, sendRefusal } from './http-refusal.ts';
+import { HTTP_ROUTES, matchRoute, OPENAPI_PATH, ROUTES_PREFIX, unknownRoute } from './http-routes.ts';
 
 /** What the HTTP port serves, and to whom. */
 export interface HttpOptions {
@@ -31,10 +36,15 @@ const HEADERS_MILLISECONDS = 60_000;
 /** The same for the whole request. The largest one takes 66 s at 256 kbit/s. */
 const REQUEST_MILLISECONDS = 90_000;
 const API_PREFIX = '/api/';
+/**
+ * The part of the port's connections that requests which wait must leave free, by their route or
+ * call. So streams leave space for calls, and both leave space for sends and `/livez`.
+ */
+const SPARE_PARTS: Readonly<Record<string, number>> = { events: 1 / 4, call: 1 / 8, Call: 1 / 8, AwaitReplies: 1 / 8 };
 
 /**
- * The HTTP port: the console, `/livez` (the process), `/readyz` (caught up), `/metrics` and
- * `/api/…`. On a secured node, the last two need credentials.
+ * The HTTP port: the console, `/livez` (the process), `/readyz` (caught up), `/metrics`,
+ * `/api/…` and the plain routes under `/v1/`. On a secured node, the last three need credentials.
  */
 export class HttpServer {
   readonly #options: HttpOptions;
@@ -42,6 +52,8 @@ export class HttpServer {
   readonly #table: ConnectionTable;
   /** Connections with one queued request. A second queued request closes the connection. */
   readonly #waiting = new WeakSet<Socket>();
+  /** The latest response of each connection. */
+  readonly #responses = new WeakMap<Duplex, ServerResponse>();
   readonly #gate: TlsGate | null;
 
   constructor(options: HttpOptions) {
@@ -53,6 +65,16 @@ export class HttpServer {
       { ...timeouts, IncomingMessage: requestClass(options.guard) },
       (request, response) => void this.#answer(request, response),
     );
+    // The node asks for a body only when it has accepted the headers.
+    this.#server.on('checkContinue', (request, response) => void this.#answer(request, response));
+    this.#server.on('checkExpectation', (_request, response) => {
+      response.shouldKeepAlive = false;
+      sendRefusal(response, new HttpRefusal(417, 'the header Expect can only be 100-continue'));
+    });
+    this.#server.on('clientError', (error, socket) => {
+      const last = this.#responses.get(socket);
+      refuseUnreadable(socket, error, last?.writableFinished === true ? undefined : last);
+    });
     this.#server.on('upgrade', (_request, socket) => socket.destroy());
     const listeners = this.#server.listeners('connection');
     const begin = (socket: Socket): void => {
@@ -87,26 +109,42 @@ export class HttpServer {
       await once(response, 'socket');
       this.#waiting.delete(socket);
     }
+    this.#responses.set(socket, response);
     const [path = ''] = (request.url ?? '').split('?');
     const name = path.startsWith(API_PREFIX) ? path.slice(API_PREFIX.length) : null;
-    const action = name === null ? 'metrics' : Object.hasOwn(METHODS, name) ? name : 'other';
+    const isRoute = path.startsWith(ROUTES_PREFIX) && path !== OPENAPI_PATH;
+    const match = isRoute ? matchRoute(path) : null;
+    const called = match === null ? (name ?? '') : HTTP_ROUTES[match.name].action;
+    const isPage = name === null && !isRoute;
+    const action = isPage ? 'metrics' : Object.hasOwn(METHODS, called) ? called : 'other';
     response.setHeader('x-content-type-options', 'nosniff').setHeader('cache-control', 'no-store');
     try {
-      if (name === null) return await this.#page(path, request, response);
+      if (isPage) return await this.#page(path, request, response);
       const caller = await this.#identify(request, response, action);
       if (!this.#options.guard.secured) requireLocalName(request);
-      const api = this.#options.api();
-      if (api === null)
-        throw new RefusalError(
-          'NOT_READY',
-          `this node is starting: ${this.#options.notReady() ?? 'try again'}`,
-        );
-      await api.serve(name, caller, request, response);
+      this.#requireSpare(socket, SPARE_PARTS[match?.name ?? action]);
+      if (name !== null) await this.#api().serve(name, caller, request, response);
+      else if (match !== null) await this.#api().serveRoute(match, caller, request, response);
+      else throw unknownRoute();
     } catch (error) {
       this.#options.onFailure(action, error);
       if (!request.complete || !this.#options.guard.knows(socket)) response.shouldKeepAlive = false;
-      sendRefusal(response, toRefusal(error));
+      if (match?.name === 'events') refuseEvents(request, response, toRefusal(error));
+      else sendRefusal(response, toRefusal(error));
     }
+  }
+
+  #api(): HttpApi {
+    const api = this.#options.api();
+    if (api !== null) return api;
+    throw new RefusalError('NOT_READY', `this node is starting: ${this.#options.notReady() ?? 'try again'}`);
+  }
+
+  #requireSpare(socket: Socket, part: number | undefined): void {
+    if (part === undefined || this.#table.hasSpare(socket, part)) return;
+    const limits = `limits.httpConnectionsMax (${this.#options.connections.connectionsMax}) or ulimit -n`;
+    const message = `the HTTP port keeps its last connections for requests that don't wait; ask another node, or raise ${limits}`;
+    throw new RefusalError('OVERLOADED', message);
   }
 
   async #identify(
@@ -135,12 +173,17 @@ export class HttpServer {
       if (guard.secured && !guard.knows(request.socket)) response.shouldKeepAlive = false;
       response.writeHead(status, { 'content-type': contentType }).end(body);
     };
-    if (request.method !== 'GET' && request.method !== 'HEAD') return send(405, 'use GET\n');
+    if (request.method !== 'GET' && request.method !== 'HEAD') {
+      response.setHeader('allow', 'GET, HEAD');
+      return send(405, 'use GET\n');
+    }
     switch (path) {
       case '/':
       case '/runbooks':
         if (guard.secured) response.shouldKeepAlive = false;
         return sendPage(path === '/' ? 'index' : 'runbooks', request, response);
+      case OPENAPI_PATH:
+        return send(200, openApiText(), 'application/json');
       case '/livez':
         return send(200, 'ok\n');
       case '/readyz': {
@@ -155,7 +198,7 @@ export class HttpServer {
         return send(200, body, contentType);
       }
       default:
-        return send(404, 'there are / (the console), /livez, /readyz and /metrics\n');
+        return send(404, `there are / (the console), /livez, /readyz, /metrics and ${OPENAPI_PATH}\n`);
     }
   }
 }

@@ -1662,6 +1662,11 @@ export interface FetchResponse {
    * at the end, the stream counts from its first message on.
    */
   readonly removedMessages: number;
+  /**
+   * Only with `follow_group`, in a response without messages: a read after this sequence and
+   * `route_epoch` continues here. 0: the stream is at the group's beginning, or does not know.
+   */
+  readonly passedSequence: number;
 }
 
 export interface GetRouteRequest {

@@ -284,6 +284,7 @@ export function writeFetchResponse(writer: WireWriter, from: Fields<FetchRespons
   writer.varintField(10, from.groupPartition ?? 0);
   writer.varintField(11, from.groupRouteEpoch ?? 0);
   writer.varintField(12, from.removedMessages ?? 0);
+  writer.varintField(13, from.passedSequence ?? 0);
 }
 
 /** {@link FetchResponse} as read. */
@@ -303,6 +304,7 @@ export function readFetchResponse(reader: WireReader): DecodedFetchResponse {
   let groupPartition: number = 0;
   let groupRouteEpoch: number = 0;
   let removedMessages: number = 0;
+  let passedSequence: number = 0;
   const messageStarts: number[] = [];
   const messageEnds: number[] = [];
   while (!reader.done) {
@@ -327,10 +329,11 @@ export function readFetchResponse(reader: WireReader): DecodedFetchResponse {
       case 80: groupPartition = reader.varint(); break;
       case 88: groupRouteEpoch = reader.varint(); break;
       case 96: removedMessages = reader.varint(); break;
+      case 104: passedSequence = reader.varint(); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { partition, baseOffset, highWatermark, runLengths, runSequences, runRouteEpochs, runTimestampsMs, runOffsets, routeEpoch, groupPartition, groupRouteEpoch, removedMessages, bytes: reader.bytes, messageStarts, messageEnds };
+  return { partition, baseOffset, highWatermark, runLengths, runSequences, runRouteEpochs, runTimestampsMs, runOffsets, routeEpoch, groupPartition, groupRouteEpoch, removedMessages, passedSequence, bytes: reader.bytes, messageStarts, messageEnds };
 }
 
 /** The bytes of FetchResponse. `messages` holds its messages as they are stored: tag, length, bytes. */

@@ -35,7 +35,9 @@ export async function* fetchGroup(stream: FetchStream): AsyncGenerator<FetchPart
   const withRemoved = (part: FetchPart): FetchPart => {
     const { runSequences = [], runLengths = [] } = part;
     const [first] = runSequences;
-    if (first === undefined) return part;
+    // In a later stay, the group may have begun again.
+    const isFirstStay = part.routeEpoch === start.place?.routeEpoch;
+    if (first === undefined) return isFirstStay ? { ...part, passedSequence: previous ?? 0 } : part;
     const removedMessages = previous === null ? 0 : missedBetween(previous, first);
     previous = (runSequences.at(-1) as number) + (runLengths.at(-1) as number) - 1;
     return { ...part, removedMessages };
@@ -68,10 +70,10 @@ export async function* fetchGroup(stream: FetchStream): AsyncGenerator<FetchPart
 }
 
 /** The response that reports the removed messages of a start, if it has any. */
-function removedAt({ place, removed }: GroupStart): FetchPart[] {
+function removedAt({ place, previous, removed }: GroupStart): FetchPart[] {
   if (place === null || removed === 0) return [];
   const { partition, routeEpoch, offset } = place;
-  return [{ partition, routeEpoch, baseOffset: offset, removedMessages: removed }];
+  return [{ partition, routeEpoch, baseOffset: offset, removedMessages: removed, passedSequence: previous ?? 0 }];
 }
 
 /** The start of a read after sequence 0. */

@@ -1,0 +1,89 @@
+/** The route that follows a group with server-sent events. */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { decodeFetchResponse, ERRORS, type FetchRequest, RefusalError } from '@seriatim/protocol';
+import { pauseUnless } from '../runtime/deadline.ts';
+import { EventCursor } from './http-event-cursor.ts';
+import { refusalJson, sendRefusal } from './http-refusal.ts';
+import { isPassing, PAUSE_MILLISECONDS_MAX, RETRY_WINDOW_MILLISECONDS } from './http-retry.ts';
+import type { HttpExchange } from './http-routes.ts';
+import type { Outlet, UnsentBytes } from './unsent-bytes.ts';
+
+/** A comment keeps proxies from closing a quiet stream, and shows a reader that is gone. */
+const COMMENT_MILLISECONDS = 15_000;
+/** How long an EventSource waits before it connects again. */
+const RECONNECT_MILLISECONDS = 1_000;
+
+/**
+ * Writes a group's messages no faster than the reader takes them. Resolves when the reader has
+ * left. Rejects with the refusal that ends the stream, which {@link refuseEvents} must answer.
+ */
+export async function serveEvents(exchange: HttpExchange, unsent: UnsentBytes): Promise<void> {
+  const { clock, parameters, request, response, signal } = exchange;
+  const cursor = new EventCursor(parameters, String(request.headers['last-event-id'] ?? ''));
+  const outlet = unsent.open(() => response.destroy());
+  signal.addEventListener('abort', () => outlet.close());
+  const comment = (): void => {
+    if (response.headersSent && outlet.bytes === 0) response.write(':\n\n');
+    cancelComment = clock.after(COMMENT_MILLISECONDS, comment);
+  };
+  let cancelComment = clock.after(COMMENT_MILLISECONDS, comment);
+  try {
+    await follow(exchange, cursor, outlet);
+  } finally {
+    // Bytes that the reader has not taken count until the stream is over.
+    await outlet.empty();
+    cancelComment();
+    outlet.close();
+  }
+  if (signal.reason instanceof RefusalError) throw signal.reason;
+}
+
+/**
+ * Ends a stream with the event `error`, or refuses it with a status. An EventSource gives up for
+ * good at any status but 200. So it gets the event also at the start, if a retry can help.
+ */
+export function refuseEvents(
+  { headers }: IncomingMessage,
+  response: ServerResponse,
+  refusal: RefusalError,
+): void {
+  const shouldReturn = ERRORS[refusal.code].retryable && headers.accept === 'text/event-stream';
+  if (!response.headersSent && !shouldReturn) {
+    sendRefusal(response, refusal);
+    return;
+  }
+  if (!response.headersSent) begin(response);
+  response.end(`event: error\ndata: ${refusalJson(refusal)}\n\n`);
+}
+
+/** Reads the group, and continues at the cursor after passing trouble. */
+async function follow(exchange: HttpExchange, cursor: EventCursor, outlet: Outlet): Promise<void> {
+  const { api, caller, clock, group, response, signal, topic } = exchange;
+  const fields = { topic, group, followGroup: true, untilEnd: false };
+  const unused = { partition: 0, offset: 0, responseBytes: 0, timeMs: 0 };
+  let giveUp: number | null = clock.now() + RETRY_WINDOW_MILLISECONDS;
+  while (!signal.aborted) {
+    const request: FetchRequest = { ...fields, ...unused, ...cursor.start };
+    try {
+      await outlet.writable();
+      for await (const bytes of api.stream('Fetch', caller, request, signal, () => outlet.responseBytesMax)) {
+        if (signal.aborted) return;
+        giveUp = null;
+        if (!response.headersSent) begin(response);
+        const events = Buffer.from(cursor.pass(decodeFetchResponse(bytes as Buffer)));
+        if (events.length > 0) response.write(events, outlet.add(events.length));
+        await outlet.writable();
+      }
+    } catch (error) {
+      giveUp ??= clock.now() + RETRY_WINDOW_MILLISECONDS;
+      if (!isPassing(error) || clock.now() >= giveUp) throw error;
+    }
+    await pauseUnless(clock, PAUSE_MILLISECONDS_MAX, signal);
+  }
+}
+
+function begin(response: ServerResponse): void {
+  // Without the second header, nginx holds events back.
+  response.writeHead(200, { 'content-type': 'text/event-stream', 'x-accel-buffering': 'no' });
+  response.write(`retry: ${RECONNECT_MILLISECONDS}\n\n`);
+}

@@ -1,0 +1,166 @@
+/** The routes that send a message, call a step, and read a state. */
+import { randomUUID } from 'node:crypto';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import {
+  CALL_MILLISECONDS_DEFAULT,
+  CALL_MILLISECONDS_MAX,
+  type CallReceipt,
+  decodeOrderedProduceResponse,
+  encodeGroupField,
+  encodeMessage,
+  isErrorCode,
+  MESSAGE_STATUS_REPEAT,
+  type Message,
+  messageSize,
+  RefusalError,
+  readTimeOption,
+  WireWriter,
+  writeOrderedProduceRequest,
+} from '@seriatim/protocol';
+import { HttpRefusal, quoted } from './http-refusal.ts';
+import { RETRY_WINDOW_MILLISECONDS, withRetries } from './http-retry.ts';
+import type { HttpExchange } from './http-routes.ts';
+
+export const KEY_LENGTH_MAX = 256;
+/** What a send or the read of a state may take. */
+const REQUEST_MILLISECONDS = 30_000;
+/** Time beyond a call's timeout, so that a short timeout does not cut off the send. */
+const STORE_MILLISECONDS = 5_000;
+/** These headers of a request become headers of its message, so that a trace goes on. */
+const TRACE_HEADERS = ['traceparent', 'tracestate'];
+/** The statuses of a call whose message is stored. Each other reason for no reply has 202. */
+const UNANSWERED_STATUS: Readonly<Record<string, number>> = { GROUP_BLOCKED: 423, NO_REPLY: 424 };
+
+/** Reads a request's body. Call it after all other checks, because it asks the caller to send. */
+type ReadValue = () => Promise<Buffer>;
+
+/** Stores the body as a message, and answers with its receipt. */
+export async function serveSend(exchange: HttpExchange, readValue: ReadValue): Promise<void> {
+  const { api, caller, clock, group, request, response, topic } = exchange;
+  const key = idempotencyKeyOf(request);
+  const bytes = produceRequest(topic, messageOf(exchange, await readValue()), key);
+  const deadline = clock.now() + REQUEST_MILLISECONDS;
+  const retries = { isRepeatable: key !== null, milliseconds: RETRY_WINDOW_MILLISECONDS };
+  const stored = await withRetries(exchange, retries, async () => {
+    const answer = decodeOrderedProduceResponse(await api.produce('OrderedProduce', caller, bytes, deadline));
+    const [error] = answer.partitionErrors;
+    if (error === undefined) return answer;
+    const outcome = error.notApplied ? 'not-applied' : 'unknown';
+    throw new RefusalError(isErrorCode(error.code) ? error.code : 'INTERNAL', error.message, { outcome });
+  }).catch((error: unknown) => throwExplained(error, key !== null));
+  const receipt = {
+    group,
+    partition: stored.partitions[0] ?? 0,
+    offset: stored.offsets[0] ?? 0,
+    sequence: stored.sequences[0] ?? 0,
+    routeEpoch: stored.routeEpochs[0] ?? 0,
+  };
+  sendJson(response, 200, shown(receipt, stored.statuses[0] === MESSAGE_STATUS_REPEAT));
+}
+
+/** Stores the body as a message, and answers with the reply of its step. */
+export async function serveCall(exchange: HttpExchange, readValue: ReadValue): Promise<void> {
+  const { api, caller, clock, parameters, request, response, subscription: name, topic } = exchange;
+  const milliseconds = timeoutOf(parameters.get('timeout'));
+  const key = idempotencyKeyOf(request);
+  const message = messageOf(exchange, await readValue());
+  const id = key ?? randomUUID();
+  response.setHeader('idempotency-key', id);
+  const end = clock.now() + milliseconds;
+  const { answer, duplicate, receipt } = await withRetries(exchange, { isRepeatable: true, milliseconds }, () => {
+    const timeoutMs = Math.max(1, Math.ceil(end - clock.now()));
+    const call = { topic, name, id, timeoutMs: Math.min(timeoutMs, milliseconds), message };
+    return api.answer('Call', caller, call, end + STORE_MILLISECONDS);
+  }).catch((error: unknown) => throwExplained(error, true));
+  if (answer === null || receipt === null) throw new Error('a call ended without a receipt or an answer');
+  // Only this request knows an id that the node has made up.
+  const stored = shown(receipt, duplicate && key !== null);
+  response.setHeader('seriatim-position', stored.position);
+  response.setHeader('seriatim-duplicate', String(stored.duplicate));
+  const { code, reply } = answer;
+  if (code === '') return sendValue(response, reply);
+  const error = { code, message: answer.message, outcome: 'stored' };
+  sendJson(response, UNANSWERED_STATUS[code] ?? 202, { error, receipt: stored });
+}
+
+/** Answers with a group's state, or with 204 if it has none. */
+export async function serveState(exchange: HttpExchange): Promise<void> {
+  const { api, caller, clock, group, response, subscription: name, topic } = exchange;
+  const deadline = clock.now() + REQUEST_MILLISECONDS;
+  const retries = { isRepeatable: true, milliseconds: RETRY_WINDOW_MILLISECONDS };
+  const read = () => api.answer('GetState', caller, { topic, name, group }, deadline);
+  const { state } = await withRetries(exchange, retries, read);
+  if (state.length === 0) response.writeHead(204).end();
+  else sendValue(response, state);
+}
+
+/** Null: the request has none. */
+function idempotencyKeyOf({ headersDistinct }: IncomingMessage): string | null {
+  const [key, ...others] = headersDistinct['idempotency-key'] ?? [];
+  if (key === undefined) return null;
+  if (others.length > 0) throw invalid('the header Idempotency-Key is given twice');
+  if (key.length === 0 || key.length > KEY_LENGTH_MAX)
+    throw invalid(`the Idempotency-Key has ${key.length} bytes, allowed are 1 to ${KEY_LENGTH_MAX}`);
+  // Clients differ in how they encode and quote a header, so one key could become two ids.
+  if (/[^ -~]/.test(key)) throw invalid('the Idempotency-Key must be printable ASCII, such as a UUID');
+  if (key.startsWith('"')) throw invalid('the Idempotency-Key is in quotes; send it without them');
+  return key;
+}
+
+function timeoutOf(text: string | undefined): number {
+  if (text === undefined) return CALL_MILLISECONDS_DEFAULT;
+  // A number alone could mean seconds or milliseconds.
+  const milliseconds = /\d$/.test(text) ? 0 : (readTimeOption(text) ?? 0);
+  if (milliseconds > 0 && milliseconds <= CALL_MILLISECONDS_MAX) return milliseconds;
+  const range = `from 1ms to ${CALL_MILLISECONDS_MAX / 1_000}s`;
+  throw invalid(`the timeout is ${quoted(text)}; give a whole number with its unit, ${range}`);
+}
+
+function messageOf({ group, request }: HttpExchange, value: Buffer): Message {
+  const headers = TRACE_HEADERS.flatMap((name) => {
+    const text = request.headers[name];
+    return typeof text === 'string' ? [{ name, value: Buffer.from(text, 'latin1') }] : [];
+  });
+  return { key: Buffer.alloc(0), value, messageGroup: group, producerTimestampMs: 0, headers };
+}
+
+function produceRequest(topic: string, message: Message, id: string | null): Buffer {
+  const groupField = encodeGroupField(message.messageGroup);
+  const size = messageSize(message, groupField.length);
+  const writer = new WireWriter(size + 512);
+  writeOrderedProduceRequest(writer, id === null ? { topic } : { topic, runLengths: [1], runIds: [id] });
+  encodeMessage(writer, message, groupField, size);
+  return writer.take();
+}
+
+/** Adds what the caller can do if its message may be stored. */
+function throwExplained(error: unknown, hasKey: boolean): never {
+  if (!(error instanceof RefusalError)) throw error;
+  const { code, message, outcome, reached } = error;
+  if (code === 'MESSAGE_TOO_LARGE') throw new HttpRefusal(413, message, code);
+  if (outcome !== 'unknown') throw error;
+  const advice = hasKey
+    ? 'repeat the request with the same Idempotency-Key'
+    : 'a repeat could store it twice, because the request had no Idempotency-Key';
+  throw new RefusalError(code, `${message}; the message may be stored: ${advice}`, { outcome, reached });
+}
+
+function shown({ group, partition, offset, sequence, routeEpoch }: CallReceipt, duplicate: boolean) {
+  return { group, sequence, routeEpoch, position: `${routeEpoch}:${sequence}`, partition, offset, duplicate };
+}
+
+function sendJson(response: ServerResponse, status: number, body: object): void {
+  response.writeHead(status, { 'content-type': 'application/json' }).end(`${JSON.stringify(body)}\n`);
+}
+
+/** A browser must never take an application's bytes for a page of this node. */
+function sendValue(response: ServerResponse, value: Uint8Array): void {
+  response.writeHead(200, {
+    'content-type': 'application/octet-stream',
+    'content-length': value.length,
+    'content-security-policy': "sandbox; default-src 'none'",
+  });
+  response.end(value);
+}
+
+const invalid = (message: string): RefusalError => new RefusalError('INVALID_REQUEST', message);

@@ -1,0 +1,208 @@
+/** The OpenAPI description of the plain routes. docs/reference/openapi.json is a copy of it. */
+import { VERSION } from '../runtime/version.ts';
+import { KEY_LENGTH_MAX } from './http-messages.ts';
+import { HTTP_ROUTES, type HttpRouteName } from './http-routes.ts';
+
+const TEXT = { type: 'string' };
+const COUNT = { type: 'integer', minimum: 0 };
+const POSITION = { type: 'string', pattern: '^(\\d+:)?\\d+$' };
+const BYTES = { 'application/octet-stream': {} };
+
+const schema = (name: string): object => ({ $ref: `#/components/schemas/${name}` });
+const parameter = (name: string): object => ({ $ref: `#/components/parameters/${name}` });
+const json = (description: string, name: string): object => ({
+  description,
+  content: { 'application/json': { schema: schema(name) } },
+});
+const object = (properties: object, ...optional: string[]): object => ({
+  type: 'object',
+  required: Object.keys(properties).filter((name) => !optional.includes(name)),
+  properties,
+});
+
+const REFUSALS: Readonly<Record<number, string>> = {
+  400: 'The request is wrong.',
+  401: 'The credentials are missing or not valid.',
+  403: 'The caller lacks a right.',
+  404: 'The topic or the subscription does not exist.',
+  429: 'A limit is reached. For a limit of the caller, Retry-After says how long to wait.',
+  503: 'The cluster is not available at the moment.',
+  504: 'The time is over.',
+};
+const SEND_REFUSALS: Readonly<Record<number, string>> = {
+  ...REFUSALS,
+  409: 'ID_REUSED: another value has this Idempotency-Key.',
+  411: 'The request has no Content-Length.',
+  413: 'The message is too large.',
+  415: 'The body is compressed, or has a content type that a form can send.',
+  501: 'The cluster needs feature level 9 for ids and calls.',
+};
+
+const refusals = (table: Readonly<Record<number, string>>): object => ({
+  ...Object.fromEntries(Object.entries(table).map(([status, text]) => [status, json(text, 'Refusal')])),
+  default: json('Another refusal.', 'Refusal'),
+});
+
+const VALUE = {
+  description:
+    'The value of the message, stored byte for byte. The content type is not stored. Types that a form can send, such as text/plain, are refused.',
+  required: true,
+  content: { 'application/json': {}, ...BYTES },
+};
+
+const CALL_HEADERS = {
+  'Idempotency-Key': { description: 'The id of the call. Repeat it to wait again.', schema: TEXT },
+  'Seriatim-Position': { description: 'The position of the message in its group.', schema: POSITION },
+  'Seriatim-Duplicate': { description: 'An earlier attempt stored the message.', schema: { type: 'boolean' } },
+};
+const unanswered = (text: string): object => ({ ...json(text, 'Unanswered'), headers: CALL_HEADERS });
+
+interface Operation {
+  readonly summary: string;
+  readonly description: string;
+  readonly headers: readonly string[];
+  readonly requestBody?: object;
+  readonly responses: object;
+}
+
+const OPERATIONS: Readonly<Record<HttpRouteName, Operation>> = {
+  send: {
+    summary: 'Send a message',
+    description: 'Needs the right produce. Requests in parallel have no order.',
+    headers: ['Idempotency-Key'],
+    requestBody: VALUE,
+    responses: { 200: json('The message is stored.', 'Receipt'), ...refusals(SEND_REFUSALS) },
+  },
+  call: {
+    summary: 'Send a message, and wait for the reply of its step',
+    description: 'Needs the rights produce and read.',
+    headers: ['Idempotency-Key'],
+    requestBody: VALUE,
+    responses: {
+      200: { description: 'The reply.', headers: CALL_HEADERS, content: BYTES },
+      202: unanswered('The message is stored, and has no reply yet.'),
+      423: unanswered('GROUP_BLOCKED: the message is stored, but its group is parked or paused.'),
+      424: unanswered('NO_REPLY: the message is stored and settled, and has no reply.'),
+      ...refusals(SEND_REFUSALS),
+    },
+  },
+  state: {
+    summary: "Read a group's state",
+    description: 'Needs the right read or resolve.',
+    headers: [],
+    responses: {
+      200: { description: 'The state.', content: BYTES },
+      204: { description: 'The group has no state.' },
+      ...refusals(REFUSALS),
+    },
+  },
+  events: {
+    summary: "Follow a group's messages",
+    description: 'Needs the right read. Without a start, the stream begins with the first stored message.',
+    headers: ['Last-Event-ID'],
+    responses: {
+      200: {
+        description:
+          'Server-sent events, whose ids are positions. The data is JSON: a MessageEvent, a GapEvent for the event gap, or a Refusal for the event error, which ends the stream.',
+        content: { 'text/event-stream': { schema: TEXT } },
+      },
+      ...refusals(REFUSALS),
+    },
+  },
+};
+
+const PARAMETERS: Readonly<Record<string, object>> = {
+  topic: { in: 'path', required: true, schema: TEXT },
+  subscription: { in: 'path', required: true, description: 'It must have steps.', schema: TEXT },
+  group: {
+    in: 'query',
+    required: true,
+    description: 'The message group: 1 to 256 bytes of UTF-8.',
+    schema: { ...TEXT, minLength: 1 },
+  },
+  timeout: {
+    in: 'query',
+    description: 'How long to wait for the reply, from 1ms to 60s.',
+    schema: { ...TEXT, pattern: '^\\d+(ms|s|m)$', default: '30s' },
+  },
+  after: { in: 'query', description: 'Begin after this position or sequence.', schema: POSITION },
+  last: { in: 'query', description: 'Begin with so many of the newest messages.', schema: COUNT },
+  'Idempotency-Key': {
+    in: 'header',
+    description: 'The id of the message in its group, without quotes. A repeat stores nothing.',
+    schema: { ...TEXT, maxLength: KEY_LENGTH_MAX, pattern: '^[!#-~][ -~]*$' },
+  },
+  'Last-Event-ID': {
+    in: 'header',
+    description: 'Continue after this event. It takes the place of after and last.',
+    schema: POSITION,
+  },
+};
+
+const ERROR_FIELDS = {
+  code: { ...TEXT, description: 'A stable code, such as UNKNOWN_TOPIC.' },
+  message: { ...TEXT, description: 'A sentence for people.' },
+};
+
+const SCHEMAS = {
+  Receipt: object({
+    group: TEXT,
+    sequence: COUNT,
+    routeEpoch: COUNT,
+    position: { ...POSITION, description: "The id of the message's event." },
+    partition: COUNT,
+    offset: COUNT,
+    duplicate: { type: 'boolean', description: 'An earlier attempt stored the message.' },
+  }),
+  Refusal: object({
+    error: object(
+      {
+        ...ERROR_FIELDS,
+        outcome: { ...TEXT, enum: ['not-applied', 'unknown'], description: 'unknown: it may be stored.' },
+        limit: object({ name: TEXT, retryAfterMs: { type: 'number' } }),
+      },
+      'limit',
+    ),
+  }),
+  Unanswered: object({
+    error: object({ ...ERROR_FIELDS, outcome: { ...TEXT, enum: ['stored'] } }),
+    receipt: schema('Receipt'),
+  }),
+  MessageEvent: object(
+    {
+      sequence: COUNT,
+      routeEpoch: COUNT,
+      timestamp: { ...COUNT, description: "The broker's time, milliseconds since 1970-01-01 UTC." },
+      value: { ...TEXT, description: 'The value, if it is UTF-8.' },
+      valueBase64: { ...TEXT, description: 'Any other value.' },
+    },
+    'value',
+    'valueBase64',
+  ),
+  GapEvent: object({ removedMessages: { ...COUNT, description: 'So many are not stored any more.' } }),
+};
+
+function pathItem(name: HttpRouteName): [string, object] {
+  const { method, parameters, path } = HTTP_ROUTES[name];
+  const { headers, ...operation } = OPERATIONS[name];
+  const names = [...(path.match(/(?<=\{)\w+/g) ?? []), ...parameters, ...headers];
+  return [path, { [method.toLowerCase()]: { operationId: name, parameters: names.map(parameter), ...operation } }];
+}
+
+/** The description, as the node serves it. */
+export function openApiText(): string {
+  const parameters = Object.entries(PARAMETERS).map(([name, fields]) => [name, { name, ...fields }]);
+  const description = {
+    openapi: '3.1.0',
+    info: { title: 'Seriatim', version: VERSION, summary: 'Send, call and follow over plain HTTP.' },
+    // A node without security, and a client with a certificate, need no token.
+    security: [{ token: [] }, {}],
+    paths: Object.fromEntries((Object.keys(HTTP_ROUTES) as HttpRouteName[]).map(pathItem)),
+    components: {
+      securitySchemes: { token: { type: 'http', scheme: 'bearer' } },
+      parameters: Object.fromEntries(parameters),
+      schemas: SCHEMAS,
+    },
+  };
+  return `${JSON.stringify(description, null, 2)}\n`;
+}
