@@ -34,7 +34,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'contracts',
     'runtime',
   ],
-  client: ['.', 'typed', 'admin consumer producer reader', 'connection', 'runtime', 'contracts'],
+  client: ['.', 'typed', 'admin consumer producer reader', 'calls', 'connection', 'runtime', 'contracts'],
   storage: [
     'conformance',
     '.',

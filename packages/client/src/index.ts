@@ -64,6 +64,8 @@ export type {
   TopicChanges,
 } from './admin/topic-calls.ts';
 export type { WaitingGroup, WaitingGroupsOptions, WaitKind } from './admin/waiting-groups.ts';
+export { CallError, type CallReceipt } from './calls/call-error.ts';
+export type { MessageCallOptions, ReplyOptions } from './calls/call-options.ts';
 export { Cluster } from './cluster.ts';
 export type { CreateOptions } from './connection/cluster-client.ts';
 export {
@@ -94,7 +96,7 @@ export { type FakeMessage, fakeMessage } from './consumer/fake-message.ts';
 export { type MessageHandler, RejectMessage, type TaskHandler } from './consumer/handler-pool.ts';
 export type { ConsumedBatch } from './consumer/message-iterator.ts';
 export type { ConsumerStatus } from './consumer/status-watch.ts';
-export type { RunsSteps, Step } from './consumer/steps/step.ts';
+export type { ReplyTarget, RunsSteps, Step } from './consumer/steps/step.ts';
 export type { Duration } from './contracts/arguments.ts';
 export type { ConsumedMessage, LeaseToken, NackOptions } from './contracts/consumed-message.ts';
 export {
@@ -109,6 +111,7 @@ export { Postpone } from './contracts/postpone.ts';
 export type { StoredMessage } from './contracts/record.ts';
 export type { FiredTimer, ScheduledMessage, Timer, TimerKey, Timers, WithTimers } from './contracts/timer.ts';
 export type {
+  CallStart,
   ConsumeStep,
   ProcessStart,
   SendOutcome,
@@ -137,6 +140,7 @@ export { type BackoffConfig, DEFAULT_BACKOFF } from './runtime/backoff.ts';
 export type { SchemaIssue, StandardSchema } from './typed/standard-schema.ts';
 export type { TypedConsumer, TypedMessage, TypedStepConsumer } from './typed/typed-consumer.ts';
 export type { TypedOrderedMessage, TypedProducer } from './typed/typed-producer.ts';
+export type { TypedCallOptions, TypedReplyOptions } from './typed/typed-reply.ts';
 export type { TypedStateListOptions } from './typed/typed-states.ts';
 export type { TypedStep } from './typed/typed-step.ts';
 export type { TypedStoredMessage, TypedTopic } from './typed/typed-topic.ts';

@@ -10,6 +10,8 @@ const SYSTEM = 'seriatim';
 /** The conventions' type of each operation. */
 const OPERATION_TYPES = {
   send: 'send',
+  call: 'send',
+  reply: 'receive',
   receive: 'receive',
   process: 'process',
   ack: 'settle',

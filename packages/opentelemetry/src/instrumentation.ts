@@ -1,6 +1,7 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { diag } from '@opentelemetry/api';
 import type { TracingEvents } from '@seriatim/client';
+import { callEnded, callStarted } from './call-spans.ts';
 import { processEnded, processStarted, received, settleEnded, settleStarted } from './consumer-spans.ts';
 import { SCOPE } from './instruments.ts';
 import { emitted, sendEnded, sendStarted } from './producer-spans.ts';
@@ -8,6 +9,8 @@ import { emitted, sendEnded, sendStarted } from './producer-spans.ts';
 const SUBSCRIBERS = Object.entries({
   'seriatim:send:start': sendStarted,
   'seriatim:send:end': sendEnded,
+  'seriatim:call:start': callStarted,
+  'seriatim:call:end': callEnded,
   'seriatim:emit': emitted,
   'seriatim:receive': received,
   'seriatim:process:start': processStarted,

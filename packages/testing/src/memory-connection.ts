@@ -73,6 +73,10 @@ export class MemoryConnection implements BrokerConnection {
     return this.#stream('ListParkedGroups', request);
   }
 
+  awaitReplies(request: protocol.AwaitRepliesRequest): IncomingStream<protocol.AwaitRepliesResponse> {
+    return this.#stream('AwaitReplies', request);
+  }
+
   consume(listener: ConsumeListener): ConsumeCall {
     const { clock } = this.#target;
     let session: ReturnType<MemoryNode['api']['consume']> | undefined;
@@ -149,7 +153,7 @@ export class MemoryConnection implements BrokerConnection {
   }
 
   #stream<Response>(
-    name: 'Fetch' | 'ListRoutes' | 'ListParkedGroups',
+    name: 'Fetch' | 'ListRoutes' | 'ListParkedGroups' | 'AwaitReplies',
     request: object,
   ): IncomingStream<Response> {
     const cancelled = new AbortController();

@@ -119,7 +119,8 @@ export class TestBroker {
    * Throws DEADLINE if these continue for 10 virtual seconds without a pause.
    */
   async advance(time: Duration): Promise<void> {
-    await this.#pacer.advance(readTimeOption(`${TIME(time, 'time')}`) as number);
+    const milliseconds = readTimeOption(`${TIME(time, 'time')}`) as number;
+    await this.#clock.steer(() => this.#pacer.advance(milliseconds));
   }
 
   /**
@@ -131,7 +132,7 @@ export class TestBroker {
   async drain(): Promise<void> {
     await this.#restarted;
     this.#running();
-    await this.#pacer.drain();
+    await this.#clock.steer(() => this.#pacer.drain());
   }
 
   /**
@@ -275,7 +276,7 @@ const clientClock = (clock: VirtualClock, random: () => number): ClientClock => 
   jumps: true,
   now: () => clock.now(),
   random,
-  schedule: (milliseconds, task, kind) => clock.after(milliseconds, task, kind === 'pause'),
+  schedule: (milliseconds, task, kind) => clock.after(milliseconds, task, kind === 'limit' ? 'idly' : kind === 'pause'),
   soon: (task) => clock.soon(task),
 });
 

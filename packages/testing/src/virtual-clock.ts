@@ -7,6 +7,7 @@ const BUSY_TURNS_MAX = 200;
 interface Timer {
   readonly at: number;
   readonly isWeak: boolean;
+  readonly isIdle: boolean;
   readonly run: () => void;
 }
 
@@ -27,6 +28,8 @@ export class VirtualClock {
   /** Sorted by time. Timers with the same time are in the order of their creation. */
   readonly #timers: Timer[] = [];
   #holds = 0;
+  /** Number of running calls of {@link steer}. */
+  #steerers = 0;
   /** Tasks of {@link soon} that have not run yet. */
   #ready = 0;
   #busyTurns = 0;
@@ -49,15 +52,17 @@ export class VirtualClock {
   }
 
   /**
-   * Runs `run` after so many milliseconds. With `holds`, time passes by itself until then. The
-   * returned function cancels the timer.
+   * Runs `run` after so many milliseconds. With `holds`, time passes by itself until then. With
+   * `idly`, it does so only outside of {@link steer} and {@link still}. The returned function
+   * cancels the timer.
    */
-  after(milliseconds: number, run: () => void, holds: boolean | 'weakly'): () => void {
+  after(milliseconds: number, run: () => void, holds: boolean | 'weakly' | 'idly'): () => void {
     const release = holds === true ? this.hold() : () => {};
     const timer = {
       // Whole milliseconds, so that rounding errors can't make a timer fire too early.
       at: this.#now + Math.max(0, Math.ceil(milliseconds)),
       isWeak: holds === 'weakly',
+      isIdle: holds === 'idly',
       run: (): void => {
         release();
         run();
@@ -92,6 +97,17 @@ export class VirtualClock {
     };
   }
 
+  /** Runs work that decides itself how much time passes. */
+  async steer(work: () => Promise<void>): Promise<void> {
+    this.#steerers++;
+    try {
+      await work();
+    } finally {
+      this.#steerers--;
+      this.#wake();
+    }
+  }
+
   /** Sets the clock forward. Timers before `time` fire late. */
   jumpTo(time: number): void {
     this.#now = Math.max(this.#now, time);
@@ -109,6 +125,15 @@ export class VirtualClock {
     return new Promise((resolve) => this.#waiters.push(resolve));
   }
 
+  get #hasIdleTimer(): boolean {
+    return this.#timers.some(({ isIdle }) => isIdle);
+  }
+
+  #releaseWaiters(): void {
+    if (this.#waiters.length > 0 && this.#hasIdleTimer) this.#wake();
+    for (const resolve of this.#waiters.splice(0)) resolve();
+  }
+
   #wake(): void {
     if (this.#isRunning) return;
     this.#isRunning = true;
@@ -123,12 +148,13 @@ export class VirtualClock {
     this.#isRunning = false;
     const timer = this.#timers[0];
     const weak = this.#timers.find(({ isWeak }) => isWeak);
-    const isHeld = this.#holds > 0 || (weak !== undefined && weak.at < this.weakLimit());
+    const isIdlyHeld = this.#steerers + this.#waiters.length === 0 && this.#hasIdleTimer;
+    const isHeld = this.#holds > 0 || isIdlyHeld || (weak !== undefined && weak.at < this.weakLimit());
     const isDue = timer !== undefined && timer.at <= (isHeld ? this.#end : this.#now);
     if (!isHeld && weak !== undefined) this.onWeakLimit();
     if (!isDue || (this.#ready > 0 && ++this.#busyTurns <= BUSY_TURNS_MAX)) {
       if (this.#ready > 0) this.#wake();
-      else for (const resolve of this.#waiters.splice(0)) resolve();
+      else this.#releaseWaiters();
       return;
     }
     if (timer.at > this.#now && this.isSlowed()) {

@@ -7,6 +7,8 @@ import {
   type MethodDefinition,
 } from '@grpc/grpc-js';
 import {
+  type AwaitRepliesRequest,
+  type AwaitRepliesResponse,
   brokerService,
   CLUSTER_HEADER,
   CODE_TRAILER,
@@ -148,6 +150,10 @@ class GrpcConnection implements BrokerConnection {
 
   listParkedGroups(request: ListParkedGroupsRequest): IncomingStream<ListParkedGroupsResponse> {
     return this.#stream(subscriptionsService.ListParkedGroups, request);
+  }
+
+  awaitReplies(request: AwaitRepliesRequest): IncomingStream<AwaitRepliesResponse> {
+    return this.#stream(subscriptionsService.AwaitReplies, request);
   }
 
   consume(listener: ConsumeListener): ConsumeCall {

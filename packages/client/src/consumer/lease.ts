@@ -23,6 +23,8 @@ export interface LeaseStream {
   extend(lease: Lease, milliseconds: number): void;
   /** Asks the broker to note that the handling of a suspect begins. */
   begin(lease: Lease): void;
+  /** Sends what it has collected without lingering, because a caller waits for a reply. */
+  hurry(): void;
 }
 
 /** The handling of a suspect. */

@@ -147,6 +147,10 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     this.#sendSoon();
   }
 
+  hurry(): void {
+    this.#sendSoon();
+  }
+
   /** Sends the collected settlements, and new credit if it is due. */
   flush(): void {
     this.#cancelTimer?.();
@@ -456,7 +460,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
 }
 
 function giveStates(response: DecodedConsumeResponse, runs: readonly DeliveredRun[]): void {
-  const { stateRuns, states, timerKeeping } = response;
+  const { stateRuns, states, timerKeeping, canReply } = response;
   let next = 0;
   runs.forEach((run, index) => {
     const { lease } = run;
@@ -465,5 +469,6 @@ function giveStates(response: DecodedConsumeResponse, runs: readonly DeliveredRu
     if (lease.steps === null && run.stored === null && lease.group !== '') lease.release();
     lease.steps ??= new LeaseSteps();
     lease.steps.timerKeeping = timerKeeping;
+    lease.steps.canReply = canReply;
   });
 }

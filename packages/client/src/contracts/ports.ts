@@ -4,9 +4,10 @@ import type * as protocol from '@seriatim/protocol';
 
 /**
  * Why a timer is set. Work waits for a `pause`, for example a retry or `close`. Nothing waits for a
- * `check`, such as a periodic look. A virtual clock moves by itself only for a `pause`.
+ * `check`, such as a periodic look. A virtual clock moves by itself for a `pause`. It does so for a
+ * `limit`, which belongs to a caller's long wait, only while the test itself does not move it.
  */
-export type TimerKind = 'pause' | 'check';
+export type TimerKind = 'pause' | 'check' | 'limit';
 
 /** Time and random numbers. */
 export interface ClientClock {
@@ -84,6 +85,8 @@ export interface BrokerConnection {
   listParkedGroups(
     request: protocol.ListParkedGroupsRequest,
   ): IncomingStream<protocol.ListParkedGroupsResponse>;
+  /** Without it, calls get no reply. */
+  awaitReplies?(request: protocol.AwaitRepliesRequest): IncomingStream<protocol.AwaitRepliesResponse>;
   consume(listener: ConsumeListener): ConsumeCall;
   /** Later calls use a new connection. Running calls might fail. */
   reconnect?(): void;

@@ -12,6 +12,10 @@ export interface TracingEvents {
   'seriatim:send:start': SendStart;
   /** For each message of the call: where it is stored, or its error. */
   'seriatim:send:end': { readonly start: SendStart; readonly results: readonly SendOutcome[] };
+  /** The application uses `call` or `reply`. The send of a call has its own events. */
+  'seriatim:call:start': CallStart;
+  /** The caller gets the reply. If the call has `failed`, it gets `error`. */
+  'seriatim:call:end': { readonly start: CallStart; readonly failed: boolean; readonly error: unknown };
   /** A `for await` loop takes a message, alone or in a batch. */
   'seriatim:receive': ConsumeStep;
   /** `Consumer.run` is about to call its handler. */
@@ -38,6 +42,15 @@ export interface SendStart {
    * message already has stay as they are. If the message would exceed a limit, nothing is added.
    */
   addHeaders(index: number, headers: Readonly<Record<string, string>>): void;
+}
+
+/** A call of `call` or `reply`. */
+export interface CallStart {
+  readonly method: 'call' | 'reply';
+  readonly topic: string;
+  readonly subscription: string;
+  /** Makes the send and the wait run in the asynchronous context of this call. */
+  useCurrentContext(): void;
 }
 
 /** Where a message is stored, or why it is not. */

@@ -1,4 +1,5 @@
 import { EventEmitter } from 'node:events';
+import { type CallArguments, Caller } from '../calls/caller.ts';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import { accepting, list, options, text } from '../contracts/arguments.ts';
 import { SeriatimError } from '../contracts/error.ts';
@@ -9,6 +10,7 @@ import type { ProducerEvents } from './producer-events.ts';
 import type { SendResult } from './send-call.ts';
 import {
   checkGroup,
+  type Objection,
   optionalTimeout,
   type SendArguments,
   SendIntake,
@@ -72,6 +74,27 @@ export class ProducerCore {
     });
   }
 
+  /** Sends one message, and waits for its reply. */
+  call<Reply>(given: SendArguments, subscription: string, readerFor?: CallArguments<Reply>['readerFor']): Promise<Reply> {
+    const { topic, options } = given;
+    const call = { topic, subscription, options, readerFor, defaultMilliseconds: this.#config.timeoutMilliseconds };
+    return Caller.of(this.#cluster).call(call, (order) => {
+      const validate: SendArguments['validate'] = (messages) => {
+        const own = given.validate?.(messages) ?? null;
+        if (own instanceof SeriatimError) return own;
+        return firstObjection(own, order.objection(messages[0]?.group as string));
+      };
+      const send = { ...given, options: order.options, validate, neverHalts: true };
+      return this.send(send, (result) => order.stored(receiptOf(result)) as Reply);
+    });
+  }
+
+  async reply<Reply>(given: Omit<CallArguments<Reply>, 'defaultMilliseconds'>, receipt: unknown): Promise<Reply> {
+    this.#requireOpen(given.topic);
+    const defaultMilliseconds = this.#config.timeoutMilliseconds;
+    return Caller.of(this.#cluster).reply({ ...given, defaultMilliseconds }, receipt);
+  }
+
   async positions(topic: string, groups: unknown, limit: unknown): Promise<readonly GroupPosition[]> {
     this.#requireOpen(topic);
     const names = groupNames(groups, 'groups');
@@ -125,6 +148,15 @@ export class ProducerCore {
     if (this.loop.lanes.fenced !== null) throw this.loop.lanes.fenced;
     topicName(topic, 'topic');
   }
+}
+
+/** The result is a promise only if it has to wait for one. */
+function firstObjection(
+  first: Promise<Objection> | null,
+  second: Objection | Promise<Objection>,
+): Objection | Promise<Objection> {
+  if (first === null || second instanceof SeriatimError) return second;
+  return first.then((objection) => objection ?? second);
 }
 
 /** The receipt of a call's only message. Throws its error. */

@@ -1,5 +1,8 @@
+import type { Buffer } from 'node:buffer';
 import type { EventEmitter } from 'node:events';
 import type { MessageContent } from '@seriatim/protocol';
+import type { CallReceipt } from '../calls/call-error.ts';
+import type { MessageCallOptions, ReplyOptions } from '../calls/call-options.ts';
 import { ClusterConnection, type ClusterOptions } from '../connection/cluster-connection.ts';
 import type { LegacyContent, LegacyMessage } from '../contracts/legacy.ts';
 import type { OrderedMessage, Receipt, TimerReceipt } from '../contracts/message.ts';
@@ -117,6 +120,23 @@ export class OrderedProducer {
   sendSettled(topic: string, messages: readonly Sent[], options?: SendOptions): Promise<SendResult>;
   sendSettled(topic: string, messages: unknown, options?: SendOptions): Promise<SendResult> {
     return this.#core.send({ topic, messages, options }, (result) => result);
+  }
+
+  /**
+   * Sends a message with an id, and resolves with the reply of its step in `subscription`. The
+   * message keeps its order among this producer's sends. Until it is stored, the call fails as a
+   * send does, but it never halts its group. After that, it fails with a {@link CallError}.
+   */
+  call(topic: string, subscription: string, message: Sent, options?: MessageCallOptions): Promise<Buffer> {
+    return this.#core.call({ topic, messages: [message], options }, subscription);
+  }
+
+  /**
+   * Waits again for the reply to a stored message, and sends nothing. `receipt` comes from a
+   * {@link CallError}, or is the receipt of a send together with its `group`.
+   */
+  reply(topic: string, subscription: string, receipt: CallReceipt, options?: ReplyOptions): Promise<Buffer> {
+    return this.#core.reply({ topic, subscription, options }, receipt);
   }
 
   /**

@@ -30,9 +30,9 @@ type Result = SchemaResult<unknown>;
 type TypedTask<Value> = [TypedMessage<Value>, ...TypedMessage<Value>[]];
 
 /** A typed consumer with steps. It parks a group whose stored state does not fit. */
-export type TypedStepConsumer<Input, Output = Input, StateInput = unknown, State = StateInput> = RunsSteps<
+export type TypedStepConsumer<Input, Output = Input, StateInput = unknown, State = StateInput, Reply = unknown> = RunsSteps<
   TypedMessage<Output>,
-  TypedStep<Input, StateInput, State>
+  TypedStep<Input, StateInput, State, Reply>
 > &
   TypedConsumer<Output>;
 
@@ -43,11 +43,13 @@ export class TypedConsumer<Value> {
   readonly #consumer: Consumer;
   readonly #schema: StandardSchema<unknown, Value>;
   readonly #stateSchema: StandardSchema;
+  readonly #replySchema: StandardSchema;
   readonly #stateWarnings = new StateWarnings();
   readonly #unfitStates = new UnfitStates();
 
   /** Use {@link TypedTopic.consumer} to create one. */
-  constructor(consumer: Consumer, schema: StandardSchema<unknown, Value>, stateSchema: StandardSchema) {
+  constructor(consumer: Consumer, schema: StandardSchema<unknown, Value>, stateSchema: StandardSchema, replySchema: StandardSchema) {
+    this.#replySchema = replySchema;
     this.#stateSchema = stateSchema;
     this.events = consumer.events;
     this.#consumer = consumer;
@@ -114,7 +116,7 @@ export class TypedConsumer<Value> {
       if (first.settled) return undefined;
       const task = messages.map((message, at) => stepMessage(message, accepted(values[at] as Result)));
       const stepState = new StepState(step, this.#stateSchema, this.#stateWarnings, state);
-      const typed = new JsonStep(step, this.#schema, stepState);
+      const typed = new JsonStep(step, this.#schema, stepState, this.#replySchema);
       const result = handler(task, typed);
       return isPromise(result) ? Promise.resolve(result).then(() => typed.end()) : typed.end();
     };

@@ -1,13 +1,12 @@
 import type { EventEmitter } from 'node:events';
-import type { ClusterConnection } from '../connection/cluster-connection.ts';
+import type { CallReceipt } from '../calls/call-error.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import type { OrderedMessage, Receipt, TimerReceipt } from '../contracts/message.ts';
 import type { MessageInput } from '../contracts/message-input.ts';
 import { reasonOf } from '../contracts/reason.ts';
 import type { ScheduledMessage, TimerKey, WithTimers } from '../contracts/timer.ts';
 import type { GroupPosition } from '../producer/lane-opener.ts';
-import { type ProducerSettings, producerConfigOf } from '../producer/producer-config.ts';
-import { ProducerCore, receiptOf, receiptsOf, type TimeLimit } from '../producer/producer-core.ts';
+import { type ProducerCore, receiptOf, receiptsOf, type TimeLimit } from '../producer/producer-core.ts';
 import type { ProducerEvents } from '../producer/producer-events.ts';
 import {
   type GroupSendOptions,
@@ -18,6 +17,7 @@ import {
 } from '../producer/send-intake.ts';
 import { describeIssues, fitting, readValue, writeValue } from './json-value.ts';
 import type { SchemaIssue, SchemaResult, StandardSchema } from './standard-schema.ts';
+import { replyReader, type TypedCallOptions, type TypedReplyOptions } from './typed-reply.ts';
 
 const JSON_HINT = ' (values travel as JSON, so the schema must accept a Date as a string, for example)';
 
@@ -29,7 +29,8 @@ export interface TypedOrderedMessage<Value> extends Omit<OrderedMessage, 'value'
   readonly value: Value;
 }
 
-type Sent<Value> = TypedOrderedMessage<Value> | (TypedOrderedMessage<Value> & WithTimers<Value>);
+/** What the methods of a typed producer take as a message. */
+export type Sent<Value> = TypedOrderedMessage<Value> | (TypedOrderedMessage<Value> & WithTimers<Value>);
 
 /** An {@link OrderedProducer} for one topic that sends only values that fit a schema. */
 export class TypedProducer<Value> {
@@ -40,13 +41,8 @@ export class TypedProducer<Value> {
   readonly #schema: StandardSchema<Value, unknown>;
 
   /** Use {@link TypedTopic.producer} to create one. */
-  constructor(
-    cluster: ClusterConnection,
-    config: ProducerSettings,
-    topic: string,
-    schema: StandardSchema<Value, unknown>,
-  ) {
-    this.#core = new ProducerCore(cluster, producerConfigOf(config), false);
+  constructor(core: ProducerCore, topic: string, schema: StandardSchema<Value, unknown>) {
+    this.#core = core;
     this.events = this.#core.events;
     this.#topic = topic;
     this.#schema = schema;
@@ -68,6 +64,19 @@ export class TypedProducer<Value> {
     const isList = Array.isArray(given);
     const call = this.#arguments(isList ? given : [given], options, !isList && options === undefined);
     return this.#core.send<Receipt | readonly Receipt[]>(call, isList ? receiptsOf : receiptOf);
+  }
+
+  /**
+   * As {@link OrderedProducer.call}. It checks the value as {@link send} does. If the reply is not
+   * JSON, or does not fit the option `schema`, it throws a CallError with INVALID_MESSAGE.
+   */
+  call<Reply = unknown>(subscription: string, message: Sent<Value>, options?: TypedCallOptions<Reply>): Promise<Reply> {
+    return this.#core.call(this.#arguments([message], options), subscription, replyReader<Reply>);
+  }
+
+  /** As {@link OrderedProducer.reply}. It reads the reply as {@link call} does. */
+  reply<Reply = unknown>(subscription: string, receipt: CallReceipt, options?: TypedReplyOptions<Reply>): Promise<Reply> {
+    return this.#core.reply({ topic: this.#topic, subscription, options, readerFor: replyReader<Reply> }, receipt);
   }
 
   /** See {@link OrderedProducer.schedule}. It checks the value as {@link send} does. */

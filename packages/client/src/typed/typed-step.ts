@@ -1,5 +1,5 @@
 import type { OpenStep } from '../consumer/steps/open-step.ts';
-import type { Step } from '../consumer/steps/step.ts';
+import type { ReplyTarget, Step } from '../consumer/steps/step.ts';
 import { invalidArgument } from '../contracts/arguments.ts';
 import type { OrderedMessage } from '../contracts/message.ts';
 import type { MessageOverrides } from '../contracts/message-input.ts';
@@ -14,7 +14,7 @@ import type { TypedTopic } from './typed-topic.ts';
  * A {@link Step} whose values are JSON. A method throws INVALID_MESSAGE if its value does not fit
  * the schema. With an asynchronous schema, the message fails after the handler has returned.
  */
-export interface TypedStep<Value, StateInput = unknown, State = StateInput>
+export interface TypedStep<Value, StateInput = unknown, State = StateInput, Reply = unknown>
   extends Pick<Step, 'clear' | 'cancelTimer'> {
   /**
    * The schema's output for the group's state; undefined: none. Only {@link set} stores a change.
@@ -32,6 +32,8 @@ export interface TypedStep<Value, StateInput = unknown, State = StateInput>
   emit<Input, Output>(topic: TypedTopic<Input, Output>, message: TypedOrderedMessage<NoInfer<Input>>): void;
   /** See {@link Step.setTimer}. */
   setTimer(name: string, timer: Timer<Value>): void;
+  /** See {@link Step.reply}. The value is the input of the consumer's schema `reply`. */
+  reply(value: Reply, options?: ReplyTarget): void;
 }
 
 /** The schema of each {@link TypedTopic}. */
@@ -41,10 +43,12 @@ export const topicSchemas: WeakMap<object, StandardSchema> = new WeakMap();
 export class JsonStep implements TypedStep<unknown> {
   readonly #step: OpenStep;
   readonly #valueSchema: StandardSchema;
+  readonly #replySchema: StandardSchema;
   readonly #state: StepState;
   readonly #checks: Promise<unknown>[] = [];
 
-  constructor(step: OpenStep, valueSchema: StandardSchema, state: StepState) {
+  constructor(step: OpenStep, valueSchema: StandardSchema, state: StepState, replySchema: StandardSchema) {
+    this.#replySchema = replySchema;
     this.#step = step;
     this.#valueSchema = valueSchema;
     this.#state = state;
@@ -71,12 +75,11 @@ export class JsonStep implements TypedStep<unknown> {
   }
 
   setTimer(name: string, timer: unknown): void {
-    const convert = (value: unknown): string => {
-      const json = fitting(writeValue(value), "the timer's value");
-      this.#check(this.#valueSchema, json, "the timer's value");
-      return json;
-    };
-    this.#step.setTimer(name, timer, { convert });
+    this.#step.setTimer(name, timer, this.#asCheckedJson(this.#valueSchema, "the timer's value"));
+  }
+
+  reply(value: unknown, options?: unknown): void {
+    this.#step.reply(value, options, this.#asCheckedJson(this.#replySchema, 'the reply'));
   }
 
   cancelTimer(name: string): void {
@@ -95,6 +98,15 @@ export class JsonStep implements TypedStep<unknown> {
       convert: (value) => fitting(writeValue(value), subject),
       check: (json) => this.#check(schema, json, subject),
     };
+  }
+
+  #asCheckedJson(schema: StandardSchema, subject: string): MessageOverrides {
+    const convert = (value: unknown): string => {
+      const json = fitting(writeValue(value), subject);
+      this.#check(schema, json, subject);
+      return json;
+    };
+    return { convert };
   }
 
   #check(schema: StandardSchema, json: string, subject: string): void {

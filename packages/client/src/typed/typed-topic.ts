@@ -7,17 +7,21 @@ import { beginNow, optionsReader } from '../connection/cluster-client.ts';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import type { Consumer } from '../consumer/consumer.ts';
 import { type ConsumerOptions, plainName } from '../consumer/consumer-config.ts';
-import { invalidArgument, object } from '../contracts/arguments.ts';
+import { invalidArgument, object, orIgnored } from '../contracts/arguments.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import type { StoredMessage } from '../contracts/record.ts';
 import { textOrBytes } from '../contracts/request-checks.ts';
-import type { ProducerSettings } from '../producer/producer-config.ts';
+import { ProducerCore } from '../producer/producer-core.ts';
+import { DEFAULT_PRODUCER_CONFIG, type ProducerSettings, producerConfigOf } from '../producer/producer-config.ts';
 import { Reader, type ReadOptions } from '../reader/reader.ts';
 import { interruptible } from '../runtime/interruptible.ts';
 import { describeIssues, fitting, readValue } from './json-value.ts';
 import type { StandardSchema } from './standard-schema.ts';
 import { TypedConsumer, type TypedStepConsumer } from './typed-consumer.ts';
-import { TypedProducer } from './typed-producer.ts';
+import { ANY_JSON, checkSchema } from './schema-check.ts';
+import type { TypedCallOptions, TypedReplyOptions } from './typed-reply.ts';
+import type { CallReceipt } from '../calls/call-error.ts';
+import { type Sent, TypedProducer } from './typed-producer.ts';
 import { type TypedStateListOptions, typedStates } from './typed-states.ts';
 import { topicSchemas } from './typed-step.ts';
 
@@ -32,7 +36,14 @@ type Cluster = ClusterConnection & {
   consumer(options: ConsumerOptions): Consumer;
 };
 
-const ANY_JSON: StandardSchema = { '~standard': { version: 1, validate: (value) => ({ value }) } };
+/** Earlier releases ignored this option, so a value that is no schema only draws a warning. */
+const replySchema = orIgnored((schema, field) => {
+  checkSchema(schema as StandardSchema, field);
+  return schema as StandardSchema;
+});
+
+/** The producers that make the calls of typed topics: one for each cluster, however many topics. */
+const callProducers = new WeakMap<Cluster, ProducerCore>();
 
 const statesOptions = optionsReader<TypedStateListOptions>({
   ...STATE_LIST_OPTIONS,
@@ -77,25 +88,56 @@ export class TypedTopic<Input, Output = Input> {
   /** Creates a producer. Keep it and use it for all messages: order holds within one producer. */
   producer(config: ProducerSettings = {}): TypedProducer<Input> {
     object(config ?? {}, 'config');
-    return new TypedProducer(this.#cluster, config ?? {}, this.name, this.#schema);
+    return new TypedProducer(new ProducerCore(this.#cluster, producerConfigOf(config ?? {}), false), this.name, this.#schema);
   }
 
-  /** Creates a consumer with steps. `state` is the schema of a group's state. Default: any JSON. */
-  consumer<StateInput = unknown, State = StateInput>(
-    options: Omit<ConsumerOptions, 'topic'> &
-      ({ readonly state: StandardSchema<StateInput, State> } | { readonly steps: true }),
-  ): TypedStepConsumer<Input, Output, StateInput, State>;
+  /**
+   * Sends a message, and resolves with the reply of its step. It needs no producer: all calls of
+   * the cluster share one, which ends with the cluster. See {@link TypedProducer.call}.
+   */
+  call<Reply = unknown>(subscription: string, message: Sent<Input>, options?: TypedCallOptions<Reply>): Promise<Reply> {
+    return this.#callProducer().call(subscription, message, options);
+  }
+
+  /** Waits again for the reply to a stored message. See {@link TypedProducer.reply}. */
+  reply<Reply = unknown>(subscription: string, receipt: CallReceipt, options?: TypedReplyOptions<Reply>): Promise<Reply> {
+    return this.#callProducer().reply(subscription, receipt, options);
+  }
+
+  #callProducer(): TypedProducer<Input> {
+    let core = callProducers.get(this.#cluster);
+    if (core === undefined) {
+      core = new ProducerCore(this.#cluster, DEFAULT_PRODUCER_CONFIG, false);
+      callProducers.set(this.#cluster, core);
+    }
+    return new TypedProducer(core, this.name, this.#schema);
+  }
+
+  /**
+   * Creates a consumer with steps. `state` is the schema of a group's state, and `reply` is the
+   * schema of its replies. Each of them turns `steps` on. Their default: any JSON.
+   */
+  consumer<StateInput = unknown, State = StateInput, Reply = unknown>(
+    options: Omit<ConsumerOptions, 'topic'> & {
+      readonly state?: StandardSchema<StateInput, State> | undefined;
+      readonly reply?: StandardSchema<Reply, unknown> | undefined;
+    } & ({ readonly state: object } | { readonly reply: object } | { readonly steps: true }),
+  ): TypedStepConsumer<Input, Output, StateInput, State, Reply>;
   /** Creates a consumer of a subscription. Close it before the cluster. */
   consumer(options: Omit<ConsumerOptions, 'topic'>): TypedConsumer<Output>;
-  consumer(options: Omit<ConsumerOptions, 'topic'> & { state?: StandardSchema }): TypedConsumer<Output> {
+  consumer(options: Omit<ConsumerOptions, 'topic'> & { state?: StandardSchema | undefined; reply?: unknown }): TypedConsumer<Output> {
     object(options, 'options');
-    const { state = ANY_JSON, steps = state !== ANY_JSON, ...others } = options;
+    const { state = ANY_JSON, reply: givenReply, ...rest } = options;
     checkSchema(state, 'state');
+    const reply = replySchema(givenReply, 'reply') ?? ANY_JSON;
+    const { steps = state !== ANY_JSON || reply !== ANY_JSON, ...others } = rest;
     if (!steps && state !== ANY_JSON) throw invalidArgument('steps', 'the option "state" needs steps');
+    if (!steps && reply !== ANY_JSON) throw invalidArgument('steps', 'the option "reply" needs steps');
     return new TypedConsumer(
       this.#cluster.consumer({ ...others, steps, topic: this.name }),
       this.#schema,
       state,
+      reply,
     );
   }
 
@@ -163,12 +205,5 @@ export class TypedTopic<Input, Output = Input> {
     const message = `message ${sequence} of group "${group}" in topic ${this.name}: ${describeIssues(issues)}`;
     const details = { topic: this.name, group, sequence, partition, offset, issues };
     throw new SeriatimError('INVALID_MESSAGE', message, { details });
-  }
-}
-
-function checkSchema(schema: StandardSchema, field: string): void {
-  if (schema?.['~standard']?.version !== 1 || typeof schema['~standard'].validate !== 'function') {
-    const problem = 'it does not implement Standard Schema; use zod (3.24 or newer), valibot or arktype';
-    throw invalidArgument(field, problem);
   }
 }

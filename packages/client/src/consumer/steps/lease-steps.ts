@@ -19,6 +19,8 @@ export class LeaseSteps {
   stored: Uint8Array = NO_STATE;
   /** The TimerKeeping of the newest delivery. */
   timerKeeping: number = TIMER_KEEPING_CONSUMER;
+  /** True if the node of the newest delivery takes replies. */
+  canReply = false;
   #firstDue = Number.POSITIVE_INFINITY;
   readonly #finished: FinishedStep[] = [];
 

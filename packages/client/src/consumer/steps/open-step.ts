@@ -8,6 +8,8 @@ import {
   encodeStoredState,
   GROUP_TIMER_BYTES_MAX,
   GROUP_TIMERS_MAX,
+  REPLY_BYTES_MAX,
+  type Reply,
   STATE_BYTES_MAX,
   STEP_BYTES_MAX,
   STEP_HEADER,
@@ -33,12 +35,14 @@ import { plainName } from '../consumer-config.ts';
 import type { DeliveredMessage } from '../delivery.ts';
 import { type FinishedStep, type LeaseSteps, NO_STATE } from './lease-steps.ts';
 import { withTimer } from './listed-timers.ts';
+import { repliedSequence } from './reply-target.ts';
 import type { Step } from './step.ts';
 import { encoded, settingStep, traced, withoutStepHeader } from './step-message.ts';
 
-/** More than an emit or a timer change needs in a request besides its message. */
+/** More than an emit, a timer change or a reply needs in a request besides its content. */
 const FRAMING_BYTES = 160;
 const NO_FIELD = new Uint8Array(0);
+const NO_REPLIES: readonly Reply[] = [];
 
 /** Collects the effects of a handler that runs. */
 export class OpenStep implements Step {
@@ -61,12 +65,15 @@ export class OpenStep implements Step {
   #hasChanged = false;
   readonly #emits: Emit[] = [];
   #timers: readonly TimerChange[] = [];
-  /** Of the messages of all emits and timers. */
+  readonly #canReply: boolean;
+  /** By the sequence that each one answers. */
+  #replies: Map<number, Reply> | null = null;
+  /** Of all replies, and of the messages of all emits and timers. */
   #bytes = 0;
   #hasEnded = false;
 
   constructor(
-    { stored, timerKeeping }: Pick<LeaseSteps, 'stored' | 'timerKeeping'>,
+    { stored, timerKeeping, canReply }: Pick<LeaseSteps, 'stored' | 'timerKeeping' | 'canReply'>,
     first: DeliveredMessage,
     lastSequence: number,
     clock: ClientClock,
@@ -78,6 +85,7 @@ export class OpenStep implements Step {
     this.#checksum = stored.length === 0 ? 0 : crc32(stored);
     this.#state = state;
     this.#live = timers;
+    this.#canReply = canReply;
     this.#listsTimers = timerKeeping === TIMER_KEEPING_CONSUMER;
     if (!this.#listsTimers && timers.length === 0) return;
     const setBy = settingStep(first);
@@ -186,6 +194,34 @@ export class OpenStep implements Step {
     this.#changeTimer({ name: timerName(name, 'name') }, null);
   }
 
+  /** `convert` turns a typed value into its JSON. */
+  reply(value: unknown, options?: unknown, { convert }: MessageOverrides = {}): void {
+    this.checkOpen();
+    const sequence = repliedSequence(options, this.#first, this.#lastSequence);
+    this.replyTo(sequence, Buffer.from(convert ? convert(value) : valueContent(value, 'value')));
+  }
+
+  /** Keeps `value` without a copy. Sequence 0 is the last message. Not for applications. */
+  replyTo(given: number, value: Buffer): void {
+    const sequence = given === 0 ? this.#lastSequence : given;
+    if (!this.#canReply)
+      throw new SeriatimError('UNSUPPORTED', 'replies need feature level 9; upgrade the cluster');
+    if (this.#first.group === '')
+      throw new SeriatimError('INVALID_GROUP', 'a message without a group has no caller, and takes no reply');
+    if (sequence < this.#first.sequence || sequence > this.#lastSequence)
+      throw invalidArgument('to', `message ${sequence} does not belong to this step`);
+    if (this.#replies?.has(sequence)) throw invalidArgument('reply', `message ${sequence} has one already`);
+    checkLimit('MESSAGE_TOO_LARGE', value.length, 'bytes in a reply', REPLY_BYTES_MAX);
+    this.#reserve(0, value.length);
+    this.#replies ??= new Map();
+    this.#replies.set(sequence, { sequence, value });
+  }
+
+  /** Not for applications. */
+  get canReply(): boolean {
+    return this.#canReply;
+  }
+
   checkOpen(): void {
     if (!this.#hasEnded) return;
     const { sequence, group } = this.#first;
@@ -203,6 +239,8 @@ export class OpenStep implements Step {
     const stored = { state: this.#state, timers: this.#live };
     const state = this.#hasChanged ? encodeStoredState(stored) : NO_STATE;
     const clearsState = this.#hasChanged && state.length === 0;
+    const replies = this.#replies === null ? NO_REPLIES : [...this.#replies.values()];
+    const parts = 1 + this.#emits.length + this.#timers.length + replies.length;
     return {
       firstSequence: this.#first.sequence,
       lastSequence: this.#lastSequence,
@@ -210,8 +248,8 @@ export class OpenStep implements Step {
       checksum: this.#checksum,
       listsNoTimers: !this.#listsTimers,
       firstDue: this.#firstDue,
-      effects: { state, clearsState, emits: this.#emits, timers: this.#timers },
-      bytes: state.length + this.#bytes + FRAMING_BYTES * (1 + this.#emits.length + this.#timers.length),
+      effects: { state, clearsState, emits: this.#emits, timers: this.#timers, replies },
+      bytes: state.length + this.#bytes + FRAMING_BYTES * parts,
     };
   }
 

@@ -31,6 +31,18 @@ export interface Step {
   setTimer(name: string, timer: Timer): void;
   /** Cancels a timer. If a step has set it, the handler never gets it, even if it has fired. */
   cancelTimer(name: string): void;
+  /**
+   * Answers the caller of a message with up to 64 KiB, once. The caller gets the reply after the
+   * commit. In a step of several messages, `to` names the message. Throws UNSUPPORTED below feature
+   * level 9.
+   */
+  reply(value: string | Uint8Array, options?: ReplyTarget): void;
+}
+
+/** Which message a reply answers. */
+export interface ReplyTarget {
+  /** One of the messages that the handler got. Default: its only message. */
+  readonly to?: Pick<ConsumedMessage, 'group' | 'sequence'> | undefined;
 }
 
 /** The `run` of a consumer with steps. See {@link Consumer.run}. */

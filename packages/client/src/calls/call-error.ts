@@ -1,0 +1,38 @@
+import { type ErrorDetails, SeriatimError, type SeriatimErrorCode } from '../contracts/error.ts';
+
+/** Where the message of a call is stored. It is plain data, so another process can use it too. */
+export interface CallReceipt {
+  readonly group: string;
+  readonly partition: number;
+  readonly offset: number;
+  readonly sequence: number;
+  readonly routeEpoch: number;
+}
+
+/** Why a stored message has given no reply. */
+export interface CallProblem {
+  readonly code: SeriatimErrorCode;
+  readonly message: string;
+  readonly details?: ErrorDetails;
+  readonly cause?: unknown;
+}
+
+/**
+ * The message of a call is stored, but the caller has no reply. Don't send the message again under
+ * another id. Repeat the call with the same id, or pass `receipt` to `reply`.
+ *
+ * - DEADLINE, GROUP_BLOCKED, CANCELLED, CLOSED: the message can still be handled, however late.
+ * - NO_REPLY: the message is settled, and has no reply.
+ * - INVALID_MESSAGE: the message was handled, but its reply does not fit the caller's schema.
+ */
+export class CallError extends SeriatimError {
+  readonly stored: true = true;
+  readonly receipt: CallReceipt;
+
+  constructor({ code, message, details, cause }: CallProblem, receipt: CallReceipt) {
+    const stored = `message ${receipt.sequence} of group "${receipt.group}" is stored`;
+    super(code, `${stored}: ${message}`, { outcome: 'unknown', details, cause });
+    this.name = 'CallError';
+    this.receipt = receipt;
+  }
+}

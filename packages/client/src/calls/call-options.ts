@@ -1,0 +1,87 @@
+/** The arguments of `call` and `reply`, and their checks. */
+import {
+  abortSignal,
+  type Check,
+  type Duration,
+  durationIn,
+  invalidArgument,
+  milliseconds,
+  nested,
+  object,
+  optional,
+  orDigits,
+  text,
+  wholeNumber,
+} from '../contracts/arguments.ts';
+import { unreadable } from '../contracts/message-input.ts';
+import { nameText } from '../contracts/request-checks.ts';
+import type { CallReceipt } from './call-error.ts';
+import { SharedSignal } from './shared-signal.ts';
+
+/** Limits of a wait for a reply. */
+export interface ReplyOptions {
+  /** From the call to its reply, retries included. Default: the producer's, which is 30 s. */
+  readonly timeout?: Duration | undefined;
+  /** {@link timeout} as a number. */
+  readonly timeoutMilliseconds?: number | undefined;
+  /** Ends the wait. A message that is stored is still handled. Default: none. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Options of `call`. */
+export interface MessageCallOptions extends ReplyOptions {
+  /**
+   * 1 to 256 bytes. A repeat with this id stores nothing, and gets the first reply. The type fits
+   * the value of an HTTP header; an array must have one item. Default: a new id for each call.
+   */
+  readonly id?: string | readonly string[] | null | undefined;
+}
+
+/** The options that a method has besides those of {@link ReplyOptions}. */
+export type FurtherOption = 'id' | 'schema';
+
+/** The producer checks `id`, and a typed topic checks `schema`. */
+export interface CheckedOptions {
+  readonly timeoutMilliseconds: number | undefined;
+  readonly signal: SharedSignal | undefined;
+  readonly id: unknown;
+  readonly schema: unknown;
+}
+
+const OPTION_NAMES: readonly string[] = ['timeout', 'timeoutMilliseconds', 'signal'];
+const optionalTimeout = optional(orDigits(milliseconds(Number.NEGATIVE_INFINITY)));
+const optionalSignal = optional(abortSignal);
+
+/** An unknown option is refused: with a misspelt `id`, each repeat would take effect. */
+export function readCallOptions(given: unknown, further: readonly FurtherOption[]): CheckedOptions {
+  try {
+    const options = object(given ?? {}, 'options');
+    if ('~standard' in options) throw invalidArgument('options', 'it is a schema; write { schema }');
+    for (const name of Object.keys(options)) {
+      if (OPTION_NAMES.includes(name) || further.includes(name as FurtherOption)) continue;
+      throw invalidArgument(name, `no such option; there are ${[...further, ...OPTION_NAMES].join(', ')}`);
+    }
+    const { id, schema } = options;
+    const signal = optionalSignal(options['signal'], 'signal');
+    return {
+      timeoutMilliseconds: durationIn(options, 'timeout', 'timeoutMilliseconds', optionalTimeout),
+      signal: signal && SharedSignal.of(signal),
+      id: Array.isArray(id) && id.length === 1 ? text(id[0], 'id') : id,
+      schema,
+    };
+  } catch (error) {
+    throw unreadable(error, 'options');
+  }
+}
+
+/** It also takes the receipt of a send, together with the group. */
+export const callReceipt: Check<CallReceipt> = nested<CallReceipt>(
+  {
+    group: nameText,
+    partition: wholeNumber(0, 0xffff_ffff),
+    offset: wholeNumber(),
+    sequence: wholeNumber(1),
+    routeEpoch: wholeNumber(),
+  },
+  ['duplicate'],
+);

@@ -1,0 +1,85 @@
+import { REQUEST_TYPES } from '@seriatim/protocol';
+import type { ClusterConnection } from '../connection/cluster-connection.ts';
+import { RequestSender } from '../connection/request-sender.ts';
+import { SeriatimError, toSeriatimError } from '../contracts/error.ts';
+
+/** Any name will do: the state of a group that does not exist is empty. */
+const PROBED_GROUP = 'seriatim-call-check';
+/** After this time, a call checks its subscription again. Somebody may have deleted it. */
+const VALID_MILLISECONDS = 10 * 60_000;
+
+interface RunningCheck {
+  /** Monotonic milliseconds. */
+  readonly deadline: number;
+  readonly problem: Promise<SeriatimError | null>;
+}
+
+/**
+ * Finds out whether a subscription can answer calls, so that no message is stored in vain. It asks
+ * for a state: that needs the subscription, its steps, and the same right as a wait for a reply.
+ */
+export class SubscriptionChecks {
+  readonly #cluster: ClusterConnection;
+  /** When each passed check expires, in monotonic milliseconds. */
+  readonly #passed = new Map<string, number>();
+  readonly #running = new Map<string, RunningCheck>();
+  #generation = 0;
+
+  constructor(cluster: ClusterConnection) {
+    this.#cluster = cluster;
+  }
+
+  /** Gives the reason to refuse a call, or null. The promise never rejects. */
+  problem(topic: string, subscription: string, deadline: number): Promise<SeriatimError | null> | null {
+    const { clock, identity } = this.#cluster;
+    if (this.#generation !== identity.generation) this.#passed.clear();
+    this.#generation = identity.generation;
+    if (clock.now() < (this.#passed.get(keyOf(topic, subscription)) ?? 0)) return null;
+    return this.#await(topic, subscription, deadline);
+  }
+
+  /** Makes the next call check again. */
+  forget(topic: string, subscription: string): void {
+    this.#passed.delete(keyOf(topic, subscription));
+  }
+
+  /** Calls share a check. If it gives up at another call's deadline, this call begins a new one. */
+  async #await(topic: string, subscription: string, deadline: number): Promise<SeriatimError | null> {
+    for (;;) {
+      const check = this.#running.get(keyOf(topic, subscription)) ?? this.#begin(topic, subscription, deadline);
+      const problem = await check.problem;
+      if (problem?.retryable !== true || check.deadline >= deadline) return problem;
+      if (this.#cluster.clock.now() >= deadline) return problem;
+    }
+  }
+
+  #begin(topic: string, subscription: string, deadline: number): RunningCheck {
+    const key = keyOf(topic, subscription);
+    const passed = (): null => {
+      this.#passed.set(key, this.#cluster.clock.now() + VALID_MILLISECONDS);
+      return null;
+    };
+    const problem = this.#ask(topic, subscription, deadline)
+      .then(passed, nothingSent)
+      .finally(() => this.#running.delete(key));
+    const check = { deadline, problem };
+    this.#running.set(key, check);
+    return check;
+  }
+
+  async #ask(topic: string, name: string, deadline: number): Promise<void> {
+    const sender = new RequestSender(this.#cluster);
+    const limit = () => ({ timeoutMilliseconds: deadline - this.#cluster.clock.now() });
+    const { requestTypes } = await sender.call('GetCapabilities', {}, limit());
+    if (!requestTypes.includes(REQUEST_TYPES.AWAIT_REPLIES))
+      throw new SeriatimError('UNSUPPORTED', 'calls need feature level 9; upgrade the cluster');
+    await sender.call('GetState', { topic, name, group: PROBED_GROUP }, limit());
+  }
+}
+
+const keyOf = (topic: string, subscription: string): string => `${subscription}/${topic}`;
+
+function nothingSent(cause: unknown): SeriatimError {
+  const { code, message, details } = toSeriatimError(cause);
+  return new SeriatimError(code, `${message}; nothing was sent`, { details, cause });
+}
