@@ -107,6 +107,7 @@ export type { HoldLostEvent, HoldToken } from './contracts/legacy.ts';
 export type { OrderedMessage, Receipt, TimerReceipt } from './contracts/message.ts';
 export { Postpone } from './contracts/postpone.ts';
 export type { StoredMessage } from './contracts/record.ts';
+export type { SendId } from './contracts/send-id.ts';
 export type { FiredTimer, ScheduledMessage, Timer, TimerKey, Timers, WithTimers } from './contracts/timer.ts';
 export type {
   ConsumeStep,

@@ -97,12 +97,13 @@ export class Sender {
         throw error;
       });
       this.#activeAt = this.#cluster.clock.now();
-      return this.#placeOf(receipt);
+      const { partition, offset, routeEpoch } = receipt;
+      return routeEpoch === undefined ? this.#readPlace(receipt) : { partition, offset, routeEpoch };
     });
   }
 
-  /** A receipt has no route epoch, so this reads it back. Concurrent sends share a read. */
-  async #placeOf({ partition, offset }: Receipt): Promise<Place> {
+  /** Below feature level 9, a receipt has no route epoch. Concurrent sends share a read for it. */
+  async #readPlace({ partition, offset }: Receipt): Promise<Place> {
     const reading = Promise.resolve(this.#epochs[partition]).then(async (known) => {
       if (known?.has(offset)) return known;
       if (this.phase !== 'active') return undefined;

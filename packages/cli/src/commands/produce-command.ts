@@ -16,6 +16,7 @@ export interface ProduceOptions extends TopicOptions, Partial<Omit<ImportOptions
   readonly group?: string;
   readonly value?: string;
   readonly key?: string;
+  readonly id?: string;
   readonly after?: number;
   readonly at?: number;
   readonly timer?: string;
@@ -29,6 +30,9 @@ export async function produce(terminal: Terminal, options: ProduceOptions): Prom
   const isLater = (options.after ?? options.at) !== undefined;
   if (!isLater && options.timer !== undefined) throw new UsageError('--timer needs --after or --at');
   if (isLater && file !== undefined) throw new UsageError('--after and --at work only without --file');
+  if (options.id !== undefined && file !== undefined)
+    throw new UsageError('--id works only without --file; to repeat an import, use --resume');
+  if (options.id === '') throw new UsageError('--id is empty; leave it out for a message without an id');
   if (file !== undefined && groupField !== undefined && (group ?? value) === undefined) {
     return produceFile(terminal, { ...options, file, groupField });
   }
@@ -45,20 +49,22 @@ async function produceOne(
   terminal: Terminal,
   options: ProduceOptions & { readonly group: string; readonly value: string },
 ): Promise<void> {
-  const { topic, group, value, key, after, at, timeout: timeoutMilliseconds } = options;
+  const { topic, group, value, key, id, after, at, timeout: timeoutMilliseconds } = options;
   const producer = new OrderedProducer({ ...clusterOf(options), timeoutMilliseconds });
   try {
     const time = at === undefined ? after !== undefined && { after: `${after}ms` } : { at };
     if (time) {
-      const { name } = await producer.schedule(topic, { group, value, key, name: options.timer, ...time });
-      const due = fromNow(at ?? Date.now() + (after ?? 0));
-      const text = `timer ${quoted(name)} set, due ${due}. To cancel it: ${commandText('timer cancel', [topic, group, name])}`;
-      return await say(terminal, options, { group, name }, text);
+      const timer = { group, value, key, name: options.timer, ...time };
+      const { name, duplicate } = await producer.schedule(topic, timer, { id });
+      const isRepeat = duplicate && id !== undefined;
+      const done = isRepeat ? 'was already set' : `set, due ${fromNow(at ?? Date.now() + (after ?? 0))}`;
+      const text = `timer ${quoted(name)} ${done}. To cancel it: ${commandText('timer cancel', [topic, group, name])}`;
+      return await say(terminal, options, { group, name, ...(id && { duplicate }) }, text);
     }
-    const receipt = await producer.send(topic, { group, value, key });
-    const { partition, offset, sequence } = receipt;
-    const text = `stored as message ${sequence} of ${group}, in partition ${partition}`;
-    await say(terminal, options, { partition, offset, sequence }, text);
+    const { partition, offset, sequence, duplicate } = await producer.send(topic, { group, value, key }, { id });
+    const done = duplicate && id !== undefined ? 'already stored' : 'stored';
+    const text = `${done} as message ${sequence} of ${group}, in partition ${partition}`;
+    await say(terminal, options, { partition, offset, sequence, ...(id && { duplicate }) }, text);
   } finally {
     await producer.close();
   }

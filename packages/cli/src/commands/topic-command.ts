@@ -64,6 +64,7 @@ export async function alterTopic(
   const altered = await withAdmin(options, (admin, call) => admin.topics.alter(name, changes, call));
   if (options.json) await writeJson(terminal, altered);
   else await writeTable(terminal, [altered], TOPICS);
+  if (changes.idWindowMs !== undefined && altered.idWindowMs) note(terminal, idsText(altered.idWindowMs));
   if (altered.holdTimers) note(terminal, heldText(name));
 }
 
@@ -91,6 +92,7 @@ export function describeTopic(terminal: Terminal, options: TopicOptions): Promis
     if (topic !== null) {
       await writeTable(terminal, [topic], TOPICS);
       await writeLines(terminal, ['', groupsText(topic, partitions)]);
+      if (topic.idWindowMs) await writeLines(terminal, [idsText(topic.idWindowMs)]);
       if (topic.holdTimers) await writeLines(terminal, [heldText(topic.name)]);
     }
     await write(terminal.stdout, '\n');
@@ -186,6 +188,8 @@ function unsentText(
   if (isDiscarded) return `${had} All are discarded.`;
   return `${had} The broker keeps sending, and doctor shows what is left. To give up: npx seriatim topic discard-emits ${name}`;
 }
+
+const idsText = (windowMs: number): string => `The topic remembers ids and replies for ${span(windowMs)}.`;
 
 /** Says how many groups a topic has and may have, and when one sleeps or ends. */
 function groupsText(

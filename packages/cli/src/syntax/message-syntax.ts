@@ -24,6 +24,7 @@ export function addMessageCommands(line: CommandLine): void {
     .option('--group <group>', 'message group of the message')
     .option('--value <text>', 'content of the message')
     .option('--key <text>', 'key of the message')
+    .option('--id <id>', "a repeat with this id stores nothing, within the topic's id window")
     .optionsGroup('To send the message later, with a timer:')
     .option('--after <time>', 'after this time, such as 15m or 7d', delay)
     .addOption(new Option('--at <date>', DATE).argParser((text) => dateOf(text, DATE)).conflicts('after'))

@@ -127,6 +127,8 @@ export interface TopicChanges extends Partial<TopicSettings> {
   readonly groupTtl?: string | 0 | undefined;
   /** `cleanupIntervalMs` as a text with a unit. */
   readonly cleanupInterval?: string | 0 | undefined;
+  /** `idWindowMs` as a text with a unit: how long the topic remembers the id of a send. */
+  readonly idWindow?: string | 0 | undefined;
   /** How many partitions it shall have: not fewer than now. Groups stay in their partition. */
   readonly partitions?: number | undefined;
 }
@@ -154,6 +156,7 @@ const SETTINGS: Checks<Partial<TopicSettings>> = {
   groupsMax: optional(uint64()),
   groupTtlMs: amount,
   cleanupIntervalMs: amount,
+  idWindowMs: amount,
   autoBalance: optional(uint64()),
   holdTimers: optional(uint64()),
 };
@@ -168,7 +171,7 @@ const NEW_TOPIC = fields<Omit<NewTopic, keyof LegacyRetentionOption>>(
   },
   ['id'],
   { retentionMs: 'retentionMilliseconds' },
-  { retention: Number.MAX_SAFE_INTEGER },
+  { retention: Number.MAX_SAFE_INTEGER, idWindow: Number.MAX_SAFE_INTEGER },
 );
 const RETENTION_CHANGE = fields<RetentionChange>({
   topic: nameText,

@@ -56,8 +56,9 @@ export function isRetryable(code: string): boolean {
  * An earlier message of the same group failed, so this one was not sent. `cause` is the earlier
  * failure.
  *
- * A deadline, a signal or a SEQUENCE_CONFLICT fails only the messages that waited. Any other
- * failure halts the group: all further messages fail with this error until you call `resumeGroup`.
+ * A deadline, a signal, a SEQUENCE_CONFLICT or a refused id fails only the messages that waited.
+ * Any other failure halts the group: all further messages fail with this error until you call
+ * `resumeGroup`.
  */
 export class GroupHaltedError extends SeriatimError {
   constructor(cause: SeriatimError) {

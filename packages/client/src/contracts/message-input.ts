@@ -70,13 +70,13 @@ const headerList = list<Header>((given, field) => {
 });
 
 /** Throws a SeriatimError with the `index` of the message and the `field` in its details. */
-export function readMessages(given: unknown, overrides: MessageOverrides): MessageInput[] {
+export function readMessages(given: unknown, overrides: MessageOverrides, id?: string): MessageInput[] {
   let index = -1;
   try {
     const all = Array.isArray(given) ? given : array(given, 'messages');
     const messages = new Array<MessageInput>(all.length);
-    const read = overrides.timerMethod === undefined ? readMessage : readPlaceholder;
-    for (index = 0; index < messages.length; index++) messages[index] = read(all[index], overrides);
+    const read: typeof readPlaceholder = overrides.timerMethod === undefined ? readMessage : readPlaceholder;
+    for (index = 0; index < messages.length; index++) messages[index] = read(all[index], overrides, id);
     return messages;
   } catch (error) {
     throw index < 0 ? unreadable(error, 'messages') : messageError(error, index);
@@ -165,9 +165,9 @@ export function readMessage(given: unknown, { shared, convert, check }: MessageO
   return { ...input, timers: changes };
 }
 
-function readPlaceholder(given: unknown, { timerMethod, convert }: MessageOverrides): MessageInput {
+function readPlaceholder(given: unknown, { timerMethod, convert }: MessageOverrides, id?: string): MessageInput {
   const fields = object(given, 'timer');
-  const timer = readSoleTimer(fields, timerMethod === 'schedule' ? contentReader(convert) : undefined);
+  const timer = readSoleTimer(fields, timerMethod === 'schedule' ? contentReader(convert) : undefined, id);
   const { group } = fields;
   return { group: group as string | undefined, value: '', timers: [timer], timersOnly: true };
 }

@@ -12,8 +12,13 @@ export interface Receipt {
   readonly offset: number;
   /** Position in its group, from 1. */
   readonly sequence: number;
-  /** An earlier attempt had stored it: this is the original receipt. */
+  /** An earlier attempt, or an earlier send with its id, had stored it: this is the first receipt. */
   readonly duplicate: boolean;
+  /**
+   * The route epoch that `sequence` belongs to, as in a stored message. It is missing if the node
+   * does not tell it, as below feature level 9.
+   */
+  readonly routeEpoch?: number;
 }
 
 /** Confirms the change of a timer. No message was stored, so `offset` and `sequence` are 0. */

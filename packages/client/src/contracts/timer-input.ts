@@ -15,6 +15,7 @@ import {
 } from '@seriatim/protocol';
 import { accepting, type Check, fromDuration, invalidArgument, object } from './arguments.ts';
 import { SeriatimError, type SeriatimErrorCode } from './error.ts';
+import { timerNameOf } from './send-id.ts';
 
 /** The checked content of a message or a timer. */
 export interface ContentInput extends MessageContent {
@@ -142,8 +143,8 @@ function readTimers(given: unknown, contentOf: ContentReader): TimerInput[] {
 }
 
 /** Reads the argument of `schedule`, or without `contentOf` that of `cancelTimer`. */
-export function readSoleTimer(given: Given, contentOf?: ContentReader): TimerInput {
-  const { name = contentOf && randomUUID() } = given;
+export function readSoleTimer(given: Given, contentOf?: ContentReader, id?: string): TimerInput {
+  const { name = contentOf && (id === undefined ? randomUUID() : timerNameOf(id)) } = given;
   if (contentOf === undefined) return { name: timerName(name, 'name') };
   return readTimer(timerName(name, 'name'), only(given, ['group', 'name', ...FIELDS]), contentOf);
 }

@@ -18,6 +18,8 @@ const TAG_GROUP = 0x1a;
 const FRAMING_BYTES = 8;
 /** More than the bytes of a TimerChange without its group, name and message. */
 const TIMER_FRAMING_BYTES = 32;
+/** The most bytes of an id's tag and length. */
+const ID_FRAMING_BYTES = 3;
 /** Up to this size, a loop copies faster than a call into the runtime. */
 const LOOP_BYTES_MAX = 256;
 /** Buffers from this size on are used again: new memory costs more than the copy into it. */
@@ -134,6 +136,10 @@ function writeGroup(group: EncodedGroup, request: MessageWriter): void {
   for (let at = 0; at < group.length; at++) bytes[start + at] = group.charCodeAt(at);
   request.length += group.length;
 }
+
+/** At least the bytes that the id of a run takes in a request. */
+export const idBytes = (id: string | undefined): number =>
+  id === undefined ? 0 : ID_FRAMING_BYTES + Buffer.byteLength(id);
 
 /** At least the bytes that the timers of a message take in a request. */
 export function timerBytes({ group, timers }: MessageInput): number {

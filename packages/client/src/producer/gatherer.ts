@@ -10,6 +10,8 @@ import type { SendQueue } from './send-queue.ts';
 interface Gathered {
   readonly messages: EncodedMessages;
   readonly waiters: Waiter<Receipt>[];
+  /** See `SendOrder.ids`. */
+  ids: (string | undefined)[] | undefined;
   bytes: number;
   cancel: () => void;
 }
@@ -35,9 +37,11 @@ export class Gatherer {
   }
 
   /** Copies a message of `size` bytes without its group. */
-  add(topic: string, message: MessageInput, size: number, waiter: Waiter<Receipt>): void {
+  add(topic: string, message: MessageInput, size: number, id: string | undefined, waiter: Waiter<Receipt>): void {
     const gathered = this.#open.get(topic) ?? this.#begin(topic, size);
     gathered.messages.add(message, size);
+    if (id !== undefined) gathered.ids ??= gathered.waiters.map(() => undefined);
+    gathered.ids?.push(id);
     gathered.waiters.push(waiter);
     gathered.bytes += size + timerBytes(message);
     const { lingerMessagesMax, lingerBytesMax } = this.#config;
@@ -53,11 +57,11 @@ export class Gatherer {
     if (gathered === undefined) return;
     this.#open.delete(topic);
     gathered.cancel();
-    const { messages, waiters, bytes } = gathered;
+    const { messages, waiters, ids, bytes } = gathered;
     const { timeoutMilliseconds } = this.#config;
     const deadline = this.#clock.now() + timeoutMilliseconds;
     const { groups } = messages;
-    const order = { topic, groups, messages, bytes, deadline, timeoutMilliseconds, waiters };
+    const order = { topic, groups, messages, bytes, deadline, timeoutMilliseconds, waiters, ids };
     this.#calls.enter(new SendCall(order, this.#calls));
   }
 
@@ -69,6 +73,7 @@ export class Gatherer {
     const gathered: Gathered = {
       messages: new EncodedMessages(1, size),
       waiters: [],
+      ids: undefined,
       bytes: 0,
       cancel: () => {},
     };

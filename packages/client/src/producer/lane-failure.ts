@@ -29,6 +29,21 @@ type Verdict =
 const IDENTITY_LOST: ReadonlySet<string> = new Set(['WRITER_UNKNOWN', 'SEQUENCE_GAP']);
 
 /**
+ * Refusals of a run's expected sequence or id. The broker looks for an earlier attempt first, so
+ * they show that the group does not have the run yet.
+ */
+const CONDITION_FAILED: ReadonlySet<string> = new Set(['SEQUENCE_CONFLICT', 'ID_REUSED', 'TOO_MANY_IDS']);
+
+/**
+ * True if a run that failed for good halts its group. A refused condition concerns only its own
+ * send, so later calls go on: a producer that serves many web requests must not stop for one.
+ */
+export function haltsGroup({ id, unknown }: Run, { code }: RunRefusal): boolean {
+  const lacksIds = code === 'UNSUPPORTED' && id !== undefined && !unknown;
+  return !CONDITION_FAILED.has(code) && !lacksIds;
+}
+
+/**
  * Decides what to do after a refusal. `run.unknown` must still describe only the earlier attempts.
  */
 export function verdictOf(run: Run, refusal: RunRefusal, idempotent: boolean): Verdict {
@@ -55,8 +70,8 @@ export function failRun(run: Run, refusal: RunRefusal, now: number): SeriatimErr
   for (const segment of segmentsOf(run)) failSegment(segment, error);
   failWaiting(lane, new GroupHaltedError(error));
   lane.run = null;
-  // A conflict shows that the group does not have the run yet. A delayed attempt may follow.
-  const mayBeStored = run.unknown && refusal.code !== 'SEQUENCE_CONFLICT';
+  // After a refused condition, only a delayed attempt may still store the run.
+  const mayBeStored = run.unknown && !CONDITION_FAILED.has(refusal.code);
   if (mayBeStored || IDENTITY_LOST.has(refusal.code) || refusal.code === 'PRODUCER_FENCED') {
     // The client no longer knows the identity's sequence in this group.
     lane.spoiledIdentity = run.identity;

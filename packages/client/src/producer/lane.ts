@@ -82,6 +82,8 @@ export interface Run {
   givenUp: SeriatimError | null;
   /** Group sequence that its first message must get; 0: any. */
   readonly expected: number;
+  /** The id of its send. A run with an id holds that whole send, and no other one. */
+  readonly id: string | undefined;
   /** The run shares no larger request, so that a failure affects fewer runs. 0: it goes alone. */
   requestBytesMax: number;
   /** Number of attempts that no node answered; see `request-exchange.ts`. */

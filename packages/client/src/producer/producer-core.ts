@@ -17,7 +17,7 @@ import {
 import { SendLoop } from './send-loop.ts';
 
 /** Options of a call that only takes a timeout. */
-export type TimeLimit = Omit<SendOptions, 'signal'>;
+export type TimeLimit = Omit<SendOptions, 'signal' | 'id'>;
 
 /** Checks the topic of a call. */
 export const topicName: (value: unknown, field: string) => string = accepting(
@@ -68,7 +68,7 @@ export class ProducerCore {
       this.#requireOpen(given.topic);
       this.loop.watchCluster();
       const waiter = { resolve: (receipt: unknown) => resolve({ ...(receipt as Receipt), name }), reject };
-      this.#intake.take({ ...given, validate, gathers: given.options === undefined }, receiptOf, waiter);
+      this.#intake.take({ ...given, validate, gathers: true }, receiptOf, waiter);
     });
   }
 

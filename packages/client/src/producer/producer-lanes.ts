@@ -3,7 +3,7 @@ import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import { GroupHaltedError, replacedCluster, type SeriatimError } from '../contracts/error.ts';
 import { emitSafely } from '../runtime/emit-safely.ts';
 import { isAwaited, type Lane, type Run, type RunRefusal, segmentsOf, TopicLanes } from './lane.ts';
-import { abandonLane, dropRun, type FailureReason, failRun, failWaiting, returnRun } from './lane-failure.ts';
+import { abandonLane, dropRun, type FailureReason, failRun, failWaiting, haltsGroup, returnRun } from './lane-failure.ts';
 import type { ProducerConfig } from './producer-config.ts';
 import { haltedChannel, type ProducerEvents, retryChannel } from './producer-events.ts';
 import type { SendCall } from './send-call.ts';
@@ -109,9 +109,8 @@ export class ProducerLanes {
   fail(run: Run, refusal: RunRefusal): void {
     this.beforeFailure();
     const error = failRun(run, refusal, this.#cluster.clock.now());
-    // After a SEQUENCE_CONFLICT the caller knows the current sequence and can continue. A producer
-    // that is not idempotent keeps no order.
-    if (this.#config.idempotent && refusal.code !== 'SEQUENCE_CONFLICT') this.halt(run.lane, error);
+    // A producer that is not idempotent keeps no order.
+    if (this.#config.idempotent && haltsGroup(run, refusal)) this.halt(run.lane, error);
     if (refusal.code === 'PRODUCER_FENCED' && this.#config.producerName !== null) this.fence(error);
   }
 

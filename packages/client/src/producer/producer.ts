@@ -49,7 +49,8 @@ export class OrderedProducer {
    * Sends one message, or an array of messages of any groups. Do not await each call before the
    * next: the producer combines overlapping calls into few requests (see
    * {@link ProducerConfig.lingerMilliseconds}). The messages of a group keep the order of the
-   * calls. Throws a {@link SeriatimError}; for an array as {@link sendOrderedMessages} does.
+   * calls. If your own code may repeat the call, pass {@link SendOptions.id}. Throws a
+   * {@link SeriatimError}; for an array as {@link sendOrderedMessages} does.
    */
   send(topic: string, messages: readonly Sent[], options?: SendOptions): Promise<readonly Receipt[]>;
   // The last one, because TypeScript's errors are about the last one.
@@ -60,10 +61,7 @@ export class OrderedProducer {
     options?: GroupSendOptions,
   ): Promise<Receipt | readonly Receipt[]> {
     if (Array.isArray(message)) return this.sendOrderedMessages(topic, message, options);
-    return this.#core.send(
-      { topic, messages: [message], options, gathers: options === undefined },
-      receiptOf,
-    );
+    return this.#core.send({ topic, messages: [message], options, gathers: true }, receiptOf);
   }
 
   /** @deprecated Name the field `group`. */

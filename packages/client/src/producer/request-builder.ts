@@ -1,10 +1,11 @@
 import type { Buffer } from 'node:buffer';
 import { writeOrderedProduceRequest } from '@seriatim/protocol';
 import type { NodeLink } from '../connection/node-link.ts';
-import type { EncodedMessages, EncodedTimers, MessageWriter } from './encoded-messages.ts';
+import { type EncodedMessages, type EncodedTimers, idBytes, type MessageWriter } from './encoded-messages.ts';
 import type { Lane, LaneQueue, ProducerIdentity, Run, Segment, TopicLanes } from './lane.ts';
 import { needsProbe, PROBE_SEQUENCE } from './late-retry.ts';
 import type { ProducerConfig } from './producer-config.ts';
+import type { SendOrder } from './send-call.ts';
 
 /** An encoded OrderedProduce request. */
 export interface BuiltRequest {
@@ -24,7 +25,18 @@ export interface BuiltRequest {
   readonly writer: MessageWriter;
 }
 
+const NO_IDS: readonly string[] = [];
+
 const expectedOf = ({ probing, expected }: Run): number => (probing ? PROBE_SEQUENCE : expected);
+
+/** True if the messages that a call has for one group must go into one run. */
+const isWhole = ({ expectedSequence, id }: SendOrder): boolean => (expectedSequence ?? id) !== undefined;
+
+/** The id of the send that a segment begins with. */
+const idOf = ({ call: { order }, head }: Segment): string | undefined => order.id ?? order.ids?.[head];
+
+/** True if the send that a segment begins with shares its run with no other send. */
+const goesAlone = (segment: Segment): boolean => isWhole(segment.call.order) || idOf(segment) !== undefined;
 
 /**
  * Tells whether a message may join a run, by its timers and those of the run's first message. The
@@ -48,6 +60,8 @@ export class RequestBuilder {
   readonly #runs: Run[] = [];
   #messages = 0;
   #timerChanges = 0;
+  /** Bytes of the runs' ids, which are written after all messages. */
+  #idBytes = 0;
   /** The target size, or less if one of its runs demands that. */
   #bytesMax: number;
   #attemptMilliseconds: number;
@@ -64,7 +78,7 @@ export class RequestBuilder {
   }
 
   get bytes(): number {
-    return this.#writer.length;
+    return this.#writer.length + this.#idBytes;
   }
 
   get empty(): boolean {
@@ -73,7 +87,7 @@ export class RequestBuilder {
 
   /** True if no more messages fit into the request. */
   get full(): boolean {
-    return this.#writer.length >= this.#bytesMax || this.#messages >= this.#config.requestMessagesMax;
+    return this.bytes >= this.#bytesMax || this.#messages >= this.#config.requestMessagesMax;
   }
 
   /**
@@ -87,7 +101,7 @@ export class RequestBuilder {
     const run = lane.run ?? this.#newRun(lane);
     if (run.bytes !== null) {
       const bytesMax = Math.min(this.#bytesMax, run.requestBytesMax);
-      if (this.#writer.length + run.bytes.length > bytesMax && !this.empty) return false;
+      if (this.bytes + run.bytes.length > bytesMax && !this.empty) return false;
       if (!this.#fitsChanges(run.timerChanges) && !this.empty) return false;
       this.#timerChanges += run.timerChanges;
       this.#bytesMax = bytesMax;
@@ -95,6 +109,7 @@ export class RequestBuilder {
       this.#messages += run.count;
     }
     this.#runs.push(run);
+    this.#idBytes += idBytes(run.id);
     for (let segment: Segment | null = run.first; segment !== null; segment = segment.behind) {
       // A run is sent until its outcome is known, also after its call was given up.
       const { deadline } = segment.call.order;
@@ -115,17 +130,16 @@ export class RequestBuilder {
   }
 
   /**
-   * Tells whether the lane's next call fits, if it expects a sequence. Such a call can't be split,
-   * and neither can the timers of the next message.
+   * Tells whether the lane's next call fits, if it expects a sequence or has an id. Such a call
+   * can't be split, and neither can the timers of the next message.
    */
   #fitsWhole({ first }: Lane): boolean {
     if (first === null) return true;
-    const { expectedSequence, messages, bytes } = first.call.order;
-    if (expectedSequence === undefined)
-      return this.#fitsChanges(messages?.timers?.get(first.head)?.count ?? 0);
+    const { messages, bytes } = first.call.order;
+    if (!isWhole(first.call.order)) return this.#fitsChanges(messages?.timers?.get(first.head)?.count ?? 0);
     let changes = 0;
     for (const { count } of messages?.timers?.values() ?? []) changes += count;
-    return this.#writer.length + bytes <= this.#bytesMax && this.#fitsChanges(changes);
+    return this.bytes + bytes <= this.#bytesMax && this.#fitsChanges(changes);
   }
 
   #fitsChanges(count: number): boolean {
@@ -139,10 +153,11 @@ export class RequestBuilder {
     let last: Segment | null = null;
     let count = 0;
     const expectation = lane.first?.call.order.expectedSequence;
+    const id = lane.first === null ? undefined : idOf(lane.first);
     const firstTimers = lane.first?.call.order.messages?.timers?.get(lane.first.head);
     const changesBefore = this.#timerChanges;
     while (lane.first !== null && !lane.first.call.held) {
-      if (count > 0 && (expectation ?? lane.first.call.order.expectedSequence) !== undefined) break;
+      if (first !== null && (goesAlone(first) || goesAlone(lane.first))) break;
       const taken = this.#encode(lane, lane.first, count === 0, firstTimers);
       if (taken === 0) break;
       const whole = taken === lane.first.count;
@@ -161,6 +176,7 @@ export class RequestBuilder {
       identity: lane.identity as ProducerIdentity,
       firstSequence,
       expected: expectation === undefined ? 0 : expectation + 1,
+      id,
       firstSentAt: 0,
       probing: false,
       safeUntil: Number.NEGATIVE_INFINITY,
@@ -190,7 +206,8 @@ export class RequestBuilder {
   #encode(lane: Lane, segment: Segment, force: boolean, firstTimers: EncodedTimers | undefined): number {
     const { order } = segment.call;
     const messages = order.messages as EncodedMessages;
-    const whole = order.expectedSequence !== undefined;
+    const whole = isWhole(order);
+    const { ids } = order;
     // An order with waiters combines single messages of many calls.
     const isOneCall = force && order.waiters === undefined;
     const writer = this.#writer;
@@ -200,12 +217,14 @@ export class RequestBuilder {
     while (taken < segment.count) {
       const must = whole || (force && taken === 0);
       if (this.full && !must) break;
+      // A gathered message with an id is a run of its own.
+      if (ids !== undefined && taken > 0 && (ids[segment.head] ?? ids[index]) !== undefined) break;
       const timers = messages.timers?.get(index);
       if (timers !== firstTimers && !must) {
         if (!mayJoin(firstTimers, timers, isOneCall) || !this.#fitsChanges(timers?.count ?? 0)) break;
       }
       const size = messages.size(index, encodedGroup) + (timers?.bytes.length ?? 0);
-      if (writer.length + size > this.#bytesMax && writer.length > 0 && !must) break;
+      if (this.bytes + size > this.#bytesMax && writer.length > 0 && !must) break;
       messages.copy(index, encodedGroup, writer);
       if (timers !== undefined) {
         writer.raw(timers.bytes);
@@ -221,14 +240,16 @@ export class RequestBuilder {
   build(topic: TopicLanes, link: NodeLink, queues: ReadonlySet<LaneQueue>): BuiltRequest {
     const runs = this.#runs;
     const { idempotent } = this.#config;
+    const hasIds = this.#idBytes > 0;
     const { producerId, epoch: producerEpoch } = (runs[0] as Run).identity;
     writeOrderedProduceRequest(this.#writer, {
       topic: topic.name,
       producerId,
       producerEpoch,
-      runLengths: idempotent ? runs.map((run) => run.count) : [],
+      runLengths: idempotent || hasIds ? runs.map((run) => run.count) : [],
       runSequences: idempotent ? runs.map((run) => run.firstSequence) : [],
       runExpectedSequences: runs.some((run) => expectedOf(run) > 0) ? runs.map(expectedOf) : [],
+      runIds: hasIds ? runs.map(({ id = '' }) => id) : NO_IDS,
     });
     return {
       topic,

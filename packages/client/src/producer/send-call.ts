@@ -9,14 +9,15 @@ const FAILED = 3;
 
 /**
  * A message has one row of these numbers. Messages are settled in another order than they came, so
- * a column for each number would cost five cache misses instead of one.
+ * a column for each number would cost six cache misses instead of one.
  */
 const STATUS = 0;
 const NEXT = 1;
 const PARTITION = 2;
 const OFFSET = 3;
 const SEQUENCE = 4;
-const ROW = 5;
+const ROUTE_EPOCH = 5;
+const ROW = 6;
 
 const NOBODY = (): void => {};
 
@@ -48,7 +49,7 @@ export class SendResult implements Iterable<Receipt | SeriatimError> {
     return this.length - this.#call.failures.length;
   }
 
-  /** Number of messages that an earlier attempt had stored. */
+  /** Number of messages that an earlier attempt, or an earlier send with the id, had stored. */
   get duplicates(): number {
     return this.#call.duplicates;
   }
@@ -104,6 +105,10 @@ export interface SendOrder {
   readonly bytes: number;
   /** The group's last sequence that the caller expects; only with one group. Undefined: any. */
   readonly expectedSequence?: number | undefined;
+  /** The id of the whole call; only with one group. */
+  readonly id?: string | undefined;
+  /** Only with `waiters`: the id of each message. Undefined if no message has one. */
+  readonly ids?: readonly (string | undefined)[] | undefined;
   /**
    * One for each message. It is called as soon as its message is settled, before the whole call is.
    */
@@ -176,11 +181,20 @@ export class SendCall {
     this.#cancelled.set(index, cancelled);
   }
 
-  stored(index: number, partition: number, offset: number, sequence: number, duplicate: boolean): void {
+  /** `routeEpoch` is 0 if the node has not told it. */
+  stored(
+    index: number,
+    partition: number,
+    offset: number,
+    sequence: number,
+    routeEpoch: number,
+    duplicate: boolean,
+  ): void {
     this.#rows[index * ROW + STATUS] = duplicate ? DUPLICATE : STORED;
     this.#rows[index * ROW + PARTITION] = partition;
     this.#rows[index * ROW + OFFSET] = offset;
     this.#rows[index * ROW + SEQUENCE] = sequence;
+    this.#rows[index * ROW + ROUTE_EPOCH] = routeEpoch;
     if (duplicate) this.duplicates++;
     this.order.waiters?.[index]?.resolve(this.at(index) as Receipt);
     if (--this.#pending === 0) this.#finish();
@@ -201,12 +215,15 @@ export class SendCall {
     if (status === undefined)
       throw new RangeError(`there is no message ${index}; the call has ${this.length}`);
     if (status === FAILED) return this.#failure(index);
-    const receipt = {
-      partition: this.#rows[index * ROW + PARTITION] as number,
-      offset: this.#rows[index * ROW + OFFSET] as number,
-      sequence: this.#rows[index * ROW + SEQUENCE] as number,
-      duplicate: status === DUPLICATE,
-    };
+    const partition = this.#rows[index * ROW + PARTITION] as number;
+    const offset = this.#rows[index * ROW + OFFSET] as number;
+    const sequence = this.#rows[index * ROW + SEQUENCE] as number;
+    const routeEpoch = this.#rows[index * ROW + ROUTE_EPOCH] as number;
+    const duplicate = status === DUPLICATE;
+    const receipt: Receipt =
+      routeEpoch === 0
+        ? { partition, offset, sequence, duplicate }
+        : { partition, offset, sequence, duplicate, routeEpoch };
     const cancelled = this.#cancelled?.get(index);
     return cancelled === undefined ? receipt : Object.assign(receipt, { cancelled });
   }

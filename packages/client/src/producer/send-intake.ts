@@ -14,6 +14,7 @@ import {
   object,
   optional,
   orDigits,
+  warnIgnored,
   wholeNumber,
 } from '../contracts/arguments.ts';
 import { SeriatimError, toSeriatimError } from '../contracts/error.ts';
@@ -27,15 +28,23 @@ import {
   unreadable,
 } from '../contracts/message-input.ts';
 import type { ClientClock } from '../contracts/ports.ts';
-import { EncodedMessages, timerBytes } from './encoded-messages.ts';
+import { meansId, type SendId, sendId, warnAboutIdFields } from '../contracts/send-id.ts';
+import { EncodedMessages, idBytes, timerBytes } from './encoded-messages.ts';
 import type { Gatherer } from './gatherer.ts';
 import type { ProducerConfig } from './producer-config.ts';
 import { SendCall, SendResult, type Waiter } from './send-call.ts';
 import type { SendQueue } from './send-queue.ts';
 import { type SendTrace, sendChannel, traceSend } from './traced-send.ts';
 
-/** Limits of one send. */
+/** Options of one send. */
 export interface SendOptions {
+  /**
+   * Makes it safe to repeat the call, from any process, for the topic's `idWindow`. A repeat stores
+   * nothing, and gets the first receipts with `duplicate: true`. Other values under the same id in
+   * the same group fail with ID_REUSED. All messages of the call must have one group, and fit into
+   * one request. Below feature level 9, the call fails with UNSUPPORTED. Default: none.
+   */
+  readonly id?: SendId;
   /** Default: the producer's. */
   readonly timeout?: Duration | undefined;
   /** {@link timeout} as a number. */
@@ -59,12 +68,22 @@ export interface GroupSendOptions extends SendOptions {
   readonly expectedSequence?: number | undefined;
 }
 
+/** The options of a send after their checks. */
+interface CheckedOptions extends Omit<GroupSendOptions, 'id' | 'timeout'> {
+  readonly id: string | undefined;
+  /** True if the caller gave no options, or only an id. Such sends can share a call. */
+  readonly isPlain: boolean;
+}
+
 /** What a send method was given. Only the topic is checked yet. */
 export interface SendArguments extends MessageOverrides {
   readonly topic: string;
   readonly messages: unknown;
   readonly options: unknown;
-  /** True for one message that may share a call with others. The result is its receipt. */
+  /**
+   * True for one message that may share a call with others, unless it has options other than `id`.
+   * The result is its receipt.
+   */
   readonly gathers?: boolean;
   /** Gives the reason to refuse the messages, or null. It neither throws nor rejects. */
   readonly validate?: (messages: readonly MessageInput[]) => Objection | Promise<Objection>;
@@ -82,8 +101,8 @@ const CALL_BYTES_MAX = 2 ** 31;
 const GROUP_FRAMING_BYTES = 8;
 /** More than the bytes of a request with one run, without its messages and its topic's name. */
 const ENVELOPE_BYTES = 48;
-const NO_OPTIONS: GroupSendOptions = {};
-const OPTION_NAMES: readonly string[] = ['timeout', 'timeoutMilliseconds', 'signal', 'expectedSequence'];
+const NO_OPTIONS: CheckedOptions = { id: undefined, isPlain: true };
+const OPTION_NAMES: readonly string[] = ['id', 'timeout', 'timeoutMilliseconds', 'signal', 'expectedSequence'];
 const optionalSignal = optional(abortSignal);
 const sequence = wholeNumber();
 
@@ -126,21 +145,23 @@ export class SendIntake {
     let trace: SendTrace | null = null;
     try {
       options = readOptions(given.options);
-      let messages: readonly MessageInput[] = readMessages(given.messages, given);
+      const { id, expectedSequence } = options;
+      let messages: readonly MessageInput[] = readMessages(given.messages, given, id);
+      if (id === undefined) warnAboutIdFields(given.messages as Record<string, unknown>[]);
       if (sendChannel.hasSubscribers) {
-        trace = traceSend(topic, messages, messageBytesMax, options.expectedSequence !== undefined);
+        trace = traceSend(topic, messages, messageBytesMax, (expectedSequence ?? id) !== undefined);
         messages = trace.messages;
       }
       if (options.signal?.aborted === true)
         throw new SeriatimError('CANCELLED', 'cancelled before it was sent');
       const sizes = this.#measure(messages, given);
-      if (options.expectedSequence !== undefined)
-        this.#checkExpectation(topic, messages, sizes, options.expectedSequence);
+      if (id !== undefined && messages.length > 1) this.#checkRun(topic, messages, sizes, id);
+      if (expectedSequence !== undefined) this.#checkExpectation(topic, messages, sizes, expectedSequence, id);
       const objection = given.validate?.(messages) ?? null;
       if (objection instanceof SeriatimError) throw objection;
-      if (given.gathers === true && objection === null) {
+      if (given.gathers === true && options.isPlain && objection === null) {
         const end = trace === null ? waiter : ending(waiter, trace, resultOf);
-        this.#gatherer.add(topic, messages[0] as MessageInput, sizes.each[0] as number, end);
+        this.#gatherer.add(topic, messages[0] as MessageInput, sizes.each[0] as number, id, end);
         return;
       }
       const encoded = new EncodedMessages(messages.length, sizes.total);
@@ -165,13 +186,13 @@ export class SendIntake {
     groups: string[],
     messages: EncodedMessages | null,
     bytes: number,
-    options: GroupSendOptions,
+    options: CheckedOptions,
     waiter: Waiter<SendResult>,
   ): SendCall {
-    const { signal, expectedSequence, timeoutMilliseconds = this.#config.timeoutMilliseconds } = options;
+    const { id, signal, expectedSequence, timeoutMilliseconds = this.#config.timeoutMilliseconds } = options;
     this.#gatherer.flush(topic);
     const deadline = this.#clock.now() + timeoutMilliseconds;
-    const order = { topic, groups, messages, bytes, deadline, timeoutMilliseconds, expectedSequence, waiter };
+    const order = { topic, groups, messages, bytes, deadline, timeoutMilliseconds, expectedSequence, id, waiter };
     const call = new SendCall(order, this.#calls);
     if (signal === undefined) return call;
     const abort = (): void =>
@@ -208,18 +229,47 @@ export class SendIntake {
     throw new SeriatimError('BATCH_TOO_LARGE', text, { details: { value: total, limit: CALL_BYTES_MAX } });
   }
 
-  /** With an expected sequence, each group forms one run. The call must fit into one request. */
-  #checkExpectation(topic: string, messages: readonly MessageInput[], sizes: Sizes, expected: number): void {
-    const { idempotent, requestBytesTarget, requestMessagesMax } = this.#config;
+  /** An id names one run of one group. */
+  #checkRun(topic: string, messages: readonly MessageInput[], sizes: Sizes, id: string): void {
+    const other = messages.findIndex(({ group }) => group !== messages[0]?.group);
+    if (other > 0) {
+      const problem = `it needs messages of one group, but message ${other} has another group than message 0`;
+      throw invalidArgument('id', `${problem}; make one call for each group; nothing was sent`);
+    }
+    this.#requireOneRequest('id', topic, messages, sizes, id);
+  }
+
+  /** With an expected sequence, each group forms one run. */
+  #checkExpectation(
+    topic: string,
+    messages: readonly MessageInput[],
+    sizes: Sizes,
+    expected: number,
+    id: string | undefined,
+  ): void {
     const refuse = (what: string): SeriatimError =>
       invalidArgument('expectedSequence', `${what}; nothing was sent`);
-    if (!idempotent)
+    if (!this.#config.idempotent)
       throw refuse('it needs an idempotent producer, which can recognise its own messages in a retry');
+    if (expected > 0 && messages.some(({ group }) => group !== messages[0]?.group))
+      throw refuse('above 0, it needs messages of one group');
+    this.#requireOneRequest('expectedSequence', topic, messages, sizes, id);
+  }
+
+  /** Throws if the call does not fit into one request, which its `option` demands. */
+  #requireOneRequest(
+    option: string,
+    topic: string,
+    messages: readonly MessageInput[],
+    sizes: Sizes,
+    id: string | undefined,
+  ): void {
+    const { requestBytesTarget, requestMessagesMax } = this.#config;
+    const refuse = (what: string): SeriatimError => invalidArgument(option, `${what}; nothing was sent`);
     const groups = new Set(messages.map(({ group = '' }) => group));
-    if (groups.size > 1 && expected > 0) throw refuse('above 0, it needs messages of one group');
     let groupBytes = 0;
     for (const group of groups) groupBytes = Math.max(groupBytes, encodeGroupField(group).length);
-    let bytes = ENVELOPE_BYTES + topic.length;
+    let bytes = ENVELOPE_BYTES + topic.length + idBytes(id);
     for (const size of sizes.each) bytes += 1 + varintSize(size + groupBytes) + size + groupBytes;
     for (const message of messages) bytes += timerBytes(message);
     const changes = messages.reduce((sum, { timers }) => sum + (timers?.length ?? 0), 0);
@@ -235,20 +285,27 @@ export class SendIntake {
   }
 }
 
-function readOptions(given: unknown): GroupSendOptions {
+function readOptions(given: unknown): CheckedOptions {
   if (given === undefined || given === null) return NO_OPTIONS;
   try {
     const options = object(given, 'options');
+    const names = Object.keys(options);
     // Plain JavaScript may pass options of other brokers, such as a delay, and rely on them.
-    const unknown = Object.keys(options).find((name) => !OPTION_NAMES.includes(name));
+    const unknown = names.find((name) => !OPTION_NAMES.includes(name));
     if (unknown !== undefined) {
-      throw invalidArgument(
-        unknown,
-        `no such option; there are ${OPTION_NAMES.join(', ')}; nothing was sent`,
-      );
+      const advice = meansId(unknown) ? 'name it "id"' : `there are ${OPTION_NAMES.join(', ')}`;
+      throw invalidArgument(unknown, `no such option; ${advice}; nothing was sent`);
     }
+    const hasId = names.includes('id');
+    // Released clients accept an object whose class has an `id`, which may mean something else.
+    if (!hasId && 'id' in options) warnIgnored('id', 'it is no own, enumerable property', '; pass { id }');
+    const id = hasId ? sendId(options['id'], 'id') : undefined;
+    const hasLimit = 'timeout' in options || 'timeoutMilliseconds' in options || 'signal' in options;
+    if (hasId && !hasLimit && !('expectedSequence' in options)) return { id, isPlain: true };
     const { signal, expectedSequence: expected } = options;
     return {
+      id,
+      isPlain: false,
       timeoutMilliseconds: durationIn(options, 'timeout', 'timeoutMilliseconds', optionalTimeout),
       signal: optionalSignal(signal, 'signal'),
       // Null is refused: a caller who lost the number must not write without the condition.

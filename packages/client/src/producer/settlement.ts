@@ -3,6 +3,7 @@ import {
   CANCEL_RESULT_CANCELLED,
   CANCEL_RESULT_NOT_PENDING,
   MESSAGE_STATUS_DUPLICATE,
+  MESSAGE_STATUS_REPEAT,
   MESSAGE_STATUS_STORED,
   NO_PARTITION,
   type OrderedProduceResponse,
@@ -13,7 +14,7 @@ import {
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import { UnreachableError } from '../contracts/error.ts';
 import { isAwaited, type Run, type RunRefusal, type Segment, segmentsOf } from './lane.ts';
-import { abandonLane, dropRun, returnRun, verdictOf } from './lane-failure.ts';
+import { abandonLane, dropRun, type FailureReason, returnRun, verdictOf } from './lane-failure.ts';
 import { retryDeadline } from './late-retry.ts';
 import type { ProducerLanes } from './producer-lanes.ts';
 import type { BuiltRequest } from './request-builder.ts';
@@ -24,6 +25,8 @@ const ACCESS_CODES: ReadonlySet<string> = new Set(['UNAUTHENTICATED', 'PERMISSIO
 
 /** Replaces the refusal of a node whose release does not know the field `timers`. */
 const NO_TIMERS = { code: 'UNSUPPORTED', message: 'timers need feature level 8; upgrade the cluster' };
+/** The same for the field `run_ids`. */
+const NO_IDS = { code: 'UNSUPPORTED', message: 'the id of a send needs feature level 9; upgrade the cluster' };
 
 const NO_REASON: RunRefusal = {
   code: 'INTERNAL',
@@ -77,6 +80,7 @@ export class Settlement {
       const error = errors.get(first);
       if (status === MESSAGE_STATUS_STORED || status === MESSAGE_STATUS_DUPLICATE)
         store(run, response, first);
+      else if (status === MESSAGE_STATUS_REPEAT) repeat(run, response, first, this.#cluster.clock.now());
       else {
         if (error !== undefined) {
           if (error.partition !== NO_PARTITION) run.lane.partition = error.partition;
@@ -94,8 +98,7 @@ export class Settlement {
   #failed(request: BuiltRequest, error: RefusalError): void {
     const { topic, link, queues, runs } = request;
     const { reached } = error;
-    const lacksTimers = error.code === 'INVALID_REQUEST' && error.message.includes('unknown field');
-    const { code, message } = lacksTimers && runs.some((run) => run.timerChanges > 0) ? NO_TIMERS : error;
+    const { code, message } = missingFeature(runs, error) ?? error;
     const refusal = { code, message, reached, notApplied: error.outcome === 'not-applied' };
     if (error instanceof UnreachableError) {
       for (const { partition } of queues) {
@@ -151,6 +154,13 @@ export class Settlement {
   }
 }
 
+/** Gives the true reason if a node of an earlier release has refused a field that the runs need. */
+function missingFeature(runs: readonly Run[], { code, message }: RefusalError): FailureReason | null {
+  if (code !== 'INVALID_REQUEST' || !message.includes('unknown field')) return null;
+  if (runs.some((run) => run.id !== undefined)) return NO_IDS;
+  return runs.some((run) => run.timerChanges > 0) ? NO_TIMERS : null;
+}
+
 /** Tells the calls what their cancels have found. Each placeholder has one timer change. */
 function noteCancels(runs: readonly Run[], results: readonly number[]): void {
   let first = 0;
@@ -173,9 +183,25 @@ function noteCancels(runs: readonly Run[], results: readonly number[]): void {
  * its first message in the response.
  */
 function store(run: Run, response: OrderedProduceResponse, first: number): void {
+  finish(run, response, first);
+  run.lane.keepsIdentitySince = null;
+}
+
+/**
+ * As {@link store}, for a run that another send with its id has stored. The next run takes this
+ * one's sequence. Until then, a delayed attempt could still be stored after the id has expired.
+ */
+function repeat(run: Run, response: OrderedProduceResponse, first: number, now: number): void {
+  finish(run, response, first);
+  run.lane.nextSequence = run.firstSequence;
+  if (run.unknown) run.lane.keepsIdentitySince = now;
+}
+
+function finish(run: Run, response: OrderedProduceResponse, first: number): void {
   const { lane } = run;
   const partition = response.partitions[first] as number;
-  const duplicate = response.statuses[first] === MESSAGE_STATUS_DUPLICATE;
+  const duplicate = response.statuses[first] !== MESSAGE_STATUS_STORED;
+  const routeEpoch = response.routeEpochs[first] ?? 0;
   let row = first;
   for (let segment: Segment | null = run.first; segment !== null; segment = segment.behind) {
     const { call, head, count } = segment;
@@ -186,13 +212,12 @@ function store(run: Run, response: OrderedProduceResponse, first: number): void 
     let index = head;
     for (let i = 0; i < count; i++, row++) {
       const offset = response.offsets[row] as number;
-      call.stored(index, partition, offset, response.sequences[row] as number, duplicate);
+      call.stored(index, partition, offset, response.sequences[row] as number, routeEpoch, duplicate);
       index = call.next(index);
     }
   }
   lane.run = null;
   lane.renewed = false;
-  lane.keepsIdentitySince = null;
   lane.partition = partition;
 }
 

@@ -66,7 +66,7 @@ export class TypedProducer<Value> {
     options?: GroupSendOptions,
   ): Promise<Receipt | readonly Receipt[]> {
     const isList = Array.isArray(given);
-    const call = this.#arguments(isList ? given : [given], options, !isList && options === undefined);
+    const call = this.#arguments(isList ? given : [given], options, !isList);
     return this.#core.send<Receipt | readonly Receipt[]>(call, isList ? receiptsOf : receiptOf);
   }
 

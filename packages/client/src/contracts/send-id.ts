@@ -1,0 +1,65 @@
+/** The id of a send: what a caller may pass, and the fields that a caller may mistake for it. */
+import { Buffer } from 'node:buffer';
+import { createHash } from 'node:crypto';
+import { accepting, invalidArgument } from './arguments.ts';
+import { emitWarning } from './standard-error.ts';
+
+/**
+ * 1 to 256 bytes of UTF-8. A whole number counts as its digits. `undefined` and `null` mean no id,
+ * so you can pass an HTTP header that may be missing. Node's type for a header includes arrays; an
+ * array must have exactly one item.
+ */
+export type SendId = string | number | bigint | readonly string[] | null | undefined;
+
+const ID_BYTES_MAX = 256;
+/** What other brokers and web frameworks call an id, in lower case and without separators. */
+const OTHER_NAMES = /^(idempoten(cy|ce|t)(key|id)|(message)?dedup(lication|e)?(key|id)|(message|msg|job|request)?id)$/;
+
+const idText = accepting<string | number | bigint>(
+  'a string or a whole number',
+  (value) => typeof value === 'string' || typeof value === 'bigint' || Number.isSafeInteger(value),
+);
+const warnedFields = new Set<string>();
+
+/** Gives undefined for no id. Throws INVALID_ARGUMENT. */
+export function sendId(given: unknown, field: string): string | undefined {
+  if (given === undefined || given === null) return undefined;
+  const id = String(idText(Array.isArray(given) && given.length === 1 ? given[0] : given, field));
+  if (id === '') throw invalidArgument(field, 'it is empty; pass undefined for a send without an id');
+  // A UTF-16 code unit takes at most three bytes, so most ids need no counting.
+  const bytes = id.length * 3 > ID_BYTES_MAX ? Buffer.byteLength(id) : 0;
+  if (bytes > ID_BYTES_MAX) throw invalidArgument(field, `it has ${bytes} bytes (limit ${ID_BYTES_MAX})`);
+  // UTF-8 replaces half a surrogate pair. Two different ids could then become the same.
+  if (!id.isWellFormed()) throw invalidArgument(field, 'it is not well-formed Unicode');
+  return id;
+}
+
+/** True if an unknown option with this name is probably meant as the id. */
+export const meansId = (name: string): boolean => OTHER_NAMES.test(name.toLowerCase().replace(/[-_]/g, ''));
+
+/** The name of a timer that has none. A repeat must name the timer that the first call has set. */
+export const timerNameOf = (id: string): string => createHash('sha256').update(id).digest('hex').slice(0, 32);
+
+/** Warns once for each field of the caller's messages that looks like an id. */
+export function warnAboutIdFields(messages: readonly Readonly<Record<string, unknown>>[]): void {
+  try {
+    // Each field is read by its name, because a search through all fields would be slow.
+    for (const message of messages) {
+      if (message['id'] !== undefined) warnOnce('id');
+      if (message['idempotencyKey'] !== undefined) warnOnce('idempotencyKey');
+      if (message['messageId'] !== undefined) warnOnce('messageId');
+      if (message['deduplicationId'] !== undefined) warnOnce('deduplicationId');
+      if (message['MessageDeduplicationId'] !== undefined) warnOnce('MessageDeduplicationId');
+      if (message['jobId'] !== undefined) warnOnce('jobId');
+    }
+  } catch {
+    // The send does not need these fields, so a getter that throws must not fail it.
+  }
+}
+
+function warnOnce(field: string): void {
+  if (warnedFields.has(field)) return;
+  warnedFields.add(field);
+  const advice = 'to store a repeated send only once, pass the option "id": send(topic, message, { id })';
+  emitWarning(`the field "${field}" of a message is ignored; ${advice}`, 'SeriatimWarning');
+}
