@@ -24,7 +24,8 @@ const warnedFields = new Set<string>();
 /** Gives undefined for no id. Throws INVALID_ARGUMENT. */
 export function sendId(given: unknown, field: string): string | undefined {
   if (given === undefined || given === null) return undefined;
-  const id = String(idText(Array.isArray(given) && given.length === 1 ? given[0] : given, field));
+  const isSoleHeader = Array.isArray(given) && given.length === 1 && typeof given[0] === 'string';
+  const id = String(isSoleHeader ? given[0] : idText(given, field));
   if (id === '') throw invalidArgument(field, 'it is empty; pass undefined for a send without an id');
   // A UTF-16 code unit takes at most three bytes, so most ids need no counting.
   const bytes = id.length * 3 > ID_BYTES_MAX ? Buffer.byteLength(id) : 0;

@@ -39,6 +39,7 @@ const topicSettings = () => ({
   groupsMax: 100,
   groupTtlMs: 1e9,
   cleanupIntervalMs: 1e6,
+  idWindowMs: 1e6,
   autoBalance: 0,
   holdTimers: 0,
 });
@@ -128,6 +129,12 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
     calls: {
       send: () => ({ topic, message: message() }),
       'send with options': () => ({ topic, message: message(), options: groupOptions() }),
+      'send with an id': () => ({ topic, message: message(), options: { id: 'pay-17' } }),
+      'send of a list with an id': () => ({
+        topic,
+        messages: [message(), message()],
+        options: { ...call(), id: 'pay-17' },
+      }),
       'send of a list': () => ({ topic, messages: [message(), message()], options: call() }),
       sendOrderedMessages: () => ({ topic, messages: [message(), message()], options: call() }),
       sendSettled: () => ({ topic, messages: [message(), message()], options: call() }),
@@ -173,6 +180,7 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
     make: ({ typed }) => typed.producer({ producerName: 'named' }),
     calls: {
       send: () => ({ message: { ...message(), value: { value: 1 } }, options: groupOptions() }),
+      'send with an id': () => ({ message: { ...message(), value: { value: 1 } }, options: { id: 'pay-17' } }),
       'send of a list': () => ({ messages: [{ ...message(), value: { value: 1 } }], options: call() }),
       positions: () => ({ groups: ['g'], options: limit() }),
       schedule: () => ({ timer: { ...message(), value: { value: 1 }, after: 1e9 }, options: call() }),

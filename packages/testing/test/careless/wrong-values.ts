@@ -71,11 +71,11 @@ export function wrongAt(
   const kind = kindOf(valueAt(given, path));
   const right = [kind, ...(ALSO_RIGHT[kind] ?? []), ...alsoRight];
   const wrong = Object.entries(VALUES).filter(([name]) => !right.includes(name as Kind));
-  // A flag may be 0 or 1, and in some calls a whole number stands for a name.
+  // A flag may be 0 or 1, and in some calls a whole number stands for a name or an id.
   const isRight = (value: unknown): boolean =>
     kind === 'boolean'
       ? value === 0 || value === 1
-      : kind === 'string' && takesIds && Number.isSafeInteger(value);
+      : kind === 'string' && (takesIds || path.at(-1) === 'id') && Number.isSafeInteger(value);
   // A timer's `after` takes a text with a unit too.
   const isDuration = (value: unknown): boolean =>
     path.at(-1) === 'after' && typeof value === 'string' && /^\s*[\d.]+\s*[a-z]+\s*$/.test(value);
