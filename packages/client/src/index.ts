@@ -64,7 +64,7 @@ export type {
   TopicChanges,
 } from './admin/topic-calls.ts';
 export type { WaitingGroup, WaitingGroupsOptions, WaitKind } from './admin/waiting-groups.ts';
-export { CallError, type CallReceipt } from './calls/call-error.ts';
+export { type AwaitedReceipt, CallError, type CallReceipt } from './calls/call-error.ts';
 export type { MessageCallOptions, ReplyOptions } from './calls/call-options.ts';
 export { Cluster } from './cluster.ts';
 export type { CreateOptions } from './connection/cluster-client.ts';

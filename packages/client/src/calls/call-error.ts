@@ -9,6 +9,9 @@ export interface CallReceipt {
   readonly routeEpoch: number;
 }
 
+/** What `reply` takes: a {@link CallReceipt}, or the receipt of a send together with its group. */
+export type AwaitedReceipt = Omit<CallReceipt, 'routeEpoch'> & { readonly routeEpoch?: number | undefined };
+
 /** Why a stored message has given no reply. */
 export interface CallProblem {
   readonly code: SeriatimErrorCode;

@@ -10,11 +10,11 @@ import {
   object,
   optional,
   orDigits,
-  text,
   wholeNumber,
 } from '../contracts/arguments.ts';
 import { unreadable } from '../contracts/message-input.ts';
 import { nameText } from '../contracts/request-checks.ts';
+import { meansId, type SendId, sendId } from '../contracts/send-id.ts';
 import type { CallReceipt } from './call-error.ts';
 import { SharedSignal } from './shared-signal.ts';
 
@@ -30,21 +30,18 @@ export interface ReplyOptions {
 
 /** Options of `call`. */
 export interface MessageCallOptions extends ReplyOptions {
-  /**
-   * 1 to 256 bytes. A repeat with this id stores nothing, and gets the first reply. The type fits
-   * the value of an HTTP header; an array must have one item. Default: a new id for each call.
-   */
-  readonly id?: string | readonly string[] | null | undefined;
+  /** A repeat with this id stores nothing, and gets the first reply. Default: a new id each time. */
+  readonly id?: SendId;
 }
 
 /** The options that a method has besides those of {@link ReplyOptions}. */
 export type FurtherOption = 'id' | 'schema';
 
-/** The producer checks `id`, and a typed topic checks `schema`. */
+/** The options after their checks. A typed topic checks `schema`. */
 export interface CheckedOptions {
   readonly timeoutMilliseconds: number | undefined;
   readonly signal: SharedSignal | undefined;
-  readonly id: unknown;
+  readonly id: string | undefined;
   readonly schema: unknown;
 }
 
@@ -59,14 +56,16 @@ export function readCallOptions(given: unknown, further: readonly FurtherOption[
     if ('~standard' in options) throw invalidArgument('options', 'it is a schema; write { schema }');
     for (const name of Object.keys(options)) {
       if (OPTION_NAMES.includes(name) || further.includes(name as FurtherOption)) continue;
-      throw invalidArgument(name, `no such option; there are ${[...further, ...OPTION_NAMES].join(', ')}`);
+      const names = [...further, ...OPTION_NAMES].join(', ');
+      const advice = further.includes('id') && meansId(name) ? 'name it "id"' : `there are ${names}`;
+      throw invalidArgument(name, `no such option; ${advice}`);
     }
     const { id, schema } = options;
     const signal = optionalSignal(options['signal'], 'signal');
     return {
       timeoutMilliseconds: durationIn(options, 'timeout', 'timeoutMilliseconds', optionalTimeout),
       signal: signal && SharedSignal.of(signal),
-      id: Array.isArray(id) && id.length === 1 ? text(id[0], 'id') : id,
+      id: sendId(id, 'id'),
       schema,
     };
   } catch (error) {
@@ -81,7 +80,7 @@ export const callReceipt: Check<CallReceipt> = nested<CallReceipt>(
     partition: wholeNumber(0, 0xffff_ffff),
     offset: wholeNumber(),
     sequence: wholeNumber(1),
-    routeEpoch: wholeNumber(),
+    routeEpoch: (value, field) => wholeNumber()(value ?? 0, field),
   },
   ['duplicate'],
 );

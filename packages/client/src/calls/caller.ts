@@ -33,6 +33,8 @@ export type ReplyReader<Reply> = (bytes: Buffer, receipt: CallReceipt) => Reply 
 export interface CallSend<Reply> {
   /** The options of the send. */
   readonly options: unknown;
+  /** True if the caller gave no id. */
+  readonly isIdMadeUp?: boolean;
   /** Gives the reason to refuse the message, or null. It neither throws nor rejects. */
   objection(group: string): SeriatimError | null | Promise<SeriatimError | null>;
   /** Gives the result of the call. */
@@ -111,6 +113,7 @@ export class Caller {
     let group = '';
     return {
       options: { id: options.id ?? `${this.#idPrefix}-${this.#ids++}`, timeoutMilliseconds, signal },
+      isIdMadeUp: options.id === undefined,
       objection: (messageGroup) => {
         group = messageGroup;
         return this.#checks.problem(topic, subscription, deadline);

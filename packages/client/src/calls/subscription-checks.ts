@@ -60,7 +60,7 @@ export class SubscriptionChecks {
       return null;
     };
     const problem = this.#ask(topic, subscription, deadline)
-      .then(passed, nothingSent)
+      .then(passed, (error) => nothingSent(error, subscription))
       .finally(() => this.#running.delete(key));
     const check = { deadline, problem };
     this.#running.set(key, check);
@@ -79,7 +79,9 @@ export class SubscriptionChecks {
 
 const keyOf = (topic: string, subscription: string): string => `${subscription}/${topic}`;
 
-function nothingSent(cause: unknown): SeriatimError {
+function nothingSent(cause: unknown, subscription: string): SeriatimError {
   const { code, message, details } = toSeriatimError(cause);
-  return new SeriatimError(code, `${message}; nothing was sent`, { details, cause });
+  const lacksSteps = code === 'INVALID_SUBSCRIPTION';
+  const reason = lacksSteps ? `subscription "${subscription}" has no steps, so it can't reply` : message;
+  return new SeriatimError(code, `${reason}; nothing was sent`, { details, cause });
 }

@@ -38,7 +38,8 @@ const CONDITION_FAILED: ReadonlySet<string> = new Set(['SEQUENCE_CONFLICT', 'ID_
  * True if a run that failed for good halts its group. A refused condition concerns only its own
  * send, so later calls go on: a producer that serves many web requests must not stop for one.
  */
-export function haltsGroup({ id, unknown }: Run, { code }: RunRefusal): boolean {
+export function haltsGroup({ id, unknown, first }: Run, { code }: RunRefusal): boolean {
+  if (first.call.order.neverHalts === true) return false;
   const lacksIds = code === 'UNSUPPORTED' && id !== undefined && !unknown;
   return !CONDITION_FAILED.has(code) && !lacksIds;
 }

@@ -4,6 +4,7 @@ import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import { accepting, list, options, text } from '../contracts/arguments.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import type { Receipt, TimerReceipt } from '../contracts/message.ts';
+import { warnAboutIdFields } from '../contracts/send-id.ts';
 import type { GroupPosition } from './lane-opener.ts';
 import type { ProducerConfig } from './producer-config.ts';
 import type { ProducerEvents } from './producer-events.ts';
@@ -80,6 +81,7 @@ export class ProducerCore {
     const call = { topic, subscription, options, readerFor, defaultMilliseconds: this.#config.timeoutMilliseconds };
     return Caller.of(this.#cluster).call(call, (order) => {
       const validate: SendArguments['validate'] = (messages) => {
+        if (order.isIdMadeUp) warnAboutIdFields(given.messages as Record<string, unknown>[]);
         const own = given.validate?.(messages) ?? null;
         if (own instanceof SeriatimError) return own;
         return firstObjection(own, order.objection(messages[0]?.group as string));

@@ -1,7 +1,7 @@
 import type { Buffer } from 'node:buffer';
 import type { EventEmitter } from 'node:events';
 import type { MessageContent } from '@seriatim/protocol';
-import type { CallReceipt } from '../calls/call-error.ts';
+import type { AwaitedReceipt } from '../calls/call-error.ts';
 import type { MessageCallOptions, ReplyOptions } from '../calls/call-options.ts';
 import { ClusterConnection, type ClusterOptions } from '../connection/cluster-connection.ts';
 import type { LegacyContent, LegacyMessage } from '../contracts/legacy.ts';
@@ -133,7 +133,7 @@ export class OrderedProducer {
    * Waits again for the reply to a stored message, and sends nothing. `receipt` comes from a
    * {@link CallError}, or is the receipt of a send together with its `group`.
    */
-  reply(topic: string, subscription: string, receipt: CallReceipt, options?: ReplyOptions): Promise<Buffer> {
+  reply(topic: string, subscription: string, receipt: AwaitedReceipt, options?: ReplyOptions): Promise<Buffer> {
     return this.#core.reply({ topic, subscription, options }, receipt);
   }
 

@@ -105,6 +105,11 @@ export interface SendOrder {
   readonly bytes: number;
   /** The group's last sequence that the caller expects; only with one group. Undefined: any. */
   readonly expectedSequence?: number | undefined;
+  /**
+   * True for the send of a `call`. If it fails, the messages that wait behind it fail too, but later
+   * ones go on. Nobody could resume the group in a server that only makes calls.
+   */
+  readonly neverHalts?: boolean | undefined;
   /** The id of the whole call; only with one group. */
   readonly id?: string | undefined;
   /** Only with `waiters`: the id of each message. Undefined if no message has one. */

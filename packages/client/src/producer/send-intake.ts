@@ -85,6 +85,8 @@ export interface SendArguments extends MessageOverrides {
    * The result is its receipt.
    */
   readonly gathers?: boolean;
+  /** See `SendOrder.neverHalts`. It needs an id, and no `gathers`. */
+  readonly neverHalts?: boolean;
   /** Gives the reason to refuse the messages, or null. It neither throws nor rejects. */
   readonly validate?: (messages: readonly MessageInput[]) => Objection | Promise<Objection>;
 }
@@ -169,7 +171,7 @@ export class SendIntake {
         encoded.add(messages[index] as MessageInput, sizes.each[index] as number);
       }
       const end = ending(waiter, trace, resultOf);
-      const call = this.#call(topic, encoded.groups, encoded, sizes.total, options, end);
+      const call = this.#call(given, encoded.groups, encoded, sizes.total, options, end);
       if (objection !== null) this.#calls.holdUntil(call, objection);
       if (messages.length > 0) this.#calls.enter(call);
     } catch (error) {
@@ -177,12 +179,12 @@ export class SendIntake {
       const groups = validGroups(given.shared ? [given.shared] : given.messages, this.#config.groupBytesMax);
       const end = ending(waiter, trace, resultOf);
       if (groups.length === 0) end.reject(refusal);
-      else this.#calls.enterRefused(this.#call(topic, groups, null, 0, options, end), refusal);
+      else this.#calls.enterRefused(this.#call(given, groups, null, 0, options, end), refusal);
     }
   }
 
   #call(
-    topic: string,
+    { topic, neverHalts }: SendArguments,
     groups: string[],
     messages: EncodedMessages | null,
     bytes: number,
@@ -192,7 +194,7 @@ export class SendIntake {
     const { id, signal, expectedSequence, timeoutMilliseconds = this.#config.timeoutMilliseconds } = options;
     this.#gatherer.flush(topic);
     const deadline = this.#clock.now() + timeoutMilliseconds;
-    const order = { topic, groups, messages, bytes, deadline, timeoutMilliseconds, expectedSequence, id, waiter };
+    const order = { topic, groups, messages, bytes, deadline, timeoutMilliseconds, expectedSequence, id, neverHalts, waiter };
     const call = new SendCall(order, this.#calls);
     if (signal === undefined) return call;
     const abort = (): void =>

@@ -1,5 +1,5 @@
 import type { EventEmitter } from 'node:events';
-import type { CallReceipt } from '../calls/call-error.ts';
+import type { AwaitedReceipt } from '../calls/call-error.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import type { OrderedMessage, Receipt, TimerReceipt } from '../contracts/message.ts';
 import type { MessageInput } from '../contracts/message-input.ts';
@@ -75,7 +75,7 @@ export class TypedProducer<Value> {
   }
 
   /** As {@link OrderedProducer.reply}. It reads the reply as {@link call} does. */
-  reply<Reply = unknown>(subscription: string, receipt: CallReceipt, options?: TypedReplyOptions<Reply>): Promise<Reply> {
+  reply<Reply = unknown>(subscription: string, receipt: AwaitedReceipt, options?: TypedReplyOptions<Reply>): Promise<Reply> {
     return this.#core.reply({ topic: this.#topic, subscription, options, readerFor: replyReader<Reply> }, receipt);
   }
 

@@ -20,7 +20,7 @@ import type { StandardSchema } from './standard-schema.ts';
 import { TypedConsumer, type TypedStepConsumer } from './typed-consumer.ts';
 import { ANY_JSON, checkSchema } from './schema-check.ts';
 import type { TypedCallOptions, TypedReplyOptions } from './typed-reply.ts';
-import type { CallReceipt } from '../calls/call-error.ts';
+import type { AwaitedReceipt } from '../calls/call-error.ts';
 import { type Sent, TypedProducer } from './typed-producer.ts';
 import { type TypedStateListOptions, typedStates } from './typed-states.ts';
 import { topicSchemas } from './typed-step.ts';
@@ -100,7 +100,7 @@ export class TypedTopic<Input, Output = Input> {
   }
 
   /** Waits again for the reply to a stored message. See {@link TypedProducer.reply}. */
-  reply<Reply = unknown>(subscription: string, receipt: CallReceipt, options?: TypedReplyOptions<Reply>): Promise<Reply> {
+  reply<Reply = unknown>(subscription: string, receipt: AwaitedReceipt, options?: TypedReplyOptions<Reply>): Promise<Reply> {
     return this.#callProducer().reply(subscription, receipt, options);
   }
 
