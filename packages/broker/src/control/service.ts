@@ -57,6 +57,8 @@ export interface MetaServiceOptions
   readonly findSleeping: FindSleeping;
   /** How this node is to be registered. */
   readonly registration: Omit<NodeRecord, 'id' | 'featureLevel' | 'bootNumber'>;
+  /** A simulation lets the node register with the feature level of an earlier release. */
+  readonly olderLevel?: number | undefined;
   /** Without it, the leaders of all topics stay spread. */
   readonly gathering?: GatheringOptions | undefined;
 }
@@ -172,7 +174,8 @@ export class MetaService {
       if (isNew) campaignFirst(this.#options, id, replica.place, () => shard(id));
     });
     const restoredAt = state.isRestored ? clock.wallTime() : undefined;
-    const record = { id: node, ...registration, bootNumber, featureLevel: FEATURE_LEVEL, restoredAt };
+    const featureLevel = this.#options.olderLevel ?? FEATURE_LEVEL;
+    const record = { id: node, ...registration, bootNumber, featureLevel, restoredAt };
     driveRepairs(this.context, signal);
     this.#running = Promise.all([
       registerNode(this.context, record, signal),

@@ -31,7 +31,7 @@ import {
 interface Foundation
   extends Pick<MetaServiceOptions, 'node' | 'clock' | 'calls' | 'leaders' | 'alive' | 'token' | 'state'>,
     Pick<MetaServiceOptions, 'knownNodes' | 'bootNumber' | 'metaReplica' | 'diskHasRoom' | 'onReplaced'>,
-    Pick<MetaServiceOptions, 'awaitsRepair' | 'repairedSegments'>,
+    Pick<MetaServiceOptions, 'awaitsRepair' | 'repairedSegments' | 'olderLevel'>,
     Pick<ApiContext, 'fitness' | 'health' | 'onProduced'>,
     PartitionPorts,
     Partial<Pick<ApiContext, 'admitRelayed'>> {

@@ -66,6 +66,8 @@ export interface Machine extends PartitionPorts {
   /** Draws a random word. */
   readonly token: () => string;
   readonly tls?: Security['tls'];
+  /** A simulation lets the node register with the feature level of an earlier release. */
+  readonly olderLevel?: number | undefined;
   /** Without it, the caller of a relayed stream has all rights. */
   readonly admitRelayed?: AdmitRelayed;
   /** Gets the node's clock, before the node waits for its peers. */
