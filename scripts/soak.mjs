@@ -9,6 +9,7 @@ import { SUITES } from './lib/suites.mjs';
 
 /** Each of these takes arguments of its own, such as its length or a seed. */
 const PROGRAMS = {
+  calls: 'test/calls/run.ts',
   chaos: 'test/chaos/run.ts',
   compose: 'scripts/compose-test.mjs',
   crowd: 'test/crowd/run.ts',

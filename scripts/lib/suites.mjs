@@ -75,7 +75,7 @@ const LONG_PROOFS = {
   limits: ['integration/limits'],
   integration: ['integration/', 'sdk/'],
   kubernetes: ['kubernetes/'],
-  ledger: ['steps/', 'timers/'],
+  ledger: ['calls/', 'steps/', 'timers/'],
   packaging: ['programs/packaging'],
   programs: ['programs/', 'languages/', 'recipes/'],
   rolling: ['nodes/rolling-upgrade'],

@@ -63,7 +63,7 @@ const shape = {
 if (filled !== undefined && JSON.stringify(filled.shape) !== JSON.stringify(shape))
   throw new Error(`${keptIn} has other accounts: ${JSON.stringify(filled.shape)}`);
 
-installProbe();
+await installProbe();
 const nodes = await ProcessCluster.prepare({ settings: SPREAD_LEADERS, keptIn });
 const accounts = new Accounts(nodes, shape);
 try {

@@ -6,6 +6,7 @@ import { ProcessCluster } from '../support/process-cluster.ts';
 import { repository } from '../support/source-files.ts';
 import { CheckedLoad } from './checked-load.ts';
 import { buildCommit, nodeProgramIn } from './earlier-build.ts';
+import { EarlyCalls } from './early-calls.ts';
 import { IdleAccounts } from './idle-accounts.ts';
 import { MixedWork } from './mixed-work.ts';
 import { command, restartWith } from './operator.ts';
@@ -35,6 +36,11 @@ test('a rolling upgrade from the last release loses nothing, and released client
   onTestFinished(() => idle.close());
   await idle.start();
 
+  const calls = new EarlyCalls(cluster);
+  onTestFinished(() => calls.close());
+  await calls.start();
+  await calls.expectRefused();
+
   const load = await CheckedLoad.start(cluster, 5_000);
   const mixed = new MixedWork(cluster.endpoints);
   onTestFinished(() => mixed.close());
@@ -49,15 +55,20 @@ test('a rolling upgrade from the last release loses nothing, and released client
     }
   };
 
-  await roll(current, 1, 2, 3);
+  await roll(current, 1);
+  await calls.expectRefused();
+  await roll(current, 2, 3);
   await roll(released, 1);
   await roll(current, 1);
   // The released version could still come back, and it can't read a sleeping group's state.
   await idle.expectAccountsAwake();
+  await calls.expectRefused();
   await command(cluster, 'cluster upgrade --finish');
+  await calls.expectAnswered();
   await idle.allSleep();
   await roll(current, 2, 3);
   await idle.wakeAndCheck();
+  await calls.expectAnswered();
   const [plain, steps, timers] = await Promise.all([load.stop(), mixed.stop(), timeouts.stop()]);
   console.log(plain, steps, timers);
   expect(timers).toMatchObject({ opened: timers.sent, stale: 0 });

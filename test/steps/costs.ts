@@ -36,5 +36,5 @@ const parts = {
 };
 const chosen = Object.entries(parts).filter(([name]) => name === (values.only ?? name));
 if (chosen.length === 0) throw new Error(`--only needs one of ${Object.keys(parts).join(', ')}`);
-installProbe();
+await installProbe();
 for (const [, measure] of chosen) await measure();

@@ -1,5 +1,5 @@
 /** Asks child processes for CPU profiles, and for their memory after a garbage collection. */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pause, until } from '../../scripts/lib/node-process.mjs';
@@ -16,13 +16,14 @@ interface Answers {
   endProfile: object;
 }
 
-/** Each Node process that starts after this call can be asked. */
-export function installProbe(): void {
+/** This process can then be asked, and each Node process that starts later. */
+export async function installProbe(): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), 'seriatim-probe-'));
   process.once('exit', () => rmSync(directory, { recursive: true, force: true }));
   const preload = new URL('./probe-preload.mjs', import.meta.url);
   process.env['PROBE_DIRECTORY'] = directory;
   process.env['NODE_OPTIONS'] = `${process.env['NODE_OPTIONS'] ?? ''} --import=${preload}`;
+  await import(preload.href);
 }
 
 export async function ask<Question extends keyof Answers>(
@@ -46,4 +47,19 @@ export async function memoryOf(pid: number | undefined): Promise<Memory> {
   await pause(QUIET_MILLISECONDS);
   const { heapUsed, external, rss } = await ask(pid, 'memory');
   return { live: heapUsed + external, own: ownBytesOf(pid ?? 0), rss };
+}
+
+/** Runs `work`, and writes a CPU profile of each of these processes, by its name. */
+export async function profiled<T>(
+  directory: string,
+  pids: Readonly<Record<string, number | undefined>>,
+  work: () => Promise<T>,
+): Promise<T> {
+  await Promise.all(Object.values(pids).map((pid) => ask(pid, 'startProfile')));
+  const result = await work();
+  mkdirSync(directory, { recursive: true });
+  const write = async ([name, pid]: [string, number | undefined]): Promise<void> =>
+    writeFileSync(join(directory, `${name}.cpuprofile`), JSON.stringify(await ask(pid, 'endProfile')));
+  await Promise.all(Object.entries(pids).map(write));
+  return result;
 }

@@ -39,6 +39,21 @@ const HANDLERS = {
   large: () =>
     untyped().run(({ group }, step) => step.set(largeState(group, (step.state?.readUInt32LE() ?? 0) + 1))),
   stateless: () => untyped().run(() => {}),
+  // No two runs have the same reply, so a reply shows whether its step was committed.
+  teller() {
+    let runs = 0;
+    return untyped().run(({ group, partition, offset }, step) => {
+      const reply = JSON.stringify({ partition, offset, run: `${process.pid}-${runs++}` });
+      step.set(`${Number(`${step.state ?? 0}`) + 1}`);
+      step.emit(`${TOPIC}-effects`, { group, value: reply });
+      step.reply(reply);
+    });
+  },
+  echo: () =>
+    untyped().run(({ value }, step) => {
+      step.set(value);
+      step.reply(value);
+    }),
   async postgres() {
     const { runPostgresLedger } = await import('./postgres-ledger.ts');
     await runPostgresLedger(cluster, TOPIC);

@@ -1,3 +1,6 @@
+export { checkCalls } from './calls/call-checker.ts';
+export type { CallAttempt, CallEffect, CallOutcome, CallRequest, StoredCall } from './calls/call-history.ts';
+export { outcomeOfError, outcomeOfReceipt, outcomeOfResponse } from './calls/outcomes.ts';
 export { backlog, FairnessLoad, type Mix, placesLate, quietP99 } from './consumers/fairness-load.ts';
 export { checkDeploy, type DeployReport, type HandledMessage, type StoredAt } from './deploy-history.ts';
 export {

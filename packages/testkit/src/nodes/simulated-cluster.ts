@@ -34,6 +34,8 @@ export class SimulatedCluster {
   readonly events: string[] = [];
   /** Like nodes of earlier releases, these send no beacons and pass no frames on. */
   readonly withoutDetours: Set<NodeId> = new Set();
+  /** Nodes that start now register with this feature level. A new cluster begins at it. */
+  olderLevel: number | undefined;
   readonly #random: Random;
   readonly #disks = new Map<NodeId, SimulatedDisk>();
   readonly #indexes = new Map<NodeId, SimulatedIndex>();
@@ -142,6 +144,7 @@ export class SimulatedCluster {
       storage,
       indexStore: this.index(node).open(process),
       indexTableCommandsMax: 1 + (process.id % 2),
+      olderLevel: this.olderLevel,
       watchTerm: (ports) => this.terms.watch(ports),
       links: this.#links(node, process, storage),
       random: () => random.next(),

@@ -17,7 +17,7 @@ import { peerAddressOf } from '../nodes/node-addresses.ts';
 import { readMessages } from '../nodes/stored-messages.ts';
 import type { SimulatedDisk } from '../simulation/simulated-disk.ts';
 import { Clients } from './clients.ts';
-import { DEAD_LETTERS, isRemoved, nameOf, ORDERS, type Stored, USERS } from './ledger.ts';
+import { CALLS, DEAD_LETTERS, isRemoved, nameOf, ORDERS, type Stored, USERS } from './ledger.ts';
 import type { Scene } from './scene.ts';
 
 const NODE = 1 as NodeId;
@@ -25,8 +25,13 @@ const BLOCK = Buffer.alloc(64 * 1024);
 
 interface Backup {
   readonly path: string;
-  /** When the newest backup was complete, and the messages and timers that it must have. */
-  newest?: { readonly at: number; readonly messages: readonly Stored[]; readonly timers: readonly string[] };
+  /** When the newest backup began and ended, and the messages and timers that it must have. */
+  newest?: {
+    readonly from: number;
+    readonly at: number;
+    readonly messages: readonly Stored[];
+    readonly timers: readonly string[];
+  };
 }
 
 const backups = new WeakMap<Scene, Backup>();
@@ -38,6 +43,7 @@ export async function backUp(scene: Scene): Promise<void> {
   backups.set(scene, backup);
   const stored = [ORDERS, DEAD_LETTERS].flatMap((topic) => scene.ledger.all(topic));
   const timers = scene.timers.owed();
+  const from = scene.now;
   let thaw = scheduler.freeze();
   const source: BackupSource = (name, request) => {
     thaw();
@@ -52,6 +58,7 @@ export async function backUp(scene: Scene): Promise<void> {
   try {
     await createBackup(source, join(backup.path, 'backup'));
     backup.newest = {
+      from,
       at: scene.now,
       messages: stored.filter((message) => !isRemoved(message)),
       timers: scene.timers.owed().filter((value) => timers.includes(value)),
@@ -96,7 +103,7 @@ export async function restore(scene: Scene): Promise<number | undefined> {
     }
     const values: unknown[] = [];
     for (const replica of node.partitions.all() as Iterable<OpenPartition>) {
-      if (replica.topic === node.state.topic(USERS)?.id) continue;
+      if ([USERS, CALLS].some((name) => replica.topic === node.state.topic(name)?.id)) continue;
       for (let at = replica.state.lowWatermark; timers.length > 0 && at < replica.highWatermark; at++)
         values.push((await readMessages(replica, at))[0]?.value);
     }
@@ -137,6 +144,9 @@ export async function restoreDisk({ world }: Pick<Scene, 'world'>, path: string)
   );
   copyFiles(path, 'data', world.disk(NODE));
 }
+
+/** When the newest backup began. It has all that was committed before. */
+export const backupStartOf = (scene: Scene): number => backups.get(scene)?.newest?.from ?? 0;
 
 export function removeBackup(scene: Scene): void {
   const backup = backups.get(scene);

@@ -5,7 +5,7 @@ import {
   OrderedProducer,
   SeriatimError,
 } from '@seriatim/client';
-import { type CutTransport, clientPorts } from '../nodes/cut-transport.ts';
+import { type Cuts, type CutTransport, clientPorts } from '../nodes/cut-transport.ts';
 import type { SimulatedCluster } from '../nodes/simulated-cluster.ts';
 import type { Random } from '../simulation/random.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';
@@ -32,10 +32,10 @@ export class Clients {
   readonly admin: ClusterAdmin;
   readonly #world: SimulatedCluster;
 
-  constructor(world: SimulatedCluster, random: Random) {
+  constructor(world: SimulatedCluster, random: Random, cuts?: () => Cuts) {
     this.#world = world;
     this.process = new SimulatedProcess(world.scheduler, 0, 1);
-    const ports = clientPorts(world, [1, 2, 3, 4], random, this.process);
+    const ports = clientPorts(world, [1, 2, 3, 4], random, this.process, cuts);
     this.transport = ports.transport;
     const cluster = new Cluster({ ...ports, quiet: true });
     this.cluster = cluster;

@@ -10,6 +10,9 @@ export const ORDERS = 'orders';
 export const DEAD_LETTERS = 'dead';
 /** A deletion hides messages, so the ledger does not read those of this topic. */
 export const USERS = 'users';
+/** The topic of sends with ids, and the topic to which its steps emit. */
+export const CALLS = 'calls';
+export const CALL_EFFECTS = 'call-effects';
 /** The value of a timer's message begins with this word, and not with a number. */
 export const TIMEOUT = 'timeout';
 

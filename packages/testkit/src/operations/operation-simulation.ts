@@ -1,4 +1,7 @@
 import type { OpenPartition } from '@seriatim/broker/internal';
+import { CALL_ACTIONS } from '../calls/call-actions.ts';
+import { CallScene } from '../calls/call-scene.ts';
+import { LEVEL_WITHOUT_IDS, UPGRADE, upgrade } from '../calls/upgrade.ts';
 import { isLower } from '../handled-history.ts';
 import type { ServingNode } from '../nodes/simulated-cluster.ts';
 import { Random } from '../simulation/random.ts';
@@ -13,7 +16,7 @@ import {
   retain,
   SKIP_POLICY,
 } from './actions.ts';
-import { backUp, removeBackup, restore } from './backups.ts';
+import { backUp, backupStartOf, removeBackup, restore } from './backups.ts';
 import { SUBSCRIPTION, unlessRefused } from './clients.ts';
 import { FAULTS } from './faults.ts';
 import { endFollowers, FOLLOW_ACTIONS } from './followers.ts';
@@ -32,6 +35,8 @@ const PAUSE_MILLISECONDS = 150;
 const ACCOUNTS = 'accounts';
 const RUN_MILLISECONDS_MAX = 900_000;
 const BANK_TABLE = { ...STEP_ACTIONS, ...SLEEP_ACTIONS };
+/** One of so many seeds has calls. The seed's number decides, so the others draw nothing for it. */
+const SEEDS_PER_CALLS = 4;
 const COUNTED_CHANGES: readonly Change[] = ['sleep', 'wake', 'lastingSleep', 'lastingWake'];
 
 /** What one run did. */
@@ -60,24 +65,29 @@ export async function simulateOperations(
   const { scheduler, faults, events } = scene.world;
   const hasSteps = actions?.some((name) => name in BANK_TABLE) ?? random.chance(0.5);
   const bank = hasSteps ? new Bank(scene, ACCOUNTS, scene.groups) : undefined;
+  const callNames = actions?.filter((name) => name in CALL_ACTIONS || name === UPGRADE) ?? drawCalls(seed);
   const run = async (): Promise<void> => {
+    if (callNames.includes(UPGRADE)) scene.world.olderLevel = LEVEL_WITHOUT_IDS;
     await form(scene, bank);
-    const names = actions ?? drawActions(random, hasSteps);
+    const calls = callNames.length > 0 ? await openCalls(scene, callNames) : undefined;
+    const drawn = actions ?? [...drawActions(random, hasSteps), ...callNames];
+    const names = drawn.filter((name) => name !== UPGRADE);
     const users = names.some((name) => name in USER_ACTIONS) ? new Users(scene) : undefined;
     await users?.open();
-    await act(scene, tableOf(bank, users), names, actions ? [] : drawExtras(random, bank));
+    await act(scene, tableOf(bank, users, calls), names, actions ? [] : drawExtras(random, bank));
     await settle(scene, bank, names.includes('retentionAsleep'));
     await endFollowers(scene);
     countSleeps(scene);
     await users?.close();
+    await calls?.close();
     await expire(scene, bank);
     scene.count('messages', scene.ledger.all(ORDERS).length);
     scene.count(
       'letters',
       scene.ledger.all(DEAD_LETTERS).filter(({ origin }) => origin !== undefined).length,
     );
-    const restores = faults.length === 0 && (hasSteps || users !== undefined || random.chance(0.25));
-    if (restores && (await checkRestore(scene, bank, users))) scene.count('restore');
+    const restores = faults.length === 0 && ((bank ?? users ?? calls) !== undefined || random.chance(0.25));
+    if (restores && (await checkRestore(scene, bank, users, calls))) scene.count('restore');
   };
   await scheduler
     .finish(run(), RUN_MILLISECONDS_MAX)
@@ -116,6 +126,21 @@ function drawActions(random: Random, hasSteps: boolean): string[] {
   ];
 }
 
+function drawCalls(seed: number): string[] {
+  if (seed % SEEDS_PER_CALLS !== SEEDS_PER_CALLS - 1) return [];
+  const random = new Random(`calls ${seed}`);
+  const some = Object.keys(CALL_ACTIONS).filter(() => random.chance(0.6));
+  return ['call', 'repeat', 'backup', ...some, ...some, ...(random.chance(0.2) ? [UPGRADE] : [])];
+}
+
+async function openCalls(scene: Scene, names: readonly string[]): Promise<CallScene> {
+  const calls = new CallScene(scene);
+  await calls.open();
+  if (names.includes(UPGRADE)) await upgrade(calls);
+  await calls.setWindow();
+  return calls;
+}
+
 /** Actions that a run takes once, whichever subset it has drawn. */
 function drawExtras(random: Random, bank: Bank | undefined): Action[] {
   const extras = Object.values({ ...TIMER_ACTIONS, ...FOLLOW_ACTIONS });
@@ -127,12 +152,18 @@ function drawExtras(random: Random, bank: Bank | undefined): Action[] {
   return extras;
 }
 
-function tableOf(bank: Bank | undefined, users: Users | undefined): Readonly<Record<string, Action>> {
+function tableOf(
+  bank: Bank | undefined,
+  users: Users | undefined,
+  calls: CallScene | undefined,
+): Readonly<Record<string, Action>> {
   const table = { ...ACTIONS, ...TIMER_ACTIONS, ...FAR_TIMER_ACTIONS, ...FOLLOW_ACTIONS, ...FAULTS };
   for (const [name, action] of Object.entries(BANK_TABLE))
     table[name] = (_, group) => bank !== undefined && action(bank, group);
   for (const [name, action] of Object.entries(USER_ACTIONS))
     table[name] = (_, group) => users !== undefined && action(users, group);
+  for (const [name, action] of Object.entries(CALL_ACTIONS))
+    table[name] = (scene, group) => calls !== undefined && scene.begin(action(calls, group));
   return table;
 }
 
@@ -281,12 +312,13 @@ function leftovers({ node, state, partitions }: ServingNode): string[] {
 
 /**
  * A restored cluster has the backup's messages, gives higher tokens, continues the accounts,
- * hides what was deleted, and can end every group.
+ * hides what was deleted, answers repeats, and can end every group.
  */
 async function checkRestore(
   scene: Scene,
   bank: Bank | undefined,
   users: Users | undefined,
+  calls: CallScene | undefined,
 ): Promise<boolean> {
   const { world, checker, groups } = scene;
   const backedUpAt = await restore(scene);
@@ -296,6 +328,7 @@ async function checkRestore(
   bank?.work(clients);
   users?.rollBack(backedUpAt);
   users?.work(clients);
+  calls?.rollBack({ from: backupStartOf(scene), until: backedUpAt });
   const { admin, producer } = clients;
   const waiting = new Set(groups);
   clients.consume((message) => {
@@ -327,6 +360,7 @@ async function checkRestore(
     await closeBank(bank);
   }
   await users?.close();
+  await calls?.close('repeatsAfterRestore');
   await expire(scene, bank);
   return true;
 }

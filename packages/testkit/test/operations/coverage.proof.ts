@@ -30,6 +30,23 @@ test.each([
     'deleteUser,sendToUser,resetUsers,backup,wipeNode',
     'groupsDeletedAsleep,movedGroupsDeletedAsleep,deletionsRestored,nodesWiped',
   ],
+  [
+    'call,sendRun,repeat,repeatAtOnce,repeatAmidSends,crashCaller,reuseId',
+    'repeatsAtOnce,repeatsAmidSends,repeatsAfterCrash,ID_REUSED,NO_REPLY',
+  ],
+  [
+    'repeatMoved,repeatAsleep,repeatRemoved',
+    'repeatsAfterMove,repeatsAfterNewStay,repeatsAfterSleep,repeatsAfterRemoval',
+  ],
+  ['repeatRewound,repeatReset,call', 'repeatsAfterRewind,repeatsAfterReset'],
+  [
+    'repeatParked,repeatDeleted,repeatLate,send',
+    'GROUP_BLOCKED,repeatsParkedBeyondWindow,idsFreedByDeletion,idsFreedByWindow',
+  ],
+  [
+    'upgrade,call,call,repeat,backup,kill,wipeNode',
+    'refusedBeforeUpgrade,repeatsAfterKill,repeatsAfterNewNode,repeatsAfterRestore,idsUndone',
+  ],
 ])('with %s, no rule is broken, and these counts rise: %s', async (actions, names) => {
   let missing = names.split(',');
   for (let seed = 1; seed <= SEEDS_MAX && missing.length > 0; seed++) {

@@ -1,0 +1,78 @@
+/** What the parts of the benchmark share: timed loops, in rounds that alternate. */
+import { cpuMicrosOf } from '../costs/cost.ts';
+import type { ProcessCluster } from '../support/process-cluster.ts';
+
+export const VALUE: Buffer = Buffer.alloc(100, 'v');
+export const GROUPS = 1_000;
+const WARM_UPS = 2;
+const ROUNDS = 5;
+
+export const groupOf = (number: number): string => `account-${number % GROUPS}`;
+
+/** Makes one request. Each gets a new number. */
+export type Request = (number: number) => Promise<unknown>;
+
+export interface Load {
+  readonly name: string;
+  readonly request: Request;
+  /** So many loops each wait for their last request. */
+  readonly atOnce: number;
+  /** The processes whose CPU time a round prints. */
+  readonly pids: Readonly<Record<string, number | undefined>>;
+}
+
+/** Requests a second, and the milliseconds of one at the median and at p99. */
+export type Figures = Readonly<Record<'rate' | 'p50' | 'p99', number>>;
+
+let requests = 0;
+
+/** Runs the loads in turn, in an order that alternates. Gives the median figures of each. */
+export async function alternate(loads: readonly Load[], seconds: number): Promise<Figures[]> {
+  const results = new Map(loads.map((load): [Load, Figures[]] => [load, []]));
+  for (let number = 1 - WARM_UPS; number <= ROUNDS; number++)
+    for (const load of number % 2 === 0 ? loads : loads.toReversed()) {
+      const figures = await round(load, number > 0 ? `round ${number}` : 'warm-up', seconds);
+      if (number > 0) results.get(load)?.push(figures);
+    }
+  return [...results.values()].map((rounds) => {
+    const median = (name: keyof Figures): number =>
+      percentile(
+        rounds.map((figures) => figures[name]),
+        0.5,
+      );
+    return { rate: median('rate'), p50: median('p50'), p99: median('p99') };
+  });
+}
+
+export async function round(load: Load, label: string, seconds: number): Promise<Figures> {
+  const used = (): number[] => Object.values(load.pids).map((pid = 0) => cpuMicrosOf(pid));
+  const [before, start] = [used(), performance.now()];
+  const times: number[] = [];
+  const loop = async (): Promise<void> => {
+    for (let last = performance.now(); last < start + 1_000 * seconds; ) {
+      await load.request(requests++);
+      const now = performance.now();
+      times.push(now - last);
+      last = now;
+    }
+  };
+  await Promise.all(Array.from({ length: load.atOnce }, loop));
+  const rate = Math.round((1_000 * times.length) / (performance.now() - start));
+  const micros = used().map((after, at) => ((after - (before[at] ?? 0)) / times.length).toFixed(1));
+  const cpu = Object.keys(load.pids).map((name, at) => `${name} ${micros[at]}`);
+  const figures = { rate, p50: percentile(times, 0.5), p99: percentile(times, 0.99) };
+  console.log(`  ${load.name}, ${label}: ${textOf(figures)}; µs of CPU for each: ${cpu.join(', ')}`);
+  return figures;
+}
+
+export const textOf = ({ rate, p50, p99 }: Figures): string =>
+  `${rate} a second, p50 ${p50.toFixed(2)} ms, p99 ${p99.toFixed(2)} ms`;
+
+/** This process, and the nodes. */
+export const pidsOf = (nodes: ProcessCluster): Load['pids'] => ({
+  client: process.pid,
+  ...Object.fromEntries(nodes.nodes.map(({ id, pid }) => [`node-${id}`, pid])),
+});
+
+const percentile = (values: readonly number[], part: number): number =>
+  Float64Array.from(values).sort()[Math.floor(part * values.length)] ?? Number.NaN;
