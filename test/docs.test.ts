@@ -22,6 +22,7 @@ const pages = [
   'SECURITY.md',
   'CHANGELOG.md',
   'CONTRIBUTING.md',
+  'examples/checkout/README.md',
   'test/releases/README.md',
   ...pagesIn('docs'),
 ];

@@ -32,4 +32,9 @@ describe('the example of', () => {
   it('a game keeps the boards of the players as its states', async () => {
     expect(await run('game')).toMatch(/100 of 100 boards are the players' own, 0 moves out of order/);
   });
+  it('a checkout passes its own tests', async () => {
+    const args = ['--test', '--test-reporter=tap', join(repository, 'examples/checkout/shop.test.mjs')];
+    const { stdout } = await promisify(execFile)(process.execPath, args, { timeout: 60_000 });
+    expect(stdout).toMatch(/^# pass 4\n# fail 0$/m);
+  });
 });
