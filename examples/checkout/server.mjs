@@ -32,7 +32,7 @@ async function route(request, response) {
   const action = `${method} ${rest}`;
 
   if (action === 'POST /orders' || action === 'POST /payments') {
-    const id = headers['idempotency-key']?.toString();
+    const id = headers['idempotency-key'];
     if (!id) return answer(response, 400, { why: 'The header Idempotency-Key is missing.' });
     if (!(Number(headers['content-length']) <= BODY_BYTES_MAX))
       return answer(response, 413, { why: `Give a Content-Length of at most ${BODY_BYTES_MAX}.` });

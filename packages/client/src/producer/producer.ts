@@ -1,5 +1,8 @@
+import type { Buffer } from 'node:buffer';
 import type { EventEmitter } from 'node:events';
 import type { MessageContent } from '@seriatim/protocol';
+import type { AwaitedReceipt } from '../calls/call-error.ts';
+import type { MessageCallOptions, ReplyOptions } from '../calls/call-options.ts';
 import { ClusterConnection, type ClusterOptions } from '../connection/cluster-connection.ts';
 import type { LegacyContent, LegacyMessage } from '../contracts/legacy.ts';
 import type { OrderedMessage, Receipt, TimerReceipt } from '../contracts/message.ts';
@@ -49,7 +52,8 @@ export class OrderedProducer {
    * Sends one message, or an array of messages of any groups. Do not await each call before the
    * next: the producer combines overlapping calls into few requests (see
    * {@link ProducerConfig.lingerMilliseconds}). The messages of a group keep the order of the
-   * calls. Throws a {@link SeriatimError}; for an array as {@link sendOrderedMessages} does.
+   * calls. If your own code may repeat the call, pass {@link SendOptions.id}. Throws a
+   * {@link SeriatimError}; for an array as {@link sendOrderedMessages} does.
    */
   send(topic: string, messages: readonly Sent[], options?: SendOptions): Promise<readonly Receipt[]>;
   // The last one, because TypeScript's errors are about the last one.
@@ -60,10 +64,7 @@ export class OrderedProducer {
     options?: GroupSendOptions,
   ): Promise<Receipt | readonly Receipt[]> {
     if (Array.isArray(message)) return this.sendOrderedMessages(topic, message, options);
-    return this.#core.send(
-      { topic, messages: [message], options, gathers: options === undefined },
-      receiptOf,
-    );
+    return this.#core.send({ topic, messages: [message], options, gathers: true }, receiptOf);
   }
 
   /** @deprecated Name the field `group`. */
@@ -117,6 +118,23 @@ export class OrderedProducer {
   sendSettled(topic: string, messages: readonly Sent[], options?: SendOptions): Promise<SendResult>;
   sendSettled(topic: string, messages: unknown, options?: SendOptions): Promise<SendResult> {
     return this.#core.send({ topic, messages, options }, (result) => result);
+  }
+
+  /**
+   * Sends a message with an id, and resolves with the reply of its step in `subscription`. The
+   * message keeps its order among this producer's sends. Until it is stored, the call fails as a
+   * send does, but it never halts its group. After that, it fails with a {@link CallError}.
+   */
+  call(topic: string, subscription: string, message: Sent, options?: MessageCallOptions): Promise<Buffer> {
+    return this.#core.call({ topic, messages: [message], options }, subscription);
+  }
+
+  /**
+   * Waits again for the reply to a stored message, and sends nothing. `receipt` comes from a
+   * {@link CallError}, or is the receipt of a send together with its `group`.
+   */
+  reply(topic: string, subscription: string, receipt: AwaitedReceipt, options?: ReplyOptions): Promise<Buffer> {
+    return this.#core.reply({ topic, subscription, options }, receipt);
   }
 
   /**
