@@ -1,14 +1,17 @@
 import { EventEmitter } from 'node:events';
+import { type CallArguments, Caller } from '../calls/caller.ts';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import { accepting, list, options, text } from '../contracts/arguments.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import type { Receipt, TimerReceipt } from '../contracts/message.ts';
+import { warnAboutIdFields } from '../contracts/send-id.ts';
 import type { GroupPosition } from './lane-opener.ts';
 import type { ProducerConfig } from './producer-config.ts';
 import type { ProducerEvents } from './producer-events.ts';
 import type { SendResult } from './send-call.ts';
 import {
   checkGroup,
+  type Objection,
   optionalTimeout,
   type SendArguments,
   SendIntake,
@@ -17,7 +20,7 @@ import {
 import { SendLoop } from './send-loop.ts';
 
 /** Options of a call that only takes a timeout. */
-export type TimeLimit = Omit<SendOptions, 'signal'>;
+export type TimeLimit = Omit<SendOptions, 'signal' | 'id'>;
 
 /** Checks the topic of a call. */
 export const topicName: (value: unknown, field: string) => string = accepting(
@@ -68,8 +71,30 @@ export class ProducerCore {
       this.#requireOpen(given.topic);
       this.loop.watchCluster();
       const waiter = { resolve: (receipt: unknown) => resolve({ ...(receipt as Receipt), name }), reject };
-      this.#intake.take({ ...given, validate, gathers: given.options === undefined }, receiptOf, waiter);
+      this.#intake.take({ ...given, validate, gathers: true }, receiptOf, waiter);
     });
+  }
+
+  /** Sends one message, and waits for its reply. */
+  call<Reply>(given: SendArguments, subscription: string, readerFor?: CallArguments<Reply>['readerFor']): Promise<Reply> {
+    const { topic, options } = given;
+    const call = { topic, subscription, options, readerFor, defaultMilliseconds: this.#config.timeoutMilliseconds };
+    return Caller.of(this.#cluster).call(call, (order) => {
+      const validate: SendArguments['validate'] = (messages) => {
+        if (order.isIdMadeUp) warnAboutIdFields(given.messages as Record<string, unknown>[]);
+        const own = given.validate?.(messages) ?? null;
+        if (own instanceof SeriatimError) return own;
+        return firstObjection(own, order.objection(messages[0]?.group as string));
+      };
+      const send = { ...given, options: order.options, validate, neverHalts: true };
+      return this.send(send, (result) => order.stored(receiptOf(result)) as Reply);
+    });
+  }
+
+  async reply<Reply>(given: Omit<CallArguments<Reply>, 'defaultMilliseconds'>, receipt: unknown): Promise<Reply> {
+    this.#requireOpen(given.topic);
+    const defaultMilliseconds = this.#config.timeoutMilliseconds;
+    return Caller.of(this.#cluster).reply({ ...given, defaultMilliseconds }, receipt);
   }
 
   async positions(topic: string, groups: unknown, limit: unknown): Promise<readonly GroupPosition[]> {
@@ -125,6 +150,15 @@ export class ProducerCore {
     if (this.loop.lanes.fenced !== null) throw this.loop.lanes.fenced;
     topicName(topic, 'topic');
   }
+}
+
+/** The result is a promise only if it has to wait for one. */
+function firstObjection(
+  first: Promise<Objection> | null,
+  second: Objection | Promise<Objection>,
+): Objection | Promise<Objection> {
+  if (first === null || second instanceof SeriatimError) return second;
+  return first.then((objection) => objection ?? second);
 }
 
 /** The receipt of a call's only message. Throws its error. */

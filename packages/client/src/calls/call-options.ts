@@ -1,0 +1,86 @@
+/** The arguments of `call` and `reply`, and their checks. */
+import {
+  abortSignal,
+  type Check,
+  type Duration,
+  durationIn,
+  invalidArgument,
+  milliseconds,
+  nested,
+  object,
+  optional,
+  orDigits,
+  wholeNumber,
+} from '../contracts/arguments.ts';
+import { unreadable } from '../contracts/message-input.ts';
+import { nameText } from '../contracts/request-checks.ts';
+import { meansId, type SendId, sendId } from '../contracts/send-id.ts';
+import type { CallReceipt } from './call-error.ts';
+import { SharedSignal } from './shared-signal.ts';
+
+/** Limits of a wait for a reply. */
+export interface ReplyOptions {
+  /** From the call to its reply, retries included. Default: the producer's, which is 30 s. */
+  readonly timeout?: Duration | undefined;
+  /** {@link timeout} as a number. */
+  readonly timeoutMilliseconds?: number | undefined;
+  /** Ends the wait. A message that is stored is still handled. Default: none. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Options of `call`. */
+export interface MessageCallOptions extends ReplyOptions {
+  /** A repeat with this id stores nothing, and gets the first reply. Default: a new id each time. */
+  readonly id?: SendId;
+}
+
+/** The options that a method has besides those of {@link ReplyOptions}. */
+export type FurtherOption = 'id' | 'schema';
+
+/** The options after their checks. A typed topic checks `schema`. */
+export interface CheckedOptions {
+  readonly timeoutMilliseconds: number | undefined;
+  readonly signal: SharedSignal | undefined;
+  readonly id: string | undefined;
+  readonly schema: unknown;
+}
+
+const OPTION_NAMES: readonly string[] = ['timeout', 'timeoutMilliseconds', 'signal'];
+const optionalTimeout = optional(orDigits(milliseconds(Number.NEGATIVE_INFINITY)));
+const optionalSignal = optional(abortSignal);
+
+/** An unknown option is refused: with a misspelt `id`, each repeat would take effect. */
+export function readCallOptions(given: unknown, further: readonly FurtherOption[]): CheckedOptions {
+  try {
+    const options = object(given ?? {}, 'options');
+    if ('~standard' in options) throw invalidArgument('options', 'it is a schema; write { schema }');
+    for (const name of Object.keys(options)) {
+      if (OPTION_NAMES.includes(name) || further.includes(name as FurtherOption)) continue;
+      const names = [...further, ...OPTION_NAMES].join(', ');
+      const advice = further.includes('id') && meansId(name) ? 'name it "id"' : `there are ${names}`;
+      throw invalidArgument(name, `no such option; ${advice}`);
+    }
+    const { id, schema } = options;
+    const signal = optionalSignal(options['signal'], 'signal');
+    return {
+      timeoutMilliseconds: durationIn(options, 'timeout', 'timeoutMilliseconds', optionalTimeout),
+      signal: signal && SharedSignal.of(signal),
+      id: sendId(id, 'id'),
+      schema,
+    };
+  } catch (error) {
+    throw unreadable(error, 'options');
+  }
+}
+
+/** It also takes the receipt of a send, together with the group. */
+export const callReceipt: Check<CallReceipt> = nested<CallReceipt>(
+  {
+    group: nameText,
+    partition: wholeNumber(0, 0xffff_ffff),
+    offset: wholeNumber(),
+    sequence: wholeNumber(1),
+    routeEpoch: (value, field) => wholeNumber()(value ?? 0, field),
+  },
+  ['duplicate'],
+);
