@@ -12,8 +12,8 @@ import { ConsumeChannel } from '../consumers/consume-channel.ts';
 import type { Random } from '../simulation/random.ts';
 import type { Scheduler } from '../simulation/scheduler.ts';
 import { SimulatedProcess } from '../simulation/simulated-process.ts';
-import { openFetch } from './fetch-channel.ts';
 import { addressOf, type ReachedNode } from './node-addresses.ts';
+import { openStream } from './response-stream.ts';
 
 const WAY = [0.2, 3] as const;
 const DELAY_MIN = 0.001;
@@ -110,7 +110,14 @@ export class CutTransport implements BrokerTransport {
         this.#call(broker, timeout, (to, deadline) => to.answer(name, request, deadline)),
       orderedProduce: produce,
       produce,
-      fetch: (request) => openFetch(this.#scheduler, broker(), request),
+      fetch: (request) =>
+        openStream(this.#scheduler, broker(), ({ api, caller }, signal, bytesMax) =>
+          api.stream('Fetch', caller, request, signal, bytesMax),
+        ),
+      awaitReplies: (request) =>
+        openStream(this.#scheduler, broker(), ({ api, caller }, signal, bytesMax) =>
+          api.stream('AwaitReplies', caller, request, signal, bytesMax),
+        ),
       listRoutes: unsupported('listRoutes'),
       listParkedGroups: unsupported('listParkedGroups'),
       consume: (listener) => this.#consume(broker(), listener),

@@ -1,6 +1,6 @@
 import { UnreachableError } from '@seriatim/client';
 import type { IncomingStream } from '@seriatim/client/internal';
-import { type FetchRequest, toRefusal } from '@seriatim/protocol';
+import { toRefusal } from '@seriatim/protocol';
 import type { Scheduler } from '../simulation/scheduler.ts';
 import type { ReachedNode } from './node-addresses.ts';
 
@@ -9,15 +9,17 @@ const WAY_MILLISECONDS = 1;
 const NOTICE_MILLISECONDS = 200;
 const RESPONSE_BYTES_MAX = 64 * 1024;
 
-/** A client's Fetch at a simulated node. It breaks when the node dies. */
-export function openFetch(
+/** Makes the responses of a call at a node. */
+type Serve = (node: ReachedNode, signal: AbortSignal, bytesMax: () => number) => AsyncGenerator<unknown>;
+
+/** A client's call with many responses at a simulated node. It breaks when the node dies. */
+export function openStream<Response>(
   scheduler: Scheduler,
   target: ReachedNode | undefined,
-  request: FetchRequest,
-): IncomingStream<Buffer> {
+  serve: Serve,
+): IncomingStream<Response> {
   const controller = new AbortController();
-  const { signal } = controller;
-  const responses = target?.api.stream('Fetch', target.caller, request, signal, () => RESPONSE_BYTES_MAX);
+  const responses = target && serve(target, controller.signal, () => RESPONSE_BYTES_MAX);
   const isAlive = (): boolean => target?.process.dead === false;
   const unreachable = (): UnreachableError => new UnreachableError('PEER_UNREACHABLE', 'the node is gone');
   return {
@@ -33,7 +35,7 @@ export function openFetch(
         void look();
         responses
           .next()
-          .then(({ done, value }) => resolve(done === true ? null : (value as Buffer)))
+          .then(({ done, value }) => resolve(done === true ? null : (value as Response)))
           .catch((error: unknown) => reject(toRefusal(error)))
           .finally(() => {
             isWaiting = false;
