@@ -209,6 +209,7 @@ function writeOpenTask(writer: WireWriter, { id, messages, first, encoded, step 
     token,
     state: step?.sharedState,
     canPark: step !== null,
+    canReply: step?.canReply,
   });
   for (const message of encoded) bytesField(writer, MESSAGES_FIELD, message);
 }

@@ -1,4 +1,4 @@
-import type { Buffer } from 'node:buffer';
+import { Buffer } from 'node:buffer';
 import type { OpenStep } from '@seriatim/client/internal';
 import {
   type DecodedMessage,
@@ -14,8 +14,8 @@ import {
  * reason, the step might have some of the effects, so the task must fail.
  */
 export function applyEffects(effects: Effects, step: OpenStep | null): string | null {
-  const { state, clearsState, emits, timers } = effects;
-  if (!clearsState && state.length + emits.length + timers.length === 0) return null;
+  const { state, clearsState, emits, timers, replies } = effects;
+  if (!clearsState && state.length + emits.length + timers.length + replies.length === 0) return null;
   if (step === null) return 'the subscription has no steps';
   if (clearsState && state.length > 0) return 'state and clears_state are both set';
   try {
@@ -40,6 +40,8 @@ export function applyEffects(effects: Effects, step: OpenStep | null): string | 
         step.setTimer(name, { ...content, ...time }, {}, timestamp);
       }
     }
+    // A view would keep the whole request in memory, and the step counts only the value.
+    for (const { sequence, value } of replies) step.replyTo(sequence, Buffer.from(value));
     return null;
   } catch (error) {
     return (error as Error).message;

@@ -105,6 +105,7 @@ export class Api {
   /** Refuses new requests as SHUTTING_DOWN from now on; those under way go on. */
   close(): void {
     this.#isClosing = true;
+    this.calls.close();
   }
 
   /** True for the calls of {@link answer}. */

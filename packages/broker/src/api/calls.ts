@@ -107,8 +107,7 @@ export function callsOf(
     streams: {
       Fetch: (request, signal, responseBytesMax) =>
         serveFetch({ context, followers, request, signal, responseBytesMax }),
-      AwaitReplies: (request, signal, responseBytesMax) =>
-        replies.awaitReplies(request, signal, responseBytesMax),
+      AwaitReplies: (...all) => replies.awaitReplies(...all),
       ListRoutes: (request, signal) => listRoutes(context, request, signal),
       ListParkedGroups: (request, signal) => parkedGroups(context, request, signal, pageDeadline),
       WatchOverview: (_request, signal, _bytes, { identity }) => overviews.watch(identity, signal),

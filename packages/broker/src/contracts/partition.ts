@@ -4,6 +4,7 @@ import type { Changes, ChangesQuestion } from './changes.ts';
 import type { AppendAnswer, AppendBatch, Offset, TopicId, WriterOpening, WriterPosition } from './cluster.ts';
 import type { PartitionDispatch } from './consume.ts';
 import type { PartitionTimers, TimerFigures } from './partition-timers.ts';
+import type { ReplyQuestion, ReplySink } from './replies.ts';
 import type { FoundGroups, GroupPage } from './sleep.ts';
 import type { SleepDamage } from './sleep-damage.ts';
 import type { PartitionAdministration, SubscriptionId } from './subscription.ts';
@@ -73,6 +74,13 @@ export interface Partition {
    * the leader changes. Refuses with NOT_LEADER if the partition is closed.
    */
   changes(question: ChangesQuestion): Promise<Changes>;
+  /**
+   * Waits for the replies to messages, and wakes no group. `sink` can be called before it returns.
+   * The returned function ends the wait.
+   */
+  awaitReplies(question: ReplyQuestion, sink: ReplySink): () => void;
+  /** The replies that this replica keeps, and the memory that it needs for them. */
+  readonly replies: { readonly count: number; readonly memoryBytes: number };
   /** The last append to a group, as applied here; null if the group is not in memory. */
   group(name: string): GroupStatus | null;
   /** Groups that have a record here, without those that moved away. */

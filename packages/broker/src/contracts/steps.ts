@@ -1,6 +1,7 @@
 /** What the API and partitions need of each other for steps. See docs/internals/steps.md. */
-import type { ErrorCode, UnsentMessages } from '@seriatim/protocol';
+import type { ErrorCode, Reply, UnsentMessages } from '@seriatim/protocol';
 import type { TopicId } from './cluster.ts';
+import type { GroupRoute } from './move.ts';
 import type { WantedChange } from './timers.ts';
 
 /** An emit, or the timer changes of one step. */
@@ -21,6 +22,8 @@ export interface CheckedStep {
   readonly stored: Uint8Array | null;
   readonly sends: readonly Send[];
   readonly timers: readonly WantedChange[];
+  /** By rising sequence. Each names its message; none has the sequence 0. */
+  readonly replies?: readonly Reply[];
   /** The consumer keeps no list of its timers, so the broker must know who has set them. */
   readonly listsNoTimers: boolean;
   /** Why the effects are invalid; empty: they are valid. */
@@ -157,6 +160,11 @@ export interface PartitionSteps {
   stayState(question: StayQuestion, deadline: number): Promise<StayState | null>;
   /** Some committed states, maybe none. It wakes no group. Since feature level 9. */
   statePage(question: StatePageQuestion, deadline: number): Promise<StatePage>;
+  /**
+   * For each stay, why it is parked or paused; empty: it is neither. It wakes no group. Since
+   * feature level 9.
+   */
+  blockages(subscription: number, stays: readonly GroupRoute[], deadline: number): Promise<readonly string[]>;
   /** Ask the partition that explains the group. */
   groupOutbox(subscription: number, group: string, deadline: number): Promise<GroupOutbox>;
   /** The position up to which the subscription's outbox will never send anything again. */

@@ -47,6 +47,7 @@ const METHOD_NUMBERS: Readonly<Record<Method, number>> = {
   waiting: 80,
   recall: 81,
   statePage: 108,
+  blockages: 120,
 };
 const METHODS = Object.keys(METHOD_NUMBERS) as Method[];
 const ACTIONS: readonly Method[] = ['act', 'discardStay', 'deleteStay', 'discardDamaged'];

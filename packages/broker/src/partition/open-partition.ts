@@ -20,6 +20,7 @@ import type {
   StayStatus,
 } from '../contracts/partition.ts';
 import type { PartitionTimers, TimerFigures } from '../contracts/partition-timers.ts';
+import type { ReplyQuestion, ReplySink } from '../contracts/replies.ts';
 import type { FoundGroups, GroupPage } from '../contracts/sleep.ts';
 import type { SleepDamage } from '../contracts/sleep-damage.ts';
 import type { PartitionAdministration } from '../contracts/subscription.ts';
@@ -215,6 +216,9 @@ class LocalPartition implements OpenPartition {
   get lowWatermark(): Offset {
     return this.state.lowWatermark as Offset;
   }
+  get replies(): Partition['replies'] {
+    return this.state.replies;
+  }
   get hasOutbox(): boolean {
     return this.state.steps.outboxes.size > 0;
   }
@@ -267,6 +271,12 @@ class LocalPartition implements OpenPartition {
 
   changes(question: ChangesQuestion): Promise<Changes> {
     return this.#changes.changes(question);
+  }
+
+  awaitReplies(question: ReplyQuestion, sink: ReplySink): () => void {
+    if (this.#leader?.term.isConfirmed) return this.#leader.replyWaits.add(question, sink);
+    sink.lost();
+    return () => {};
   }
 
   group(name: string): GroupStatus | null {

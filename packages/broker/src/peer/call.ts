@@ -38,6 +38,8 @@ export const CALL_KINDS = {
   catchUp: 80,
   changes: 100,
   screenGroups: 112,
+  askReplies: 118,
+  tellReplies: 119,
 } as const;
 
 /** One kind of call, and how its request and its answer travel. */

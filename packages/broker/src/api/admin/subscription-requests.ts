@@ -200,7 +200,7 @@ export function subscriptionInfo(state: MetaView, subscription: SubscriptionView
 }
 
 /** The largest int64 that JavaScript has. The decoder rounds larger ones up to 2^63. */
-const TIMESTAMP_MAX = 2 ** 63 - 1_024;
+export const TIMESTAMP_MAX: number = 2 ** 63 - 1_024;
 
 /** Reads how a request wants to resolve a group. Throws as {@link replacementBytes} does. */
 export function resolutionOf(

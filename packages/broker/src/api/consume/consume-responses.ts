@@ -53,7 +53,7 @@ export class ConsumeResponses {
     this.#onRefused = onRefused;
   }
 
-  deliver(partition: number, delivery: Delivery, generationOffset: number): void {
+  deliver(partition: number, delivery: Delivery, generationOffset: number, canReply = false): void {
     const columns = {
       partition,
       runLengths: delivery.runLengths,
@@ -68,6 +68,7 @@ export class ConsumeResponses {
       stateRuns: delivery.stateRuns,
       states: delivery.states,
       timerKeeping: delivery.timerKeeping,
+      canReply,
       generation: delivery.generation + generationOffset,
       tokenEpoch: delivery.tokenEpoch,
       leaseMilliseconds: delivery.leaseMilliseconds,

@@ -156,7 +156,8 @@ export class ConsumeSession implements ConsumerStream {
 
   deliver(partition: number, delivery: Delivery): void {
     this.#counters.delivered += delivery.messages;
-    this.#responses.deliver(partition, delivery, this.#context.state.generationOffset ?? 0);
+    const canReply = this.#steps?.takesReplies === true;
+    this.#responses.deliver(partition, delivery, this.#context.state.generationOffset ?? 0, canReply);
   }
 
   settled(partition: number, row: number, refused: readonly number[], codes: readonly ErrorCode[]): void {
@@ -356,7 +357,8 @@ export class ConsumeSession implements ConsumerStream {
       const kind = kinds[row] as number;
       const partition = request.settlePartitions[row] as number;
       const reason = hasSettleReason(kind) ? (request.settleReasons[reasons++] ?? '') : null;
-      const step = kind === SETTLEMENT_KIND_ACK ? this.#steps?.check(request.steps[steps++]) : undefined;
+      const sequence = request.settleSequences[row] as number;
+      const step = kind === SETTLEMENT_KIND_ACK ? this.#steps?.check(request.steps[steps++], sequence) : undefined;
       const consumer = this.#consumers.get(partition);
       if (consumer === undefined || !consumer.isAttached) {
         this.#responses.answers.refuseNext('NOT_LEADER');
@@ -371,7 +373,7 @@ export class ConsumeSession implements ConsumerStream {
         kind,
         request.settleTokenEpochs[row] as number,
         request.settleTokenCounters[row] as number,
-        request.settleSequences[row] as number,
+        sequence,
         request.settleMilliseconds[row] as number,
         request.settleGroupMessages[row] ?? 0,
         reason,

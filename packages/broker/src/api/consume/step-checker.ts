@@ -6,7 +6,9 @@ import {
   GROUP_TIMERS_MAX,
   LIVE_TIMERS_MAX,
   MessageWalker,
+  REPLY_BYTES_MAX,
   RefusalError,
+  type Reply,
   STATE_BYTES_MAX,
   STEP_BYTES_MAX,
   STEP_SENDS_MAX,
@@ -19,10 +21,12 @@ import {
 import type { Caller } from '../../access/caller.ts';
 import type { CheckedStep, Send } from '../../contracts/steps.ts';
 import type { SubscriptionId, SubscriptionView } from '../../contracts/subscription.ts';
+import { REPLIES_LEVEL } from '../../meta/model.ts';
 import type { ApiContext } from '../context.ts';
 
 /** The most that a StoredState needs besides the application's state. */
 const TIMER_LIST_BYTES_MAX = LIVE_TIMERS_MAX * (TIMER_NAME_BYTES_MAX + 32);
+const NONE: readonly Reply[] = [];
 
 type Context = Pick<ApiContext, 'clock' | 'limits' | 'state'>;
 
@@ -55,8 +59,16 @@ export class StepChecker {
     this.#allowedTargets = emitsTo;
   }
 
-  /** Throws if the step or a right is missing, or if the subscription is deleted. */
-  check(step: Step | undefined): CheckedStep {
+  /** False below feature level 9, where no caller can wait and replies are left out. */
+  get takesReplies(): boolean {
+    return this.#context.state.featureLevel >= REPLIES_LEVEL;
+  }
+
+  /**
+   * `last` is the sequence that the step acknowledges. Throws if the step or a right is missing, or
+   * if the subscription is deleted.
+   */
+  check(step: Step | undefined, last: number): CheckedStep {
     const view = this.#context.state.subscriptionById(this.#subscription);
     if (view === undefined) throw new RefusalError('UNKNOWN_SUBSCRIPTION', 'the subscription was deleted');
     if (step === undefined)
@@ -67,7 +79,8 @@ export class StepChecker {
       const sends = effects === null ? [] : this.#sends(view, effects);
       const stored = effects && storedOf(effects);
       const timers = effects?.timers ?? [];
-      return { firstSequence, checksum, stored, sends, timers, listsNoTimers, problem: '' };
+      const replies = effects?.replies.length && this.takesReplies ? repliesOf(effects, firstSequence, last) : NONE;
+      return { firstSequence, checksum, stored, sends, timers, replies, listsNoTimers, problem: '' };
     } catch (error) {
       if (!(error instanceof RangeError || error instanceof RefusalError)) throw error;
       const problem = error.message;
@@ -75,12 +88,14 @@ export class StepChecker {
     }
   }
 
-  #sends(view: SubscriptionView, { emits, timers }: Effects): Send[] {
+  #sends(view: SubscriptionView, { emits, replies, timers }: Effects): Send[] {
     let bytes = 0;
     for (const { message } of emits) bytes += message?.length ?? 0;
     for (const { message } of timers) bytes += message?.length ?? 0;
     atMost(emits.length + timers.length, 'emits and timer changes', STEP_SENDS_MAX);
     atMost(bytes, 'bytes of messages', STEP_BYTES_MAX);
+    const withReplies = replies.reduce((sum, { value }) => sum + value.length, bytes);
+    atMost(withReplies, 'bytes of messages and replies', STEP_BYTES_MAX);
     const sends = emits.map((emit) => this.#emit(view, emit));
     if (timers.length > 0) this.#checkTimers(timers);
     if (emits.length + timers.length > 0)
@@ -124,6 +139,19 @@ function storedOf({ state: stored, clearsState }: Effects): Uint8Array | null {
   atMost(timers.length, 'listed timers', LIVE_TIMERS_MAX);
   atMost(stored.length - state.length, 'bytes in the list of timers', TIMER_LIST_BYTES_MAX);
   return stored;
+}
+
+function repliesOf(effects: Effects, first: number, last: number): Reply[] {
+  const replies = effects.replies
+    .map(({ sequence, value }) => ({ sequence: sequence || last, value }))
+    .sort((a, b) => a.sequence - b.sequence);
+  for (const [at, { sequence, value }] of replies.entries()) {
+    atMost(value.length, 'bytes in a reply', REPLY_BYTES_MAX);
+    if (sequence < first || sequence > last)
+      throw new RangeError(`a reply is to sequence ${sequence}, but the step has ${first} to ${last}`);
+    if (sequence === replies[at - 1]?.sequence) throw new RangeError(`two replies are to sequence ${sequence}`);
+  }
+  return replies;
 }
 
 function atMost(value: number, unit: string, limit: number): void {

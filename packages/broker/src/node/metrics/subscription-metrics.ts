@@ -5,7 +5,7 @@ import { by, counter, gauge, type PulledMetric, type Sample, type Series } from 
 
 /** The metrics of subscriptions and their consumers. */
 export function subscriptionMetrics(node: OpenNode): PulledMetric[] {
-  const { consumed, relay } = node.api;
+  const { calls, consumed, relay } = node.api;
   return [
     gauge(
       'seriatim_consume_records_read',
@@ -61,6 +61,18 @@ export function subscriptionMetrics(node: OpenNode): PulledMetric[] {
       'seriatim_outbox_stuck_groups',
       'Message groups that get no messages, because a send of them is stuck, in partitions led here.',
       bySubscription(node, ({ steps }) => steps?.stuckGroups),
+    ),
+    gauge('seriatim_replies', 'Replies that the replicas on this node keep.', () =>
+      [...node.partitions.all()].reduce((sum, { replies }) => sum + replies.count, 0),
+    ),
+    gauge('seriatim_reply_memory_bytes', 'Memory that the replicas on this node need for replies.', () =>
+      [...node.partitions.all()].reduce((sum, { replies }) => sum + replies.memoryBytes, 0),
+    ),
+    gauge('seriatim_waiting_callers', 'Receipts that wait for a reply at this node.', () => calls.waiting),
+    counter(
+      'seriatim_call_answers_total',
+      'Answers to waiting callers since the start. A reply has the code OK.',
+      by(['code'], () => [...calls.answered].map(([code, count]): Sample => [{ code }, count])),
     ),
     gauge('seriatim_consume_streams', "Consumers' streams that are open.", () => consumed.streams),
     gauge('seriatim_relayed_streams', 'Streams that this node relays to others.', () => relay.streams),

@@ -18,6 +18,8 @@ import { PartitionSubscriptions } from './dispatch/partition-subscriptions.ts';
 import { GroupExpiry } from './expiry/group-expiry.ts';
 import { GroupAdministration } from './operator/group-administration.ts';
 import { SubscriptionReports } from './operator/subscription-reports.ts';
+import { ReplyExpirer } from './replies/reply-expirer.ts';
+import { ReplyWaits } from './replies/reply-waits.ts';
 import { RetentionCheck } from './retention/retention-check.ts';
 import { StateCarrier } from './retention/state-carrier.ts';
 import type { RouteRemover } from './routes/route-remover.ts';
@@ -61,7 +63,9 @@ export class Leader {
   readonly outboxes: Outboxes;
   readonly idleGroups: IdleGroups;
   readonly reports: SubscriptionReports;
+  readonly replyWaits: ReplyWaits;
   readonly #options: LeaderOptions;
+  readonly #replyExpirer: ReplyExpirer;
   readonly #sleep: GroupSleep;
   readonly #opener: WriterOpener;
   readonly #cleaner: StepCleaner;
@@ -100,6 +104,9 @@ export class Leader {
     const retention = new RetentionCheck({ ...context, administration, carrier, subscriptions });
     this.reports = new SubscriptionReports({ ...context, retention, subscriptions });
 
+    this.replyWaits = new ReplyWaits({ ...context, subscriptions });
+    this.#replyExpirer = new ReplyExpirer(context);
+
     this.term = term;
     this.subscriptions = subscriptions;
     this.administration = administration;
@@ -111,6 +118,9 @@ export class Leader {
     term.onConfirmed(() => {
       const parts = [outboxes, appender, subscriptions, clearedTimers, firing, idleGroups, expiry, wakes];
       for (const part of parts) part.start();
+      // These come after the outboxes, which put each new entry into the cache.
+      this.replyWaits.start();
+      this.#replyExpirer.start();
       this.#startUpkeep();
     });
   }
@@ -134,6 +144,7 @@ export class Leader {
     const upkeep = (): void => {
       void this.retention.run();
       void this.#cleaner.round();
+      void this.#replyExpirer.round();
       void this.#timerCleaner.round();
       // The disk might have space again.
       this.subscriptions.wakeSteps();

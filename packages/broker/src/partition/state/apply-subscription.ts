@@ -6,6 +6,8 @@ import { decodeStanding, type Position, type Standing } from './subscription-com
 
 export function applyPosition(state: CommandTarget, position: Position, { index }: Entry): void {
   if (!state.subscriptions.applyPosition(position)) return;
+  // A reset keeps the replies, because a repeat must get the first one.
+  if (position.type === 'drop') state.replies.deleteSubscription(position.subscription);
   if (position.type === 'drop' || position.clearsState) {
     state.steps.tables.delete(position.subscription);
     const by = position.type === 'drop' ? 'deletion' : 'reset';
@@ -24,5 +26,6 @@ export function applySteps(state: CommandTarget, command: DecodedSteps, entry: E
   if (state.subscriptions.get(command.subscription)?.generation !== command.generation) return;
   applyStanding(state, decodeStanding(command.inner));
   state.steps.applyEffects(entry, command);
+  state.replies.add(command.subscription, entry.index, command.replies);
   state.listeners.notify((listener) => listener.stepped?.(entry, command));
 }

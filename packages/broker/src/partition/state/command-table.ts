@@ -34,6 +34,13 @@ import {
   decodeInstall,
   decodeSeal,
 } from './group-move.ts';
+import {
+  COMMAND_CARRY_REPLIES,
+  COMMAND_EXPIRE_REPLIES,
+  COMMAND_REPLIED_STEPS,
+  decodeReplyCopies,
+  decodeReplyExpiry,
+} from './replies/reply-command.ts';
 import { ShardFault } from './shard-fault.ts';
 import {
   COMMAND_LASTING_SLEEP,
@@ -216,6 +223,30 @@ export const COMMANDS: readonly CommandRow[] = [
     hasRecords: true,
     decode: ({ data }) => decodeSteps(data),
     apply: applySteps,
+  }),
+  row({
+    kind: COMMAND_REPLIED_STEPS,
+    name: 'repliedSteps',
+    level: 9,
+    hasRecords: true,
+    decode: ({ data }) => decodeSteps(data),
+    apply: applySteps,
+  }),
+  row({
+    kind: COMMAND_EXPIRE_REPLIES,
+    name: 'expireReplies',
+    level: 9,
+    hasRecords: false,
+    decode: ({ data }) => decodeReplyExpiry(data),
+    apply: (state, expiry) => state.replies.expire(expiry),
+  }),
+  row({
+    kind: COMMAND_CARRY_REPLIES,
+    name: 'carryReplies',
+    level: 9,
+    hasRecords: true,
+    decode: ({ data }) => decodeReplyCopies(data),
+    apply: (state, copies, { index }) => state.replies.carry(copies, index),
   }),
   row({
     kind: COMMAND_CARRY_STATES,

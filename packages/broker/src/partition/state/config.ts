@@ -28,6 +28,10 @@ export const defaultPartitionConfig = {
   scanBytesMax: 4_194_304,
   /** Readers that wait for new records at the same time. More are refused with OVERLOADED. */
   waitersMax: 100_000,
+  /** Receipts that wait for a reply at the same time. More get OVERLOADED. */
+  callersMax: 100_000,
+  /** Replies of all subscriptions. Beyond, the oldest ones expire early. */
+  repliesMax: 2_000_000,
   /** Sleep commands in one table of the index. A restart reads up to this many from the log. */
   indexTableCommandsMax: 256,
   /** Pending timers, and the bytes of their names and messages. Beyond: TOO_MANY_TIMERS. */

@@ -66,6 +66,7 @@ export function applyDeleteGroup(state: CommandTarget, deletion: StayDeletion, e
   }
   for (const { source, position } of marks)
     steps.marks.raise(source, group, position === ALL_SENDS_SO_FAR ? steps.lastPosition : position);
+  state.replies.deleteGroup(group, names.view(group), state.lowWatermark);
   timers.take(group);
   state.timersChanged(group);
 }

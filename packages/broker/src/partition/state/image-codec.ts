@@ -19,6 +19,7 @@
  * - since version 10: which records are deleted (DeletedRecords.write)
  * - since version 11: the lasting records of sleeping groups (SleepSummary.writeLasting)
  * - since version 12: v deleted records directly below the low watermark
+ * - since version 14: the replies (ReplyTable.image)
  *
  * Replicas with the same applied index write the same image. So its checksum is the hash of the
  * applied state.
@@ -35,9 +36,11 @@ import {
   FENCES_SECTION,
   LAST_REMOVED_SECTION,
   LASTING_SECTION,
+  REPLIES_SECTION,
   SLEEP_SECTION,
   type StateTables,
 } from './image-sections.ts';
+import { ReplyTable } from './replies/reply-table.ts';
 import { mustHold } from './shard-fault.ts';
 import { SleepSummary } from './sleep-summary.ts';
 import { StepsState } from './steps/steps-state.ts';
@@ -49,6 +52,7 @@ import { WriterFences } from './writer-fences.ts';
 const SECTIONS = [
   ...new Set([
     FENCES_SECTION,
+    REPLIES_SECTION,
     SLEEP_SECTION,
     DELETED_SECTION,
     LASTING_SECTION,
@@ -235,6 +239,7 @@ function* readItems(reader: ChunkReader, names: GroupNames): Generator<void, Ima
     records: new GroupRecords(names),
     deleted: new DeletedRecords(),
     fences: new WriterFences(),
+    replies: new ReplyTable(),
     subscriptions: new SubscriptionsState(),
     sleep: new SleepSummary(),
     timers: new TimerTable(names),

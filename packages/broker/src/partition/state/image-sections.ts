@@ -4,6 +4,7 @@ import { DeletedRecords } from './deleted-records.ts';
 import type { FormerGroups } from './former-groups.ts';
 import type { GroupNames } from './group-names.ts';
 import { GroupRecords } from './group-records.ts';
+import { ReplyTable } from './replies/reply-table.ts';
 import { SleepSummary } from './sleep-summary.ts';
 import type { StepsState } from './steps/steps-state.ts';
 import { ENDED_NAMES_SINCE } from './subscription-progress.ts';
@@ -20,6 +21,7 @@ export interface StateTables {
   fences: WriterFences;
   subscriptions: SubscriptionsState;
   sleep: SleepSummary;
+  replies: ReplyTable;
   timers: TimerTable;
   steps: StepsState;
 }
@@ -102,6 +104,16 @@ export const TIMERS_SECTION: ImageSection = {
     return write === null ? { versionMin: 0, write: writeNoTimers } : { versionMin: this.since, write };
   },
   read: ({ timers }, reader) => timers.read(reader),
+};
+
+export const REPLIES_SECTION: ImageSection = {
+  since: 14,
+  copy({ replies }) {
+    return { versionMin: replies.rows.end === 0 ? 0 : this.since, write: replies.image() };
+  },
+  *read(tables, reader) {
+    tables.replies = yield* ReplyTable.read(reader);
+  },
 };
 
 export const STEPS_SECTION: ImageSection = {

@@ -12,6 +12,7 @@ import { GroupNames } from './group-names.ts';
 import { GroupRecords } from './group-records.ts';
 import { readImage, writeImage } from './image-codec.ts';
 import { MemoryTail } from './memory-tail.ts';
+import { ReplyTable } from './replies/reply-table.ts';
 import { mustHold } from './shard-fault.ts';
 import { SleepSummary } from './sleep-summary.ts';
 import { type StateListener, StateListeners } from './state-listeners.ts';
@@ -46,6 +47,7 @@ export class PartitionState implements StateMachine, CommandTarget {
   records: GroupRecords;
   timers: TimerTable;
   steps: StepsState = new StepsState(this);
+  replies: ReplyTable = new ReplyTable();
   sleep: SleepSummary = new SleepSummary();
   /** Groups that moved away. Their names are not found in {@link names}. */
   former: FormerGroups = new FormerGroups();

@@ -57,6 +57,11 @@ export class EarlierPartitions {
     return this.#waiting.has(key);
   }
 
+  /** True if all earlier stays of the group are known to be settled. */
+  hasPassed(key: GroupKey): boolean {
+    return this.#passed.has(key);
+  }
+
   /** Call it when a group has ended, because a new group can get the same key. */
   forget(key: GroupKey): void {
     this.#passed.delete(key);

@@ -24,6 +24,7 @@ import type { GroupPositions } from './group-positions.ts';
 import type { GroupQueues } from './group-queues.ts';
 import type { Lease } from './lease.ts';
 import type { LeaseHolder } from './lease-holder.ts';
+import { storedReplies } from './step-replies.ts';
 import type { TimerTurns } from './timers/timer-turns.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
 
@@ -245,7 +246,7 @@ export class Settlements {
     }
     const needsGroup = key === UNGROUPED_KEY && (Boolean(stored?.length) || step.timers.length > 0);
     if (problem === '' && !needsGroup) {
-      progress.effects.add(key, stored, sends);
+      progress.effects.add(key, stored, sends, storedReplies(this.#options, lease, step));
       timers.list.change(key, changes);
       return true;
     }

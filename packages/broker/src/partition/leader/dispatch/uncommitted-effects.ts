@@ -2,6 +2,7 @@ import { crc32 } from '@seriatim/bytes';
 import type { Fate } from '@seriatim/multiraft';
 import type { Send } from '../../../contracts/steps.ts';
 import { type GroupKey, groupOfKey, keyOfGroup } from '../../state/group-key.ts';
+import type { StoredReply } from '../../state/replies/reply-command.ts';
 import { sourceName } from '../../state/steps/forward-marks.ts';
 import {
   COMMAND_BYTES,
@@ -14,6 +15,7 @@ import type { DispatchContext } from './dispatch-context.ts';
 
 /** About what a value or a send takes in a command besides its bytes and its group's name. */
 const ITEM_BYTES = 16;
+const NO_REPLIES: readonly StoredReply[] = [];
 
 export type UncommittedEffectsOptions = Pick<
   DispatchContext,
@@ -25,12 +27,16 @@ type Proposal = ReturnType<DispatchContext['term']['propose']>;
 interface Unproposed {
   value: StateValue | null;
   readonly sends: GroupSend[];
+  /** Null: none, as in most steps. */
+  replies: StoredReply[] | null;
   bytes: number;
 }
 
 /** The effects that a dispatcher has accepted, until the commands with their rows are applied. */
 export class UncommittedEffects {
   unproposedBytes = 0;
+  /** A caller may wait for each of these. */
+  unproposedReplies = 0;
   readonly #options: UncommittedEffectsOptions;
   /** Names this dispatcher in its sends. */
   readonly source: string;
@@ -64,10 +70,15 @@ export class UncommittedEffects {
   }
 
   /** The caller must also mark the group's row as changed. `stored` is null to keep the state. */
-  add(key: GroupKey, stored: Uint8Array | null, sends: readonly Send[]): void {
-    if (stored === null && sends.length === 0) return;
+  add(
+    key: GroupKey,
+    stored: Uint8Array | null,
+    sends: readonly Send[],
+    replies: readonly StoredReply[] = NO_REPLIES,
+  ): void {
+    if (stored === null && sends.length + replies.length === 0) return;
     const known = this.#unproposed.get(key);
-    const effects = known ?? { value: null, sends: [], bytes: ITEM_BYTES };
+    const effects = known ?? { value: null, sends: [], replies: null, bytes: ITEM_BYTES };
     if (known === undefined) this.#unproposed.set(key, effects);
     else this.unproposedBytes -= known.bytes;
     if (stored !== null) {
@@ -80,6 +91,12 @@ export class UncommittedEffects {
       effects.sends.push({ key, topic, group, isTimers, bytes });
       effects.bytes += bytes.length + group.length + ITEM_BYTES;
     }
+    for (const reply of replies) {
+      effects.replies ??= [];
+      effects.replies.push(reply);
+      effects.bytes += reply.value.length + reply.name.length + ITEM_BYTES;
+    }
+    this.unproposedReplies += replies.length;
     this.unproposedBytes += effects.bytes;
   }
 
@@ -99,7 +116,10 @@ export class UncommittedEffects {
     const result = this.#propose(inner, all, settle);
     if (result.type === 'refused') return result;
     for (const key of keys) this.#unproposed.delete(key);
-    for (const { bytes } of all) this.unproposedBytes -= bytes;
+    for (const { bytes, replies } of all) {
+      this.unproposedBytes -= bytes;
+      this.unproposedReplies -= replies?.length ?? 0;
+    }
     return result;
   }
 
@@ -113,7 +133,7 @@ export class UncommittedEffects {
   ): Proposal {
     const value = stored && { group: groupOfKey(key), replaces: 0, stored };
     const sends = timerSends.map((send) => ({ ...send, key, group: this.#options.state.nameOf(key) }));
-    const result = this.#propose(inner, [{ value, sends, bytes: stored?.length ?? 0 }], settle);
+    const result = this.#propose(inner, [{ value, sends, replies: null, bytes: stored?.length ?? 0 }], settle);
     if (result.type === 'accepted' && value !== null) this.#values.set(key, value);
     return result;
   }
@@ -122,13 +142,16 @@ export class UncommittedEffects {
     const { id: subscription, generation } = this.#options.applied;
     const values: StateValue[] = [];
     const sends: GroupSend[] = [];
+    const replies: StoredReply[] = [];
     let bytes = 0;
     for (const effects of all) {
       if (effects.value !== null) values.push(effects.value);
       for (const send of effects.sends) sends.push(send);
+      for (const reply of effects.replies ?? NO_REPLIES) replies.push(reply);
       bytes += effects.bytes;
     }
-    const data = encodeSteps({ subscription, generation, inner, values, source: this.source }, sends, bytes);
+    const command = { subscription, generation, inner, values, source: this.source, replies };
+    const data = encodeSteps(command, sends, bytes);
     return this.#options.term.propose(data, (fate) => {
       for (const value of fate.type === 'applied' ? values : [])
         if (this.#values.get(keyOfGroup(value.group)) === value) this.#values.delete(keyOfGroup(value.group));

@@ -91,6 +91,11 @@ export class UncommittedProgress {
     return this.#flights.length > 0;
   }
 
+  /** A caller waits for a reply, so replies are collected only behind a command in flight. */
+  get #isUrgent(): boolean {
+    return this.effects.unproposedReplies > 0 && this.#flights.length === 0;
+  }
+
   get takesEffects(): boolean {
     return this.effects.unproposedBytes < this.#options.limits.effectBytesMax;
   }
@@ -130,7 +135,8 @@ export class UncommittedProgress {
    */
   answerLater(consumer: Settler): void {
     this.#unanswered.add(consumer);
-    this.#schedule();
+    if (this.#isUrgent) this.#flushSoon();
+    else this.#schedule();
   }
 
   /** Adopts a row and the totals from a proposed command that is not a progress command. */
@@ -325,5 +331,6 @@ export class UncommittedProgress {
     this.commandApplied.notify();
     // Changes without a timer have waited because too many commands were in flight.
     if (this.#wait === null && (this.#changed || this.#unanswered.size > 0)) this.flush();
+    else if (this.#isUrgent) this.#flushSoon();
   }
 }

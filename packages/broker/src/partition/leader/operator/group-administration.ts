@@ -77,6 +77,7 @@ import { type PartitionSubscriptions, unknown } from '../dispatch/partition-subs
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { LaterStays, type LaterStaysOptions, staySizes } from '../moves/later-stays.ts';
 import { remainderOf } from '../moves/remainders.ts';
+import { blockageOf } from '../replies/reply-verdict.ts';
 import { type AwakeCountOptions, countAwake } from '../sleep/awake-count.ts';
 import { groupMemory } from '../sleep/group-memory.ts';
 import { type MovedStatesOptions, stateOfStay, stayState } from '../steps/moved-states.ts';
@@ -418,6 +419,18 @@ export class GroupAdministration implements PartitionAdministration {
 
   statePage(question: StatePageQuestion, deadline: number): Promise<StatePage> {
     return this.#by(deadline, () => statePage(this.#options, question, deadline));
+  }
+
+  blockages(subscription: number, stays: readonly GroupRoute[], deadline: number): Promise<readonly string[]> {
+    const { state } = this.#options;
+    return this.#by(deadline, async () => {
+      const progress = state.subscriptions.get(subscription);
+      // A parked or paused stay does not sleep.
+      return stays.map(({ group, routeEpoch }) => {
+        const stay = groupAt(state, Buffer.from(group, 'utf8'), routeEpoch);
+        return progress === undefined || stay < 0 ? '' : blockageOf(progress, keyOfGroup(stay));
+      });
+    });
   }
 
   groupOutbox(subscription: number, group: string, deadline: number): Promise<GroupOutbox> {

@@ -122,7 +122,8 @@ export function untilOf(dispatcher: SubscriptionDispatcher, key: GroupKey, state
   }
 }
 
-function nextOf(dispatcher: SubscriptionDispatcher, state: number): string {
+/** What happens next to a group in this state, for people. */
+export function nextOf(dispatcher: SubscriptionDispatcher, state: number): string {
   const consumers = dispatcher.consumers.length;
   const { hindrance } = dispatcher.letters;
   switch (state) {

@@ -178,7 +178,7 @@ export class RetentionCheck {
     // A preview must also count the messages that go a few minutes later.
     const young = change === undefined ? this.#youngFrom(segments) : Number.POSITIVE_INFINITY;
     // Otherwise the copies of live states would push out messages that have just arrived.
-    const liveBytes = state.steps.stateBytes + state.sleep.lasting.sums.copyBytes;
+    const liveBytes = state.steps.stateBytes + state.replies.bytes + state.sleep.lasting.sums.copyBytes;
     const retentionBytes = limits.retentionBytes && limits.retentionBytes + liveBytes;
     return decideRetention(
       segments,

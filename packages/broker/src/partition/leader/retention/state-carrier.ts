@@ -9,6 +9,7 @@ import {
   type StateValue,
   VALUE_BYTES,
 } from '../../state/steps/step-command.ts';
+import { carryReplies } from '../replies/reply-carrier.ts';
 import type { GroupSleep } from '../sleep/group-sleep.ts';
 import type { IdleGroups } from '../sleep/idle-groups.ts';
 import type { Outboxes } from '../steps/outboxes.ts';
@@ -27,8 +28,8 @@ export interface StateCarrierOptions extends Pick<LeaderContext, 'diskHasReserve
 }
 
 /**
- * Keeps retention away from states, unsent messages and lasting records, and copies old ones
- * forward. A sleeping group wakes for that, and then sleeps again with a new record.
+ * Keeps retention away from states, replies, unsent messages and lasting records, and copies old
+ * ones forward. A sleeping group wakes for that, and then sleeps again with a new record.
  */
 export class StateCarrier {
   readonly #options: StateCarrierOptions;
@@ -40,9 +41,9 @@ export class StateCarrier {
 
   /** Lowers retention's first index to the start of the oldest segment that steps need. */
   firstKept(segments: readonly SegmentView[], wanted: number): number {
-    const { sleep, steps } = this.#options.state;
+    const { replies, sleep, steps } = this.#options.state;
     let first = Math.min(wanted, steps.firstOutboxIndex, sleep.lasting.first('firstIndex'));
-    for (const table of steps.tables.values()) {
+    for (const table of [...steps.tables.values(), replies]) {
       table.eachBefore(first, (index) => {
         first = Math.min(first, index);
       });
@@ -61,7 +62,8 @@ export class StateCarrier {
     const end = this.#worthwhileEnd(segments.slice(0, -1).filter(({ lastIndex }) => lastIndex < limit));
     if (end === 0) return;
     this.#isCarrying = true;
-    await Promise.all([this.#carryGroups(end), outboxes.carryBefore(end), this.#carrySleeping(end)]);
+    const replies = carryReplies(this.#options, end).catch(asRefusal);
+    await Promise.all([this.#carryGroups(end), outboxes.carryBefore(end), this.#carrySleeping(end), replies]);
     this.#isCarrying = false;
   }
 
@@ -107,6 +109,7 @@ export class StateCarrier {
       live[at] = (live[at] ?? 0) + length + VALUE_BYTES;
     };
     for (const table of state.steps.tables.values()) table.eachBefore(after, add);
+    state.replies.eachBefore(after, add);
     for (const { entries } of state.steps.outboxes.values())
       for (const { index, bytes } of entries) if (index < after) add(index, bytes);
     for (const { firstIndex, copyBytes } of state.sleep.lasting.before('firstIndex', after))

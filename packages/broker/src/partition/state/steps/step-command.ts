@@ -15,8 +15,15 @@ import { Buffer } from 'node:buffer';
 import { ByteReader, type ByteWriter } from '@seriatim/bytes';
 import type { TopicId } from '../../../contracts/cluster.ts';
 import type { ForwardedPosition, Send } from '../../../contracts/steps.ts';
-import { beginCommand } from '../command.ts';
+import { beginCommand, commandKind } from '../command.ts';
 import type { GroupKey, GroupNumber } from '../group-key.ts';
+import {
+  COMMAND_REPLIED_STEPS,
+  type PlacedReply,
+  readReply,
+  type StoredReply,
+  writeReply,
+} from '../replies/reply-command.ts';
 
 /** Kind: a subscription's progress with its effects. */
 export const COMMAND_STEPS = 16;
@@ -38,6 +45,7 @@ export const COMMAND_BYTES: number = 64 * 1024;
 /** More than a state takes in a command besides its own bytes. */
 export const VALUE_BYTES = 32;
 export const NO_STATE: Uint8Array = new Uint8Array(0);
+const NO_REPLIES: readonly PlacedReply[] = [];
 
 export interface StateValue {
   readonly group: GroupNumber;
@@ -57,9 +65,12 @@ export interface StepsCommand {
   readonly inner: Uint8Array;
   readonly values: readonly StateValue[];
   readonly source: string;
+  /** With any, the command has the kind 32. See reply-command.ts. */
+  readonly replies?: readonly StoredReply[];
 }
 
 export interface DecodedSteps extends StepsCommand {
+  readonly replies: readonly PlacedReply[];
   /** How many sends follow in `rest`. */
   readonly sends: number;
   readonly rest: ByteReader;
@@ -72,7 +83,11 @@ export interface ValuesCommand {
 }
 
 export function encodeSteps(command: StepsCommand, sends: readonly GroupSend[], bytes: number): Uint8Array {
-  const writer = beginCommand(COMMAND_STEPS, 128 + command.inner.length + bytes);
+  const { replies = NO_REPLIES } = command;
+  const kind = replies.length > 0 ? COMMAND_REPLIED_STEPS : COMMAND_STEPS;
+  const writer = beginCommand(kind, 128 + command.inner.length + bytes);
+  if (replies.length > 0) writer.varint(replies.length);
+  for (const reply of replies) writeReply(writer, reply);
   writer.varint(command.subscription).varint(command.generation).delimited(command.inner);
   writeValues(writer, command.values).string(command.source).varint(sends.length);
   for (const send of sends) writeSend(writer, send);
@@ -86,7 +101,9 @@ export function writeSend(writer: ByteWriter, { key, topic, group, isTimers, byt
 /** All bytes are views of `data`. The reader `rest` is at the first send. */
 export function decodeSteps(data: Uint8Array): DecodedSteps {
   const rest = new ByteReader(Buffer.from(data.buffer, data.byteOffset, data.length), 2);
+  const hasReplies = commandKind(data) === COMMAND_REPLIED_STEPS;
   return {
+    replies: hasReplies ? Array.from({ length: rest.count() }, () => readReply(rest)) : NO_REPLIES,
     subscription: rest.varint(),
     generation: rest.varint(),
     inner: rest.delimited(),

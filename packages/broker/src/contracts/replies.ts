@@ -1,0 +1,34 @@
+/** What the API and partitions need of each other for calls. See docs/internals/replies.md. */
+import type { CallAnswer, CallReceipt, ErrorCode } from '@seriatim/protocol';
+import type { SubscriptionId } from './subscription.ts';
+
+/** Names a message within its partition. It comes from a client, so it may be wrong. */
+export type MessagePlace = Omit<CallReceipt, 'partition'>;
+
+/** Asks a partition's leader for the replies of one subscription. */
+export interface ReplyQuestion {
+  readonly subscription: SubscriptionId;
+  readonly messages: readonly MessagePlace[];
+  /** After this time, the leader answers DEADLINE. */
+  readonly milliseconds: number;
+}
+
+/** Gets the answers to one question. Its methods may run while an entry is being applied. */
+export interface ReplySink {
+  /** Called at most once for each place in `messages`. */
+  answer(place: number, answer: CallAnswer): void;
+  /** No further answer comes, because the node does not lead. Ask the next leader. */
+  lost(): void;
+}
+
+const NO_BYTES = new Uint8Array(0);
+
+/** The answer that is a reply. */
+export const replied = (reply: Uint8Array): CallAnswer => ({ reply, code: '', message: '' });
+
+/** The answer that says why there is no reply. */
+export const unreplied = (code: ErrorCode, message: string): CallAnswer => ({
+  reply: NO_BYTES,
+  code,
+  message,
+});

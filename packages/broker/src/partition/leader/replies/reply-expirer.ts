@@ -1,0 +1,101 @@
+import { idWindowOf } from '@seriatim/protocol';
+import { isFuture, timeAgo, timerStart } from '../../../contracts/node-time.ts';
+import { encodeReplyExpiry } from '../../state/replies/reply-command.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
+import { asRefusal, succeeds } from '../term/refusals.ts';
+
+/** Rows that one command removes. That takes about a millisecond. */
+const ROWS_AT_ONCE = 8_192;
+/** A window has up to this many stamps. So a reply stays longer by that part of it. */
+const STAMPS_PER_WINDOW = 32;
+/** At the limit, this part of the replies leaves. */
+const FREED_PART = 1 / 16;
+const CATCH_UP_MILLISECONDS = 2_000;
+
+export type ReplyExpirerOptions = Pick<
+  LeaderContext,
+  'catchUp' | 'clock' | 'clockTrusted' | 'config' | 'settings' | 'state' | 'term'
+>;
+
+/** Removes the replies whose window is over, and the oldest ones beyond the limit. */
+export class ReplyExpirer {
+  readonly #options: ReplyExpirerOptions;
+  #isRunning = false;
+
+  constructor(options: ReplyExpirerOptions) {
+    this.#options = options;
+  }
+
+  /** Call it when the term is confirmed. */
+  start(): void {
+    const { config, state, term } = this.#options;
+    term.listen({
+      stepped: () => {
+        if (state.replies.count > config.repliesMax && !this.#isRunning) term.soon(() => void this.round());
+      },
+    });
+  }
+
+  /** Call it regularly. A later round repeats what fails. */
+  async round(): Promise<void> {
+    const { config, state } = this.#options;
+    if (this.#isRunning || state.replies.count === 0) return;
+    this.#isRunning = true;
+    await (state.replies.count > config.repliesMax ? this.#makeRoom() : this.#expire()).catch(asRefusal);
+    this.#isRunning = false;
+  }
+
+  async #expire(): Promise<void> {
+    const { catchUp, clock, state, term } = this.#options;
+    const time = this.#nextStamp();
+    if (time > 0) await term.commit(encodeReplyExpiry({ time, end: 0, renewed: [] }));
+    if (this.#dueEnd() === 0) return;
+    // This node may have missed a longer window.
+    if (!(await succeeds(catchUp(clock.now() + CATCH_UP_MILLISECONDS)))) return;
+    const end = this.#dueEnd();
+    while (state.replies.rows.first < end) await this.#remove(end, true);
+  }
+
+  /** Replies whose ids live go last: only if the limit can't be kept otherwise. */
+  async #makeRoom(): Promise<void> {
+    const { config, state } = this.#options;
+    const { rows } = state.replies;
+    const wanted = Math.floor(config.repliesMax * (1 - FREED_PART));
+    const { end } = rows;
+    while (rows.first < Math.min(end, rows.end - wanted)) await this.#remove(Math.min(end, rows.end - wanted), true);
+    if (rows.first < end || state.replies.count <= config.repliesMax) return;
+    const forcedEnd = rows.end - wanted;
+    while (rows.first < forcedEnd) await this.#remove(forcedEnd, false);
+  }
+
+  /** Removes some of the rows below `wantedEnd`. */
+  #remove(wantedEnd: number, sparesIds: boolean): Promise<void> {
+    const { state, term } = this.#options;
+    const { rows } = state.replies;
+    const end = Math.min(wantedEnd, rows.first + ROWS_AT_ONCE);
+    const renewed: number[] = [];
+    for (let row = rows.first; sparesIds && row < end; row++) {
+      const { group, index, offset } = rows.get(row);
+      if (index > 0 && state.ids.mayBeRepeated(group, offset)) renewed.push(row);
+    }
+    return term.commit(encodeReplyExpiry({ time: 0, end, renewed }));
+  }
+
+  /** The time for the replies that have none; 0: it is too early, or the clocks disagree. */
+  #nextStamp(): number {
+    const { clock, clockTrusted, settings, state } = this.#options;
+    const { rows, stamps } = state.replies;
+    const now = clockTrusted() ? Math.ceil(timerStart(clock) ?? 0) : 0;
+    const last = stamps.at(-1);
+    if (last === undefined || isFuture(clock, last.time)) return now;
+    return last.end < rows.end && now > last.time + idWindowOf(settings()) / STAMPS_PER_WINDOW ? now : 0;
+  }
+
+  /** The window of the rows below this number is over. */
+  #dueEnd(): number {
+    const { clock, clockTrusted, settings, state } = this.#options;
+    if (!clockTrusted()) return 0;
+    const since = timeAgo(clock, idWindowOf(settings()));
+    return state.replies.stamps.findLast(({ time }) => time < since)?.end ?? 0;
+  }
+}

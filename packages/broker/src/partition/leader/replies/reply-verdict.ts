@@ -1,0 +1,79 @@
+/** Says why a stored message has no reply. It reads nothing, and wakes no group. */
+import type { CallAnswer } from '@seriatim/protocol';
+import { unreplied } from '../../../contracts/replies.ts';
+import { type GroupKey, NO_KEY } from '../../state/group-key.ts';
+import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
+import { FLAG_BEHIND, FLAG_PARKED, FLAG_PAUSED, NO_ROW } from '../../state/subscription-rows.ts';
+import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
+import { nextOf } from '../operator/group-explanation.ts';
+import { stateOf } from '../operator/group-standing.ts';
+
+const STORED = 'The message is stored, and will still be handled.';
+const OR_EXPIRED = ", or its reply has expired after the topic's idWindow";
+
+/** A message without a reply. `key` is NO_KEY if retention has removed it, and its group is gone. */
+export interface Unanswered {
+  readonly key: GroupKey;
+  readonly offset: number;
+}
+
+/** Null: a reply can still come without an operator. Only committed progress counts. */
+export function verdictOf(dispatcher: SubscriptionDispatcher, message: Unanswered): CallAnswer | null {
+  const { applied, state } = dispatcher;
+  const { key, offset } = message;
+  const { generation, paused, ready } = dispatcher.settings();
+  // A reset is under way, and may deliver the message again.
+  if (!ready || generation !== applied.generation) return null;
+  const orExpired = offset < state.replies.expiredBelow ? OR_EXPIRED : '';
+  if (key !== NO_KEY && state.deleted.covers(message))
+    return unreplied('NO_REPLY', 'the message was deleted with its group, and so was any reply');
+  if (offset < state.lowWatermark && !mayBeInHand(dispatcher, message))
+    return unreplied('NO_REPLY', `retention has removed the message. It got no reply${orExpired}`);
+  if (offset < firstUnsettled(applied, key)) {
+    const how = 'its step gave none, or it was skipped, discarded or sent to the dead-letter topic';
+    return unreplied('NO_REPLY', `the message is settled, and has no reply: ${how}${orExpired}`);
+  }
+  const blockage = blockageOf(applied, key) || (paused ? 'the subscription is paused' : '');
+  return blockage === '' ? null : blocked(blockage);
+}
+
+export const blocked = (blockage: string): CallAnswer => unreplied('GROUP_BLOCKED', `${blockage}. ${STORED}`);
+
+/** Why only an operator can let the group continue; empty: it is neither parked nor paused. */
+export function blockageOf({ rows }: SubscriptionProgress, key: GroupKey): string {
+  const flags = rows.flagsOf(key);
+  if ((flags & (FLAG_PARKED | FLAG_PAUSED)) === 0) return '';
+  const reason = rows.details.get(key)?.reason ?? '';
+  const state = (flags & FLAG_PARKED) !== 0 ? 'parked' : 'paused';
+  return reason === '' ? `the group is ${state}` : `the group is ${state}: ${reason}`;
+}
+
+/** The answer when the time is over. It has the sentence of ExplainGroup. */
+export function overdue(dispatcher: SubscriptionDispatcher, key: GroupKey, isStuck: boolean): CallAnswer {
+  const { rows } = dispatcher.progress;
+  const row = { ...NO_ROW, flags: rows.flagsOf(key), settled: Number.NEGATIVE_INFINITY };
+  const next = isStuck
+    ? 'The group gets no further message until the targets accept its unsent messages.'
+    : nextOf(dispatcher, stateOf(dispatcher, key, row));
+  const reason = rows.details.get(key)?.reason ?? '';
+  const why = reason === '' ? '' : ` Last reason: ${reason}`;
+  return unreplied('DEADLINE', `no reply came in time. ${STORED} About its group: ${next}${why}`);
+}
+
+/** The subscription has committed the settlement of the group's messages below this offset. */
+export function firstUnsettled({ floor, rows }: SubscriptionProgress, key: GroupKey): number {
+  const row = rows.find(key);
+  if (row < 0) return floor;
+  // The floor does not wait for a group that is behind.
+  return (rows.flags(row) & FLAG_BEHIND) !== 0 ? rows.next(row) : Math.max(floor, rows.next(row));
+}
+
+/** True if a consumer may have got the message before retention removed it. */
+function mayBeInHand(dispatcher: SubscriptionDispatcher, { key, offset }: Unanswered): boolean {
+  const { applied, groups, progress, recovery, window } = dispatcher;
+  if (offset < firstUnsettled(applied, key)) return false;
+  const isHeld = (groups.active.get(key)?.lease ?? null) !== null || recovery.waitsUntil(key) > 0;
+  const row = progress.rows.find(key);
+  const isAcknowledged = row < 0 ? window.floor > offset : progress.rows.next(row) > offset;
+  return isHeld || isAcknowledged;
+}

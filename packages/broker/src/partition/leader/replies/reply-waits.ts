@@ -1,0 +1,254 @@
+import { type CallAnswer, ERRORS } from '@seriatim/protocol';
+import {
+  type MessagePlace,
+  type ReplyQuestion,
+  type ReplySink,
+  replied,
+  unreplied,
+} from '../../../contracts/replies.ts';
+import type { SubscriptionId } from '../../../contracts/subscription.ts';
+import { replyIn, type StoredReply } from '../../state/replies/reply-command.ts';
+import type { PartitionSubscriptions } from '../dispatch/partition-subscriptions.ts';
+import type { Outboxes } from '../steps/outboxes.ts';
+import type { StepEntries } from '../steps/step-entries.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
+import { asRefusal, succeeds } from '../term/refusals.ts';
+import { EarlierBlockages, type MovedCaller } from './earlier-blockages.ts';
+import { type FoundStay, findLast, findMessage, isReplyTo, type MessageFinderOptions } from './message-finder.ts';
+import { blocked, overdue, verdictOf } from './reply-verdict.ts';
+
+/** The pause between two reviews. It grows with the callers, so that reviews cost little. */
+const REVIEW_MILLISECONDS_MIN = 20;
+const CALLERS_PER_MILLISECOND = 100;
+/** Callers for whom the leader reads a message or a reply at the same time. */
+const READS_AT_ONCE = 8;
+
+const WRONG_RECEIPT = unreplied(
+  'INVALID_REQUEST',
+  'the receipt names no stored message of its group; use the receipt of a send to this topic, unchanged. A restore can also have undone the send',
+);
+const NOT_CHECKED = unreplied(
+  'DEADLINE',
+  'the partition has not found the message or its reply in time; wait again',
+);
+
+export interface ReplyWaitsOptions
+  extends Pick<LeaderContext, 'clock' | 'config' | 'definitions' | 'movesOf' | 'term'>,
+    MessageFinderOptions {
+  readonly entries: StepEntries;
+  readonly outboxes: Pick<Outboxes, 'isStuck'>;
+  readonly subscriptions: Pick<PartitionSubscriptions, 'dispatcher'>;
+}
+
+/** One receipt that waits for its answer. */
+interface Waiter {
+  readonly subscription: SubscriptionId;
+  readonly message: MessagePlace;
+  readonly place: number;
+  readonly asking: Asking;
+  /** Undefined: the receipt is not checked yet. Null: it is wrong. */
+  stay: FoundStay | null | undefined;
+  /** True from the moment when it is queued for a read until that read has ended. */
+  isReading: boolean;
+}
+
+/** A question that has waiters. */
+interface Asking {
+  readonly sink: ReplySink;
+  readonly waiters: Set<Waiter>;
+  cancelTimer: () => void;
+}
+
+/**
+ * The callers that wait at this leader. A reply reaches its callers while its entry is applied.
+ * All other answers come from a regular review, so appends and progress do no work for callers.
+ */
+export class ReplyWaits {
+  readonly #options: ReplyWaitsOptions;
+  readonly #earlier: EarlierBlockages;
+  readonly #askings = new Set<Asking>();
+  readonly #byOffset = new Map<number, Set<Waiter>>();
+  readonly #toRead = new Set<Waiter>();
+  #count = 0;
+  #reads = 0;
+  #isReviewing = false;
+
+  constructor(options: ReplyWaitsOptions) {
+    this.#options = options;
+    this.#earlier = new EarlierBlockages(options);
+    options.term.onEnd(() => {
+      for (const asking of this.#askings) {
+        this.#cancel(asking);
+        asking.sink.lost();
+      }
+    });
+  }
+
+  /** Call it when the term is confirmed. */
+  start(): void {
+    this.#options.term.listen({
+      stepped: (_entry, { subscription, replies }) => {
+        for (const { offset } of this.#count === 0 ? [] : replies) {
+          for (const waiter of this.#byOffset.get(offset) ?? [])
+            if (waiter.subscription === subscription) this.#answerByTable(waiter);
+        }
+      },
+    });
+  }
+
+  /** See Partition.awaitReplies. The term must be confirmed. */
+  add({ subscription, messages, milliseconds }: ReplyQuestion, sink: ReplySink): () => void {
+    const { config, term } = this.#options;
+    const asking: Asking = { sink, waiters: new Set(), cancelTimer: () => {} };
+    for (const [place, message] of messages.entries()) {
+      const waiter: Waiter = { subscription, message, place, asking, stay: undefined, isReading: false };
+      asking.waiters.add(waiter);
+      this.#byOffset.set(message.offset, (this.#byOffset.get(message.offset) ?? new Set()).add(waiter));
+      this.#count++;
+      this.#answerByTable(waiter);
+      if (this.#count > config.callersMax) this.#answer(waiter, tooMany(config.callersMax));
+    }
+    if (asking.waiters.size === 0) return asking.cancelTimer;
+    this.#askings.add(asking);
+    asking.cancelTimer = term.after(milliseconds, () => this.#timeOut(asking));
+    this.#planReview();
+    return () => this.#cancel(asking);
+  }
+
+  /** Answers the waiter if its message has a reply, or queues it for the read of that reply. */
+  #answerByTable(waiter: Waiter): void {
+    const { entries, state } = this.#options;
+    const row = state.replies.find(waiter.subscription, waiter.message.offset);
+    if (row === undefined) return;
+    const entry = entries.cached(row.index);
+    if (entry === undefined) this.#queueRead(waiter);
+    else this.#answerWith(waiter, replyIn(entry, row.start));
+  }
+
+  #answerWith(waiter: Waiter, reply: StoredReply): void {
+    this.#answer(waiter, isReplyTo(reply, waiter.message) ? replied(reply.value) : WRONG_RECEIPT);
+  }
+
+  #queueRead(waiter: Waiter): void {
+    if (waiter.isReading) return;
+    waiter.isReading = true;
+    this.#toRead.add(waiter);
+    if (this.#reads < READS_AT_ONCE) void this.#readQueued();
+  }
+
+  async #readQueued(): Promise<void> {
+    this.#reads++;
+    for (const waiter of this.#toRead) {
+      this.#toRead.delete(waiter);
+      const failure = await this.#read(waiter).catch(asRefusal);
+      waiter.isReading = false;
+      // After any other failure, the next review queues the waiter again.
+      if (failure && !ERRORS[failure.code].retryable)
+        this.#answer(waiter, unreplied(failure.code, failure.message));
+    }
+    this.#reads--;
+  }
+
+  /** Reads the reply if there is one, and otherwise the message. */
+  async #read(waiter: Waiter): Promise<undefined> {
+    const { entries, state } = this.#options;
+    const find = () => state.replies.find(waiter.subscription, waiter.message.offset);
+    const row = find();
+    if (row === undefined) {
+      waiter.stay = await findMessage(this.#options, waiter.message);
+      return;
+    }
+    const entry = await entries.read(row.index);
+    // The group may have been deleted during the read.
+    if (find() !== undefined) this.#answerWith(waiter, replyIn(entry, row.start));
+  }
+
+  #planReview(): void {
+    if (this.#isReviewing || this.#count === 0) return;
+    this.#isReviewing = true;
+    const milliseconds = Math.max(REVIEW_MILLISECONDS_MIN, Math.ceil(this.#count / CALLERS_PER_MILLISECOND));
+    this.#options.term.after(milliseconds, async () => {
+      await this.#review();
+      this.#isReviewing = false;
+      this.#planReview();
+    });
+  }
+
+  async #review(): Promise<void> {
+    const { subscriptions, term } = this.#options;
+    const decided: Waiter[] = [];
+    const moved: (MovedCaller & { readonly waiter: Waiter })[] = [];
+    for (const { waiters } of this.#askings) {
+      for (const waiter of waiters) {
+        if (this.#verdict(waiter) !== null) decided.push(waiter);
+        const { subscription, message, stay } = waiter;
+        if (!stay?.earlier.length || subscriptions.dispatcher(subscription)?.earlier.hasPassed(stay.key)) continue;
+        moved.push({ waiter, subscription, group: message.group, earlier: stay.earlier });
+      }
+    }
+    this.#earlier.ask(moved, ({ waiter }, blockage) => {
+      // Only a waiter with a reply has a read after its receipt was checked.
+      if (!waiter.isReading) this.#answer(waiter, blocked(blockage));
+    });
+    // A newer leader may have the message, or its reply.
+    if (decided.length === 0 || !(await succeeds(term.confirm()))) return;
+    for (const waiter of decided) {
+      const verdict = this.#verdict(waiter);
+      if (verdict !== null) this.#answer(waiter, verdict);
+    }
+  }
+
+  /** The answer of a waiter that needs no longer wait. Starts the read that a decision needs. */
+  #verdict(waiter: Waiter): CallAnswer | null {
+    const { definitions, state, subscriptions } = this.#options;
+    const { subscription, message } = waiter;
+    if (definitions.wasDeleted(subscription))
+      return unreplied('UNKNOWN_SUBSCRIPTION', 'the subscription was deleted, and its replies with it');
+    if (waiter.stay === undefined) waiter.stay = findLast(state, message);
+    if (waiter.stay === undefined || state.replies.find(subscription, message.offset) !== undefined) {
+      this.#queueRead(waiter);
+      return null;
+    }
+    if (waiter.stay === null) return WRONG_RECEIPT;
+    const dispatcher = subscriptions.dispatcher(subscription);
+    return dispatcher === undefined ? null : verdictOf(dispatcher, { key: waiter.stay.key, offset: message.offset });
+  }
+
+  #timeOut({ waiters }: Asking): void {
+    const { outboxes, subscriptions, term } = this.#options;
+    for (const waiter of waiters) {
+      const verdict = this.#verdict(waiter);
+      const { subscription, stay } = waiter;
+      const dispatcher = subscriptions.dispatcher(subscription);
+      if (verdict !== null) this.#answer(waiter, term.leadsForSure() ? verdict : NOT_CHECKED);
+      else if (!stay || waiter.isReading || dispatcher === undefined) this.#answer(waiter, NOT_CHECKED);
+      else this.#answer(waiter, overdue(dispatcher, stay.key, outboxes.isStuck(subscription, stay.key)));
+    }
+  }
+
+  /** Does nothing for a waiter that has its answer, or was cancelled. */
+  #answer(waiter: Waiter, answer: CallAnswer): void {
+    if (this.#remove(waiter)) waiter.asking.sink.answer(waiter.place, answer);
+  }
+
+  #cancel({ waiters }: Asking): void {
+    for (const waiter of waiters) this.#remove(waiter);
+  }
+
+  #remove(waiter: Waiter): boolean {
+    const { asking, message } = waiter;
+    if (!asking.waiters.delete(waiter)) return false;
+    const others = this.#byOffset.get(message.offset);
+    others?.delete(waiter);
+    if (others?.size === 0) this.#byOffset.delete(message.offset);
+    this.#toRead.delete(waiter);
+    this.#count--;
+    if (asking.waiters.size > 0) return true;
+    asking.cancelTimer();
+    this.#askings.delete(asking);
+    return true;
+  }
+}
+
+const tooMany = (limit: number): CallAnswer =>
+  unreplied('OVERLOADED', `${limit} callers wait at this partition, which is the limit; wait again later`);
