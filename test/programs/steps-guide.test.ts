@@ -1,34 +1,12 @@
 /** The programs of docs/guides/steps.md, saved and run as the page says. */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { Program } from '../recipes/program.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { repository } from '../support/source-files.ts';
+import { save } from './saved-guide.ts';
 
 const page = readFileSync(join(repository, 'docs/guides/steps.md'), 'utf8');
-
-function save(text: string, endpoints: readonly string[] = []) {
-  const project = mkdtempSync(join(tmpdir(), 'seriatim-steps-guide-'));
-  onTestFinished(() => rmSync(project, { recursive: true }));
-  mkdirSync(join(project, 'node_modules'));
-  symlinkSync(repository, join(project, 'node_modules/seriatim'));
-  symlinkSync(join(repository, 'node_modules/zod'), join(project, 'node_modules/zod'));
-  for (const [, name = '', code = ''] of text.matchAll(/^```js\n\/\/ (\S+)\n(.*?)^```$/gms))
-    writeFileSync(join(project, name), code);
-  const start = (name: string, variables = {}): Program => {
-    const program = Program.node(join(project, name), { ...variables, SERIATIM_ENDPOINTS: endpoints.join() });
-    onTestFinished(() => program.signal('SIGKILL'));
-    return program;
-  };
-  const run = async (name: string): Promise<string> => {
-    const program = start(name);
-    expect(await program.ended, program.stdout + program.stderr).toBe(0);
-    return program.stdout;
-  };
-  return { start, run };
-}
 
 it('passes its own test', async () => {
   expect(await save(page).run('ledger.test.mjs')).toContain('pass 1');

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { Command, CommanderError, Help, InvalidArgumentError } from 'commander';
 import { noticeSilence } from './commands/silence-notice.ts';
 import { addLegacyOptions } from './legacy.ts';
-import { type CommonOptions, UsageError } from './options/usage.ts';
+import { type CommonOptions, ExitError, UsageError } from './options/usage.ts';
 import { errorText } from './output/error-text.ts';
 import { BrokenPipe, note, type Terminal } from './output/terminal.ts';
 import { addAccessCommands } from './syntax/access-syntax.ts';
@@ -28,7 +28,7 @@ const READING: readonly string[] =
     ' ',
   );
 
-/** Runs one command. Resolves with the exit code: 0 done, 1 failed, 2 wrong usage. */
+/** Runs one command. Resolves with the exit code: 0 done, 1 failed, 2 wrong usage, or its own. */
 export async function run(argv: readonly string[], terminal: Terminal): Promise<number> {
   let code = DONE;
   let command = '';
@@ -53,6 +53,10 @@ export async function run(argv: readonly string[], terminal: Terminal): Promise<
     if (error instanceof InvalidArgumentError || error instanceof UsageError) {
       note(terminal, `error: ${error.message}`);
       return WRONG_USAGE;
+    }
+    if (error instanceof ExitError) {
+      note(terminal, error.message);
+      return error.exitCode;
     }
     if (error instanceof CommanderError) return error.exitCode === 0 ? DONE : WRONG_USAGE;
     note(terminal, errorText(error, !READING.includes(command)));

@@ -5,6 +5,16 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 /** Wrong usage that commander does not detect. The exit code is 2. */
 export class UsageError extends Error {}
 
+/** A failure with an exit code of its own. */
+export class ExitError extends Error {
+  readonly exitCode: number;
+
+  constructor(message: string, exitCode: number) {
+    super(message);
+    this.exitCode = exitCode;
+  }
+}
+
 /** Options that every command has. */
 export interface CommonOptions {
   readonly endpoints: readonly string[];

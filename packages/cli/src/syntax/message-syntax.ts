@@ -17,7 +17,12 @@ headers if the message has any. With consume it also has attempt and token.
 Headers are a list of {"name", "value"} in their order. If a key or value is not
 UTF-8, the line has keyBase64 or valueBase64 instead.`;
 
-/** Adds `produce`, `read`, `consume` and `bench`. */
+const CALL_EXITS = `
+Exit codes: 0: the reply is on stdout. 1: the message is not stored, or that is
+not known. 2: wrong usage. 3: it is stored, and has no reply yet. 4: it is
+settled, and has no reply.`;
+
+/** Adds `produce`, `call`, `read`, `consume` and `bench`. */
 export function addMessageCommands(line: CommandLine): void {
   const { root, leaf, run } = line;
   leaf(root, 'produce <topic>', 'Send a message, or each record of a file as a message.')
@@ -51,6 +56,13 @@ export function addMessageCommands(line: CommandLine): void {
       new Option('--quoting <kind>', 'none: a quote in CSV or TSV is plain text').choices(['double', 'none']),
     )
     .action(run(() => import('../commands/produce-command.ts'), 'produce'));
+  leaf(root, 'call <topic> <subscription>', 'Send a message, and print the reply of its step.')
+    .addHelpText('after', CALL_EXITS)
+    .requiredOption('--group <group>', 'message group of the message')
+    .requiredOption('--value <text>', 'content of the message')
+    .option('--key <text>', 'key of the message')
+    .option('--id <id>', 'a repeat with this id stores nothing, and prints the first reply')
+    .action(run(() => import('../commands/call-command.ts'), 'call'));
   leaf(root, 'read <topic>', 'Print stored messages as NDJSON.')
     .addHelpText('after', LINES)
     .option('--partition <n>', 'only this partition', wholeNumber(0))

@@ -10,10 +10,10 @@ import {
   object,
   optional,
   orDigits,
+  text,
   wholeNumber,
 } from '../contracts/arguments.ts';
 import { unreadable } from '../contracts/message-input.ts';
-import { nameText } from '../contracts/request-checks.ts';
 import { meansId, type SendId, sendId } from '../contracts/send-id.ts';
 import type { CallReceipt } from './call-error.ts';
 import { SharedSignal } from './shared-signal.ts';
@@ -76,7 +76,7 @@ export function readCallOptions(given: unknown, further: readonly FurtherOption[
 /** It also takes the receipt of a send, together with the group. */
 export const callReceipt: Check<CallReceipt> = nested<CallReceipt>(
   {
-    group: nameText,
+    group: text,
     partition: wholeNumber(0, 0xffff_ffff),
     offset: wholeNumber(),
     sequence: wholeNumber(1),

@@ -32,6 +32,16 @@ const place = { topic, name: 's' };
 const group = { ...place, group: 'g' };
 const message = () => ({ group: 'g', ...content() });
 const groupOptions = () => ({ ...call(), expectedSequence: 1 });
+const withoutSteps = (given: PublicCall['given']): PublicCall => refused('INVALID_SUBSCRIPTION', given);
+const receipt = () => ({ group: 'g', partition: 0, offset: 0, sequence: 1, routeEpoch: 1 });
+const TYPED_CALLING = {
+  call: withoutSteps(() => ({
+    subscription: 's',
+    message: { ...message(), value: { value: 1 } },
+    options: { ...call(), id: 'pay-17', schema: SCHEMA },
+  })),
+  reply: withoutSteps(() => ({ subscription: 's', receipt: receipt(), options: { ...call(), schema: SCHEMA } })),
+};
 const topicSettings = () => ({
   partitions: 2,
   retentionMs: 1e9,
@@ -143,6 +153,8 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
         return { topic, group: 'g', key, value, options: groupOptions() };
       },
       sendMessageGroupBatch: () => ({ topic, group: 'g', messages: [content()], options: groupOptions() }),
+      call: withoutSteps(() => ({ topic, subscription: 's', message: message(), options: { ...call(), id: 'pay-17' } })),
+      reply: withoutSteps(() => ({ topic, subscription: 's', receipt: receipt(), options: call() })),
       schedule: () => ({ topic, timer: { ...message(), name: 'n', at: Date.now() + 1e9 }, options: call() }),
       cancelTimer: () => ({ topic, timer: { group: 'g', name: 'n' }, options: groupOptions() }),
       resumeGroup: now(() => ({ topic, group: 'g' })),
@@ -167,6 +179,7 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
       createSubscription: () => ({ name: 'new', settings: { ...subscriptionSettings(), start: 'latest' } }),
       producer: now(() => ({ config: producerConfig() })),
       consumer: now(() => ({ options: consuming() })),
+      ...TYPED_CALLING,
       read: () => ({ options: reading() }),
       state: refused('INVALID_SUBSCRIPTION', () => ({ name: 's', group: 'g' })),
       states: refused('INVALID_SUBSCRIPTION', () => ({
@@ -182,6 +195,7 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
       send: () => ({ message: { ...message(), value: { value: 1 } }, options: groupOptions() }),
       'send with an id': () => ({ message: { ...message(), value: { value: 1 } }, options: { id: 'pay-17' } }),
       'send of a list': () => ({ messages: [{ ...message(), value: { value: 1 } }], options: call() }),
+      ...TYPED_CALLING,
       positions: () => ({ groups: ['g'], options: limit() }),
       schedule: () => ({ timer: { ...message(), value: { value: 1 }, after: 1e9 }, options: call() }),
       cancelTimer: () => ({ timer: { group: 'g', name: 'n' }, options: call() }),

@@ -32,6 +32,8 @@ export function setUpSteps(fake = setUp(1)) {
   const failures: string[] = [];
   let stream: ConsumeListener | undefined;
   let sequence = 1;
+  /** Further fields of each delivery. */
+  const delivery: { canReply?: boolean } = {};
   const say = (response: Response, body: Buffer[] = []) =>
     stream?.response(encodeConsumeResponse(response, body));
   transport.consume = (_address, listener) => {
@@ -58,6 +60,7 @@ export function setUpSteps(fake = setUp(1)) {
     ...fake,
     requests,
     failures,
+    delivery,
     say,
     watched,
     consumer: (options = {}) =>
@@ -77,6 +80,7 @@ export function setUpSteps(fake = setUp(1)) {
       say(
         {
           ...run,
+          ...delivery,
           tokenEpoch: 1,
           leaseMilliseconds: 30_000,
           ...(state && { stateRuns: [0], states: [state] }),

@@ -1,0 +1,62 @@
+import { Buffer, isUtf8 } from 'node:buffer';
+import { randomUUID } from 'node:crypto';
+import { CallError, OrderedProducer, SeriatimError } from '@seriatim/client';
+import { clusterOf } from '../options/clients.ts';
+import { ExitError, type TopicOptions, UsageError } from '../options/usage.ts';
+import { errorText } from '../output/error-text.ts';
+import { type Terminal, write, writeJson } from '../output/terminal.ts';
+import { commandText, quoted, safe } from '../output/text.ts';
+
+/** Options of `call`. */
+export interface CallCommandOptions extends TopicOptions {
+  readonly subscription: string;
+  readonly group: string;
+  readonly value: string;
+  readonly key?: string;
+  readonly id?: string;
+}
+
+const NEWLINE = Buffer.from('\n');
+const EXIT_FAILED = 1;
+const EXIT_NO_REPLY_YET = 3;
+const EXIT_SETTLED_WITHOUT_REPLY = 4;
+
+/** `call`. It prints the reply and a line break, or one line of JSON. */
+export async function call(terminal: Terminal, options: CallCommandOptions): Promise<void> {
+  // With an id of its own, the command can say how to repeat it.
+  const { topic, subscription, group, value, key, id = randomUUID(), timeout: timeoutMilliseconds } = options;
+  if (id === '') throw new UsageError('--id is empty; leave it out for a new call');
+  const producer = new OrderedProducer({ ...clusterOf(options), timeoutMilliseconds });
+  const stop = new AbortController();
+  const stopListening = terminal.onInterrupt?.(() => stop.abort());
+  let reply: Buffer;
+  try {
+    reply = await producer.call(topic, subscription, { group, value, key }, { id, signal: stop.signal });
+  } catch (error) {
+    if (options.json && error instanceof CallError) {
+      const { code, message, stored, receipt } = error;
+      await writeJson(terminal, { id, stored, receipt, code, message });
+    }
+    throw explained(error, { ...options, id });
+  } finally {
+    stopListening?.();
+    producer.abort();
+  }
+  const content = isUtf8(reply) ? { reply: reply.toString() } : { replyBase64: reply.toString('base64') };
+  if (options.json) await writeJson(terminal, { id, ...content });
+  else if (terminal.stdout.isTTY !== true) await write(terminal.stdout, Buffer.concat([reply, NEWLINE]));
+  else await write(terminal.stdout, `${reply.toString().split('\n').map(safe).join('\n')}\n`);
+}
+
+function explained(error: unknown, options: CallCommandOptions & { readonly id: string }): unknown {
+  const { topic, subscription, group, id } = options;
+  const repeat = `repeat the command with --id${id.startsWith('-') ? '=' : ' '}${quoted(id)}`;
+  if (error instanceof CallError) {
+    const text = `error: ${error.code}: ${error.message}`;
+    if (error.code === 'NO_REPLY') return new ExitError(text, EXIT_SETTLED_WITHOUT_REPLY);
+    const explain = commandText('group explain', [topic, subscription, group]);
+    return new ExitError(`${text}\nTo wait again, ${repeat}\nTo see the group: ${explain}`, EXIT_NO_REPLY_YET);
+  }
+  if (!(error instanceof SeriatimError) || error.outcome !== 'unknown') return error;
+  return new ExitError(`${errorText(error, false)}\nThe message may be stored. To store it once, ${repeat}`, EXIT_FAILED);
+}

@@ -1,0 +1,77 @@
+import { Buffer } from 'node:buffer';
+import { Server, ServerCredentials, type ServerWritableStream } from '@grpc/grpc-js';
+import {
+  type AwaitRepliesRequest,
+  brokerService,
+  encodeOrderedProduceResponse,
+  MESSAGE_STATUS_STORED,
+  REQUEST_TYPES,
+  RefusalError,
+  subscriptionsService,
+  unaryHandler,
+} from '@seriatim/protocol';
+import { expect, it, onTestFinished } from 'vitest';
+import { run } from '../../src/program.ts';
+import { Sink } from '../sink.ts';
+
+/** What the node answers, by the group. */
+const ANSWERS: Readonly<Record<string, object>> = {
+  text: { reply: Buffer.from('paid\u001b[2J') },
+  bytes: { reply: Buffer.from([255]) },
+  parked: { code: 'GROUP_BLOCKED', message: 'the group is parked' },
+  silent: { code: 'NO_REPLY', message: 'its step gave no reply' },
+};
+
+async function seriatim(line: string, isTTY = false) {
+  const server = new Server();
+  onTestFinished(() => server.forceShutdown());
+  server.addService(brokerService, {
+    GetCapabilities: unaryHandler(async () => ({ requestTypes: Object.values(REQUEST_TYPES) })),
+    DescribeCluster: unaryHandler(async () => ({ clusterId: 'fake' })),
+    InitProducer: unaryHandler(async () => ({ producerId: 1, epoch: 1 })),
+    OrderedProduce: unaryHandler(async () =>
+      encodeOrderedProduceResponse({ statuses: [MESSAGE_STATUS_STORED], partitions: [2], offsets: [5], sequences: [3] }),
+    ),
+  });
+  server.addService(subscriptionsService, {
+    GetState: unaryHandler(async ({ name }: { name: string }) => {
+      if (name !== 's') throw new RefusalError('UNKNOWN_SUBSCRIPTION', 'no such subscription');
+      return {};
+    }),
+    AwaitReplies(stream: ServerWritableStream<AwaitRepliesRequest, unknown>) {
+      stream.write({ places: [0], answers: [ANSWERS[stream.request.receipts[0]?.group ?? '']] });
+      stream.end();
+    },
+  });
+  const port = await new Promise<number>((resolve) =>
+    server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (_error, bound) => resolve(bound)),
+  );
+  const [stdout, stderr] = [Object.assign(new Sink(), { isTTY }), new Sink()];
+  const env = { SERIATIM_ENDPOINTS: `127.0.0.1:${port}` };
+  const code = await run(line.split(' '), { stdout, stderr, env });
+  return { code, out: stdout.text, err: stderr.text };
+}
+
+it('prints the reply as it is, but keeps control characters from a terminal', async () => {
+  const line = 'call t s --value 1 --group text';
+  expect(await seriatim(line)).toEqual({ code: 0, out: 'paid\u001b[2J\n', err: '' });
+  expect((await seriatim(line, true)).out).toBe('paid\\u001b[2J\n');
+});
+
+it('prints the id and the reply as JSON', async () => {
+  const { out } = await seriatim('call t s --value 1 --group bytes --id a --json');
+  expect(JSON.parse(out)).toEqual({ id: 'a', replyBase64: '/w==' });
+});
+
+it('says with its exit code what became of the message', async () => {
+  const parked = await seriatim('call t s --value 1 --group parked --id a --json');
+  expect(parked.code).toBe(3);
+  expect(parked.err).toContain('GROUP_BLOCKED: message 3 of group "parked" is stored: the group is parked');
+  expect(parked.err).toContain('repeat the command with --id a');
+  expect(JSON.parse(parked.out)).toMatchObject({ code: 'GROUP_BLOCKED', stored: true, receipt: { offset: 5 } });
+  expect((await seriatim('call t s --value 1 --group silent')).code).toBe(4);
+  const unknown = await seriatim('call t other --value 1 --group text');
+  expect(unknown).toMatchObject({ code: 1, err: expect.stringContaining('Nothing was changed') });
+  expect((await seriatim('call t s --group text')).code).toBe(2);
+  expect((await seriatim('call t s --value 1 --group text --id=')).code).toBe(2);
+});
