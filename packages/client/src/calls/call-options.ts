@@ -30,7 +30,7 @@ export interface ReplyOptions {
 
 /** Options of `call`. */
 export interface MessageCallOptions extends ReplyOptions {
-  /** A repeat with this id stores nothing, and gets the first reply. Default: a new id each time. */
+  /** A repeat with this id stores nothing, and gets the first reply. Default: a new id. */
   readonly id?: SendId;
 }
 

@@ -56,7 +56,8 @@ export interface LineListener {
  *
  * Slow replies keep their streams open. The line can't cancel streams to merge them, because HTTP/2
  * servers drop a client that cancels many. Instead, a crowded line opens fewer streams, with more
- * receipts and a shorter time. So it has about 100 streams at most, and one more for each 1,024 waits.
+ * receipts and a shorter time. So it has about 100 streams at most, and one more for each 1,024
+ * waits.
  */
 export class ReplyLine {
   readonly #cluster: ClusterConnection;
@@ -66,7 +67,7 @@ export class ReplyLine {
   readonly #streams = new Set<IncomingStream<AwaitRepliesResponse>>();
   /** Waits for the next request. While there are any, a flush is scheduled. */
   #queued: ReplyWait[] = [];
-  /** Waits whose request gave no reply. While there are any, the end of their pause is scheduled. */
+  /** Waits whose request gave no reply. While there are any, the pause's end is scheduled. */
   #paused: ReplyWait[] = [];
   #cancelFlush: () => void = () => {};
   #cancelPause: () => void = () => {};
@@ -205,7 +206,7 @@ export class ReplyLine {
   }
 }
 
-/** The node explains a missing reply only at the end of a request. So that is the first deadline. */
+/** The node explains a missing reply only when a request ends, so it must end at this deadline. */
 function firstDeadline(waits: readonly ReplyWait[]): number {
   const deadlines = waits.map(({ order }) => order.deadline);
   const near = Math.min(...deadlines) + SAME_DEADLINE_MILLISECONDS;

@@ -106,8 +106,8 @@ export interface SendOrder {
   /** The group's last sequence that the caller expects; only with one group. Undefined: any. */
   readonly expectedSequence?: number | undefined;
   /**
-   * True for the send of a `call`. If it fails, the messages that wait behind it fail too, but later
-   * ones go on. Nobody could resume the group in a server that only makes calls.
+   * True for the send of a `call`. If it fails, the messages that wait behind it fail too, but
+   * later ones go on. Nobody could resume the group in a server that only makes calls.
    */
   readonly neverHalts?: boolean | undefined;
   /** The id of the whole call; only with one group. */
