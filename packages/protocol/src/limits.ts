@@ -34,6 +34,8 @@ export const DEFAULT_LIMITS: ProduceLimits = Object.freeze({
  */
 export const GRPC_MESSAGE_BYTES_MAX: number = 8 * 1024 * 1024;
 
+/** Maximum UTF-8 bytes of the id of a send. */
+export const SEND_ID_BYTES_MAX = 256;
 /** Maximum UTF-8 bytes of a producer's name. The minimum is 1. */
 export const PRODUCER_NAME_BYTES_MAX = 256;
 /** Maximum bytes of `OpenWriterRequest.instance`. */

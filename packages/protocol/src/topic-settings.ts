@@ -45,13 +45,20 @@ export const TOPIC_SETTINGS = {
     max: 1,
     help: '1: timers do not fire; 0: they fire when they are due',
   },
+  idWindowMs: {
+    default: 600_000,
+    option: '--id-window <time>',
+    help: 'time for which the id of a send and the reply to a call are remembered; 0: 10m',
+  },
 } as const;
 
-type FirstSettings = { readonly [Name in Exclude<keyof typeof TOPIC_SETTINGS, 'holdTimers'>]: number };
+type LaterSetting = 'holdTimers' | 'idWindowMs';
+type FirstSettings = { readonly [Name in Exclude<keyof typeof TOPIC_SETTINGS, LaterSetting>]: number };
 
 /** A setting that came after the first release is optional, so that older programs compile. */
 export interface TopicSettings extends FirstSettings {
   readonly holdTimers?: number;
+  readonly idWindowMs?: number;
 }
 
 /** Makes an object with all settings; `settingOf` gives each value, or none for the default. */
@@ -63,3 +70,7 @@ export function topicSettings(settingOf: (name: keyof TopicSettings) => number |
 
 /** The settings of a topic that was created without any. */
 export const DEFAULT_TOPIC_SETTINGS: TopicSettings = topicSettings((name) => TOPIC_SETTINGS[name].default);
+
+/** Milliseconds for which a topic remembers ids and replies. */
+export const idWindowOf = ({ idWindowMs }: Pick<TopicSettings, 'idWindowMs'>): number =>
+  idWindowMs || TOPIC_SETTINGS.idWindowMs.default;

@@ -4,7 +4,7 @@
  * 2. a JSON document with everything but routes, cut into chunks;
  * 3. the chunks of each topic's route table, in the order of the document's topics.
  */
-import { topicSettings } from '@seriatim/protocol';
+import { TOPIC_SETTINGS, topicSettings } from '@seriatim/protocol';
 import type { Index } from '@seriatim/raft';
 import { checkVersion, MetaFormatError, parseJson, toJson } from '../runtime/json.ts';
 import { AccessTable } from './access-table.ts';
@@ -111,10 +111,11 @@ function documentOf(tables: MetaTables, applied: Index) {
     access: tables.access.document(),
     repairs: [...tables.repairs.values()],
     nodes: [...nodes.values()],
-    // Without held timers, the image equals that of a node from before this setting.
-    topics: [...topics.values()].map(({ holdTimers, ...rest }) => ({
+    // With their defaults, the image equals that of a node from before these settings.
+    topics: [...topics.values()].map(({ holdTimers, idWindowMs, ...rest }) => ({
       ...rest,
       holdTimers: holdTimers || undefined,
+      idWindowMs: idWindowMs === TOPIC_SETTINGS.idWindowMs.default ? undefined : idWindowMs,
     })),
     // Absent below feature level 9.
     sendingTopics: tables.sendingTopics.size === 0 ? undefined : [...tables.sendingTopics.values()],

@@ -74,6 +74,8 @@ export const WAITING_GROUPS_LEVEL = 9;
 export const FOLLOWING_LEVEL = 9;
 /** The topic of a new SQS queue gets an id that differs between clusters. */
 export const QUEUE_IDS_LEVEL = 9;
+/** Sends have ids, topics have `idWindowMs`, and receipts have route epochs. */
+export const IDS_LEVEL = 9;
 /** Most partitions of one topic. */
 export const PARTITIONS_MAX = 1024;
 /** Partitions of a topic for which none are asked. */

@@ -9,7 +9,7 @@
  */
 import { type Buffer, isUtf8 } from 'node:buffer';
 import type { TimerChange } from '../generated/api.ts';
-import { DEFAULT_LIMITS, type ProduceLimits } from '../limits.ts';
+import { DEFAULT_LIMITS, type ProduceLimits, SEND_ID_BYTES_MAX } from '../limits.ts';
 import { TIMER_HEADERS_MAX } from '../timers.ts';
 import { checkTimerValues, walkTimer } from './timer-walker.ts';
 import { WalkCursor } from './walk-cursor.ts';
@@ -38,7 +38,7 @@ export interface WalkedMessages {
 /** A checked OrderedProduceRequest. Every message has a group. */
 export interface WalkedOrderedProduce extends WalkedMessages {
   readonly topic: string;
-  /** 0: not idempotent; then there are no runs. */
+  /** 0: not idempotent; then there are runs only with ids. */
   readonly producerId: number;
   readonly producerEpoch: number;
   /**
@@ -46,10 +46,12 @@ export interface WalkedOrderedProduce extends WalkedMessages {
    * the same group.
    */
   readonly runLengths: readonly number[];
-  /** Producer's sequence of each run's first message, from 1. */
+  /** Producer's sequence of each run's first message, from 1. Empty without a producer. */
   readonly runSequences: readonly number[];
   /** Empty, or one value per run: the group sequence that its first message must get; 0: any. */
   readonly runExpectedSequences: readonly number[];
+  /** Left out, or start and end of each run's id. They are equal for a run without an id. */
+  readonly runIdBounds?: readonly number[] | undefined;
   /** Left out if there are none. The router checks that they fit the messages. */
   readonly timers?: readonly TimerChange[] | undefined;
   /** For each timer change, how many messages precede it in the request. */
@@ -70,7 +72,7 @@ const TAG_FIELD_5 = 0x2a;
 const TAG_TIMESTAMP = 0x20;
 const TAG_MESSAGES = 0x7a;
 
-const ORDERED_PRODUCE_FIELDS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 15];
+const ORDERED_PRODUCE_FIELDS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 15];
 const PRODUCE_FIELDS: readonly number[] = [1, 2, 15];
 const MESSAGE_FIELDS: readonly number[] = [1, 2, 3, 4, 5];
 const HEADER_FIELDS: readonly number[] = [1, 2];
@@ -108,6 +110,7 @@ export class MessageWalker {
     let topic = '';
     let timers: TimerChange[] | undefined;
     let timerPlaces: number[] | undefined;
+    let runIdBounds: number[] | undefined;
     let producerId = 0;
     let producerEpoch = 0;
     let seen = 0;
@@ -140,6 +143,9 @@ export class MessageWalker {
         timerPlaces ??= [];
         timerPlaces.push(this.#count);
         timers.push(this.#timer(bytes, timers.length));
+      } else if (tag === 0x42) {
+        runIdBounds ??= [];
+        this.#runId(bytes, runIdBounds);
       } else throw at.unexpected(start, ORDERED_PRODUCE_FIELDS);
     }
     // Field by field: spreading objects costs more than walking a small request.
@@ -157,6 +163,7 @@ export class MessageWalker {
       runLengths,
       runSequences,
       runExpectedSequences,
+      runIdBounds,
       timers,
       timerPlaces,
     };
@@ -274,6 +281,20 @@ export class MessageWalker {
     at.position = position;
   }
 
+  #runId(bytes: Buffer, bounds: number[]): void {
+    const at = this.#at;
+    const run = bounds.length / 2;
+    const limit = this.#limits.requestMessagesMax;
+    if (run === limit) throw at.fail('too many run_ids, at least', limit + 1, limit, 'BATCH_TOO_LARGE');
+    const length = at.length(at.position);
+    const start = at.position;
+    at.position += length;
+    if (length > SEND_ID_BYTES_MAX) throw at.fail(`id ${run} has too many bytes`, length, SEND_ID_BYTES_MAX);
+    if (at.position > bytes.length) throw at.cut();
+    if (!isText(bytes, start, at.position)) throw at.fail(`id ${run} is not UTF-8`);
+    bounds.push(start, at.position);
+  }
+
   #timer(bytes: Buffer, index: number): TimerChange {
     const at = this.#at;
     const limit = this.#limits.requestMessagesMax;
@@ -358,13 +379,8 @@ export class MessageWalker {
     if (length > limit) {
       throw this.#at.fail('the message group has too many bytes', length, limit, 'INVALID_GROUP');
     }
-    // Most names are ASCII, and this loop checks them faster than isUtf8 does.
-    for (let position = start; position < end; position++) {
-      if ((bytes[position] as number) > 0x7f) {
-        if (isUtf8(bytes.subarray(start, end))) return;
-        throw this.#at.fail('the message group is not UTF-8', undefined, undefined, 'INVALID_GROUP');
-      }
-    }
+    if (!isText(bytes, start, end))
+      throw this.#at.fail('the message group is not UTF-8', undefined, undefined, 'INVALID_GROUP');
   }
 
   #header(bytes: Buffer, from: number, end: number, number: number): void {
@@ -397,25 +413,30 @@ export class MessageWalker {
   }
 
   /**
-   * Checks that the runs of an idempotent request cover its messages exactly, and that each run has
-   * one group. The router checks that no group has two runs.
+   * Checks that the runs of a request cover its messages exactly, and that each run has one group.
+   * The router checks that no group has two runs.
    */
   #checkRuns(walked: WalkedOrderedProduce): void {
     const at = this.#at;
-    const { count, producerId, runLengths, runSequences, runExpectedSequences } = walked;
+    const { count, producerId, runLengths, runSequences, runExpectedSequences, runIdBounds } = walked;
     const runs = runLengths.length;
-    if (runSequences.length !== runs) {
+    const hasOnlyIds = producerId === 0 && runIdBounds !== undefined;
+    if (runIdBounds !== undefined && runIdBounds.length !== 2 * runs) {
+      throw at.fail(`run_ids has ${runIdBounds.length / 2} values, run_lengths`, runs);
+    }
+    if (hasOnlyIds && runSequences.length > 0) throw at.fail('run_sequences need a producer_id');
+    if (!hasOnlyIds && runSequences.length !== runs) {
       throw at.fail(`run_sequences has ${runSequences.length} values, run_lengths`, runs);
     }
     if (runExpectedSequences.length > 0 && runExpectedSequences.length !== runs) {
       const expected = runExpectedSequences.length;
       throw at.fail(`run_expected_sequences has ${expected} values, run_lengths`, runs);
     }
-    if (producerId === 0) {
+    if (producerId === 0 && !hasOnlyIds) {
       if (runs > 0) throw at.fail('runs need a producer_id; runs given', runs);
       return;
     }
-    if (walked.producerEpoch === 0) throw at.fail('producer_epoch is 0; epochs start at 1');
+    if (!hasOnlyIds && walked.producerEpoch === 0) throw at.fail('producer_epoch is 0; epochs start at 1');
     let first = 0;
     for (let run = 0; run < runs; run++) {
       const length = runLengths[run] as number;
@@ -438,6 +459,14 @@ export class MessageWalker {
     if (first !== count)
       throw at.fail('the sum of run_lengths is below the number of messages', first, count);
   }
+}
+
+function isText(bytes: Buffer, start: number, end: number): boolean {
+  // Most names are ASCII, and this loop checks them faster than isUtf8 does.
+  for (let position = start; position < end; position++) {
+    if ((bytes[position] as number) > 0x7f) return isUtf8(bytes.subarray(start, end));
+  }
+  return true;
 }
 
 function sameGroup(walked: WalkedMessages, one: number, other: number): boolean {

@@ -68,6 +68,7 @@ export function topicInfo(topic: TopicView): TopicInfo {
     partitions: topic.partitions.length,
     replicas: topic.replicas,
     holdTimers: 0,
+    idWindowMs: 0,
     ...topicSettings((name) => topic[name]),
   };
 }

@@ -8,7 +8,8 @@ export const TOPIC_HANDLERS: Handlers<'CreateTopic' | 'AlterTopic' | 'ListTopics
   async CreateTopic({ admin }, request, deadline) {
     const topic = topicInfo(await admin.createTopic(request, deadline));
     // The topic may have got more partitions since it was created.
-    const wanted = { holdTimers: 0, ...request, partitions: Math.max(request.partitions, topic.partitions) };
+    const partitions = Math.max(request.partitions, topic.partitions);
+    const wanted = { holdTimers: 0, idWindowMs: 0, ...request, partitions };
     const settings = { partitions: { option: '--partitions <n>', help: '' }, ...TOPIC_SETTINGS };
     return { topic, hint: alterHint(`topic ${topic.name}`, settings, wanted, topic) };
   },

@@ -1,6 +1,7 @@
 import { META_SHARD, type NodeId } from '@seriatim/multiraft';
 import {
   type CreateTopicRequest,
+  idWindowOf,
   RefusalError,
   TOPIC_NAME,
   TOPIC_NAME_LENGTH_MAX,
@@ -10,6 +11,7 @@ import {
 } from '@seriatim/protocol';
 import type { OpenedWriter, TopicId, TopicView, WriterRequest } from '../../contracts/cluster.ts';
 import {
+  IDS_LEVEL,
   MOVES_LEVEL,
   PARTITIONS_DEFAULT,
   PARTITIONS_MAX,
@@ -70,7 +72,7 @@ export class MetaAdmin {
       name,
       partitions,
       replicas,
-      ...this.#storable(name, settings),
+      ...this.#storable(name, this.#withKnownWindow(name, settings)),
       ...this.#placing(replicas, state.topic(name) ? [] : await this.#unfitNodes(replicas, deadline)),
     } as const;
     const { topic } = await this.#context.submitChecked(command, deadline).catch((error: unknown) => {
@@ -103,7 +105,7 @@ export class MetaAdmin {
         return [key, value || TOPIC_SETTINGS[key as keyof TopicSettings].default];
       }),
     );
-    const settings = this.#storable(name, wanted);
+    const settings = this.#storable(name, this.#withKnownWindow(name, wanted));
     const { state, submitChecked, waits } = this.#context;
     if (partitions !== 0) {
       checkPartitions(name, partitions);
@@ -168,6 +170,19 @@ export class MetaAdmin {
    */
   async openWriter(request: WriterRequest, deadline: number): Promise<OpenedWriter> {
     return this.#context.submitChecked({ type: 'openWriter', ...request }, deadline);
+  }
+
+  /** Leaves out the default of `idWindowMs` while a node may not know it. Refuses other values. */
+  #withKnownWindow<T extends Partial<TopicSettings>>(name: string, settings: T): Omit<T, 'idWindowMs'> {
+    const { idWindowMs, ...others } = settings;
+    const { state } = this.#context;
+    const isDefault = (some: Partial<TopicSettings>): boolean =>
+      idWindowOf(some) === TOPIC_SETTINGS.idWindowMs.default;
+    // A restored topic can have a window before the new cluster has a level.
+    if (state.featureLevel >= IDS_LEVEL || !isDefault(state.topic(name) ?? {})) return settings;
+    if (isDefault(settings)) return others;
+    const message = `the cluster is at feature level ${state.featureLevel}, an id window of ${idWindowMs} ms needs ${IDS_LEVEL}: upgrade every node, then finish the upgrade`;
+    throw new RefusalError(state.featureLevel === 0 ? 'NOT_READY' : 'UNSUPPORTED', message);
   }
 
   /** Checks `holdTimers`, and leaves it out while a node may not know it. */
