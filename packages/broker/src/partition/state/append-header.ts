@@ -1,10 +1,14 @@
 /** The parsed header of an append command, in columns. The layout is in command.ts. */
 import { ByteReader } from '@seriatim/bytes';
+import { RUN_ID_WORDS } from '../../contracts/ids.ts';
 import type { Timer } from '../../contracts/timers.ts';
 import { COMMAND_APPEND, commandKind } from './command.ts';
 import { type GroupKey, type GroupNumber, groupOfKey, NO_GROUP } from './group-key.ts';
 import { mustHold } from './shard-fault.ts';
 import { readTimers } from './timers/timer-list.ts';
+
+/** An id with the number of its run. */
+export const LOGGED_ID_BYTES: number = 4 + 4 * RUN_ID_WORDS;
 
 interface LoggedChanges {
   /** Messages that count for the run's producer, but are not stored. */
@@ -22,6 +26,9 @@ export class AppendHeader {
   baseOffset = 0;
   records = 0;
   bodyStart = 0;
+  /** How many runs have an id, and where these begin. */
+  ids = 0;
+  idsStart = 0;
   /** Where the timer changes and marks begin. They end at the body. */
   timersStart = 0;
   runs = 0;
@@ -64,6 +71,11 @@ export class AppendHeader {
     this.records = reader.varint();
     this.#readTables(reader);
     this.#readRuns(reader, data.length);
+    this.ids = 0;
+    this.timersStart = reader.position;
+    if (reader.done || reader.varint() !== this.runs + 1) return;
+    this.ids = reader.varint();
+    this.idsStart = reader.advance(this.ids * LOGGED_ID_BYTES);
     this.timersStart = reader.position;
   }
 

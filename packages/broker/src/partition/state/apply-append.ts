@@ -2,6 +2,7 @@ import type { Entry } from '@seriatim/raft';
 import type { AppendHeader } from './append-header.ts';
 import type { CommandTarget } from './command-target.ts';
 import type { GroupNumber } from './group-key.ts';
+import { addIds } from './ids/add-ids.ts';
 import { mustHold, ShardFault } from './shard-fault.ts';
 
 /** Applies an append command. Every message takes this path, so it must stay fast. */
@@ -43,6 +44,7 @@ export function applyAppend(state: CommandTarget, header: AppendHeader, entry: E
     }
     offset += count;
   }
+  if (header.ids > 0) addIds(state.ids, header, entry.data);
   if (offset === base) return;
   state.listeners.notify((listener) => listener.changed?.(groups));
   state.nextOffset = offset;
@@ -70,7 +72,10 @@ function applyRun(
   const routeEpoch = header.routeEpoch[run] as number;
   const count = header.count[run] as number;
   const firstSequence = header.firstSequence[run] as number;
-  if (routeEpoch > records.routeEpoch(group)) records.beginEpoch(group, routeEpoch);
+  if (routeEpoch > records.routeEpoch(group)) {
+    records.beginEpoch(group, routeEpoch);
+    state.ids.drop(group);
+  }
   if (routeEpoch !== records.routeEpoch(group) || firstSequence !== records.lastSequence(group) + 1) {
     const before = `epoch ${records.routeEpoch(group)} sequence ${records.lastSequence(group)}`;
     throw new ShardFault(

@@ -34,6 +34,14 @@ import {
   decodeInstall,
   decodeSeal,
 } from './group-move.ts';
+import {
+  applyExpireIds,
+  applyReviewMovedIds,
+  COMMAND_EXPIRE_IDS,
+  COMMAND_REVIEW_MOVED_IDS,
+  decodeExpireIds,
+  decodeReviewMovedIds,
+} from './ids/id-commands.ts';
 import { ShardFault } from './shard-fault.ts';
 import {
   COMMAND_LASTING_SLEEP,
@@ -306,6 +314,22 @@ export const COMMANDS: readonly CommandRow[] = [
     hasRecords: false,
     decode: ({ data }) => decodeDeleteGroup(data),
     apply: applyDeleteGroup,
+  }),
+  row({
+    kind: COMMAND_EXPIRE_IDS,
+    name: 'expireIds',
+    level: 9,
+    hasRecords: false,
+    decode: ({ data }) => decodeExpireIds(data),
+    apply: applyExpireIds,
+  }),
+  row({
+    kind: COMMAND_REVIEW_MOVED_IDS,
+    name: 'reviewMovedIds',
+    level: 9,
+    hasRecords: false,
+    decode: ({ data }) => decodeReviewMovedIds(data),
+    apply: applyReviewMovedIds,
   }),
 ];
 

@@ -15,7 +15,7 @@ import { type GroupNumber, keyOfGroup } from './group-key.ts';
 import { COMMAND_STEPS, decodeSteps } from './steps/step-command.ts';
 import { decodeStanding } from './subscription-command.ts';
 
-/** Kind: a stay of a group loses its messages, states, timers and reasons. */
+/** Kind: a stay of a group loses its messages, states, timers, ids and reasons. */
 export const COMMAND_DELETE_GROUP = 29;
 
 /** In place of a position: the last send that this partition has committed before the command. */
@@ -66,6 +66,7 @@ export function applyDeleteGroup(state: CommandTarget, deletion: StayDeletion, e
   }
   for (const { source, position } of marks)
     steps.marks.raise(source, group, position === ALL_SENDS_SO_FAR ? steps.lastPosition : position);
+  state.ids.drop(group);
   timers.take(group);
   state.timersChanged(group);
 }

@@ -94,8 +94,9 @@ export function applyLastingWake(state: CommandTarget, { bounds, records }: Last
 
 const withParts = (record: SleepRecord): LastingRecord => ({ record, parts: lastingPartsIn(record) });
 
-/** A group with a live record ends when its messages are removed and its states are cleared. */
-function hasEnded({ lowWatermark, sleep }: CommandTarget, lasting: LastingRecord): boolean {
+/** A group with a live record ends when its messages, its states and its ids are gone. */
+function hasEnded({ ids, lowWatermark, sleep }: CommandTarget, lasting: LastingRecord): boolean {
+  if (ids.has(lasting.record.group)) return false;
   const { earlier, isFormer, timers } = lasting.parts;
   if (lasting.record.lastOffset >= lowWatermark || timers.length > 0) return false;
   // A present stay continues the sequence of its earlier stays, which may still have messages.

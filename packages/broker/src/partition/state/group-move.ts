@@ -10,7 +10,8 @@
  *   bytes name, bytes record)
  *
  * Each command may be applied twice. See GroupRecords.write for the layout of a record. If the
- * group has timers or marks, the list of timers and then the marks follow within the record.
+ * group has timers, marks or ids, the list of timers and then the marks follow within the record.
+ * Since feature level 9, a 0 and the ids (ids/moved-ids.ts) can follow the marks.
  */
 import { ByteReader, ByteWriter } from '@seriatim/bytes';
 import { RefusalError } from '@seriatim/protocol';
@@ -21,6 +22,7 @@ import type { CommandTarget } from './command-target.ts';
 import { groupAt, nameKey } from './former-groups.ts';
 import { FIRST_GROUP, type GroupNumber } from './group-key.ts';
 import { GROUP_PARTS } from './group-parts.ts';
+import { MOVED_ID_BYTES } from './ids/moved-ids.ts';
 import type { StayView } from './stay-view.ts';
 
 /** Kind: groups leave, see above. */
@@ -28,9 +30,7 @@ export const COMMAND_SEAL = 5;
 /** Kind: groups arrive, see above. */
 export const COMMAND_INSTALL = 6;
 
-/**
- * An answer to a seal takes no further group at this size. Only fired timers can make it so large.
- */
+/** An answer to a seal takes no further group at this size. Only timers and ids make it so large. */
 const SEALED_BYTES = 12 * 1024 * 1024;
 
 /** A group that arrives. */
@@ -95,6 +95,7 @@ export function decodeInstall(data: Uint8Array): Installation {
 /** Applies a seal command. If a group has no record here, no append may begin it any more. */
 export function applySeal(state: CommandTarget, routes: readonly GroupRoute[]): void {
   const { names, records, former } = state;
+  const leaving: GroupNumber[] = [];
   for (const { group, routeEpoch } of routes) {
     const name = Buffer.from(group, 'utf8');
     const known = names.find(name, 0, name.length);
@@ -102,11 +103,14 @@ export function applySeal(state: CommandTarget, routes: readonly GroupRoute[]): 
       former.add(known, nameKey(name));
       names.unlist(known);
       for (const { move } of GROUP_PARTS) move?.seal?.(state, known);
+      leaving.push(known);
     }
     if (groupAt(state, name, routeEpoch) < 0) {
       state.highestForgotten = Math.max(state.highestForgotten, routeEpoch);
     }
   }
+  // One walk over the ids serves all groups.
+  state.ids.seal(leaving, (group) => records.routeEpoch(group));
   const sealed = routes.map(({ group }) => group);
   state.listeners.notify((listener) => listener.sealed?.(sealed));
 }
@@ -157,9 +161,10 @@ export function sealedRecords(
   for (const _ of state.fences.write(writer));
   const groups: string[] = [];
   for (const { group, routeEpoch } of routes) {
-    if (writer.length >= SEALED_BYTES && groups.length > 0) break;
-    groups.push(group);
     const number = groupAt(state, Buffer.from(group, 'utf8'), routeEpoch);
+    const idBytes = MOVED_ID_BYTES * state.ids.countOf(number);
+    if (writer.length + idBytes >= SEALED_BYTES && groups.length > 0) break;
+    groups.push(group);
     const record = new ByteWriter(256);
     const departure = { partition, isNeeded: number >= 0 && isNeeded(number) };
     const last = GROUP_PARTS.findLastIndex(({ move }) => move?.has(state, number));

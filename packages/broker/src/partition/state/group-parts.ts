@@ -1,7 +1,9 @@
 /** All that a partition keeps for a group, and what becomes of each part when the group leaves. */
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
 import { type GroupNumber, groupOfKey } from './group-key.ts';
+import { readMovedIds, writeMovedIds } from './ids/moved-ids.ts';
 import {
+  IDS_SECTION,
   type ImageSection,
   RECORDS_SECTION,
   STEPS_SECTION,
@@ -167,4 +169,33 @@ export const GROUP_PARTS: readonly GroupPart[] = [
     sleep: null,
     drop: null,
   },
+  {
+    // The ids stay in their table while the group sleeps. Its lasting record keeps its number.
+    name: 'ids',
+    image: IDS_SECTION,
+    keeps: {
+      reason: { name: 'ids', sentence: 'A send to the group had an id, and may still be repeated.' },
+      // The leader needs the name and the stays of a group to review its moved ids.
+      test: ({ ids }, leaving) =>
+        leaving === 'lastingSleep' ? (group) => ids.movedOf(group).length > 0 : (group) => ids.has(group),
+    },
+    move: {
+      has: ({ ids }, group) => ids.movedOf(group).length > 0,
+      write({ ids }, group, record) {
+        // An empty source ends the marks.
+        finish(writeMovedIds(record.string(''), ids.movedOf(group)));
+      },
+      read: ({ ids }, group, record) => ids.setMoved(group, record.done ? [] : finish(readMovedIds(record))),
+    },
+    sleep: null,
+    drop: null,
+  },
 ];
+
+/** Runs all steps without a break. */
+function finish<Result>(steps: Generator<void, Result>): Result {
+  for (;;) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
+  }
+}

@@ -19,6 +19,7 @@
  * - since version 10: which records are deleted (DeletedRecords.write)
  * - since version 11: the lasting records of sleeping groups (SleepSummary.writeLasting)
  * - since version 12: v deleted records directly below the low watermark
+ * - since version 13: the ids of sends (IdTable.image)
  *
  * Replicas with the same applied index write the same image. So its checksum is the hash of the
  * applied state.
@@ -30,6 +31,7 @@ import { type GroupKey, type GroupNumber, groupOfKey } from './group-key.ts';
 import type { GroupNames } from './group-names.ts';
 import { GROUP_PARTS } from './group-parts.ts';
 import { GroupRecords } from './group-records.ts';
+import { IdTable } from './ids/id-table.ts';
 import {
   DELETED_SECTION,
   FENCES_SECTION,
@@ -238,6 +240,7 @@ function* readItems(reader: ChunkReader, names: GroupNames): Generator<void, Ima
     subscriptions: new SubscriptionsState(),
     sleep: new SleepSummary(),
     timers: new TimerTable(names),
+    ids: new IdTable(),
   };
   // StepsState must see the records that a section puts there, so both use the same object.
   const tables = Object.assign(withoutSteps, { steps: new StepsState(withoutSteps) });

@@ -4,6 +4,7 @@ import { DeletedRecords } from './deleted-records.ts';
 import type { FormerGroups } from './former-groups.ts';
 import type { GroupNames } from './group-names.ts';
 import { GroupRecords } from './group-records.ts';
+import type { IdTable } from './ids/id-table.ts';
 import { SleepSummary } from './sleep-summary.ts';
 import type { StepsState } from './steps/steps-state.ts';
 import { ENDED_NAMES_SINCE } from './subscription-progress.ts';
@@ -21,6 +22,7 @@ export interface StateTables {
   subscriptions: SubscriptionsState;
   sleep: SleepSummary;
   timers: TimerTable;
+  ids: IdTable;
   steps: StepsState;
 }
 
@@ -146,6 +148,14 @@ export const LAST_REMOVED_SECTION: ImageSection = {
     deleted.lastRemoved = reader.varint();
     yield;
   },
+};
+
+export const IDS_SECTION: ImageSection = {
+  since: 13,
+  copy({ ids }) {
+    return { versionMin: ids.size === 0 ? 0 : this.since, write: ids.image() };
+  },
+  read: ({ ids }, reader) => ids.read(reader),
 };
 
 function* writeNoTimers(writer: ByteWriter): Generator<void> {

@@ -1,6 +1,7 @@
 /**
  * The parts of a sleeping group that outlive its messages: states, timers, and the traces of a
- * move. A record that has any of them is a *lasting record*.
+ * move. A record that has any of them is a *lasting record*. So is that of a group with ids, which
+ * stay in their table.
  *
  * The layout, where `v` is a varint: u8 1 for a former stay, the earlier stays, the timers
  * (timer-list.ts), v states, each (v subscription, v index, v start, v length, v checksum, v
@@ -11,6 +12,7 @@ import type { Timer } from '../../contracts/timers.ts';
 import type { GroupTables } from './former-groups.ts';
 import type { GroupNumber } from './group-key.ts';
 import { readStays, type Stay, writeStays } from './group-records.ts';
+import type { IdTable } from './ids/id-table.ts';
 import type { StatePointer } from './steps/state-table.ts';
 import type { StepsState } from './steps/steps-state.ts';
 import { readTimers, writeTimers } from './timers/timer-list.ts';
@@ -18,6 +20,7 @@ import type { TimerTable } from './timers/timer-table.ts';
 
 /** The tables that have these parts while the group is in memory. */
 interface PartTables extends GroupTables {
+  readonly ids: IdTable;
   readonly steps: StepsState;
   readonly timers: TimerTable;
 }
@@ -37,6 +40,7 @@ export interface LastingParts {
 
 /** True if a group in memory needs a lasting record. It allocates nothing. */
 export function hasLastingParts(state: PartTables, group: GroupNumber): boolean {
+  if (state.ids.has(group)) return true;
   return state.steps.hasState(group) || state.timers.has(group) || hasMoved(state, group);
 }
 

@@ -10,6 +10,7 @@ import { FormerGroups } from './former-groups.ts';
 import { type GroupKey, type GroupNumber, groupOfKey, NO_GROUP, UNGROUPED_KEY } from './group-key.ts';
 import { GroupNames } from './group-names.ts';
 import { GroupRecords } from './group-records.ts';
+import { IdTable } from './ids/id-table.ts';
 import { readImage, writeImage } from './image-codec.ts';
 import { MemoryTail } from './memory-tail.ts';
 import { mustHold } from './shard-fault.ts';
@@ -45,6 +46,7 @@ export class PartitionState implements StateMachine, CommandTarget {
   names: GroupNames;
   records: GroupRecords;
   timers: TimerTable;
+  ids: IdTable = new IdTable();
   steps: StepsState = new StepsState(this);
   sleep: SleepSummary = new SleepSummary();
   /** Groups that moved away. Their names are not found in {@link names}. */

@@ -124,9 +124,13 @@ export class ForwardMarks {
       if (marks.has(group)) writer.string(source).varint(this.of(source, group));
   }
 
-  /** Reads what {@link writeGroup} wrote, up to the reader's end. */
+  /** Reads what {@link writeGroup} wrote, up to the reader's end or an empty source. */
   readGroup(group: GroupNumber, reader: ByteReader): void {
-    while (!reader.done) this.raise(reader.string(), group, reader.varint());
+    while (!reader.done) {
+      const source = reader.string();
+      if (source === '') return;
+      this.raise(source, group, reader.varint());
+    }
   }
 
   /**

@@ -1,0 +1,13 @@
+/**
+ * The id of a run, as nodes pass it on: {@link RUN_ID_WORDS} words of 32 bits. Four are the hash of
+ * the id, and the fifth is the checksum of the run's values.
+ */
+export const RUN_ID_WORDS = 5;
+export const ID_HASH_WORDS = 4;
+/** The place of the checksum among the words. */
+export const ID_CHECKSUM = 4;
+
+/** `ids` has the words of each run. The first word of a hash is never 0. */
+export function hasId(ids: Int32Array | undefined, run: number): ids is Int32Array {
+  return ids !== undefined && ids[run * RUN_ID_WORDS] !== 0;
+}

@@ -1,0 +1,97 @@
+/**
+ * The commands that end the windows of ids, since feature level 9. `v` is a varint, and times are
+ * seconds since 1970. After version and kind:
+ * - 30 expireIds: v now, v dueBefore, v overdueBefore, v subscriptions with steps, each v id
+ * - 31 reviewMovedIds: v changes, each (v group number, v route epoch of the ids' stay, v new stamp
+ *   or 0 to remove them, u8 held)
+ */
+import { ByteReader } from '@seriatim/bytes';
+import { beginCommand } from '../command.ts';
+import type { CommandTarget } from '../command-target.ts';
+import { type GroupNumber, keyOfGroup } from '../group-key.ts';
+import type { SubscriptionProgress } from '../subscription-progress.ts';
+import { FLAG_BEHIND } from '../subscription-rows.ts';
+import type { ReviewTimes } from './id-table.ts';
+
+/** Kind: ids whose window is over leave, or get a further one. */
+export const COMMAND_EXPIRE_IDS = 30;
+/** Kind: the same for ids that have moved with their groups. */
+export const COMMAND_REVIEW_MOVED_IDS = 31;
+
+/** What an expireIds command says. */
+export interface IdExpiration extends ReviewTimes {
+  /** The subscriptions that have steps. */
+  readonly subscriptions: readonly number[];
+}
+
+/** In place of a stamp: the ids leave. */
+export const EXPIRED = 0;
+
+/** What becomes of the ids that a group got during one stay. */
+export interface MovedIdsChange {
+  readonly group: GroupNumber;
+  readonly routeEpoch: number;
+  readonly stamp: number;
+  readonly isHeld: boolean;
+}
+
+export function encodeExpireIds({ now, dueBefore, overdueBefore, subscriptions }: IdExpiration): Uint8Array {
+  const writer = beginCommand(COMMAND_EXPIRE_IDS).varint(now).varint(dueBefore).varint(overdueBefore);
+  writer.varint(subscriptions.length);
+  for (const id of subscriptions) writer.varint(id);
+  return writer.copy();
+}
+
+/** Throws a DecodeError for bytes that end early. */
+export function decodeExpireIds(data: Uint8Array): IdExpiration {
+  const reader = new ByteReader(data, 2);
+  const times = { now: reader.varint(), dueBefore: reader.varint(), overdueBefore: reader.varint() };
+  return { ...times, subscriptions: Array.from({ length: reader.count() }, () => reader.varint()) };
+}
+
+export function applyExpireIds(state: CommandTarget, command: IdExpiration): void {
+  const withSteps = command.subscriptions.flatMap((id) => state.subscriptions.get(id) ?? []);
+  state.ids.expire(command, (group, offset) => {
+    // No step can follow for a message that retention has removed.
+    if (offset < state.lowWatermark) return false;
+    for (const progress of withSteps) if (offset >= firstUnsettled(progress, group)) return true;
+    return false;
+  });
+}
+
+/** The subscription has settled all messages of the group below this offset. */
+function firstUnsettled({ floor, rows }: SubscriptionProgress, group: GroupNumber): number {
+  const row = rows.find(keyOfGroup(group));
+  if (row < 0) return floor;
+  return (rows.flags(row) & FLAG_BEHIND) !== 0 ? rows.next(row) : Math.max(floor, rows.next(row));
+}
+
+export function encodeReviewMovedIds(changes: readonly MovedIdsChange[]): Uint8Array {
+  const writer = beginCommand(COMMAND_REVIEW_MOVED_IDS).varint(changes.length);
+  for (const { group, routeEpoch, stamp, isHeld } of changes)
+    writer.varint(group).varint(routeEpoch).varint(stamp).u8(Number(isHeld));
+  return writer.copy();
+}
+
+/** Throws a DecodeError for bytes that end early. */
+export function decodeReviewMovedIds(data: Uint8Array): MovedIdsChange[] {
+  const reader = new ByteReader(data, 2);
+  return Array.from({ length: reader.count() }, () => ({
+    group: reader.varint() as GroupNumber,
+    routeEpoch: reader.varint(),
+    stamp: reader.varint(),
+    isHeld: reader.u8() === 1,
+  }));
+}
+
+export function applyReviewMovedIds({ ids }: CommandTarget, changes: readonly MovedIdsChange[]): void {
+  for (const { group, routeEpoch, stamp, isHeld } of changes) {
+    const stays = ids.movedOf(group).flatMap((stay) => {
+      if (stay.routeEpoch !== routeEpoch) return stay;
+      if (stamp === EXPIRED) return [];
+      // A renewed window also replaces a stamp from the future.
+      return { ...stay, stamp, isHeld, lastStamp: stamp };
+    });
+    ids.setMoved(group, stays);
+  }
+}

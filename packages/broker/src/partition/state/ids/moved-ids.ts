@@ -1,0 +1,90 @@
+import type { ByteReader, ByteWriter } from '@seriatim/bytes';
+import { hasHash, type IdRow, indexKey, MOVED_WORDS } from './id-row.ts';
+
+/** Bytes of an id in a move. */
+export const MOVED_ID_BYTES: number = 4 * MOVED_WORDS;
+/** Words that are written or read without a break. */
+const WORDS_AT_ONCE = 1_024;
+
+/** The ids that a group got during one stay, once it has moved on. They expire together. */
+export interface MovedIds {
+  /** The route epoch of that stay. */
+  readonly routeEpoch: number;
+  /** The next review is due a window after this time, in seconds since 1970. */
+  readonly stamp: number;
+  /** When the window of the youngest id began. */
+  readonly lastStamp: number;
+  /** True if a step was outstanding at the last review. */
+  readonly isHeld: boolean;
+  readonly block: IdBlock;
+}
+
+/** Rows of {@link MOVED_WORDS} words that never change. */
+export class IdBlock {
+  readonly rows: Int32Array;
+  readonly count: number;
+  /** Row number + 1 by hash, with linear probing; 0: free. It is made when it is needed. */
+  #slots: Int32Array | null = null;
+
+  constructor(rows: Int32Array) {
+    this.rows = rows;
+    this.count = rows.length / MOVED_WORDS;
+  }
+
+  get memoryBytes(): number {
+    return this.rows.byteLength + (this.#slots?.byteLength ?? 0);
+  }
+
+  /** Points `row` to the hash that begins at `ids[from]`. Returns false if there is none. */
+  find(ids: Int32Array, from: number, row: IdRow): boolean {
+    this.#slots ??= this.#index();
+    const slots = this.#slots;
+    row.rows = this.rows;
+    for (let slot = indexKey(ids, from, 0) % slots.length; slots[slot] !== 0; ) {
+      row.at = ((slots[slot] as number) - 1) * MOVED_WORDS;
+      if (hasHash(row, ids, from)) return true;
+      slot = (slot + 1) % slots.length;
+    }
+    return false;
+  }
+
+  #index(): Int32Array {
+    const slots = new Int32Array(2 * this.count + 1);
+    for (let row = 0; row < this.count; row++) {
+      let slot = indexKey(this.rows, row * MOVED_WORDS, 0) % slots.length;
+      while (slots[slot] !== 0) slot = (slot + 1) % slots.length;
+      slots[slot] = row + 1;
+    }
+    return slots;
+  }
+}
+
+/**
+ * Writes v stays, each: v route epoch, v stamp, v last stamp, u8 held, v rows, and their words as
+ * u32. Yields between them.
+ */
+export function* writeMovedIds(writer: ByteWriter, stays: readonly MovedIds[]): Generator<void> {
+  writer.varint(stays.length);
+  for (const { routeEpoch, stamp, lastStamp, isHeld, block } of stays) {
+    writer.varint(routeEpoch).varint(stamp).varint(lastStamp).u8(Number(isHeld)).varint(block.count);
+    for (let word = 0; word < block.rows.length; word++) {
+      writer.u32((block.rows[word] as number) >>> 0);
+      if (word % WORDS_AT_ONCE === 0) yield;
+    }
+  }
+}
+
+export function* readMovedIds(reader: ByteReader): Generator<void, MovedIds[]> {
+  const stays: MovedIds[] = [];
+  for (let left = reader.varint(); left > 0; left--) {
+    const head = { routeEpoch: reader.varint(), stamp: reader.varint(), lastStamp: reader.varint() };
+    const isHeld = reader.u8() === 1;
+    const rows = new Int32Array(reader.varint() * MOVED_WORDS);
+    for (let word = 0; word < rows.length; word++) {
+      rows[word] = reader.u32();
+      if (word % WORDS_AT_ONCE === 0) yield;
+    }
+    stays.push({ ...head, isHeld, block: new IdBlock(rows) });
+  }
+  return stays;
+}
