@@ -35,6 +35,14 @@ import {
   decodeSeal,
 } from './group-move.ts';
 import {
+  applyExpireIds,
+  applyReviewMovedIds,
+  COMMAND_EXPIRE_IDS,
+  COMMAND_REVIEW_MOVED_IDS,
+  decodeExpireIds,
+  decodeReviewMovedIds,
+} from './ids/id-commands.ts';
+import {
   COMMAND_CARRY_REPLIES,
   COMMAND_EXPIRE_REPLIES,
   COMMAND_REPLIED_STEPS,
@@ -337,6 +345,22 @@ export const COMMANDS: readonly CommandRow[] = [
     hasRecords: false,
     decode: ({ data }) => decodeDeleteGroup(data),
     apply: applyDeleteGroup,
+  }),
+  row({
+    kind: COMMAND_EXPIRE_IDS,
+    name: 'expireIds',
+    level: 9,
+    hasRecords: false,
+    decode: ({ data }) => decodeExpireIds(data),
+    apply: applyExpireIds,
+  }),
+  row({
+    kind: COMMAND_REVIEW_MOVED_IDS,
+    name: 'reviewMovedIds',
+    level: 9,
+    hasRecords: false,
+    decode: ({ data }) => decodeReviewMovedIds(data),
+    apply: applyReviewMovedIds,
   }),
 ];
 

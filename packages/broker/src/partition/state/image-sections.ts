@@ -4,6 +4,7 @@ import { DeletedRecords } from './deleted-records.ts';
 import type { FormerGroups } from './former-groups.ts';
 import type { GroupNames } from './group-names.ts';
 import { GroupRecords } from './group-records.ts';
+import type { IdTable } from './ids/id-table.ts';
 import { ReplyTable } from './replies/reply-table.ts';
 import { SleepSummary } from './sleep-summary.ts';
 import type { StepsState } from './steps/steps-state.ts';
@@ -23,6 +24,7 @@ export interface StateTables {
   sleep: SleepSummary;
   replies: ReplyTable;
   timers: TimerTable;
+  ids: IdTable;
   steps: StepsState;
 }
 
@@ -158,6 +160,14 @@ export const LAST_REMOVED_SECTION: ImageSection = {
     deleted.lastRemoved = reader.varint();
     yield;
   },
+};
+
+export const IDS_SECTION: ImageSection = {
+  since: 13,
+  copy({ ids }) {
+    return { versionMin: ids.size === 0 ? 0 : this.since, write: ids.image() };
+  },
+  read: ({ ids }, reader) => ids.read(reader),
 };
 
 function* writeNoTimers(writer: ByteWriter): Generator<void> {
