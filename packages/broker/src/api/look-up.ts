@@ -3,7 +3,7 @@ import type { NodeId } from '@seriatim/multiraft';
 import { type ErrorCode, type ProduceLimits, RefusalError } from '@seriatim/protocol';
 import type { MetaView, PartitionView, TopicView } from '../contracts/cluster.ts';
 import type { AwakeGroups } from '../control/awake-groups.ts';
-import { TIMERS_LEVEL } from '../meta/model.ts';
+import { IDS_LEVEL, TIMERS_LEVEL } from '../meta/model.ts';
 
 /**
  * This node's copy of the meta state does not have what a request names. The copy may be behind, so
@@ -111,6 +111,16 @@ export function requireProducer(state: MetaView, producerId: number): void {
   throw new AbsentError(
     'INVALID_REQUEST',
     `producer_id ${producerId} was never given out; InitProducer and OpenWriter give one; nothing was applied`,
+  );
+}
+
+/** Like {@link requireTimers}, for sends with ids. */
+export function requireIds({ featureLevel }: MetaView): void {
+  if (featureLevel >= IDS_LEVEL) return;
+  if (featureLevel === 0) throw new RefusalError('NOT_READY', 'ids work when every node has started once');
+  throw new AbsentError(
+    'UNSUPPORTED',
+    `ids need feature level ${IDS_LEVEL}, and the cluster has ${featureLevel}; upgrade all nodes, then run: seriatim cluster upgrade --finish`,
   );
 }
 

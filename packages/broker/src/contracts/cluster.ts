@@ -36,17 +36,18 @@ export interface AppendBatch {
   /** Producer's sequence of the first message; 0 when not idempotent. */
   readonly producerSequence: number[];
   /**
-   * Group sequence that the run's first message must get; 0 or a missing column allows any. Only
-   * for producers with an id.
+   * Group sequence that the run's first message must get; 0 or a missing column allows any.
    */
   readonly expectedSequence?: readonly number[] | undefined;
-  /** CRC-32 of the run's bytes in `body`, and of its timer changes. */
+  /** CRC-32 of the run's bytes in `body`, and of its timer changes. An id changes it too. */
   readonly checksum: number[];
   /** End of the run in `body`. The run starts where the previous one ends. */
   readonly bodyEnd: number[];
   readonly body: Uint8Array;
   /** Missing if no run changes timers. Since feature level 8. */
   readonly timers?: readonly (RunTimers | null)[] | undefined;
+  /** The id of each run, see contracts/ids.ts. Missing if none has one. Since feature level 9. */
+  readonly ids?: Int32Array | undefined;
   /** Only for runs from an outbox, which have no producer. Since feature level 8. */
   readonly forwarded?: ForwardedRuns | undefined;
 }
@@ -78,6 +79,8 @@ export const RUN_STORED = 0;
 export const RUN_DUPLICATE = 1;
 export const RUN_REFUSED = 2;
 export const RUN_UNKNOWN = 3;
+/** Another run with the same id is stored, and the receipt is that run's. */
+export const RUN_REPEAT = 4;
 
 /** Why a run was refused, or why its outcome is unknown. */
 export interface RunError {
@@ -88,10 +91,12 @@ export interface RunError {
   readonly currentSequence?: number | undefined;
 }
 
-/** A duplicate whose original another partition stored, before the group moved. */
+/** A duplicate or repeat whose original another partition stored, before the group moved. */
 export interface StoredElsewhere {
   readonly run: number;
   readonly partition: number;
+  /** Of that stay. Since feature level 9. */
+  readonly routeEpoch?: number;
 }
 
 /** A stored run without messages in which a producer cancels timers. Since feature level 9. */

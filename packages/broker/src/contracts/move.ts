@@ -10,6 +10,12 @@ export interface GroupRoute {
   readonly routeEpoch: number;
 }
 
+/** Asks for the ids that a group got in the stay with `routeEpoch`. */
+export interface MovedIdsQuestion extends GroupRoute {
+  /** The route epoch of the stay that asks. Only later stays count. */
+  readonly after: number;
+}
+
 /** A subscription between two resets. */
 export interface SubscriptionGeneration {
   readonly id: SubscriptionId;
@@ -62,6 +68,8 @@ export interface PartitionMoves {
     groups: readonly GroupRoute[],
     deadline: number,
   ): Promise<readonly Remainder[]>;
+  /** For each question, whether a stay here still has these ids. Since feature level 9. */
+  keepsMovedIds(questions: readonly MovedIdsQuestion[], deadline: number): Promise<readonly boolean[]>;
   /**
    * The stays of each group, the present one last. None: the group is not in this partition now.
    * Since feature level 8.

@@ -84,6 +84,8 @@ export interface Partition {
   previewRetention(change: RetentionChange): Promise<RetentionPreview>;
   readonly timers: PartitionTimers;
   timerFigures(): TimerFigures;
+  /** The ids of sends that this replica remembers, and the memory that they take. */
+  idFigures(): { readonly count: number; readonly bytes: number };
 }
 
 /** The topic's limits after a change; 0: none. */

@@ -13,6 +13,7 @@ import type { LocalReplica } from '../control/member/placement-watcher.ts';
 import type { MetaService } from '../control/service.ts';
 import {
   HANDLER_TIMERS_LEVEL,
+  IDS_LEVEL,
   LASTING_SLEEP_LEVEL,
   SAFEGUARDS_LEVEL,
   SLEEP_LEVEL,
@@ -165,6 +166,7 @@ export class NodePartitions implements LocalPartitions {
       holdsTimers: () =>
         state.featureLevel < TIMERS_LEVEL || Boolean(state.shardOwner(shard)?.topic.holdTimers),
       keepsHandlerTimers: () => state.featureLevel >= HANDLER_TIMERS_LEVEL,
+      knowsIds: () => state.featureLevel >= IDS_LEVEL,
       askHandlerTimers: services.askHandlerTimers,
       paceTimers: (count) => {
         this.#pacedUntil =

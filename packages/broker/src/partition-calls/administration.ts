@@ -27,6 +27,7 @@ const METHOD_NUMBERS: Readonly<Record<Method, number>> = {
   seal: 9,
   install: 10,
   remainders: 11,
+  keepsMovedIds: 114,
   traffic: 12,
   awakeGroups: 112,
   discardDamaged: 113,

@@ -9,6 +9,7 @@
  * - v expected sequence (since version 2)
  * - u32 CRC-32, v length of the run in the body
  * - its timer changes, see {@link RUN_TIMERS} (since version 3)
+ * - its id as five u32, see contracts/ids.ts (in version 5)
  *
  * In version 4, {@link FORWARDED} follows the runs.
  *
@@ -17,7 +18,8 @@
  * of which starts with its length as a varint:
  * - runs: u8 status, v first offset, v first sequence
  * - errors: v run, text code, text description; since version 2, v current sequence + 1 (0: none)
- * - runs that another partition stores (since version 2): v run, v partition
+ * - runs that another partition stores (since version 2): v run, v partition; since version 4,
+ *   which also has the status of a repeat, v route epoch
  * - runs that cancel timers (since version 3): v run, and a list with a flag for each change
  *
  * A node uses the lowest version that has the needed fields, so older nodes understand the rest.
@@ -31,11 +33,13 @@ import {
   type AppendRefusal,
   type CancellingRun,
   type ForwardedRuns,
+  RUN_REPEAT,
   RUN_UNKNOWN,
   type RunError,
   type RunTimers,
   type StoredElsewhere,
 } from '../contracts/cluster.ts';
+import { RUN_ID_WORDS } from '../contracts/ids.ts';
 import { type Field, flag, list, readVersion, record, text, varint } from '../peer/codec.ts';
 import { RUN_TIMERS } from '../peer/timer-codec.ts';
 
@@ -45,6 +49,9 @@ const VERSION_WITH_TIMERS = 3;
 /** Of an answer. */
 const VERSION_WITH_CANCELS = 3;
 const VERSION_FORWARDED = 4;
+const VERSION_WITH_IDS = 5;
+/** Of an answer. */
+const VERSION_WITH_REPEATS = 4;
 const RECEIPT = 0;
 const REFUSAL = 1;
 /** More runs cannot fit into a request. The limit stops a corrupt count from filling memory. */
@@ -54,10 +61,11 @@ const FORWARDED = record<ForwardedRuns>({ source: text, first: list(varint), las
 
 /** Encodes a request in parts. The last part is the batch's own body, not a copy. */
 export function encodeAppendBatch(batch: AppendBatch): readonly Uint8Array[] {
-  const writer = new ByteWriter(64 + batch.runs * 24);
-  const { expectedSequence, forwarded, timers } = batch;
+  const { expectedSequence, forwarded, ids, timers } = batch;
+  const writer = new ByteWriter(64 + batch.runs * 24 + (ids?.byteLength ?? 0));
   const ofClient = timers ? VERSION_WITH_TIMERS : expectedSequence ? VERSION_WITH_EXPECTATIONS : VERSION;
-  const version = forwarded ? VERSION_FORWARDED : ofClient;
+  const withoutIds = forwarded ? VERSION_FORWARDED : ofClient;
+  const version = ids ? VERSION_WITH_IDS : withoutIds;
   writer.u8(version);
   writer.varint(batch.shard);
   writer.varint(batch.producerId);
@@ -77,6 +85,8 @@ export function encodeAppendBatch(batch: AppendBatch): readonly Uint8Array[] {
     writer.u32(batch.checksum[run] as number);
     writer.varint(end - start);
     if (version >= VERSION_WITH_TIMERS) RUN_TIMERS.write(writer, timers?.[run] ?? null);
+    for (let word = 0; ids !== undefined && word < RUN_ID_WORDS; word++)
+      writer.u32((ids[run * RUN_ID_WORDS + word] as number) >>> 0);
     start = end;
   }
   if (forwarded) FORWARDED.write(writer, forwarded);
@@ -86,7 +96,7 @@ export function encodeAppendBatch(batch: AppendBatch): readonly Uint8Array[] {
 /** Decodes a batch. Its body is a view of `bytes`. Throws a DecodeError for malformed bytes. */
 export function decodeAppendBatch(bytes: Uint8Array): AppendBatch {
   const reader = new ByteReader(bytes);
-  const version = readVersion(reader, VERSION_FORWARDED);
+  const version = readVersion(reader, VERSION_WITH_IDS);
   const expecting = version > VERSION;
   const timers: (RunTimers | null)[] | null = version >= VERSION_WITH_TIMERS ? [] : null;
   const shard = reader.varint() as ShardId;
@@ -104,6 +114,7 @@ export function decodeAppendBatch(bytes: Uint8Array): AppendBatch {
     bodyEnd: [] as number[],
   };
   const expectedSequence: number[] = [];
+  const ids = version === VERSION_WITH_IDS ? new Int32Array(runs * RUN_ID_WORDS) : undefined;
   let start = 0;
   for (let run = 0; run < runs; run++) {
     const nameStart = start + reader.varint();
@@ -115,6 +126,8 @@ export function decodeAppendBatch(bytes: Uint8Array): AppendBatch {
     columns.checksum.push(reader.u32());
     start += reader.varint();
     timers?.push(RUN_TIMERS.read(reader));
+    for (let word = 0; ids !== undefined && word < RUN_ID_WORDS; word++)
+      ids[run * RUN_ID_WORDS + word] = reader.u32();
     if (nameEnd > start) throw new DecodeError(`the group name of run ${run} is not inside the run`);
     columns.groupStart.push(nameStart);
     columns.groupEnd.push(nameEnd);
@@ -124,7 +137,7 @@ export function decodeAppendBatch(bytes: Uint8Array): AppendBatch {
   if (reader.remaining !== start)
     throw new DecodeError(`the body has ${reader.remaining} bytes, but its runs have ${start}`);
   const batch = { shard, producerId, producerEpoch, runs, ...columns, body: reader.view(start) };
-  if (timers !== null) return { ...batch, expectedSequence, timers, forwarded };
+  if (timers !== null) return { ...batch, expectedSequence, timers, forwarded, ids };
   return expecting ? { ...batch, expectedSequence } : batch;
 }
 
@@ -141,7 +154,10 @@ const refusalFields = record<Omit<AppendRefusal, 'type'>>({
   code: errorCode,
   message: text,
 });
-const storedElsewhere = list(record<StoredElsewhere>({ run: varint, partition: varint }));
+const storedElsewhere = list(record<Omit<StoredElsewhere, 'routeEpoch'>>({ run: varint, partition: varint }));
+const storedInStays = list(
+  record<Required<StoredElsewhere>>({ run: varint, partition: varint, routeEpoch: varint }),
+);
 const cancellingRuns = list(record<CancellingRun>({ run: varint, cancelled: list(flag) }));
 
 export function encodeAppendAnswer(answer: AppendAnswer): Uint8Array {
@@ -153,7 +169,9 @@ export function encodeAppendAnswer(answer: AppendAnswer): Uint8Array {
   const { elsewhere = [], cancels } = answer;
   const isLong = elsewhere.length > 0 || answer.errors.some((error) => error.currentSequence !== undefined);
   const withoutCancels = isLong ? VERSION_WITH_EXPECTATIONS : VERSION;
-  const version = cancels ? VERSION_WITH_CANCELS : withoutCancels;
+  const withoutRepeats = cancels ? VERSION_WITH_CANCELS : withoutCancels;
+  const isNew = answer.status.includes(RUN_REPEAT) || elsewhere.some((one) => one.routeEpoch !== undefined);
+  const version = isNew ? VERSION_WITH_REPEATS : withoutRepeats;
   const writer = new ByteWriter(32 + answer.status.length * 12);
   writer.u8(version).u8(RECEIPT);
   writer.varint(answer.timestamp);
@@ -170,15 +188,19 @@ export function encodeAppendAnswer(answer: AppendAnswer): Uint8Array {
     writer.string(error.message);
     if (version > VERSION) writer.varint((error.currentSequence ?? -1) + 1);
   }
-  if (version > VERSION) storedElsewhere.write(writer, elsewhere);
-  if (cancels) cancellingRuns.write(writer, cancels);
+  if (isNew) {
+    const stays = elsewhere.map((one) => ({ routeEpoch: 0, ...one }));
+    storedInStays.write(writer, stays);
+  } else if (version > VERSION) storedElsewhere.write(writer, elsewhere);
+  if (version >= VERSION_WITH_CANCELS) cancellingRuns.write(writer, cancels ?? []);
   return writer.view();
 }
 
 /** Throws a DecodeError for malformed bytes. */
 export function decodeAppendAnswer(bytes: Uint8Array): AppendAnswer {
   const reader = new ByteReader(bytes);
-  const version = readVersion(reader, VERSION_WITH_CANCELS);
+  const version = readVersion(reader, VERSION_WITH_REPEATS);
+  const isNew = version === VERSION_WITH_REPEATS;
   const isLong = version > VERSION;
   const type = reader.u8();
   if (type === REFUSAL) return { type: 'refusal', ...refusalFields.read(reader) };
@@ -190,7 +212,7 @@ export function decodeAppendAnswer(bytes: Uint8Array): AppendAnswer {
   const firstSequence: number[] = [];
   for (let run = 0; run < runs; run++) {
     const code = reader.u8();
-    if (code > RUN_UNKNOWN) throw new DecodeError(`run status ${code} is not known here`);
+    if (code > (isNew ? RUN_REPEAT : RUN_UNKNOWN)) throw new DecodeError(`run status ${code} is not known here`);
     status.push(code);
     firstOffset.push(reader.varint());
     firstSequence.push(reader.varint());
@@ -203,7 +225,8 @@ export function decodeAppendAnswer(bytes: Uint8Array): AppendAnswer {
     errors.push(current === 0 ? error : { ...error, currentSequence: current - 1 });
   }
   const receipt = { type: 'receipt', timestamp, status, firstOffset, firstSequence, errors } as const;
-  const elsewhere = isLong ? storedElsewhere.read(reader) : [];
+  const elsewhere = isLong ? (isNew ? storedInStays : storedElsewhere).read(reader) : [];
   const placed = elsewhere.length === 0 ? receipt : { ...receipt, elsewhere };
-  return version === VERSION_WITH_CANCELS ? { ...placed, cancels: cancellingRuns.read(reader) } : placed;
+  const cancels = version >= VERSION_WITH_CANCELS ? cancellingRuns.read(reader) : [];
+  return cancels.length > 0 ? { ...placed, cancels } : placed;
 }

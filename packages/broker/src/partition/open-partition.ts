@@ -302,6 +302,10 @@ class LocalPartition implements OpenPartition {
     };
   }
 
+  idFigures(): { readonly count: number; readonly bytes: number } {
+    return { count: this.state.ids.size, bytes: this.state.ids.memoryBytes };
+  }
+
   previewRetention(change: RetentionChange): Promise<RetentionPreview> {
     return this.#leader?.retention.preview(change) ?? Promise.reject(notLeading());
   }

@@ -54,6 +54,7 @@ function metrics(): NodeMetrics {
   const partition = {
     shard,
     timerFigures: () => ({ pending: 3, bytes: 30, fired: 1, overdueMilliseconds: 1_500 }),
+    idFigures: () => ({ count: 4, bytes: 200 }),
     appendedBytes: 500,
     highWatermark: 90,
     lowWatermark: 10,

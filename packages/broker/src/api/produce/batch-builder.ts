@@ -2,8 +2,10 @@
 import { ByteWriter, crc32 } from '@seriatim/bytes';
 import type { WalkedMessages } from '@seriatim/protocol';
 import type { AppendBatch, PartitionView, RunTimers } from '../../contracts/cluster.ts';
+import { RUN_ID_WORDS } from '../../contracts/ids.ts';
 import { PLAIN_RUN_TIMERS } from '../../peer/timer-codec.ts';
 import type { RequestRuns } from './request-runs.ts';
+import { idsOfRuns } from './run-ids.ts';
 
 /** A batch for one partition. `runs` maps its rows to the runs of the request. */
 export interface PlannedBatch {
@@ -68,6 +70,7 @@ function buildBatch(
     checksum: [] as number[],
     bodyEnd: [] as number[],
     body,
+    ids: idsOfRuns(walked, runs, list),
   };
   let length = 0;
   for (const run of list) {
@@ -85,7 +88,9 @@ function buildBatch(
     batch.routeEpoch.push(runs.routeEpoch[run] ?? 0);
     batch.count.push(end - first);
     batch.producerSequence.push(runs.producerSequence[run] ?? 0);
-    batch.checksum.push(crc32(new Uint8Array(buffer, byteOffset + runStart, length - runStart)));
+    // The id is the seed, so a run with another id never counts as a producer's retry.
+    const seed = (batch.ids?.[batch.checksum.length * RUN_ID_WORDS] ?? 0) >>> 0;
+    batch.checksum.push(crc32(new Uint8Array(buffer, byteOffset + runStart, length - runStart), seed));
     batch.bodyEnd.push(length);
   }
   const full =

@@ -8,6 +8,7 @@ import {
   encodeOrderedProduceResponse,
   MESSAGE_STATUS_DUPLICATE,
   MESSAGE_STATUS_NOT_APPLIED,
+  MESSAGE_STATUS_REPEAT,
   MESSAGE_STATUS_STORED,
   MESSAGE_STATUS_UNKNOWN,
   NO_PARTITION,
@@ -20,12 +21,20 @@ import {
   type CancellingRun,
   RUN_DUPLICATE,
   RUN_REFUSED,
+  RUN_REPEAT,
   RUN_STORED,
 } from '../../contracts/cluster.ts';
 import type { WantedChange } from '../../contracts/timers.ts';
 import type { Appended } from '../../partition-calls/partition-appender.ts';
 import type { PlannedBatch } from './batch-builder.ts';
 import type { RequestRuns } from './request-runs.ts';
+
+/** The status of a message, by that of a run which has a receipt. */
+const STORED_STATUSES: Readonly<Record<number, number>> = {
+  [RUN_STORED]: MESSAGE_STATUS_STORED,
+  [RUN_DUPLICATE]: MESSAGE_STATUS_DUPLICATE,
+  [RUN_REPEAT]: MESSAGE_STATUS_REPEAT,
+};
 
 interface OpenError extends PartitionError {
   readonly code: ErrorCode;
@@ -42,17 +51,20 @@ export class ProduceAnswer {
   readonly #partitions: Uint32Array;
   readonly #offsets: Float64Array;
   readonly #sequences: Float64Array;
+  /** Empty below feature level 9. */
+  readonly #routeEpochs: number[];
   /** The CancelResult of each cancel that has one. */
   #cancelResults: Map<WantedChange, number> | null = null;
   #successful = 0;
 
-  constructor(messages: number, runs: RequestRuns, leaderAddress: (node: number) => string) {
+  constructor(messages: number, runs: RequestRuns, leaderAddress: (node: number) => string, withRouteEpochs: boolean) {
     this.#runs = runs;
     this.#leaderAddress = leaderAddress;
     this.#statuses = new Uint8Array(messages).fill(MESSAGE_STATUS_NOT_APPLIED);
     this.#partitions = new Uint32Array(messages).fill(NO_PARTITION);
     this.#offsets = new Float64Array(messages);
     this.#sequences = new Float64Array(messages);
+    this.#routeEpochs = withRouteEpochs ? new Array<number>(messages).fill(0) : [];
   }
 
   /** Adds the answer to one partition's batch. */
@@ -99,6 +111,7 @@ export class ProduceAnswer {
       partitions: this.#partitions,
       offsets: this.#offsets,
       sequences: this.#sequences,
+      routeEpochs: this.#routeEpochs,
       cancelResults: results === null ? [] : timers.map((one) => results.get(one) ?? CANCEL_RESULT_UNKNOWN),
     });
   }
@@ -116,30 +129,31 @@ export class ProduceAnswer {
   #addReceipt(planned: PlannedBatch, receipt: AppendReceipt, leader: number): void {
     const partition = planned.partition.partition;
     const { start, order } = this.#runs;
-    const { elsewhere = [] } = receipt;
+    const elsewhere = receipt.elsewhere && new Map(receipt.elsewhere.map((one) => [one.run, one]));
+    const withRouteEpochs = this.#routeEpochs.length > 0;
     let messages = 0;
     let baseOffset = Number.POSITIVE_INFINITY;
-    for (const { run: row, partition: other } of elsewhere) {
-      const run = planned.runs[row];
-      if (run !== undefined) this.#partitionOf(run, other);
-    }
     planned.runs.forEach((run, row) => {
-      const status = receipt.status[row];
-      if (status !== RUN_STORED && status !== RUN_DUPLICATE) return;
+      const status = STORED_STATUSES[receipt.status[row] ?? RUN_REFUSED];
+      if (status === undefined) return;
+      const earlier = elsewhere?.get(row);
+      if (earlier !== undefined) this.#partitionOf(run, earlier.partition);
+      const routeEpoch = (earlier === undefined ? planned.batch.routeEpoch[row] : earlier.routeEpoch) ?? 0;
       const first = start[run] ?? 0;
       const end = start[run + 1] ?? 0;
       const offset = receipt.firstOffset[row] ?? 0;
       const sequence = receipt.firstSequence[row] ?? 0;
       for (let at = first; at < end; at++) {
         const message = order[at] ?? 0;
-        this.#statuses[message] = status === RUN_STORED ? MESSAGE_STATUS_STORED : MESSAGE_STATUS_DUPLICATE;
+        this.#statuses[message] = status;
         // Placeholders have no offset and no sequence.
         if (sequence === 0) continue;
         this.#offsets[message] = offset + at - first;
         this.#sequences[message] = sequence + at - first;
+        if (withRouteEpochs) this.#routeEpochs[message] = routeEpoch;
       }
       this.#successful += end - first;
-      if (elsewhere.some((other) => other.run === row)) return;
+      if (earlier !== undefined) return;
       messages += end - first;
       if (sequence > 0) baseOffset = Math.min(baseOffset, offset);
     });

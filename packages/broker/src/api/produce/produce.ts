@@ -9,7 +9,7 @@ import {
 } from '@seriatim/protocol';
 import type { Origin } from '../../access/caller.ts';
 import { type AppendReceipt, RUN_REFUSED, RUN_STORED, type TopicView } from '../../contracts/cluster.ts';
-import { HANDLER_TIMERS_LEVEL } from '../../meta/model.ts';
+import { HANDLER_TIMERS_LEVEL, IDS_LEVEL } from '../../meta/model.ts';
 import { appendToLeader } from '../../partition-calls/partition-appender.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import type { ApiContext } from '../context.ts';
@@ -17,6 +17,7 @@ import { FORWARDED_PRODUCE, forward, forwardingTarget } from '../forwarding.ts';
 import {
   leaderAddress,
   readyTopic,
+  requireIds,
   requirePartition,
   requireProducer,
   requireTimers,
@@ -77,6 +78,7 @@ export class ProduceHandler {
     }
     requireProducer(this.#context.state, walked.producerId);
     if (walked.timers !== undefined) requireTimers(this.#context.state);
+    if (walked.runIdBounds !== undefined) requireIds(this.#context.state);
     const topic = readyTopic(this.#context.state, walked.topic);
     this.#count(walked.count, bytes.length);
     const plain = this.#runs.build(walked, topic);
@@ -92,7 +94,7 @@ export class ProduceHandler {
               this.#context.state.featureLevel >= HANDLER_TIMERS_LEVEL,
             ),
           };
-    const answer = new ProduceAnswer(walked.count, runs, (node) => leaderAddress(this.#context.state, node));
+    const answer = new ProduceAnswer(walked.count, runs, (node) => leaderAddress(this.#context.state, node), this.#context.state.featureLevel >= IDS_LEVEL);
     const routed: number[] = [];
     const unrouted: number[] = [];
     for (let run = 0; run < runs.count; run++) {

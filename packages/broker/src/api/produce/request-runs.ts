@@ -1,7 +1,7 @@
 /**
  * Sorts the messages of a request into runs. A run holds messages of one group, in the order of the
- * request. A producer with an id sends runs; for others they are found here. Each group's route is
- * looked up once per request.
+ * request. A request with a producer or with ids has runs; for others they are found here. Each
+ * group's route is looked up once per request.
  */
 import { RefusalError, type WalkedOrderedProduce } from '@seriatim/protocol';
 import type { MetaView, RunTimers, TopicView } from '../../contracts/cluster.ts';
@@ -26,6 +26,8 @@ export interface RequestRuns {
   readonly partition: number[];
   /** The epoch of the group's route. */
   readonly routeEpoch: number[];
+  /** Start and end of each run's id in the request. Missing if it has no ids. */
+  readonly idBounds?: readonly number[] | undefined;
   /** Missing if the request changes no timers. */
   readonly timers?: readonly (RunTimers | null)[];
 }
@@ -47,24 +49,24 @@ export class RunBuilder {
     this.#router = router;
   }
 
-  /** Throws INVALID_REQUEST if two runs of a producer's request have the same group. */
+  /** Throws INVALID_REQUEST if two runs of a request have the same group. */
   build(walked: WalkedOrderedProduce, topic: TopicView): RequestRuns {
     this.#request++;
     if (this.#request === 0xffff_ffff) {
       this.#seenIn.fill(0);
       this.#request = 1;
     }
-    return walked.producerId === 0 ? this.#gather(walked, topic) : this.#given(walked, topic);
+    return walked.runLengths.length === 0 ? this.#gather(walked, topic) : this.#given(walked, topic);
   }
 
-  /** The producer's own runs: message order stays as it is. */
+  /** The request's own runs: message order stays as it is. */
   #given(walked: WalkedOrderedProduce, topic: TopicView): RequestRuns {
     const count = walked.runLengths.length;
     const start = new Uint32Array(count + 1);
     const order = new Uint32Array(walked.count);
     for (let index = 0; index < walked.count; index++) order[index] = index;
-    const { runSequences: producerSequence, runExpectedSequences: expectedSequence } = walked;
-    const runs = { count, start, order, producerSequence, expectedSequence, partition: [], routeEpoch: [] };
+    const { runSequences: producerSequence, runExpectedSequences: expectedSequence, runIdBounds: idBounds } = walked;
+    const runs = { count, start, order, producerSequence, expectedSequence, idBounds, partition: [], routeEpoch: [] };
     const unrouted = new Map<string, number>();
     let message = 0;
     for (let run = 0; run < count; run++) {

@@ -66,6 +66,7 @@ export class NodeMetrics {
       ...shardMetrics(sources),
       ...fitnessMetrics(sources),
       ...timerMetrics(sources),
+    ...idMetrics(sources),
       ...trafficMetrics(sources),
       ...peerMetrics(sources),
       ...accessMetrics(sources.security, clock),
@@ -223,6 +224,17 @@ function timerMetrics(sources: MetricSources): PulledMetric[] {
     gauge('seriatim_pending_timer_bytes', 'Bytes of the pending timers of a partition.', of('bytes')),
     counter('seriatim_fired_timers_total', 'Timers fired while this node led the partition.', of('fired')),
     gauge('seriatim_timer_overdue_seconds', 'How long the earliest timer has been due.', overdue),
+  ];
+}
+
+function idMetrics(sources: MetricSources): PulledMetric[] {
+  const of = (figure: 'count' | 'bytes'): Series =>
+    by(['shard', 'topic', 'partition'], () =>
+      [...sources.partitions.all()].map((one) => [shardLabels(sources, one.shard), one.idFigures()[figure]]),
+    );
+  return [
+    gauge('seriatim_remembered_ids', 'Ids of sends that a partition remembers.', of('count')),
+    gauge('seriatim_remembered_id_bytes', 'Memory of the ids that a partition remembers.', of('bytes')),
   ];
 }
 

@@ -16,6 +16,8 @@ import { WriterOpener } from './append/writer-opener.ts';
 import type { SubscriptionLimits } from './dispatch/limits.ts';
 import { PartitionSubscriptions } from './dispatch/partition-subscriptions.ts';
 import { GroupExpiry } from './expiry/group-expiry.ts';
+import { IdExpiry } from './ids/id-expiry.ts';
+import { MovedIdExpiry } from './ids/moved-id-expiry.ts';
 import { GroupAdministration } from './operator/group-administration.ts';
 import { SubscriptionReports } from './operator/subscription-reports.ts';
 import { RetentionCheck } from './retention/retention-check.ts';
@@ -65,6 +67,7 @@ export class Leader {
   readonly #sleep: GroupSleep;
   readonly #opener: WriterOpener;
   readonly #cleaner: StepCleaner;
+  readonly #movedIds: MovedIdExpiry;
   readonly #timerCleaner: FiredTimerCleaner;
 
   constructor(options: LeaderOptions) {
@@ -87,6 +90,9 @@ export class Leader {
     const clearedTimers = new ClearedTimerCleaner(context);
     this.timers = new TimerAdministration({ ...context, clearedTimers });
     this.#timerCleaner = new FiredTimerCleaner(context);
+
+    const idExpiry = new IdExpiry(context);
+    this.#movedIds = new MovedIdExpiry(context);
 
     const idleGroups = new IdleGroups({ ...context, subscriptions });
     const expiry = new GroupExpiry({ ...context, idleGroups, subscriptions, unusedRoutes });
@@ -111,6 +117,7 @@ export class Leader {
     term.onConfirmed(() => {
       const parts = [outboxes, appender, subscriptions, clearedTimers, firing, idleGroups, expiry, wakes];
       for (const part of parts) part.start();
+      idExpiry.start();
       this.#startUpkeep();
     });
   }
@@ -135,6 +142,7 @@ export class Leader {
       void this.retention.run();
       void this.#cleaner.round();
       void this.#timerCleaner.round();
+      void this.#movedIds.round();
       // The disk might have space again.
       this.subscriptions.wakeSteps();
     };

@@ -44,7 +44,10 @@ export function applyAppend(state: CommandTarget, header: AppendHeader, entry: E
     }
     offset += count;
   }
-  if (header.ids > 0) addIds(state.ids, header, entry.data);
+  if (header.ids > 0) {
+    addIds(state.ids, header, entry.data);
+    state.listeners.notify((listener) => listener.idsAdded?.());
+  }
   if (offset === base) return;
   state.listeners.notify((listener) => listener.changed?.(groups));
   state.nextOffset = offset;

@@ -34,6 +34,12 @@ export const defaultPartitionConfig = {
   timersMax: 1_000_000,
   timerBytesMax: 268_435_456,
   /**
+   * Ids that a partition and a group remember. Beyond: TOO_MANY_IDS. The ids of one group must fit
+   * into the answer to a seal.
+   */
+  idsMax: 2_000_000,
+  groupIdsMax: 360_000,
+  /**
    * Unsent emits of a subscription, and their bytes. Beyond, the groups with delayed sends wait. If
    * the other sends alone reach a limit, all groups wait.
    */

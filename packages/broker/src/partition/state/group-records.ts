@@ -130,9 +130,9 @@ export class GroupRecords {
     };
   }
 
-  /** The partition that stored a sequence before the group moved here; -1: this one did. */
-  earlierPartition(group: GroupNumber, sequence: number): number {
-    return this.stays(group).find(({ lastSequence }) => sequence <= lastSequence)?.partition ?? -1;
+  /** The stay that stored a sequence before the group moved here; undefined: this one did. */
+  earlierStay(group: GroupNumber, sequence: number): Stay | undefined {
+    return this.stays(group).find(({ lastSequence }) => sequence <= lastSequence);
   }
 
   writerCount(group: GroupNumber): number {

@@ -54,6 +54,8 @@ export interface StateListener {
   prepareTransfer?(ready: () => void): (() => void) | undefined;
   /** A run has changed a group's timers, or a move has brought them. */
   timersChanged?(group: GroupNumber): void;
+  /** An entry has brought ids. */
+  idsAdded?(): void;
   /** An entry has brought states or sends. */
   stepped?(entry: Entry, command: DecodedSteps): void;
   /** An entry has replaced entries of an outbox. `forwarded` follows. */

@@ -1,6 +1,8 @@
 /** Writes append commands; the layout is in command.ts. */
 import { ByteWriter } from '@seriatim/bytes';
+import { RUN_ID_WORDS } from '../../../contracts/ids.ts';
 import type { Timer } from '../../../contracts/timers.ts';
+import { LOGGED_ID_BYTES } from '../../state/append-header.ts';
 import { COMMAND_APPEND, COMMAND_VERSION } from '../../state/command.ts';
 import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
 import { writeTimers } from '../../state/timers/timer-list.ts';
@@ -13,6 +15,7 @@ export class AppendBuilder {
   readonly #producers = new ByteWriter(256);
   readonly #names = new ByteWriter(1024);
   readonly #rows = new ByteWriter(4096);
+  readonly #ids = new ByteWriter(64);
   readonly #timers = new ByteWriter(64);
   readonly #marks = new ByteWriter(64);
   #source = '';
@@ -38,6 +41,7 @@ export class AppendBuilder {
     this.#producers.reset();
     this.#names.reset();
     this.#rows.reset();
+    this.#ids.reset();
     this.#timers.reset();
     this.#marks.reset();
     this.#source = '';
@@ -94,6 +98,13 @@ export class AppendBuilder {
     this.#records += count;
   }
 
+  /** Adds the id of the next run. It is the one of `run` in `ids`. */
+  id(ids: Int32Array, run: number): void {
+    this.#ids.u32(this.#runs);
+    for (let word = 0; word < RUN_ID_WORDS; word++)
+      this.#ids.u32((ids[run * RUN_ID_WORDS + word] as number) >>> 0);
+  }
+
   /** Adds the timer changes of the next run. */
   timers(placeholders: number, changes: readonly Timer[]): void {
     writeTimers(this.#timers.varint(this.#runs).varint(placeholders), changes);
@@ -124,6 +135,8 @@ export class AppendBuilder {
     head.varint(this.#nameCount);
     head.raw(this.#names.view());
     head.varint(this.#runs);
+    const ids = this.#ids.length / LOGGED_ID_BYTES;
+    if (ids > 0) this.#rows.varint(this.#runs + 1).varint(ids).raw(this.#ids.view());
     if (this.#timers.length > 0) this.#rows.raw(this.#timers.view());
     if (this.#marks.length > 0) this.#rows.varint(this.#runs).raw(this.#marks.view());
     const bodyStart = 6 + head.length + this.#rows.length;

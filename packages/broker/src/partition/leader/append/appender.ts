@@ -30,6 +30,7 @@ export interface AppenderOptions
     | 'definitions'
     | 'diskHasRoom'
     | 'keepsHandlerTimers'
+    | 'knowsIds'
     | 'term'
     | 'state'
   > {
@@ -80,7 +81,7 @@ export class Appender {
     this.#term = options.term;
     this.#config = options.config;
     this.timers = new PendingTimers(options);
-    this.#planner = new EntryPlanner(options.state, this.timers);
+    this.#planner = new EntryPlanner(options.state, this.timers, options);
     options.term.onEnd(() => this.#refuseFront(this.#queue.length));
   }
 

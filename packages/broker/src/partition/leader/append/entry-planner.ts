@@ -1,13 +1,16 @@
-import type { AppendBatch, OldRoute, RunTimers } from '../../../contracts/cluster.ts';
+import { type AppendBatch, type OldRoute, RUN_DUPLICATE, RUN_REPEAT, type RunTimers } from '../../../contracts/cluster.ts';
+import { hasId } from '../../../contracts/ids.ts';
 import { nameKey } from '../../state/former-groups.ts';
 import { FIRST_GROUP, type GroupNumber, NO_GROUP, numberAfter } from '../../state/group-key.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
 import { WriterFences } from '../../state/writer-fences.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
 import { AppendBuilder } from './append-builder.ts';
 import type { PendingBatch } from './pending-batch.ts';
+import { PendingIds } from './pending-ids.ts';
 import { PendingRuns } from './pending-runs.ts';
 import type { PendingTimers } from './pending-timers.ts';
-import { RunChecker, VERDICT_DUPLICATE, VERDICT_TAKE } from './run-checker.ts';
+import { RunChecker, VERDICT_DUPLICATE, VERDICT_REPEAT, VERDICT_TAKE } from './run-checker.ts';
 
 /**
  * What an entry added to the planner's overlay. It is removed when the entry's outcome is known.
@@ -15,6 +18,8 @@ import { RunChecker, VERDICT_DUPLICATE, VERDICT_TAKE } from './run-checker.ts';
 export interface PlannedEntry {
   /** When this entry is applied, all pending runs with an id below this one are applied too. */
   readonly nextRun: number;
+  /** The same for the pending ids. */
+  readonly nextId: number;
   /** Keys of the group names that the entry adds. */
   readonly names: readonly string[];
   /** The fence that it raises. */
@@ -44,8 +49,10 @@ export interface GroupChange {
 export class EntryPlanner {
   readonly #state: PartitionState;
   readonly #pending = new PendingRuns();
+  readonly #ids = new PendingIds();
   readonly #fences = new WriterFences();
   readonly #timers: PendingTimers;
+  readonly #knowsIds: LeaderContext['knowsIds'];
   readonly #checker: RunChecker;
   readonly #builder = new AppendBuilder();
   #nextOffset = 0;
@@ -55,6 +62,7 @@ export class EntryPlanner {
   readonly #arriving = new Set<GroupNumber>();
   /** Values at the last {@link begin}, for {@link rollBack}. */
   #firstRun = 0;
+  #firstId = 0;
   #firstOffset = 0;
   #firstGroup = FIRST_GROUP;
   #timestamp = 0;
@@ -62,10 +70,11 @@ export class EntryPlanner {
 
   readonly #forgotten: OldRoute[] = [];
 
-  constructor(state: PartitionState, timers: PendingTimers) {
+  constructor(state: PartitionState, timers: PendingTimers, options: Pick<LeaderContext, 'config' | 'knowsIds'>) {
     this.#timers = timers;
     this.#state = state;
-    this.#checker = new RunChecker(state, this.#pending, this.#fences);
+    this.#knowsIds = options.knowsIds;
+    this.#checker = new RunChecker(state, this.#pending, this.#fences, this.#ids, options.config);
   }
 
   /**
@@ -155,6 +164,7 @@ export class EntryPlanner {
   begin(timestamp: number): void {
     this.#timestamp = timestamp;
     this.#firstRun = this.#pending.next;
+    this.#firstId = this.#ids.next;
     this.#firstOffset = this.#nextOffset;
     this.#firstGroup = this.#nextGroup;
     this.#names = [];
@@ -170,7 +180,7 @@ export class EntryPlanner {
   /** Returns the command, and what it added to the overlay. */
   finish(): { readonly data: Uint8Array; readonly entry: PlannedEntry } {
     const { next: nextRun } = this.#pending;
-    const entry = { nextRun, names: this.#names, fence: null };
+    const entry = { nextRun, nextId: this.#ids.next, names: this.#names, fence: null };
     return { data: this.#builder.finish(), entry };
   }
 
@@ -181,12 +191,13 @@ export class EntryPlanner {
   fence(producerId: number, epoch: number): PlannedEntry {
     this.#fences.raise(producerId, epoch);
     const { next: nextRun } = this.#pending;
-    return { nextRun, names: [], fence: { producerId, epoch } };
+    return { nextRun, nextId: this.#ids.next, names: [], fence: { producerId, epoch } };
   }
 
   /** Undoes everything since {@link begin}. */
   rollBack(): void {
     this.#pending.rollBack(this.#firstRun);
+    this.#ids.rollBack(this.#firstId);
     this.#timers.rollBack(this.#firstRun);
     this.#pending.dropNames(this.#names);
     this.#nextOffset = this.#firstOffset;
@@ -196,6 +207,7 @@ export class EntryPlanner {
   /** Removes an applied entry from the overlay, because the state contains it now. */
   applied(entry: PlannedEntry): void {
     this.#pending.release(entry.nextRun);
+    this.#ids.release(entry.nextId);
     this.#timers.release(entry.nextRun);
     this.#pending.dropNames(entry.names);
     if (entry.fence !== null) this.#fences.release(entry.fence.producerId, entry.fence.epoch);
@@ -234,9 +246,10 @@ export class EntryPlanner {
         }
         this.#take(pending, run, place, timersOnly ? 0 : end - start);
       } else if (verdict === VERDICT_DUPLICATE) {
-        if (timersOnly) pending.duplicate(0, 0, checker.inFlight, -1);
-        else pending.duplicate(checker.offset, checker.sequence, checker.inFlight, checker.partition);
+        this.#answerAgain(pending, RUN_DUPLICATE, timersOnly);
         pending.timestamp = checker.timestamp;
+      } else if (verdict === VERDICT_REPEAT) {
+        this.#answerAgain(pending, RUN_REPEAT, false);
       } else {
         if (checker.isForgotten) this.#noteForgotten(batch, run);
         pending.refuse(checker.code, checker.message, checker.currentSequence ?? undefined);
@@ -245,6 +258,18 @@ export class EntryPlanner {
     }
     if (start > taken) this.#builder.body(taken === 0 ? batch.body : batch.body.subarray(taken, start));
     if (pending.stored > 0) pending.timestamp = this.#timestamp;
+  }
+
+  /** Gives a run the receipt of the original that the checker has found. */
+  #answerAgain(pending: PendingBatch, status: number, arePlaceholders: boolean): void {
+    const { earlierStay, inFlight, offset, sequence } = this.#checker;
+    if (arePlaceholders) {
+      pending.duplicate(status, 0, 0, inFlight);
+      return;
+    }
+    if (earlierStay !== undefined)
+      pending.noteElsewhere(earlierStay.partition, this.#knowsIds?.() ? earlierStay.routeEpoch : null);
+    pending.duplicate(status, offset, sequence, inFlight);
   }
 
   #noteForgotten({ groupStart, groupEnd, routeEpoch, body }: AppendBatch, run: number): void {
@@ -286,6 +311,11 @@ export class EntryPlanner {
     const first = checker.lastSequence + 1;
     if (count === 0) pending.store(0, 0);
     else pending.store(offset, first);
+    if (hasId(batch.ids, run)) {
+      this.#builder.id(batch.ids, run);
+      if (count === 0) this.#ids.add(group, batch.ids, run, 0, 0);
+      else this.#ids.add(group, batch.ids, run, offset + count - 1, first + count - 1);
+    }
     this.#builder.run(group, place, count, routeEpoch, first, sequence, checksum, bodyBytes);
     this.#pending.push(
       group,

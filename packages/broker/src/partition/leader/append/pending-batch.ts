@@ -6,6 +6,7 @@ import {
   type CancellingRun,
   RUN_DUPLICATE,
   RUN_REFUSED,
+  RUN_REPEAT,
   RUN_STORED,
   RUN_UNKNOWN,
   type RunError,
@@ -14,10 +15,10 @@ import {
 import { timerBytes } from '../../state/timers/timer-list.ts';
 
 /**
- * Status of a duplicate whose original is not committed yet. It is replaced before the answer is
- * sent.
+ * Added to the status of a duplicate or repeat whose original is not committed yet. It is taken
+ * away before the answer is sent.
  */
-const DUPLICATE_IN_FLIGHT = 4;
+const IN_FLIGHT = 8;
 /** Memory that a batch needs besides its body, bytes: a fixed part, and a part per run. */
 const BATCH_BYTES = 256;
 const RUN_BYTES = 64;
@@ -52,6 +53,7 @@ export class PendingBatch {
   waits = 0;
   timestamp = 0;
   stored = 0;
+  /** These two count the repeats too. */
   duplicates = 0;
   duplicatesInFlight = 0;
   refused = 0;
@@ -102,12 +104,17 @@ export class PendingBatch {
     this.#sequences.push(sequence);
   }
 
-  /** `partition` has the original; -1: this one. */
-  duplicate(offset: number, sequence: number, inFlight: boolean, partition: number): void {
+  /** Call it before {@link duplicate} for the same run, if another partition has the original. */
+  noteElsewhere(partition: number, routeEpoch: number | null): void {
+    const place = { run: this.#status.length, partition };
+    this.#elsewhere.push(routeEpoch === null ? place : { ...place, routeEpoch });
+  }
+
+  /** `status` is RUN_DUPLICATE or RUN_REPEAT. */
+  duplicate(status: number, offset: number, sequence: number, inFlight: boolean): void {
     this.duplicates++;
-    if (partition >= 0) this.#elsewhere.push({ run: this.#status.length, partition });
     if (inFlight) this.duplicatesInFlight++;
-    this.#status.push(inFlight ? DUPLICATE_IN_FLIGHT : RUN_DUPLICATE);
+    this.#status.push(inFlight ? status + IN_FLIGHT : status);
     this.#offsets.push(offset);
     this.#sequences.push(sequence);
   }
@@ -145,11 +152,7 @@ export class PendingBatch {
   }
 
   #receipt(): AppendReceipt {
-    if (this.duplicatesInFlight > 0) {
-      for (let run = 0; run < this.#status.length; run++) {
-        if (this.#status[run] === DUPLICATE_IN_FLIGHT) this.#status[run] = RUN_DUPLICATE;
-      }
-    }
+    if (this.duplicatesInFlight > 0) this.#status = this.#status.map((status) => status % IN_FLIGHT);
     const receipt = this.#rows(this.#errors);
     return this.#cancels === null ? receipt : { ...receipt, cancels: this.#cancels };
   }
@@ -167,9 +170,9 @@ export class PendingBatch {
     if (this.duplicates === 0) return appendRefusal(code, message, !unknown);
     const errors: RunError[] = [];
     for (let run = 0; run < this.#status.length; run++) {
-      const status = this.#status[run];
-      if (status === RUN_DUPLICATE) continue;
-      const rowUnknown = status === DUPLICATE_IN_FLIGHT || (status === RUN_STORED && unknown);
+      const status = this.#status[run] as number;
+      if (status === RUN_DUPLICATE || status === RUN_REPEAT) continue;
+      const rowUnknown = status >= IN_FLIGHT || (status === RUN_STORED && unknown);
       this.#status[run] = rowUnknown ? RUN_UNKNOWN : RUN_REFUSED;
       this.#offsets[run] = 0;
       this.#sequences[run] = 0;

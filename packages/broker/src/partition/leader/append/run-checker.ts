@@ -1,7 +1,11 @@
 import type { ErrorCode } from '@seriatim/protocol';
 import type { AppendBatch, ForwardedRuns } from '../../../contracts/cluster.ts';
+import { hasId, ID_CHECKSUM, RUN_ID_WORDS } from '../../../contracts/ids.ts';
+import type { PartitionConfig } from '../../state/config.ts';
 import { lastFormerEpoch, nameKey } from '../../state/former-groups.ts';
 import { type GroupNumber, NO_GROUP } from '../../state/group-key.ts';
+import type { Stay } from '../../state/group-records.ts';
+import { type IdRow, lastOffsetIn, lastSequenceIn } from '../../state/ids/id-row.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
 import type { WriterFences } from '../../state/writer-fences.ts';
 import {
@@ -13,6 +17,7 @@ import {
   WRITER_SEQUENCE,
   WRITER_TIMESTAMP,
 } from '../../state/writer-rows.ts';
+import type { PendingIds } from './pending-ids.ts';
 import type { PendingRuns } from './pending-runs.ts';
 
 /** The run is stored. */
@@ -21,6 +26,10 @@ export const VERDICT_TAKE = 0;
 export const VERDICT_DUPLICATE = 1;
 /** The run is refused: code and message are in the checker's fields. */
 export const VERDICT_REFUSE = 2;
+/** Another run with its id was stored before: that receipt is in the checker's fields. */
+export const VERDICT_REPEAT = 3;
+
+export type IdLimits = Pick<PartitionConfig, 'groupIdsMax' | 'idsMax'>;
 
 const CURRENT = 0;
 
@@ -28,6 +37,9 @@ const CURRENT = 0;
  * Decides whether a run is stored, is a duplicate, or is refused. It looks at the applied state and
  * at the runs in flight, and changes neither. The details are in its fields until the next call.
  * This saves an object for each run.
+ *
+ * It checks the writer, then the id, and then the expected sequence. So a producer's retry is a
+ * duplicate, and a repeat gets its receipt although the group's sequence has moved on.
  */
 export class RunChecker {
   /** Group number to use; {@link NO_GROUP} for a run without group. */
@@ -38,12 +50,12 @@ export class RunChecker {
   nameKey = '';
   /** The group's last sequence before the run. Valid only for VERDICT_TAKE. */
   lastSequence = 0;
-  /** The original receipt. Valid only for VERDICT_DUPLICATE. */
+  /** The original receipt. Valid only for VERDICT_DUPLICATE, and without the time for a repeat. */
   offset = 0;
   sequence = 0;
   timestamp = 0;
-  /** The partition that has the original, if the group moved here since; else -1. */
-  partition = -1;
+  /** The stay that has the original, if the group moved here since. */
+  earlierStay: Stay | undefined;
   /** The original is not committed yet. */
   inFlight = false;
   code: ErrorCode = 'INTERNAL';
@@ -64,12 +76,16 @@ export class RunChecker {
   readonly #state: PartitionState;
   readonly #pending: PendingRuns;
   readonly #fences: WriterFences;
+  readonly #pendingIds: PendingIds;
+  readonly #limits: IdLimits;
 
   /** `fences`: those proposed and not applied yet. */
-  constructor(state: PartitionState, pending: PendingRuns, fences: WriterFences) {
+  constructor(state: PartitionState, pending: PendingRuns, fences: WriterFences, ids: PendingIds, limits: IdLimits) {
     this.#state = state;
     this.#pending = pending;
     this.#fences = fences;
+    this.#pendingIds = ids;
+    this.#limits = limits;
   }
 
   /** Returns one of the VERDICT_ values. `nextGroup` is the number that a new group would get. */
@@ -106,9 +122,10 @@ export class RunChecker {
     }
     this.lastSequence =
       newest >= 0 ? this.#pending.lastSequence(newest) : this.#state.records.lastSequence(group);
-    if (batch.producerId === 0) return VERDICT_TAKE;
-    const verdict = this.#checkWriter(batch, run, newest, routeEpoch);
-    return verdict === VERDICT_TAKE ? this.#checkExpectation(batch, run) : verdict;
+    const verdict = batch.producerId === 0 ? VERDICT_TAKE : this.#checkWriter(batch, run, newest, routeEpoch);
+    if (verdict !== VERDICT_TAKE) return verdict;
+    const original = hasId(batch.ids, run) ? this.#findId(batch.ids, run, routeEpoch) : null;
+    return original === null ? this.#checkUnseen(batch, run) : this.#checkRepeat(batch, run, original);
   }
 
   #checkNew(batch: AppendBatch, run: number, routeEpoch: number, nextGroup: GroupNumber): number {
@@ -128,7 +145,55 @@ export class RunChecker {
   /** Checks the first run of a route epoch. */
   #checkFirst(batch: AppendBatch, run: number): number {
     const verdict = this.#checkUnknownWriter(batch, run, 0);
-    return verdict === VERDICT_TAKE ? this.#checkExpectation(batch, run) : verdict;
+    return verdict === VERDICT_TAKE ? this.#checkUnseen(batch, run) : verdict;
+  }
+
+  /** The row of the group's run with the same id, in flight or applied. */
+  #findId(ids: Int32Array, run: number, routeEpoch: number): IdRow | null {
+    const { ids: applied, records } = this.#state;
+    const pending = this.#pendingIds.find(this.group, ids, run);
+    this.inFlight = pending !== null;
+    if (pending !== null) return pending;
+    const row = applied.find(this.group, ids, run * RUN_ID_WORDS);
+    // A run in flight has begun a new epoch, and the ids of the old one go with its sequences.
+    return row !== null && records.routeEpoch(this.group) === routeEpoch ? row : null;
+  }
+
+  #checkRepeat(batch: AppendBatch, run: number, original: IdRow): number {
+    const last = lastSequenceIn(original);
+    if (original.rows[original.at + ID_CHECKSUM] !== batch.ids?.[run * RUN_ID_WORDS + ID_CHECKSUM]) {
+      const message = `an earlier send to this group has the same id, but other values (its last sequence is ${last}); use a new id for new values`;
+      return this.refuse('ID_REUSED', message);
+    }
+    // Placeholders have no offset and no sequence.
+    const before = last === 0 ? 0 : (batch.count[run] as number) - 1;
+    this.offset = lastOffsetIn(original) - before;
+    this.sequence = last - before;
+    this.earlierStay = last === 0 || this.inFlight ? undefined : this.#state.records.earlierStay(this.group, last);
+    return VERDICT_REPEAT;
+  }
+
+  /** Checks a run that repeats no other. */
+  #checkUnseen(batch: AppendBatch, run: number): number {
+    const verdict = this.#checkExpectation(batch, run);
+    return verdict === VERDICT_TAKE && hasId(batch.ids, run) ? this.#checkRoomForId() : verdict;
+  }
+
+  #checkRoomForId(): number {
+    const { groupIdsMax, idsMax } = this.#limits;
+    const { ids } = this.#state;
+    const size = ids.size + this.#pendingIds.size;
+    if (size >= idsMax) return this.#tooManyIds('partition', idsMax, 'add partitions');
+    const isFull =
+      size >= groupIdsMax && ids.countOf(this.group) + this.#pendingIds.countOf(this.group) >= groupIdsMax;
+    return isFull ? this.#tooManyIds('group', groupIdsMax, 'use more groups') : VERDICT_TAKE;
+  }
+
+  #tooManyIds(owner: string, limit: number, advice: string): number {
+    return this.refuse(
+      'TOO_MANY_IDS',
+      `the ${owner} remembers ${limit} ids, which is its limit; an id leaves when its window is over and its steps are done: wait, shorten the topic's id window, or ${advice}`,
+    );
   }
 
   /**
@@ -155,7 +220,7 @@ export class RunChecker {
     const id = newest < 0 ? -1 : pending.ofProducer(newest, producer);
     if (id >= 0) {
       this.inFlight = true;
-      this.partition = -1;
+      this.earlierStay = undefined;
       this.offset = pending.firstOffset(id);
       this.sequence = pending.lastSequence(id) - pending.runLength(id) + 1;
       this.timestamp = pending.timestamp(id);
@@ -181,7 +246,7 @@ export class RunChecker {
     this.offset = rows[at + WRITER_FIRST_OFFSET] as number;
     this.sequence = rows[at + WRITER_FIRST_SEQUENCE] as number;
     this.timestamp = rows[at + WRITER_TIMESTAMP] as number;
-    this.partition = records.earlierPartition(this.group, this.sequence);
+    this.earlierStay = records.earlierStay(this.group, this.sequence);
     return this.#checkLastRun(
       batch,
       run,

@@ -9,7 +9,7 @@ import { byGroupName, selects } from '../../../contracts/causes.ts';
 import type { Offset, TopicId } from '../../../contracts/cluster.ts';
 import type { DeletedStay, StayToDelete } from '../../../contracts/deletion.ts';
 import type {
-  GroupRoute,
+  GroupRoute, MovedIdsQuestion,
   Remainder,
   SealedGroups,
   StaySize,
@@ -97,6 +97,7 @@ import { subscriptionLag } from './subscription-lag.ts';
 import { headAhead } from './timer-ahead.ts';
 import { waitUntil } from './wait-until.ts';
 import { waitingList } from './waiting-list.ts';
+import { keepsMovedIds } from '../ids/moved-id-expiry.ts';
 
 const QUICK_RECORDS_MAX = 4_096;
 /** How long an explanation waits for the commit of the steps that it counts. */
@@ -381,6 +382,10 @@ export class GroupAdministration implements PartitionAdministration {
           ),
       );
     });
+  }
+
+  keepsMovedIds(questions: readonly MovedIdsQuestion[], deadline: number): Promise<readonly boolean[]> {
+    return this.#by(deadline, async () => questions.map((one) => keepsMovedIds(this.#options.state, one)));
   }
 
   stays(groups: readonly string[], deadline: number): Promise<readonly (readonly StaySize[])[]> {

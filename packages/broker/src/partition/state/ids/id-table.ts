@@ -50,8 +50,6 @@ export const isDue = (stamp: number, times: ReviewTimes): boolean =>
  * (leader/ids/id-expiry.ts).
  */
 export class IdTable {
-  /** After {@link find}: the route epoch of the earlier stay that stored the run; 0: this one. */
-  foundEpoch = 0;
   /** The ids in their first window, in the order of the log. */
   #fresh = new IdQueue();
   /** The ids that got a further window, in the order of its start. */
@@ -92,16 +90,11 @@ export class IdTable {
     return this.#prolonged.countOf(group) > 0 || this.#moved.has(group);
   }
 
-  /** The group's row with the hash that begins at `ids[from]`. Sets {@link foundEpoch}. */
+  /** The group's row with the hash that begins at `ids[from]`. */
   find(group: GroupNumber, ids: Int32Array, from: number): IdRow | null {
-    this.foundEpoch = 0;
     const row = this.#fresh.find(group, ids, from) ?? this.#prolonged.find(group, ids, from);
     if (row !== null || this.#movedCount === 0) return row;
-    for (const { block, routeEpoch } of this.movedOf(group)) {
-      if (!block.find(ids, from, this.#found)) continue;
-      this.foundEpoch = routeEpoch;
-      return this.#found;
-    }
+    for (const { block } of this.movedOf(group)) if (block.find(ids, from, this.#found)) return this.#found;
     return null;
   }
 

@@ -1,0 +1,93 @@
+/**
+ * Turns the ids of a request into the words of contracts/ids.ts. Only the node that takes the
+ * request does this. Logs and images have the results, so the functions must never change.
+ */
+import { ByteReader, crc32 } from '@seriatim/bytes';
+import { MESSAGE_TIMESTAMP_TAG, type WalkedMessages } from '@seriatim/protocol';
+import { ID_CHECKSUM, RUN_ID_WORDS } from '../../contracts/ids.ts';
+import type { RequestRuns } from './request-runs.ts';
+
+const MESSAGE_VALUE_TAG = 0x12;
+/** Words of zeros that end a hash, so that the last bytes reach all its bits. */
+const FINAL_WORDS = 2;
+
+/** The ids of the runs in `list`, in that order. Undefined: none of them has one. */
+export function idsOfRuns(
+  walked: WalkedMessages,
+  { idBounds, order, start }: RequestRuns,
+  list: readonly number[],
+): Int32Array | undefined {
+  if (idBounds === undefined) return undefined;
+  const reader = new ByteReader(walked.buffer);
+  let ids: Int32Array | undefined;
+  for (let row = 0; row < list.length; row++) {
+    const run = list[row] as number;
+    const from = idBounds[2 * run] as number;
+    const to = idBounds[2 * run + 1] as number;
+    if (from === to) continue;
+    ids ??= new Int32Array(list.length * RUN_ID_WORDS);
+    hashId(walked.buffer, from, to, ids, row * RUN_ID_WORDS);
+    let checksum = 0;
+    for (let at = start[run] as number; at < (start[run + 1] as number); at++) {
+      const message = order[at] as number;
+      reader.open(walked.buffer, (walked.starts[message] as number) + 1, walked.ends[message]);
+      checksum = withValue(checksum, reader);
+    }
+    ids[row * RUN_ID_WORDS + ID_CHECKSUM] = checksum;
+  }
+  return ids;
+}
+
+/**
+ * Writes the four words of the hash of `bytes[from, to)`. The state takes four bytes at a time,
+ * and two of ChaCha's quarter rounds follow each time. It is no defence against chosen ids, and
+ * needs none: whoever can aim at an id of a group can also send that id.
+ */
+export function hashId(bytes: Uint8Array, from: number, to: number, into: Int32Array, at: number): void {
+  let a = 0x243f6a88;
+  let b = 0x13198a2e;
+  let c = 0x299f31d0;
+  let d = 0x452821e6 ^ (to - from);
+  for (let position = from; position < to + 4 * FINAL_WORDS; position += 4) {
+    for (let byte = 0; byte < 4 && position + byte < to; byte++)
+      a ^= (bytes[position + byte] as number) << (8 * byte);
+    for (let round = 0; round < 2; round++) {
+      a = (a + b) | 0;
+      d = rotated(d ^ a, 16);
+      c = (c + d) | 0;
+      b = rotated(b ^ c, 12);
+      a = (a + b) | 0;
+      d = rotated(d ^ a, 8);
+      c = (c + d) | 0;
+      b = rotated(b ^ c, 7);
+    }
+  }
+  into[at] = a || 1;
+  into[at + 1] = b;
+  into[at + 2] = c;
+  into[at + 3] = d;
+}
+
+const rotated = (word: number, bits: number): number => (word << bits) | (word >>> (32 - bits));
+
+/**
+ * Adds a message's value and its length to a checksum. The other fields are left out, because a
+ * repeat has other trace headers and time stamps. The reader is at the message's length.
+ */
+function withValue(checksum: number, reader: ByteReader): number {
+  let start = 0;
+  let length = 0;
+  reader.varint();
+  while (!reader.done) {
+    const tag = reader.u8();
+    if (tag === MESSAGE_TIMESTAMP_TAG) {
+      while (reader.u8() >= 0x80);
+    } else if (tag === MESSAGE_VALUE_TAG) {
+      length = reader.varint();
+      start = reader.advance(length);
+    } else reader.advance(reader.varint());
+  }
+  const seed = (Math.imul(checksum, 0x01000193) + length + 1) >>> 0;
+  const { buffer, byteOffset } = reader.bytes;
+  return length === 0 ? seed : crc32(new Uint8Array(buffer, byteOffset + start, length), seed);
+}

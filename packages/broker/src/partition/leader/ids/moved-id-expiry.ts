@@ -1,0 +1,156 @@
+import type { MovedIdsQuestion } from '../../../contracts/move.ts';
+import { groupNumbers } from '../../state/former-groups.ts';
+import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
+import { EXPIRED, encodeReviewMovedIds, type MovedIdsChange } from '../../state/ids/id-commands.ts';
+import { isAhead, isDue, type ReviewTimes } from '../../state/ids/id-table.ts';
+import type { MovedIds } from '../../state/ids/moved-ids.ts';
+import type { PartitionState } from '../../state/partition-state.ts';
+import type { Appender } from '../append/appender.ts';
+import { ANSWER_MILLISECONDS, askRemainders } from '../moves/ask-remainders.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
+import { succeeds, unlessRefused } from '../term/refusals.ts';
+import { type ReviewOptions, reviewTimes, withSteps } from './review-times.ts';
+
+/** Groups that one command, and one question to a partition, covers. */
+const GROUPS_AT_ONCE = 512;
+
+export interface MovedIdExpiryOptions
+  extends ReviewOptions,
+    Pick<LeaderContext, 'movesOf' | 'partitionOf' | 'routeEpochOf'> {
+  readonly appender: Pick<Appender, 'isClosing'>;
+}
+
+/** The ids of one stay of a group, and the partition to ask about them; -1: there is none. */
+interface Question {
+  readonly group: GroupNumber;
+  readonly ids: MovedIds;
+  readonly partition: number;
+  readonly route: MovedIdsQuestion;
+}
+
+/**
+ * Ends the ids that have moved with their groups. Both sides of a move have a copy:
+ * - The group's present stay answers repeats. It keeps the ids for their window, and while the
+ *   partition that stored their messages has steps left for these.
+ * - A former stay keeps its copy, and with it the replies, until a later stay has given its own up.
+ */
+export class MovedIdExpiry {
+  readonly #options: MovedIdExpiryOptions;
+  #isRunning = false;
+
+  constructor(options: MovedIdExpiryOptions) {
+    this.#options = options;
+  }
+
+  /** Call it regularly. A later round repeats what fails. */
+  async round(): Promise<void> {
+    const { catchUp, clock, state, term } = this.#options;
+    if (this.#isRunning) return;
+    const times = reviewTimes(this.#options);
+    const groups = state.ids
+      .movedGroups()
+      .filter((group) => times !== null && state.ids.movedOf(group).some(({ stamp }) => isDue(stamp, times)));
+    this.#isRunning = true;
+    while (groups.length > 0 && !term.ended) {
+      // The window, the subscriptions and the routes must be current.
+      if (!(await succeeds(catchUp(clock.now() + ANSWER_MILLISECONDS)))) break;
+      const some = groups.splice(-GROUPS_AT_ONCE);
+      await this.#reviewPresent(some.filter((group) => !state.former.has(group)));
+      await this.#reviewFormer(some.filter((group) => state.former.has(group)));
+    }
+    this.#isRunning = false;
+  }
+
+  async #reviewPresent(groups: readonly GroupNumber[]): Promise<void> {
+    const { appender, state } = this.#options;
+    const times = reviewTimes(this.#options);
+    if (times === null) return;
+    const questions = groups.flatMap((group) => {
+      const due = state.ids.movedOf(group).filter(({ stamp }) => isDue(stamp, times));
+      return due.map((ids) => {
+        const stay = state.records.stays(group).find(({ routeEpoch }) => routeEpoch === ids.routeEpoch);
+        return this.#question(group, ids, stay?.partition ?? -1);
+      });
+    });
+    const outstanding = new Set<Question>();
+    for (const { id, generation } of withSteps(this.#options)) {
+      const found = await affirmed(questions, async (partition, routes) => {
+        const answers = await askRemainders(this.#options, partition, { id, generation }, routes);
+        return answers.map((answer) => answer === 'unsettled');
+      });
+      for (const question of found) outstanding.add(question);
+    }
+    // A seal has given the ids to the next stay, so this one must keep its copy now.
+    const staying = questions.filter(({ group }) => !state.former.has(group) && !appender.isClosing(group));
+    await this.#commit(staying, (one) => nextWindow(one.ids, outstanding.has(one), times));
+  }
+
+  async #reviewFormer(groups: readonly GroupNumber[]): Promise<void> {
+    const { clock, movesOf, partitionOf, routeEpochOf, state } = this.#options;
+    const questions: Question[] = [];
+    for (const group of groups) {
+      const stays = state.ids.movedOf(group);
+      if (stays.length === 0) continue;
+      const epoch = routeEpochOf(state.names.view(group));
+      // Until the route has changed, the move may ask for the ids again.
+      if (epoch !== 0 && epoch <= state.records.routeEpoch(group)) continue;
+      const partition = await unlessRefused(() => partitionOf(state.nameOf(keyOfGroup(group))), null);
+      if (partition === null || state.ids.movedOf(group) !== stays) continue;
+      for (const ids of stays) questions.push(this.#question(group, ids, partition));
+    }
+    const kept = await affirmed(questions, (partition, routes) =>
+      unlessRefused(() => movesOf(partition).keepsMovedIds(routes, clock.now() + ANSWER_MILLISECONDS), []),
+    );
+    const givenUp = questions.filter((question) => !kept.has(question));
+    await this.#commit(givenUp, () => ({ stamp: EXPIRED, isHeld: false }));
+  }
+
+  #question(group: GroupNumber, ids: MovedIds, partition: number): Question {
+    const { state } = this.#options;
+    const name = state.nameOf(keyOfGroup(group));
+    const route = { group: name, routeEpoch: ids.routeEpoch, after: state.records.routeEpoch(group) };
+    return { group, ids, partition, route };
+  }
+
+  /** Leaves out the ids that have changed while other partitions were asked. */
+  async #commit(questions: readonly Question[], windowOf: (question: Question) => IdWindow): Promise<void> {
+    const { state, term } = this.#options;
+    const changes = questions
+      .filter(({ group, ids }) => state.ids.movedOf(group).includes(ids))
+      .map((one) => ({ group: one.group, routeEpoch: one.ids.routeEpoch, ...windowOf(one) }));
+    if (changes.length > 0) await succeeds(term.commit(encodeReviewMovedIds(changes)));
+  }
+}
+
+type IdWindow = Pick<MovedIdsChange, 'isHeld' | 'stamp'>;
+
+/** As IdTable.expire does for single ids. The youngest id of the stay must be due too. */
+function nextWindow({ isHeld, lastStamp, stamp }: MovedIds, isOutstanding: boolean, times: ReviewTimes): IdWindow {
+  if (isOutstanding || isHeld || stamp < times.overdueBefore || isAhead(lastStamp, times))
+    return { stamp: times.now, isHeld: isOutstanding };
+  return { stamp: lastStamp < times.dueBefore ? EXPIRED : lastStamp, isHeld: false };
+}
+
+/** Asks each partition once. Returns the questions whose answer is true, or is missing. */
+async function affirmed(
+  questions: readonly Question[],
+  ask: (partition: number, routes: readonly MovedIdsQuestion[]) => Promise<readonly boolean[]>,
+): Promise<ReadonlySet<Question>> {
+  const partitions = new Set(questions.flatMap(({ partition }) => (partition < 0 ? [] : partition)));
+  const found = [...partitions].map(async (partition) => {
+    const asked = questions.filter((question) => question.partition === partition);
+    const routes = asked.map(({ route }) => route);
+    const answers = await ask(partition, routes);
+    return asked.filter((_, at) => answers[at] ?? true);
+  });
+  return new Set((await Promise.all(found)).flat());
+}
+
+/** See PartitionMoves.keepsMovedIds. A stay with moved ids never sleeps. */
+export function keepsMovedIds(state: PartitionState, { after, group, routeEpoch }: MovedIdsQuestion): boolean {
+  return groupNumbers(state, group).some(
+    (stay) =>
+      state.records.routeEpoch(stay) > after &&
+      state.ids.movedOf(stay).some((ids) => ids.routeEpoch === routeEpoch),
+  );
+}

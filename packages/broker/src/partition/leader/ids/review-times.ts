@@ -1,0 +1,33 @@
+import { idWindowOf } from '@seriatim/protocol';
+import { canStamp, timeAgo } from '../../../contracts/node-time.ts';
+import { stampOfTime } from '../../state/ids/id-row.ts';
+import type { ReviewTimes } from '../../state/ids/id-table.ts';
+import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
+
+/** A review that is later than this has missed an outage, for example of the whole cluster. */
+const OVERDUE_SECONDS = 30;
+
+export type ReviewOptions = Pick<
+  LeaderContext,
+  'catchUp' | 'clock' | 'clockTrusted' | 'definitions' | 'settings' | 'state' | 'term'
+>;
+
+/** The times for a review of ids now. Null: this node's clock may be wrong, so nothing expires. */
+export function reviewTimes(options: ReviewOptions): ReviewTimes | null {
+  const { clock, clockTrusted, settings } = options;
+  if (!clockTrusted() || !canStamp(clock)) return null;
+  const window = idWindowOf(settings());
+  const since = Math.min(timeAgo(clock, window), clock.wallTime() - window);
+  const dueBefore = Math.max(0, Math.floor(since / 1_000) + 1);
+  const overdueBefore = withSteps(options).length === 0 ? 0 : Math.max(0, dueBefore - OVERDUE_SECONDS);
+  return { now: stampOfTime(clock.wallTime()), dueBefore, overdueBefore };
+}
+
+/** The subscriptions that have steps, or whose definition has not reached this node. */
+export function withSteps({ definitions, state }: ReviewOptions): SubscriptionProgress[] {
+  return [...state.subscriptions.all()].filter(({ id }) => {
+    const definition = definitions.subscriptionById(id);
+    return definition === undefined ? !definitions.wasDeleted(id) : definition.steps === true;
+  });
+}
