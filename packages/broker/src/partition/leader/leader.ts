@@ -16,6 +16,8 @@ import { WriterOpener } from './append/writer-opener.ts';
 import type { SubscriptionLimits } from './dispatch/limits.ts';
 import { PartitionSubscriptions } from './dispatch/partition-subscriptions.ts';
 import { GroupExpiry } from './expiry/group-expiry.ts';
+import { IdExpiry } from './ids/id-expiry.ts';
+import { MovedIdExpiry } from './ids/moved-id-expiry.ts';
 import { GroupAdministration } from './operator/group-administration.ts';
 import { SubscriptionReports } from './operator/subscription-reports.ts';
 import { ReplyExpirer } from './replies/reply-expirer.ts';
@@ -69,6 +71,7 @@ export class Leader {
   readonly #sleep: GroupSleep;
   readonly #opener: WriterOpener;
   readonly #cleaner: StepCleaner;
+  readonly #movedIds: MovedIdExpiry;
   readonly #timerCleaner: FiredTimerCleaner;
 
   constructor(options: LeaderOptions) {
@@ -91,6 +94,9 @@ export class Leader {
     const clearedTimers = new ClearedTimerCleaner(context);
     this.timers = new TimerAdministration({ ...context, clearedTimers });
     this.#timerCleaner = new FiredTimerCleaner(context);
+
+    const idExpiry = new IdExpiry(context);
+    this.#movedIds = new MovedIdExpiry(context);
 
     const idleGroups = new IdleGroups({ ...context, subscriptions });
     const expiry = new GroupExpiry({ ...context, idleGroups, subscriptions, unusedRoutes });
@@ -118,6 +124,7 @@ export class Leader {
     term.onConfirmed(() => {
       const parts = [outboxes, appender, subscriptions, clearedTimers, firing, idleGroups, expiry, wakes];
       for (const part of parts) part.start();
+      idExpiry.start();
       // These come after the outboxes, which put each new entry into the cache.
       this.replyWaits.start();
       this.#replyExpirer.start();
@@ -146,6 +153,7 @@ export class Leader {
       void this.#cleaner.round();
       void this.#replyExpirer.round();
       void this.#timerCleaner.round();
+      void this.#movedIds.round();
       // The disk might have space again.
       this.subscriptions.wakeSteps();
     };
