@@ -34,6 +34,21 @@ import {
   decodeInstall,
   decodeSeal,
 } from './group-move.ts';
+import {
+  applyExpireIds,
+  applyReviewMovedIds,
+  COMMAND_EXPIRE_IDS,
+  COMMAND_REVIEW_MOVED_IDS,
+  decodeExpireIds,
+  decodeReviewMovedIds,
+} from './ids/id-commands.ts';
+import {
+  COMMAND_CARRY_REPLIES,
+  COMMAND_EXPIRE_REPLIES,
+  COMMAND_REPLIED_STEPS,
+  decodeReplyCopies,
+  decodeReplyExpiry,
+} from './replies/reply-command.ts';
 import { ShardFault } from './shard-fault.ts';
 import {
   COMMAND_LASTING_SLEEP,
@@ -218,6 +233,30 @@ export const COMMANDS: readonly CommandRow[] = [
     apply: applySteps,
   }),
   row({
+    kind: COMMAND_REPLIED_STEPS,
+    name: 'repliedSteps',
+    level: 9,
+    hasRecords: true,
+    decode: ({ data }) => decodeSteps(data),
+    apply: applySteps,
+  }),
+  row({
+    kind: COMMAND_EXPIRE_REPLIES,
+    name: 'expireReplies',
+    level: 9,
+    hasRecords: false,
+    decode: ({ data }) => decodeReplyExpiry(data),
+    apply: (state, expiry) => state.replies.expire(expiry),
+  }),
+  row({
+    kind: COMMAND_CARRY_REPLIES,
+    name: 'carryReplies',
+    level: 9,
+    hasRecords: true,
+    decode: ({ data }) => decodeReplyCopies(data),
+    apply: (state, copies, { index }) => state.replies.carry(copies, index),
+  }),
+  row({
     kind: COMMAND_CARRY_STATES,
     name: 'carryStates',
     level: 8,
@@ -306,6 +345,22 @@ export const COMMANDS: readonly CommandRow[] = [
     hasRecords: false,
     decode: ({ data }) => decodeDeleteGroup(data),
     apply: applyDeleteGroup,
+  }),
+  row({
+    kind: COMMAND_EXPIRE_IDS,
+    name: 'expireIds',
+    level: 9,
+    hasRecords: false,
+    decode: ({ data }) => decodeExpireIds(data),
+    apply: applyExpireIds,
+  }),
+  row({
+    kind: COMMAND_REVIEW_MOVED_IDS,
+    name: 'reviewMovedIds',
+    level: 9,
+    hasRecords: false,
+    decode: ({ data }) => decodeReviewMovedIds(data),
+    apply: applyReviewMovedIds,
   }),
 ];
 

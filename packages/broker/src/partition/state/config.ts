@@ -28,11 +28,21 @@ export const defaultPartitionConfig = {
   scanBytesMax: 4_194_304,
   /** Readers that wait for new records at the same time. More are refused with OVERLOADED. */
   waitersMax: 100_000,
+  /** Receipts that wait for a reply at the same time. More get OVERLOADED. */
+  callersMax: 100_000,
+  /** Replies of all subscriptions. Beyond, old ones expire early. It must be above `idsMax`. */
+  repliesMax: 2_500_000,
   /** Sleep commands in one table of the index. A restart reads up to this many from the log. */
   indexTableCommandsMax: 256,
   /** Pending timers, and the bytes of their names and messages. Beyond: TOO_MANY_TIMERS. */
   timersMax: 1_000_000,
   timerBytesMax: 268_435_456,
+  /**
+   * Ids that a partition and a group remember. Beyond: TOO_MANY_IDS. The ids of one group must fit
+   * into the answer to a seal.
+   */
+  idsMax: 2_000_000,
+  groupIdsMax: 360_000,
   /**
    * Unsent emits of a subscription, and their bytes. Beyond, the groups with delayed sends wait. If
    * the other sends alone reach a limit, all groups wait.

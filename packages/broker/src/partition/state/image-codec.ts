@@ -19,6 +19,8 @@
  * - since version 10: which records are deleted (DeletedRecords.write)
  * - since version 11: the lasting records of sleeping groups (SleepSummary.writeLasting)
  * - since version 12: v deleted records directly below the low watermark
+ * - since version 13: the ids of sends (IdTable.image)
+ * - since version 14: the replies (ReplyTable.image)
  *
  * Replicas with the same applied index write the same image. So its checksum is the hash of the
  * applied state.
@@ -30,14 +32,17 @@ import { type GroupKey, type GroupNumber, groupOfKey } from './group-key.ts';
 import type { GroupNames } from './group-names.ts';
 import { GROUP_PARTS } from './group-parts.ts';
 import { GroupRecords } from './group-records.ts';
+import { IdTable } from './ids/id-table.ts';
 import {
   DELETED_SECTION,
   FENCES_SECTION,
   LAST_REMOVED_SECTION,
   LASTING_SECTION,
+  REPLIES_SECTION,
   SLEEP_SECTION,
   type StateTables,
 } from './image-sections.ts';
+import { ReplyTable } from './replies/reply-table.ts';
 import { mustHold } from './shard-fault.ts';
 import { SleepSummary } from './sleep-summary.ts';
 import { StepsState } from './steps/steps-state.ts';
@@ -49,6 +54,7 @@ import { WriterFences } from './writer-fences.ts';
 const SECTIONS = [
   ...new Set([
     FENCES_SECTION,
+    REPLIES_SECTION,
     SLEEP_SECTION,
     DELETED_SECTION,
     LASTING_SECTION,
@@ -235,9 +241,11 @@ function* readItems(reader: ChunkReader, names: GroupNames): Generator<void, Ima
     records: new GroupRecords(names),
     deleted: new DeletedRecords(),
     fences: new WriterFences(),
+    replies: new ReplyTable(),
     subscriptions: new SubscriptionsState(),
     sleep: new SleepSummary(),
     timers: new TimerTable(names),
+    ids: new IdTable(),
   };
   // StepsState must see the records that a section puts there, so both use the same object.
   const tables = Object.assign(withoutSteps, { steps: new StepsState(withoutSteps) });

@@ -4,6 +4,8 @@ import { DeletedRecords } from './deleted-records.ts';
 import type { FormerGroups } from './former-groups.ts';
 import type { GroupNames } from './group-names.ts';
 import { GroupRecords } from './group-records.ts';
+import type { IdTable } from './ids/id-table.ts';
+import { ReplyTable } from './replies/reply-table.ts';
 import { SleepSummary } from './sleep-summary.ts';
 import type { StepsState } from './steps/steps-state.ts';
 import { ENDED_NAMES_SINCE } from './subscription-progress.ts';
@@ -20,7 +22,9 @@ export interface StateTables {
   fences: WriterFences;
   subscriptions: SubscriptionsState;
   sleep: SleepSummary;
+  replies: ReplyTable;
   timers: TimerTable;
+  ids: IdTable;
   steps: StepsState;
 }
 
@@ -104,6 +108,16 @@ export const TIMERS_SECTION: ImageSection = {
   read: ({ timers }, reader) => timers.read(reader),
 };
 
+export const REPLIES_SECTION: ImageSection = {
+  since: 14,
+  copy({ replies }) {
+    return { versionMin: replies.rows.end === 0 ? 0 : this.since, write: replies.image() };
+  },
+  *read(tables, reader) {
+    tables.replies = yield* ReplyTable.read(reader);
+  },
+};
+
 export const STEPS_SECTION: ImageSection = {
   since: 9,
   copy({ steps }) {
@@ -146,6 +160,14 @@ export const LAST_REMOVED_SECTION: ImageSection = {
     deleted.lastRemoved = reader.varint();
     yield;
   },
+};
+
+export const IDS_SECTION: ImageSection = {
+  since: 13,
+  copy({ ids }) {
+    return { versionMin: ids.size === 0 ? 0 : this.since, write: ids.image() };
+  },
+  read: ({ ids }, reader) => ids.read(reader),
 };
 
 function* writeNoTimers(writer: ByteWriter): Generator<void> {
