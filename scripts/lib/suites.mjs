@@ -46,11 +46,13 @@ const ALWAYS = {
   core: [
     'compatibility/',
     'failover/killed-leader',
+    'http/',
     'programs/command-line',
     'programs/examples',
     'programs/readme',
     'releases/',
     'security/every-call',
+    'security/http-routes',
     'security/secured-cluster',
     'sqs/dead-letters',
     'sqs/sending',

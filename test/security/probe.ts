@@ -90,8 +90,8 @@ export function callHttp(
   return new Promise((resolve, reject) => {
     request(options, async (response) => {
       // A stream may never end.
-      const chunks =
-        response.headers['content-type'] === 'application/x-ndjson' ? response.take(1) : response;
+      const isStream = /ndjson|event-stream/.test(response.headers['content-type'] ?? '');
+      const chunks = isStream ? response.take(1) : response;
       resolve({ status: response.statusCode ?? 0, text: (await chunks.toArray()).join('') });
     })
       .on('error', reject)

@@ -74,3 +74,8 @@ test('a port grows again after a short lack of descriptors', () => {
   expect(take(101)).toBe(false);
   expect([take(40), take(41)]).toEqual([true, true]);
 });
+
+test('a connection has spare ones beside it only while descriptors are left too', () => {
+  const table = new ConnectionTable({ connectionsMax: 2_048, descriptorMax: 100 });
+  expect([75, 76].map((fd) => table.hasSpare(socket(fd), 1 / 4))).toEqual([true, false]);
+});

@@ -1,0 +1,217 @@
+/** The plain routes over a scripted API, in virtual time. test/http has them on real nodes. */
+import { once } from 'node:events';
+import { get, type IncomingMessage } from 'node:http';
+import {
+  type ErrorCode,
+  encodeFetchResponse,
+  encodeGroupField,
+  encodeMessage,
+  encodeOrderedProduceResponse,
+  type FetchRequest,
+  messageSize,
+  type Outcome,
+  RefusalError,
+  WireWriter,
+} from '@seriatim/protocol';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { ManualClock } from '../../../testkit/test/support/manual-clock.ts';
+import { HttpServer } from '../../src/server/http.ts';
+import { HttpApi } from '../../src/server/http-api.ts';
+import { openApiText } from '../../src/server/http-openapi.ts';
+import { UnsentBytes } from '../../src/server/unsent-bytes.ts';
+import { noSecurity } from '../api/open-access.ts';
+
+const STORED = encodeOrderedProduceResponse({ statuses: [0], sequences: [7], routeEpochs: [2] });
+const EVENTS = '/v1/topics/t/events?group=g';
+const refusal = (code: ErrorCode, outcome: Outcome = 'not-applied') => new RefusalError(code, 'no', { outcome });
+
+async function serve(script: object) {
+  const clock = new ManualClock();
+  const unsent = new UnsentBytes(clock, 1024 * 1024);
+  const scripted = { answers: () => false, streams: (name: string) => name === 'Fetch', ...script };
+  const api = new HttpApi({ api: scripted as never, clock, messageBytesMax: 100, unsent });
+  const server = new HttpServer({
+    ...noSecurity(clock),
+    notReady: () => null,
+    metrics: async () => ({ contentType: '', body: '' }),
+    api: () => api,
+    onFailure: () => {},
+    connections: { connectionsMax: 8, descriptorMax: Number.POSITIVE_INFINITY },
+  });
+  const url = `http://127.0.0.1:${await server.listen({ host: '127.0.0.1', port: 0 })}`;
+  onTestFinished(() => server.close());
+
+  /** Runs the node's timers until the answer is there. */
+  async function post(path: string, headers: object = {}, body = 'x') {
+    const init = { method: 'POST', body, headers: { 'content-type': 'application/json', ...headers } };
+    const answer = fetch(url + path, init).then(async (one) => ({ status: one.status, text: await one.text() }));
+    for (;;) {
+      const found = await Promise.race([answer, new Promise<null>((done) => setImmediate(done, null))]);
+      if (found !== null) return found;
+      clock.step();
+    }
+  }
+
+  async function open(headers = {}) {
+    const [response] = (await once(get(url + EVENTS, { headers, agent: false }), 'response')) as [IncomingMessage];
+    const stream = { response, text: '' };
+    response.on('error', () => {});
+    response.on('data', (chunk) => {
+      stream.text += chunk;
+    });
+    return stream;
+  }
+
+  const send = (headers = {}) => post('/v1/topics/t/messages?group=g', headers);
+  return { api, clock, open, post, send, unsent, url };
+}
+
+/** Fails with these refusals, and then answers. */
+function failing(refusals: RefusalError[], answer: unknown = STORED) {
+  return vi.fn(async (..._given: unknown[]) => {
+    const next = refusals.shift();
+    if (next !== undefined) throw next;
+    return answer;
+  });
+}
+
+function fetched(sequence: number, value: string | Buffer): Buffer {
+  const [writer, group] = [new WireWriter(64), encodeGroupField('g')];
+  encodeMessage(writer, { value }, group, messageSize({ value }, group.length));
+  const runs = { runLengths: [1], runSequences: [sequence], runRouteEpochs: [2], runTimestampsMs: [1] };
+  return encodeFetchResponse(runs, [writer.take()]);
+}
+
+async function* quiet(_name: string, _caller: unknown, _request: unknown, signal: AbortSignal) {
+  yield encodeFetchResponse({}, []);
+  if (!signal.aborted) await once(signal, 'abort');
+}
+
+test('docs/reference/openapi.json is the description that a node serves; vitest -u writes it', async () => {
+  await expect(openApiText()).toMatchFileSnapshot('../../../../docs/reference/openapi.json');
+});
+
+describe('a send', () => {
+  test('without a key is repeated only while it is certainly not stored', async () => {
+    const { send } = await serve({ produce: failing([refusal('NO_LEADER'), refusal('STALE_ROUTE')]) });
+    expect(await send()).toMatchObject({ status: 200, text: expect.stringContaining('"position":"2:7"') });
+    const produce = failing([refusal('NOT_COMMITTED', 'unknown')]);
+    const { status, text } = await (await serve({ produce })).send();
+    expect([status, produce.mock.calls.length]).toEqual([503, 1]);
+    expect(text).toMatch(/could store it twice.*"outcome":"unknown"/);
+  });
+
+  test('with a key is repeated after an unknown outcome', async () => {
+    const { send } = await serve({ produce: failing([refusal('NOT_COMMITTED', 'unknown')]) });
+    expect((await send({ 'idempotency-key': 'k' })).status).toBe(200);
+  });
+
+  test('stays unknown if a later attempt is refused', async () => {
+    const { send } = await serve({ produce: failing([refusal('NOT_COMMITTED', 'unknown'), refusal('DISK_FULL')]) });
+    const { text } = await send({ 'idempotency-key': 'k' });
+    expect(text).toMatch(/DISK_FULL.*with the same Idempotency-Key.*"outcome":"unknown"/);
+  });
+
+  test('fails after 10 s without a leader', async () => {
+    const { clock, send } = await serve({ produce: () => Promise.reject(refusal('NO_LEADER')) });
+    expect(await send()).toMatchObject({ status: 503, text: expect.stringContaining('not-applied') });
+    expect(Math.round(clock.now() / 1_000)).toBe(10);
+  });
+});
+
+test('a call without a key is repeated under one id, and is no duplicate', async () => {
+  const receipt = { group: 'g', partition: 0, offset: 0, sequence: 1, routeEpoch: 1 };
+  const late = { receipt, duplicate: true, answer: { code: 'DEADLINE', message: '', reply: Buffer.alloc(0) } };
+  const answer = failing([refusal('NOT_COMMITTED', 'unknown')], late);
+  const { post } = await serve({ answer });
+  const { status, text } = await post('/v1/topics/t/subscriptions/s/call?group=g&timeout=2s');
+  expect([status, JSON.parse(text).receipt.duplicate]).toEqual([202, false]);
+  const [first, second] = answer.mock.calls.map((given) => given[2] as { id: string; timeoutMs: number });
+  expect([first?.timeoutMs, second]).toMatchObject([2_000, { id: first?.id, timeoutMs: 1_975 }]);
+});
+
+describe('/api/OrderedProduce with a key', () => {
+  const key = { 'idempotency-key': 'k' };
+  const messages = ['a', 'b', 'a'].map((messageGroup) => ({ messageGroup }));
+
+  test.each([
+    { featureLevel: 8, fields: {} },
+    { featureLevel: 9, fields: { producerId: 5, runLengths: [3] } },
+  ])('stays as it is at level $featureLevel with $fields', async ({ featureLevel, fields }) => {
+    const produce = failing([]);
+    const { post } = await serve({ produce, answer: async () => ({ featureLevel }) });
+    for (const headers of [key, {}]) await post('/api/OrderedProduce', headers, JSON.stringify({ ...fields, messages }));
+    const [withKey, without] = produce.mock.calls.map((given) => given[2]);
+    expect([produce.mock.calls.length, withKey]).toEqual([2, without]);
+  });
+
+  test('names a failed message by its index in the given request', async () => {
+    const failure = { statuses: [0, 0, 2], partitionErrors: [{ code: 'NO_LEADER', messageIndexes: [2] }] };
+    const produce = failing([], encodeOrderedProduceResponse(failure));
+    const { post } = await serve({ produce, answer: async () => ({ featureLevel: 9 }) });
+    const { text } = await post('/api/OrderedProduce', key, JSON.stringify({ messages }));
+    expect(JSON.parse(text)).toMatchObject({ statuses: [0, 2, 0], partitionErrors: [{ messageIndexes: [1] }] });
+  });
+});
+
+describe('an event stream', () => {
+  test('has a comment every 15 s, and leaves no timer behind', async () => {
+    const { clock, open } = await serve({ stream: quiet });
+    const stream = await open();
+    clock.advance(44_999);
+    await expect.poll(() => stream.text).toBe('retry: 1000\n\n:\n\n:\n\n');
+    stream.response.destroy();
+    await expect.poll(() => clock.timers).toBe(0);
+  });
+
+  test('continues after its last event, and ends after 10 s without a leader', async () => {
+    const requests: FetchRequest[] = [];
+    const { clock, open } = await serve({
+      async *stream(_name: string, _caller: unknown, request: FetchRequest) {
+        if (requests.push(request) <= 2) yield fetched(request.afterSequence + 1, 'v');
+        throw refusal('NO_LEADER');
+      },
+    });
+    const stream = await open();
+    await clock.pass(11_000);
+    await expect.poll(() => stream.response.complete).toBe(true);
+    expect(stream.text.match(/^(?:id|event): .*/gm)).toEqual(['id: 2:1', 'id: 2:2', 'event: error']);
+    expect(requests.at(-1)).toMatchObject({ routeEpoch: 2, afterSequence: 2 });
+  });
+
+  test('reads no faster than its reader, and ends if that blocks the memory', async () => {
+    let sequence = 0;
+    const { clock, open, unsent } = await serve({
+      async *stream() {
+        for (;;) yield fetched(++sequence, Buffer.alloc(1024 * 1024, 'v'));
+      },
+    });
+    (await open()).response.pause();
+    const isStalled = async (): Promise<boolean> => {
+      const before = sequence;
+      await clock.pass(100);
+      return sequence === before;
+    };
+    await expect.poll(isStalled).toBe(true);
+    expect(Math.round(unsent.bytes / (1024 * 1024))).toBe(1);
+    clock.advance(60_000);
+    await expect.poll(() => unsent.bytes).toBe(0);
+  });
+
+  test('leaves connections for sends and /livez', async () => {
+    const { open, send, url } = await serve({ stream: quiet, produce: failing([]) });
+    const statuses = [];
+    for (let count = 0; count < 9; count++) statuses.push((await open()).response.statusCode);
+    expect(statuses).toEqual([200, 200, 200, 200, 200, 200, 429, 429, 429]);
+    expect([(await fetch(`${url}/livez`)).status, (await send()).status]).toEqual([200, 200]);
+  });
+
+  test('lets an EventSource return to a node that stops', async () => {
+    const { api, open } = await serve({ stream: quiet });
+    await api.finishCalls(0);
+    expect((await open()).response.statusCode).toBe(503);
+    const stream = await open({ accept: 'text/event-stream' });
+    expect(stream.response.statusCode).toBe(200);
+    await expect.poll(() => stream.text).toMatch(/^retry: 1000\n\nevent: error\ndata: .*SHUTTING_DOWN.*\n\n$/);
+  });
+});
