@@ -72,6 +72,7 @@ describe('seriatim topic', () => {
         cleanupIntervalMs: 1_800_000,
         autoBalance: 0,
         holdTimers: 0,
+        idWindowMs: 600_000,
       },
     ]);
     expect((await seriatim('topic', 'list')).out).toContain('t\t2\t1\tfor ever');

@@ -1,6 +1,7 @@
 /** The id of a send: what a caller may pass, and the fields that a caller may mistake for it. */
 import { Buffer } from 'node:buffer';
 import { createHash } from 'node:crypto';
+import { SEND_ID_BYTES_MAX } from '@seriatim/protocol';
 import { accepting, invalidArgument } from './arguments.ts';
 import { emitWarning } from './standard-error.ts';
 
@@ -11,7 +12,6 @@ import { emitWarning } from './standard-error.ts';
  */
 export type SendId = string | number | bigint | readonly string[] | null | undefined;
 
-const ID_BYTES_MAX = 256;
 /** What other brokers and web frameworks call an id, in lower case and without separators. */
 const OTHER_NAMES = /^(idempoten(cy|ce|t)(key|id)|(message)?dedup(lication|e)?(key|id)|(message|msg|job|request)?id)$/;
 
@@ -28,8 +28,8 @@ export function sendId(given: unknown, field: string): string | undefined {
   const id = String(isSoleHeader ? given[0] : idText(given, field));
   if (id === '') throw invalidArgument(field, 'it is empty; pass undefined for a send without an id');
   // A UTF-16 code unit takes at most three bytes, so most ids need no counting.
-  const bytes = id.length * 3 > ID_BYTES_MAX ? Buffer.byteLength(id) : 0;
-  if (bytes > ID_BYTES_MAX) throw invalidArgument(field, `it has ${bytes} bytes (limit ${ID_BYTES_MAX})`);
+  const bytes = id.length * 3 > SEND_ID_BYTES_MAX ? Buffer.byteLength(id) : 0;
+  if (bytes > SEND_ID_BYTES_MAX) throw invalidArgument(field, `it has ${bytes} bytes (limit ${SEND_ID_BYTES_MAX})`);
   // UTF-8 replaces half a surrogate pair. Two different ids could then become the same.
   if (!id.isWellFormed()) throw invalidArgument(field, 'it is not well-formed Unicode');
   return id;
