@@ -56,7 +56,7 @@ export interface StateListener {
   timersChanged?(group: GroupNumber): void;
   /** An entry has brought ids. */
   idsAdded?(): void;
-  /** An entry has brought states or sends. */
+  /** An entry has brought states, sends or replies. */
   stepped?(entry: Entry, command: DecodedSteps): void;
   /** An entry has replaced entries of an outbox. `forwarded` follows. */
   sendsCarried?(entry: Entry, command: CarryCommand): void;
