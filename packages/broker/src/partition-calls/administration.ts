@@ -27,6 +27,7 @@ const METHOD_NUMBERS: Readonly<Record<Method, number>> = {
   seal: 9,
   install: 10,
   remainders: 11,
+  keepsMovedIds: 114,
   traffic: 12,
   awakeGroups: 112,
   discardDamaged: 113,
@@ -47,6 +48,7 @@ const METHOD_NUMBERS: Readonly<Record<Method, number>> = {
   waiting: 80,
   recall: 81,
   statePage: 108,
+  blockages: 120,
 };
 const METHODS = Object.keys(METHOD_NUMBERS) as Method[];
 const ACTIONS: readonly Method[] = ['act', 'discardStay', 'deleteStay', 'discardDamaged'];

@@ -20,6 +20,7 @@ import type {
   StayStatus,
 } from '../contracts/partition.ts';
 import type { PartitionTimers, TimerFigures } from '../contracts/partition-timers.ts';
+import type { ReplyQuestion, ReplySink } from '../contracts/replies.ts';
 import type { FoundGroups, GroupPage } from '../contracts/sleep.ts';
 import type { SleepDamage } from '../contracts/sleep-damage.ts';
 import type { PartitionAdministration } from '../contracts/subscription.ts';
@@ -215,6 +216,9 @@ class LocalPartition implements OpenPartition {
   get lowWatermark(): Offset {
     return this.state.lowWatermark as Offset;
   }
+  get replies(): Partition['replies'] {
+    return this.state.replies;
+  }
   get hasOutbox(): boolean {
     return this.state.steps.outboxes.size > 0;
   }
@@ -269,6 +273,12 @@ class LocalPartition implements OpenPartition {
     return this.#changes.changes(question);
   }
 
+  awaitReplies(question: ReplyQuestion, sink: ReplySink): () => void {
+    if (this.#leader?.term.isConfirmed) return this.#leader.replyWaits.add(question, sink);
+    sink.lost();
+    return () => {};
+  }
+
   group(name: string): GroupStatus | null {
     const bytes = Buffer.from(name, 'utf8');
     if (bytes.length === 0) return null;
@@ -300,6 +310,10 @@ class LocalPartition implements OpenPartition {
       fired: this.#acrossTerms.timersFired,
       overdueMilliseconds: Math.max(0, this.#options.clock.wallTime() - firstDue),
     };
+  }
+
+  idFigures(): { readonly count: number; readonly bytes: number } {
+    return { count: this.state.ids.size, bytes: this.state.ids.memoryBytes };
   }
 
   previewRetention(change: RetentionChange): Promise<RetentionPreview> {

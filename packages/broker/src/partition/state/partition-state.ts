@@ -13,6 +13,7 @@ import { GroupRecords } from './group-records.ts';
 import { IdTable } from './ids/id-table.ts';
 import { readImage, writeImage } from './image-codec.ts';
 import { MemoryTail } from './memory-tail.ts';
+import { ReplyTable } from './replies/reply-table.ts';
 import { mustHold } from './shard-fault.ts';
 import { SleepSummary } from './sleep-summary.ts';
 import { type StateListener, StateListeners } from './state-listeners.ts';
@@ -48,6 +49,7 @@ export class PartitionState implements StateMachine, CommandTarget {
   timers: TimerTable;
   ids: IdTable = new IdTable();
   steps: StepsState = new StepsState(this);
+  replies: ReplyTable = new ReplyTable();
   sleep: SleepSummary = new SleepSummary();
   /** Groups that moved away. Their names are not found in {@link names}. */
   former: FormerGroups = new FormerGroups();

@@ -9,7 +9,7 @@ import { byGroupName, selects } from '../../../contracts/causes.ts';
 import type { Offset, TopicId } from '../../../contracts/cluster.ts';
 import type { DeletedStay, StayToDelete } from '../../../contracts/deletion.ts';
 import type {
-  GroupRoute,
+  GroupRoute, MovedIdsQuestion,
   Remainder,
   SealedGroups,
   StaySize,
@@ -77,6 +77,7 @@ import { type PartitionSubscriptions, unknown } from '../dispatch/partition-subs
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { LaterStays, type LaterStaysOptions, staySizes } from '../moves/later-stays.ts';
 import { remainderOf } from '../moves/remainders.ts';
+import { blockageOf } from '../replies/reply-verdict.ts';
 import { type AwakeCountOptions, countAwake } from '../sleep/awake-count.ts';
 import { groupMemory } from '../sleep/group-memory.ts';
 import { type MovedStatesOptions, stateOfStay, stayState } from '../steps/moved-states.ts';
@@ -97,6 +98,7 @@ import { subscriptionLag } from './subscription-lag.ts';
 import { headAhead } from './timer-ahead.ts';
 import { waitUntil } from './wait-until.ts';
 import { waitingList } from './waiting-list.ts';
+import { keepsMovedIds } from '../ids/moved-id-expiry.ts';
 
 const QUICK_RECORDS_MAX = 4_096;
 /** How long an explanation waits for the commit of the steps that it counts. */
@@ -383,6 +385,10 @@ export class GroupAdministration implements PartitionAdministration {
     });
   }
 
+  keepsMovedIds(questions: readonly MovedIdsQuestion[], deadline: number): Promise<readonly boolean[]> {
+    return this.#by(deadline, async () => questions.map((one) => keepsMovedIds(this.#options.state, one)));
+  }
+
   stays(groups: readonly string[], deadline: number): Promise<readonly (readonly StaySize[])[]> {
     const { partition, sleeping } = this.#options;
     return this.#by(deadline, () =>
@@ -418,6 +424,18 @@ export class GroupAdministration implements PartitionAdministration {
 
   statePage(question: StatePageQuestion, deadline: number): Promise<StatePage> {
     return this.#by(deadline, () => statePage(this.#options, question, deadline));
+  }
+
+  blockages(subscription: number, stays: readonly GroupRoute[], deadline: number): Promise<readonly string[]> {
+    const { state } = this.#options;
+    return this.#by(deadline, async () => {
+      const progress = state.subscriptions.get(subscription);
+      // A parked or paused stay does not sleep.
+      return stays.map(({ group, routeEpoch }) => {
+        const stay = groupAt(state, Buffer.from(group, 'utf8'), routeEpoch);
+        return progress === undefined || stay < 0 ? '' : blockageOf(progress, keyOfGroup(stay));
+      });
+    });
   }
 
   groupOutbox(subscription: number, group: string, deadline: number): Promise<GroupOutbox> {
