@@ -18,6 +18,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'control partition',
     'partition/leader',
     'partition/leader/retention',
+    'partition/leader/replies',
     'partition/leader/operator partition/leader/timers partition/leader/expiry',
     'partition/leader/dispatch',
     'partition/leader/steps partition/leader/sleep',

@@ -5,11 +5,13 @@ export {
   consumer,
   nextLeader,
   pass,
+  pin,
   produce,
   progress,
   subscribed,
   turn,
 } from '../partition/leader/dispatch/subscribed.ts';
+export * as calls from '../partition/leader/replies/replying.ts';
 export * as lasting from '../partition/sleep/lasting.ts';
 export * as sleeping from '../partition/sleep/sleeping.ts';
 export { PathNodes } from '../peer/path-nodes.ts';

@@ -19,6 +19,7 @@ import { CHANGES } from '../../src/partition-calls/changes.ts';
 import { OPEN_WRITER } from '../../src/partition-calls/open-writer.ts';
 import { APPEND } from '../../src/partition-calls/partition-appender.ts';
 import { readRange } from '../../src/partition-calls/read-range.ts';
+import { ASK_REPLIES, TELL_REPLIES } from '../../src/partition-calls/replies.ts';
 import { FIND_GROUPS, LIST_GROUPS, SCREEN_GROUPS } from '../../src/partition-calls/sleeping-groups.ts';
 import { GROUP_STATUS, PARTITION_STATUS } from '../../src/partition-calls/status.ts';
 import { CANCEL_TIMER, HANDLER_TIMERS, LIST_TIMERS } from '../../src/partition-calls/timers.ts';
@@ -333,5 +334,37 @@ export const SAMPLE_CALLS = {
     SCREEN_GROUPS,
     [[{ shards: [{ shard, applied: 9 }], names: [utf8('a'), utf8('b')] }, hex('010105090201610162')]],
     [[[[], null, [1]], hex('0103010000010101')]],
+  ),
+  118: samples(
+    ASK_REPLIES,
+    [
+      [
+        {
+          asker: 'a',
+          questions: [
+            {
+              id: 2,
+              shard,
+              subscription: 3,
+              milliseconds: 50,
+              messages: [{ group: 'g', offset: 7, sequence: 8, routeEpoch: 9 }],
+            },
+          ],
+          cancelled: [1],
+        },
+        hex('01016101020503320101670708090101'),
+      ],
+    ],
+    [[null, hex('')]],
+  ),
+  119: samples(
+    TELL_REPLIES,
+    [
+      [
+        { asker: 'a', answers: [{ id: 2, place: 3, answer: { reply: utf8('r'), code: '', message: '' } }], lost: [1] },
+        hex('010161010203017200000101'),
+      ],
+    ],
+    [[null, hex('')]],
   ),
 };

@@ -11,7 +11,7 @@ import { expect, it } from 'vitest';
 import { NAMES, withWorkScene } from './simulated-worker.ts';
 
 const STEPS = { steps: true, emitsTo: [NAMES.topic] };
-const NONE: Effects = { state: Buffer.alloc(0), clearsState: false, emits: [], timers: [] };
+const NONE: Effects = { state: Buffer.alloc(0), clearsState: false, emits: [], timers: [], replies: [] };
 const state = Buffer.from('kept');
 /** A Message with the value `x`. */
 const X = Buffer.from('\x12\x01x');
@@ -41,6 +41,14 @@ it("a worker's effects set the state, emit, and set a timer", () =>
       'a x kept',
       'b x ',
     ]);
+  }));
+
+it("a worker's reply reaches its caller", () =>
+  withWorkScene(STEPS, async ({ worker, cluster }) => {
+    const one = worker(1);
+    one.onTask = (task) => one.answer(task, { effects: { ...NONE, replies: [{ sequence: 0, value: state }] } });
+    const reply = await cluster.producer().call(NAMES.topic, NAMES.subscription, { group: 'a', value: 'x' });
+    expect([reply.toString(), one.tasks[0]?.canReply]).toEqual(['kept', true]);
   }));
 
 it('a failed task has no effects and no done messages', () =>
@@ -89,6 +97,10 @@ it.each<[string, object, Partial<Effects>]>([
   ['both set', STEPS, { state, clearsState: true }],
   ['65537 bytes', STEPS, { state: Buffer.alloc(65_537) }],
   ['has no message', STEPS, { state, timers: [{ ...TIMER, message: null }] }],
+  ['has no steps', {}, { replies: [{ sequence: 0, value: state }] }],
+  ['65537 bytes in a reply', STEPS, { replies: [{ sequence: 0, value: Buffer.alloc(65_537) }] }],
+  ['does not belong', STEPS, { replies: [{ sequence: 2, value: state }] }],
+  ['has one already', STEPS, { replies: [0, 1].map((sequence) => ({ sequence, value: state })) }],
   ['elsewhere', STEPS, { emits: [{ ...EMIT, topic: 'elsewhere' }] }],
 ])('invalid effects fail the task: %s', (reason, settings, effects) =>
   withWorkScene({ ...settings, maxDeliveries: 1 }, async ({ worker, send, sleep, cluster }) => {

@@ -4,6 +4,7 @@ import {
   DELETE_GROUP_LEVEL,
   LASTING_SLEEP_LEVEL,
   MOVES_LEVEL,
+  REPLIES_LEVEL,
   SAFEGUARDS_LEVEL,
   SLEEP_LEVEL,
   STEPS_LEVEL,
@@ -27,6 +28,7 @@ const GATES: [number, string[]][] = [
   [DELETE_GROUP_LEVEL, ['deleteGroup']],
   [TIMERS_LEVEL, ['dropTimers']],
   [STEPS_LEVEL, ['steps', 'carryStates', 'dropStates', 'forwarded', 'releaseMarks']],
+  [REPLIES_LEVEL, ['repliedSteps', 'expireReplies', 'carryReplies']],
   [STUCK_SENDS_LEVEL, ['carrySends', 'releaseMarksExcept', 'stuck']],
   [LASTING_SLEEP_LEVEL, ['lastingSleep', 'lastingWake']],
 ];
@@ -56,6 +58,7 @@ describe.each(COMMANDS)('the command $name', ({ kind, name, level }) => {
   });
 
   it('is kept off a full disk only if it carries data of users', () => {
-    expect(hasRecords(entryOf(data))).toBe(['append', 'steps', 'carryStates', 'carrySends'].includes(name));
+    const withData = ['append', 'steps', 'repliedSteps', 'carryStates', 'carrySends', 'carryReplies'];
+    expect(hasRecords(entryOf(data))).toBe(withData.includes(name));
   });
 });

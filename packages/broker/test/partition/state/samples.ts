@@ -16,6 +16,7 @@ import {
   sealedRecords,
 } from '../../../src/partition/state/group-move.ts';
 import { PartitionState } from '../../../src/partition/state/partition-state.ts';
+import { encodeReplyCopies, encodeReplyExpiry } from '../../../src/partition/state/replies/reply-command.ts';
 import {
   COMMAND_SLEEP_AGAIN,
   decodeSleep,
@@ -99,6 +100,9 @@ const STEPS = encodeSteps(
   [{ key: 1, topic: 2 as never, group: 'h', isTimers: false, bytes: Uint8Array.of(9) }],
   16,
 );
+
+const REPLY = { offset: 0, group: 0, routeEpoch: 1, sequence: 1, name: Buffer.from('g'), value: Uint8Array.of(7) };
+const REPLIED = encodeSteps({ ...HEAD, inner: progress({}), values: [], source: 's', replies: [REPLY] }, [], 16);
 
 /** Seals the group, and returns the command that installs it elsewhere. */
 export function moveOut(state: PartitionState): Uint8Array {
@@ -212,6 +216,9 @@ export const COMMAND_SAMPLES: Record<string, Uint8Array[]> = {
   sleepAgain: [...SLEPT, wakeOf(SLEEP), encodeForget(ENDS, COMMAND_SLEEP_AGAIN)],
   dropTimers: [...WITH_TIMER, encodeSeal(ROUTES), encodeForget(ENDS, COMMAND_DROP_TIMERS)],
   steps: [append(), STEPS],
+  repliedSteps: [append(), REPLIED],
+  expireReplies: [append(), REPLIED, encodeReplyExpiry({ time: 2_000, end: 1, renewed: [0] })],
+  carryReplies: [append(), REPLIED, encodeReplyCopies([{ subscription: 1, replaces: 3, reply: REPLY }])],
   carryStates: [append(), STEPS, encodeValues(COMMAND_CARRY_STATES, 1, STORED)],
   dropStates: [append(), STEPS, encodeValues(COMMAND_DROP_STATES, 1, STORED)],
   forwarded: [append(), STEPS, encodeForwarded(1, 1)],

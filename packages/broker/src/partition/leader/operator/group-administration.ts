@@ -77,7 +77,6 @@ import { type PartitionSubscriptions, unknown } from '../dispatch/partition-subs
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { LaterStays, type LaterStaysOptions, staySizes } from '../moves/later-stays.ts';
 import { remainderOf } from '../moves/remainders.ts';
-import { blockageOf } from '../replies/reply-verdict.ts';
 import { type AwakeCountOptions, countAwake } from '../sleep/awake-count.ts';
 import { groupMemory } from '../sleep/group-memory.ts';
 import { type MovedStatesOptions, stateOfStay, stayState } from '../steps/moved-states.ts';
@@ -90,7 +89,7 @@ import { GroupDeletion, type GroupDeletionOptions } from './group-deletion.ts';
 import { explain } from './group-explanation.ts';
 import { GroupOperator } from './group-operator.ts';
 import { planRepair, repairGroups } from './group-repair.ts';
-import { isHeadGone, keyOf } from './group-standing.ts';
+import { blockageOf, isHeadGone, keyOf } from './group-standing.ts';
 import { recallLeases } from './lease-recall.ts';
 import { eachParked, type Parking } from './parked-groups.ts';
 import { positionPreview } from './position-preview.ts';

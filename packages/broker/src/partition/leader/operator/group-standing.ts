@@ -21,6 +21,7 @@ import {
   NO_KEY,
   UNGROUPED_KEY,
 } from '../../state/group-key.ts';
+import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
 import {
   FLAG_DEAD_LETTERING,
   FLAG_PARKED,
@@ -135,6 +136,15 @@ export function stateOf(dispatcher: SubscriptionDispatcher, key: GroupKey, row: 
   if (dispatcher.earlier.waits(key)) return GROUP_STATE_MOVING;
   if (dispatcher.groups.delays.get(key) !== undefined) return GROUP_STATE_DELAYED;
   return GROUP_STATE_READY;
+}
+
+/** Why only an operator can let the group continue; empty: it is neither parked nor paused. */
+export function blockageOf({ rows }: SubscriptionProgress, key: GroupKey): string {
+  const flags = rows.flagsOf(key);
+  if ((flags & (FLAG_PARKED | FLAG_PAUSED)) === 0) return '';
+  const reason = rows.details.get(key)?.reason ?? '';
+  const state = (flags & FLAG_PARKED) !== 0 ? 'parked' : 'paused';
+  return reason === '' ? `the group is ${state}` : `the group is ${state}: ${reason}`;
 }
 
 /**

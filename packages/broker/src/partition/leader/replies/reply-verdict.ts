@@ -3,10 +3,10 @@ import type { CallAnswer } from '@seriatim/protocol';
 import { unreplied } from '../../../contracts/replies.ts';
 import { type GroupKey, NO_KEY } from '../../state/group-key.ts';
 import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
-import { FLAG_BEHIND, FLAG_PARKED, FLAG_PAUSED, NO_ROW } from '../../state/subscription-rows.ts';
+import { FLAG_BEHIND, NO_ROW } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { nextOf } from '../operator/group-explanation.ts';
-import { stateOf } from '../operator/group-standing.ts';
+import { blockageOf, stateOf } from '../operator/group-standing.ts';
 
 const STORED = 'The message is stored, and will still be handled.';
 const OR_EXPIRED = ", or its reply has expired after the topic's idWindow";
@@ -38,15 +38,6 @@ export function verdictOf(dispatcher: SubscriptionDispatcher, message: Unanswere
 }
 
 export const blocked = (blockage: string): CallAnswer => unreplied('GROUP_BLOCKED', `${blockage}. ${STORED}`);
-
-/** Why only an operator can let the group continue; empty: it is neither parked nor paused. */
-export function blockageOf({ rows }: SubscriptionProgress, key: GroupKey): string {
-  const flags = rows.flagsOf(key);
-  if ((flags & (FLAG_PARKED | FLAG_PAUSED)) === 0) return '';
-  const reason = rows.details.get(key)?.reason ?? '';
-  const state = (flags & FLAG_PARKED) !== 0 ? 'parked' : 'paused';
-  return reason === '' ? `the group is ${state}` : `the group is ${state}: ${reason}`;
-}
 
 /** The answer when the time is over. It has the sentence of ExplainGroup. */
 export function overdue(dispatcher: SubscriptionDispatcher, key: GroupKey, isStuck: boolean): CallAnswer {

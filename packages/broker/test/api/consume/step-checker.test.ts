@@ -1,0 +1,32 @@
+import { DEFAULT_LIMITS } from '@seriatim/protocol';
+import { expect, it } from 'vitest';
+import { StepChecker } from '../../../src/api/consume/step-checker.ts';
+import { definition } from '../../partition/fake-definitions.ts';
+
+/** Checks a step of the sequences 3 to 42 with replies to these, each of so many bytes. */
+function check(sequences: readonly number[], bytes = 1, featureLevel = 9) {
+  const state = { featureLevel, subscriptionById: () => definition(1, { steps: true }) };
+  const checker = new StepChecker({ state, limits: DEFAULT_LIMITS } as never, 1 as never, {} as never);
+  const replies = sequences.map((sequence) => ({ sequence, value: Buffer.alloc(bytes) }));
+  const effects = { state: Buffer.alloc(0), clearsState: false, emits: [], timers: [], replies };
+  return checker.check({ firstSequence: 3, checksum: 0, listsNoTimers: true, effects }, 42);
+}
+
+it('puts replies in order, and gives the sequence 0 to the last message', () => {
+  const { problem, replies } = check([0, 3, 5], 65_536);
+  expect([problem, replies?.map(({ sequence }) => sequence)]).toEqual(['', [3, 5, 42]]);
+});
+
+it.each([
+  ['65537 bytes in a reply, the limit is 65536', [3], 65_537],
+  ['a reply is to sequence 2, but the step has 3 to 42', [2], 1],
+  ['a reply is to sequence 43, but the step has 3 to 42', [43], 1],
+  ['two replies are to sequence 42', [42, 3, 0], 1],
+  ['2162688 bytes of messages and replies, the limit is 2097152', Array.from(Array(33), (_, at) => 3 + at), 65_536],
+])('finds an invalid effect: %s', (problem, sequences, bytes) => {
+  expect(check(sequences, bytes).problem).toBe(problem);
+});
+
+it('leaves replies out below feature level 9', () => {
+  expect(check([3], 1, 8)).toMatchObject({ problem: '', replies: [] });
+});
