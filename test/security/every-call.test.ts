@@ -119,6 +119,8 @@ function isAllowed(name: MethodName, grant: string): boolean {
   const [right = '', topic] = grant.split(':');
   if (rule === 'valid credentials' || grant === 'admin:*') return true;
   if (rule === '`admin:*`' || (topic === 'order' && !rule.includes('on any topic'))) return false;
+  // Only `admin` is two rights in one grant.
+  if (rule.includes('and also')) return right === 'admin';
   return right === 'admin' || rule === 'any right' || rule.includes(`\`${right}\``);
 }
 
