@@ -32,6 +32,7 @@ const OPTIONAL = new Set([
   'ListRoutesRequest.awakeOnly',
   'CreateTopicRequest.holdTimers',
   'OrderedProduceRequest.timers',
+  'Effects.replies',
   'CreateSubscriptionRequest.steps',
   'CreateSubscriptionRequest.emitsTo',
   'ResetSubscriptionRequest.state',

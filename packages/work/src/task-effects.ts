@@ -14,7 +14,7 @@ import {
  * reason, the step might have some of the effects, so the task must fail.
  */
 export function applyEffects(effects: Effects, step: OpenStep | null): string | null {
-  const { state, clearsState, emits, timers, replies } = effects;
+  const { state, clearsState, emits, timers, replies = [] } = effects;
   if (!clearsState && state.length + emits.length + timers.length + replies.length === 0) return null;
   if (step === null) return 'the subscription has no steps';
   if (clearsState && state.length > 0) return 'state and clears_state are both set';

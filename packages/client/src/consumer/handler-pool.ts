@@ -315,7 +315,7 @@ export class HandlerPool {
         lease.watch(last.sequence, this.#intake.countStep(step.bytes));
     }
     last.handled();
-    if (step?.effects?.replies.length) lease.stream?.hurry();
+    if (step?.effects?.replies?.length) lease.stream?.hurry();
   }
 
   #failed(group: PooledGroup, task: Task, error: unknown): void {

@@ -1945,7 +1945,7 @@ export interface Effects {
    * The answers for callers, at most one for each message of the step. They count for the 2 MiB.
    * Send them only if the delivery or the task has `can_reply`, as from feature level 9 on.
    */
-  readonly replies: readonly Reply[];
+  readonly replies?: readonly Reply[];
 }
 
 export interface Reply {

@@ -79,7 +79,8 @@ export class StepChecker {
       const sends = effects === null ? [] : this.#sends(view, effects);
       const stored = effects && storedOf(effects);
       const timers = effects?.timers ?? [];
-      const replies = effects?.replies.length && this.takesReplies ? repliesOf(effects, firstSequence, last) : NONE;
+      const given = effects?.replies ?? NONE;
+      const replies = given.length > 0 && this.takesReplies ? repliesOf(given, firstSequence, last) : NONE;
       return { firstSequence, checksum, stored, sends, timers, replies, listsNoTimers, problem: '' };
     } catch (error) {
       if (!(error instanceof RangeError || error instanceof RefusalError)) throw error;
@@ -88,7 +89,7 @@ export class StepChecker {
     }
   }
 
-  #sends(view: SubscriptionView, { emits, replies, timers }: Effects): Send[] {
+  #sends(view: SubscriptionView, { emits, replies = NONE, timers }: Effects): Send[] {
     let bytes = 0;
     for (const { message } of emits) bytes += message?.length ?? 0;
     for (const { message } of timers) bytes += message?.length ?? 0;
@@ -141,8 +142,8 @@ function storedOf({ state: stored, clearsState }: Effects): Uint8Array | null {
   return stored;
 }
 
-function repliesOf(effects: Effects, first: number, last: number): Reply[] {
-  const replies = effects.replies
+function repliesOf(given: readonly Reply[], first: number, last: number): Reply[] {
+  const replies = given
     .map(({ sequence, value }) => ({ sequence: sequence || last, value }))
     .sort((a, b) => a.sequence - b.sequence);
   for (const [at, { sequence, value }] of replies.entries()) {
