@@ -64,6 +64,7 @@ function checkAttempt(story: Story, attempt: CallAttempt): string | undefined {
     const isTaken = story.copies.some((copy) => copy.value !== value && !isGone(story, copy, attempt));
     return isTaken ? undefined : 'reused: ID_REUSED, but no other value has this id';
   }
+  if (code === 'SEQUENCE_GAP') return 'halted: the producer and the node count its sequences differently';
   if (receipt === undefined && reply === undefined) return undefined;
   const copy = story.copies.find((one) =>
     receipt === undefined

@@ -102,6 +102,7 @@ test.each<[string, string, Partial<CallHistory>]>([
     'the reply of an earlier use of the id',
     { ...storedAgain(2 * WINDOW), ...repeat({ reply: 'first' }, 3 * WINDOW) },
   ],
+  ['halted', 'a gap in the sequences of a producer', repeat({ code: 'SEQUENCE_GAP' })],
   ['halted', 'a halt without a failure', repeat({ code: 'EARLIER_FAILED' })],
 ])('the rule "%s" reports %s', (rule, _, change) => {
   const rules = checkCalls({ ...SOUND, ...change }).map((violation) => violation.split(':')[0]);
