@@ -60,17 +60,11 @@ export function httpCaller(port: number): WireCaller {
     });
 }
 
+/** A reply comes without the partition and the offset of its message. */
 function outcomeOfHttp({ statusCode, headers }: IncomingMessage, body: string): CallOutcome {
-  if (statusCode !== 200) {
-    const { code, outcome } = JSON.parse(body);
-    return { code, isNotApplied: outcome === 'not-applied' };
-  }
-  const number = (name: string): number => Number(headers[`seriatim-${name}`]);
-  const receipt = {
-    partition: number('partition'),
-    offset: number('offset'),
-    sequence: number('sequence'),
-    routeEpoch: number('route-epoch'),
-  };
-  return { receipt, duplicate: headers['seriatim-duplicate'] === 'true', reply: body };
+  const duplicate = headers['seriatim-duplicate'] === 'true';
+  if (statusCode === 200) return { reply: body, duplicate };
+  const { error, receipt } = JSON.parse(body);
+  if (receipt !== undefined) return { code: error.code, receipt, duplicate };
+  return { code: error.code, isNotApplied: error.outcome === 'not-applied' };
 }

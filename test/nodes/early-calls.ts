@@ -55,7 +55,6 @@ export class EarlyCalls {
     expect(`${await this.#call()}`).toBe(`${called}`);
     for (const { http } of this.#nodes.ports)
       expect(await httpCaller(http)(TOPIC, { ...MESSAGE, id: 'called' })).toMatchObject({
-        receipt: { sequence: called },
         duplicate: true,
         reply: `${called}`,
       });
