@@ -15,7 +15,9 @@ it('passes its own test', async () => {
 it('answers as the page says, and gives the same answers after a crash', async () => {
   const cluster = await ProcessCluster.start();
   onTestFinished(() => cluster.destroy());
-  const requests = [...page.matchAll(/curl localhost:8080(\S+) -H 'Idempotency-Key: (.*?)' -d '(.*?)' +# (.*)/g)];
+  const requests = [
+    ...page.matchAll(/curl localhost:8080(\S+) -H 'Idempotency-Key: (.*?)' -d '(.*?)' +# (.*)/g),
+  ];
   expect(requests).toHaveLength(3);
   const { start } = save(page, cluster.endpoints);
   for (let life = 0; life < 2; life++) {
@@ -26,7 +28,8 @@ it('answers as the page says, and gives the same answers after a crash', async (
       fetch(origin + path, { method: 'POST', headers: { 'Idempotency-Key': key }, body });
     for (const [, path = '', key = '', body = '', answer] of requests)
       expect(await (await post(path, key, body)).text()).toBe(answer);
-    for (const body of ['{"cents":1}', '{"cents":"x"}', '{']) expect((await post('/ann', 'a', body)).status).toBe(400);
+    for (const body of ['{"cents":1}', '{"cents":"x"}', '{'])
+      expect((await post('/ann', 'a', body)).status).toBe(400);
     await bank.end('SIGKILL');
   }
 });

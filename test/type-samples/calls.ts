@@ -10,23 +10,35 @@ const accounts = cluster.topic('accounts', { schema: z.object({ cents: z.number(
 const schema = z.object({ at: z.string().transform((at) => new Date(at)) });
 const message = { group: 'ann', value: { cents: 1 } };
 
-expectTypeOf(await accounts.call('ledger', message, { id: request.headers['idempotency-key'] })).toBeUnknown();
-expectTypeOf(await accounts.call('ledger', message, { id: new Headers().get('key'), schema })).toEqualTypeOf<{ at: Date }>();
+expectTypeOf(
+  await accounts.call('ledger', message, { id: request.headers['idempotency-key'] }),
+).toBeUnknown();
+expectTypeOf(await accounts.call('ledger', message, { id: new Headers().get('key'), schema })).toEqualTypeOf<{
+  at: Date;
+}>();
 expectTypeOf(await accounts.producer().call('ledger', message, { schema })).toEqualTypeOf<{ at: Date }>();
-expectTypeOf(await cluster.producer().call('accounts', 'ledger', { group: 'ann', value: '' })).toEqualTypeOf<Buffer>();
+expectTypeOf(
+  await cluster.producer().call('accounts', 'ledger', { group: 'ann', value: '' }),
+).toEqualTypeOf<Buffer>();
 // @ts-expect-error The value does not fit the topic.
 await accounts.call('ledger', { group: 'ann', value: 1 });
 
 const receipt = await accounts.producer().send(message);
-expectTypeOf(await accounts.reply('ledger', { ...receipt, group: 'ann' }, { schema })).toEqualTypeOf<{ at: Date }>();
+expectTypeOf(await accounts.reply('ledger', { ...receipt, group: 'ann' }, { schema })).toEqualTypeOf<{
+  at: Date;
+}>();
 // @ts-expect-error The receipt of a send does not name its group.
 await accounts.reply('ledger', receipt);
-await accounts.call('ledger', message).catch((error) => error instanceof CallError && accounts.reply('ledger', error.receipt));
+await accounts
+  .call('ledger', message)
+  .catch((error) => error instanceof CallError && accounts.reply('ledger', error.receipt));
 
-await accounts.consumer({ subscription: 'ledger', state: z.number(), reply: schema }).run((_message, step) => {
-  expectTypeOf(step.state).toEqualTypeOf<number | undefined>();
-  expectTypeOf(step.reply).parameter(0).toEqualTypeOf<{ at: string }>();
-});
+await accounts
+  .consumer({ subscription: 'ledger', state: z.number(), reply: schema })
+  .run((_message, step) => {
+    expectTypeOf(step.state).toEqualTypeOf<number | undefined>();
+    expectTypeOf(step.reply).parameter(0).toEqualTypeOf<{ at: string }>();
+  });
 await accounts.consumer({ subscription: 'ledger', reply: schema }).run(
   (messages, step) => {
     expectTypeOf(step.state).toBeUnknown();

@@ -35,7 +35,10 @@ function create(provider: MeterProvider): Instruments {
   return {
     sent: counter('messaging.client.sent.messages', 'Messages that the application tried to send'),
     consumed: counter('messaging.client.consumed.messages', 'Messages that the application got'),
-    operationDuration: histogram('messaging.client.operation.duration', 'Time of a send, a call or a settlement'),
+    operationDuration: histogram(
+      'messaging.client.operation.duration',
+      'Time of a send, a call or a settlement',
+    ),
     processDuration: histogram('messaging.process.duration', 'Time of a handler'),
   };
 }

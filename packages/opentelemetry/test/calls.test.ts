@@ -12,14 +12,22 @@ it('shows a call in one trace, from the request through the step and back', asyn
   const producer = cluster.producer();
   const tracer = trace.getTracer('test');
   await tracer.startActiveSpan('request', async (span) => {
-    const late = await producer.call('t', 's', { group: 'g', value: '' }, { timeout: '1s' }).catch((error) => error);
-    void cluster.consumer({ topic: 't', subscription: 's', steps: true }).run((_message, step) => step.reply('ok'));
+    const late = await producer
+      .call('t', 's', { group: 'g', value: '' }, { timeout: '1s' })
+      .catch((error) => error);
+    void cluster
+      .consumer({ topic: 't', subscription: 's', steps: true })
+      .run((_message, step) => step.reply('ok'));
     expect(`${await producer.reply('t', 's', late.receipt)}`).toBe('ok');
     tracer.startSpan('respond').end();
     span.end();
   });
   const [request] = idsOf(spans('request'));
-  expect(parentsOf(['call t', 'reply t', 'respond'].flatMap((name) => spans(name)))).toEqual([request, request, request]);
+  expect(parentsOf(['call t', 'reply t', 'respond'].flatMap((name) => spans(name)))).toEqual([
+    request,
+    request,
+    request,
+  ]);
   expect(parentsOf(spans('send t'))).toEqual(idsOf(spans('call t')));
   expect(parentsOf(spans('process t'))).toEqual(idsOf(spans('send t')));
   expect(errorsOf([...spans('call t'), ...spans('reply t')])).toEqual(['DEADLINE', undefined]);

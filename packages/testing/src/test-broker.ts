@@ -276,7 +276,8 @@ const clientClock = (clock: VirtualClock, random: () => number): ClientClock => 
   jumps: true,
   now: () => clock.now(),
   random,
-  schedule: (milliseconds, task, kind) => clock.after(milliseconds, task, kind === 'limit' ? 'idly' : kind === 'pause'),
+  schedule: (milliseconds, task, kind) =>
+    clock.after(milliseconds, task, kind === 'limit' ? 'idly' : kind === 'pause'),
   soon: (task) => clock.soon(task),
 });
 

@@ -55,8 +55,14 @@ function explained(error: unknown, options: CallCommandOptions & { readonly id: 
     const text = `error: ${error.code}: ${error.message}`;
     if (error.code === 'NO_REPLY') return new ExitError(text, EXIT_SETTLED_WITHOUT_REPLY);
     const explain = commandText('group explain', [topic, subscription, group]);
-    return new ExitError(`${text}\nTo wait again, ${repeat}\nTo see the group: ${explain}`, EXIT_NO_REPLY_YET);
+    return new ExitError(
+      `${text}\nTo wait again, ${repeat}\nTo see the group: ${explain}`,
+      EXIT_NO_REPLY_YET,
+    );
   }
   if (!(error instanceof SeriatimError) || error.outcome !== 'unknown') return error;
-  return new ExitError(`${errorText(error, false)}\nThe message may be stored. To store it once, ${repeat}`, EXIT_FAILED);
+  return new ExitError(
+    `${errorText(error, false)}\nThe message may be stored. To store it once, ${repeat}`,
+    EXIT_FAILED,
+  );
 }

@@ -30,7 +30,12 @@ async function seriatim(line: string, isTTY = false) {
     DescribeCluster: unaryHandler(async () => ({ clusterId: 'fake' })),
     InitProducer: unaryHandler(async () => ({ producerId: 1, epoch: 1 })),
     OrderedProduce: unaryHandler(async () =>
-      encodeOrderedProduceResponse({ statuses: [MESSAGE_STATUS_STORED], partitions: [2], offsets: [5], sequences: [3] }),
+      encodeOrderedProduceResponse({
+        statuses: [MESSAGE_STATUS_STORED],
+        partitions: [2],
+        offsets: [5],
+        sequences: [3],
+      }),
     ),
   });
   server.addService(subscriptionsService, {
@@ -68,7 +73,11 @@ it('says with its exit code what became of the message', async () => {
   expect(parked.code).toBe(3);
   expect(parked.err).toContain('GROUP_BLOCKED: message 3 of group "parked" is stored: the group is parked');
   expect(parked.err).toContain('repeat the command with --id a');
-  expect(JSON.parse(parked.out)).toMatchObject({ code: 'GROUP_BLOCKED', stored: true, receipt: { offset: 5 } });
+  expect(JSON.parse(parked.out)).toMatchObject({
+    code: 'GROUP_BLOCKED',
+    stored: true,
+    receipt: { offset: 5 },
+  });
   expect((await seriatim('call t s --value 1 --group silent')).code).toBe(4);
   const unknown = await seriatim('call t other --value 1 --group text');
   expect(unknown).toMatchObject({ code: 1, err: expect.stringContaining('Nothing was changed') });

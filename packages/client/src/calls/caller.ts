@@ -142,6 +142,7 @@ function traced<Reply>(
   { topic, subscription }: CallArguments<Reply>,
   run: () => Promise<Reply>,
 ): Promise<Reply> {
-  const isTraced = callChannel.hasSubscribers && typeof topic === 'string' && typeof subscription === 'string';
+  const isTraced =
+    callChannel.hasSubscribers && typeof topic === 'string' && typeof subscription === 'string';
   return isTraced ? traceCall({ method, topic, subscription }, run) : run();
 }

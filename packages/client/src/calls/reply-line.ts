@@ -1,3 +1,4 @@
+import { Buffer } from 'node:buffer';
 import {
   AWAITED_RECEIPTS_MAX,
   type AwaitRepliesResponse,
@@ -86,7 +87,7 @@ export class ReplyLine {
     const { clock } = this.#cluster;
     const spacing = (this.#streams.size - FREE_STREAMS_MAX) * SPACING_MILLISECONDS;
     const pause = this.#openedAt + spacing - clock.now();
-    if (pause > 0) this.#cancelFlush = clock.schedule(pause, () => this.#flush(), 'pause');
+    if (pause > 0) this.#cancelFlush = clock.schedule(pause, () => this.#flush(), 'limit');
     else clock.soon(() => this.#flush());
   }
 
@@ -152,7 +153,7 @@ export class ReplyLine {
   #answered(link: NodeLink, wait: ReplyWait, { reply, code, message }: CallAnswer): void {
     if (code === '') {
       this.#backoff.succeeded();
-      wait.succeed(reply);
+      wait.succeed(Buffer.isBuffer(reply) ? reply : Buffer.from(reply));
       return;
     }
     const problem = { code: code as SeriatimErrorCode, message };

@@ -46,7 +46,8 @@ export class SubscriptionChecks {
   /** Calls share a check. If it gives up at another call's deadline, this call begins a new one. */
   async #await(topic: string, subscription: string, deadline: number): Promise<SeriatimError | null> {
     for (;;) {
-      const check = this.#running.get(keyOf(topic, subscription)) ?? this.#begin(topic, subscription, deadline);
+      const check =
+        this.#running.get(keyOf(topic, subscription)) ?? this.#begin(topic, subscription, deadline);
       const problem = await check.problem;
       if (problem?.retryable !== true || check.deadline >= deadline) return problem;
       if (this.#cluster.clock.now() >= deadline) return problem;

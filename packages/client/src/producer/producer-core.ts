@@ -76,9 +76,19 @@ export class ProducerCore {
   }
 
   /** Sends one message, and waits for its reply. */
-  call<Reply>(given: SendArguments, subscription: string, readerFor?: CallArguments<Reply>['readerFor']): Promise<Reply> {
+  call<Reply>(
+    given: SendArguments,
+    subscription: string,
+    readerFor?: CallArguments<Reply>['readerFor'],
+  ): Promise<Reply> {
     const { topic, options } = given;
-    const call = { topic, subscription, options, readerFor, defaultMilliseconds: this.#config.timeoutMilliseconds };
+    const call = {
+      topic,
+      subscription,
+      options,
+      readerFor,
+      defaultMilliseconds: this.#config.timeoutMilliseconds,
+    };
     return Caller.of(this.#cluster).call(call, (order) => {
       const validate: SendArguments['validate'] = (messages) => {
         if (order.isIdMadeUp) warnAboutIdFields(given.messages as Record<string, unknown>[]);
@@ -91,7 +101,10 @@ export class ProducerCore {
     });
   }
 
-  async reply<Reply>(given: Omit<CallArguments<Reply>, 'defaultMilliseconds'>, receipt: unknown): Promise<Reply> {
+  async reply<Reply>(
+    given: Omit<CallArguments<Reply>, 'defaultMilliseconds'>,
+    receipt: unknown,
+  ): Promise<Reply> {
     this.#requireOpen(given.topic);
     const defaultMilliseconds = this.#config.timeoutMilliseconds;
     return Caller.of(this.#cluster).reply({ ...given, defaultMilliseconds }, receipt);

@@ -133,7 +133,12 @@ export class OrderedProducer {
    * Waits again for the reply to a stored message, and sends nothing. `receipt` comes from a
    * {@link CallError}, or is the receipt of a send together with its `group`.
    */
-  reply(topic: string, subscription: string, receipt: AwaitedReceipt, options?: ReplyOptions): Promise<Buffer> {
+  reply(
+    topic: string,
+    subscription: string,
+    receipt: AwaitedReceipt,
+    options?: ReplyOptions,
+  ): Promise<Buffer> {
     return this.#core.reply({ topic, subscription, options }, receipt);
   }
 

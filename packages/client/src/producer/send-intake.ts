@@ -104,7 +104,13 @@ const GROUP_FRAMING_BYTES = 8;
 /** More than the bytes of a request with one run, without its messages and its topic's name. */
 const ENVELOPE_BYTES = 48;
 const NO_OPTIONS: CheckedOptions = { id: undefined, isPlain: true };
-const OPTION_NAMES: readonly string[] = ['id', 'timeout', 'timeoutMilliseconds', 'signal', 'expectedSequence'];
+const OPTION_NAMES: readonly string[] = [
+  'id',
+  'timeout',
+  'timeoutMilliseconds',
+  'signal',
+  'expectedSequence',
+];
 const optionalSignal = optional(abortSignal);
 const sequence = wholeNumber();
 
@@ -158,7 +164,8 @@ export class SendIntake {
         throw new SeriatimError('CANCELLED', 'cancelled before it was sent');
       const sizes = this.#measure(messages, given);
       if (id !== undefined && messages.length > 1) this.#checkRun(topic, messages, sizes, id);
-      if (expectedSequence !== undefined) this.#checkExpectation(topic, messages, sizes, expectedSequence, id);
+      if (expectedSequence !== undefined)
+        this.#checkExpectation(topic, messages, sizes, expectedSequence, id);
       const objection = given.validate?.(messages) ?? null;
       if (objection instanceof SeriatimError) throw objection;
       if (given.gathers === true && options.isPlain && objection === null) {
@@ -194,7 +201,18 @@ export class SendIntake {
     const { id, signal, expectedSequence, timeoutMilliseconds = this.#config.timeoutMilliseconds } = options;
     this.#gatherer.flush(topic);
     const deadline = this.#clock.now() + timeoutMilliseconds;
-    const order = { topic, groups, messages, bytes, deadline, timeoutMilliseconds, expectedSequence, id, neverHalts, waiter };
+    const order = {
+      topic,
+      groups,
+      messages,
+      bytes,
+      deadline,
+      timeoutMilliseconds,
+      expectedSequence,
+      id,
+      neverHalts,
+      waiter,
+    };
     const call = new SendCall(order, this.#calls);
     if (signal === undefined) return call;
     const abort = (): void =>

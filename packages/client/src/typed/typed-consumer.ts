@@ -30,11 +30,13 @@ type Result = SchemaResult<unknown>;
 type TypedTask<Value> = [TypedMessage<Value>, ...TypedMessage<Value>[]];
 
 /** A typed consumer with steps. It parks a group whose stored state does not fit. */
-export type TypedStepConsumer<Input, Output = Input, StateInput = unknown, State = StateInput, Reply = unknown> = RunsSteps<
-  TypedMessage<Output>,
-  TypedStep<Input, StateInput, State, Reply>
-> &
-  TypedConsumer<Output>;
+export type TypedStepConsumer<
+  Input,
+  Output = Input,
+  StateInput = unknown,
+  State = StateInput,
+  Reply = unknown,
+> = RunsSteps<TypedMessage<Output>, TypedStep<Input, StateInput, State, Reply>> & TypedConsumer<Output>;
 
 /** A {@link Consumer} whose handler gets only values that fit a schema. */
 export class TypedConsumer<Value> {
@@ -48,7 +50,12 @@ export class TypedConsumer<Value> {
   readonly #unfitStates = new UnfitStates();
 
   /** Use {@link TypedTopic.consumer} to create one. */
-  constructor(consumer: Consumer, schema: StandardSchema<unknown, Value>, stateSchema: StandardSchema, replySchema: StandardSchema) {
+  constructor(
+    consumer: Consumer,
+    schema: StandardSchema<unknown, Value>,
+    stateSchema: StandardSchema,
+    replySchema: StandardSchema,
+  ) {
     this.#replySchema = replySchema;
     this.#stateSchema = stateSchema;
     this.events = consumer.events;

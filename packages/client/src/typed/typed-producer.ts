@@ -70,13 +70,24 @@ export class TypedProducer<Value> {
    * As {@link OrderedProducer.call}. It checks the value as {@link send} does. If the reply is not
    * JSON, or does not fit the option `schema`, it throws a CallError with INVALID_MESSAGE.
    */
-  call<Reply = unknown>(subscription: string, message: Sent<Value>, options?: TypedCallOptions<Reply>): Promise<Reply> {
+  call<Reply = unknown>(
+    subscription: string,
+    message: Sent<Value>,
+    options?: TypedCallOptions<Reply>,
+  ): Promise<Reply> {
     return this.#core.call(this.#arguments([message], options), subscription, replyReader<Reply>);
   }
 
   /** As {@link OrderedProducer.reply}. It reads the reply as {@link call} does. */
-  reply<Reply = unknown>(subscription: string, receipt: AwaitedReceipt, options?: TypedReplyOptions<Reply>): Promise<Reply> {
-    return this.#core.reply({ topic: this.#topic, subscription, options, readerFor: replyReader<Reply> }, receipt);
+  reply<Reply = unknown>(
+    subscription: string,
+    receipt: AwaitedReceipt,
+    options?: TypedReplyOptions<Reply>,
+  ): Promise<Reply> {
+    return this.#core.reply(
+      { topic: this.#topic, subscription, options, readerFor: replyReader<Reply> },
+      receipt,
+    );
   }
 
   /** See {@link OrderedProducer.schedule}. It checks the value as {@link send} does. */

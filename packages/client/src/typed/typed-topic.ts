@@ -3,6 +3,7 @@ import type { ClusterAdmin } from '../admin/cluster-admin.ts';
 import { type ListedState, STATE_LIST_OPTIONS } from '../admin/state-list.ts';
 import type { NewSubscription, Subscription } from '../admin/subscription-info.ts';
 import type { NewTopic, TopicChanges } from '../admin/topic-calls.ts';
+import type { AwaitedReceipt } from '../calls/call-error.ts';
 import { beginNow, optionsReader } from '../connection/cluster-client.ts';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import type { Consumer } from '../consumer/consumer.ts';
@@ -11,17 +12,20 @@ import { invalidArgument, object, orIgnored } from '../contracts/arguments.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import type { StoredMessage } from '../contracts/record.ts';
 import { textOrBytes } from '../contracts/request-checks.ts';
+import {
+  DEFAULT_PRODUCER_CONFIG,
+  type ProducerSettings,
+  producerConfigOf,
+} from '../producer/producer-config.ts';
 import { ProducerCore } from '../producer/producer-core.ts';
-import { DEFAULT_PRODUCER_CONFIG, type ProducerSettings, producerConfigOf } from '../producer/producer-config.ts';
 import { Reader, type ReadOptions } from '../reader/reader.ts';
 import { interruptible } from '../runtime/interruptible.ts';
 import { describeIssues, fitting, readValue } from './json-value.ts';
+import { ANY_JSON, checkSchema } from './schema-check.ts';
 import type { StandardSchema } from './standard-schema.ts';
 import { TypedConsumer, type TypedStepConsumer } from './typed-consumer.ts';
-import { ANY_JSON, checkSchema } from './schema-check.ts';
-import type { TypedCallOptions, TypedReplyOptions } from './typed-reply.ts';
-import type { AwaitedReceipt } from '../calls/call-error.ts';
 import { type Sent, TypedProducer } from './typed-producer.ts';
+import type { TypedCallOptions, TypedReplyOptions } from './typed-reply.ts';
 import { type TypedStateListOptions, typedStates } from './typed-states.ts';
 import { topicSchemas } from './typed-step.ts';
 
@@ -88,19 +92,31 @@ export class TypedTopic<Input, Output = Input> {
   /** Creates a producer. Keep it and use it for all messages: order holds within one producer. */
   producer(config: ProducerSettings = {}): TypedProducer<Input> {
     object(config ?? {}, 'config');
-    return new TypedProducer(new ProducerCore(this.#cluster, producerConfigOf(config ?? {}), false), this.name, this.#schema);
+    return new TypedProducer(
+      new ProducerCore(this.#cluster, producerConfigOf(config ?? {}), false),
+      this.name,
+      this.#schema,
+    );
   }
 
   /**
    * Sends a message, and resolves with the reply of its step. It needs no producer: all calls of
    * the cluster share one, which ends with the cluster. See {@link TypedProducer.call}.
    */
-  call<Reply = unknown>(subscription: string, message: Sent<Input>, options?: TypedCallOptions<Reply>): Promise<Reply> {
+  call<Reply = unknown>(
+    subscription: string,
+    message: Sent<Input>,
+    options?: TypedCallOptions<Reply>,
+  ): Promise<Reply> {
     return this.#callProducer().call(subscription, message, options);
   }
 
   /** Waits again for the reply to a stored message. See {@link TypedProducer.reply}. */
-  reply<Reply = unknown>(subscription: string, receipt: AwaitedReceipt, options?: TypedReplyOptions<Reply>): Promise<Reply> {
+  reply<Reply = unknown>(
+    subscription: string,
+    receipt: AwaitedReceipt,
+    options?: TypedReplyOptions<Reply>,
+  ): Promise<Reply> {
     return this.#callProducer().reply(subscription, receipt, options);
   }
 
@@ -125,7 +141,9 @@ export class TypedTopic<Input, Output = Input> {
   ): TypedStepConsumer<Input, Output, StateInput, State, Reply>;
   /** Creates a consumer of a subscription. Close it before the cluster. */
   consumer(options: Omit<ConsumerOptions, 'topic'>): TypedConsumer<Output>;
-  consumer(options: Omit<ConsumerOptions, 'topic'> & { state?: StandardSchema | undefined; reply?: unknown }): TypedConsumer<Output> {
+  consumer(
+    options: Omit<ConsumerOptions, 'topic'> & { state?: StandardSchema | undefined; reply?: unknown },
+  ): TypedConsumer<Output> {
     object(options, 'options');
     const { state = ANY_JSON, reply: givenReply, ...rest } = options;
     checkSchema(state, 'state');

@@ -40,7 +40,11 @@ const TYPED_CALLING = {
     message: { ...message(), value: { value: 1 } },
     options: { ...call(), id: 'pay-17', schema: SCHEMA },
   })),
-  reply: withoutSteps(() => ({ subscription: 's', receipt: receipt(), options: { ...call(), schema: SCHEMA } })),
+  reply: withoutSteps(() => ({
+    subscription: 's',
+    receipt: receipt(),
+    options: { ...call(), schema: SCHEMA },
+  })),
 };
 const topicSettings = () => ({
   partitions: 2,
@@ -153,7 +157,12 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
         return { topic, group: 'g', key, value, options: groupOptions() };
       },
       sendMessageGroupBatch: () => ({ topic, group: 'g', messages: [content()], options: groupOptions() }),
-      call: withoutSteps(() => ({ topic, subscription: 's', message: message(), options: { ...call(), id: 'pay-17' } })),
+      call: withoutSteps(() => ({
+        topic,
+        subscription: 's',
+        message: message(),
+        options: { ...call(), id: 'pay-17' },
+      })),
       reply: withoutSteps(() => ({ topic, subscription: 's', receipt: receipt(), options: call() })),
       schedule: () => ({ topic, timer: { ...message(), name: 'n', at: Date.now() + 1e9 }, options: call() }),
       cancelTimer: () => ({ topic, timer: { group: 'g', name: 'n' }, options: groupOptions() }),
@@ -193,7 +202,10 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
     make: ({ typed }) => typed.producer({ producerName: 'named' }),
     calls: {
       send: () => ({ message: { ...message(), value: { value: 1 } }, options: groupOptions() }),
-      'send with an id': () => ({ message: { ...message(), value: { value: 1 } }, options: { id: 'pay-17' } }),
+      'send with an id': () => ({
+        message: { ...message(), value: { value: 1 } },
+        options: { id: 'pay-17' },
+      }),
       'send of a list': () => ({ messages: [{ ...message(), value: { value: 1 } }], options: call() }),
       ...TYPED_CALLING,
       positions: () => ({ groups: ['g'], options: limit() }),

@@ -8,7 +8,9 @@ function setUp(canReply = true) {
   const fake = setUpSteps();
   fake.delivery.canReply = canReply;
   const replies = () =>
-    fake.steps().flatMap(({ effects }) => effects?.replies.map(({ sequence, value }) => `${sequence}=${value}`));
+    fake
+      .steps()
+      .flatMap(({ effects }) => effects?.replies.map(({ sequence, value }) => `${sequence}=${value}`));
   return { ...fake, replies };
 }
 
