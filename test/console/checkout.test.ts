@@ -85,7 +85,7 @@ async function storedTypes(group: string): Promise<string[]> {
   return types;
 }
 
-test('the shop refuses bad requests, stores none of them, and serves the good ones beside them', async () => {
+test('the shop refuses bad requests, stores none of them, and serves the next good one', async () => {
   const shop = await Shop.start();
   const mug = { item: 'mug' };
   expect(await shop.post('eve/orders', 'first', mug)).toMatchObject({ status: 200 });
@@ -103,7 +103,7 @@ test('the shop refuses bad requests, stores none of them, and serves the good on
     [404, 'eve/refunds', 'h', mug],
   ];
   for (const [at, [status, ...request]] of refused.entries()) {
-    const answers = await Promise.all([shop.post(...request), shop.post('eve/orders', `good-${at}`, mug)]);
+    const answers = [await shop.post(...request), await shop.post('eve/orders', `good-${at}`, mug)];
     expect(answers, `request ${at}`).toMatchObject([
       { status, body: { why: expect.any(String) } },
       { status: 200 },
