@@ -79,7 +79,8 @@ function fail(response, error) {
   // The page is ahead of the broker, for example after a restore. It has to start afresh.
   if (code === 'OFFSET_OUT_OF_RANGE') response.end('event: reset\ndata:\n\n');
   else if (response.headersSent) response.end();
-  else if (error instanceof CallError) answer(response, 202, { why: 'We have your request, but no answer yet.' });
+  else if (error instanceof CallError)
+    answer(response, 202, { why: 'We have your request, but no answer yet.' });
   else answer(response, 503, { why: 'The shop is not available.' });
 }
 

@@ -33,7 +33,11 @@ export const Reply = z.discriminatedUnion('ok', [
 export async function openShop(cluster, paymentSeconds) {
   const customers = cluster.topic('customers', { schema: Message });
   await customers.create({ retention: '30d' });
-  await customers.createSubscription('checkout', { steps: true, timersInOrder: true, emitsTo: ['customers'] });
+  await customers.createSubscription('checkout', {
+    steps: true,
+    timersInOrder: true,
+    emitsTo: ['customers'],
+  });
 
   /** Runs the handler. The broker commits a step's state, timer, update and reply together. */
   function work() {
@@ -45,13 +49,21 @@ export async function openShop(cluster, paymentSeconds) {
       /** @type {(order: z.output<typeof Order>, status: z.output<typeof Status>) => void} */
       const update = (order, status) => {
         step.set(customer);
-        step.emit(customers, { group, value: { type: 'update', order, status, spentCents: customer.spentCents } });
+        step.emit(customers, {
+          group,
+          value: { type: 'update', order, status, spentCents: customer.spentCents },
+        });
       };
 
       if (value.type === 'place') {
         if (customer.open.length >= OPEN_ORDERS_MAX)
           return step.reply({ ok: false, why: `You have ${OPEN_ORDERS_MAX} open orders. Pay one first.` });
-        const order = { number: sequence, item: value.item, note: value.note, cents: PRICE_CENTS[value.item] };
+        const order = {
+          number: sequence,
+          item: value.item,
+          note: value.note,
+          cents: PRICE_CENTS[value.item],
+        };
         customer.open.push(order);
         const at = timestamp + paymentSeconds * 1000;
         step.setTimer(`order-${order.number}`, { at, value: { type: 'expire', number: order.number } });
