@@ -149,7 +149,7 @@ it('gives each message of a repeated list its first receipt', async () => {
 it('takes an id on a typed topic', async () => {
   const { broker } = await setUp();
   const schema: StandardSchema = { '~standard': { version: 1, validate: async (value) => ({ value }) } };
-  const producer = broker.cluster.topic('t', schema).producer();
+  const producer = broker.cluster.topic('t', { schema }).producer();
   const pay = () => producer.send({ group, value: { cents: 5 } }, { id: 'pay' });
   expect(await outcomes(pay(), pay())).toEqual(['1', '1 again']);
 });

@@ -52,9 +52,9 @@ const PRODUCE = 'produce t --group g --value v';
 
 it('says whether a message with an id was stored before', async () => {
   const { seriatim } = await setUp();
-  expect((await seriatim(`${PRODUCE} --id new-id`)).out).toMatch(/^stored as message 3 of g/);
+  expect((await seriatim(`${PRODUCE} --id new-id`)).err).toMatch(/^stored as message 3 of g/);
   const repeated = await seriatim(`${PRODUCE} --id old-id`);
-  expect(repeated).toMatchObject({ code: 0, out: expect.stringMatching(/^already stored as message 3/) });
+  expect(repeated).toMatchObject({ code: 0, err: expect.stringMatching(/^already stored as message 3/) });
   const receipt = { partition: 2, offset: 5, sequence: 3 };
   const json = async (line: string) => JSON.parse((await seriatim(`${line} --json`)).out);
   expect(await json(`${PRODUCE} --id old-id`)).toEqual({ ...receipt, duplicate: true });
@@ -63,7 +63,7 @@ it('says whether a message with an id was stored before', async () => {
 
 it('names no new due time for a repeated timer', async () => {
   const { seriatim } = await setUp();
-  expect((await seriatim(`${PRODUCE} --after 1h --timer a --id old-id`)).out).toContain('was already set');
+  expect((await seriatim(`${PRODUCE} --after 1h --timer a --id old-id`)).err).toContain('was already set');
 });
 
 it.each([
