@@ -16,12 +16,15 @@ import { measureAgainst, measureIds } from './send-speed.ts';
 const PARTS = ['lone', 'rate', 'ids', 'against', 'memory'];
 
 const text = { type: 'string' } as const;
-const { values } = parseArgs({ options: { only: text, seconds: text, against: text, ids: text, profile: text } });
+const { values } = parseArgs({
+  options: { only: text, seconds: text, against: text, ids: text, profile: text },
+});
 const { against, profile } = values;
 const parts = values.only?.split(',') ?? PARTS.filter((name) => name !== 'against' || against !== undefined);
 const [seconds, ids] = [Number(values.seconds ?? 1.5), Number(values.ids ?? 400_000)];
 if (parts.some((name) => !PARTS.includes(name))) throw new Error(`--only needs some of ${PARTS}`);
-if (parts.includes('against') && against === undefined) throw new Error('"against" needs --against DIRECTORY');
+if (parts.includes('against') && against === undefined)
+  throw new Error('"against" needs --against DIRECTORY');
 if (!(seconds > 0)) throw new Error('--seconds needs a number above 0');
 if (!Number.isInteger(ids) || ids < 1) throw new Error('--ids needs a whole number above 0');
 

@@ -30,7 +30,7 @@ export function measureIdMemory(ids: number): Promise<void> {
     const start = performance.now();
     await inParallel(SENDS_AT_ONCE, numbers, (number) => send(number));
     const idWindow = Math.ceil(WINDOW_FACTOR * (performance.now() - start) + MEASURE_MILLISECONDS);
-    await topics.alter(TOPIC, { idWindow });
+    await topics.alter(TOPIC, { idWindowMs: idWindow });
     const before = await measure();
     const perId = (bytes: readonly number[]): string =>
       bytes.map((one, node) => ((one - (before[node] ?? 0)) / ids).toFixed(1)).join(', ');

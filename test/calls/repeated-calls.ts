@@ -46,7 +46,10 @@ export interface RepeatedCalls {
  * Of six calls, one is repeated at the same moment, and one two rounds later. By then, its group
  * has slept, and may have moved.
  */
-export function repeatedCalls(calls: number, report: (line: string) => void = () => {}): Promise<RepeatedCalls> {
+export function repeatedCalls(
+  calls: number,
+  report: (line: string) => void = () => {},
+): Promise<RepeatedCalls> {
   return StepCluster.run({ settings: SETTINGS }, async (steps) => {
     const { topics, subscriptions } = steps.nodes.cluster.admin;
     const times = { groupTtl: '1s', cleanupInterval: '1s', idWindow: '1h' } as const;
@@ -54,7 +57,13 @@ export function repeatedCalls(calls: number, report: (line: string) => void = ()
     await topics.create({ name: EFFECTS, partitions: 3 });
     // The kill of a worker can count as a failure, and must not park a group.
     const retries = { maxDeliveries: 1_000, backoff: 10 };
-    await subscriptions.create({ topic: TOPIC, name: SUBSCRIPTION, steps: true, emitsTo: [EFFECTS], ...retries });
+    await subscriptions.create({
+      topic: TOPIC,
+      name: SUBSCRIPTION,
+      steps: true,
+      emitsTo: [EFFECTS],
+      ...retries,
+    });
     const run = new Run(steps, calls, report);
     try {
       return await run.play();
@@ -92,7 +101,10 @@ class Run {
     await this.#steps.drained(TOPIC);
     const problems = await this.#check();
     const missing = CASES.filter((name) => this.#counts[name] === 0).map((name) => `${name} did not happen`);
-    return { counts: { attempts: this.load.attempts.length, ...this.#counts }, problems: [...problems, ...missing] };
+    return {
+      counts: { attempts: this.load.attempts.length, ...this.#counts },
+      problems: [...problems, ...missing],
+    };
   }
 
   /** The kill follows the callers' progress, so that it hits calls on a machine of any speed. */
@@ -152,7 +164,10 @@ class Run {
     const pick = (): string => requests[randomBelow(requests.length)]?.group ?? '';
     const groups = [...new Set(Array.from({ length: GROUPS_PER_MOVE }, pick))];
     await until('a move', PATIENCE_MILLISECONDS, async () => {
-      this.#count('groupsMoved', await this.#steps.nodes.admin.routes.move(TOPIC, groups, randomBelow(PARTITIONS)));
+      this.#count(
+        'groupsMoved',
+        await this.#steps.nodes.admin.routes.move(TOPIC, groups, randomBelow(PARTITIONS)),
+      );
       return true;
     });
   }
@@ -180,7 +195,10 @@ class Run {
     const effects: CallEffect[] = [];
     // No id ends in this run, so the checker needs no times of messages and steps.
     const anyTime = { from: 0, until: Number.POSITIVE_INFINITY };
-    for await (const { group, partition, offset, sequence, value } of reader.read({ topic: TOPIC, untilEnd: true }))
+    for await (const { group, partition, offset, sequence, value } of reader.read({
+      topic: TOPIC,
+      untilEnd: true,
+    }))
       stored.push({ group, id: `${value}`, value: `${value}`, partition, offset, sequence, ...anyTime });
     for await (const { value } of reader.read({ topic: EFFECTS, untilEnd: true })) {
       const { partition, offset } = JSON.parse(`${value}`);
@@ -190,9 +208,16 @@ class Run {
       (this.#partitionAtRepeat.get(id) ?? partition) !== partition;
     this.#count('repeatsAfterMove', stored.filter(hasMoved).length);
     const { attempts } = this.load;
-    const history = { windowMilliseconds: Number.POSITIVE_INFINITY, attempts, stored, effects, interventions: [] };
+    const history = {
+      windowMilliseconds: Number.POSITIVE_INFINITY,
+      attempts,
+      stored,
+      effects,
+      interventions: [],
+    };
     const problems = [...checkCalls(history), ...(await this.#checkStates(stored))];
-    if (stored.length !== this.#calls) problems.unshift(`${this.#calls} calls have ${stored.length} messages`);
+    if (stored.length !== this.#calls)
+      problems.unshift(`${this.#calls} calls have ${stored.length} messages`);
     return problems;
   }
 

@@ -22,7 +22,9 @@ export function measureIds(seconds: number): Promise<void> {
       { ...shared, name: 'without ids', request: (n) => second.send('without', messageOf(n)) },
     ];
     const [rate = 0, without = 0] = (await alternate(loads, seconds)).map((figures) => figures.rate);
-    console.log(`ids: ${rate} sends a second with ids, ${(rate / without).toFixed(2)} of the ${without} without`);
+    console.log(
+      `ids: ${rate} sends a second with ids, ${(rate / without).toFixed(2)} of the ${without} without`,
+    );
   });
 }
 
@@ -39,7 +41,7 @@ export function measureAgainst(other: string, seconds: number): Promise<void> {
 }
 
 function withBuild(name: string, directory: string, use: (load: Load) => Promise<void>): Promise<void> {
-  const program = join(directory, 'packages/broker/bin/seriatim-node.js');
+  const program = join(directory, 'dist/node_modules/@seriatim/broker/bin/seriatim-node.js');
   return StepCluster.run({ settings: SPREAD_LEADERS, program }, async ({ nodes }) => {
     const client = createRequire(import.meta.url)(join(directory, 'dist/index.cjs'));
     const cluster: Cluster = new client.Cluster({ endpoints: nodes.endpoints });

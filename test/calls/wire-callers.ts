@@ -35,12 +35,19 @@ export function grpcCaller(port: number): WireCaller {
       const message = { messageGroup: group, value: Buffer.from(value) };
       const call = { topic, name: SUBSCRIPTION, id, timeoutMs: CALL_MILLISECONDS, message };
       const options = { deadline: Date.now() + DEADLINE_MILLISECONDS };
-      client.makeUnaryRequest(path, requestSerialize, responseDeserialize, call, options, (error, response) => {
-        if (response) return resolve(outcomeOfResponse(response));
-        const [code = 'PEER_UNREACHABLE'] = error?.metadata.get('seriatim-code') ?? [];
-        const [outcome] = error?.metadata.get('seriatim-outcome') ?? [];
-        resolve({ code: `${code}`, isNotApplied: outcome === 'not-applied' });
-      });
+      client.makeUnaryRequest(
+        path,
+        requestSerialize,
+        responseDeserialize,
+        call,
+        options,
+        (error, response) => {
+          if (response) return resolve(outcomeOfResponse(response));
+          const [code = 'PEER_UNREACHABLE'] = error?.metadata.get('seriatim-code') ?? [];
+          const [outcome] = error?.metadata.get('seriatim-outcome') ?? [];
+          resolve({ code: `${code}`, isNotApplied: outcome === 'not-applied' });
+        },
+      );
     });
 }
 

@@ -75,7 +75,8 @@ export class EarlyCalls {
 
   async #expectSteps(steps: number): Promise<void> {
     const { subscriptions } = this.#nodes.cluster.admin;
-    const state = async (): Promise<string> => `${await subscriptions.state(TOPIC, SUBSCRIPTION, MESSAGE.group)}`;
+    const state = async (): Promise<string> =>
+      `${await subscriptions.state(TOPIC, SUBSCRIPTION, MESSAGE.group)}`;
     await expect.poll(state, { timeout: PATIENCE_MILLISECONDS }).toBe(`${steps}`);
     expect(await this.#nodes.storedMessages(TOPIC)).toBe(steps);
   }

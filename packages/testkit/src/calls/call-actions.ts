@@ -3,7 +3,7 @@ import { retain } from '../operations/actions.ts';
 import { CALLS, isRemoved } from '../operations/ledger.ts';
 import { type CallScene, SHORT_WINDOW_MILLISECONDS } from './call-scene.ts';
 import { type Order, partOf, TELLER } from './callers.ts';
-import { valueOf } from './teller.ts';
+import { encodeErrand } from './teller.ts';
 
 /** How long an action waits for a sleep, or for retention. Faults can hold both up. */
 const WAIT_MILLISECONDS = 3_500;
@@ -25,7 +25,7 @@ export const CALL_ACTIONS: Readonly<Record<string, CallAction>> = {
   crashCaller,
   reuseId: async (calls, group) => {
     const order = await stored(calls, group);
-    const values = [valueOf({ id: partOf(order.id, 0), kind: 'other' })];
+    const values = [encodeErrand({ id: partOf(order.id, 0), kind: 'other' })];
     await calls.callers.attempt({ ...order, values }, calls.scene.random.pick(['call', 'raw', 'send']));
   },
   repeatMoved: async (calls, group) => {

@@ -103,7 +103,8 @@ function checkReply(story: Story, copy: Copy, { reply, code, until }: CallAttemp
       return `first reply: ${placeOf(copy)} is answered "${reply}", and not "${first?.reply}"`;
   }
   if (code !== 'NO_REPLY' || mayBeDropped(story, copy, until)) return undefined;
-  if (first === undefined || first.at > until) return `first reply: NO_REPLY before ${placeOf(copy)} is handled`;
+  if (first === undefined || first.at > until)
+    return `first reply: NO_REPLY before ${placeOf(copy)} is handled`;
   if (first.reply !== undefined && !isOld)
     return `first reply: NO_REPLY for ${placeOf(copy)}, and not "${first.reply}"`;
   return undefined;

@@ -5,7 +5,7 @@ import type { Scene } from '../operations/scene.ts';
 import { checkCalls } from './call-checker.ts';
 import { type CallIntervention, type CallOutcome, forgetSince } from './call-history.ts';
 import { Callers, type Order, partOf, TELLER, type Way } from './callers.ts';
-import { type Errand, errandOf, Teller, valueOf } from './teller.ts';
+import { type Errand, errandOf, Teller, encodeErrand } from './teller.ts';
 
 /** Ids end during a run with the short window, and never with the long one. */
 export const SHORT_WINDOW_MILLISECONDS = 5_000;
@@ -57,7 +57,7 @@ export class CallScene {
   async setWindow(): Promise<void> {
     const { scene } = this;
     await scene.until('window', async () => {
-      await scene.clients.admin.topics.alter(CALLS, { idWindow: this.windowMilliseconds });
+      await scene.clients.admin.topics.alter(CALLS, { idWindowMs: this.windowMilliseconds });
       return undefined;
     });
     // Each node must know the window before the first id.
@@ -74,7 +74,7 @@ export class CallScene {
   order(group: string, kind?: Errand['kind'], length = 1): Order {
     const id = this.newName('id');
     const chosen = kind ?? this.scene.random.pick(['keep', 'keep', 'clear', 'clear', 'silent'] as const);
-    const values = Array.from({ length }, (_, part) => valueOf({ id: partOf(id, part), kind: chosen }));
+    const values = Array.from({ length }, (_, part) => encodeErrand({ id: partOf(id, part), kind: chosen }));
     return { group, id, values };
   }
 
@@ -111,9 +111,19 @@ export class CallScene {
   }
 
   /** Tells the checker of an operator's call. */
-  async intervene(type: CallIntervention['type'], group: string | null, call: Promise<unknown>): Promise<void> {
+  async intervene(
+    type: CallIntervention['type'],
+    group: string | null,
+    call: Promise<unknown>,
+  ): Promise<void> {
     const { scene } = this;
-    const intervention = { type, group, from: scene.now, until: Number.POSITIVE_INFINITY, isConfirmed: false };
+    const intervention = {
+      type,
+      group,
+      from: scene.now,
+      until: Number.POSITIVE_INFINITY,
+      isConfirmed: false,
+    };
     this.#interventions.push(intervention);
     await scene.within(intervention, call);
     intervention.isConfirmed = true;
@@ -218,7 +228,8 @@ export class CallScene {
           const { code } = await this.callers.attempt(this.order(group, 'clear'), 'call');
           return code && `the state of ${group} is not cleared: ${code}`;
         });
-      else await retry(() => this.intervene('deletion', group, scene.clients.admin.groups.delete(CALLS, group)));
+      else
+        await retry(() => this.intervene('deletion', group, scene.clients.admin.groups.delete(CALLS, group)));
     }
     for (const topic of [CALLS, CALL_EFFECTS]) await retry(() => retain(scene, topic, 500));
   }

@@ -13,7 +13,7 @@ export interface Errand {
 }
 
 /** The padding fills segments, so that retention has some to remove. */
-export const valueOf = (errand: Errand): string => JSON.stringify(errand).padEnd(300);
+export const encodeErrand = (errand: Errand): string => JSON.stringify(errand).padEnd(300);
 export const errandOf = (value: string): Errand => JSON.parse(value);
 
 /**

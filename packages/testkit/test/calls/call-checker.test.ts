@@ -10,7 +10,12 @@ import {
 const WINDOW = 1_000;
 const REQUEST = { group: 'g', id: 'pay', value: '10' };
 
-const receipt = (offset: number, routeEpoch = 1) => ({ partition: 0, offset, sequence: offset + 1, routeEpoch });
+const receipt = (offset: number, routeEpoch = 1) => ({
+  partition: 0,
+  offset,
+  sequence: offset + 1,
+  routeEpoch,
+});
 const copy = (offset: number, at: number) => ({ ...REQUEST, ...receipt(offset), from: at, until: at });
 const effect = (offset: number, at: number, reply?: string) => ({ partition: 0, offset, at, reply });
 const attempt = (at: number, more: Partial<CallAttempt>): CallAttempt => ({
@@ -42,17 +47,27 @@ const REPLAYED = { effects: [effect(0, 2, 'first'), effect(0, 60, 'again')] };
 const PARKED = { attempts: [attempt(0, {})], effects: [effect(0, 9 * WINDOW, 'first')] };
 
 test.each<[string, Partial<CallHistory>]>([
-  ['a repeat with the first receipt and reply', repeat({ receipt: receipt(0), duplicate: true, reply: 'first' })],
+  [
+    'a repeat with the first receipt and reply',
+    repeat({ receipt: receipt(0), duplicate: true, reply: 'first' }),
+  ],
   ['a caller that crashed', { attempts: [attempt(0, { until: Number.POSITIVE_INFINITY })] }],
   ['a refusal of another value', repeat({ value: '20', code: 'ID_REUSED', isNotApplied: true })],
-  ['the first reply after a rewind', { ...REPLAYED, ...operator('replay', 50), ...repeat({ reply: 'first' }) }],
+  [
+    'the first reply after a rewind',
+    { ...REPLAYED, ...operator('replay', 50), ...repeat({ reply: 'first' }) },
+  ],
   ['a reset of all groups', { ...REPLAYED, ...operator('replay', 50, { group: null }) }],
   ['a second message after the window', storedAgain(WINDOW + 2)],
   ['a second message after a deletion', { ...storedAgain(100), ...operator('deletion', 50) }],
   ['NO_REPLY after the window', repeat({ receipt: receipt(0), code: 'NO_REPLY' }, 2 * WINDOW)],
   [
     'NO_REPLY after a skip',
-    { attempts: [attempt(0, { receipt: receipt(0), code: 'NO_REPLY' })], effects: [], ...operator('skip', 3) },
+    {
+      attempts: [attempt(0, { receipt: receipt(0), code: 'NO_REPLY' })],
+      effects: [],
+      ...operator('skip', 3),
+    },
   ],
   [
     'a halt after a failure',
@@ -74,7 +89,11 @@ test.each<[string, string, Partial<CallHistory>]>([
     'a second message while the step is outstanding',
     { ...PARKED, stored: [copy(0, 1), copy(1, 5 * WINDOW)], effects: [...PARKED.effects, effect(1, 9_999)] },
   ],
-  ['id twice', 'the deletion of another group', { ...storedAgain(100), ...operator('deletion', 50, { group: 'h' }) }],
+  [
+    'id twice',
+    'the deletion of another group',
+    { ...storedAgain(100), ...operator('deletion', 50, { group: 'h' }) },
+  ],
   ['effect', 'two steps without a replay', REPLAYED],
   ['effect', 'two steps, and a replay before the message', { ...REPLAYED, ...operator('replay', -9) }],
   ['effect', 'a message without a step', { attempts: [attempt(0, {})], effects: [] }],
@@ -87,7 +106,11 @@ test.each<[string, string, Partial<CallHistory>]>([
   ['first receipt', 'two originals', repeat({ receipt: receipt(0), duplicate: false }, 0)],
   ['first receipt', 'a lost message', { stored: [], effects: [] }],
   ['first reply', 'the reply of a step that was not committed', repeat({ reply: 'lost' })],
-  ['first reply', 'the reply of a replay', { ...REPLAYED, ...operator('replay', 50), ...repeat({ reply: 'again' }) }],
+  [
+    'first reply',
+    'the reply of a replay',
+    { ...REPLAYED, ...operator('replay', 50), ...repeat({ reply: 'again' }) },
+  ],
   ['first reply', 'a lost reply', repeat({ receipt: receipt(0), code: 'NO_REPLY' })],
   [
     'first reply',

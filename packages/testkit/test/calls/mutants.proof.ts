@@ -14,4 +14,3 @@ testMutants(
   },
   mutants,
 );
-

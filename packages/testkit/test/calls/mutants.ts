@@ -52,7 +52,11 @@ export const mutants: readonly OperationMutant[] = [
     rule: 'id twice',
     actions: 'repeatParked',
     seed: 1,
-    edits: edit(`${PARTITION}/state/ids/id-table.ts`, 'isOutstanding(groupIn(row), lastOffsetIn(row))', 'false'),
+    edits: edit(
+      `${PARTITION}/state/ids/id-table.ts`,
+      'isOutstanding(groupIn(row), lastOffsetIn(row))',
+      'false',
+    ),
   },
   {
     name: 'a moved id expires while its step is outstanding',
