@@ -5,7 +5,7 @@ import { type MethodName, RefusalError, requestFromJson, responseToJson } from '
 import type { Caller } from '../access/caller.ts';
 import type { Api } from '../api/api.ts';
 import type { StreamName } from '../api/calls.ts';
-import { REPLIES_LEVEL } from '../meta/model.ts';
+import { IDS_LEVEL } from '../meta/model.ts';
 import { pause } from '../runtime/deadline.ts';
 import { discardBody, readBody, valueBytesOf } from './http-body.ts';
 import { serveEvents } from './http-events.ts';
@@ -153,7 +153,7 @@ export class HttpApi {
     if (key === '') return produce(bytes);
     // Until an upgrade is finished, the header has no effect, as on the nodes that are not upgraded.
     const { featureLevel } = await api.answer('GetCapabilities', caller, {}, deadline);
-    const answer = featureLevel >= REPLIES_LEVEL ? await produceWithKey(key, json, produce) : null;
+    const answer = featureLevel >= IDS_LEVEL ? await produceWithKey(key, json, produce) : null;
     return answer ?? produce(bytes);
   }
 

@@ -14,6 +14,7 @@ import {
   messageSize,
   RefusalError,
   readTimeOption,
+  SEND_ID_BYTES_MAX,
   WireWriter,
   writeOrderedProduceRequest,
 } from '@seriatim/protocol';
@@ -21,7 +22,6 @@ import { HttpRefusal, quoted } from './http-refusal.ts';
 import { RETRY_WINDOW_MILLISECONDS, withRetries } from './http-retry.ts';
 import type { HttpExchange } from './http-routes.ts';
 
-export const KEY_LENGTH_MAX = 256;
 /** What a send or the read of a state may take. */
 const REQUEST_MILLISECONDS = 30_000;
 /** Time beyond a call's timeout, so that a short timeout does not cut off the send. */
@@ -99,8 +99,8 @@ function idempotencyKeyOf({ headersDistinct }: IncomingMessage): string | null {
   const [key, ...others] = headersDistinct['idempotency-key'] ?? [];
   if (key === undefined) return null;
   if (others.length > 0) throw invalid('the header Idempotency-Key is given twice');
-  if (key.length === 0 || key.length > KEY_LENGTH_MAX)
-    throw invalid(`the Idempotency-Key has ${key.length} bytes, allowed are 1 to ${KEY_LENGTH_MAX}`);
+  if (key.length === 0 || key.length > SEND_ID_BYTES_MAX)
+    throw invalid(`the Idempotency-Key has ${key.length} bytes, allowed are 1 to ${SEND_ID_BYTES_MAX}`);
   // Clients differ in how they encode and quote a header, so one key could become two ids.
   if (/[^ -~]/.test(key)) throw invalid('the Idempotency-Key must be printable ASCII, such as a UUID');
   if (key.startsWith('"')) throw invalid('the Idempotency-Key is in quotes; send it without them');

@@ -1,6 +1,6 @@
 /** The OpenAPI description of the plain routes. docs/reference/openapi.json is a copy of it. */
+import { SEND_ID_BYTES_MAX } from '@seriatim/protocol';
 import { VERSION } from '../runtime/version.ts';
-import { KEY_LENGTH_MAX } from './http-messages.ts';
 import { HTTP_ROUTES, type HttpRouteName } from './http-routes.ts';
 
 const TEXT = { type: 'string' };
@@ -130,7 +130,7 @@ const PARAMETERS: Readonly<Record<string, object>> = {
   'Idempotency-Key': {
     in: 'header',
     description: 'The id of the message in its group, without quotes. A repeat stores nothing.',
-    schema: { ...TEXT, maxLength: KEY_LENGTH_MAX, pattern: '^[!#-~][ -~]*$' },
+    schema: { ...TEXT, maxLength: SEND_ID_BYTES_MAX, pattern: '^[!#-~][ -~]*$' },
   },
   'Last-Event-ID': {
     in: 'header',
