@@ -45,7 +45,8 @@ export async function fetchDescribed(url: string, init: RequestInit = {}): Promi
     ) ?? [];
   const described = item[(init.method ?? 'GET').toLowerCase()]?.responses[response.status];
   expect(described, `${pathname} with status ${response.status}`).toBeDefined();
-  for (const name of Object.keys(described?.headers ?? {})) expect(response.headers.has(name), name).toBe(true);
+  for (const name of Object.keys(described?.headers ?? {}))
+    expect(response.headers.has(name), name).toBe(true);
   const type = response.headers.get('content-type');
   expect(Object.keys(described?.content ?? {})).toEqual(type === null ? [] : [type]);
   const reference = described?.content?.[type ?? '']?.schema?.$ref;

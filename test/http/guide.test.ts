@@ -31,7 +31,9 @@ test('each command of the guide prints what the page shows', async () => {
       const [command = '', ...output] = part.split('\n');
       const curl = start('sh', '-c', `exec ${command}`);
       if (!command.includes(' -N ')) expect(await curl.ended, curl.stderr).toBe(0);
-      await expect.poll(() => comparable(curl.stdout), { message: command }).toBe(comparable(output.join('\n')));
+      await expect
+        .poll(() => comparable(curl.stdout), { message: command })
+        .toBe(comparable(output.join('\n')));
       commands++;
     }
   }

@@ -20,7 +20,10 @@ const url = (path: string, node = 1): string => `http://127.0.0.1:${portOf(node)
 const keyed = (key: string) => ({ ...BYTES, 'idempotency-key': key });
 const post = (path: string, body: string | Buffer, headers: Record<string, string> = BYTES, node = 1) =>
   fetchDescribed(url(path, node), { method: 'POST', headers, body });
-const jsonOf = async (response: Response) => ({ status: response.status, ...JSON.parse(await response.text()) });
+const jsonOf = async (response: Response) => ({
+  status: response.status,
+  ...JSON.parse(await response.text()),
+});
 
 async function send(group: string, value: string | Buffer, key?: string, node = 1) {
   const path = `t/messages?${new URLSearchParams({ group })}`;
@@ -35,7 +38,8 @@ function follow(query: string, headers: Record<string, string> = {}, node = 1): 
 
 async function stored(group: string) {
   const messages = [];
-  for await (const message of nodes.cluster.reader().read({ topic: 't', group, untilEnd: true })) messages.push(message);
+  for await (const message of nodes.cluster.reader().read({ topic: 't', group, untilEnd: true }))
+    messages.push(message);
   return messages;
 }
 
@@ -68,7 +72,10 @@ describe('a send', () => {
     const value = Buffer.from([0, 255, 13, 10]);
     const traceparent = `00-${'1'.repeat(32)}-${'2'.repeat(16)}-01`;
     const path = `t/messages?group=${encodeURIComponent(group)}`;
-    expect(await jsonOf(await post(path, value, { ...BYTES, traceparent }))).toMatchObject({ group, sequence: 1 });
+    expect(await jsonOf(await post(path, value, { ...BYTES, traceparent }))).toMatchObject({
+      group,
+      sequence: 1,
+    });
     expect(await send(group, '')).toMatchObject({ status: 200, sequence: 2, duplicate: false });
     expect(await stored(group)).toMatchObject([
       { value, headers: [{ name: 'traceparent', value: Buffer.from(traceparent) }] },
@@ -89,7 +96,11 @@ describe('a send', () => {
   });
 
   test('asks for its body only if the headers are right', async () => {
-    const head = ['POST /v1/topics/t/messages?group=expect HTTP/1.1', 'expect: 100-continue', 'content-length: 2'];
+    const head = [
+      'POST /v1/topics/t/messages?group=expect HTTP/1.1',
+      'expect: 100-continue',
+      'content-length: 2',
+    ];
     expect(await raw(head)).toMatch(/^HTTP\/1.1 415/);
     const socket = connect({ host: '127.0.0.1', port: portOf(1) });
     const rest = ['content-type: application/json', 'host: 127.0.0.1', 'connection: close'];
@@ -158,9 +169,12 @@ describe('bad input', () => {
     expect(await raw([`POST /v1/topics/${SEND}ü HTTP/1.1`])).toMatch(/^HTTP\/1.1 400 .*percent-encode/s);
   });
 
-  test.each(['after=x', 'after=1:', 'last=-1', 'last=', 'after=1&last=1'])('in events?%s gets 400', async (query) => {
-    expect((await fetchDescribed(url(`untouched/events?group=g&${query}`))).status).toBe(400);
-  });
+  test.each(['after=x', 'after=1:', 'last=-1', 'last=', 'after=1&last=1'])(
+    'in events?%s gets 400',
+    async (query) => {
+      expect((await fetchDescribed(url(`untouched/events?group=g&${query}`))).status).toBe(400);
+    },
+  );
 
   test('with a wrong method or path names the right ones, and allows no other site', async () => {
     const preflight = await fetch(url(SEND), { method: 'OPTIONS', headers: { origin: 'http://localhost' } });
@@ -213,7 +227,9 @@ describe('a call', () => {
     }
     expect(await (await state('worked', 'a')).text()).toBe('x');
     expect((await state('absent', 'a')).status).toBe(404);
-    expect(await jsonOf(await call('worked', 'group=b', 'silent'))).toMatchObject(unanswered(424, 'NO_REPLY', 'b'));
+    expect(await jsonOf(await call('worked', 'group=b', 'silent'))).toMatchObject(
+      unanswered(424, 'NO_REPLY', 'b'),
+    );
   });
 
   test('without a worker gets 202, and can wait again with the key that the node made up', async () => {
@@ -227,7 +243,9 @@ describe('a call', () => {
 
   test('to a paused subscription gets 423', async () => {
     await nodes.admin.subscriptions.pause('calls', 'paused');
-    expect(await jsonOf(await call('paused', 'group=d', 'z'))).toMatchObject(unanswered(423, 'GROUP_BLOCKED', 'd'));
+    expect(await jsonOf(await call('paused', 'group=d', 'z'))).toMatchObject(
+      unanswered(423, 'GROUP_BLOCKED', 'd'),
+    );
   });
 });
 
@@ -253,16 +271,19 @@ describe('events', () => {
     expect(await jsonOf(beyond)).toMatchObject({ status: 400, error: { code: 'OFFSET_OUT_OF_RANGE' } });
   });
 
-  test.each(['', 'ab'])('miss nothing if the stream breaks before the first one, after "%s"', async (earlier) => {
-    const group = `pinned-${earlier}`;
-    for (const value of earlier) await send(group, value);
-    const first = follow(`group=${group}&last=0`);
-    await expect.poll(() => first.lastEventId).not.toBe('');
-    first.close();
-    await send(group, 'new');
-    const second = follow(`group=${group}&last=0`, { 'last-event-id': first.lastEventId });
-    await expect.poll(() => second.values).toEqual(['new']);
-  });
+  test.each(['', 'ab'])(
+    'miss nothing if the stream breaks before the first one, after "%s"',
+    async (earlier) => {
+      const group = `pinned-${earlier}`;
+      for (const value of earlier) await send(group, value);
+      const first = follow(`group=${group}&last=0`);
+      await expect.poll(() => first.lastEventId).not.toBe('');
+      first.close();
+      await send(group, 'new');
+      const second = follow(`group=${group}&last=0`, { 'last-event-id': first.lastEventId });
+      await expect.poll(() => second.values).toEqual(['new']);
+    },
+  );
 
   test('report removed messages once', async () => {
     for (const value of 'ab') await send('gap', value);
@@ -323,7 +344,10 @@ test('sends with a key and a stream go on through a move and the kill of a leade
     });
     for (let left = 3; left > 0; left -= isOver ? 1 : 0) {
       const value = `${values.length}`;
-      expect(await send('lasting', value, value, node)).toMatchObject({ status: 200, sequence: values.length + 1 });
+      expect(await send('lasting', value, value, node)).toMatchObject({
+        status: 200,
+        sequence: values.length + 1,
+      });
       values.push(value);
     }
     await over;

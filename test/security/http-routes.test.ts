@@ -32,7 +32,8 @@ afterAll(async () => {
   security.destroy();
 });
 
-const http = (shown: Shown, path: string, body?: object) => callHttp(nodes.ports[0]?.http ?? 0, shown, path, body);
+const http = (shown: Shown, path: string, body?: object) =>
+  callHttp(nodes.ports[0]?.http ?? 0, shown, path, body);
 
 async function identity(name: string, allow: string[], limits = {}): Promise<Shown> {
   return { token: await nodes.admin.identities.create({ name, allow, limits }), tls: security.tls };
@@ -81,7 +82,9 @@ test.each([
   const sent = expected.slice(0, 2).filter((status) => status !== 403).length;
   expect(await nodes.storedMessages('orders')).toBe(before + sent);
   for (const action of Object.keys(ROUTES).filter((_, at) => expected[at] === 403))
-    await expect.poll(audited).toContainEqual(expect.objectContaining({ action, who, code: 'PERMISSION_DENIED' }));
+    await expect
+      .poll(audited)
+      .toContainEqual(expect.objectContaining({ action, who, code: 'PERMISSION_DENIED' }));
 });
 
 test('a client certificate has its rights', async () => {

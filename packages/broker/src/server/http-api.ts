@@ -11,7 +11,13 @@ import { discardBody, readBody, valueBytesOf } from './http-body.ts';
 import { serveEvents } from './http-events.ts';
 import { produceWithKey } from './http-keyed-produce.ts';
 import { serveCall, serveSend, serveState } from './http-messages.ts';
-import { HTTP_ROUTES, type HttpExchange, type HttpRouteName, type RouteMatch, readTarget } from './http-routes.ts';
+import {
+  HTTP_ROUTES,
+  type HttpExchange,
+  type HttpRouteName,
+  type RouteMatch,
+  readTarget,
+} from './http-routes.ts';
 import { slowLinkMilliseconds, type UnsentBytes } from './unsent-bytes.ts';
 
 /** Largest request with JSON. A message of the default maximum size fits, in Base64. */

@@ -34,7 +34,10 @@ export function valueBytesOf({ headers }: IncomingMessage, messageBytesMax: numb
   if (encoding !== 'identity')
     throw new HttpRefusal(415, `the body has the content-encoding ${quoted(encoding)}; send it uncompressed`);
   if (headers['content-length'] === undefined)
-    throw new HttpRefusal(411, 'the request has no content-length; send the body in one piece, not in chunks');
+    throw new HttpRefusal(
+      411,
+      'the request has no content-length; send the body in one piece, not in chunks',
+    );
   const bytes = Number(headers['content-length']);
   if (bytes <= messageBytesMax) return bytes;
   const message = `the body has ${bytes} bytes, and the limit of a message is ${messageBytesMax}`;

@@ -86,7 +86,9 @@ function startOf(parameters: ReadonlyMap<string, string>): Position | { readonly
 function positionOf(name: string, text: string): Position {
   const [, epoch = '0', sequence] = /^(?:(\d{1,15}):)?(\d{1,15})$/.exec(text) ?? [];
   if (sequence !== undefined) return { routeEpoch: Number(epoch), sequence: Number(sequence) };
-  throw invalid(`${name} is ${quoted(text)}; give the id of an event, which is EPOCH:SEQUENCE, or a sequence`);
+  throw invalid(
+    `${name} is ${quoted(text)}; give the id of an event, which is EPOCH:SEQUENCE, or a sequence`,
+  );
 }
 
 /** Null: the response does not say. */

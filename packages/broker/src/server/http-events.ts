@@ -67,7 +67,8 @@ async function follow(exchange: HttpExchange, cursor: EventCursor, outlet: Outle
     try {
       await outlet.writable();
       for await (const bytes of api.stream('Fetch', caller, request, signal, () => outlet.responseBytesMax)) {
-        if (signal.aborted) return;
+        // A destroyed response takes each write at once, and the signal aborts only later.
+        if (signal.aborted || response.destroyed) return;
         giveUp = null;
         if (!response.headersSent) begin(response);
         const events = Buffer.from(cursor.pass(decodeFetchResponse(bytes as Buffer)));

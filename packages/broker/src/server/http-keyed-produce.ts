@@ -102,7 +102,9 @@ function asGiven(answer: OrderedProduceResponse, order: readonly number[]): Orde
     return rows;
   };
   // The caller has given no `run_ids`, so it may not know the status of a repeat.
-  const statuses = answer.statuses.map((one) => (one === MESSAGE_STATUS_REPEAT ? MESSAGE_STATUS_DUPLICATE : one));
+  const statuses = answer.statuses.map((one) =>
+    one === MESSAGE_STATUS_REPEAT ? MESSAGE_STATUS_DUPLICATE : one,
+  );
   return {
     ...answer,
     statuses: restored(statuses),

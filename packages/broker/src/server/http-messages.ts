@@ -67,11 +67,15 @@ export async function serveCall(exchange: HttpExchange, readValue: ReadValue): P
   const id = key ?? randomUUID();
   response.setHeader('idempotency-key', id);
   const end = clock.now() + milliseconds;
-  const { answer, duplicate, receipt } = await withRetries(exchange, { isRepeatable: true, milliseconds }, () => {
-    const timeoutMs = Math.max(1, Math.ceil(end - clock.now()));
-    const call = { topic, name, id, timeoutMs: Math.min(timeoutMs, milliseconds), message };
-    return api.answer('Call', caller, call, end + STORE_MILLISECONDS);
-  }).catch((error: unknown) => throwExplained(error, true));
+  const { answer, duplicate, receipt } = await withRetries(
+    exchange,
+    { isRepeatable: true, milliseconds },
+    () => {
+      const timeoutMs = Math.max(1, Math.ceil(end - clock.now()));
+      const call = { topic, name, id, timeoutMs: Math.min(timeoutMs, milliseconds), message };
+      return api.answer('Call', caller, call, end + STORE_MILLISECONDS);
+    },
+  ).catch((error: unknown) => throwExplained(error, true));
   if (answer === null || receipt === null) throw new Error('a call ended without a receipt or an answer');
   // Only this request knows an id that the node has made up.
   const stored = shown(receipt, duplicate && key !== null);

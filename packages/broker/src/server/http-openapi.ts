@@ -53,7 +53,10 @@ const VALUE = {
 const CALL_HEADERS = {
   'Idempotency-Key': { description: 'The id of the call. Repeat it to wait again.', schema: TEXT },
   'Seriatim-Position': { description: 'The position of the message in its group.', schema: POSITION },
-  'Seriatim-Duplicate': { description: 'An earlier attempt stored the message.', schema: { type: 'boolean' } },
+  'Seriatim-Duplicate': {
+    description: 'An earlier attempt stored the message.',
+    schema: { type: 'boolean' },
+  },
 };
 const unanswered = (text: string): object => ({ ...json(text, 'Unanswered'), headers: CALL_HEADERS });
 
@@ -186,7 +189,10 @@ function pathItem(name: HttpRouteName): [string, object] {
   const { method, parameters, path } = HTTP_ROUTES[name];
   const { headers, ...operation } = OPERATIONS[name];
   const names = [...(path.match(/(?<=\{)\w+/g) ?? []), ...parameters, ...headers];
-  return [path, { [method.toLowerCase()]: { operationId: name, parameters: names.map(parameter), ...operation } }];
+  return [
+    path,
+    { [method.toLowerCase()]: { operationId: name, parameters: names.map(parameter), ...operation } },
+  ];
 }
 
 /** The description, as the node serves it. */

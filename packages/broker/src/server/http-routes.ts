@@ -90,7 +90,10 @@ export function matchRoute(path: string): RouteMatch | null {
 /** The refusal for a path that no route has. */
 export function unknownRoute(): RefusalError {
   const routes = Object.values(HTTP_ROUTES).map(({ method, path }) => `${method} ${path}`);
-  return new HttpRefusal(404, `there is no such route; there are ${routes.join(', ')} and GET ${OPENAPI_PATH}`);
+  return new HttpRefusal(
+    404,
+    `there is no such route; there are ${routes.join(', ')} and GET ${OPENAPI_PATH}`,
+  );
 }
 
 /** Checks the method and the URL. Throws INVALID_REQUEST or INVALID_GROUP. */

@@ -40,7 +40,12 @@ const API_PREFIX = '/api/';
  * The part of the port's connections that requests which wait must leave free, by their route or
  * call. So streams leave space for calls, and both leave space for sends and `/livez`.
  */
-const SPARE_PARTS: Readonly<Record<string, number>> = { events: 1 / 4, call: 1 / 8, Call: 1 / 8, AwaitReplies: 1 / 8 };
+const SPARE_PARTS: Readonly<Record<string, number>> = {
+  events: 1 / 4,
+  call: 1 / 8,
+  Call: 1 / 8,
+  AwaitReplies: 1 / 8,
+};
 
 /**
  * The HTTP port: the console, `/livez` (the process), `/readyz` (caught up), `/metrics`,

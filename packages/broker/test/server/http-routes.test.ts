@@ -23,7 +23,8 @@ import { noSecurity } from '../api/open-access.ts';
 
 const STORED = encodeOrderedProduceResponse({ statuses: [0], sequences: [7], routeEpochs: [2] });
 const EVENTS = '/v1/topics/t/events?group=g';
-const refusal = (code: ErrorCode, outcome: Outcome = 'not-applied') => new RefusalError(code, 'no', { outcome });
+const refusal = (code: ErrorCode, outcome: Outcome = 'not-applied') =>
+  new RefusalError(code, 'no', { outcome });
 
 async function serve(script: object) {
   const clock = new ManualClock();
@@ -44,7 +45,10 @@ async function serve(script: object) {
   /** Runs the node's timers until the answer is there. */
   async function post(path: string, headers: object = {}, body = 'x') {
     const init = { method: 'POST', body, headers: { 'content-type': 'application/json', ...headers } };
-    const answer = fetch(url + path, init).then(async (one) => ({ status: one.status, text: await one.text() }));
+    const answer = fetch(url + path, init).then(async (one) => ({
+      status: one.status,
+      text: await one.text(),
+    }));
     for (;;) {
       const found = await Promise.race([answer, new Promise<null>((done) => setImmediate(done, null))]);
       if (found !== null) return found;
@@ -53,7 +57,9 @@ async function serve(script: object) {
   }
 
   async function open(headers = {}) {
-    const [response] = (await once(get(url + EVENTS, { headers, agent: false }), 'response')) as [IncomingMessage];
+    const [response] = (await once(get(url + EVENTS, { headers, agent: false }), 'response')) as [
+      IncomingMessage,
+    ];
     const stream = { response, text: '' };
     response.on('error', () => {});
     response.on('data', (chunk) => {
@@ -107,7 +113,9 @@ describe('a send', () => {
   });
 
   test('stays unknown if a later attempt is refused', async () => {
-    const { send } = await serve({ produce: failing([refusal('NOT_COMMITTED', 'unknown'), refusal('DISK_FULL')]) });
+    const { send } = await serve({
+      produce: failing([refusal('NOT_COMMITTED', 'unknown'), refusal('DISK_FULL')]),
+    });
     const { text } = await send({ 'idempotency-key': 'k' });
     expect(text).toMatch(/DISK_FULL.*with the same Idempotency-Key.*"outcome":"unknown"/);
   });
@@ -121,7 +129,11 @@ describe('a send', () => {
 
 test('a call without a key is repeated under one id, and is no duplicate', async () => {
   const receipt = { group: 'g', partition: 0, offset: 0, sequence: 1, routeEpoch: 1 };
-  const late = { receipt, duplicate: true, answer: { code: 'DEADLINE', message: '', reply: Buffer.alloc(0) } };
+  const late = {
+    receipt,
+    duplicate: true,
+    answer: { code: 'DEADLINE', message: '', reply: Buffer.alloc(0) },
+  };
   const answer = failing([refusal('NOT_COMMITTED', 'unknown')], late);
   const { post } = await serve({ answer });
   const { status, text } = await post('/v1/topics/t/subscriptions/s/call?group=g&timeout=2s');
@@ -140,7 +152,8 @@ describe('/api/OrderedProduce with a key', () => {
   ])('stays as it is at level $featureLevel with $fields', async ({ featureLevel, fields }) => {
     const produce = failing([]);
     const { post } = await serve({ produce, answer: async () => ({ featureLevel }) });
-    for (const headers of [key, {}]) await post('/api/OrderedProduce', headers, JSON.stringify({ ...fields, messages }));
+    for (const headers of [key, {}])
+      await post('/api/OrderedProduce', headers, JSON.stringify({ ...fields, messages }));
     const [withKey, without] = produce.mock.calls.map((given) => given[2]);
     expect([produce.mock.calls.length, withKey]).toEqual([2, without]);
   });
@@ -150,7 +163,10 @@ describe('/api/OrderedProduce with a key', () => {
     const produce = failing([], encodeOrderedProduceResponse(failure));
     const { post } = await serve({ produce, answer: async () => ({ featureLevel: 9 }) });
     const { text } = await post('/api/OrderedProduce', key, JSON.stringify({ messages }));
-    expect(JSON.parse(text)).toMatchObject({ statuses: [0, 2, 0], partitionErrors: [{ messageIndexes: [1] }] });
+    expect(JSON.parse(text)).toMatchObject({
+      statuses: [0, 2, 0],
+      partitionErrors: [{ messageIndexes: [1] }],
+    });
   });
 });
 
@@ -183,7 +199,7 @@ describe('an event stream', () => {
     let sequence = 0;
     const { clock, open, unsent } = await serve({
       async *stream() {
-        for (;;) yield fetched(++sequence, Buffer.alloc(1024 * 1024, 'v'));
+        while (sequence < 100) yield fetched(++sequence, Buffer.alloc(1024 * 1024, 'v'));
       },
     });
     (await open()).response.pause();
@@ -196,6 +212,7 @@ describe('an event stream', () => {
     expect(Math.round(unsent.bytes / (1024 * 1024))).toBe(1);
     clock.advance(60_000);
     await expect.poll(() => unsent.bytes).toBe(0);
+    expect(sequence).toBeLessThan(50);
   });
 
   test('leaves connections for sends and /livez', async () => {
@@ -212,6 +229,8 @@ describe('an event stream', () => {
     expect((await open()).response.statusCode).toBe(503);
     const stream = await open({ accept: 'text/event-stream' });
     expect(stream.response.statusCode).toBe(200);
-    await expect.poll(() => stream.text).toMatch(/^retry: 1000\n\nevent: error\ndata: .*SHUTTING_DOWN.*\n\n$/);
+    await expect
+      .poll(() => stream.text)
+      .toMatch(/^retry: 1000\n\nevent: error\ndata: .*SHUTTING_DOWN.*\n\n$/);
   });
 });

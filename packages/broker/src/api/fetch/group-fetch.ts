@@ -73,7 +73,9 @@ export async function* fetchGroup(stream: FetchStream): AsyncGenerator<FetchPart
 function removedAt({ place, previous, removed }: GroupStart): FetchPart[] {
   if (place === null || removed === 0) return [];
   const { partition, routeEpoch, offset } = place;
-  return [{ partition, routeEpoch, baseOffset: offset, removedMessages: removed, passedSequence: previous ?? 0 }];
+  return [
+    { partition, routeEpoch, baseOffset: offset, removedMessages: removed, passedSequence: previous ?? 0 },
+  ];
 }
 
 /** The start of a read after sequence 0. */
