@@ -1,6 +1,6 @@
 /** The OpenAPI description of the plain routes. docs/reference/openapi.json is a copy of it. */
+import { SEND_ID_BYTES_MAX } from '@seriatim/protocol';
 import { VERSION } from '../runtime/version.ts';
-import { KEY_LENGTH_MAX } from './http-messages.ts';
 import { HTTP_ROUTES, type HttpRouteName } from './http-routes.ts';
 
 const TEXT = { type: 'string' };
@@ -53,7 +53,10 @@ const VALUE = {
 const CALL_HEADERS = {
   'Idempotency-Key': { description: 'The id of the call. Repeat it to wait again.', schema: TEXT },
   'Seriatim-Position': { description: 'The position of the message in its group.', schema: POSITION },
-  'Seriatim-Duplicate': { description: 'An earlier attempt stored the message.', schema: { type: 'boolean' } },
+  'Seriatim-Duplicate': {
+    description: 'An earlier attempt stored the message.',
+    schema: { type: 'boolean' },
+  },
 };
 const unanswered = (text: string): object => ({ ...json(text, 'Unanswered'), headers: CALL_HEADERS });
 
@@ -130,7 +133,7 @@ const PARAMETERS: Readonly<Record<string, object>> = {
   'Idempotency-Key': {
     in: 'header',
     description: 'The id of the message in its group, without quotes. A repeat stores nothing.',
-    schema: { ...TEXT, maxLength: KEY_LENGTH_MAX, pattern: '^[!#-~][ -~]*$' },
+    schema: { ...TEXT, maxLength: SEND_ID_BYTES_MAX, pattern: '^[!#-~][ -~]*$' },
   },
   'Last-Event-ID': {
     in: 'header',
@@ -186,7 +189,10 @@ function pathItem(name: HttpRouteName): [string, object] {
   const { method, parameters, path } = HTTP_ROUTES[name];
   const { headers, ...operation } = OPERATIONS[name];
   const names = [...(path.match(/(?<=\{)\w+/g) ?? []), ...parameters, ...headers];
-  return [path, { [method.toLowerCase()]: { operationId: name, parameters: names.map(parameter), ...operation } }];
+  return [
+    path,
+    { [method.toLowerCase()]: { operationId: name, parameters: names.map(parameter), ...operation } },
+  ];
 }
 
 /** The description, as the node serves it. */
