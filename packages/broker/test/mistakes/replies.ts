@@ -22,7 +22,9 @@ export const replyMistakes: readonly Mistake<Library>[] = [
       await turn(setup);
       expect([caller.text, setup.source.commandReads]).toEqual(['yes', 0]);
     },
-    mutants: [{ file: PROGRESS, find: 'if (this.#isUrgent) this.#flushSoon();\n    else this', replace: 'this' }],
+    mutants: [
+      { file: PROGRESS, find: 'if (this.#isUrgent) this.#flushSoon();\n    else this', replace: 'this' },
+    ],
   },
   {
     title: 'replies gather behind a command in flight, and follow it at once',
@@ -141,14 +143,22 @@ export const replyMistakes: readonly Mistake<Library>[] = [
     },
     mutants: [
       { file: VERDICT, find: '!== 0 ? rows.next(row) :', replace: '!== 0 ? floor :' },
-      { file: 'partition/leader/operator/group-standing.ts', find: '(flags & (FLAG_PARKED | FLAG_PAUSED))', replace: '(flags & FLAG_PARKED)' },
+      {
+        file: 'partition/leader/operator/group-standing.ts',
+        find: '(flags & (FLAG_PARKED | FLAG_PAUSED))',
+        replace: '(flags & FLAG_PARKED)',
+      },
     ],
   },
   {
     title: 'a wrong receipt gets an error, and never the reply of another message',
     check: async ({ calls }) => {
       const { setup, one } = await calls.withCalls();
-      const [a, b, c] = [await calls.send(setup, 'a'), await calls.send(setup, 'b'), await calls.send(setup, 'c')];
+      const [a, b, c] = [
+        await calls.send(setup, 'a'),
+        await calls.send(setup, 'b'),
+        await calls.send(setup, 'c'),
+      ];
       calls.reply(one, 'secret');
       calls.reply(one, null);
       await calls.review(setup);
@@ -164,7 +174,11 @@ export const replyMistakes: readonly Mistake<Library>[] = [
     mutants: [
       { file: FINDER, find: ' && Buffer.from(group).equals(reply.name)', replace: '' },
       { file: FINDER, find: ' && stored.key === found?.key', replace: '' },
-      { file: FINDER, find: 'if (records.lastSequence(group) !== message.sequence) return undefined;', replace: '' },
+      {
+        file: FINDER,
+        find: 'if (records.lastSequence(group) !== message.sequence) return undefined;',
+        replace: '',
+      },
     ],
   },
   {
@@ -258,7 +272,11 @@ export const replyMistakes: readonly Mistake<Library>[] = [
       expect((await calls.ask(setup, receipt)).text).toBe('A');
     },
     mutants: [
-      { file: 'partition/leader/retention/state-carrier.ts', find: 'values(), replies]', replace: 'values()]' },
+      {
+        file: 'partition/leader/retention/state-carrier.ts',
+        find: 'values(), replies]',
+        replace: 'values()]',
+      },
       {
         file: 'partition/leader/retention/state-carrier.ts',
         find: 'state.replies.eachBefore(after, add);',

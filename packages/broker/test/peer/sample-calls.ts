@@ -361,7 +361,11 @@ export const SAMPLE_CALLS = {
     TELL_REPLIES,
     [
       [
-        { asker: 'a', answers: [{ id: 2, place: 3, answer: { reply: utf8('r'), code: '', message: '' } }], lost: [1] },
+        {
+          asker: 'a',
+          answers: [{ id: 2, place: 3, answer: { reply: utf8('r'), code: '', message: '' } }],
+          lost: [1],
+        },
         hex('010161010203017200000101'),
       ],
     ],

@@ -49,7 +49,13 @@ function sceneOf(random: Random) {
   const stream = (id: number, receipts: readonly CallReceipt[], signal = new AbortController().signal) => {
     const { api, caller } = nodeOf(id);
     const request = { ...PLACE, receipts, timeoutMs: 0 };
-    return api.stream('AwaitReplies', caller, request, signal, () => 65_536) as AsyncGenerator<AwaitRepliesResponse>;
+    return api.stream(
+      'AwaitReplies',
+      caller,
+      request,
+      signal,
+      () => 65_536,
+    ) as AsyncGenerator<AwaitRepliesResponse>;
   };
   const awaitAll = async (...all: Parameters<typeof stream>): Promise<string[]> => {
     const texts: string[] = [];
@@ -88,13 +94,16 @@ test('a wrong call stores nothing', () =>
       ['INVALID_REQUEST', { message: null }],
       ['INVALID_REQUEST', { id: 'i'.repeat(257) }],
     ] as const;
-    for (const [code, fields] of wrong) await expect(call(1, 'a', 'x', fields)).rejects.toMatchObject({ code });
+    for (const [code, fields] of wrong)
+      await expect(call(1, 'a', 'x', fields)).rejects.toMatchObject({ code });
     await expect(call(1, '', 'x')).rejects.toMatchObject({ code: 'INVALID_GROUP' });
     work();
     const { answer, receipt } = await call(1, 'a', 'x');
     expect(textOf(answer)).toBe('x1');
     for (const count of [0, 1_025])
-      await expect(awaitAll(1, Array(count).fill(receipt))).rejects.toMatchObject({ code: 'INVALID_REQUEST' });
+      await expect(awaitAll(1, Array(count).fill(receipt))).rejects.toMatchObject({
+        code: 'INVALID_REQUEST',
+      });
     const others = [{ partition: 9 }, { group: '' }, { group: 'b' }].map((one) => ({ ...receipt, ...one }));
     for (const node of IDS)
       expect(await awaitAll(node, [receipt, ...others])).toEqual(['x1', ...Array(3).fill('INVALID_REQUEST')]);
@@ -104,7 +113,10 @@ test('without a worker, a call ends at its timeout and says why', () =>
   withCalls(async ({ call }) => {
     const message = expect.stringMatching(/The message is stored.*No consumer is attached/);
     for (const node of IDS)
-      expect((await call(node, 'a', 'x', { timeoutMs: 500 })).answer).toMatchObject({ code: 'DEADLINE', message });
+      expect((await call(node, 'a', 'x', { timeoutMs: 500 })).answer).toMatchObject({
+        code: 'DEADLINE',
+        message,
+      });
   }));
 
 test('a wait survives the death of the leader', () =>

@@ -46,7 +46,8 @@ it("a worker's effects set the state, emit, and set a timer", () =>
 it("a worker's reply reaches its caller", () =>
   withWorkScene(STEPS, async ({ worker, cluster }) => {
     const one = worker(1);
-    one.onTask = (task) => one.answer(task, { effects: { ...NONE, replies: [{ sequence: 0, value: state }] } });
+    one.onTask = (task) =>
+      one.answer(task, { effects: { ...NONE, replies: [{ sequence: 0, value: state }] } });
     const reply = await cluster.producer().call(NAMES.topic, NAMES.subscription, { group: 'a', value: 'x' });
     expect([reply.toString(), one.tasks[0]?.canReply]).toEqual(['kept', true]);
   }));

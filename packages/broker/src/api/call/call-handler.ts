@@ -35,7 +35,10 @@ const EXPLAIN_MILLISECONDS = 500;
 const CATCH_UP_MILLISECONDS = 5_000;
 
 const SHUTTING_DOWN = unreplied('SHUTTING_DOWN', 'this node is shutting down; wait again at another node');
-const NO_ROOM = unreplied('OVERLOADED', `this node holds ${CALL_BYTES_MAX} bytes for calls; wait again later`);
+const NO_ROOM = unreplied(
+  'OVERLOADED',
+  `this node holds ${CALL_BYTES_MAX} bytes for calls; wait again later`,
+);
 
 /** Answers an encoded OrderedProduceRequest. */
 type Produce = (caller: Caller, request: Buffer, deadline: number) => Promise<Buffer>;
@@ -84,7 +87,10 @@ export class CallHandler {
     const { subscription } = await this.#target(request, deadline);
     // The subscription's start is not stored yet, and could be after this message.
     if (!subscription.ready && subscription.generation === 1)
-      throw new AbsentError('SUBSCRIPTION_NOT_READY', `subscription "${request.name}" is not ready; try again`);
+      throw new AbsentError(
+        'SUBSCRIPTION_NOT_READY',
+        `subscription "${request.name}" is not ready; try again`,
+      );
     const send = encodeSend(request.topic, id || token(), message);
     this.#admit(1, send.length);
     this.#bytes += send.length;
@@ -153,11 +159,15 @@ export class CallHandler {
     await requireFeatureLevel(this.#context, REPLIES_LEVEL, 'a call', deadline);
     const target = requireSubscription(this.#context.state, topic, name);
     if (target.subscription.steps) return target;
-    throw new AbsentError('INVALID_SUBSCRIPTION', `subscription "${name}" has no steps, so it gives no replies`);
+    throw new AbsentError(
+      'INVALID_SUBSCRIPTION',
+      `subscription "${name}" has no steps, so it gives no replies`,
+    );
   }
 
   #admit(receipts: number, bytes: number): void {
-    if (this.#isClosed) throw new RefusalError('SHUTTING_DOWN', 'this node is shutting down; ask another node');
+    if (this.#isClosed)
+      throw new RefusalError('SHUTTING_DOWN', 'this node is shutting down; ask another node');
     if (this.waiting + receipts > WAITING_CALLERS_MAX) {
       const message = `${this.waiting} callers wait at this node, the limit is ${WAITING_CALLERS_MAX}; try again later`;
       throw new RefusalError('OVERLOADED', message);
@@ -168,7 +178,11 @@ export class CallHandler {
     }
   }
 
-  async #awaitOne(subscription: SubscriptionView, receipt: CallReceipt, times: WaitTimes): Promise<CallAnswer> {
+  async #awaitOne(
+    subscription: SubscriptionView,
+    receipt: CallReceipt,
+    times: WaitTimes,
+  ): Promise<CallAnswer> {
     if (this.#isClosed) return SHUTTING_DOWN;
     let cancel = (): void => {};
     const answer = await new Promise<CallAnswer>((resolve) => {
@@ -228,7 +242,10 @@ export class CallHandler {
 
 function timeoutOf({ timeoutMs }: CallRequest | AwaitRepliesRequest): number {
   if (timeoutMs <= CALL_MILLISECONDS_MAX) return timeoutMs || CALL_MILLISECONDS_DEFAULT;
-  throw new RefusalError('INVALID_REQUEST', `timeout_ms is ${timeoutMs}, the limit is ${CALL_MILLISECONDS_MAX}`);
+  throw new RefusalError(
+    'INVALID_REQUEST',
+    `timeout_ms is ${timeoutMs}, the limit is ${CALL_MILLISECONDS_MAX}`,
+  );
 }
 
 const wrongReceipt = (why: string): CallAnswer =>

@@ -358,7 +358,8 @@ export class ConsumeSession implements ConsumerStream {
       const partition = request.settlePartitions[row] as number;
       const reason = hasSettleReason(kind) ? (request.settleReasons[reasons++] ?? '') : null;
       const sequence = request.settleSequences[row] as number;
-      const step = kind === SETTLEMENT_KIND_ACK ? this.#steps?.check(request.steps[steps++], sequence) : undefined;
+      const step =
+        kind === SETTLEMENT_KIND_ACK ? this.#steps?.check(request.steps[steps++], sequence) : undefined;
       const consumer = this.#consumers.get(partition);
       if (consumer === undefined || !consumer.isAttached) {
         this.#responses.answers.refuseNext('NOT_LEADER');

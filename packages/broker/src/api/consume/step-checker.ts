@@ -150,7 +150,8 @@ function repliesOf(given: readonly Reply[], first: number, last: number): Reply[
     atMost(value.length, 'bytes in a reply', REPLY_BYTES_MAX);
     if (sequence < first || sequence > last)
       throw new RangeError(`a reply is to sequence ${sequence}, but the step has ${first} to ${last}`);
-    if (sequence === replies[at - 1]?.sequence) throw new RangeError(`two replies are to sequence ${sequence}`);
+    if (sequence === replies[at - 1]?.sequence)
+      throw new RangeError(`two replies are to sequence ${sequence}`);
   }
   return replies;
 }

@@ -22,7 +22,11 @@ it.each([
   ['a reply is to sequence 2, but the step has 3 to 42', [2], 1],
   ['a reply is to sequence 43, but the step has 3 to 42', [43], 1],
   ['two replies are to sequence 42', [42, 3, 0], 1],
-  ['2162688 bytes of messages and replies, the limit is 2097152', Array.from(Array(33), (_, at) => 3 + at), 65_536],
+  [
+    '2162688 bytes of messages and replies, the limit is 2097152',
+    Array.from(Array(33), (_, at) => 3 + at),
+    65_536,
+  ],
 ])('finds an invalid effect: %s', (problem, sequences, bytes) => {
   expect(check(sequences, bytes).problem).toBe(problem);
 });

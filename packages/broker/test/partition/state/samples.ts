@@ -101,8 +101,19 @@ const STEPS = encodeSteps(
   16,
 );
 
-const REPLY = { offset: 0, group: 0, routeEpoch: 1, sequence: 1, name: Buffer.from('g'), value: Uint8Array.of(7) };
-const REPLIED = encodeSteps({ ...HEAD, inner: progress({}), values: [], source: 's', replies: [REPLY] }, [], 16);
+const REPLY = {
+  offset: 0,
+  group: 0,
+  routeEpoch: 1,
+  sequence: 1,
+  name: Buffer.from('g'),
+  value: Uint8Array.of(7),
+};
+const REPLIED = encodeSteps(
+  { ...HEAD, inner: progress({}), values: [], source: 's', replies: [REPLY] },
+  [],
+  16,
+);
 
 /** Seals the group, and returns the command that installs it elsewhere. */
 export function moveOut(state: PartitionState): Uint8Array {

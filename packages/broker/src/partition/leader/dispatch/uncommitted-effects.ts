@@ -133,7 +133,11 @@ export class UncommittedEffects {
   ): Proposal {
     const value = stored && { group: groupOfKey(key), replaces: 0, stored };
     const sends = timerSends.map((send) => ({ ...send, key, group: this.#options.state.nameOf(key) }));
-    const result = this.#propose(inner, [{ value, sends, replies: null, bytes: stored?.length ?? 0 }], settle);
+    const result = this.#propose(
+      inner,
+      [{ value, sends, replies: null, bytes: stored?.length ?? 0 }],
+      settle,
+    );
     if (result.type === 'accepted' && value !== null) this.#values.set(key, value);
     return result;
   }

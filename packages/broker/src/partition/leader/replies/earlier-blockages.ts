@@ -54,7 +54,9 @@ export class EarlierBlockages {
     for (let first = asked[0]; first !== undefined && !term.ended; first = asked[0]) {
       const { caller, stay } = first;
       const some = asked.splice(0, STAYS_AT_ONCE);
-      const routes = some.map((one): GroupRoute => ({ group: one.caller.group, routeEpoch: one.stay.routeEpoch }));
+      const routes = some.map(
+        (one): GroupRoute => ({ group: one.caller.group, routeEpoch: one.stay.routeEpoch }),
+      );
       const ask = () =>
         movesOf(stay.partition).blockages(caller.subscription, routes, clock.now() + ANSWER_MILLISECONDS);
       const blockages = await unlessRefused(ask, []);

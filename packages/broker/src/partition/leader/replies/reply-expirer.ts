@@ -62,7 +62,8 @@ export class ReplyExpirer {
     const { rows } = state.replies;
     const wanted = Math.floor(config.repliesMax * (1 - FREED_PART));
     const { end } = rows;
-    while (rows.first < Math.min(end, rows.end - wanted)) await this.#remove(Math.min(end, rows.end - wanted), true);
+    while (rows.first < Math.min(end, rows.end - wanted))
+      await this.#remove(Math.min(end, rows.end - wanted), true);
     if (rows.first < end || state.replies.count <= config.repliesMax) return;
     const forcedEnd = rows.end - wanted;
     while (rows.first < forcedEnd) await this.#remove(forcedEnd, false);

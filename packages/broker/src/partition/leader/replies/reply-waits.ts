@@ -14,7 +14,13 @@ import type { StepEntries } from '../steps/step-entries.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { asRefusal, succeeds } from '../term/refusals.ts';
 import { EarlierBlockages, type MovedCaller } from './earlier-blockages.ts';
-import { type FoundStay, findLast, findMessage, isReplyTo, type MessageFinderOptions } from './message-finder.ts';
+import {
+  type FoundStay,
+  findLast,
+  findMessage,
+  isReplyTo,
+  type MessageFinderOptions,
+} from './message-finder.ts';
 import { blocked, overdue, verdictOf } from './reply-verdict.ts';
 
 /** The pause between two reviews. It grows with the callers, so that reviews cost little. */
@@ -182,7 +188,8 @@ export class ReplyWaits {
       for (const waiter of waiters) {
         if (this.#verdict(waiter) !== null) decided.push(waiter);
         const { subscription, message, stay } = waiter;
-        if (!stay?.earlier.length || subscriptions.dispatcher(subscription)?.earlier.hasPassed(stay.key)) continue;
+        if (!stay?.earlier.length || subscriptions.dispatcher(subscription)?.earlier.hasPassed(stay.key))
+          continue;
         moved.push({ waiter, subscription, group: message.group, earlier: stay.earlier });
       }
     }
@@ -211,7 +218,9 @@ export class ReplyWaits {
     }
     if (waiter.stay === null) return WRONG_RECEIPT;
     const dispatcher = subscriptions.dispatcher(subscription);
-    return dispatcher === undefined ? null : verdictOf(dispatcher, { key: waiter.stay.key, offset: message.offset });
+    return dispatcher === undefined
+      ? null
+      : verdictOf(dispatcher, { key: waiter.stay.key, offset: message.offset });
   }
 
   #timeOut({ waiters }: Asking): void {

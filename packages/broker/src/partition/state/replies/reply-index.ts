@@ -67,7 +67,8 @@ export class ReplyIndex {
     range.slots = new Uint32Array(size);
     range.base = first;
     range.used = 0;
-    for (const slot of slots) if (slot !== 0 && base + slot - 1 >= first) this.#insert(range, base + slot - 1);
+    for (const slot of slots)
+      if (slot !== 0 && base + slot - 1 >= first) this.#insert(range, base + slot - 1);
   }
 
   #insert(range: Range, row: number): void {

@@ -4,7 +4,17 @@ import * as library from '../../../mistakes/library.ts';
 import { replyMistakes } from '../../../mistakes/replies.ts';
 import { replay } from '../../setup.ts';
 import { nextLeader, pass, remove, turn } from '../dispatch/subscribed.ts';
-import { ACTOR, ask, passRounds, reply, review, send, WINDOW_MILLISECONDS, wait, withCalls } from './replying.ts';
+import {
+  ACTOR,
+  ask,
+  passRounds,
+  reply,
+  review,
+  send,
+  WINDOW_MILLISECONDS,
+  wait,
+  withCalls,
+} from './replying.ts';
 
 it.each(replyMistakes)('$title', ({ check }) => check(library));
 
@@ -48,20 +58,23 @@ it('thousands of callers time out without a read', async () => {
   expect(source.reads + source.groupReads).toBe(reads);
 });
 
-it.each(['skip', 'discard'])('a parked message blocks its callers, and has no reply after %s', async (type) => {
-  const { setup, one, call } = await withCalls();
-  setup.definitions.change(1, { maxDeliveries: 1 });
-  const receipt = await send(setup, 'a');
-  const caller = wait(setup, receipt);
-  await review(setup);
-  one.step('', [], 'too large');
-  await review(setup);
-  const parked = expect.stringContaining('parked: invalid step: too large');
-  expect(caller).toMatchObject({ text: 'GROUP_BLOCKED', message: parked });
-  await call('act', 1, 'a', { ...ACTOR, type, headSequence: 0 });
-  const answer = await ask(setup, receipt);
-  expect([answer.text, answer.message.includes('expired')]).toEqual(['NO_REPLY', false]);
-});
+it.each(['skip', 'discard'])(
+  'a parked message blocks its callers, and has no reply after %s',
+  async (type) => {
+    const { setup, one, call } = await withCalls();
+    setup.definitions.change(1, { maxDeliveries: 1 });
+    const receipt = await send(setup, 'a');
+    const caller = wait(setup, receipt);
+    await review(setup);
+    one.step('', [], 'too large');
+    await review(setup);
+    const parked = expect.stringContaining('parked: invalid step: too large');
+    expect(caller).toMatchObject({ text: 'GROUP_BLOCKED', message: parked });
+    await call('act', 1, 'a', { ...ACTOR, type, headSequence: 0 });
+    const answer = await ask(setup, receipt);
+    expect([answer.text, answer.message.includes('expired')]).toEqual(['NO_REPLY', false]);
+  },
+);
 
 it('a dead letter has no reply', async () => {
   const { setup, one } = await withCalls();

@@ -30,8 +30,13 @@ it('agrees with a map through additions, expiry, renewals and images', () => {
   for (let index = 1; index <= 400; index++) {
     const subscription = 1 + below(3);
     const offsets = Array.from({ length: below(100) }, () => 2 ** 40 + 100 * index + below(3_000));
-    table.add(subscription, index, offsets.map((offset) => replyAt(offset)));
-    for (const offset of offsets) if (!model.has(`${subscription} ${offset}`)) model.set(`${subscription} ${offset}`, index);
+    table.add(
+      subscription,
+      index,
+      offsets.map((offset) => replyAt(offset)),
+    );
+    for (const offset of offsets)
+      if (!model.has(`${subscription} ${offset}`)) model.set(`${subscription} ${offset}`, index);
     if (index % 20 !== 0) continue;
     const leaving = [...model].slice(0, index % 100 === 0 ? model.size : below(model.size));
     const renewed = leaving.flatMap(([key, value], at) => {
