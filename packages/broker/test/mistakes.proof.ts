@@ -1,7 +1,8 @@
 import { testMistakes } from '../../testkit/test/mutants/mistakes.ts';
+import { idMistakes } from './mistakes/ids.ts';
 import { lastingMistakes } from './mistakes/lasting-sleep.ts';
 import * as library from './mistakes/library.ts';
 import { pathMistakes } from './mistakes/paths.ts';
 import { stepMistakes } from './mistakes/steps.ts';
 
-testMistakes('broker', library, [...stepMistakes, ...pathMistakes, ...lastingMistakes]);
+testMistakes('broker', library, [...idMistakes, ...stepMistakes, ...pathMistakes, ...lastingMistakes]);

@@ -52,6 +52,10 @@ const WORDINGS: Readonly<Record<string, Wording>> = {
     advice: 'Let all subscriptions read the messages of these groups.',
     endsWithUpgrade: true,
   },
+  ids: {
+    text: 'moved, with ids from before the move',
+    advice: 'Wait for the id window, and let the subscriptions with steps catch up.',
+  },
   'no-message': { text: 'without a stored message', advice: 'Lower --group-ttl, so that they end sooner.' },
   'high-number': {
     text: 'with a number too high for sleep',

@@ -10,6 +10,7 @@ export {
   subscribed,
   turn,
 } from '../partition/leader/dispatch/subscribed.ts';
+export { batchWithIds, idTopic } from '../partition/leader/ids/sending.ts';
 export * as lasting from '../partition/sleep/lasting.ts';
 export * as sleeping from '../partition/sleep/sleeping.ts';
 export { PathNodes } from '../peer/path-nodes.ts';

@@ -43,6 +43,7 @@ class NotingAdministration implements PartitionAdministration {
   seal = (...all: unknown[]) => this.#note({ groups: ['a'], records: Uint8Array.of(1, 2) }, all);
   install = (...all: unknown[]) => this.#note(undefined, all);
   remainders = (...all: unknown[]) => this.#note([], all);
+  keepsMovedIds = (...all: unknown[]) => this.#note([], all);
   stays = (...all: unknown[]) => this.#note([], all);
   discardStay = (...all: unknown[]) => this.#note(0, all);
   quickLag = this.lag;

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import {
   DELETE_GROUP_LEVEL,
+  IDS_LEVEL,
   LASTING_SLEEP_LEVEL,
   MOVES_LEVEL,
   SAFEGUARDS_LEVEL,
@@ -25,6 +26,7 @@ const GATES: [number, string[]][] = [
   [SAFEGUARDS_LEVEL, ['end']],
   [SLEEP_LEVEL, ['sleep', 'wake', 'sleepAgain']],
   [DELETE_GROUP_LEVEL, ['deleteGroup']],
+  [IDS_LEVEL, ['expireIds', 'reviewMovedIds']],
   [TIMERS_LEVEL, ['dropTimers']],
   [STEPS_LEVEL, ['steps', 'carryStates', 'dropStates', 'forwarded', 'releaseMarks']],
   [STUCK_SENDS_LEVEL, ['carrySends', 'releaseMarksExcept', 'stuck']],

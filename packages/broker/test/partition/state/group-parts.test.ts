@@ -53,10 +53,11 @@ describe.each(GROUP_PARTS)('the part $name of a group', ({ name }) => {
 
   it('comes back from a lasting record, unless it keeps the group awake even then', () => {
     const state = stateAfter(...commands);
-    const staysAwake = keeps && name !== 'timers' && name !== 'state';
+    const staysAwake = keeps && !['timers', 'state', 'ids'].includes(name);
     const sleep = lastingSleepOf(state);
     apply(state, sleep);
-    expect([state.names.has(0), has(state)]).toEqual([staysAwake, staysAwake]);
+    // Ids stay in their table.
+    expect([state.names.has(0), has(state)]).toEqual([staysAwake, staysAwake || name === 'ids']);
     const copy = stateAfter();
     copy.restore([...state.image()]);
     expect(has(apply(copy, lastingWakeOf(sleep, state.appliedIndex)))).toBe(true);
@@ -68,6 +69,13 @@ describe.each(GROUP_PARTS)('the part $name of a group', ({ name }) => {
     apply(state, encodeForget(ENDS, COMMAND_END));
     expect([state.names.has(0), has(state)]).toEqual([keeps, keeps]);
   });
+});
+
+it('moves the marks and the ids of one group together', () => {
+  const state = stateAfter(...(PART_SAMPLES.ids?.commands ?? []));
+  state.steps.marks.raise('s', 0, 6);
+  const target = stateAfter(moveOut(state));
+  expect([PART_SAMPLES.marks?.has(target), PART_SAMPLES.ids?.has(target)]).toEqual([true, true]);
 });
 
 it('keeps a group with dead letters from the forget command of older feature levels', () => {

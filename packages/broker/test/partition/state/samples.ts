@@ -15,6 +15,7 @@ import {
   installationOf,
   sealedRecords,
 } from '../../../src/partition/state/group-move.ts';
+import { EXPIRED, encodeExpireIds, encodeReviewMovedIds } from '../../../src/partition/state/ids/id-commands.ts';
 import { PartitionState } from '../../../src/partition/state/partition-state.ts';
 import {
   COMMAND_SLEEP_AGAIN,
@@ -53,6 +54,7 @@ const ROUTES = [{ group: 'g', routeEpoch: 1 }];
 const HEAD = { time: 5, subscription: 1, generation: 1 };
 const TOTALS = { floor: 1, done: 1, lost: 0 };
 const PIN = encodePosition({ ...HEAD, type: 'pin', operation: 1, floor: 0, done: 0 });
+const ID = Int32Array.of(1, -2, 3, 4, 99);
 const VALUE = { group: 0, replaces: 0, stored: Uint8Array.of(1, 2, 3) };
 
 export const hex = (...chunks: Uint8Array[]): string => Buffer.concat(chunks).toString('hex');
@@ -164,9 +166,16 @@ export const PART_SAMPLES: Record<string, PartSample> = {
     moves: true,
     reason: 'marks',
   },
+  ids: {
+    commands: [append((builder) => builder.id(ID, 0))],
+    has: ({ ids }) => ids.find(0, ID, 0) !== null,
+    moves: true,
+    reason: 'ids',
+  },
 };
 
 const WITH_TIMER = PART_SAMPLES.timers?.commands ?? [];
+const WITH_ID = PART_SAMPLES.ids?.commands ?? [];
 const SLEEP = sleepOf(stateAfter(append()));
 const SLEPT = [append(), SLEEP];
 const LASTING_SLEEP = lastingSleepOf(stateAfter(...WITH_TIMER, STEPS));
@@ -225,6 +234,15 @@ export const COMMAND_SAMPLES: Record<string, Uint8Array[]> = {
   lastingSleep: [...WITH_TIMER, STEPS, LASTING_SLEEP],
   lastingWake: [...WITH_TIMER, STEPS, LASTING_SLEEP, lastingWakeOf(LASTING_SLEEP, 4)],
   deleteGroup: [...WITH_TIMER, STEPS, PAUSE, DELETE],
+  expireIds: [...WITH_ID, encodeExpireIds({ now: 9, dueBefore: 2, overdueBefore: 0, subscriptions: [1] })],
+  reviewMovedIds: [
+    ...WITH_ID,
+    encodeSeal(ROUTES),
+    encodeReviewMovedIds([
+      { group: 0, routeEpoch: 1, stamp: 9, isHeld: true },
+      { group: 0, routeEpoch: 2, stamp: EXPIRED, isHeld: false },
+    ]),
+  ],
 };
 
 /** The last command of a log, and the image after it. */

@@ -34,14 +34,15 @@ function metaAt(featureLevel: number) {
   const image = () => Array.from(writeImage(tables, INDEX), (chunk) => Buffer.from(chunk));
   return {
     state,
+    admin,
     create: (holdTimers: number) =>
       admin.createTopic({ name: 't', partitions: 1, replicas: 1, holdTimers }, 0),
     alter: (holdTimers: number) => admin.alterTopic('t', { holdTimers }, 0),
     written: () => JSON.stringify(commands) + image().join(''),
-    reloaded() {
+    reloaded(setting: 'holdTimers' | 'idWindowMs' = 'holdTimers') {
       const steps = readImage(image());
       for (let step = steps.next(); ; step = steps.next())
-        if (step.done) return step.value.tables.topicsByName.get('t')?.holdTimers;
+        if (step.done) return step.value.tables.topicsByName.get('t')?.[setting];
     },
   };
 }
@@ -69,4 +70,23 @@ it('releases timers before a restored cluster has a feature level', async () => 
   meta.state.featureLevel = 0;
   expect(await meta.alter(0)).toMatchObject({ holdTimers: 0 });
   await expect(meta.alter(1)).rejects.toMatchObject({ code: 'NOT_READY' });
+});
+
+it('writes no idWindowMs at feature level 8, and refuses any but the default', async () => {
+  const { admin, create, reloaded, written } = metaAt(8);
+  const topic = { name: 't', partitions: 1, replicas: 1, idWindowMs: 5 };
+  await expect(admin.createTopic(topic, 0)).rejects.toMatchObject({ code: 'UNSUPPORTED' });
+  await create(0);
+  await expect(admin.alterTopic('t', { idWindowMs: 5 }, 0)).rejects.toMatchObject({ code: 'UNSUPPORTED' });
+  await admin.alterTopic('t', { idWindowMs: 0 }, 0);
+  expect(written()).not.toContain('idWindowMs');
+  expect(reloaded('idWindowMs')).toBe(600_000);
+});
+
+it('keeps idWindowMs in the image, also when another setting changes', async () => {
+  const { admin, alter, reloaded } = metaAt(9);
+  await admin.createTopic({ name: 't', partitions: 1, replicas: 1, idWindowMs: 5 }, 0);
+  await alter(1);
+  expect(reloaded('idWindowMs')).toBe(5);
+  expect(await admin.alterTopic('t', { idWindowMs: 0 }, 0)).toMatchObject({ idWindowMs: 600_000 });
 });

@@ -1,0 +1,127 @@
+import {
+  MESSAGE_STATUS_DUPLICATE,
+  MESSAGE_STATUS_NOT_APPLIED,
+  MESSAGE_STATUS_REPEAT,
+  MESSAGE_STATUS_STORED,
+  MessageWalker,
+} from '@seriatim/protocol';
+import { describe, expect, test } from 'vitest';
+import { encodeRequest } from '../../../../protocol/test/request-bytes.ts';
+import { hashId, idsOfRuns } from '../../../src/api/produce/run-ids.ts';
+import { RUN_REPEAT } from '../../../src/contracts/cluster.ts';
+import { decodeAppendAnswer, encodeAppendAnswer } from '../../../src/partition-calls/append-codec.ts';
+import { timerNodes } from '../timer-nodes.ts';
+
+const message = (messageGroup: string, value: string, others: object = {}) => ({
+  messageGroup,
+  value: Buffer.from(value),
+  ...others,
+});
+const [STORED, REPEAT] = [MESSAGE_STATUS_STORED, MESSAGE_STATUS_REPEAT];
+
+function hashOf(id: string): Int32Array {
+  const hash = new Int32Array(4);
+  hashId(Buffer.from(id), 0, Buffer.byteLength(id), hash, 0);
+  return hash;
+}
+
+describe('a request with ids', () => {
+  test('needs no producer, and gets the first receipts from a local and a remote partition', async () => {
+    const { send } = await timerNodes(9);
+    const messages = [message('a', '1'), message('b', '1'), message('b', '2')];
+    const head = { runLengths: [1, 2], runIds: ['x', 'ü'.repeat(128)] };
+    const first = await send(messages, [], head);
+    expect(first).toMatchObject({ statuses: [STORED, STORED, STORED], sequences: [1, 1, 2] });
+    expect(first.routeEpochs.map((epoch) => epoch > 0)).toEqual([true, true, true]);
+    const { offsets, partitions, routeEpochs, sequences } = first;
+    expect(await send(messages, [], head)).toMatchObject({
+      statuses: [REPEAT, REPEAT, REPEAT],
+      successfulMessages: 3,
+      ...{ offsets, partitions, routeEpochs, sequences },
+    });
+    const mixed = await send(messages, [], { ...head, runIds: ['x', ''] });
+    expect(mixed).toMatchObject({ statuses: [REPEAT, STORED, STORED], sequences: [1, 3, 4] });
+  });
+
+  test('compares the values, and not the headers or time stamps', async () => {
+    const { send } = await timerNodes(9);
+    const head = { runLengths: [2], runIds: ['x'] };
+    await send([message('b', 'ab'), message('b', '')], [], head);
+    const traced = { headers: [{ name: 'traceparent', value: Buffer.from('2') }], producerTimestampMs: -1 };
+    const again = await send([message('b', 'ab', traced), message('b', '', traced)], [], head);
+    expect(again.statuses).toEqual([REPEAT, REPEAT]);
+    for (const values of [['a', 'b'], ['', 'ab'], ['ab'], ['ab', '', '']]) {
+      const messages = [...values.map((value) => message('b', value)), message('a', '1')];
+      const answer = await send(messages, [], { runLengths: [values.length, 1], runIds: ['x', ''] });
+      expect(answer.statuses).toEqual([...values.map(() => MESSAGE_STATUS_NOT_APPLIED), STORED]);
+      expect(answer.partitionErrors).toMatchObject([{ code: 'ID_REUSED', notApplied: true }]);
+    }
+  });
+
+  test("is a producer's retry only with the same id", async () => {
+    const { send } = await timerNodes(9);
+    const head = { producerId: 1, producerEpoch: 1, runLengths: [1], runSequences: [1] };
+    const sendAs = (id: string) => send([message('a', '1')], [], { ...head, runIds: [id] });
+    await sendAs('x');
+    expect((await sendAs('x')).statuses).toEqual([MESSAGE_STATUS_DUPLICATE]);
+    await expect(sendAs('y')).rejects.toMatchObject({ code: 'WRITER_UNKNOWN' });
+  });
+
+  test.each([
+    [{ runIds: ['x'] }, 'run_ids has 1 values, run_lengths: 0'],
+    [{ runLengths: [2], runIds: ['x', 'y'] }, 'run_ids has 2 values, run_lengths: 1'],
+    [{ runLengths: [1], runIds: ['x'] }, 'the sum of run_lengths is below'],
+    [{ runLengths: [2], runSequences: [1], runIds: ['x'] }, 'run_sequences need a producer_id'],
+    [{ runLengths: [2], runIds: ['x'.repeat(257)] }, 'id 0 has too many bytes: 257 (limit 256)'],
+    [{ runLengths: [1, 1], runIds: ['x', 'y'] }, 'runs 0 and 1 have the same message group'],
+  ])('is refused with %j', async (head, text) => {
+    const { send } = await timerNodes(9);
+    const refusal = { code: 'INVALID_REQUEST', message: expect.stringContaining(text) };
+    await expect(send([message('a', '1'), message('a', '2')], [], head)).rejects.toMatchObject(refusal);
+  });
+
+  test.each([
+    [[0x42, 1, 0xff], 'id 0 is not UTF-8'],
+    [[0x42, 2, 0x61], 'stops in the middle'],
+    [[0x42], 'stops in the middle'],
+  ])('is refused with the bytes %j', (bytes, text) => {
+    expect(() => new MessageWalker().orderedProduce(Buffer.from(bytes))).toThrow(text);
+  });
+
+  test('is refused at feature level 8, where responses have no route epochs', async () => {
+    const { send } = await timerNodes(8);
+    const withId = send([message('a', '1')], [], { runLengths: [1], runIds: ['x'] });
+    await expect(withId).rejects.toMatchObject({ code: 'UNSUPPORTED' });
+    expect(await send([message('a', '1')], [])).toMatchObject({ sequences: [1], routeEpochs: [] });
+  });
+});
+
+test('an answer between nodes has the earlier stay of a repeat', () => {
+  const rows = { status: [RUN_REPEAT], firstOffset: [5], firstSequence: [2], errors: [] };
+  const elsewhere = [{ run: 0, partition: 3, routeEpoch: 9 }];
+  const answer = { type: 'receipt', timestamp: 1, ...rows, elsewhere } as const;
+  expect(decodeAppendAnswer(encodeAppendAnswer(answer))).toEqual(answer);
+});
+
+describe('the words of an id', () => {
+  test('stay as stored data has them', () => {
+    const request = { messages: [message('a', 'value')], runLengths: [1], runIds: ['pay-17'] };
+    const walked = new MessageWalker().orderedProduce(encodeRequest('OrderedProduce', request));
+    const runs = { idBounds: walked.runIdBounds, order: [0], start: [0, 1] };
+    expect([...idsOfRuns(walked, runs, [0])]).toMatchInlineSnapshot();
+  });
+
+  test('change in about half of their bits with any bit of the id', () => {
+    const id = '0123456789';
+    const changed = [...id].flatMap((letter, at) =>
+      [0, 1, 2, 3, 4, 5, 6].map((bit) => {
+        const other = id.slice(0, at) + String.fromCharCode(letter.charCodeAt(0) ^ (1 << bit)) + id.slice(at + 1);
+        const differences = [...hashOf(other)].map((word, place) => (word ^ hashOf(id)[place]) >>> 0);
+        return differences.map((word) => word.toString(2).replaceAll('0', '')).join('').length;
+      }),
+    );
+    expect(Math.min(...changed)).toBeGreaterThan(40);
+    expect(Math.max(...changed)).toBeLessThan(88);
+    expect(hashOf('a')).not.toEqual(hashOf('a\0'));
+  });
+});
