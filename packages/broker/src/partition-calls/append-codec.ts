@@ -212,7 +212,8 @@ export function decodeAppendAnswer(bytes: Uint8Array): AppendAnswer {
   const firstSequence: number[] = [];
   for (let run = 0; run < runs; run++) {
     const code = reader.u8();
-    if (code > (isNew ? RUN_REPEAT : RUN_UNKNOWN)) throw new DecodeError(`run status ${code} is not known here`);
+    if (code > (isNew ? RUN_REPEAT : RUN_UNKNOWN))
+      throw new DecodeError(`run status ${code} is not known here`);
     status.push(code);
     firstOffset.push(reader.varint());
     firstSequence.push(reader.varint());

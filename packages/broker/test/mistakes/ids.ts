@@ -89,9 +89,7 @@ export const idMistakes: readonly Mistake<Library>[] = [
       ];
       expect(await send(runs)).toBe('ID_REUSED, stored 1/1');
     },
-    mutants: [
-      { file: CHECKER, find: 'if (original.rows[', replace: 'if (false && original.rows[' },
-    ],
+    mutants: [{ file: CHECKER, find: 'if (original.rows[', replace: 'if (false && original.rows[' }],
   },
   {
     title: 'a repeat changes no timer',
@@ -222,8 +220,16 @@ export const idMistakes: readonly Mistake<Library>[] = [
       expect(await send(X)).toBe('repeat 0/1');
     },
     mutants: [
-      { file: 'partition/state/group-life.ts', find: 'if (ids.has(lasting.record.group)) return false;', replace: '' },
-      { file: 'partition/state/lasting-parts.ts', find: 'if (state.ids.has(group)) return true;', replace: '' },
+      {
+        file: 'partition/state/group-life.ts',
+        find: 'if (ids.has(lasting.record.group)) return false;',
+        replace: '',
+      },
+      {
+        file: 'partition/state/lasting-parts.ts',
+        find: 'if (state.ids.has(group)) return true;',
+        replace: '',
+      },
     ],
   },
   {
@@ -238,7 +244,9 @@ export const idMistakes: readonly Mistake<Library>[] = [
       await pass(ROUND);
       expect(await sleeping.find(at(), 'a')).toBe('');
     },
-    mutants: [{ file: 'partition/state/group-parts.ts', find: '(group) => ids.has(group)', replace: '() => false' }],
+    mutants: [
+      { file: 'partition/state/group-parts.ts', find: '(group) => ids.has(group)', replace: '() => false' },
+    ],
   },
   {
     title: 'ids travel with their group, and name the stay that stored them',

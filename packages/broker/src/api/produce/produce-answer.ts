@@ -57,7 +57,12 @@ export class ProduceAnswer {
   #cancelResults: Map<WantedChange, number> | null = null;
   #successful = 0;
 
-  constructor(messages: number, runs: RequestRuns, leaderAddress: (node: number) => string, withRouteEpochs: boolean) {
+  constructor(
+    messages: number,
+    runs: RequestRuns,
+    leaderAddress: (node: number) => string,
+    withRouteEpochs: boolean,
+  ) {
     this.#runs = runs;
     this.#leaderAddress = leaderAddress;
     this.#statuses = new Uint8Array(messages).fill(MESSAGE_STATUS_NOT_APPLIED);

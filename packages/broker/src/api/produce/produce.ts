@@ -94,7 +94,12 @@ export class ProduceHandler {
               this.#context.state.featureLevel >= HANDLER_TIMERS_LEVEL,
             ),
           };
-    const answer = new ProduceAnswer(walked.count, runs, (node) => leaderAddress(this.#context.state, node), this.#context.state.featureLevel >= IDS_LEVEL);
+    const answer = new ProduceAnswer(
+      walked.count,
+      runs,
+      (node) => leaderAddress(this.#context.state, node),
+      this.#context.state.featureLevel >= IDS_LEVEL,
+    );
     const routed: number[] = [];
     const unrouted: number[] = [];
     for (let run = 0; run < runs.count; run++) {

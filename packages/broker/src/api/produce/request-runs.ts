@@ -65,8 +65,21 @@ export class RunBuilder {
     const start = new Uint32Array(count + 1);
     const order = new Uint32Array(walked.count);
     for (let index = 0; index < walked.count; index++) order[index] = index;
-    const { runSequences: producerSequence, runExpectedSequences: expectedSequence, runIdBounds: idBounds } = walked;
-    const runs = { count, start, order, producerSequence, expectedSequence, idBounds, partition: [], routeEpoch: [] };
+    const {
+      runSequences: producerSequence,
+      runExpectedSequences: expectedSequence,
+      runIdBounds: idBounds,
+    } = walked;
+    const runs = {
+      count,
+      start,
+      order,
+      producerSequence,
+      expectedSequence,
+      idBounds,
+      partition: [],
+      routeEpoch: [],
+    };
     const unrouted = new Map<string, number>();
     let message = 0;
     for (let run = 0; run < count; run++) {

@@ -66,7 +66,7 @@ export class NodeMetrics {
       ...shardMetrics(sources),
       ...fitnessMetrics(sources),
       ...timerMetrics(sources),
-    ...idMetrics(sources),
+      ...idMetrics(sources),
       ...trafficMetrics(sources),
       ...peerMetrics(sources),
       ...accessMetrics(sources.security, clock),

@@ -108,14 +108,23 @@ describe('the words of an id', () => {
     const request = { messages: [message('a', 'value')], runLengths: [1], runIds: ['pay-17'] };
     const walked = new MessageWalker().orderedProduce(encodeRequest('OrderedProduce', request));
     const runs = { idBounds: walked.runIdBounds, order: [0], start: [0, 1] };
-    expect([...idsOfRuns(walked, runs, [0])]).toMatchInlineSnapshot();
+    expect([...idsOfRuns(walked, runs, [0])]).toMatchInlineSnapshot(`
+      [
+        1457151824,
+        -2027732616,
+        1382197893,
+        -992471338,
+        -1841844844,
+      ]
+    `);
   });
 
   test('change in about half of their bits with any bit of the id', () => {
     const id = '0123456789';
     const changed = [...id].flatMap((letter, at) =>
       [0, 1, 2, 3, 4, 5, 6].map((bit) => {
-        const other = id.slice(0, at) + String.fromCharCode(letter.charCodeAt(0) ^ (1 << bit)) + id.slice(at + 1);
+        const other =
+          id.slice(0, at) + String.fromCharCode(letter.charCodeAt(0) ^ (1 << bit)) + id.slice(at + 1);
         const differences = [...hashOf(other)].map((word, place) => (word ^ hashOf(id)[place]) >>> 0);
         return differences.map((word) => word.toString(2).replaceAll('0', '')).join('').length;
       }),

@@ -15,7 +15,11 @@ import {
   installationOf,
   sealedRecords,
 } from '../../../src/partition/state/group-move.ts';
-import { EXPIRED, encodeExpireIds, encodeReviewMovedIds } from '../../../src/partition/state/ids/id-commands.ts';
+import {
+  EXPIRED,
+  encodeExpireIds,
+  encodeReviewMovedIds,
+} from '../../../src/partition/state/ids/id-commands.ts';
 import { PartitionState } from '../../../src/partition/state/partition-state.ts';
 import {
   COMMAND_SLEEP_AGAIN,

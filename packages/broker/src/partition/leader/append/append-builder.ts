@@ -136,7 +136,11 @@ export class AppendBuilder {
     head.raw(this.#names.view());
     head.varint(this.#runs);
     const ids = this.#ids.length / LOGGED_ID_BYTES;
-    if (ids > 0) this.#rows.varint(this.#runs + 1).varint(ids).raw(this.#ids.view());
+    if (ids > 0)
+      this.#rows
+        .varint(this.#runs + 1)
+        .varint(ids)
+        .raw(this.#ids.view());
     if (this.#timers.length > 0) this.#rows.raw(this.#timers.view());
     if (this.#marks.length > 0) this.#rows.varint(this.#runs).raw(this.#marks.view());
     const bodyStart = 6 + head.length + this.#rows.length;

@@ -1,4 +1,10 @@
-import { type AppendBatch, type OldRoute, RUN_DUPLICATE, RUN_REPEAT, type RunTimers } from '../../../contracts/cluster.ts';
+import {
+  type AppendBatch,
+  type OldRoute,
+  RUN_DUPLICATE,
+  RUN_REPEAT,
+  type RunTimers,
+} from '../../../contracts/cluster.ts';
 import { hasId } from '../../../contracts/ids.ts';
 import { nameKey } from '../../state/former-groups.ts';
 import { FIRST_GROUP, type GroupNumber, NO_GROUP, numberAfter } from '../../state/group-key.ts';
@@ -70,7 +76,11 @@ export class EntryPlanner {
 
   readonly #forgotten: OldRoute[] = [];
 
-  constructor(state: PartitionState, timers: PendingTimers, options: Pick<LeaderContext, 'config' | 'knowsIds'>) {
+  constructor(
+    state: PartitionState,
+    timers: PendingTimers,
+    options: Pick<LeaderContext, 'config' | 'knowsIds'>,
+  ) {
     this.#timers = timers;
     this.#state = state;
     this.#knowsIds = options.knowsIds;

@@ -80,7 +80,13 @@ export class RunChecker {
   readonly #limits: IdLimits;
 
   /** `fences`: those proposed and not applied yet. */
-  constructor(state: PartitionState, pending: PendingRuns, fences: WriterFences, ids: PendingIds, limits: IdLimits) {
+  constructor(
+    state: PartitionState,
+    pending: PendingRuns,
+    fences: WriterFences,
+    ids: PendingIds,
+    limits: IdLimits,
+  ) {
     this.#state = state;
     this.#pending = pending;
     this.#fences = fences;
@@ -169,7 +175,8 @@ export class RunChecker {
     const before = last === 0 ? 0 : (batch.count[run] as number) - 1;
     this.offset = lastOffsetIn(original) - before;
     this.sequence = last - before;
-    this.earlierStay = last === 0 || this.inFlight ? undefined : this.#state.records.earlierStay(this.group, last);
+    this.earlierStay =
+      last === 0 || this.inFlight ? undefined : this.#state.records.earlierStay(this.group, last);
     return VERDICT_REPEAT;
   }
 

@@ -49,7 +49,8 @@ export class IdExpiry {
   async #expireDue(): Promise<boolean> {
     const { catchUp, clock, term } = this.#options;
     // A node that is behind may have missed a longer window.
-    if (this.#dueTimes() === null || !(await succeeds(catchUp(clock.now() + ANSWER_MILLISECONDS)))) return false;
+    if (this.#dueTimes() === null || !(await succeeds(catchUp(clock.now() + ANSWER_MILLISECONDS))))
+      return false;
     const times = this.#dueTimes();
     if (times === null) return false;
     const subscriptions = withSteps(this.#options).map(({ id }) => id);

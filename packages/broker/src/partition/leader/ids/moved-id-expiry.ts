@@ -125,7 +125,11 @@ export class MovedIdExpiry {
 type IdWindow = Pick<MovedIdsChange, 'isHeld' | 'stamp'>;
 
 /** As IdTable.expire does for single ids. The youngest id of the stay must be due too. */
-function nextWindow({ isHeld, lastStamp, stamp }: MovedIds, isOutstanding: boolean, times: ReviewTimes): IdWindow {
+function nextWindow(
+  { isHeld, lastStamp, stamp }: MovedIds,
+  isOutstanding: boolean,
+  times: ReviewTimes,
+): IdWindow {
   if (isOutstanding || isHeld || stamp < times.overdueBefore || isAhead(lastStamp, times))
     return { stamp: times.now, isHeld: isOutstanding };
   return { stamp: lastStamp < times.dueBefore ? EXPIRED : lastStamp, isHeld: false };
@@ -147,7 +151,10 @@ async function affirmed(
 }
 
 /** See PartitionMoves.keepsMovedIds. A stay with moved ids never sleeps. */
-export function keepsMovedIds(state: PartitionState, { after, group, routeEpoch }: MovedIdsQuestion): boolean {
+export function keepsMovedIds(
+  state: PartitionState,
+  { after, group, routeEpoch }: MovedIdsQuestion,
+): boolean {
   return groupNumbers(state, group).some(
     (stay) =>
       state.records.routeEpoch(stay) > after &&

@@ -9,7 +9,8 @@ import { byGroupName, selects } from '../../../contracts/causes.ts';
 import type { Offset, TopicId } from '../../../contracts/cluster.ts';
 import type { DeletedStay, StayToDelete } from '../../../contracts/deletion.ts';
 import type {
-  GroupRoute, MovedIdsQuestion,
+  GroupRoute,
+  MovedIdsQuestion,
   Remainder,
   SealedGroups,
   StaySize,
@@ -75,6 +76,7 @@ import type { Appender } from '../append/appender.ts';
 import type { SubscriptionsContext } from '../dispatch/dispatch-context.ts';
 import { type PartitionSubscriptions, unknown } from '../dispatch/partition-subscriptions.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
+import { keepsMovedIds } from '../ids/moved-id-expiry.ts';
 import { LaterStays, type LaterStaysOptions, staySizes } from '../moves/later-stays.ts';
 import { remainderOf } from '../moves/remainders.ts';
 import { blockageOf } from '../replies/reply-verdict.ts';
@@ -98,7 +100,6 @@ import { subscriptionLag } from './subscription-lag.ts';
 import { headAhead } from './timer-ahead.ts';
 import { waitUntil } from './wait-until.ts';
 import { waitingList } from './waiting-list.ts';
-import { keepsMovedIds } from '../ids/moved-id-expiry.ts';
 
 const QUICK_RECORDS_MAX = 4_096;
 /** How long an explanation waits for the commit of the steps that it counts. */
@@ -426,7 +427,11 @@ export class GroupAdministration implements PartitionAdministration {
     return this.#by(deadline, () => statePage(this.#options, question, deadline));
   }
 
-  blockages(subscription: number, stays: readonly GroupRoute[], deadline: number): Promise<readonly string[]> {
+  blockages(
+    subscription: number,
+    stays: readonly GroupRoute[],
+    deadline: number,
+  ): Promise<readonly string[]> {
     const { state } = this.#options;
     return this.#by(deadline, async () => {
       const progress = state.subscriptions.get(subscription);
