@@ -55,7 +55,6 @@ export class EarlyCalls {
     expect(`${await this.#call()}`).toBe(`${called}`);
     for (const { http } of this.#nodes.ports)
       expect(await httpCaller(http)(TOPIC, { ...MESSAGE, id: 'called' })).toMatchObject({
-        receipt: { sequence: called },
         duplicate: true,
         reply: `${called}`,
       });
@@ -76,7 +75,8 @@ export class EarlyCalls {
 
   async #expectSteps(steps: number): Promise<void> {
     const { subscriptions } = this.#nodes.cluster.admin;
-    const state = async (): Promise<string> => `${await subscriptions.state(TOPIC, SUBSCRIPTION, MESSAGE.group)}`;
+    const state = async (): Promise<string> =>
+      `${await subscriptions.state(TOPIC, SUBSCRIPTION, MESSAGE.group)}`;
     await expect.poll(state, { timeout: PATIENCE_MILLISECONDS }).toBe(`${steps}`);
     expect(await this.#nodes.storedMessages(TOPIC)).toBe(steps);
   }

@@ -64,6 +64,7 @@ function checkAttempt(story: Story, attempt: CallAttempt): string | undefined {
     const isTaken = story.copies.some((copy) => copy.value !== value && !isGone(story, copy, attempt));
     return isTaken ? undefined : 'reused: ID_REUSED, but no other value has this id';
   }
+  if (code === 'SEQUENCE_GAP') return 'halted: the producer and the node count its sequences differently';
   if (receipt === undefined && reply === undefined) return undefined;
   const copy = story.copies.find((one) =>
     receipt === undefined
@@ -102,7 +103,8 @@ function checkReply(story: Story, copy: Copy, { reply, code, until }: CallAttemp
       return `first reply: ${placeOf(copy)} is answered "${reply}", and not "${first?.reply}"`;
   }
   if (code !== 'NO_REPLY' || mayBeDropped(story, copy, until)) return undefined;
-  if (first === undefined || first.at > until) return `first reply: NO_REPLY before ${placeOf(copy)} is handled`;
+  if (first === undefined || first.at > until)
+    return `first reply: NO_REPLY before ${placeOf(copy)} is handled`;
   if (first.reply !== undefined && !isOld)
     return `first reply: NO_REPLY for ${placeOf(copy)}, and not "${first.reply}"`;
   return undefined;
