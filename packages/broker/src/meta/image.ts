@@ -146,7 +146,7 @@ function readDocument(document: Document): MetaTables {
   for (const topic of document.topics) {
     // The image may be from before a setting was added.
     const settings = topicSettings((name) => topic[name]);
-    tables.putTopic({ ...topic, holdTimers: 0, ...settings });
+    tables.putTopic({ ...topic, holdTimers: 0, idWindowMs: 0, ...settings });
   }
   for (const topic of document.sendingTopics ?? []) tables.putTopic(topic);
   for (const operation of document.operations) tables.operations.set(operation.id, operation);

@@ -1171,7 +1171,7 @@ export interface CreateTopicRequest {
    * Milliseconds for which the topic remembers the id of a send, and the reply to a call; 0: 10
    * minutes.
    */
-  readonly idWindowMs: number;
+  readonly idWindowMs?: number;
 }
 
 export interface CreateTopicResponse {
@@ -1415,7 +1415,7 @@ export interface OrderedProduceRequest {
    * `producer_id`: give `run_lengths` without `run_sequences` then. Below feature level 9, the
    * request is refused with UNSUPPORTED.
    */
-  readonly runIds: readonly string[];
+  readonly runIds?: readonly string[];
 }
 
 export interface ListTimersRequest {

@@ -99,9 +99,9 @@ export const producerMutants: readonly Mutant[] = [
     edits: [
       {
         file: 'broker/src/partition/leader/append/run-checker.ts',
-        find: 'return verdict === VERDICT_TAKE ? this.#checkExpectation(batch, run) : verdict;\n  }\n\n  #checkNew',
+        find: 'if (verdict !== VERDICT_TAKE) return verdict;',
         replace:
-          'return verdict === VERDICT_REFUSE ? verdict : this.#checkExpectation(batch, run);\n  }\n\n  #checkNew',
+          'if (verdict !== VERDICT_TAKE) return verdict === VERDICT_REFUSE ? verdict : this.#checkExpectation(batch, run);',
       },
     ],
   },

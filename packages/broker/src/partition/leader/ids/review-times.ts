@@ -6,21 +6,25 @@ import type { SubscriptionProgress } from '../../state/subscription-progress.ts'
 import type { LeaderContext } from '../term/leader-context.ts';
 
 /** A review that is later than this has missed an outage, for example of the whole cluster. */
-const OVERDUE_SECONDS = 30;
+const OVERDUE_SECONDS_MIN = 30;
+/** Moved ids are reviewed with each retention check, so this many of those must fit in too. */
+const OVERDUE_CHECKS = 3;
 
 export type ReviewOptions = Pick<
   LeaderContext,
-  'catchUp' | 'clock' | 'clockTrusted' | 'definitions' | 'settings' | 'state' | 'term'
+  'catchUp' | 'clock' | 'clockTrusted' | 'config' | 'definitions' | 'settings' | 'state' | 'term'
 >;
 
 /** The times for a review of ids now. Null: this node's clock may be wrong, so nothing expires. */
 export function reviewTimes(options: ReviewOptions): ReviewTimes | null {
-  const { clock, clockTrusted, settings } = options;
+  const { clock, clockTrusted, config, settings } = options;
   if (!clockTrusted() || !canStamp(clock)) return null;
   const window = idWindowOf(settings());
   const since = Math.min(timeAgo(clock, window), clock.wallTime() - window);
   const dueBefore = Math.max(0, Math.floor(since / 1_000) + 1);
-  const overdueBefore = withSteps(options).length === 0 ? 0 : Math.max(0, dueBefore - OVERDUE_SECONDS);
+  const checks = Math.ceil((OVERDUE_CHECKS * config.retentionIntervalMilliseconds) / 1_000);
+  const lateness = Math.max(OVERDUE_SECONDS_MIN, checks);
+  const overdueBefore = withSteps(options).length === 0 ? 0 : Math.max(0, dueBefore - lateness);
   return { now: stampOfTime(clock.wallTime()), dueBefore, overdueBefore };
 }
 
