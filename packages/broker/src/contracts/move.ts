@@ -71,6 +71,11 @@ export interface PartitionMoves {
   /** For each question, whether a stay here still has these ids. Since feature level 9. */
   keepsMovedIds(questions: readonly MovedIdsQuestion[], deadline: number): Promise<readonly boolean[]>;
   /**
+   * For each stay, why it is parked or paused; empty: it is neither. It wakes no group. Since
+   * feature level 9.
+   */
+  blockages(subscription: number, stays: readonly GroupRoute[], deadline: number): Promise<readonly string[]>;
+  /**
    * The stays of each group, the present one last. None: the group is not in this partition now.
    * Since feature level 8.
    */

@@ -1,7 +1,6 @@
 /** What the API and partitions need of each other for steps. See docs/internals/steps.md. */
 import type { ErrorCode, Reply, UnsentMessages } from '@seriatim/protocol';
 import type { TopicId } from './cluster.ts';
-import type { GroupRoute } from './move.ts';
 import type { WantedChange } from './timers.ts';
 
 /** An emit, or the timer changes of one step. */
@@ -160,11 +159,6 @@ export interface PartitionSteps {
   stayState(question: StayQuestion, deadline: number): Promise<StayState | null>;
   /** Some committed states, maybe none. It wakes no group. Since feature level 9. */
   statePage(question: StatePageQuestion, deadline: number): Promise<StatePage>;
-  /**
-   * For each stay, why it is parked or paused; empty: it is neither. It wakes no group. Since
-   * feature level 9.
-   */
-  blockages(subscription: number, stays: readonly GroupRoute[], deadline: number): Promise<readonly string[]>;
   /** Ask the partition that explains the group. */
   groupOutbox(subscription: number, group: string, deadline: number): Promise<GroupOutbox>;
   /** The position up to which the subscription's outbox will never send anything again. */

@@ -107,6 +107,7 @@ export const replyMistakes: readonly Mistake<Library>[] = [
       await calls.review(setup);
       expect(caller.text).toBe('waits');
       delete setup.shard.commit;
+      setup.shard.lose(setup.shard.committed);
       await nextLeader(setup);
       const again = calls.wait(setup, receipt);
       const next = await attach();

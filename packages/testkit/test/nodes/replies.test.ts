@@ -178,8 +178,9 @@ test('a reply stays when its group moves and sleeps, and a wait wakes nothing', 
     expect([...nodeOf(2).partitions.all()].map((one) => one.groupCount())).toEqual([0, 0]);
     work();
     const first = await call(1, 'a', 'y', { id: 'second' });
-    await routes.move('t', ['a'], 1 - receipt.partition);
     while (!(await routes.get('t', 'a')).asleep) await sleep(1_000);
+    expect(await awaitAll(3, [receipt, first.receipt])).toEqual(['x1', 'y2']);
+    await routes.move('t', ['a'], 1 - receipt.partition);
     expect(await awaitAll(3, [receipt, first.receipt])).toEqual(['x1', 'y2']);
     const repeat = await call(2, 'a', 'y', { id: 'second' });
     expect([repeat.duplicate, repeat.receipt, textOf(repeat.answer)]).toEqual([true, first.receipt, 'y2']);

@@ -42,11 +42,13 @@ const ACTIONS_DEFAULT = 100;
 /** Pause before a partition without a leader is asked again. */
 const RETRY_MILLISECONDS = 25;
 
+type SubscriptionCall = Exclude<SubscriptionsMethod & keyof SmallCalls, GroupCall | 'Call'>;
+
 /**
  * The RPCs on whole subscriptions. The meta leader changes their definitions. Each partition's
  * leader knows their progress there.
  */
-export const SUBSCRIPTION_HANDLERS: Handlers<Exclude<SubscriptionsMethod & keyof SmallCalls, GroupCall>> = {
+export const SUBSCRIPTION_HANDLERS: Handlers<SubscriptionCall> = {
   async CreateSubscription(context, request, deadline, caller) {
     const { state, subscriptions } = context;
     const topic = readyTopic(state, request.topic);

@@ -63,7 +63,7 @@ export class StateCarrier {
     if (end === 0) return;
     this.#isCarrying = true;
     const replies = carryReplies(this.#options, end).catch(asRefusal);
-    await Promise.all([this.#carryGroups(end), outboxes.carryBefore(end), this.#carrySleeping(end), replies]);
+    await Promise.all([replies, this.#carryGroups(end), outboxes.carryBefore(end), this.#carrySleeping(end)]);
     this.#isCarrying = false;
   }
 
