@@ -133,7 +133,11 @@ it('halts no group for too many ids', async () => {
 it('answers a repeat before it checks the expected sequence', async () => {
   const { producer } = await setUp();
   const book = (id: string) => producer.send('t', { group, value: 'booked' }, { id, expectedSequence: 0 });
-  expect(await outcomes(book('ann'), book('ann'), book('bob'))).toEqual(['1', '1 again', 'SEQUENCE_CONFLICT']);
+  expect(await outcomes(book('ann'), book('ann'), book('bob'))).toEqual([
+    '1',
+    '1 again',
+    'SEQUENCE_CONFLICT',
+  ]);
 });
 
 it('gives each message of a repeated list its first receipt', async () => {
@@ -142,7 +146,10 @@ it('gives each message of a repeated list its first receipt', async () => {
   const first = await producer.send('t', messages, { id: 17 });
   const again = first.map((receipt) => ({ ...receipt, duplicate: true }));
   expect(await producer.sendMessageGroupBatch('t', group, messages, { id: '17' })).toEqual(again);
-  expect(await producer.sendSettled('t', messages, { id: ['17'] })).toMatchObject({ stored: 3, duplicates: 3 });
+  expect(await producer.sendSettled('t', messages, { id: ['17'] })).toMatchObject({
+    stored: 3,
+    duplicates: 3,
+  });
   expect(await stored()).toEqual(['a', 'b', 'c']);
 });
 

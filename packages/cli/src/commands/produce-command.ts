@@ -61,7 +61,11 @@ async function produceOne(
       const text = `timer ${quoted(name)} ${done}. To cancel it: ${commandText('timer cancel', [topic, group, name])}`;
       return await say(terminal, options, { group, name, ...(id && { duplicate }) }, text);
     }
-    const { partition, offset, sequence, duplicate } = await producer.send(topic, { group, value, key }, { id });
+    const { partition, offset, sequence, duplicate } = await producer.send(
+      topic,
+      { group, value, key },
+      { id },
+    );
     const done = duplicate && id !== undefined ? 'already stored' : 'stored';
     const text = `${done} as message ${sequence} of ${group}, in partition ${partition}`;
     await say(terminal, options, { partition, offset, sequence, ...(id && { duplicate }) }, text);

@@ -165,7 +165,11 @@ export function readMessage(given: unknown, { shared, convert, check }: MessageO
   return { ...input, timers: changes };
 }
 
-function readPlaceholder(given: unknown, { timerMethod, convert }: MessageOverrides, id?: string): MessageInput {
+function readPlaceholder(
+  given: unknown,
+  { timerMethod, convert }: MessageOverrides,
+  id?: string,
+): MessageInput {
   const fields = object(given, 'timer');
   const timer = readSoleTimer(fields, timerMethod === 'schedule' ? contentReader(convert) : undefined, id);
   const { group } = fields;

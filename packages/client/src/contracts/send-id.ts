@@ -13,7 +13,8 @@ import { emitWarning } from './standard-error.ts';
 export type SendId = string | number | bigint | readonly string[] | null | undefined;
 
 /** What other brokers and web frameworks call an id, in lower case and without separators. */
-const OTHER_NAMES = /^(idempoten(cy|ce|t)(key|id)|(message)?dedup(lication|e)?(key|id)|(message|msg|job|request)?id)$/;
+const OTHER_NAMES =
+  /^(idempoten(cy|ce|t)(key|id)|(message)?dedup(lication|e)?(key|id)|(message|msg|job|request)?id)$/;
 
 const idText = accepting<string | number | bigint>(
   'a string or a whole number',
@@ -29,7 +30,8 @@ export function sendId(given: unknown, field: string): string | undefined {
   if (id === '') throw invalidArgument(field, 'it is empty; pass undefined for a send without an id');
   // A UTF-16 code unit takes at most three bytes, so most ids need no counting.
   const bytes = id.length * 3 > SEND_ID_BYTES_MAX ? Buffer.byteLength(id) : 0;
-  if (bytes > SEND_ID_BYTES_MAX) throw invalidArgument(field, `it has ${bytes} bytes (limit ${SEND_ID_BYTES_MAX})`);
+  if (bytes > SEND_ID_BYTES_MAX)
+    throw invalidArgument(field, `it has ${bytes} bytes (limit ${SEND_ID_BYTES_MAX})`);
   // UTF-8 replaces half a surrogate pair. Two different ids could then become the same.
   if (!id.isWellFormed()) throw invalidArgument(field, 'it is not well-formed Unicode');
   return id;

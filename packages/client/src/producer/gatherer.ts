@@ -37,7 +37,13 @@ export class Gatherer {
   }
 
   /** Copies a message of `size` bytes without its group. */
-  add(topic: string, message: MessageInput, size: number, id: string | undefined, waiter: Waiter<Receipt>): void {
+  add(
+    topic: string,
+    message: MessageInput,
+    size: number,
+    id: string | undefined,
+    waiter: Waiter<Receipt>,
+  ): void {
     const gathered = this.#open.get(topic) ?? this.#begin(topic, size);
     gathered.messages.add(message, size);
     if (id !== undefined) gathered.ids ??= gathered.waiters.map(() => undefined);

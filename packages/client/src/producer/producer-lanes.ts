@@ -3,7 +3,15 @@ import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import { GroupHaltedError, replacedCluster, type SeriatimError } from '../contracts/error.ts';
 import { emitSafely } from '../runtime/emit-safely.ts';
 import { isAwaited, type Lane, type Run, type RunRefusal, segmentsOf, TopicLanes } from './lane.ts';
-import { abandonLane, dropRun, type FailureReason, failRun, failWaiting, haltsGroup, returnRun } from './lane-failure.ts';
+import {
+  abandonLane,
+  dropRun,
+  type FailureReason,
+  failRun,
+  failWaiting,
+  haltsGroup,
+  returnRun,
+} from './lane-failure.ts';
 import type { ProducerConfig } from './producer-config.ts';
 import { haltedChannel, type ProducerEvents, retryChannel } from './producer-events.ts';
 import type { SendCall } from './send-call.ts';

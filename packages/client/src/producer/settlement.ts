@@ -26,7 +26,10 @@ const ACCESS_CODES: ReadonlySet<string> = new Set(['UNAUTHENTICATED', 'PERMISSIO
 /** Replaces the refusal of a node whose release does not know the field `timers`. */
 const NO_TIMERS = { code: 'UNSUPPORTED', message: 'timers need feature level 8; upgrade the cluster' };
 /** The same for the field `run_ids`. */
-const NO_IDS = { code: 'UNSUPPORTED', message: 'the id of a send needs feature level 9; upgrade the cluster' };
+const NO_IDS = {
+  code: 'UNSUPPORTED',
+  message: 'the id of a send needs feature level 9; upgrade the cluster',
+};
 
 const NO_REASON: RunRefusal = {
   code: 'INTERNAL',

@@ -23,7 +23,9 @@ it('gives each send with an id a run of its own, and combines the others', async
 
 it('puts the ids of many groups into one request', async () => {
   const { clock, broker, producer } = setUp({ partitions: 1 });
-  await clock.until(Promise.all(messagesOf(100, 100).map((one) => producer.send('t', one, { id: one.value }))));
+  await clock.until(
+    Promise.all(messagesOf(100, 100).map((one) => producer.send('t', one, { id: one.value }))),
+  );
   expect(broker.requests.map(({ walked }) => walked.runLengths.length)).toEqual([100]);
 });
 
