@@ -7,7 +7,8 @@ import { ProcessCluster } from '../support/process-cluster.ts';
 import { repository } from '../support/source-files.ts';
 
 /** The broker chooses these numbers. */
-const comparable = (output: string): string => output.replace(/"(timestamp|partition)":\d+/g, '$1').trim();
+const CHOSEN = /("timestamp":|"partition":|"routeEpoch":|"position":"|^id: )\d+/gm;
+const comparable = (output: string): string => output.replace(CHOSEN, '$1').trim();
 
 function start(command: string, ...args: string[]): Program {
   const program = new Program(command, args, { cwd: repository, env: { ...process.env, no_proxy: '*' } });
