@@ -21,7 +21,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'partition/leader/replies',
     'partition/leader/operator partition/leader/timers partition/leader/expiry',
     'partition/leader/dispatch',
-    'partition/leader/steps partition/leader/sleep',
+    'partition/leader/steps partition/leader/sleep partition/leader/ids',
     'partition/leader/moves partition/leader/routes',
     'partition/leader/append',
     'partition/leader/term',

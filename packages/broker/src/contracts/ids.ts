@@ -1,9 +1,8 @@
 /**
  * The id of a run, as nodes pass it on: {@link RUN_ID_WORDS} words of 32 bits. Four are the hash of
- * the id, and the fifth is the checksum of the run's values.
+ * the id, and the fifth is the checksum of the run's values and timer changes.
  */
 export const RUN_ID_WORDS = 5;
-export const ID_HASH_WORDS = 4;
 /** The place of the checksum among the words. */
 export const ID_CHECKSUM = 4;
 

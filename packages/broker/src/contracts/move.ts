@@ -48,7 +48,8 @@ export type Remainder =
 export interface PartitionMoves {
   /**
    * The partition takes no more appends to these groups in these epochs. May be repeated: the
-   * answer stays the same until the routes have changed.
+   * record of a group stays the same until its route has changed. The answer may have only the
+   * first groups; then ask again for the others.
    */
   seal(groups: readonly GroupRoute[], deadline: number): Promise<SealedGroups>;
   /**

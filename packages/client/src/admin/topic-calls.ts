@@ -6,6 +6,7 @@ import {
   type DiscardDamagedGroupsResponse,
   type PreviewRetentionResponse,
   protoName,
+  TOPIC_SETTINGS,
   type TopicInfo,
   type TopicSettings,
   topicSettingNamed,
@@ -31,7 +32,7 @@ import {
   optional,
   withLongNames,
 } from '../contracts/arguments.ts';
-import { toSeriatimError } from '../contracts/error.ts';
+import { SeriatimError, toSeriatimError } from '../contracts/error.ts';
 import type { LegacyRetentionOption } from '../contracts/legacy.ts';
 import { nameText, partitionNumber, rounded, uint32, uint64 } from '../contracts/request-checks.ts';
 
@@ -145,6 +146,8 @@ export interface RetentionChange {
   readonly deleted?: boolean | undefined;
 }
 
+const ID_WINDOW_FIELD = protoName('idWindowMs');
+
 const amount = optional(rounded(uint64()));
 
 /** Other brokers write "no limit" as -1. */
@@ -189,7 +192,11 @@ export function topicCalls(sender: RequestSender): TopicCalls {
       const call = createOptions(options);
       const { name, partitions = 0, replicas = 0 } = given;
       const settings = topicSettings((setting) => given[setting] ?? 0);
-      const answer = await sender.call('CreateTopic', { name, partitions, replicas, ...settings }, call);
+      const request = { name, partitions, replicas, ...settings };
+      const answer = await sender.call('CreateTopic', request, call).catch((error: unknown) => {
+        if (!refusesDefaultWindow(error, settings.idWindowMs)) throw error;
+        return sender.call('CreateTopic', { ...request, idWindowMs: 0 }, call);
+      });
       tellHint(answer.hint, call);
       return present(answer.topic, name);
     },
@@ -214,7 +221,13 @@ export function topicCalls(sender: RequestSender): TopicCalls {
             value: SETTINGS[settingNamed(key)](value, key) ?? 0,
           })),
       };
-      const { topic } = await sender.call('AlterTopic', request, callOptions(options));
+      const call = callOptions(options);
+      const { topic } = await sender.call('AlterTopic', request, call).catch((error: unknown) => {
+        const window = request.settings.find((setting) => setting.name === ID_WINDOW_FIELD);
+        if (!refusesDefaultWindow(error, window?.value)) throw error;
+        const others = request.settings.filter((setting) => setting !== window);
+        return sender.call('AlterTopic', { ...request, settings: others }, call);
+      });
       return present(topic, name);
     },
 
@@ -257,6 +270,16 @@ export function topicCalls(sender: RequestSender): TopicCalls {
       return sender.call('PreviewRetention', { ...limits, subscription, deleted }, callOptions(options));
     },
   };
+}
+
+/**
+ * True if a node of an earlier release has refused an id window that changes nothing. A program
+ * sends one when it passes on the default settings, or those of a described topic.
+ */
+function refusesDefaultWindow(error: unknown, window: number | undefined): boolean {
+  if (window !== 0 && window !== TOPIC_SETTINGS.idWindowMs.default) return false;
+  if (!(error instanceof SeriatimError) || error.code !== 'INVALID_REQUEST') return false;
+  return error.message.includes('unknown field') || error.message.includes(ID_WINDOW_FIELD);
 }
 
 function settingNamed(field: string): keyof TopicSettings {

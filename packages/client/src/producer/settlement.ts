@@ -24,9 +24,9 @@ import { countLosses, FUTILE_ATTEMPTS_MAX } from './request-exchange.ts';
 const ACCESS_CODES: ReadonlySet<string> = new Set(['UNAUTHENTICATED', 'PERMISSION_DENIED']);
 
 /** Replaces the refusal of a node whose release does not know the field `timers`. */
-const NO_TIMERS = { code: 'UNSUPPORTED', message: 'timers need feature level 8; upgrade the cluster' };
+const TIMERS_UNSUPPORTED = { code: 'UNSUPPORTED', message: 'timers need feature level 8; upgrade the cluster' };
 /** The same for the field `run_ids`. */
-const NO_IDS = {
+const IDS_UNSUPPORTED = {
   code: 'UNSUPPORTED',
   message: 'the id of a send needs feature level 9; upgrade the cluster',
 };
@@ -160,8 +160,8 @@ export class Settlement {
 /** Gives the true reason if a node of an earlier release has refused a field that the runs need. */
 function missingFeature(runs: readonly Run[], { code, message }: RefusalError): FailureReason | null {
   if (code !== 'INVALID_REQUEST' || !message.includes('unknown field')) return null;
-  if (runs.some((run) => run.id !== undefined)) return NO_IDS;
-  return runs.some((run) => run.timerChanges > 0) ? NO_TIMERS : null;
+  if (runs.some((run) => run.id !== undefined)) return IDS_UNSUPPORTED;
+  return runs.some((run) => run.timerChanges > 0) ? TIMERS_UNSUPPORTED : null;
 }
 
 /** Tells the calls what their cancels have found. Each placeholder has one timer change. */

@@ -1203,7 +1203,7 @@ export interface TopicInfo {
   readonly autoBalance: number;
   /** 1: timers do not fire. */
   readonly holdTimers: number;
-  /** Milliseconds for which the topic remembers ids and replies. 0: the node knows no ids. */
+  /** Milliseconds for which the topic remembers ids and replies. 0: below feature level 9. */
   readonly idWindowMs: number;
 }
 

@@ -5,16 +5,19 @@
 import { ByteReader, crc32 } from '@seriatim/bytes';
 import { MESSAGE_TIMESTAMP_TAG, type WalkedMessages } from '@seriatim/protocol';
 import { ID_CHECKSUM, RUN_ID_WORDS } from '../../contracts/ids.ts';
+import type { WantedChange } from '../../contracts/timers.ts';
 import type { RequestRuns } from './request-runs.ts';
 
 const MESSAGE_VALUE_TAG = 0x12;
 /** Words of zeros that end a hash, so that the last bytes reach all its bits. */
 const FINAL_WORDS = 2;
+/** The checksum of placeholders begins here, so that they differ from empty messages. */
+const PLACEHOLDER_SEED = 0x9e3779b1;
 
 /** The ids of the runs in `list`, in that order. Undefined: none of them has one. */
 export function idsOfRuns(
   walked: WalkedMessages,
-  { idBounds, order, start }: RequestRuns,
+  { idBounds, order, start, timers }: RequestRuns,
   list: readonly number[],
 ): Int32Array | undefined {
   if (idBounds === undefined) return undefined;
@@ -27,12 +30,15 @@ export function idsOfRuns(
     if (from === to) continue;
     ids ??= new Int32Array(list.length * RUN_ID_WORDS);
     hashId(walked.buffer, from, to, ids, row * RUN_ID_WORDS);
-    let checksum = 0;
+    const ofRun = timers?.[run];
+    let checksum = ofRun?.timersOnly ? PLACEHOLDER_SEED : 0;
     for (let at = start[run] as number; at < (start[run + 1] as number); at++) {
       const message = order[at] as number;
       reader.open(walked.buffer, (walked.starts[message] as number) + 1, walked.ends[message]);
+      reader.varint();
       checksum = withValue(checksum, reader);
     }
+    if (ofRun) checksum = withChanges(checksum, ofRun.changes);
     ids[row * RUN_ID_WORDS + ID_CHECKSUM] = checksum;
   }
   return ids;
@@ -71,13 +77,26 @@ export function hashId(bytes: Uint8Array, from: number, to: number, into: Int32A
 const rotated = (word: number, bits: number): number => (word << bits) | (word >>> (32 - bits));
 
 /**
+ * Adds the name, the kind and the value of each timer change to a checksum. The due time is left
+ * out, because a repeat computes it again. Only changes of the same timer have an order.
+ */
+function withChanges(before: number, changes: readonly WantedChange[]): number {
+  const byName = changes.toSorted((a, b) => Number(a.name > b.name) - Number(a.name < b.name));
+  let checksum = before;
+  for (const { cancel, message, name } of byName) {
+    checksum = crc32(Buffer.from(`${cancel ? '-' : '+'}${name}`), checksum);
+    if (message !== null) checksum = withValue(checksum, new ByteReader(message));
+  }
+  return checksum;
+}
+
+/**
  * Adds a message's value and its length to a checksum. The other fields are left out, because a
- * repeat has other trace headers and time stamps. The reader is at the message's length.
+ * repeat has other trace headers and time stamps. The reader is at the message's first field.
  */
 function withValue(checksum: number, reader: ByteReader): number {
   let start = 0;
   let length = 0;
-  reader.varint();
   while (!reader.done) {
     const tag = reader.u8();
     if (tag === MESSAGE_TIMESTAMP_TAG) {

@@ -219,7 +219,7 @@ export class OperationJobs {
       groups = sealed.groups;
     }
     await submit({ type: 'groupsMoved', operation, routeEpoch, groups }, deadline);
-    // The records of all groups were too large for one answer.
+    // The groups had too many ids for one seal, or their records were too large for one answer.
     if (groups.length < routes.length)
       await this.#moveFrom(shard, move, routes.slice(groups.length), deadline);
   }

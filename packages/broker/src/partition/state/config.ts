@@ -39,10 +39,14 @@ export const defaultPartitionConfig = {
   timerBytesMax: 268_435_456,
   /**
    * Ids that a partition and a group remember. Beyond: TOO_MANY_IDS. The ids of one group must fit
-   * into the answer to a seal.
+   * into the answer to a seal. Ids that have moved count only for their group.
    */
   idsMax: 2_000_000,
   groupIdsMax: 360_000,
+  /** Ids that a seal takes, unless its first group has more. That bounds the time to apply it. */
+  sealIdsMax: 100_000,
+  /** Copies of the ids of groups that have moved away. Beyond, further groups with ids wait. */
+  formerIdsMax: 2_000_000,
   /**
    * Unsent emits of a subscription, and their bytes. Beyond, the groups with delayed sends wait. If
    * the other sends alone reach a limit, all groups wait.

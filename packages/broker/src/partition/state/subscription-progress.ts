@@ -1,7 +1,7 @@
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
 import type { ActionRecord, SubscriptionId } from '../../contracts/subscription.ts';
 import { ENDED, type GroupKey } from './group-key.ts';
-import { SubscriptionRows } from './subscription-rows.ts';
+import { FLAG_BEHIND, SubscriptionRows } from './subscription-rows.ts';
 
 /**
  * Actions kept of a subscription. At this limit the oldest is removed. Part of the replicated
@@ -69,6 +69,14 @@ export class SubscriptionProgress {
     copy.continuedAt = this.continuedAt;
     return copy;
   }
+}
+
+/** The subscription has committed the settlement of the group's messages below this offset. */
+export function firstUnsettled({ floor, rows }: SubscriptionProgress, key: GroupKey): number {
+  const row = rows.find(key);
+  if (row < 0) return floor;
+  // The row of a group that is not behind may be out of date, because the floor is ahead of it.
+  return (rows.flags(row) & FLAG_BEHIND) !== 0 ? rows.next(row) : Math.max(floor, rows.next(row));
 }
 
 /** True for an operator's action after which waiting messages are delivered. */

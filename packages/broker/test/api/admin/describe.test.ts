@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { lagReason } from '../../../src/api/admin/describe.ts';
+import { lagReason, topicInfo } from '../../../src/api/admin/describe.ts';
 import type { MemberStatus } from '../../../src/partition-calls/status.ts';
 
 it.each([
@@ -13,3 +13,12 @@ it.each([
     expect(lagReason({ state, active } as MemberStatus, behind)).toBe(reason);
   },
 );
+
+it.each([
+  [8, 600_000, 0],
+  [9, 600_000, 600_000],
+  [0, 5_000, 5_000],
+])('at feature level %i, an id window of %i ms is shown as %i', (level, idWindowMs, shown) => {
+  const topic = { name: 't', id: 1, partitions: [], replicas: 1, idWindowMs };
+  expect(topicInfo(topic as never, level).idWindowMs).toBe(shown);
+});

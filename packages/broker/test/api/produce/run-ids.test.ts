@@ -58,6 +58,42 @@ describe('a request with ids', () => {
     }
   });
 
+  describe('and timer changes', () => {
+    const head = { runLengths: [1], runIds: ['x'] };
+    const set = (name: string, value: string, afterMs = 60_000) => ({
+      name,
+      afterMs,
+      message: { value: Buffer.from(value) },
+    });
+    const cancel = { name: 't', cancel: true };
+    const alone = (change: object) => [{ ...change, timersOnly: true }];
+
+    test.each([
+      ['another value', alone(set('t', '1')), alone(set('t', '2'))],
+      ['another name', alone(set('t', '1')), alone(set('u', '1'))],
+      ['a cancel after a set', alone(set('t', '')), alone(cancel)],
+      ['an empty message after a timer', alone(set('t', '')), []],
+      ['a message with the same timer', alone(set('t', '1')), [set('t', '1')]],
+      ['another timer with the same message', [set('t', '1')], [set('t', '2')]],
+      ['a further timer with the same message', [], [set('t', '1')]],
+      ['another order of the changes of a timer', [set('t', '1'), cancel], [cancel, set('t', '1')]],
+    ])('is refused for %s', async (_, first, second) => {
+      const { send } = await timerNodes(9);
+      await send(['a'], first, head);
+      await expect(send(['a'], second, head)).rejects.toMatchObject({ code: 'ID_REUSED' });
+    });
+
+    test.each([
+      ['another due time', alone(set('t', '1')), alone(set('t', '1', 90_000))],
+      ['the same cancel', alone(cancel), alone(cancel)],
+      ['timers in another order', [set('t', '1'), set('u', '2')], [set('u', '2'), set('t', '1')]],
+    ])('is a repeat with %s', async (_, first, second) => {
+      const { send } = await timerNodes(9);
+      await send(['a'], first, head);
+      expect((await send(['a'], second, head)).statuses).toEqual([REPEAT]);
+    });
+  });
+
   test("is a producer's retry only with the same id", async () => {
     const { send } = await timerNodes(9);
     const head = { producerId: 1, producerEpoch: 1, runLengths: [1], runSequences: [1] };

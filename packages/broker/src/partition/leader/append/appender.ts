@@ -133,6 +133,11 @@ export class Appender {
       const message = "the partition's leader does not know the time yet; try again";
       return Promise.resolve(appendRefusal('NOT_READY', message));
     }
+    // This leader would deliver the message to a handler that can't reply.
+    if (batch.ids !== undefined && this.#options.knowsIds?.() === false) {
+      const message = "the partition's leader has not heard yet that the upgrade is finished; try again";
+      return Promise.resolve(appendRefusal('NOT_READY', message));
+    }
     if (!diskHasRoom()) {
       const message =
         "the disk of the partition's leader, or of a replica that its majority needs, is nearly full; start the nodes that are down, free space, delete a topic, or shorten a retention";

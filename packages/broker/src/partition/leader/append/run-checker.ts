@@ -168,7 +168,7 @@ export class RunChecker {
   #checkRepeat(batch: AppendBatch, run: number, original: IdRow): number {
     const last = lastSequenceIn(original);
     if (original.rows[original.at + ID_CHECKSUM] !== batch.ids?.[run * RUN_ID_WORDS + ID_CHECKSUM]) {
-      const message = `an earlier send to this group has the same id, but other values (its last sequence is ${last}); use a new id for new values`;
+      const message = `an earlier send to this group has the same id, but other values or timers (its last sequence is ${last}); use a new id for new values`;
       return this.refuse('ID_REUSED', message);
     }
     // Placeholders have no offset and no sequence.
@@ -190,7 +190,8 @@ export class RunChecker {
     const { groupIdsMax, idsMax } = this.#limits;
     const { ids } = this.#state;
     const size = ids.size + this.#pendingIds.size;
-    if (size >= idsMax) return this.#tooManyIds('partition', idsMax, 'add partitions');
+    // Moves have a limit of their own, so they take nothing from the other groups.
+    if (size - ids.movedSize >= idsMax) return this.#tooManyIds('partition', idsMax, 'add partitions');
     const isFull =
       size >= groupIdsMax && ids.countOf(this.group) + this.#pendingIds.countOf(this.group) >= groupIdsMax;
     return isFull ? this.#tooManyIds('group', groupIdsMax, 'use more groups') : VERDICT_TAKE;

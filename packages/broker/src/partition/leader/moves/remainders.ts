@@ -4,8 +4,8 @@ import type { Time } from '../../../runtime/time.ts';
 import { type GroupNumber, keyOfGroup, NO_GROUP } from '../../state/group-key.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
 import type { StayView } from '../../state/stay-view.ts';
-import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
-import { FLAG_BEHIND, FLAGS_BLOCKING, FLAGS_WAITING } from '../../state/subscription-rows.ts';
+import { firstUnsettled, type SubscriptionProgress } from '../../state/subscription-progress.ts';
+import { FLAGS_BLOCKING, FLAGS_WAITING } from '../../state/subscription-rows.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 
 /** What the answer depends on. */
@@ -51,17 +51,10 @@ export function isSettled(
   return isSettledUpTo(progress, group, records.lastOffset(group));
 }
 
-function isSettledUpTo(
-  { rows, floor }: SubscriptionProgress,
-  group: GroupNumber,
-  lastOffset: number,
-): boolean {
+function isSettledUpTo(progress: SubscriptionProgress, group: GroupNumber, lastOffset: number): boolean {
   const key = keyOfGroup(group);
-  const row = rows.find(key);
-  // The row of a group that is not behind may be out of date, because the floor is ahead of it.
-  const isBehind = row >= 0 && (rows.flags(row) & FLAG_BEHIND) !== 0;
-  const next = isBehind ? rows.next(row) : Math.max(floor, row < 0 ? 0 : rows.next(row));
-  return next > lastOffset && (rows.flagsOf(key) & FLAGS_BLOCKING) === 0;
+  const next = firstUnsettled(progress, key);
+  return next > lastOffset && (progress.rows.flagsOf(key) & FLAGS_BLOCKING) === 0;
 }
 
 /**

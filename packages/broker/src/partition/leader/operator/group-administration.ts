@@ -77,6 +77,7 @@ import type { SubscriptionsContext } from '../dispatch/dispatch-context.ts';
 import { type PartitionSubscriptions, unknown } from '../dispatch/partition-subscriptions.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { keepsMovedIds } from '../ids/moved-id-expiry.ts';
+import { sealableGroups } from '../ids/sealable-groups.ts';
 import { LaterStays, type LaterStaysOptions, staySizes } from '../moves/later-stays.ts';
 import { remainderOf } from '../moves/remainders.ts';
 import { type AwakeCountOptions, countAwake } from '../sleep/awake-count.ts';
@@ -107,7 +108,7 @@ const COMMIT_MILLISECONDS_MAX = 1_000;
 /** What administration needs. */
 export interface GroupAdministrationOptions
   extends Pick<SubscriptionsContext, 'limits' | 'log' | 'partition' | 'term' | 'sleep'>,
-    Pick<LeaderContext, 'acrossTerms' | 'catchUp'>,
+    Pick<LeaderContext, 'acrossTerms' | 'catchUp' | 'config'>,
     AwakeCountOptions,
     DamageDiscardOptions,
     StatePageOptions,
@@ -325,10 +326,11 @@ export class GroupAdministration implements PartitionAdministration {
     });
   }
 
-  seal(groups: readonly GroupRoute[], deadline: number): Promise<SealedGroups> {
-    const leaving = groups.map(({ group }) => group);
+  seal(routes: readonly GroupRoute[], deadline: number): Promise<SealedGroups> {
+    const leaving = routes.map(({ group }) => group);
     return this.#byAwake(leaving, deadline, async () => {
       const { appender, partition, state } = this.#options;
+      const groups = sealableGroups(this.#options, routes);
       const names = groups.map(({ group }) => Buffer.from(group, 'utf8'));
       await committed((settle) =>
         appender.changeGroups(

@@ -9,8 +9,7 @@ import { ByteReader } from '@seriatim/bytes';
 import { beginCommand } from '../command.ts';
 import type { CommandTarget } from '../command-target.ts';
 import { type GroupNumber, keyOfGroup } from '../group-key.ts';
-import type { SubscriptionProgress } from '../subscription-progress.ts';
-import { FLAG_BEHIND } from '../subscription-rows.ts';
+import { firstUnsettled } from '../subscription-progress.ts';
 import type { ReviewTimes } from './id-table.ts';
 
 /** Kind: ids whose window is over leave, or get a further one. */
@@ -54,16 +53,9 @@ export function applyExpireIds(state: CommandTarget, command: IdExpiration): voi
   state.ids.expire(command, (group, offset) => {
     // No step can follow for a message that retention has removed.
     if (offset < state.lowWatermark) return false;
-    for (const progress of withSteps) if (offset >= firstUnsettled(progress, group)) return true;
+    for (const progress of withSteps) if (offset >= firstUnsettled(progress, keyOfGroup(group))) return true;
     return false;
   });
-}
-
-/** The subscription has settled all messages of the group below this offset. */
-function firstUnsettled({ floor, rows }: SubscriptionProgress, group: GroupNumber): number {
-  const row = rows.find(keyOfGroup(group));
-  if (row < 0) return floor;
-  return (rows.flags(row) & FLAG_BEHIND) !== 0 ? rows.next(row) : Math.max(floor, rows.next(row));
 }
 
 export function encodeReviewMovedIds(changes: readonly MovedIdsChange[]): Uint8Array {

@@ -1,7 +1,7 @@
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
 import type { GroupNumber } from '../group-key.ts';
 import { GroupCounts } from './group-counts.ts';
-import { copyRow, groupIn, hasHash, type IdRow, indexKey, newRow, ROW_WORDS } from './id-row.ts';
+import { copyRow, GROUP, groupIn, hasHash, type IdRow, indexKey, newRow, ROW_WORDS } from './id-row.ts';
 
 /** Rows or buckets in a page, as a power of two. */
 const PAGE_BITS = 10;
@@ -13,6 +13,8 @@ const LINK_MASK = 2 ** 30 - 1;
 const NO_LINK = 0;
 /** There is at most one bucket for each row, and at least one for this many. */
 const BUCKET_ROWS_MAX = 1.25;
+/** A search for some groups first compares these bits of their numbers. */
+const SIEVE_MASK = 4_095;
 
 interface Page {
   /** The first word of a removed row is 0. */
@@ -105,7 +107,11 @@ export class IdQueue {
   take(groups: ReadonlySet<GroupNumber>, onRow?: (row: IdRow) => void): void {
     let left = 0;
     for (const group of groups) left += this.countOf(group);
+    if (left === 0) return;
+    const sieve = new Uint8Array(SIEVE_MASK + 1);
+    for (const group of groups) sieve[group & SIEVE_MASK] = 1;
     for (let place = this.#head; left > 0; place++) {
+      place = this.#nextIn(sieve, place);
       if (this.#isRemoved(place) || !groups.has(groupIn(this.#rowAt(place)))) continue;
       onRow?.(this.#rowAt(place));
       this.#unlist(place);
@@ -144,6 +150,15 @@ export class IdQueue {
       for (let word = 0; word < ROW_WORDS; word++) row.rows[word] = reader.u32();
       this.push(row);
       if (left % 64 === 0) yield;
+    }
+  }
+
+  /** The first place from `from` on whose group passes the sieve. There must be one. */
+  #nextIn(sieve: Uint8Array, from: number): number {
+    for (let place = from; ; ) {
+      const { rows } = this.#pages[place >>> PAGE_BITS] as Page;
+      for (let at = (place & PAGE_MASK) * ROW_WORDS + GROUP; at < rows.length; at += ROW_WORDS, place++)
+        if (sieve[(rows[at] as number) & SIEVE_MASK] === 1) return place;
     }
   }
 

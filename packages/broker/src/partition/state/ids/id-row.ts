@@ -13,11 +13,12 @@ import type { GroupNumber } from '../group-key.ts';
 export const ROW_WORDS = 10;
 /** The words that move with a group. */
 export const MOVED_WORDS = 8;
+/** The word with the group's number. */
+export const GROUP = 8;
 
 const OFFSET = 5;
 const SEQUENCE = 6;
 const HIGH_BITS = 7;
-const GROUP = 8;
 const STAMP = 9;
 const HELD = 1 << 31;
 const WORD = 2 ** 32;

@@ -66,6 +66,11 @@ export class IdTable {
     return this.#fresh.size + this.#prolonged.size + this.#movedCount;
   }
 
+  /** The part of {@link size} that moves have brought here, or have left behind as a copy. */
+  get movedSize(): number {
+    return this.#movedCount;
+  }
+
   get memoryBytes(): number {
     let bytes = this.#fresh.memoryBytes + this.#prolonged.memoryBytes;
     for (const stays of this.#moved.values()) for (const { block } of stays) bytes += block.memoryBytes;

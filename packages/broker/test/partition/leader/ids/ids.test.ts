@@ -105,3 +105,49 @@ it('lets both stays of a moved group sleep when its moved ids are gone', async (
   await pass(4 * ROUND);
   expect(inMemory()).toEqual([0, 0]);
 });
+
+it('takes no ids until its own node has heard that the upgrade is finished', async () => {
+  let isFinished = false;
+  const { at, done, send } = await idTopic({ knowsIds: () => isFinished });
+  expect(await send(X)).toBe('NOT_READY');
+  const plain = { ...batchWithIds([{}]), ids: undefined };
+  expect(told(await done(at().partition.append(plain, at().clock.time + 1_000)))).toBe('stored 0/1');
+  isFinished = true;
+  expect(await send(X)).toBe('stored 1/2');
+});
+
+it('seals only the first groups whose ids fit, and at least one', async () => {
+  const { seal, send } = await idTopic({ config: { sealIdsMax: 2 } });
+  await send([...'abcd'].map((group) => ({ ...X, group })));
+  for (const id of 'yz') await send({ id, group: 'c' });
+  expect([await seal(...'abcd'), await seal(...'abcd')]).toEqual([[...'ab'], [...'ab']]);
+  expect([await send(X), await send({ ...X, group: 'c' })]).toEqual(['STALE_ROUTE', 'repeat 2/1']);
+  expect([await seal(...'cd'), await seal('d')]).toEqual([['c'], ['d']]);
+});
+
+it("counts moved ids for their group, and for neither partition's limit", async () => {
+  const { move, send } = await idTopic({ partitions: 2, config: { groupIdsMax: 2, idsMax: 2 } });
+  await send({ group: 'b' });
+  await move('b', 1);
+  for (const id of 'xy') await send({ id });
+  await move('a', 1);
+  expect(await send({ id: 'z' })).toBe('TOO_MANY_IDS');
+  expect([await send({ ...X, group: 'b' }), await send({ ...X, group: 'c' })]).toEqual([
+    'stored 0/2',
+    'stored 3/1',
+  ]);
+  const others = [...'de'].map((group) => ({ ...X, group }));
+  expect(await send(others)).toBe('stored 4/1, TOO_MANY_IDS');
+});
+
+it('lets a move wait while too many ids have moved away, and keeps its group open', async () => {
+  const { handle, move, pass, seal, send } = await idTopic({ partitions: 2, config: { formerIdsMax: 1 } });
+  await send([X, { ...X, group: 'b' }, { group: 'c' }]);
+  await handle();
+  expect([await seal('a'), await seal(...'acb')]).toEqual([['a'], ['a', 'c']]);
+  await move('a', 1);
+  await expect(seal('b')).rejects.toMatchObject({ code: 'OVERLOADED' });
+  expect(await send({ id: 'y', group: 'b' })).toBe('stored 3/2');
+  await pass(WINDOW + 4 * ROUND);
+  expect(await seal('b')).toEqual(['b']);
+});

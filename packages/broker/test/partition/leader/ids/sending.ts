@@ -48,10 +48,12 @@ interface TopicOptions {
   readonly partitions?: number;
   readonly config?: Partial<PartitionConfig>;
   readonly settings?: Partial<TopicSettings>;
+  readonly knowsIds?: () => boolean;
 }
 
 /** All groups begin in partition 0. A consumer gets their messages, and waits for `handle`. */
-export async function idTopic({ partitions = 1, config = {}, settings = {} }: TopicOptions = {}) {
+export async function idTopic(options: TopicOptions = {}) {
+  const { partitions = 1, config = {}, settings = {}, knowsIds = () => true } = options;
   const routes = new Map<string, { partition: number; epoch: number }>();
   const routeOf = (group: string) => routes.get(group) ?? { partition: 0, epoch: 1 };
   const parts: Awaited<ReturnType<typeof withSteps>>[] = [];
@@ -59,7 +61,7 @@ export async function idTopic({ partitions = 1, config = {}, settings = {} }: To
   for (let partition = 0; partition < partitions; partition++) {
     const services = {
       partition,
-      knowsIds: () => true,
+      knowsIds,
       canSleep: () => true,
       canSleepLasting: () => true,
       movesOf: (other: number) => at(other).partition.administration,
@@ -120,6 +122,11 @@ export async function idTopic({ partitions = 1, config = {}, settings = {} }: To
       const sealed = await done(at(partition).partition.administration.seal(leaving, deadline()));
       await done(at(to).partition.administration.install(epoch + 1, sealed, deadline()));
       if (changesRoute) routes.set(group, { partition: to, epoch: epoch + 1 });
+    },
+    /** Asks partition 0 to seal groups, and returns those of its answer. */
+    async seal(...groups: string[]): Promise<readonly string[]> {
+      const leaving = groups.map((group) => ({ group, routeEpoch: routeOf(group).epoch }));
+      return (await done(at().partition.administration.seal(leaving, deadline()))).groups;
     },
     async delete(group: string): Promise<void> {
       const { partition, epoch: routeEpoch } = routeOf(group);
