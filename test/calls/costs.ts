@@ -5,7 +5,7 @@
  * - `--seconds N`: the time of one round
  * - `--against DIRECTORY`: a built clone, whose nodes and client the part `against` compares
  * - `--ids N`: the ids of `memory`
- * - `--profile DIRECTORY`: `rate` writes CPU profiles of the callers, the worker and the nodes there
+ * - `--profile DIRECTORY`: `rate` writes CPU profiles of the callers, the worker and the nodes
  */
 import { parseArgs } from 'node:util';
 import { installProbe } from '../steps/probe.ts';

@@ -1,11 +1,13 @@
-/** Measures the heap and the buffers that ids take in each node, during their window and after it. */
+/** Measures the heap and the buffers that ids take in a node, during their window and after it. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { memoryOf } from '../steps/probe.ts';
 import { SPREAD_LEADERS, StepCluster } from '../steps/step-cluster.ts';
 import { inParallel } from './in-parallel.ts';
-import { VALUE } from './rounds.ts';
+import { groupOf, VALUE } from './rounds.ts';
 
 const TOPIC = 'ids';
+/** These ids make the nodes compile their code first. They stay for the whole run. */
+const WARM_UP = { topic: 'warm-up', ids: 30_000 };
 const GROUPS = 10_000;
 const SENDS_AT_ONCE = 4_096;
 /** The sends without ids fill this cache, whose size is no cost of an id. */
@@ -19,7 +21,7 @@ const LINGER_MILLISECONDS = 5_000;
 export function measureIdMemory(ids: number): Promise<void> {
   return StepCluster.run({ settings: SETTINGS }, async ({ nodes }) => {
     const { topics } = nodes.cluster.admin;
-    await topics.create({ name: TOPIC });
+    for (const name of [TOPIC, WARM_UP.topic]) await topics.create({ name });
     const producer = nodes.cluster.producer();
     const numbers = Array.from({ length: ids }, (_, number) => number);
     const send = (number: number, options?: { id: string }) =>
@@ -27,6 +29,9 @@ export function measureIdMemory(ids: number): Promise<void> {
     const measure = (): Promise<number[]> =>
       Promise.all(nodes.nodes.map(async ({ pid }) => (await memoryOf(pid)).live));
 
+    await inParallel(SENDS_AT_ONCE, numbers.slice(0, WARM_UP.ids), (number) =>
+      producer.send(WARM_UP.topic, { group: groupOf(number), value: VALUE }, { id: `send-${number}` }),
+    );
     const start = performance.now();
     await inParallel(SENDS_AT_ONCE, numbers, (number) => send(number));
     const idWindow = Math.ceil(WINDOW_FACTOR * (performance.now() - start) + MEASURE_MILLISECONDS);
