@@ -63,7 +63,7 @@ export class Api {
   readonly relay: ConsumeRelay;
   readonly heapGuard: HeapGuard;
   /** The callers that wait for a reply. */
-  readonly calls: CallHandler;
+  readonly callHandler: CallHandler;
   readonly #context: ApiContext;
   readonly #produce: ProduceHandler;
   readonly #answers: Answers;
@@ -81,10 +81,10 @@ export class Api {
     this.heapGuard = new HeapGuard(context);
     this.#produce = new ProduceHandler(context);
     this.produced = this.#produce.counters;
-    this.calls = new CallHandler(context, (caller, request, deadline) =>
+    this.callHandler = new CallHandler(context, (caller, request, deadline) =>
       this.produce('Call', caller, request, deadline),
     );
-    ({ answers: this.#answers, streams: this.#streams } = callsOf(context, backup, this.calls));
+    ({ answers: this.#answers, streams: this.#streams } = callsOf(context, backup, this.callHandler));
     servePartitionCalls(context);
     servePeer(context.calls, FORWARDED_PRODUCE, async ({ origin, request }, deadline) =>
       this.produce('OrderedProduce', await callerOf(context, origin, deadline), request, deadline, false),
@@ -105,7 +105,7 @@ export class Api {
   /** Refuses new requests as SHUTTING_DOWN from now on; those under way go on. */
   close(): void {
     this.#isClosing = true;
-    this.calls.close();
+    this.callHandler.close();
   }
 
   /** True for the calls of {@link answer}. */

@@ -137,10 +137,10 @@ test('5,000 streams wait through another node, and their answers share responses
     const waits = Array.from({ length: 5_000 }, () => awaitAll(other, [receipt]));
     const batch = stream(other, Array(100).fill(receipt)).next();
     await sleep(200);
-    expect(nodeOf(other).api.calls.waiting).toBe(5_100);
+    expect(nodeOf(other).api.callHandler.waiting).toBe(5_100);
     work();
     expect(new Set((await Promise.all(waits)).flat())).toEqual(new Set(['x1']));
-    expect([(await batch).value.places.length, nodeOf(other).api.calls.waiting]).toEqual([100, 0]);
+    expect([(await batch).value.places.length, nodeOf(other).api.callHandler.waiting]).toEqual([100, 0]);
   }));
 
 test('a cancelled stream ends its wait, and a node that stops answers its callers', () =>
@@ -150,7 +150,7 @@ test('a cancelled stream ends its wait, and a node that stops answers its caller
     const called = call(2, 'a', 'x');
     await sleep(500);
     controller.abort();
-    expect([await cancelled, nodeOf(2).api.calls.waiting]).toEqual([[], 1]);
+    expect([await cancelled, nodeOf(2).api.callHandler.waiting]).toEqual([[], 1]);
     nodeOf(2).api.close();
     expect(await called).toMatchObject({ receipt: { sequence: 2 }, answer: { code: 'SHUTTING_DOWN' } });
   }));

@@ -5,7 +5,7 @@ import { by, counter, gauge, type PulledMetric, type Sample, type Series } from 
 
 /** The metrics of subscriptions and their consumers. */
 export function subscriptionMetrics(node: OpenNode): PulledMetric[] {
-  const { calls, consumed, relay } = node.api;
+  const { callHandler, consumed, relay } = node.api;
   return [
     gauge(
       'seriatim_consume_records_read',
@@ -68,11 +68,11 @@ export function subscriptionMetrics(node: OpenNode): PulledMetric[] {
     gauge('seriatim_reply_memory_bytes', 'Memory that the replicas on this node need for replies.', () =>
       [...node.partitions.all()].reduce((sum, { replies }) => sum + replies.memoryBytes, 0),
     ),
-    gauge('seriatim_waiting_callers', 'Receipts that wait for a reply at this node.', () => calls.waiting),
+    gauge('seriatim_waiting_callers', 'Receipts that wait for a reply at this node.', () => callHandler.waiting),
     counter(
       'seriatim_call_answers_total',
       'Answers to waiting callers since the start. A reply has the code OK.',
-      by(['code'], () => [...calls.answered].map(([code, count]): Sample => [{ code }, count])),
+      by(['code'], () => [...callHandler.answered].map(([code, count]): Sample => [{ code }, count])),
     ),
     gauge('seriatim_consume_streams', "Consumers' streams that are open.", () => consumed.streams),
     gauge('seriatim_relayed_streams', 'Streams that this node relays to others.', () => relay.streams),

@@ -259,13 +259,13 @@ export function neededFrom(
   for (const progress of state.all()) {
     const { id } = progress;
     const retains = definitions.subscriptionById(id)?.retainUnread ?? !definitions.wasDeleted(id);
-    if (retains && id !== except) needed = Math.min(needed, firstUnsettled(progress));
+    if (retains && id !== except) needed = Math.min(needed, oldestUnsettledOfAll(progress));
   }
   return needed;
 }
 
 /** The floor, or where the group that is furthest behind goes on. */
-function firstUnsettled({ floor, rows }: SubscriptionProgress): number {
+function oldestUnsettledOfAll({ floor, rows }: SubscriptionProgress): number {
   let first = floor;
   for (let row = 0; row < rows.count; row++) {
     if ((rows.flags(row) & FLAG_BEHIND) !== 0) first = Math.min(first, rows.next(row));
