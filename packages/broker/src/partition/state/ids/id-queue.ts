@@ -78,6 +78,12 @@ export class IdQueue {
     return this.size === 0 ? null : this.#rowAt(this.#head);
   }
 
+  /** Shows each row to `onRow`, which must not change the queue. */
+  each(onRow: (row: IdRow) => void): void {
+    for (let place = this.#head; place < this.#tail; place++)
+      if (!this.#isRemoved(place)) onRow(this.#rowAt(place));
+  }
+
   /** Adds a copy of a row that is not part of this queue. */
   push(row: IdRow): void {
     if (this.#tail === this.#pages.length * PAGE_SIZE) {

@@ -95,6 +95,18 @@ export class IdTable {
     return this.#prolonged.countOf(group) > 0 || this.#moved.has(group);
   }
 
+  /** Gives `take` the offset of each id's last message. That can lie in another partition. */
+  eachLastOffset(take: (offset: number) => void): void {
+    const onRow = (row: IdRow): void => {
+      if (lastSequenceIn(row) > 0) take(lastOffsetIn(row));
+    };
+    for (const queue of [this.#fresh, this.#prolonged]) queue.each(onRow);
+    for (const stays of this.#moved.values()) {
+      for (const { block } of stays)
+        for (let at = 0; at < block.rows.length; at += MOVED_WORDS) onRow({ rows: block.rows, at });
+    }
+  }
+
   /** The group's row with the hash that begins at `ids[from]`. */
   find(group: GroupNumber, ids: Int32Array, from: number): IdRow | null {
     const row = this.#fresh.find(group, ids, from) ?? this.#prolonged.find(group, ids, from);
