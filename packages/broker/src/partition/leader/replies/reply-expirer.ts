@@ -3,6 +3,7 @@ import { isFuture, timeAgo, timerStart } from '../../../contracts/node-time.ts';
 import { encodeReplyExpiry } from '../../state/replies/reply-command.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { asRefusal, succeeds } from '../term/refusals.ts';
+import { IdOffsets } from './id-offsets.ts';
 
 /** Rows that one command removes. That takes about a millisecond. */
 const ROWS_AT_ONCE = 8_192;
@@ -16,6 +17,11 @@ export type ReplyExpirerOptions = Pick<
   LeaderContext,
   'catchUp' | 'clock' | 'clockTrusted' | 'config' | 'settings' | 'state' | 'term'
 >;
+
+/** Says if a reply stays, given that its group has a live id which may cover it. */
+type Spares = (offset: number) => boolean;
+const ALL: Spares = () => true;
+const NONE: Spares = () => false;
 
 /** Removes the replies whose window is over, and the oldest ones beyond the limit. */
 export class ReplyExpirer {
@@ -53,31 +59,40 @@ export class ReplyExpirer {
     // This node may have missed a longer window.
     if (!(await succeeds(catchUp(clock.now() + CATCH_UP_MILLISECONDS)))) return;
     const end = this.#dueEnd();
-    while (state.replies.rows.first < end) await this.#remove(end, true);
+    while (state.replies.rows.first < end) await this.#remove(end, ALL);
   }
 
-  /** Replies whose ids live go last: only if the limit can't be kept otherwise. */
+  /**
+   * Replies whose ids live go last: only if the limit can't be kept otherwise. An id knows only
+   * the last message of its send, so the first sweep spares all that it may cover.
+   */
   async #makeRoom(): Promise<void> {
     const { config, state } = this.#options;
-    const { rows } = state.replies;
     const wanted = Math.floor(config.repliesMax * (1 - FREED_PART));
+    if (await this.#sweep(wanted, ALL)) return;
+    const offsets = new IdOffsets(state.ids);
+    if (await this.#sweep(wanted, (offset) => offsets.has(offset))) return;
+    if (state.replies.count > config.repliesMax) await this.#sweep(wanted, NONE);
+  }
+
+  /** Removes the oldest rows until `wanted` are left. False: it has been through all of them. */
+  async #sweep(wanted: number, spares: Spares): Promise<boolean> {
+    const { rows } = this.#options.state.replies;
     const { end } = rows;
     while (rows.first < Math.min(end, rows.end - wanted))
-      await this.#remove(Math.min(end, rows.end - wanted), true);
-    if (rows.first < end || state.replies.count <= config.repliesMax) return;
-    const forcedEnd = rows.end - wanted;
-    while (rows.first < forcedEnd) await this.#remove(forcedEnd, false);
+      await this.#remove(Math.min(end, rows.end - wanted), spares);
+    return rows.end - rows.first <= wanted;
   }
 
   /** Removes some of the rows below `wantedEnd`. */
-  #remove(wantedEnd: number, sparesIds: boolean): Promise<void> {
+  #remove(wantedEnd: number, spares: Spares): Promise<void> {
     const { state, term } = this.#options;
     const { rows } = state.replies;
     const end = Math.min(wantedEnd, rows.first + ROWS_AT_ONCE);
     const renewed: number[] = [];
-    for (let row = rows.first; sparesIds && row < end; row++) {
+    for (let row = rows.first; row < end; row++) {
       const { group, index, offset } = rows.get(row);
-      if (index > 0 && state.ids.mayBeRepeated(group, offset)) renewed.push(row);
+      if (index > 0 && spares(offset) && state.ids.mayBeRepeated(group, offset)) renewed.push(row);
     }
     return term.commit(encodeReplyExpiry({ time: 0, end, renewed }));
   }

@@ -190,3 +190,17 @@ it.each([
   for (const at of [0, 1, 4]) texts.push((await ask(setup, receipts[at])).text);
   expect([texts, setup.partition.replies.count <= 4]).toEqual([[oldest, 'NO_REPLY', 'E'], true]);
 });
+
+it('at the limit, a reply with an id outlasts the replies without one in its own group', async () => {
+  const { setup, one } = await withCalls({ repliesMax: 4 });
+  const receipts = [];
+  for (let at = 0; at < 12; at++) {
+    receipts.push(await send(setup, 'a', Number(at === 0)));
+    reply(one, `R${at}`);
+    await review(setup);
+  }
+  const texts = [];
+  for (const at of [0, 1, 11]) texts.push((await ask(setup, receipts[at])).text);
+  expect([texts, setup.partition.replies.count <= 4]).toEqual([['R0', 'NO_REPLY', 'R11'], true]);
+  expect(replay(setup.shard).hash()).toBe(setup.partition.state.hash());
+});
