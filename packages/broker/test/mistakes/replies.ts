@@ -193,6 +193,27 @@ export const replyMistakes: readonly Mistake<Library>[] = [
     mutants: [{ file: WAITS, find: ' || !(await succeeds(term.confirm()))', replace: '' }],
   },
   {
+    title: 'a leader that may have been replaced gives a reply only after it has confirmed',
+    check: async ({ calls }) => {
+      const { setup, one } = await calls.withCalls();
+      const receipt = await calls.send(setup, 'a');
+      calls.reply(one, 'A');
+      await calls.review(setup);
+      expect(calls.wait(setup, receipt).text).toBe('A');
+      Object.assign(setup.shard, { leadsForSure: () => false, confirmReads: () => {} });
+      const caller = calls.wait(setup, receipt);
+      await calls.review(setup);
+      expect(caller.text).toBe('waits');
+      delete setup.shard.confirmReads;
+      await calls.review(setup);
+      expect(caller.text).toBe('A');
+    },
+    mutants: [
+      { file: WAITS, find: ' && term.leadsForSure() && ', replace: ' && ' },
+      { file: WAITS, find: 'await term.confirm();', replace: '' },
+    ],
+  },
+  {
     title: 'a reply leaves after its window, but not while its id lives',
     check: async ({ calls, pin }) => {
       const { setup, one } = await calls.withCalls();

@@ -34,6 +34,10 @@ export function findLast(state: PartitionState, message: MessagePlace): FoundSta
   return { key: keyOfGroup(group), earlier: records.stays(group) };
 }
 
+/** False: only {@link findMessage} can tell whether the message's stay has ended. */
+export const surelyHasStay = (state: PartitionState, { group, offset, routeEpoch }: MessagePlace): boolean =>
+  offset >= state.lowWatermark || groupAt(state, Buffer.from(group), routeEpoch) >= 0;
+
 /** Null: the partition has no such message. Rejects like LogReader.read. */
 export async function findMessage(
   { log, sleeping, state }: MessageFinderOptions,

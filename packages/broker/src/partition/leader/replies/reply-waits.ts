@@ -7,6 +7,7 @@ import {
   unreplied,
 } from '../../../contracts/replies.ts';
 import type { SubscriptionId } from '../../../contracts/subscription.ts';
+import { NO_KEY } from '../../state/group-key.ts';
 import { replyIn, type StoredReply } from '../../state/replies/reply-command.ts';
 import type { PartitionSubscriptions } from '../dispatch/partition-subscriptions.ts';
 import type { Outboxes } from '../steps/outboxes.ts';
@@ -20,6 +21,7 @@ import {
   findMessage,
   isReplyTo,
   type MessageFinderOptions,
+  surelyHasStay,
 } from './message-finder.ts';
 import { blocked, overdue, verdictOf } from './reply-verdict.ts';
 
@@ -32,6 +34,10 @@ const READS_AT_ONCE = 8;
 const WRONG_RECEIPT = unreplied(
   'INVALID_REQUEST',
   'the receipt names no stored message of its group; use the receipt of a send to this topic, unchanged. A restore can also have undone the send',
+);
+const GROUP_ENDED = unreplied(
+  'NO_REPLY',
+  'retention has removed the message, and its group has ended; the reply has ended with it',
 );
 const NOT_CHECKED = unreplied(
   'DEADLINE',
@@ -121,18 +127,20 @@ export class ReplyWaits {
     return () => this.#cancel(asking);
   }
 
-  /** Answers the waiter if its message has a reply, or queues it for the read of that reply. */
+  /** Answers the waiter if its message has a reply, or queues it for the reads that this needs. */
   #answerByTable(waiter: Waiter): void {
-    const { entries, state } = this.#options;
+    const { entries, state, term } = this.#options;
     const row = state.replies.find(waiter.subscription, waiter.message.offset);
     if (row === undefined) return;
     const entry = entries.cached(row.index);
-    if (entry === undefined) this.#queueRead(waiter);
-    else this.#answerWith(waiter, replyIn(entry, row.start));
+    if (entry !== undefined && term.leadsForSure() && surelyHasStay(state, waiter.message))
+      this.#answerWith(waiter, replyIn(entry, row.start));
+    else this.#queueRead(waiter);
   }
 
-  #answerWith(waiter: Waiter, reply: StoredReply): void {
-    this.#answer(waiter, isReplyTo(reply, waiter.message) ? replied(reply.value) : WRONG_RECEIPT);
+  #answerWith(waiter: Waiter, reply: StoredReply, hasEnded = false): void {
+    if (!isReplyTo(reply, waiter.message)) this.#answer(waiter, WRONG_RECEIPT);
+    else this.#answer(waiter, hasEnded ? GROUP_ENDED : replied(reply.value));
   }
 
   #queueRead(waiter: Waiter): void {
@@ -157,7 +165,7 @@ export class ReplyWaits {
 
   /** Reads the reply if there is one, and otherwise the message. */
   async #read(waiter: Waiter): Promise<undefined> {
-    const { entries, state } = this.#options;
+    const { entries, state, term } = this.#options;
     const find = () => state.replies.find(waiter.subscription, waiter.message.offset);
     const row = find();
     if (row === undefined) {
@@ -165,8 +173,14 @@ export class ReplyWaits {
       return;
     }
     const entry = await entries.read(row.index);
-    // The group may have been deleted during the read.
-    if (find() !== undefined) this.#answerWith(waiter, replyIn(entry, row.start));
+    // A newer leader may have deleted the group.
+    await term.confirm();
+    // DeleteGroup can't find a stay that has ended, so its replies must be unreadable already.
+    const hasEnded =
+      !surelyHasStay(state, waiter.message) &&
+      (await findMessage(this.#options, waiter.message))?.key === NO_KEY;
+    // The group may have been deleted during the reads.
+    if (find() !== undefined) this.#answerWith(waiter, replyIn(entry, row.start), hasEnded);
   }
 
   #planReview(): void {

@@ -1,5 +1,6 @@
 import { RefusalError } from '@seriatim/protocol';
 import { expect, it } from 'vitest';
+import { encodeEndGroups } from '../../../../src/partition/state/command.ts';
 import * as library from '../../../mistakes/library.ts';
 import { replyMistakes } from '../../../mistakes/replies.ts';
 import { replay } from '../../setup.ts';
@@ -203,4 +204,18 @@ it('at the limit, a reply with an id outlasts the replies without one in its own
   for (const at of [0, 1, 11]) texts.push((await ask(setup, receipts[at])).text);
   expect([texts, setup.partition.replies.count <= 4]).toEqual([['R0', 'NO_REPLY', 'R11'], true]);
   expect(replay(setup.shard).hash()).toBe(setup.partition.state.hash());
+});
+
+it('a reply outlasts its message, but not its group', async () => {
+  const { setup, one } = await withCalls();
+  const receipt = await send(setup, 'a');
+  reply(one, 'A');
+  await review(setup);
+  await remove(setup, 1);
+  expect((await ask(setup, receipt)).text).toBe('A');
+  setup.shard.propose(encodeEndGroups([{ group: 0 as never, routeEpoch: 1, lastSequence: 1 }]), () => {});
+  await turn(setup);
+  expect([setup.partition.group('a'), setup.partition.replies.count]).toEqual([null, 1]);
+  const ended = { text: 'NO_REPLY', message: expect.stringContaining('its group has ended') };
+  expect(await ask(setup, receipt)).toMatchObject(ended);
 });
