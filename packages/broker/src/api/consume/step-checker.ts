@@ -59,14 +59,14 @@ export class StepChecker {
     this.#allowedTargets = emitsTo;
   }
 
-  /** False below feature level 9, where no caller can wait and replies are left out. */
+  /** False below feature level 9, where no caller can wait and a step with replies is refused. */
   get takesReplies(): boolean {
     return this.#context.state.featureLevel >= REPLIES_LEVEL;
   }
 
   /**
-   * `last` is the sequence that the step acknowledges. Throws if the step or a right is missing, or
-   * if the subscription is deleted.
+   * `last` is the sequence that the step acknowledges. Throws if the step or a right is missing, if
+   * the subscription is deleted, or if this node can't take the step's replies yet.
    */
   check(step: Step | undefined, last: number): CheckedStep {
     const view = this.#context.state.subscriptionById(this.#subscription);
@@ -75,12 +75,17 @@ export class StepChecker {
       throw new RefusalError('INVALID_REQUEST', 'ConsumeRequest: an ACK row has no step');
     this.requireRights(view);
     const { firstSequence, checksum, effects, listsNoTimers } = step;
+    const given = effects?.replies ?? NONE;
+    // Another node has delivered the message. The consumer sends the step again on its next stream.
+    if (given.length > 0 && !this.takesReplies) {
+      const message = `a reply needs feature level ${REPLIES_LEVEL}, which this node has not heard of; try again`;
+      throw new RefusalError('NOT_READY', message);
+    }
     try {
       const sends = effects === null ? [] : this.#sends(view, effects);
       const stored = effects && storedOf(effects);
       const timers = effects?.timers ?? [];
-      const given = effects?.replies ?? NONE;
-      const replies = given.length > 0 && this.takesReplies ? repliesOf(given, firstSequence, last) : NONE;
+      const replies = given.length > 0 ? repliesOf(given, firstSequence, last) : NONE;
       return { firstSequence, checksum, stored, sends, timers, replies, listsNoTimers, problem: '' };
     } catch (error) {
       if (!(error instanceof RangeError || error instanceof RefusalError)) throw error;

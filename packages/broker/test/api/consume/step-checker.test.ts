@@ -31,6 +31,7 @@ it.each([
   expect(check(sequences, bytes).problem).toBe(problem);
 });
 
-it('leaves replies out below feature level 9', () => {
-  expect(check([3], 1, 8)).toMatchObject({ problem: '', replies: [] });
+it('refuses a step with a reply for now, while the node knows only feature level 8', () => {
+  expect(() => check([3], 1, 8)).toThrow(expect.objectContaining({ code: 'NOT_READY' }));
+  expect(check([], 1, 8)).toMatchObject({ problem: '', replies: [] });
 });
