@@ -90,7 +90,7 @@ export class Api {
       this.produce('OrderedProduce', await callerOf(context, origin, deadline), request, deadline, false),
     );
     servePeer(context.calls, FORWARDED_LIST, async ({ origin, name, request }, deadline) =>
-      this.answer(name, await callerOf(context, origin, deadline), request, deadline, false),
+      this.answer(name, await callerOf(context, origin, deadline), request, deadline, { mayForward: false }),
     );
     this.relay = new ConsumeRelay(context, (caller, wire) => {
       const admit = (topic: string): void => {
@@ -118,13 +118,13 @@ export class Api {
     return Object.hasOwn(this.#streams, name);
   }
 
-  /** Answers a call that has one request and one response. */
+  /** Answers a call that has one request and one response. Only `Call` looks at `signal`. */
   async answer<Name extends keyof SmallCalls>(
     name: Name,
     caller: Caller,
     request: SmallCalls[Name][0],
     deadline: number,
-    mayForward = true,
+    { mayForward = true, signal }: { readonly mayForward?: boolean; readonly signal?: AbortSignal } = {},
   ): Promise<SmallCalls[Name][1]> {
     this.#check(name, caller, request);
     const isBehind = isList(name) && (await catchUpIfPossible(this.#context, deadline)) !== null;
@@ -139,7 +139,7 @@ export class Api {
       // It may run again after a catch-up, and the rule may then need more.
       this.#check(name, caller, request);
       if (REFUSED_WHILE_CLOSING.has(name)) this.#checkOpen();
-      const call = () => this.#answers[name](audited ? signed(request, caller) : request, deadline, caller);
+      const call = () => this.#answers[name](audited ? signed(request, caller) : request, deadline, caller, signal);
       return this.heapGuard.admit(name, request, call);
     };
     const answered = confirmAbsence(answer, () => this.#context.catchUp(deadline));

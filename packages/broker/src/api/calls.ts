@@ -67,6 +67,7 @@ export type Answers<Name extends keyof SmallCalls = keyof SmallCalls> = {
     request: SmallCalls[Call][0],
     deadline: number,
     caller: Caller,
+    signal?: AbortSignal,
   ) => Promise<SmallCalls[Call][1]>;
 };
 
@@ -99,7 +100,7 @@ export function callsOf(
     answers: {
       ...backup,
       ...bind(context, HANDLERS),
-      Call: (request, deadline, caller) => replies.call(request, deadline, caller),
+      Call: (...all) => replies.call(...all),
       GetOverview: async (request, _deadline, { identity }) => ({
         overview: await overviews.overview(request, identity),
       }),

@@ -32,3 +32,7 @@ export const unreplied = (code: ErrorCode, message: string): CallAnswer => ({
   code,
   message,
 });
+
+/** For an answer that is kept. A reply arrives as a view, which keeps its whole entry in memory. */
+export const withOwnBytes = (answer: CallAnswer): CallAnswer =>
+  answer.reply.length === 0 ? answer : replied(new Uint8Array(answer.reply));

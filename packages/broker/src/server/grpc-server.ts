@@ -8,7 +8,7 @@ import {
 } from '@grpc/grpc-js';
 import { ReflectionService } from '@grpc/reflection';
 import type { Clock } from '@seriatim/multiraft';
-import {
+import { type CallRequest, type CallResponse,
   duplexHandler,
   type FailureListener,
   GRPC_MESSAGE_BYTES_MAX,
@@ -225,12 +225,31 @@ export class GrpcServer {
             this.#counted(this.#produce(name, this.#port.callerOf(call), request, this.#deadline(call))),
           onFailure,
         );
+      case 'Call':
+        return unaryHandler<CallRequest, CallResponse>(
+          (request, call) => this.#counted(this.#call(request, call)),
+          onFailure,
+        );
       default:
         return unaryHandler<object, unknown>(
           async (request, call) =>
             this.#counted(api.answer(name, this.#port.callerOf(call), request, this.#deadline(call))),
           onFailure,
         );
+    }
+  }
+
+  /** A call can wait for a minute, so it ends when its client cancels it. */
+  async #call(request: CallRequest, call: ServerUnaryCall<unknown, unknown>): Promise<CallResponse> {
+    const controller = new AbortController();
+    const cancel = (): void => controller.abort();
+    if (call.cancelled) cancel();
+    call.on('cancelled', cancel);
+    try {
+      const { signal } = controller;
+      return await this.#options.api.answer('Call', this.#port.callerOf(call), request, this.#deadline(call), { signal });
+    } finally {
+      call.off('cancelled', cancel);
     }
   }
 

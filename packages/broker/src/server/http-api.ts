@@ -73,9 +73,10 @@ export class HttpApi {
       const given = requestFromJson(name, json);
       if (api.streams(name)) return this.#stream(name, caller, given, response);
       const deadline = clock.now() + CALL_MILLISECONDS;
+      const options = name === 'Call' ? { signal: signalOf(response) } : {};
       const answer = await (name === 'OrderedProduce'
         ? this.#produce(caller, request, { json, bytes: given as Buffer }, deadline)
-        : api.answer(name, caller, given as never, deadline));
+        : api.answer(name, caller, given as never, deadline, options));
       response.writeHead(200, { 'content-type': 'application/json' }).end(responseToJson(name, answer));
     });
   }
@@ -182,6 +183,16 @@ export class HttpApi {
     }
     response.end();
   }
+}
+
+/** Aborts when the client is gone. */
+function signalOf(response: ServerResponse): AbortSignal {
+  const controller = new AbortController();
+  if (response.destroyed) controller.abort();
+  response.once('close', () => {
+    if (!response.writableEnded) controller.abort();
+  });
+  return controller.signal;
 }
 
 function jsonBytesOf({ method, headers }: IncomingMessage): number {

@@ -73,7 +73,7 @@ export async function serveCall(exchange: HttpExchange, readValue: ReadValue): P
     () => {
       const timeoutMs = Math.max(1, Math.ceil(end - clock.now()));
       const call = { topic, name, id, timeoutMs: Math.min(timeoutMs, milliseconds), message };
-      return api.answer('Call', caller, call, end + STORE_MILLISECONDS);
+      return api.answer('Call', caller, call, end + STORE_MILLISECONDS, { signal: exchange.signal });
     },
   ).catch((error: unknown) => throwExplained(error, true));
   if (answer === null || receipt === null) throw new Error('a call ended without a receipt or an answer');

@@ -40,11 +40,11 @@ function sceneOf(random: Random) {
     });
     running.catch(() => {});
   };
-  const call = (id: number, messageGroup: string, value: string, fields = {}) => {
-    const { answer, process } = nodeOf(id);
+  const call = (id: number, messageGroup: string, value: string, fields = {}, signal?: AbortSignal) => {
+    const { api, caller, process } = nodeOf(id);
     const content = { key: Buffer.alloc(0), value: Buffer.from(value), producerTimestampMs: 0, headers: [] };
     const request = { ...PLACE, id: '', timeoutMs: 0, message: { ...content, messageGroup }, ...fields };
-    return answer('Call', request, process.clock.now() + 60_000);
+    return api.answer('Call', caller, request, process.clock.now() + 60_000, { signal });
   };
   const stream = (id: number, receipts: readonly CallReceipt[], signal = new AbortController().signal) => {
     const { api, caller } = nodeOf(id);
@@ -184,4 +184,36 @@ test('a reply stays when its group moves and sleeps, and a wait wakes nothing', 
     expect(await awaitAll(3, [receipt, first.receipt])).toEqual(['x1', 'y2']);
     const repeat = await call(2, 'a', 'y', { id: 'second' });
     expect([repeat.duplicate, repeat.receipt, textOf(repeat.answer)]).toEqual([true, first.receipt, 'y2']);
+  }));
+
+test('a cancelled call frees its wait and its bytes at once', () =>
+  withCalls(async ({ nodeOf, sleep, call }) => {
+    const { callHandler } = nodeOf(2).api;
+    const controller = new AbortController();
+    const called = call(2, 'a', 'x', {}, controller.signal);
+    await sleep(500);
+    expect([callHandler.waiting, callHandler.bytes > 0]).toEqual([1, true]);
+    controller.abort();
+    await sleep(1);
+    expect([callHandler.waiting, callHandler.bytes]).toEqual([0, 0]);
+    expect((await called).receipt.sequence).toBe(1);
+  }));
+
+test('streams that nobody reads leave room for others, and lose their answers after the timeout', () =>
+  withCalls(async ({ nodeOf, sleep, work, call, awaitAll, leaderOf }) => {
+    work();
+    const { receipt } = await call(1, 'a', 'x'.repeat(65_535));
+    const leader = leaderOf(receipt);
+    const { api, caller } = nodeOf(leader);
+    const request = { ...PLACE, receipts: Array(1_024).fill(receipt), timeoutMs: 1_000 };
+    const open = () => api.stream('AwaitReplies', caller, request, new AbortController().signal, () => 65_536);
+    const streams = Array.from({ length: 40 }, open);
+    await streams[0].next();
+    expect(api.callHandler.bytes).toBe(8 * 1024 * 1024 - 65_536);
+    for (const stream of streams.slice(1)) await stream.next();
+    expect(textOf((await call(leader, 'b', 'y')).answer)).toBe('y1');
+    expect((await awaitAll(leader, [receipt]))[0]).toHaveLength(65_536);
+    await sleep(6_100);
+    expect(api.callHandler.bytes).toBe(0);
+    await expect(streams[0].next()).rejects.toMatchObject({ code: 'OVERLOADED' });
   }));

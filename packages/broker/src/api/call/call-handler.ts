@@ -12,7 +12,7 @@ import {
 } from '@seriatim/protocol';
 import type { Caller } from '../../access/caller.ts';
 import type { TopicView } from '../../contracts/cluster.ts';
-import { type MessagePlace, type ReplySink, unreplied } from '../../contracts/replies.ts';
+import { type MessagePlace, type ReplySink, unreplied, withOwnBytes } from '../../contracts/replies.ts';
 import type { SubscriptionView } from '../../contracts/subscription.ts';
 import { REPLIES_LEVEL } from '../../meta/model.ts';
 import { pause, pauseUnless } from '../../runtime/deadline.ts';
@@ -21,7 +21,7 @@ import type { ApiContext } from '../context.ts';
 import { requireFeatureLevel } from '../feature-level.ts';
 import { AbsentError, requireGroupName } from '../look-up.ts';
 import { encodeSend, receiptOf } from './call-send.ts';
-import { GatheredAnswers } from './gathered-answers.ts';
+import { GatheredAnswers, STREAM_REPLY_BYTES_MAX } from './gathered-answers.ts';
 import { LeaderQuestions } from './leader-questions.ts';
 import { serveReplies } from './node-answers.ts';
 import { PartitionWait, type WaitTimes } from './partition-wait.ts';
@@ -30,14 +30,19 @@ import { PartitionWait, type WaitTimes } from './partition-wait.ts';
 export const WAITING_CALLERS_MAX = 100_000;
 /** Bytes of the messages of waiting calls, and of replies that streams have not sent yet. */
 export const CALL_BYTES_MAX: number = 256 * 1024 * 1024;
+/** What each stream may hold while the node holds half of {@link CALL_BYTES_MAX}. */
+const STREAM_REPLY_BYTES_MIN = 64 * 1024;
+/** After the time is over, a client has this long to take its answers. */
+const LINGER_MILLISECONDS = 5_000;
 /** After the time is over, the leader has this long to say why. */
 const EXPLAIN_MILLISECONDS = 500;
 const CATCH_UP_MILLISECONDS = 5_000;
 
 const SHUTTING_DOWN = unreplied('SHUTTING_DOWN', 'this node is shutting down; wait again at another node');
+const CANCELLED = unreplied('DEADLINE', 'the caller has cancelled the wait');
 const NO_ROOM = unreplied(
   'OVERLOADED',
-  `this node holds ${CALL_BYTES_MAX} bytes for calls; wait again later`,
+  'this node holds too many replies that are not read yet; read the stream, and wait again',
 );
 
 /** Answers an encoded OrderedProduceRequest. */
@@ -55,11 +60,12 @@ export class CallHandler {
   readonly answered: Map<string, number> = new Map();
   /** Receipts without an answer. */
   waiting = 0;
+  /** What counts for {@link CALL_BYTES_MAX}. */
+  bytes = 0;
   readonly #context: ApiContext;
   readonly #produce: Produce;
   readonly #remote: LeaderQuestions;
   readonly #waits = new Set<PartitionWait>();
-  #bytes = 0;
   #isClosed = false;
 
   constructor(context: ApiContext, produce: Produce) {
@@ -75,8 +81,8 @@ export class CallHandler {
     for (const wait of this.#waits) wait.end(SHUTTING_DOWN);
   }
 
-  /** Rejects only if the message is not known to be stored. */
-  async call(request: CallRequest, deadline: number, caller: Caller): Promise<CallResponse> {
+  /** Rejects only if the message is not known to be stored. `signal` ends the wait. */
+  async call(request: CallRequest, deadline: number, caller: Caller, signal?: AbortSignal): Promise<CallResponse> {
     const { clock, limits, token } = this.#context;
     const { id, message } = request;
     const start = clock.now();
@@ -93,16 +99,18 @@ export class CallHandler {
       );
     const send = encodeSend(request.topic, id || token(), message);
     this.#admit(1, send.length);
-    this.#bytes += send.length;
+    this.bytes += send.length;
     try {
       const sent = receiptOf(message.messageGroup, await this.#produce(caller, send, deadline));
       const times = { until, latest: Math.min(until + EXPLAIN_MILLISECONDS, deadline) };
-      const answer = await this.#awaitOne(subscription, sent.receipt, times);
-      const debt = caller.fetch(answer.reply.length);
-      if (debt > 0) await pause(clock, Math.min(debt, deadline - clock.now()));
+      const found = await this.#awaitOne(subscription, sent.receipt, times, signal);
+      const debt = Math.min(caller.fetch(found.reply.length), deadline - clock.now());
+      if (debt <= 0) return { ...sent, answer: found };
+      const answer = withOwnBytes(found);
+      await (signal === undefined ? pause(clock, debt) : pauseUnless(clock, debt, signal));
       return { ...sent, answer };
     } finally {
-      this.#bytes -= send.length;
+      this.bytes -= send.length;
     }
   }
 
@@ -128,31 +136,55 @@ export class CallHandler {
     let heldBytes = 0;
     const hold = (bytes: number): void => {
       heldBytes += bytes;
-      this.#bytes += bytes;
+      this.bytes += bytes;
     };
     const times = { until, latest: until + EXPLAIN_MILLISECONDS };
     const cancel = this.#wait(subscription, receipts, times, (place, found) => {
-      const answer = found.reply.length > 0 && this.#bytes >= CALL_BYTES_MAX ? NO_ROOM : found;
+      const answer = found.reply.length > 0 && !this.#hasRoom(heldBytes) ? NO_ROOM : withOwnBytes(found);
+      this.#count(answer);
       hold(answer.reply.length);
       gathered.add(place, answer);
     });
     const interrupt = (): void => gathered.interrupt();
     signal.addEventListener('abort', interrupt);
+    // The generator stands still while its client does not read, so a timer must free the answers.
+    let isLate = false;
+    let cancelTimer: (() => void) | undefined;
+    const giveUp = (): void => {
+      isLate = true;
+      hold(-gathered.clear());
+      gathered.interrupt();
+    };
     try {
       for (let left = receipts.length; left > 0 && !signal.aborted; ) {
+        if (isLate) throw notRead(left);
         const response = await gathered.take(responseBytesMax());
+        left -= response.places.length;
+        if (left > 0)
+          cancelTimer ??= clock.after(Math.max(0, Math.ceil(until - clock.now())) + LINGER_MILLISECONDS, giveUp);
         const bytes = response.answers.reduce((sum, { reply }) => sum + reply.length, 0);
         const debt = caller.fetch(bytes);
         if (debt > 0) await pauseUnless(clock, debt, signal);
-        left -= response.places.length;
         hold(-bytes);
         if (!signal.aborted) yield response;
       }
     } finally {
       signal.removeEventListener('abort', interrupt);
+      cancelTimer?.();
       cancel();
       hold(-heldBytes);
     }
+  }
+
+  /** True if a stream may hold a further reply. Streams that nobody reads leave room for others. */
+  #hasRoom(heldBytes: number): boolean {
+    if (this.bytes < CALL_BYTES_MAX / 2) return heldBytes < STREAM_REPLY_BYTES_MAX;
+    return this.bytes < CALL_BYTES_MAX && heldBytes < STREAM_REPLY_BYTES_MIN;
+  }
+
+  #count(answer: CallAnswer): void {
+    const code = answer.code || 'OK';
+    this.answered.set(code, (this.answered.get(code) ?? 0) + 1);
   }
 
   async #target({ topic, name }: CallRequest | AwaitRepliesRequest, deadline: number): Promise<Target> {
@@ -172,8 +204,8 @@ export class CallHandler {
       const message = `${this.waiting} callers wait at this node, the limit is ${WAITING_CALLERS_MAX}; try again later`;
       throw new RefusalError('OVERLOADED', message);
     }
-    if (this.#bytes + bytes > CALL_BYTES_MAX) {
-      const message = `this node holds ${this.#bytes} bytes for calls, the limit is ${CALL_BYTES_MAX}; try again later`;
+    if (this.bytes + bytes > CALL_BYTES_MAX) {
+      const message = `this node holds ${this.bytes} bytes for calls, the limit is ${CALL_BYTES_MAX}; try again later`;
       throw new RefusalError('OVERLOADED', message);
     }
   }
@@ -182,12 +214,21 @@ export class CallHandler {
     subscription: SubscriptionView,
     receipt: CallReceipt,
     times: WaitTimes,
+    signal: AbortSignal | undefined,
   ): Promise<CallAnswer> {
     if (this.#isClosed) return SHUTTING_DOWN;
+    if (signal?.aborted) return abortedBy(signal);
     let cancel = (): void => {};
+    let onAbort = (): void => {};
     const answer = await new Promise<CallAnswer>((resolve) => {
-      cancel = this.#wait(subscription, [receipt], times, (_place, found) => resolve(found));
+      onAbort = () => resolve(abortedBy(signal));
+      signal?.addEventListener('abort', onAbort);
+      cancel = this.#wait(subscription, [receipt], times, (_place, found) => {
+        this.#count(found);
+        resolve(found);
+      });
     });
+    signal?.removeEventListener('abort', onAbort);
     cancel();
     return answer;
   }
@@ -204,8 +245,6 @@ export class CallHandler {
     let left = receipts.length;
     this.waiting += left;
     const answered: ReplySink['answer'] = (place, answer) => {
-      const code = answer.code || 'OK';
-      this.answered.set(code, (this.answered.get(code) ?? 0) + 1);
       left--;
       this.waiting--;
       onAnswer(place, answer);
@@ -250,3 +289,12 @@ function timeoutOf({ timeoutMs }: CallRequest | AwaitRepliesRequest): number {
 
 const wrongReceipt = (why: string): CallAnswer =>
   unreplied('INVALID_REQUEST', `the receipt names no stored message: ${why}`);
+
+/** A server aborts with a refusal only when it shuts down. Otherwise the caller is gone. */
+const abortedBy = (signal: AbortSignal | undefined): CallAnswer =>
+  signal?.reason instanceof RefusalError ? SHUTTING_DOWN : CANCELLED;
+
+function notRead(answers: number): RefusalError {
+  const message = `${answers} answers were not read within ${LINGER_MILLISECONDS} ms after the timeout; wait again for them`;
+  return new RefusalError('OVERLOADED', message);
+}

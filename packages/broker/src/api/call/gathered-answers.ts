@@ -1,6 +1,8 @@
 import type { Clock } from '@seriatim/multiraft';
 import type { AwaitRepliesResponse, CallAnswer } from '@seriatim/protocol';
 
+/** Bytes of the replies that one stream has not sent yet. Further replies become OVERLOADED. */
+export const STREAM_REPLY_BYTES_MAX: number = 8 * 1024 * 1024;
 /** A response takes no further answer at this size. */
 const RESPONSE_BYTES_MAX = 1024 * 1024;
 
@@ -19,6 +21,12 @@ export class GatheredAnswers {
     this.#places.push(place);
     this.#answers.push(answer);
     this.interrupt();
+  }
+
+  /** Drops all answers. Returns the bytes of their replies. */
+  clear(): number {
+    this.#places.length = 0;
+    return this.#answers.splice(0).reduce((sum, { reply }) => sum + reply.length, 0);
   }
 
   /** Ends the wait of {@link take} after this turn. */

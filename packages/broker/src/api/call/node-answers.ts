@@ -1,20 +1,18 @@
 import type { NodeId } from '@seriatim/multiraft';
 import {
   ASK_REPLIES,
-  type RemoteAnswer,
   type RemoteQuestion,
   TELL_REPLIES,
 } from '../../partition-calls/replies.ts';
 import { callPeer, servePeer } from '../../peer/call.ts';
 import { pause } from '../../runtime/deadline.ts';
 import type { ApiContext } from '../context.ts';
+import { AnswerQueue } from './answer-queue.ts';
 
 const CALL_MILLISECONDS = 2_000;
 const RETRY_MILLISECONDS = 100;
 /** A call takes no further answer at this size. */
 const CALL_BYTES = 256 * 1024;
-/** About what an answer takes besides its reply and its text. */
-const ANSWER_BYTES = 32;
 
 type Context = Pick<ApiContext, 'calls' | 'clock' | 'partitions'>;
 
@@ -41,7 +39,7 @@ class NodeAnswers {
   readonly #node: NodeId;
   /** The functions that cancel the open questions, by id. */
   readonly #open = new Map<number, () => void>();
-  #answers: RemoteAnswer[] = [];
+  readonly #answers = new AnswerQueue();
   #lost: number[] = [];
   #isSending = false;
   /** When the time of all questions so far is over, in monotonic milliseconds. */
@@ -66,7 +64,7 @@ class NodeAnswers {
     const cancel = this.#context.partitions.get(question.shard)?.awaitReplies(question, {
       answer: (place, answer) => {
         if (--left === 0) this.#open.delete(id);
-        this.#answers.push({ id, place, answer });
+        this.#answers.add({ id, place, answer });
         this.#sendSoon();
       },
       lost,
@@ -78,10 +76,11 @@ class NodeAnswers {
   cancel(id: number): void {
     this.#open.get(id)?.();
     this.#open.delete(id);
+    this.#answers.drop(id);
   }
 
   close(): void {
-    for (const id of this.#open.keys()) this.cancel(id);
+    for (const id of [...this.#open.keys(), ...this.#answers.ids()]) this.cancel(id);
   }
 
   #sendSoon(): void {
@@ -92,13 +91,13 @@ class NodeAnswers {
 
   async #send(): Promise<void> {
     const { calls, clock } = this.#context;
-    while (this.#answers.length + this.#lost.length > 0) {
-      const request = { asker: this.asker, answers: this.#takeAnswers(), lost: this.#lost.splice(0) };
+    while (!this.#answers.isEmpty || this.#lost.length > 0) {
+      const request = { asker: this.asker, answers: this.#answers.take(CALL_BYTES), lost: this.#lost.splice(0) };
       try {
         await callPeer(calls, this.#node, TELL_REPLIES, request, clock.now() + CALL_MILLISECONDS);
       } catch {
         // The asker can get these answers again, so only the ids wait for the link.
-        const ids = [...request.answers, ...this.#answers.splice(0)].map(({ id }) => id);
+        const ids = [...request.answers.map(({ id }) => id), ...this.#answers.ids()];
         this.#lost = [...new Set([...request.lost, ...this.#lost, ...ids])];
         for (const id of this.#lost) this.cancel(id);
         if (clock.now() > this.#lastEnd) this.#lost = [];
@@ -106,15 +105,5 @@ class NodeAnswers {
       }
     }
     this.#isSending = false;
-  }
-
-  #takeAnswers(): RemoteAnswer[] {
-    let [count, bytes] = [0, 0];
-    for (const { answer } of this.#answers) {
-      if (bytes >= CALL_BYTES) break;
-      count++;
-      bytes += answer.reply.length + answer.message.length + ANSWER_BYTES;
-    }
-    return this.#answers.splice(0, count);
   }
 }
