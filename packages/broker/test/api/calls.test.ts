@@ -2,6 +2,7 @@
  * The service Subscriptions as a client meets it: each RPC over real gRPC reaches what it names,
  * and refusals carry their code.
  */
+import { once } from 'node:events';
 import { Client, credentials, type MethodDefinition, type ServiceError, status } from '@grpc/grpc-js';
 import {
   fromServiceError,
@@ -10,7 +11,7 @@ import {
   type SubscriptionsMethod,
   subscriptionsService,
 } from '@seriatim/protocol';
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { defaultGrpcLimits, GrpcServer } from '../../src/server/grpc-server.ts';
 import { definition } from '../partition/fake-definitions.ts';
 import { ACTOR, type FakeAdministration, NO_SETTINGS, PLACE } from './fake-administration.ts';
@@ -18,8 +19,9 @@ import { FakeCluster } from './fakes.ts';
 import { openAccess } from './open-access.ts';
 
 const cluster = new FakeCluster(2, 1);
+const access = openAccess(cluster);
 const server = new GrpcServer({
-  ...openAccess(cluster),
+  ...access,
   clock: cluster.clock,
   listen: { host: '127.0.0.1', port: 0 },
   limits: defaultGrpcLimits,
@@ -90,6 +92,20 @@ const failure = (work: Promise<unknown>): Promise<ServiceError> =>
   );
 
 describe('the service Subscriptions', () => {
+  it('ends the wait of a Call that its client cancels', async () => {
+    const waiting = vi.spyOn(access.api.callHandler, 'call').mockImplementationOnce(async (...all) => {
+      await once(all[3] as AbortSignal, 'abort');
+      return { receipt: null, duplicate: false, answer: null };
+    });
+    const signal = (): AbortSignal | undefined => waiting.mock.calls[0]?.[3];
+    const { path, requestSerialize, responseDeserialize } = subscriptionsService.Call;
+    const request = { topic: 'orders', name: 'billing' };
+    const sent = client.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, () => {});
+    await expect.poll(() => signal()?.aborted).toBe(false);
+    sent.cancel();
+    await expect.poll(() => signal()?.aborted).toBe(true);
+  });
+
   it('creates, lists, describes, resets and deletes', async () => {
     expect(await call('CreateSubscription', { ...NO_SETTINGS, topic: 'orders', name: 'new' })).toMatchObject({
       subscription: { name: 'new', maxDeliveries: 5 },

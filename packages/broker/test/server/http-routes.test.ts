@@ -142,6 +142,26 @@ test('a call without a key is repeated under one id, and is no duplicate', async
   expect([first?.timeoutMs, second]).toMatchObject([2_000, { id: first?.id, timeoutMs: 1_975 }]);
 });
 
+test.each(['/v1/topics/t/subscriptions/s/call?group=g', '/api/Call'])(
+  '%s ends its wait when the client is gone',
+  async (path) => {
+    let signal: AbortSignal | undefined;
+    const answer = async (...all: unknown[]): Promise<never> => {
+      ({ signal } = all[4] as { signal: AbortSignal });
+      await once(signal, 'abort');
+      throw refusal('DEADLINE');
+    };
+    const { url } = await serve({ answer, answers: () => true });
+    const client = new AbortController();
+    const headers = { 'content-type': 'application/json' };
+    const posted = fetch(url + path, { method: 'POST', body: '{}', headers, signal: client.signal });
+    await expect.poll(() => signal?.aborted).toBe(false);
+    client.abort();
+    await expect(posted).rejects.toThrow();
+    await expect.poll(() => signal?.aborted).toBe(true);
+  },
+);
+
 describe('/api/OrderedProduce with a key', () => {
   const key = { 'idempotency-key': 'k' };
   const messages = ['a', 'b', 'a'].map((messageGroup) => ({ messageGroup }));

@@ -2,8 +2,8 @@
 import type { CallAnswer } from '@seriatim/protocol';
 import { unreplied } from '../../../contracts/replies.ts';
 import { type GroupKey, NO_KEY } from '../../state/group-key.ts';
-import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
-import { FLAG_BEHIND, NO_ROW } from '../../state/subscription-rows.ts';
+import { firstUnsettled } from '../../state/subscription-progress.ts';
+import { NO_ROW } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { nextOf } from '../operator/group-explanation.ts';
 import { blockageOf, stateOf } from '../operator/group-standing.ts';
@@ -49,14 +49,6 @@ export function overdue(dispatcher: SubscriptionDispatcher, key: GroupKey, isStu
   const reason = rows.details.get(key)?.reason ?? '';
   const why = reason === '' ? '' : ` Last reason: ${reason}`;
   return unreplied('DEADLINE', `no reply came in time. ${STORED} About its group: ${next}${why}`);
-}
-
-/** The subscription has committed the settlement of the group's messages below this offset. */
-export function firstUnsettled({ floor, rows }: SubscriptionProgress, key: GroupKey): number {
-  const row = rows.find(key);
-  if (row < 0) return floor;
-  // The floor does not wait for a group that is behind.
-  return (rows.flags(row) & FLAG_BEHIND) !== 0 ? rows.next(row) : Math.max(floor, rows.next(row));
 }
 
 /** True if a consumer may have got the message before retention removed it. */

@@ -1,6 +1,6 @@
 import { RefusalError } from '@seriatim/protocol';
 import { expect, it } from 'vitest';
-import { encodeEndGroups } from '../../../../src/partition/state/command.ts';
+import { COMMAND_END, encodeForget } from '../../../../src/partition/state/command.ts';
 import * as library from '../../../mistakes/library.ts';
 import { replyMistakes } from '../../../mistakes/replies.ts';
 import { replay } from '../../setup.ts';
@@ -213,7 +213,8 @@ it('a reply outlasts its message, but not its group', async () => {
   await review(setup);
   await remove(setup, 1);
   expect((await ask(setup, receipt)).text).toBe('A');
-  setup.shard.propose(encodeEndGroups([{ group: 0 as never, routeEpoch: 1, lastSequence: 1 }]), () => {});
+  const ends = [{ group: 0 as never, routeEpoch: 1, lastSequence: 1 }];
+  setup.shard.propose(encodeForget(ends, COMMAND_END), () => {});
   await turn(setup);
   expect([setup.partition.group('a'), setup.partition.replies.count]).toEqual([null, 1]);
   const ended = { text: 'NO_REPLY', message: expect.stringContaining('its group has ended') };
