@@ -6,4 +6,10 @@ import { pathMistakes } from './mistakes/paths.ts';
 import { replyMistakes } from './mistakes/replies.ts';
 import { stepMistakes } from './mistakes/steps.ts';
 
-testMistakes('broker', library, [...idMistakes, ...stepMistakes, ...replyMistakes, ...pathMistakes, ...lastingMistakes]);
+testMistakes('broker', library, [
+  ...idMistakes,
+  ...stepMistakes,
+  ...replyMistakes,
+  ...pathMistakes,
+  ...lastingMistakes,
+]);
