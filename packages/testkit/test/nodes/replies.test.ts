@@ -30,13 +30,13 @@ function sceneOf(random: Random) {
   const cluster = new Cluster({ ...clientPorts(world, IDS, random.fork('client')), quiet: true });
   const nodeOf = (id: number) => world.nodes.get(id as NodeId);
   const sleep = (milliseconds: number) => world.scheduler.sleep(milliseconds);
-  /** Replies with the value and the sequence. The value `poison` fails. */
+  /** Replies with the value and the sequence. `poison` fails, and `silent` gets no reply. */
   const work = (): void => {
     const consumer = cluster.consumer({ topic: 't', subscription: 's', steps: true });
     for (const name of ['connected', 'disconnected'] as const) consumer.events.on(name, () => {});
     const running = consumer.run(({ value, sequence }, step) => {
       if (value.toString() === 'poison') throw new Error('no such account');
-      step.reply(`${value}${sequence}`);
+      if (value.toString() !== 'silent') step.reply(`${value}${sequence}`);
     });
     running.catch(() => {});
   };
@@ -172,16 +172,15 @@ test('a reply stays when its group moves and sleeps, and a wait wakes nothing', 
   withCalls(async ({ cluster, nodeOf, sleep, work, call, awaitAll, store }) => {
     const { routes, topics } = cluster.admin;
     await topics.alter('t', { groupTtlMs: 1_000, cleanupIntervalMs: 5_000 });
-    const receipt = await store('a');
-    while (!(await routes.get('t', 'a')).asleep) await sleep(1_000);
-    expect(await awaitAll(2, [receipt])).toEqual(['DEADLINE']);
-    expect([...nodeOf(2).partitions.all()].map((one) => one.groupCount())).toEqual([0, 0]);
     work();
+    const receipt = await store('a', 'silent');
     const first = await call(1, 'a', 'y', { id: 'second' });
     while (!(await routes.get('t', 'a')).asleep) await sleep(1_000);
-    expect(await awaitAll(3, [receipt, first.receipt])).toEqual(['x1', 'y2']);
+    expect(await awaitAll(3, [receipt, first.receipt])).toEqual(['NO_REPLY', 'y2']);
+    await sleep(1_000);
+    expect([...nodeOf(2).partitions.all()].map((one) => one.groupCount())).toEqual([0, 0]);
     await routes.move('t', ['a'], 1 - receipt.partition);
-    expect(await awaitAll(3, [receipt, first.receipt])).toEqual(['x1', 'y2']);
+    expect(await awaitAll(3, [receipt, first.receipt])).toEqual(['NO_REPLY', 'y2']);
     const repeat = await call(2, 'a', 'y', { id: 'second' });
     expect([repeat.duplicate, repeat.receipt, textOf(repeat.answer)]).toEqual([true, first.receipt, 'y2']);
   }));
