@@ -1,4 +1,4 @@
-/** Callers repeat their calls, while callers, workers and leaders die, and groups move and sleep. */
+/** Callers repeat calls, while callers, workers and leaders die, and groups move and sleep. */
 import type { Route } from '@seriatim/protocol';
 import { type CallEffect, type CallRequest, checkCalls, type StoredCall } from '@seriatim/testkit';
 import { until } from '../../scripts/lib/node-process.mjs';

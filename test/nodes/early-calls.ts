@@ -47,7 +47,7 @@ export class EarlyCalls {
     await this.#expectSteps(this.#plainSends);
   }
 
-  /** From level 9 on, the refused ids work. Each further try is a repeat, also through each node. */
+  /** From level 9 on, the refused ids work. Each further try is a repeat, at any node. */
   async expectAnswered(): Promise<void> {
     const [sent, called] = [this.#plainSends + 1, this.#plainSends + 2];
     expect(await this.#send()).toMatchObject({ sequence: sent });

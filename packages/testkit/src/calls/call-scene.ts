@@ -5,7 +5,7 @@ import type { Scene } from '../operations/scene.ts';
 import { checkCalls } from './call-checker.ts';
 import { type CallIntervention, type CallOutcome, forgetSince } from './call-history.ts';
 import { Callers, type Order, partOf, TELLER, type Way } from './callers.ts';
-import { type Errand, errandOf, Teller, encodeErrand } from './teller.ts';
+import { type Errand, encodeErrand, errandOf, Teller } from './teller.ts';
 
 /** Ids end during a run with the short window, and never with the long one. */
 export const SHORT_WINDOW_MILLISECONDS = 5_000;

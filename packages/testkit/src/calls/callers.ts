@@ -12,8 +12,8 @@ const TIMEOUT_MILLISECONDS = 5_000;
 const CUTS: Cuts = { answer: 0.1, request: 0.05, late: 0.5, lateMillisecondsMax: 500 };
 
 /**
- * `call` and `send` use the SDK, and `raw` is the call `Call` at any node. `plain` is a send without
- * the id. Only sends can have several messages.
+ * `call` and `send` use the SDK, and `raw` is the call `Call` at any node. `plain` is a send
+ * without the id. Only sends can have several messages.
  */
 export type Way = 'call' | 'raw' | 'send' | 'plain';
 

@@ -102,7 +102,11 @@ test.each<[string, string, Partial<CallHistory>]>([
   ['first receipt', 'another offset', repeat({ receipt: receipt(1), duplicate: true })],
   ['first receipt', 'another sequence', repeat({ receipt: { ...receipt(0), sequence: 9 }, duplicate: true })],
   ['first receipt', 'another route epoch', repeat({ receipt: receipt(0, 2), duplicate: true })],
-  ['first receipt', 'no route epoch', { attempts: [0, 9].map((at) => attempt(at, { receipt: receipt(0, 0) })) }],
+  [
+    'first receipt',
+    'no route epoch',
+    { attempts: [0, 9].map((at) => attempt(at, { receipt: receipt(0, 0) })) },
+  ],
   ['first receipt', 'two originals', repeat({ receipt: receipt(0), duplicate: false }, 0)],
   ['first receipt', 'a lost message', { stored: [], effects: [] }],
   ['first reply', 'the reply of a step that was not committed', repeat({ reply: 'lost' })],

@@ -26,7 +26,7 @@ export const mutants: readonly OperationMutant[] = [
     name: 'a repeat takes a sequence of its producer',
     rule: 'halted',
     actions: 'repeatAmidSends',
-    seed: 1,
+    seed: 4,
     edits: edit('client/src/producer/settlement.ts', 'run.lane.nextSequence = run.firstSequence;', ''),
   },
   {
@@ -104,7 +104,7 @@ export const mutants: readonly OperationMutant[] = [
   {
     name: 'retention ignores replies',
     rule: '(?:first reply|no answer)',
-    actions: 'repeatRemoved,powerCut',
+    actions: 'repeatRemoved,repeatRemoved,repeatRemoved,sendRun,wait,powerCut',
     seed: 1,
     edits: [
       ...edit(
