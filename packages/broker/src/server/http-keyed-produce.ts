@@ -8,9 +8,11 @@ import {
   MESSAGE_STATUS_DUPLICATE,
   MESSAGE_STATUS_REPEAT,
   type OrderedProduceResponse,
+  type PartitionError,
   RefusalError,
   requestFromJson,
 } from '@seriatim/protocol';
+import { type ResentPart, refusalAsResponse, withResent } from './http-resent-runs.ts';
 
 /** The fields of the request's JSON that matter here. Bytes are Base64. */
 interface GivenRequest {
@@ -48,6 +50,7 @@ interface Run {
  *
  * Programs have sent this header to nodes that ignored it, and their requests must keep working.
  * So any key is accepted, and the id also covers the content: other values are no repeat.
+ * A group that has no room for the id is stored without it.
  */
 export async function produceWithKey(
   key: string,
@@ -65,14 +68,41 @@ export async function produceWithKey(
     runIds: runs.map(({ content }) => idOf(key, content)),
     messages: order.map((index) => given.messages?.[index]),
   };
+  const send = async (request: GivenRequest): Promise<OrderedProduceResponse> =>
+    decodeOrderedProduceResponse(
+      await produce(requestFromJson('OrderedProduce', JSON.stringify(request)) as Buffer),
+    );
+  let answer: OrderedProduceResponse;
   try {
-    const answer = await produce(requestFromJson('OrderedProduce', JSON.stringify(keyed)) as Buffer);
-    return encodeOrderedProduceResponse(asGiven(decodeOrderedProduceResponse(answer), order));
+    answer = asGiven(await send(keyed), order);
   } catch (error) {
-    // The refusal must name a message by the index that the caller knows.
-    if (isInvalid(error)) return null;
+    if (needsPlainRequest(error)) return null;
     throw error;
   }
+  const { request, ...part } = partWithoutRoom(given, answer);
+  if (part.messages.length === 0) return encodeOrderedProduceResponse(answer);
+  // Other groups may be stored, so a refusal of this part must not refuse the whole request.
+  const resent = await send(request).catch((error: unknown) => refusalAsResponse(error, part, answer));
+  const partitionErrors = answer.partitionErrors.filter((error) => !lacksRoom(error));
+  return encodeOrderedProduceResponse(withResent({ ...answer, partitionErrors }, part, resent));
+}
+
+/** The messages and timers of the groups that had no room for an id, and a request with them. */
+function partWithoutRoom(
+  given: GivenRequest,
+  { partitionErrors }: OrderedProduceResponse,
+): ResentPart & { readonly request: GivenRequest } {
+  const indexes = partitionErrors.filter(lacksRoom).flatMap(({ messageIndexes }) => messageIndexes);
+  const messages = indexes.map((index) => given.messages?.[index] ?? {});
+  const groups = new Set(messages.map(({ messageGroup }) => messageGroup));
+  const allTimers = given.timers ?? [];
+  const timers = [...allTimers.entries()].filter(([, { group }]) => groups.has(group));
+  return {
+    request: { ...given, messages, timers: timers.map(([, timer]) => timer) },
+    messages: indexes,
+    timers: timers.map(([index]) => index),
+    timerCount: allTimers.length,
+  };
 }
 
 function runsOf({ messages, timers }: GivenRequest): Run[] {
@@ -119,7 +149,10 @@ function asGiven(answer: OrderedProduceResponse, order: readonly number[]): Orde
   };
 }
 
-const isInvalid = (error: unknown): boolean =>
+const lacksRoom = ({ code, notApplied }: PartitionError): boolean => code === 'TOO_MANY_IDS' && notApplied;
+
+/** The refusal of an invalid request must name a message by the index that the caller knows. */
+const needsPlainRequest = (error: unknown): boolean =>
   error instanceof RefusalError &&
   error.outcome === 'not-applied' &&
-  ERRORS[error.code].status === status.INVALID_ARGUMENT;
+  (error.code === 'TOO_MANY_IDS' || ERRORS[error.code].status === status.INVALID_ARGUMENT);

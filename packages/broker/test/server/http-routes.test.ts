@@ -2,15 +2,21 @@
 import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
 import {
+  CANCEL_RESULT_CANCELLED,
+  CANCEL_RESULT_UNKNOWN,
   type ErrorCode,
   encodeFetchResponse,
   encodeGroupField,
   encodeMessage,
   encodeOrderedProduceResponse,
   type FetchRequest,
+  MESSAGE_STATUS_NOT_APPLIED,
+  MESSAGE_STATUS_STORED,
+  MESSAGE_STATUS_UNKNOWN,
   messageSize,
   type Outcome,
   RefusalError,
+  requestFromJson,
   WireWriter,
 } from '@seriatim/protocol';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
@@ -186,6 +192,74 @@ describe('/api/OrderedProduce with a key', () => {
     expect(JSON.parse(text)).toMatchObject({
       statuses: [0, 2, 0],
       partitionErrors: [{ messageIndexes: [1] }],
+    });
+  });
+
+  const timers = ['b', 'a'].map((group) => ({ group, name: 'n', cancel: true }));
+  /** The node sends the groups as a, a, b. Only b has room for its id. */
+  const PARTLY_FULL = encodeOrderedProduceResponse({
+    partitionResponses: [{ partition: 1, messages: 1, baseOffset: 10 }],
+    partitionErrors: [{ partition: 1, code: 'TOO_MANY_IDS', notApplied: true, messageIndexes: [0, 1] }],
+    totalMessages: 3,
+    successfulMessages: 1,
+    statuses: [MESSAGE_STATUS_NOT_APPLIED, MESSAGE_STATUS_NOT_APPLIED, MESSAGE_STATUS_STORED],
+    partitions: [1, 1, 1],
+    offsets: [0, 0, 10],
+    sequences: [0, 0, 1],
+    routeEpochs: [0, 0, 4],
+  });
+  const encoded = (request: object) => requestFromJson('OrderedProduce', JSON.stringify(request));
+
+  /** The node gets these two answers, or refusals. */
+  async function postAnsweredBy(...answers: (Buffer | RefusalError)[]) {
+    const produce = vi.fn(async (..._given: unknown[]) => {
+      const next = answers.shift();
+      if (next instanceof RefusalError) throw next;
+      return next;
+    });
+    const { post } = await serve({ produce, answer: async () => ({ featureLevel: 9 }) });
+    const { status, text } = await post('/api/OrderedProduce', key, JSON.stringify({ messages, timers }));
+    return { status, body: JSON.parse(text), resent: produce.mock.calls.slice(1).map((given) => given[2]) };
+  }
+
+  test('is stored without ids if no group has room for one', async () => {
+    const { status, resent } = await postAnsweredBy(refusal('TOO_MANY_IDS'), STORED);
+    expect([status, resent]).toEqual([200, [encoded({ messages, timers })]]);
+  });
+
+  test('sends only the groups without room again, with their timers', async () => {
+    const second = encodeOrderedProduceResponse({
+      partitionResponses: [{ partition: 1, messages: 2, baseOffset: 11 }],
+      successfulMessages: 2,
+      statuses: [MESSAGE_STATUS_STORED, MESSAGE_STATUS_STORED],
+      partitions: [1, 1],
+      offsets: [11, 12],
+      sequences: [8, 9],
+      routeEpochs: [3, 3],
+      cancelResults: [CANCEL_RESULT_CANCELLED],
+    });
+    const { body, resent } = await postAnsweredBy(PARTLY_FULL, second);
+    expect(resent).toEqual([encoded({ messages: [messages[0], messages[2]], timers: [timers[1]] })]);
+    expect(body).toMatchObject({
+      partitionResponses: [{ partition: 1, messages: 3, baseOffset: 10 }],
+      partitionErrors: [],
+      totalMessages: 3,
+      successfulMessages: 3,
+      statuses: Array(3).fill(MESSAGE_STATUS_STORED),
+      offsets: [11, 10, 12],
+      sequences: [8, 1, 9],
+      routeEpochs: [3, 4, 3],
+      cancelResults: [CANCEL_RESULT_UNKNOWN, CANCEL_RESULT_CANCELLED],
+    });
+  });
+
+  test('keeps the receipts of the other groups if that part fails', async () => {
+    const { body } = await postAnsweredBy(PARTLY_FULL, refusal('NOT_COMMITTED', 'unknown'));
+    expect(body).toMatchObject({
+      partitionErrors: [{ partition: 1, code: 'NOT_COMMITTED', notApplied: false, messageIndexes: [0, 2] }],
+      successfulMessages: 1,
+      statuses: [MESSAGE_STATUS_UNKNOWN, MESSAGE_STATUS_STORED, MESSAGE_STATUS_UNKNOWN],
+      offsets: [0, 10, 0],
     });
   });
 });
