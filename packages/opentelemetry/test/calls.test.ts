@@ -32,3 +32,19 @@ it('shows a call in one trace, from the request through the step and back', asyn
   expect(parentsOf(spans('process t'))).toEqual(idsOf(spans('send t')));
   expect(errorsOf([...spans('call t'), ...spans('reply t')])).toEqual(['DEADLINE', undefined]);
 });
+
+it('reports the failure of a call before that of the send behind it', async () => {
+  const { spans } = setUpTelemetry();
+  await using broker = await TestBroker.start();
+  const { cluster } = broker;
+  await cluster.admin.topics.create({ name: 't' });
+  const producer = cluster.producer();
+  const message = { group: 'g', value: '' };
+  const codes: string[] = [];
+  const sent = [producer.call('t', 'missing', message), producer.send('t', message)];
+  await Promise.all(sent.map((one) => one.catch(({ code }) => codes.push(code))));
+  expect(codes).toEqual(['UNKNOWN_SUBSCRIPTION', 'EARLIER_FAILED']);
+  await producer.close();
+  await expect(producer.call('t', 'missing', message)).rejects.toMatchObject({ code: 'CLOSED' });
+  expect(errorsOf(spans('call t'))).toEqual(['UNKNOWN_SUBSCRIPTION', 'CLOSED']);
+});

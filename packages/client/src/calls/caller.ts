@@ -10,7 +10,7 @@ import { callReceipt, type FurtherOption, readCallOptions } from './call-options
 import type { WaitOrder } from './reply-wait.ts';
 import { ReplyWaits } from './reply-waits.ts';
 import { SubscriptionChecks } from './subscription-checks.ts';
-import { callChannel, traceCall } from './traced-call.ts';
+import { type CallWaiter, callChannel, traceCall } from './traced-call.ts';
 
 /** While this many calls of one cluster connection wait, further ones fail with BUFFER_FULL. */
 export const WAITING_CALLS_MAX = 100_000;
@@ -74,8 +74,8 @@ export class Caller {
   }
 
   /** It uses `send` before it returns, so that the message takes its place in its group at once. */
-  call<Reply>(given: CallArguments<Reply>, send: (order: CallSend<Reply>) => Promise<Reply>): Promise<Reply> {
-    return traced('call', given, () => {
+  call<Reply>(given: CallArguments<Reply>, send: (order: CallSend<Reply>, waiter: CallWaiter<Reply>) => void): Promise<Reply> {
+    return traced('call', given, (waiter) => {
       let order: CallSend<Reply>;
       try {
         order = this.#orderOf(given);
@@ -84,13 +84,13 @@ export class Caller {
         const refusal = toSeriatimError(error);
         order = { options: undefined, objection: () => refusal, stored: () => Promise.reject(refusal) };
       }
-      return send(order);
+      send(order, waiter);
     });
   }
 
   /** Waits for the reply to a stored message. */
   reply<Reply>(given: CallArguments<Reply>, receipt: unknown): Promise<Reply> {
-    return traced('reply', given, async () => {
+    return traced('reply', given, (waiter) => {
       const topic = name(given.topic, 'topic');
       const subscription = name(given.subscription, 'subscription');
       const checked = callReceipt(receipt, 'receipt');
@@ -98,7 +98,8 @@ export class Caller {
       const read = given.readerFor?.(options.schema);
       this.#requireRoom();
       const deadline = this.#cluster.clock.now() + (options.timeoutMilliseconds ?? given.defaultMilliseconds);
-      return this.#wait({ topic, subscription, receipt: checked, deadline, signal: options.signal }, read);
+      const { signal } = options;
+      waiter.resolve(this.#wait({ topic, subscription, receipt: checked, deadline, signal }, read));
     });
   }
 
@@ -137,12 +138,23 @@ export class Caller {
   }
 }
 
+/** Gives the promise that `run` settles. It rejects if `run` throws. */
 function traced<Reply>(
   method: 'call' | 'reply',
   { topic, subscription }: CallArguments<Reply>,
-  run: () => Promise<Reply>,
+  run: (waiter: CallWaiter<Reply>) => void,
 ): Promise<Reply> {
   const isTraced =
     callChannel.hasSubscribers && typeof topic === 'string' && typeof subscription === 'string';
-  return isTraced ? traceCall({ method, topic, subscription }, run) : run();
+  const guarded = (waiter: CallWaiter<Reply>): void => {
+    try {
+      run(waiter);
+    } catch (error) {
+      waiter.reject(error);
+    }
+  };
+  return new Promise((resolve, reject) => {
+    if (isTraced) traceCall({ method, topic, subscription }, guarded, { resolve, reject });
+    else guarded({ resolve, reject });
+  });
 }

@@ -8,7 +8,7 @@ import { warnAboutIdFields } from '../contracts/send-id.ts';
 import type { GroupPosition } from './lane-opener.ts';
 import type { ProducerConfig } from './producer-config.ts';
 import type { ProducerEvents } from './producer-events.ts';
-import type { SendResult } from './send-call.ts';
+import type { SendResult, Waiter } from './send-call.ts';
 import {
   checkGroup,
   type Objection,
@@ -53,11 +53,7 @@ export class ProducerCore {
    * each `then` or `await` in between lets the error of a later call arrive first.
    */
   send<Result>(given: SendArguments, resultOf: (result: SendResult) => Result): Promise<Result> {
-    return new Promise((resolve, reject) => {
-      this.#requireOpen(given.topic);
-      this.loop.watchCluster();
-      this.#intake.take(given, resultOf, { resolve: resolve as (result: unknown) => void, reject });
-    });
+    return new Promise((resolve, reject) => this.#take(given, resultOf, { resolve, reject }));
   }
 
   /** As {@link send}, for one message with a `timerMethod`. */
@@ -89,7 +85,7 @@ export class ProducerCore {
       readerFor,
       defaultMilliseconds: this.#config.timeoutMilliseconds,
     };
-    return Caller.of(this.#cluster).call(call, (order) => {
+    return Caller.of(this.#cluster).call(call, (order, waiter) => {
       const validate: SendArguments['validate'] = (messages) => {
         if (order.isIdMadeUp) warnAboutIdFields(given.messages as Record<string, unknown>[]);
         const own = given.validate?.(messages) ?? null;
@@ -97,7 +93,7 @@ export class ProducerCore {
         return firstObjection(own, order.objection(messages[0]?.group as string));
       };
       const send = { ...given, options: order.options, validate, neverHalts: true };
-      return this.send(send, (result) => order.stored(receiptOf(result)) as Reply);
+      this.#take(send, (result) => order.stored(receiptOf(result)), waiter);
     });
   }
 
@@ -150,6 +146,12 @@ export class ProducerCore {
     this.#closed = true;
     this.loop.abandon('the producer was closed');
     this.#shut();
+  }
+
+  #take<Result>(given: SendArguments, resultOf: (result: SendResult) => Result, waiter: Waiter<Result>): void {
+    this.#requireOpen(given.topic);
+    this.loop.watchCluster();
+    this.#intake.take(given, resultOf, waiter as Waiter<unknown>);
   }
 
   #shut(): void {
