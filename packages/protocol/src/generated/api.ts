@@ -2885,7 +2885,11 @@ export interface AwaitRepliesRequest {
   readonly topic: string;
   /** The subscription. */
   readonly name: string;
-  /** 1 to 1,024. */
+  /**
+   * Up to 1,024. A request with none checks what a call needs before its message is sent: the right
+   * `read`, the feature level, and a subscription with steps whose start is stored (else
+   * SUBSCRIPTION_NOT_READY). Its stream has no response.
+   */
   readonly receipts: readonly CallReceipt[];
   /** As in CallRequest. */
   readonly timeoutMs: number;

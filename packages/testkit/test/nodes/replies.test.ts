@@ -2,7 +2,7 @@
 import { Cluster } from '@seriatim/client';
 import type { NodeId } from '@seriatim/multiraft';
 import type { AwaitRepliesResponse, CallAnswer, CallReceipt } from '@seriatim/protocol';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { clientPorts } from '../../src/nodes/cut-transport.ts';
 import { SimulatedCluster } from '../../src/nodes/simulated-cluster.ts';
 import { Random } from '../../src/simulation/random.ts';
@@ -100,13 +100,21 @@ test('a wrong call stores nothing', () =>
     work();
     const { answer, receipt } = await call(1, 'a', 'x');
     expect(textOf(answer)).toBe('x1');
-    for (const count of [0, 1_025])
-      await expect(awaitAll(1, Array(count).fill(receipt))).rejects.toMatchObject({
-        code: 'INVALID_REQUEST',
-      });
+    await expect(awaitAll(1, Array(1_025).fill(receipt))).rejects.toMatchObject({ code: 'INVALID_REQUEST' });
     const others = [{ partition: 9 }, { group: '' }, { group: 'b' }].map((one) => ({ ...receipt, ...one }));
     for (const node of IDS)
       expect(await awaitAll(node, [receipt, ...others])).toEqual(['x1', ...Array(3).fill('INVALID_REQUEST')]);
+  }));
+
+test('a wait without receipts ends at once, and is refused until the start is stored', () =>
+  withCalls(async ({ nodeOf, awaitAll }) => {
+    expect(await awaitAll(1, [])).toEqual([]);
+    const { state } = nodeOf(1);
+    const find = state.subscription.bind(state);
+    const spy = vi.spyOn(state, 'subscription');
+    spy.mockImplementation((...given) => ({ ...find(...given), ready: false }));
+    await expect(awaitAll(1, [])).rejects.toMatchObject({ code: 'SUBSCRIPTION_NOT_READY' });
+    spy.mockRestore();
   }));
 
 test('without a worker, a call ends at its timeout and says why', () =>

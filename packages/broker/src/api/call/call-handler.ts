@@ -91,12 +91,7 @@ export class CallHandler {
     if (message === null) throw new RefusalError('INVALID_REQUEST', 'CallRequest: the message is missing');
     requireGroupName(limits, message.messageGroup);
     const { subscription } = await this.#target(request, deadline);
-    // The subscription's start is not stored yet, and could be after this message.
-    if (!subscription.ready && subscription.generation === 1)
-      throw new AbsentError(
-        'SUBSCRIPTION_NOT_READY',
-        `subscription "${request.name}" is not ready; try again`,
-      );
+    requireStart(subscription);
     const send = encodeSend(request.topic, id || token(), message);
     this.#admit(1, send.length);
     this.bytes += send.length;
@@ -123,12 +118,14 @@ export class CallHandler {
     const { catchUp, clock } = this.#context;
     const { receipts } = request;
     const until = clock.now() + timeoutOf(request);
-    if (receipts.length === 0 || receipts.length > AWAITED_RECEIPTS_MAX) {
-      const message = `the request has ${receipts.length} receipts, allowed are 1 to ${AWAITED_RECEIPTS_MAX}`;
+    if (receipts.length > AWAITED_RECEIPTS_MAX) {
+      const message = `the request has ${receipts.length} receipts, the limit is ${AWAITED_RECEIPTS_MAX}`;
       throw new RefusalError('INVALID_REQUEST', message);
     }
     const deadline = clock.now() + CATCH_UP_MILLISECONDS;
     const { subscription, topic } = await this.#target(request, deadline);
+    // A client asks in this way before it sends the message of a call.
+    if (receipts.length === 0) return requireStart(subscription);
     // The topic may have got partitions that this node has not heard of.
     if (receipts.some(({ partition }) => partition >= topic.partitions.length)) await catchUp(deadline);
     this.#admit(receipts.length, 0);
@@ -277,6 +274,12 @@ export class CallHandler {
       this.waiting -= left;
     };
   }
+}
+
+/** Until the start of a new subscription is stored, it could be after a message that is sent now. */
+function requireStart({ generation, name, ready }: SubscriptionView): void {
+  if (ready || generation !== 1) return;
+  throw new AbsentError('SUBSCRIPTION_NOT_READY', `subscription "${name}" is not ready; try again`);
 }
 
 function timeoutOf({ timeoutMs }: CallRequest | AwaitRepliesRequest): number {
