@@ -6,7 +6,7 @@ import {
   type StandardSchema,
   UnreachableError,
 } from '@seriatim/client';
-import { type AwaitRepliesRequest, REQUEST_TYPES } from '@seriatim/protocol';
+import { type AwaitRepliesRequest, REQUEST_TYPES, RefusalError } from '@seriatim/protocol';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { TestBroker } from '../src/index.ts';
 
@@ -27,7 +27,7 @@ const failureOf = (call: Promise<unknown>): Promise<CallError> =>
   );
 
 /** The caller has a cluster of its own, whose connection the test can watch and change. */
-async function setUp(change: (connection: BrokerConnection) => void = () => {}) {
+async function setUp(change: (connection: Required<BrokerConnection>) => void = () => {}) {
   const broker = await TestBroker.start();
   const requests: AwaitRepliesRequest[] = [];
   const streams = { open: 0, most: 0 };
@@ -230,7 +230,9 @@ describe('a stored message without a reply', () => {
     ],
   ])('times out if the node %s', async (_name, next, reason) => {
     const { broker, call } = await setUp((connection) => {
-      connection.awaitReplies = () => ({ next, cancel: () => {} });
+      const open = connection.awaitReplies;
+      connection.awaitReplies = (request) =>
+        request.receipts.length === 0 ? open(request) : { next, cancel: () => {} };
     });
     const start = broker.now;
     const error = await failureOf(call('g', 1, { timeout: '2s' }));
@@ -276,12 +278,37 @@ describe('a call that is not stored', () => {
     expect(await broker.messages('t')).toEqual([]);
   });
 
-  it('does not pass its short timeout on to a call that shares its check', async () => {
-    const { broker, work, call } = await setUp();
+  it('waits until the subscription is ready, and passes no short timeout on to another call', async () => {
+    let refusals = 10;
+    const { broker, work, call } = await setUp((connection) => {
+      const open = connection.awaitReplies;
+      const next = () => Promise.reject(new RefusalError('SUBSCRIPTION_NOT_READY', 'it is new'));
+      connection.awaitReplies = (request) => (refusals-- > 0 ? { next, cancel: () => {} } : open(request));
+    });
     work();
-    broker.failNext('NOT_READY', { call: 'GetState', times: 10 });
     const [error, reply] = await Promise.all([failureOf(call('g', 1, { timeout: 100 })), call('h', 2)]);
-    expect([error.code, error.outcome, reply]).toEqual(['NOT_READY', 'not-applied', 2]);
+    expect([error.code, error.outcome, reply]).toEqual(['SUBSCRIPTION_NOT_READY', 'not-applied', 2]);
+    expect(await broker.messages('t')).toHaveLength(1);
+  });
+
+  it('stores nothing if it may not wait for the reply', async () => {
+    const { broker, call } = await setUp((connection) => {
+      const next = () => Promise.reject(new RefusalError('PERMISSION_DENIED', 'it needs the right read'));
+      connection.awaitReplies = () => ({ next, cancel: () => {} });
+    });
+    expect(await failureOf(call('g', 1))).toMatchObject({ code: 'PERMISSION_DENIED', outcome: 'not-applied' });
+    expect(await broker.messages('t')).toEqual([]);
+  });
+
+  it('checks again if a node does not answer the check', async () => {
+    const cancel = vi.fn();
+    const { work, call } = await setUp((connection) => {
+      const open = connection.awaitReplies;
+      const silent = { next: () => new Promise<never>(() => {}), cancel };
+      connection.awaitReplies = (request) => (cancel.mock.calls.length === 0 ? silent : open(request));
+    });
+    work();
+    expect([await call('g', 1, { timeout: '2m' }), cancel.mock.calls.length]).toEqual([1, 1]);
   });
 
   it('takes the calls behind it along, but does not halt its group', async () => {

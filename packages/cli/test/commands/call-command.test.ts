@@ -8,6 +8,7 @@ import {
   REQUEST_TYPES,
   RefusalError,
   subscriptionsService,
+  toStatus,
   unaryHandler,
 } from '@seriatim/protocol';
 import { expect, it, onTestFinished } from 'vitest';
@@ -39,12 +40,13 @@ async function seriatim(line: string, isTTY = false) {
     ),
   });
   server.addService(subscriptionsService, {
-    GetState: unaryHandler(async ({ name }: { name: string }) => {
-      if (name !== 's') throw new RefusalError('UNKNOWN_SUBSCRIPTION', 'no such subscription');
-      return {};
-    }),
     AwaitReplies(stream: ServerWritableStream<AwaitRepliesRequest, unknown>) {
-      stream.write({ places: [0], answers: [ANSWERS[stream.request.receipts[0]?.group ?? '']] });
+      const { name, receipts } = stream.request;
+      if (name !== 's') {
+        stream.emit('error', toStatus(new RefusalError('UNKNOWN_SUBSCRIPTION', 'no such subscription')));
+        return;
+      }
+      for (const { group } of receipts) stream.write({ places: [0], answers: [ANSWERS[group]] });
       stream.end();
     },
   });

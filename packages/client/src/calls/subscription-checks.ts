@@ -1,10 +1,9 @@
-import { REQUEST_TYPES } from '@seriatim/protocol';
+import { REQUEST_TYPES, RefusalError } from '@seriatim/protocol';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
 import { RequestSender } from '../connection/request-sender.ts';
-import { SeriatimError, toSeriatimError } from '../contracts/error.ts';
+import { SeriatimError, toSeriatimError, UnreachableError } from '../contracts/error.ts';
+import type { IncomingStream } from '../contracts/ports.ts';
 
-/** Any name will do: the state of a group that does not exist is empty. */
-const PROBED_GROUP = 'seriatim-call-check';
 /** After this time, a call checks its subscription again. Somebody may have deleted it. */
 const VALID_MILLISECONDS = 10 * 60_000;
 
@@ -15,8 +14,9 @@ interface RunningCheck {
 }
 
 /**
- * Finds out whether a subscription can answer calls, so that no message is stored in vain. It asks
- * for a state: that needs the subscription, its steps, and the same right as a wait for a reply.
+ * Finds out whether a subscription can answer calls, so that no message is stored in vain. It makes
+ * a wait without receipts. For that, the node checks the right, the steps, and that the
+ * subscription's start is stored.
  */
 export class SubscriptionChecks {
   readonly #cluster: ClusterConnection;
@@ -74,7 +74,23 @@ export class SubscriptionChecks {
     const { requestTypes } = await sender.call('GetCapabilities', {}, limit());
     if (!requestTypes.includes(REQUEST_TYPES.AWAIT_REPLIES))
       throw new SeriatimError('UNSUPPORTED', 'calls need feature level 9; upgrade the cluster');
-    await sender.call('GetState', { topic, name, group: PROBED_GROUP }, limit());
+    await this.#cluster.retrying('AwaitReplies', limit(), ({ connection, timeoutMilliseconds }) => {
+      const stream = connection.awaitReplies?.({ topic, name, receipts: [], timeoutMs: 0 });
+      if (stream === undefined) throw new RefusalError('UNSUPPORTED', 'this transport has no awaitReplies');
+      return this.#endOf(stream, timeoutMilliseconds);
+    });
+  }
+
+  /** A stream has no timeout of its own. */
+  #endOf(stream: IncomingStream<unknown>, milliseconds: number): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      const giveUp = (): void => {
+        reject(new UnreachableError('DEADLINE', 'the node did not answer in time'));
+        stream.cancel();
+      };
+      const cancel = this.#cluster.clock.schedule(milliseconds, giveUp, 'limit');
+      void stream.next().then(resolve, reject).finally(cancel);
+    });
   }
 }
 
