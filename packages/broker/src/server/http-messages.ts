@@ -29,7 +29,13 @@ const STORE_MILLISECONDS = 5_000;
 /** These headers of a request become headers of its message, so that a trace goes on. */
 const TRACE_HEADERS = ['traceparent', 'tracestate'];
 /** The statuses of a call whose message is stored. Each other reason for no reply has 202. */
-const UNANSWERED_STATUS: Readonly<Record<string, number>> = { GROUP_BLOCKED: 423, NO_REPLY: 424 };
+const UNANSWERED_STATUS: Readonly<Record<string, number>> = {
+  GROUP_BLOCKED: 423,
+  NO_REPLY: 424,
+  // Not 404, which says that nothing was stored.
+  UNKNOWN_SUBSCRIPTION: 424,
+  UNKNOWN_TOPIC: 424,
+};
 
 /** Reads a request's body. Call it after all other checks, because it asks the caller to send. */
 type ReadValue = () => Promise<Buffer>;

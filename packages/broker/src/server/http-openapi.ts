@@ -85,7 +85,10 @@ const OPERATIONS: Readonly<Record<HttpRouteName, Operation>> = {
       200: { description: 'The reply.', headers: CALL_HEADERS, content: BYTES },
       202: unanswered('The message is stored, and has no reply yet.'),
       423: unanswered('GROUP_BLOCKED: the message is stored, but its group is parked or paused.'),
-      424: unanswered('NO_REPLY: the message is stored and settled, and has no reply.'),
+      424: unanswered(
+        'No reply will come. NO_REPLY: the message is settled without one. ' +
+          'UNKNOWN_SUBSCRIPTION, UNKNOWN_TOPIC: that was deleted after the message was stored.',
+      ),
       ...refusals(SEND_REFUSALS),
     },
   },

@@ -168,6 +168,13 @@ test.each(['/v1/topics/t/subscriptions/s/call?group=g', '/api/Call'])(
   },
 );
 
+test.each(['UNKNOWN_SUBSCRIPTION', 'UNKNOWN_TOPIC'])('a wait that ends with %s is final', async (code) => {
+  const receipt = { group: 'g', partition: 0, offset: 0, sequence: 1, routeEpoch: 1 };
+  const { post } = await serve({ answer: async () => ({ receipt, answer: { code, message: 'deleted' } }) });
+  const { status, text } = await post('/v1/topics/t/subscriptions/s/call?group=g');
+  expect([status, JSON.parse(text)]).toMatchObject([424, { error: { code, outcome: 'stored' }, receipt }]);
+});
+
 describe('/api/OrderedProduce with a key', () => {
   const key = { 'idempotency-key': 'k' };
   const messages = ['a', 'b', 'a'].map((messageGroup) => ({ messageGroup }));

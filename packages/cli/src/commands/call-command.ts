@@ -19,7 +19,9 @@ export interface CallCommandOptions extends TopicOptions {
 const NEWLINE = Buffer.from('\n');
 const EXIT_FAILED = 1;
 const EXIT_NO_REPLY_YET = 3;
-const EXIT_SETTLED_WITHOUT_REPLY = 4;
+const EXIT_NO_REPLY_EVER = 4;
+/** After these codes, no further wait can bring a reply. */
+const FINAL_CODES: ReadonlySet<string> = new Set(['NO_REPLY', 'UNKNOWN_SUBSCRIPTION', 'UNKNOWN_TOPIC']);
 
 /** `call`. It prints the reply and a line break, or one line of JSON. */
 export async function call(terminal: Terminal, options: CallCommandOptions): Promise<void> {
@@ -53,7 +55,7 @@ function explained(error: unknown, options: CallCommandOptions & { readonly id: 
   const repeat = `repeat the command with --id${id.startsWith('-') ? '=' : ' '}${quoted(id)}`;
   if (error instanceof CallError) {
     const text = `error: ${error.code}: ${error.message}`;
-    if (error.code === 'NO_REPLY') return new ExitError(text, EXIT_SETTLED_WITHOUT_REPLY);
+    if (FINAL_CODES.has(error.code)) return new ExitError(text, EXIT_NO_REPLY_EVER);
     const explain = commandText('group explain', [topic, subscription, group]);
     return new ExitError(
       `${text}\nTo wait again, ${repeat}\nTo see the group: ${explain}`,

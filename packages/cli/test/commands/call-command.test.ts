@@ -21,6 +21,8 @@ const ANSWERS: Readonly<Record<string, object>> = {
   bytes: { reply: Buffer.from([255]) },
   parked: { code: 'GROUP_BLOCKED', message: 'the group is parked' },
   silent: { code: 'NO_REPLY', message: 'its step gave no reply' },
+  unsubscribed: { code: 'UNKNOWN_SUBSCRIPTION', message: 'the subscription was deleted' },
+  gone: { code: 'UNKNOWN_TOPIC', message: 'the topic was deleted' },
 };
 
 async function seriatim(line: string, isTTY = false) {
@@ -80,7 +82,10 @@ it('says with its exit code what became of the message', async () => {
     stored: true,
     receipt: { offset: 5 },
   });
-  expect((await seriatim('call t s --value 1 --group silent')).code).toBe(4);
+  for (const group of ['silent', 'unsubscribed', 'gone']) {
+    const { code, err } = await seriatim(`call t s --value 1 --group ${group}`);
+    expect([group, code, err.includes('wait again')]).toEqual([group, 4, false]);
+  }
   const unknown = await seriatim('call t other --value 1 --group text');
   expect(unknown).toMatchObject({ code: 1, err: expect.stringContaining('Nothing was changed') });
   expect((await seriatim('call t s --group text')).code).toBe(2);
