@@ -71,6 +71,8 @@ async function follow(group, after, response) {
 
 /** @param {ServerResponse} response @param {Error} error */
 function fail(response, error) {
+  // The request is stored then, so its code says nothing against the request.
+  if (error instanceof CallError) return failStored(response, error);
   const code = error instanceof SeriatimError ? error.code : error.name;
   if (code === 'ID_REUSED') return answer(response, 422, { why: 'This key belongs to another request.' });
   if (!response.headersSent && ['SyntaxError', 'INVALID_MESSAGE', 'INVALID_ARGUMENT'].includes(code))
@@ -79,9 +81,17 @@ function fail(response, error) {
   // The page is ahead of the broker, for example after a restore. It has to start afresh.
   if (code === 'OFFSET_OUT_OF_RANGE') response.end('event: reset\ndata:\n\n');
   else if (response.headersSent) response.end();
-  else if (error instanceof CallError)
-    answer(response, 202, { why: 'We have your request, but no answer yet.' });
   else answer(response, 503, { why: 'The shop is not available.' });
+}
+
+/** @param {ServerResponse} response @param {CallError} error */
+function failStored(response, error) {
+  console.error(error);
+  if (error.code === 'INVALID_MESSAGE')
+    answer(response, 500, { why: 'We have handled your request, but cannot show the answer.' });
+  else if (['NO_REPLY', 'UNKNOWN_SUBSCRIPTION', 'UNKNOWN_TOPIC'].includes(error.code))
+    answer(response, 424, { why: 'Your request will get no answer. Please check your orders.' });
+  else answer(response, 202, { why: 'We have your request, but no answer yet.' });
 }
 
 /** @param {ServerResponse} response @param {number} status @param {object} body */

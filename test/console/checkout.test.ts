@@ -1,6 +1,7 @@
 /** examples/checkout in a browser, with three nodes and the built package. */
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { openShop } from '../../examples/checkout/shop.mjs';
 import { Program } from '../recipes/program.ts';
 import { freePorts } from '../support/free-ports.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
@@ -84,6 +85,26 @@ async function storedTypes(group: string): Promise<string[]> {
     types.push(JSON.parse(`${value}`).type);
   return types;
 }
+
+test('the shop does not blame a stored request for a wrong or missing reply', async () => {
+  // A faulty worker handles both orders first. The shop's requests are then repeats.
+  const { customers } = await openShop(nodes.cluster, 3_600);
+  const worker = customers.consumer({ subscription: 'checkout', steps: true });
+  const running = worker.run(({ value }, step) => {
+    if (value.item === 'mug') step.reply('does not fit');
+  });
+  const order = (item: string) =>
+    customers.call('checkout', { group: 'joe', value: { type: 'place', item, note: '' } }, { id: item });
+  expect(await order('mug')).toBe('does not fit');
+  await expect(order('coffee')).rejects.toMatchObject({ code: 'NO_REPLY' });
+  await worker.close();
+  await running;
+
+  const shop = await Shop.start();
+  expect(await shop.post('joe/orders', 'mug', { item: 'mug' })).toMatchObject({ status: 500 });
+  expect(await shop.post('joe/orders', 'coffee', { item: 'coffee' })).toMatchObject({ status: 424 });
+  expect(await storedTypes('joe')).toEqual(['place', 'place']);
+});
 
 test('the shop refuses bad requests, stores none of them, and serves the next good one', async () => {
   const shop = await Shop.start();
