@@ -112,7 +112,9 @@ test('the shop refuses bad requests, stores none of them, and serves the next go
   const requests = (await storedTypes('eve')).filter((type) => type !== 'update');
   expect(requests).toEqual(Array(1 + refused.length).fill('place'));
 
-  const ahead = await fetch(`${shop.url}/customers/eve/events`, { headers: { 'Last-Event-ID': '9999' } });
+  // The group has not reached this route epoch.
+  const headers = { 'Last-Event-ID': '999999:1' };
+  const ahead = await fetch(`${shop.url}/customers/eve/events`, { headers });
   expect(await ahead.text()).toContain('event: reset\n');
 });
 
