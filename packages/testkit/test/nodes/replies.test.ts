@@ -30,21 +30,21 @@ function sceneOf(random: Random) {
   const cluster = new Cluster({ ...clientPorts(world, IDS, random.fork('client')), quiet: true });
   const nodeOf = (id: number) => world.nodes.get(id as NodeId);
   const sleep = (milliseconds: number) => world.scheduler.sleep(milliseconds);
-  /** Replies with the value and the sequence. The value `poison` fails. */
+  /** Replies with the value and the sequence. `poison` fails, and `silent` gets no reply. */
   const work = (): void => {
     const consumer = cluster.consumer({ topic: 't', subscription: 's', steps: true });
     for (const name of ['connected', 'disconnected'] as const) consumer.events.on(name, () => {});
     const running = consumer.run(({ value, sequence }, step) => {
       if (value.toString() === 'poison') throw new Error('no such account');
-      step.reply(`${value}${sequence}`);
+      if (value.toString() !== 'silent') step.reply(`${value}${sequence}`);
     });
     running.catch(() => {});
   };
-  const call = (id: number, messageGroup: string, value: string, fields = {}) => {
-    const { answer, process } = nodeOf(id);
+  const call = (id: number, messageGroup: string, value: string, fields = {}, signal?: AbortSignal) => {
+    const { api, caller, process } = nodeOf(id);
     const content = { key: Buffer.alloc(0), value: Buffer.from(value), producerTimestampMs: 0, headers: [] };
     const request = { ...PLACE, id: '', timeoutMs: 0, message: { ...content, messageGroup }, ...fields };
-    return answer('Call', request, process.clock.now() + 60_000);
+    return api.answer('Call', caller, request, process.clock.now() + 60_000, { signal });
   };
   const stream = (id: number, receipts: readonly CallReceipt[], signal = new AbortController().signal) => {
     const { api, caller } = nodeOf(id);
@@ -137,10 +137,10 @@ test('5,000 streams wait through another node, and their answers share responses
     const waits = Array.from({ length: 5_000 }, () => awaitAll(other, [receipt]));
     const batch = stream(other, Array(100).fill(receipt)).next();
     await sleep(200);
-    expect(nodeOf(other).api.calls.waiting).toBe(5_100);
+    expect(nodeOf(other).api.callHandler.waiting).toBe(5_100);
     work();
     expect(new Set((await Promise.all(waits)).flat())).toEqual(new Set(['x1']));
-    expect([(await batch).value.places.length, nodeOf(other).api.calls.waiting]).toEqual([100, 0]);
+    expect([(await batch).value.places.length, nodeOf(other).api.callHandler.waiting]).toEqual([100, 0]);
   }));
 
 test('a cancelled stream ends its wait, and a node that stops answers its callers', () =>
@@ -150,7 +150,7 @@ test('a cancelled stream ends its wait, and a node that stops answers its caller
     const called = call(2, 'a', 'x');
     await sleep(500);
     controller.abort();
-    expect([await cancelled, nodeOf(2).api.calls.waiting]).toEqual([[], 1]);
+    expect([await cancelled, nodeOf(2).api.callHandler.waiting]).toEqual([[], 1]);
     nodeOf(2).api.close();
     expect(await called).toMatchObject({ receipt: { sequence: 2 }, answer: { code: 'SHUTTING_DOWN' } });
   }));
@@ -172,16 +172,47 @@ test('a reply stays when its group moves and sleeps, and a wait wakes nothing', 
   withCalls(async ({ cluster, nodeOf, sleep, work, call, awaitAll, store }) => {
     const { routes, topics } = cluster.admin;
     await topics.alter('t', { groupTtlMs: 1_000, cleanupIntervalMs: 5_000 });
-    const receipt = await store('a');
-    while (!(await routes.get('t', 'a')).asleep) await sleep(1_000);
-    expect(await awaitAll(2, [receipt])).toEqual(['DEADLINE']);
-    expect([...nodeOf(2).partitions.all()].map((one) => one.groupCount())).toEqual([0, 0]);
     work();
+    const receipt = await store('a', 'silent');
     const first = await call(1, 'a', 'y', { id: 'second' });
     while (!(await routes.get('t', 'a')).asleep) await sleep(1_000);
-    expect(await awaitAll(3, [receipt, first.receipt])).toEqual(['x1', 'y2']);
+    expect(await awaitAll(3, [receipt, first.receipt])).toEqual(['NO_REPLY', 'y2']);
+    await sleep(1_000);
+    expect([...nodeOf(2).partitions.all()].map((one) => one.groupCount())).toEqual([0, 0]);
     await routes.move('t', ['a'], 1 - receipt.partition);
-    expect(await awaitAll(3, [receipt, first.receipt])).toEqual(['x1', 'y2']);
+    expect(await awaitAll(3, [receipt, first.receipt])).toEqual(['NO_REPLY', 'y2']);
     const repeat = await call(2, 'a', 'y', { id: 'second' });
     expect([repeat.duplicate, repeat.receipt, textOf(repeat.answer)]).toEqual([true, first.receipt, 'y2']);
+  }));
+
+test('a cancelled call frees its wait and its bytes at once', () =>
+  withCalls(async ({ nodeOf, sleep, call }) => {
+    const { callHandler } = nodeOf(2).api;
+    const controller = new AbortController();
+    const called = call(2, 'a', 'x', {}, controller.signal);
+    await sleep(500);
+    expect([callHandler.waiting, callHandler.bytes > 0]).toEqual([1, true]);
+    controller.abort();
+    await sleep(1);
+    expect([callHandler.waiting, callHandler.bytes]).toEqual([0, 0]);
+    expect((await called).receipt.sequence).toBe(1);
+  }));
+
+test('streams that nobody reads leave room for others, and lose their answers after the timeout', () =>
+  withCalls(async ({ nodeOf, sleep, work, call, awaitAll, leaderOf }) => {
+    work();
+    const { receipt } = await call(1, 'a', 'x'.repeat(65_535));
+    const leader = leaderOf(receipt);
+    const { api, caller } = nodeOf(leader);
+    const request = { ...PLACE, receipts: Array(1_024).fill(receipt), timeoutMs: 1_000 };
+    const open = () => api.stream('AwaitReplies', caller, request, new AbortController().signal, () => 65_536);
+    const streams = Array.from({ length: 40 }, open);
+    await streams[0].next();
+    expect(api.callHandler.bytes).toBe(8 * 1024 * 1024 - 65_536);
+    for (const stream of streams.slice(1)) await stream.next();
+    expect(textOf((await call(leader, 'b', 'y')).answer)).toBe('y1');
+    expect((await awaitAll(leader, [receipt]))[0]).toHaveLength(65_536);
+    await sleep(6_100);
+    expect(api.callHandler.bytes).toBe(0);
+    await expect(streams[0].next()).rejects.toMatchObject({ code: 'OVERLOADED' });
   }));

@@ -66,6 +66,11 @@ export class IdTable {
     return this.#fresh.size + this.#prolonged.size + this.#movedCount;
   }
 
+  /** The part of {@link size} that moves have brought here, or have left behind as a copy. */
+  get movedSize(): number {
+    return this.#movedCount;
+  }
+
   get memoryBytes(): number {
     let bytes = this.#fresh.memoryBytes + this.#prolonged.memoryBytes;
     for (const stays of this.#moved.values()) for (const { block } of stays) bytes += block.memoryBytes;
@@ -88,6 +93,18 @@ export class IdTable {
   mayBeRepeated(group: GroupNumber, offset: number): boolean {
     if (offset >= this.#freshFrom && this.#fresh.countOf(group) > 0) return true;
     return this.#prolonged.countOf(group) > 0 || this.#moved.has(group);
+  }
+
+  /** Gives `take` the offset of each id's last message. That can lie in another partition. */
+  eachLastOffset(take: (offset: number) => void): void {
+    const onRow = (row: IdRow): void => {
+      if (lastSequenceIn(row) > 0) take(lastOffsetIn(row));
+    };
+    for (const queue of [this.#fresh, this.#prolonged]) queue.each(onRow);
+    for (const stays of this.#moved.values()) {
+      for (const { block } of stays)
+        for (let at = 0; at < block.rows.length; at += MOVED_WORDS) onRow({ rows: block.rows, at });
+    }
   }
 
   /** The group's row with the hash that begins at `ids[from]`. */

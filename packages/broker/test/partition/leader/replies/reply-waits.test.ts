@@ -1,5 +1,6 @@
 import { RefusalError } from '@seriatim/protocol';
 import { expect, it } from 'vitest';
+import { COMMAND_END, encodeForget } from '../../../../src/partition/state/command.ts';
 import * as library from '../../../mistakes/library.ts';
 import { replyMistakes } from '../../../mistakes/replies.ts';
 import { replay } from '../../setup.ts';
@@ -189,4 +190,33 @@ it.each([
   const texts = [];
   for (const at of [0, 1, 4]) texts.push((await ask(setup, receipts[at])).text);
   expect([texts, setup.partition.replies.count <= 4]).toEqual([[oldest, 'NO_REPLY', 'E'], true]);
+});
+
+it('at the limit, a reply with an id outlasts the replies without one in its own group', async () => {
+  const { setup, one } = await withCalls({ repliesMax: 4 });
+  const receipts = [];
+  for (let at = 0; at < 12; at++) {
+    receipts.push(await send(setup, 'a', Number(at === 0)));
+    reply(one, `R${at}`);
+    await review(setup);
+  }
+  const texts = [];
+  for (const at of [0, 1, 11]) texts.push((await ask(setup, receipts[at])).text);
+  expect([texts, setup.partition.replies.count <= 4]).toEqual([['R0', 'NO_REPLY', 'R11'], true]);
+  expect(replay(setup.shard).hash()).toBe(setup.partition.state.hash());
+});
+
+it('a reply outlasts its message, but not its group', async () => {
+  const { setup, one } = await withCalls();
+  const receipt = await send(setup, 'a');
+  reply(one, 'A');
+  await review(setup);
+  await remove(setup, 1);
+  expect((await ask(setup, receipt)).text).toBe('A');
+  const ends = [{ group: 0 as never, routeEpoch: 1, lastSequence: 1 }];
+  setup.shard.propose(encodeForget(ends, COMMAND_END), () => {});
+  await turn(setup);
+  expect([setup.partition.group('a'), setup.partition.replies.count]).toEqual([null, 1]);
+  const ended = { text: 'NO_REPLY', message: expect.stringContaining('its group has ended') };
+  expect(await ask(setup, receipt)).toMatchObject(ended);
 });
