@@ -211,8 +211,9 @@ export function sleepIndexOf(
 
 /**
  * Asks a shard's replicas in turn until one answers. It begins at the node `first`; with null it
- * leaves this node out. After `patience` milliseconds it asks the next one too. Rejects with
- * RECORDS_DAMAGED, or with NOT_READY: by `deadline`, or after one round if this node has a trouble.
+ * leaves this node out. A living node has `patience` milliseconds, and then the next one is asked
+ * too. Rejects with RECORDS_DAMAGED, or with NOT_READY: by `deadline`, or after one round if this
+ * node has a trouble.
  */
 export async function askAnyReplica<Request extends ReplicaRequest, Answer>(
   ports: Ports,
@@ -226,6 +227,7 @@ export async function askAnyReplica<Request extends ReplicaRequest, Answer>(
   const asked = new Map<NodeId, Promise<Answer>>();
   let reason = 'none of its nodes answers';
   const late = (): RefusalError => new RefusalError('DEADLINE', 'its replicas did not answer in time');
+  const isAtWork = (node: NodeId): boolean => asked.has(node) && ports.alive(node);
   const ask = async (node: NodeId): Promise<Answer> => {
     try {
       return await (node === ports.node
@@ -241,13 +243,16 @@ export async function askAnyReplica<Request extends ReplicaRequest, Answer>(
     if (nodes.length === 0) break;
     for (const node of nodes) {
       if (!asked.has(node)) asked.set(node, ask(node));
-      try {
-        const until = Math.min(deadline, clock.now() + patience);
-        return await before(clock, until, Promise.race(asked.values()), late);
-      } catch (error) {
-        if (!(error instanceof RefusalError) || error.code === 'RECORDS_DAMAGED') throw error;
-        reason = error.message;
-      }
+      const patientUntil = Math.min(deadline, clock.now() + patience);
+      do {
+        try {
+          const until = Math.min(patientUntil, clock.now() + ANSWER_MILLISECONDS);
+          return await before(clock, until, Promise.race(asked.values()), late);
+        } catch (error) {
+          if (!(error instanceof RefusalError) || error.code === 'RECORDS_DAMAGED') throw error;
+          reason = error.message;
+        }
+      } while (patience > ANSWER_MILLISECONDS && clock.now() + 1 < patientUntil && isAtWork(node));
     }
     await pause(clock, Math.min(RETRY_MILLISECONDS, deadline - clock.now()));
   } while (clock.now() + 1 < deadline && ports.fitness.trouble === null);

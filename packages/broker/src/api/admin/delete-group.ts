@@ -42,11 +42,10 @@ export async function deleteGroup(
 
 /** A repair can quote a group that has ended, so this does not depend on its stays. */
 async function forgetFailures(
-  { catchUp, state, submitChecked }: ApiContext,
+  { state, submitChecked }: ApiContext,
   { topic, group }: DeleteGroupRequest,
   deadline: number,
 ): Promise<void> {
-  await catchUp(deadline).catch(throwNotApplied);
   const repairs = [...state.repairs.values()].filter((repair) => repair.topic === topic);
   if (repairs.some((repair) => withoutFailuresOf(repair, group) !== null))
     await submitChecked({ type: 'forgetFailures', topic, group }, deadline);

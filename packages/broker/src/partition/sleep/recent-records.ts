@@ -32,8 +32,12 @@ export class RecentRecords {
 
   add(names: readonly Uint8Array[], found: readonly (readonly SleepRecord[])[], isLarge: boolean): void {
     const keptUntil = this.#options.clock.now() + (isLarge ? KEEP_MILLISECONDS : 0);
-    for (const [at, records] of found.entries())
-      if (records.length > 0) this.#results.set(nameKey(names[at] as Uint8Array), { records, keptUntil });
+    for (const [at, records] of found.entries()) {
+      if (records.length === 0) continue;
+      const key = nameKey(names[at] as Uint8Array);
+      this.#results.delete(key);
+      this.#results.set(key, { records, keptUntil });
+    }
     this.trim();
   }
 

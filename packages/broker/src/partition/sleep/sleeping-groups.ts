@@ -17,6 +17,8 @@ import { SleepIndex, type SleepIndexOptions } from './sleep-index.ts';
 const READS_AT_ONCE = 8;
 /** Searches for at least this many names take turns. */
 const LARGE_SEARCH_NAMES = 16;
+/** Large searches that run or wait for their turn. A further one is refused. */
+const LARGE_SEARCHES_MAX = 256;
 /** A search for this many names tries a few first. It goes on so while that finds this many. */
 const PROBE_GAIN_MIN = 16;
 
@@ -42,8 +44,8 @@ export class SleepingGroups {
   /** Running searches. They also get the sleep commands that are applied meanwhile. */
   readonly #searches = new Set<RecordSearch>();
   readonly #recent: RecentRecords;
-  /** Resolves when the large searches that have begun have their results. */
-  #largeSearches: Promise<void> = Promise.resolve();
+  /** The ends of the large searches that have no result yet, the oldest first. */
+  readonly #turns = new Set<Promise<void>>();
   #index: SleepIndex | null = null;
   #closed = false;
 
@@ -173,12 +175,8 @@ export class SleepingGroups {
     const begin = (): Promise<Pointers> => this.#ownPointers(search, this.#takeRecent(search, names));
     // In turns, a repeat gets the results of its first try, and does not slow that try down.
     const isLarge = unknown >= LARGE_SEARCH_NAMES;
-    const own = isLarge ? this.#largeSearches.then(begin) : begin();
-    let endTurn = (): void => {};
-    if (isLarge)
-      this.#largeSearches = new Promise((resolve) => {
-        endTurn = resolve;
-      });
+    const turn = isLarge ? this.#queueTurn() : null;
+    const own = turn?.begins.then(begin) ?? begin();
     let isWhole = true;
     const askOthers = (error: unknown): Promise<Pointers> => {
       isWhole = false;
@@ -187,12 +185,30 @@ export class SleepingGroups {
     try {
       return await this.#run(search, source === 'own' ? own : own.catch(askOthers), (found) => {
         if (isWhole) this.#recent.add(names, found, isLarge);
-        endTurn();
+        turn?.end();
         return use(found);
       });
     } finally {
-      endTurn();
+      turn?.end();
     }
+  }
+
+  #queueTurn(): { readonly begins: Promise<void>; end(): void } {
+    if (this.#turns.size >= LARGE_SEARCHES_MAX) {
+      const message = `${LARGE_SEARCHES_MAX} large searches for sleeping groups wait, which is the limit`;
+      throw new RefusalError('NOT_READY', `${message}; try again`);
+    }
+    const begins = [...this.#turns].at(-1) ?? Promise.resolve();
+    let resolveEnd = (): void => {};
+    const ended = new Promise<void>((resolve) => {
+      resolveEnd = resolve;
+    });
+    this.#turns.add(ended);
+    const end = (): void => {
+      this.#turns.delete(ended);
+      resolveEnd();
+    };
+    return { begins, end };
   }
 
   /** Gives a search the recent results. Returns the positions of the other names. */

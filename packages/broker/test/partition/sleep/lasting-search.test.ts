@@ -37,3 +37,22 @@ it('a repeat of a large search that is still running reads nothing', async () =>
   expect(reads).not.toEqual([]);
   expect(reads).toEqual([...new Set(reads)]);
 });
+
+it('large searches beyond the limit are refused, and later ones work', async () => {
+  const names = [...'abcdefghijklmnopqrst'];
+  const { setup } = await withStates(names.join(''));
+  await sleep(setup);
+  const search = () =>
+    setup.partition
+      .findGroups(
+        names.map((name) => Buffer.from(name)),
+        0,
+      )
+      .then(
+        ({ groups }) => groups.length,
+        ({ code }) => code,
+      );
+  const answers = await answered(setup, Promise.all(Array.from({ length: 257 }, search)));
+  expect(answers).toEqual([...Array(256).fill(20), 'NOT_READY']);
+  expect(await answered(setup, search())).toBe(20);
+});

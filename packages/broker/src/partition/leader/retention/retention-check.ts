@@ -84,7 +84,9 @@ export class RetentionCheck {
     this.#phase = 'asking';
     const waiting = await this.#refresh();
     const isDue = this.#isDue(waiting.values());
-    const deleted = isDue && !state.deleted.isEmpty ? await this.#findDeleted(waiting.values()) : null;
+    // A full disk can't wait for the search.
+    const searches = isDue && !isFull && !state.deleted.isEmpty;
+    const deleted = searches ? await this.#findDeleted(waiting.values()) : null;
     // A node that may have missed a pause or a longer retention removes nothing by age.
     const isCurrent = isDue && (await succeeds(catchUp(clock.now() + CATCH_UP_MILLISECONDS)));
     this.#phase = 'idle';
@@ -120,8 +122,8 @@ export class RetentionCheck {
   }
 
   #findDeleted(waiting: Iterable<number>): Promise<DeletedRuns> {
-    const { settings, state } = this.#options;
-    const { lowWatermark } = this.#cut(settings(), this.#ageTime(), waiting);
+    const { clockTrusted, settings, state } = this.#options;
+    const { lowWatermark } = this.#cut(settings(), clockTrusted() ? this.#ageTime() : null, waiting);
     const from = Math.min(...this.#staying().map(({ window }) => window.end));
     return DeletedRuns.find(this.#options, from, Math.max(lowWatermark, state.lowWatermark));
   }
@@ -144,9 +146,7 @@ export class RetentionCheck {
     const since = this.#graceStart(limits);
     const waiting = this.#staying().map((one) => this.#waitingOf(one).firstOffset(since));
     const wallTime = isCurrent && clockTrusted() ? this.#ageTime() : null;
-    // A full disk can't wait for the next search.
-    const end = Number.isFinite(this.#fullSince) ? undefined : deleted?.end;
-    const due = this.#cut(limits, wallTime, waiting, { end });
+    const due = this.#cut(limits, wallTime, waiting, { end: deleted?.end });
     const cut = { ...due, firstIndex: carrier.firstKept(source.segments(), due.firstIndex) };
     if (cut.firstIndex < due.firstIndex) void carrier.carry(source.segments(), due.firstIndex);
     if (administration.goesBack || !this.#removes(cut)) return;
