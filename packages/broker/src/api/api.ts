@@ -7,7 +7,7 @@ import { servePartitionCalls } from '../partition-calls/service.ts';
 import { servePeer } from '../peer/call.ts';
 import { pauseUnless } from '../runtime/deadline.ts';
 import { catchUpIfPossible } from './admin/catch-up-if-possible.ts';
-import { CallHandler } from './call/call-handler.ts';
+import { type CallControls, CallHandler } from './call/call-handler.ts';
 import { type Answers, callsOf, PAGE_MILLISECONDS, type StreamName, type Streams } from './calls.ts';
 import { type ConsumeEnd, ConsumeRelay } from './consume/consume-relay.ts';
 import type { ConsumeWire } from './consume/consume-responses.ts';
@@ -118,13 +118,13 @@ export class Api {
     return Object.hasOwn(this.#streams, name);
   }
 
-  /** Answers a call that has one request and one response. Only `Call` looks at `signal`. */
+  /** Answers a call that has one request and one response. Only `Call` looks at `controls`. */
   async answer<Name extends keyof SmallCalls>(
     name: Name,
     caller: Caller,
     request: SmallCalls[Name][0],
     deadline: number,
-    { mayForward = true, signal }: { readonly mayForward?: boolean; readonly signal?: AbortSignal } = {},
+    { mayForward = true, ...controls }: CallControls & { readonly mayForward?: boolean } = {},
   ): Promise<SmallCalls[Name][1]> {
     this.#check(name, caller, request);
     const isBehind = isList(name) && (await catchUpIfPossible(this.#context, deadline)) !== null;
@@ -139,7 +139,7 @@ export class Api {
       // It may run again after a catch-up, and the rule may then need more.
       this.#check(name, caller, request);
       if (REFUSED_WHILE_CLOSING.has(name)) this.#checkOpen();
-      const call = () => this.#answers[name](audited ? signed(request, caller) : request, deadline, caller, signal);
+      const call = () => this.#answers[name](audited ? signed(request, caller) : request, deadline, caller, controls);
       return this.heapGuard.admit(name, request, call);
     };
     const answered = confirmAbsence(answer, () => this.#context.catchUp(deadline));

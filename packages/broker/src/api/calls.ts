@@ -30,7 +30,7 @@ import { SUBSCRIPTION_HANDLERS } from './admin/subscriptions.ts';
 import { TIMER_HANDLERS } from './admin/timers.ts';
 import { TOPIC_DELETION_HANDLERS } from './admin/topic-deletion.ts';
 import { TOPIC_HANDLERS } from './admin/topics.ts';
-import type { CallHandler } from './call/call-handler.ts';
+import type { CallControls, CallHandler } from './call/call-handler.ts';
 import type { ApiContext, Handlers } from './context.ts';
 import { Followers } from './fetch/followers.ts';
 import { serveFetch } from './fetch/serve-fetch.ts';
@@ -67,7 +67,7 @@ export type Answers<Name extends keyof SmallCalls = keyof SmallCalls> = {
     request: SmallCalls[Call][0],
     deadline: number,
     caller: Caller,
-    signal?: AbortSignal,
+    controls?: CallControls,
   ) => Promise<SmallCalls[Call][1]>;
 };
 

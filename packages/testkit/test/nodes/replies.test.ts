@@ -117,6 +117,17 @@ test('a wait without receipts ends at once, and is refused until the start is st
     spy.mockRestore();
   }));
 
+test('a call tells its server that the message is stored while it counts the bytes', () =>
+  withCalls(async ({ nodeOf }) => {
+    const { api, caller, process } = nodeOf(1);
+    const content = { key: Buffer.alloc(0), value: Buffer.alloc(5_000), producerTimestampMs: 0, headers: [] };
+    const request = { ...PLACE, id: '', timeoutMs: 500, message: { ...content, messageGroup: 'a' } };
+    const counted: boolean[] = [];
+    const onStored = () => counted.push(api.callHandler.bytes > 5_000);
+    await api.answer('Call', caller, request, process.clock.now() + 60_000, { onStored });
+    expect([counted, api.callHandler.bytes]).toEqual([[true], 0]);
+  }));
+
 test('without a worker, a call ends at its timeout and says why', () =>
   withCalls(async ({ call }) => {
     const message = expect.stringMatching(/The message is stored.*No consumer is attached/);

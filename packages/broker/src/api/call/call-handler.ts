@@ -48,6 +48,14 @@ const NO_ROOM = unreplied(
 /** Answers an encoded OrderedProduceRequest. */
 type Produce = (caller: Caller, request: Buffer, deadline: number) => Promise<Buffer>;
 
+/** How a server takes part in a Call. */
+export interface CallControls {
+  /** Ends the wait. */
+  readonly signal?: AbortSignal;
+  /** Called when the wait begins. Until it ends, the message counts for {@link CALL_BYTES_MAX}. */
+  readonly onStored?: () => void;
+}
+
 /** Where a request waits. */
 interface Target {
   readonly topic: TopicView;
@@ -81,8 +89,8 @@ export class CallHandler {
     for (const wait of this.#waits) wait.end(SHUTTING_DOWN);
   }
 
-  /** Rejects only if the message is not known to be stored. `signal` ends the wait. */
-  async call(request: CallRequest, deadline: number, caller: Caller, signal?: AbortSignal): Promise<CallResponse> {
+  /** Rejects only if the message is not known to be stored. */
+  async call(request: CallRequest, deadline: number, caller: Caller, { signal, onStored }: CallControls = {}): Promise<CallResponse> {
     const { clock, limits, token } = this.#context;
     const { id, message } = request;
     const start = clock.now();
@@ -97,6 +105,7 @@ export class CallHandler {
     this.bytes += send.length;
     try {
       const sent = receiptOf(message.messageGroup, await this.#produce(caller, send, deadline));
+      onStored?.();
       const times = { until, latest: Math.min(until + EXPLAIN_MILLISECONDS, deadline) };
       const found = await this.#awaitOne(subscription, sent.receipt, times, signal);
       const debt = Math.min(caller.fetch(found.reply.length), deadline - clock.now());
