@@ -68,16 +68,17 @@ export class HttpApi {
     if (!api.answers(name) && !api.streams(name) && name !== 'OrderedProduce') {
       throw new RefusalError('UNSUPPORTED', 'HTTP does not offer this call');
     }
-    await this.#holding(name, caller, jsonBytesOf(request), async () => {
+    await this.#holding(name, caller, jsonBytesOf(request), async (releaseBytes) => {
+      if (name === 'Call') return this.#call(caller, request, response, releaseBytes);
+      const json = textOf(await readBody(request, response));
       const json = textOf(await readBody(request, response));
       const given = requestFromJson(name, json);
       if (api.streams(name)) return this.#stream(name, caller, given, response);
       const deadline = clock.now() + CALL_MILLISECONDS;
-      const options = name === 'Call' ? { signal: signalOf(response) } : {};
       const answer = await (name === 'OrderedProduce'
         ? this.#produce(caller, request, { json, bytes: given as Buffer }, deadline)
-        : api.answer(name, caller, given as never, deadline, options));
-      response.writeHead(200, { 'content-type': 'application/json' }).end(responseToJson(name, answer));
+        : api.answer(name, caller, given as never, deadline));
+      sendAnswer(response, name, answer);
     });
   }
 
@@ -99,7 +100,7 @@ export class HttpApi {
       const target = readTarget(match, request, response);
       const exchange = { ...target, api, clock, caller, request, response, signal: controller.signal };
       const bytes = method === 'POST' ? valueBytesOf(request, messageBytesMax) : 0;
-      await this.#holding(action, caller, bytes, () => this.#route(match.name, exchange));
+      await this.#holding(action, caller, bytes, (releaseBytes) => this.#route(match.name, exchange, releaseBytes));
     } catch (error) {
       await discardBody(request, clock);
       throw error;
@@ -120,13 +121,13 @@ export class HttpApi {
     while (this.#exchanges.size > 0 && clock.now() < end) await pause(clock, FINISH_LOOK_MILLISECONDS);
   }
 
-  #route(name: HttpRouteName, exchange: HttpExchange): Promise<void> {
+  #route(name: HttpRouteName, exchange: HttpExchange, releaseBytes: () => void): Promise<void> {
     const readValue = () => readBody(exchange.request, exchange.response);
     switch (name) {
       case 'send':
         return serveSend(exchange, readValue);
       case 'call':
-        return serveCall(exchange, readValue);
+        return serveCall(exchange, readValue, releaseBytes);
       case 'state':
         return serveState(exchange);
       case 'events':
@@ -134,18 +135,35 @@ export class HttpApi {
     }
   }
 
-  /** Counts a request against the limits of the port and of its caller while `work` runs. */
-  async #holding(name: MethodName, caller: Caller, bytes: number, work: () => Promise<void>): Promise<void> {
+  /**
+   * Counts a request against the limits of the port and of its caller while `work` runs. A call
+   * releases its bytes earlier: it may wait for a minute, and waiting calls have their own limit.
+   */
+  async #holding(name: MethodName, caller: Caller, bytes: number, work: (releaseBytes: () => void) => Promise<void>): Promise<void> {
     if (bytes > SMALL_BYTES_MAX && this.#bytesInFlight + bytes > BYTES_IN_FLIGHT_MAX)
       throw new RefusalError('OVERLOADED', 'too many large requests are being handled; try again');
     const release = caller.hold(name, this.#options.api.streams(name) ? 'streams' : 'requestsInFlight');
     this.#bytesInFlight += bytes;
+    let heldBytes = bytes;
+    const releaseBytes = (): void => {
+      this.#bytesInFlight -= heldBytes;
+      heldBytes = 0;
+    };
     try {
-      await work();
+      await work(releaseBytes);
     } finally {
-      this.#bytesInFlight -= bytes;
+      releaseBytes();
       release();
     }
+  }
+
+  async #call(caller: Caller, request: IncomingMessage, response: ServerResponse, onStored: () => void): Promise<void> {
+    const { api, clock } = this.#options;
+    // No limit counts the JSON during the wait, so no variable may keep it.
+    const given = await readBody(request, response).then((body) => requestFromJson('Call', textOf(body)));
+    const controls = { signal: signalOf(response), onStored };
+    const answer = await api.answer('Call', caller, given as never, clock.now() + CALL_MILLISECONDS, controls);
+    sendAnswer(response, 'Call', answer);
   }
 
   async #produce(
@@ -183,6 +201,10 @@ export class HttpApi {
     }
     response.end();
   }
+}
+
+function sendAnswer(response: ServerResponse, name: MethodName, answer: unknown): void {
+  response.writeHead(200, { 'content-type': 'application/json' }).end(responseToJson(name, answer));
 }
 
 /** Aborts when the client is gone. */

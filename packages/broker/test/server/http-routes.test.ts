@@ -21,6 +21,7 @@ import {
 } from '@seriatim/protocol';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { ManualClock } from '../../../testkit/test/support/manual-clock.ts';
+import type { CallControls } from '../../src/api/call/call-handler.ts';
 import { HttpServer } from '../../src/server/http.ts';
 import { HttpApi } from '../../src/server/http-api.ts';
 import { openApiText } from '../../src/server/http-openapi.ts';
@@ -32,18 +33,18 @@ const EVENTS = '/v1/topics/t/events?group=g';
 const refusal = (code: ErrorCode, outcome: Outcome = 'not-applied') =>
   new RefusalError(code, 'no', { outcome });
 
-async function serve(script: object) {
+async function serve(script: object, { messageBytesMax = 100, connectionsMax = 8 } = {}) {
   const clock = new ManualClock();
   const unsent = new UnsentBytes(clock, 1024 * 1024);
   const scripted = { answers: () => false, streams: (name: string) => name === 'Fetch', ...script };
-  const api = new HttpApi({ api: scripted as never, clock, messageBytesMax: 100, unsent });
+  const api = new HttpApi({ api: scripted as never, clock, messageBytesMax, unsent });
   const server = new HttpServer({
     ...noSecurity(clock),
     notReady: () => null,
     metrics: async () => ({ contentType: '', body: '' }),
     api: () => api,
     onFailure: () => {},
-    connections: { connectionsMax: 8, descriptorMax: Number.POSITIVE_INFINITY },
+    connections: { connectionsMax, descriptorMax: Number.POSITIVE_INFINITY },
   });
   const url = `http://127.0.0.1:${await server.listen({ host: '127.0.0.1', port: 0 })}`;
   onTestFinished(() => server.close());
@@ -174,6 +175,45 @@ test.each(['UNKNOWN_SUBSCRIPTION', 'UNKNOWN_TOPIC'])('a wait that ends with %s i
   const { status, text } = await post('/v1/topics/t/subscriptions/s/call?group=g');
   expect([status, JSON.parse(text)]).toMatchObject([424, { error: { code, outcome: 'stored' }, receipt }]);
 });
+
+test.each(['/api/Call', '/v1/topics/t/subscriptions/s/call?group=g'])(
+  '%s counts for the bytes of the port only until its message is stored',
+  async (path) => {
+    const body = '{}'.padEnd(2 * 1024 * 1024);
+    const calls: Required<CallControls>[] = [];
+    const answer = async (...all: unknown[]) => {
+      const controls = all[4] as Required<CallControls>;
+      calls.push(controls);
+      await once(controls.signal, 'abort');
+      throw refusal('DEADLINE');
+    };
+    const script = { answers: () => true, answer, produce: failing([]) };
+    const { url } = await serve(script, { messageBytesMax: body.length, connectionsMax: 64 });
+    const init = { method: 'POST', body, headers: { 'content-type': 'application/json' } };
+    const send = async () => (await fetch(`${url}/v1/topics/t/messages?group=g`, init)).status;
+    /** Takes the port's 32 MiB. */
+    async function fill(): Promise<() => void> {
+      const clients = Array.from({ length: 16 }, () => new AbortController());
+      const before = calls.length;
+      for (const { signal } of clients) fetch(url + path, { ...init, signal }).catch(() => {});
+      await expect.poll(() => calls.length, { timeout: 20_000 }).toBe(before + 16);
+      return () => {
+        for (const client of clients) client.abort();
+      };
+    }
+    const leave = await fill();
+    expect(await send()).toBe(429);
+    for (const { onStored } of calls) onStored();
+    expect(await send()).toBe(200);
+
+    // The end of these calls must not release their bytes a second time.
+    leave();
+    await expect.poll(() => calls.every(({ signal }) => signal.aborted)).toBe(true);
+    const leaveToo = await fill();
+    expect(await send()).toBe(429);
+    leaveToo();
+  },
+);
 
 describe('/api/OrderedProduce with a key', () => {
   const key = { 'idempotency-key': 'k' };
