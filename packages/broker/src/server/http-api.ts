@@ -71,7 +71,6 @@ export class HttpApi {
     await this.#holding(name, caller, jsonBytesOf(request), async (releaseBytes) => {
       if (name === 'Call') return this.#call(caller, request, response, releaseBytes);
       const json = textOf(await readBody(request, response));
-      const json = textOf(await readBody(request, response));
       const given = requestFromJson(name, json);
       if (api.streams(name)) return this.#stream(name, caller, given, response);
       const deadline = clock.now() + CALL_MILLISECONDS;
