@@ -29,7 +29,13 @@ const STORE_MILLISECONDS = 5_000;
 /** These headers of a request become headers of its message, so that a trace goes on. */
 const TRACE_HEADERS = ['traceparent', 'tracestate'];
 /** The statuses of a call whose message is stored. Each other reason for no reply has 202. */
-const UNANSWERED_STATUS: Readonly<Record<string, number>> = { GROUP_BLOCKED: 423, NO_REPLY: 424 };
+const UNANSWERED_STATUS: Readonly<Record<string, number>> = {
+  GROUP_BLOCKED: 423,
+  NO_REPLY: 424,
+  // Not 404, which says that nothing was stored.
+  UNKNOWN_SUBSCRIPTION: 424,
+  UNKNOWN_TOPIC: 424,
+};
 
 /** Reads a request's body. Call it after all other checks, because it asks the caller to send. */
 type ReadValue = () => Promise<Buffer>;
@@ -59,7 +65,7 @@ export async function serveSend(exchange: HttpExchange, readValue: ReadValue): P
 }
 
 /** Stores the body as a message, and answers with the reply of its step. */
-export async function serveCall(exchange: HttpExchange, readValue: ReadValue): Promise<void> {
+export async function serveCall(exchange: HttpExchange, readValue: ReadValue, onStored: () => void): Promise<void> {
   const { api, caller, clock, parameters, request, response, subscription: name, topic } = exchange;
   const milliseconds = timeoutOf(parameters.get('timeout'));
   const key = idempotencyKeyOf(request);
@@ -73,7 +79,7 @@ export async function serveCall(exchange: HttpExchange, readValue: ReadValue): P
     () => {
       const timeoutMs = Math.max(1, Math.ceil(end - clock.now()));
       const call = { topic, name, id, timeoutMs: Math.min(timeoutMs, milliseconds), message };
-      return api.answer('Call', caller, call, end + STORE_MILLISECONDS, { signal: exchange.signal });
+      return api.answer('Call', caller, call, end + STORE_MILLISECONDS, { signal: exchange.signal, onStored });
     },
   ).catch((error: unknown) => throwExplained(error, true));
   if (answer === null || receipt === null) throw new Error('a call ended without a receipt or an answer');

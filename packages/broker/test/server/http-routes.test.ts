@@ -2,19 +2,26 @@
 import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
 import {
+  CANCEL_RESULT_CANCELLED,
+  CANCEL_RESULT_UNKNOWN,
   type ErrorCode,
   encodeFetchResponse,
   encodeGroupField,
   encodeMessage,
   encodeOrderedProduceResponse,
   type FetchRequest,
+  MESSAGE_STATUS_NOT_APPLIED,
+  MESSAGE_STATUS_STORED,
+  MESSAGE_STATUS_UNKNOWN,
   messageSize,
   type Outcome,
   RefusalError,
+  requestFromJson,
   WireWriter,
 } from '@seriatim/protocol';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { ManualClock } from '../../../testkit/test/support/manual-clock.ts';
+import type { CallControls } from '../../src/api/call/call-handler.ts';
 import { HttpServer } from '../../src/server/http.ts';
 import { HttpApi } from '../../src/server/http-api.ts';
 import { openApiText } from '../../src/server/http-openapi.ts';
@@ -26,18 +33,18 @@ const EVENTS = '/v1/topics/t/events?group=g';
 const refusal = (code: ErrorCode, outcome: Outcome = 'not-applied') =>
   new RefusalError(code, 'no', { outcome });
 
-async function serve(script: object) {
+async function serve(script: object, { messageBytesMax = 100, connectionsMax = 8 } = {}) {
   const clock = new ManualClock();
   const unsent = new UnsentBytes(clock, 1024 * 1024);
   const scripted = { answers: () => false, streams: (name: string) => name === 'Fetch', ...script };
-  const api = new HttpApi({ api: scripted as never, clock, messageBytesMax: 100, unsent });
+  const api = new HttpApi({ api: scripted as never, clock, messageBytesMax, unsent });
   const server = new HttpServer({
     ...noSecurity(clock),
     notReady: () => null,
     metrics: async () => ({ contentType: '', body: '' }),
     api: () => api,
     onFailure: () => {},
-    connections: { connectionsMax: 8, descriptorMax: Number.POSITIVE_INFINITY },
+    connections: { connectionsMax, descriptorMax: Number.POSITIVE_INFINITY },
   });
   const url = `http://127.0.0.1:${await server.listen({ host: '127.0.0.1', port: 0 })}`;
   onTestFinished(() => server.close());
@@ -162,6 +169,52 @@ test.each(['/v1/topics/t/subscriptions/s/call?group=g', '/api/Call'])(
   },
 );
 
+test.each(['UNKNOWN_SUBSCRIPTION', 'UNKNOWN_TOPIC'])('a wait that ends with %s is final', async (code) => {
+  const receipt = { group: 'g', partition: 0, offset: 0, sequence: 1, routeEpoch: 1 };
+  const { post } = await serve({ answer: async () => ({ receipt, answer: { code, message: 'deleted' } }) });
+  const { status, text } = await post('/v1/topics/t/subscriptions/s/call?group=g');
+  expect([status, JSON.parse(text)]).toMatchObject([424, { error: { code, outcome: 'stored' }, receipt }]);
+});
+
+test.each(['/api/Call', '/v1/topics/t/subscriptions/s/call?group=g'])(
+  '%s counts for the bytes of the port only until its message is stored',
+  async (path) => {
+    const body = '{}'.padEnd(2 * 1024 * 1024);
+    const calls: Required<CallControls>[] = [];
+    const answer = async (...all: unknown[]) => {
+      const controls = all[4] as Required<CallControls>;
+      calls.push(controls);
+      await once(controls.signal, 'abort');
+      throw refusal('DEADLINE');
+    };
+    const script = { answers: () => true, answer, produce: failing([]) };
+    const { url } = await serve(script, { messageBytesMax: body.length, connectionsMax: 64 });
+    const init = { method: 'POST', body, headers: { 'content-type': 'application/json' } };
+    const send = async () => (await fetch(`${url}/v1/topics/t/messages?group=g`, init)).status;
+    /** Takes the port's 32 MiB. */
+    async function fill(): Promise<() => void> {
+      const clients = Array.from({ length: 16 }, () => new AbortController());
+      const before = calls.length;
+      for (const { signal } of clients) fetch(url + path, { ...init, signal }).catch(() => {});
+      await expect.poll(() => calls.length, { timeout: 20_000 }).toBe(before + 16);
+      return () => {
+        for (const client of clients) client.abort();
+      };
+    }
+    const leave = await fill();
+    expect(await send()).toBe(429);
+    for (const { onStored } of calls) onStored();
+    expect(await send()).toBe(200);
+
+    // The end of these calls must not release their bytes a second time.
+    leave();
+    await expect.poll(() => calls.every(({ signal }) => signal.aborted)).toBe(true);
+    const leaveToo = await fill();
+    expect(await send()).toBe(429);
+    leaveToo();
+  },
+);
+
 describe('/api/OrderedProduce with a key', () => {
   const key = { 'idempotency-key': 'k' };
   const messages = ['a', 'b', 'a'].map((messageGroup) => ({ messageGroup }));
@@ -186,6 +239,74 @@ describe('/api/OrderedProduce with a key', () => {
     expect(JSON.parse(text)).toMatchObject({
       statuses: [0, 2, 0],
       partitionErrors: [{ messageIndexes: [1] }],
+    });
+  });
+
+  const timers = ['b', 'a'].map((group) => ({ group, name: 'n', cancel: true }));
+  /** The node sends the groups as a, a, b. Only b has room for its id. */
+  const PARTLY_FULL = encodeOrderedProduceResponse({
+    partitionResponses: [{ partition: 1, messages: 1, baseOffset: 10 }],
+    partitionErrors: [{ partition: 1, code: 'TOO_MANY_IDS', notApplied: true, messageIndexes: [0, 1] }],
+    totalMessages: 3,
+    successfulMessages: 1,
+    statuses: [MESSAGE_STATUS_NOT_APPLIED, MESSAGE_STATUS_NOT_APPLIED, MESSAGE_STATUS_STORED],
+    partitions: [1, 1, 1],
+    offsets: [0, 0, 10],
+    sequences: [0, 0, 1],
+    routeEpochs: [0, 0, 4],
+  });
+  const encoded = (request: object) => requestFromJson('OrderedProduce', JSON.stringify(request));
+
+  /** The node gets these two answers, or refusals. */
+  async function postAnsweredBy(...answers: (Buffer | RefusalError)[]) {
+    const produce = vi.fn(async (..._given: unknown[]) => {
+      const next = answers.shift();
+      if (next instanceof RefusalError) throw next;
+      return next;
+    });
+    const { post } = await serve({ produce, answer: async () => ({ featureLevel: 9 }) });
+    const { status, text } = await post('/api/OrderedProduce', key, JSON.stringify({ messages, timers }));
+    return { status, body: JSON.parse(text), resent: produce.mock.calls.slice(1).map((given) => given[2]) };
+  }
+
+  test('is stored without ids if no group has room for one', async () => {
+    const { status, resent } = await postAnsweredBy(refusal('TOO_MANY_IDS'), STORED);
+    expect([status, resent]).toEqual([200, [encoded({ messages, timers })]]);
+  });
+
+  test('sends only the groups without room again, with their timers', async () => {
+    const second = encodeOrderedProduceResponse({
+      partitionResponses: [{ partition: 1, messages: 2, baseOffset: 11 }],
+      successfulMessages: 2,
+      statuses: [MESSAGE_STATUS_STORED, MESSAGE_STATUS_STORED],
+      partitions: [1, 1],
+      offsets: [11, 12],
+      sequences: [8, 9],
+      routeEpochs: [3, 3],
+      cancelResults: [CANCEL_RESULT_CANCELLED],
+    });
+    const { body, resent } = await postAnsweredBy(PARTLY_FULL, second);
+    expect(resent).toEqual([encoded({ messages: [messages[0], messages[2]], timers: [timers[1]] })]);
+    expect(body).toMatchObject({
+      partitionResponses: [{ partition: 1, messages: 3, baseOffset: 10 }],
+      partitionErrors: [],
+      totalMessages: 3,
+      successfulMessages: 3,
+      statuses: Array(3).fill(MESSAGE_STATUS_STORED),
+      offsets: [11, 10, 12],
+      sequences: [8, 1, 9],
+      routeEpochs: [3, 4, 3],
+      cancelResults: [CANCEL_RESULT_UNKNOWN, CANCEL_RESULT_CANCELLED],
+    });
+  });
+
+  test('keeps the receipts of the other groups if that part fails', async () => {
+    const { body } = await postAnsweredBy(PARTLY_FULL, refusal('NOT_COMMITTED', 'unknown'));
+    expect(body).toMatchObject({
+      partitionErrors: [{ partition: 1, code: 'NOT_COMMITTED', notApplied: false, messageIndexes: [0, 2] }],
+      successfulMessages: 1,
+      statuses: [MESSAGE_STATUS_UNKNOWN, MESSAGE_STATUS_STORED, MESSAGE_STATUS_UNKNOWN],
+      offsets: [0, 10, 0],
     });
   });
 });

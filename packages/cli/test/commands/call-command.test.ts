@@ -8,6 +8,7 @@ import {
   REQUEST_TYPES,
   RefusalError,
   subscriptionsService,
+  toServiceError,
   unaryHandler,
 } from '@seriatim/protocol';
 import { expect, it, onTestFinished } from 'vitest';
@@ -20,6 +21,8 @@ const ANSWERS: Readonly<Record<string, object>> = {
   bytes: { reply: Buffer.from([255]) },
   parked: { code: 'GROUP_BLOCKED', message: 'the group is parked' },
   silent: { code: 'NO_REPLY', message: 'its step gave no reply' },
+  unsubscribed: { code: 'UNKNOWN_SUBSCRIPTION', message: 'the subscription was deleted' },
+  gone: { code: 'UNKNOWN_TOPIC', message: 'the topic was deleted' },
 };
 
 async function seriatim(line: string, isTTY = false) {
@@ -39,12 +42,13 @@ async function seriatim(line: string, isTTY = false) {
     ),
   });
   server.addService(subscriptionsService, {
-    GetState: unaryHandler(async ({ name }: { name: string }) => {
-      if (name !== 's') throw new RefusalError('UNKNOWN_SUBSCRIPTION', 'no such subscription');
-      return {};
-    }),
     AwaitReplies(stream: ServerWritableStream<AwaitRepliesRequest, unknown>) {
-      stream.write({ places: [0], answers: [ANSWERS[stream.request.receipts[0]?.group ?? '']] });
+      const { name, receipts } = stream.request;
+      if (name !== 's') {
+        stream.emit('error', toServiceError(new RefusalError('UNKNOWN_SUBSCRIPTION', 'no such subscription')));
+        return;
+      }
+      for (const { group } of receipts) stream.write({ places: [0], answers: [ANSWERS[group]] });
       stream.end();
     },
   });
@@ -78,7 +82,10 @@ it('says with its exit code what became of the message', async () => {
     stored: true,
     receipt: { offset: 5 },
   });
-  expect((await seriatim('call t s --value 1 --group silent')).code).toBe(4);
+  for (const group of ['silent', 'unsubscribed', 'gone']) {
+    const { code, err } = await seriatim(`call t s --value 1 --group ${group}`);
+    expect([group, code, err.includes('wait again')]).toEqual([group, 4, false]);
+  }
   const unknown = await seriatim('call t other --value 1 --group text');
   expect(unknown).toMatchObject({ code: 1, err: expect.stringContaining('Nothing was changed') });
   expect((await seriatim('call t s --group text')).code).toBe(2);

@@ -48,6 +48,14 @@ const NO_ROOM = unreplied(
 /** Answers an encoded OrderedProduceRequest. */
 type Produce = (caller: Caller, request: Buffer, deadline: number) => Promise<Buffer>;
 
+/** How a server takes part in a Call. */
+export interface CallControls {
+  /** Ends the wait. */
+  readonly signal?: AbortSignal;
+  /** Called when the wait begins. Until it ends, the message counts for {@link CALL_BYTES_MAX}. */
+  readonly onStored?: () => void;
+}
+
 /** Where a request waits. */
 interface Target {
   readonly topic: TopicView;
@@ -81,8 +89,8 @@ export class CallHandler {
     for (const wait of this.#waits) wait.end(SHUTTING_DOWN);
   }
 
-  /** Rejects only if the message is not known to be stored. `signal` ends the wait. */
-  async call(request: CallRequest, deadline: number, caller: Caller, signal?: AbortSignal): Promise<CallResponse> {
+  /** Rejects only if the message is not known to be stored. */
+  async call(request: CallRequest, deadline: number, caller: Caller, { signal, onStored }: CallControls = {}): Promise<CallResponse> {
     const { clock, limits, token } = this.#context;
     const { id, message } = request;
     const start = clock.now();
@@ -91,17 +99,13 @@ export class CallHandler {
     if (message === null) throw new RefusalError('INVALID_REQUEST', 'CallRequest: the message is missing');
     requireGroupName(limits, message.messageGroup);
     const { subscription } = await this.#target(request, deadline);
-    // The subscription's start is not stored yet, and could be after this message.
-    if (!subscription.ready && subscription.generation === 1)
-      throw new AbsentError(
-        'SUBSCRIPTION_NOT_READY',
-        `subscription "${request.name}" is not ready; try again`,
-      );
+    requireStart(subscription);
     const send = encodeSend(request.topic, id || token(), message);
     this.#admit(1, send.length);
     this.bytes += send.length;
     try {
       const sent = receiptOf(message.messageGroup, await this.#produce(caller, send, deadline));
+      onStored?.();
       const times = { until, latest: Math.min(until + EXPLAIN_MILLISECONDS, deadline) };
       const found = await this.#awaitOne(subscription, sent.receipt, times, signal);
       const debt = Math.min(caller.fetch(found.reply.length), deadline - clock.now());
@@ -123,12 +127,14 @@ export class CallHandler {
     const { catchUp, clock } = this.#context;
     const { receipts } = request;
     const until = clock.now() + timeoutOf(request);
-    if (receipts.length === 0 || receipts.length > AWAITED_RECEIPTS_MAX) {
-      const message = `the request has ${receipts.length} receipts, allowed are 1 to ${AWAITED_RECEIPTS_MAX}`;
+    if (receipts.length > AWAITED_RECEIPTS_MAX) {
+      const message = `the request has ${receipts.length} receipts, the limit is ${AWAITED_RECEIPTS_MAX}`;
       throw new RefusalError('INVALID_REQUEST', message);
     }
     const deadline = clock.now() + CATCH_UP_MILLISECONDS;
     const { subscription, topic } = await this.#target(request, deadline);
+    // A client asks in this way before it sends the message of a call.
+    if (receipts.length === 0) return requireStart(subscription);
     // The topic may have got partitions that this node has not heard of.
     if (receipts.some(({ partition }) => partition >= topic.partitions.length)) await catchUp(deadline);
     this.#admit(receipts.length, 0);
@@ -277,6 +283,12 @@ export class CallHandler {
       this.waiting -= left;
     };
   }
+}
+
+/** Until the start of a new subscription is stored, it could be after a message that is sent now. */
+function requireStart({ generation, name, ready }: SubscriptionView): void {
+  if (ready || generation !== 1) return;
+  throw new AbsentError('SUBSCRIPTION_NOT_READY', `subscription "${name}" is not ready; try again`);
 }
 
 function timeoutOf({ timeoutMs }: CallRequest | AwaitRepliesRequest): number {
