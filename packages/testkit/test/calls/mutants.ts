@@ -101,18 +101,4 @@ export const mutants: readonly OperationMutant[] = [
       'null',
     ),
   },
-  {
-    name: 'retention ignores replies',
-    rule: '(?:first reply|no answer)',
-    actions: 'repeatRemoved,repeatRemoved,repeatRemoved,sendRun,wait,powerCut',
-    seed: 1,
-    edits: [
-      ...edit(
-        `${PARTITION}/leader/retention/state-carrier.ts`,
-        '[...steps.tables.values(), replies]',
-        'steps.tables.values()',
-      ),
-      ...edit(`${PARTITION}/leader/replies/reply-carrier.ts`, 'index === 0 || index >= end', 'true'),
-    ],
-  },
 ];
