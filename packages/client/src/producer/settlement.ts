@@ -24,7 +24,10 @@ import { countLosses, FUTILE_ATTEMPTS_MAX } from './request-exchange.ts';
 const ACCESS_CODES: ReadonlySet<string> = new Set(['UNAUTHENTICATED', 'PERMISSION_DENIED']);
 
 /** Replaces the refusal of a node whose release does not know the field `timers`. */
-const TIMERS_UNSUPPORTED = { code: 'UNSUPPORTED', message: 'timers need feature level 8; upgrade the cluster' };
+const TIMERS_UNSUPPORTED = {
+  code: 'UNSUPPORTED',
+  message: 'timers need feature level 8; upgrade the cluster',
+};
 /** The same for the field `run_ids`. */
 const IDS_UNSUPPORTED = {
   code: 'UNSUPPORTED',

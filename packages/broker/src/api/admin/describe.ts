@@ -1,5 +1,12 @@
 import { META_SHARD } from '@seriatim/multiraft';
-import { idWindowOf, type PartitionInfo, type ReplicaInfo, TOPIC_SETTINGS, type TopicInfo, topicSettings } from '@seriatim/protocol';
+import {
+  idWindowOf,
+  type PartitionInfo,
+  type ReplicaInfo,
+  TOPIC_SETTINGS,
+  type TopicInfo,
+  topicSettings,
+} from '@seriatim/protocol';
 import type { PartitionView, TopicView } from '../../contracts/cluster.ts';
 import { IDS_LEVEL } from '../../meta/model.ts';
 import { type MemberStatus, type PartitionStatus, partitionStatuses } from '../../partition-calls/status.ts';
