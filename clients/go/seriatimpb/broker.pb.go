@@ -101,6 +101,10 @@ const (
 	RequestType_REQUEST_TYPE_DELETE_GROUP RequestType = 66
 	// It needs feature level 9.
 	RequestType_REQUEST_TYPE_DISCARD_DAMAGED_GROUPS RequestType = 67
+	// It needs feature level 9.
+	RequestType_REQUEST_TYPE_CALL RequestType = 68
+	// It needs feature level 9.
+	RequestType_REQUEST_TYPE_AWAIT_REPLIES RequestType = 69
 )
 
 // Enum value maps for RequestType.
@@ -173,6 +177,8 @@ var (
 		65: "REQUEST_TYPE_LIST_STATES",
 		66: "REQUEST_TYPE_DELETE_GROUP",
 		67: "REQUEST_TYPE_DISCARD_DAMAGED_GROUPS",
+		68: "REQUEST_TYPE_CALL",
+		69: "REQUEST_TYPE_AWAIT_REPLIES",
 	}
 	RequestType_value = map[string]int32{
 		"REQUEST_TYPE_UNSPECIFIED":               0,
@@ -242,6 +248,8 @@ var (
 		"REQUEST_TYPE_LIST_STATES":               65,
 		"REQUEST_TYPE_DELETE_GROUP":              66,
 		"REQUEST_TYPE_DISCARD_DAMAGED_GROUPS":    67,
+		"REQUEST_TYPE_CALL":                      68,
+		"REQUEST_TYPE_AWAIT_REPLIES":             69,
 	}
 )
 
@@ -285,6 +293,9 @@ const (
 	// May or may not be stored; see the partition error that names its index. Repeat the run to find
 	// out.
 	MessageStatus_MESSAGE_STATUS_UNKNOWN MessageStatus = 3
+	// Only for a run with an id: another send with that id has stored it, and the receipt is that
+	// send's. The run has used none of its producer's sequences, and has changed no timer.
+	MessageStatus_MESSAGE_STATUS_REPEAT MessageStatus = 4
 )
 
 // Enum value maps for MessageStatus.
@@ -294,12 +305,14 @@ var (
 		1: "MESSAGE_STATUS_DUPLICATE",
 		2: "MESSAGE_STATUS_NOT_APPLIED",
 		3: "MESSAGE_STATUS_UNKNOWN",
+		4: "MESSAGE_STATUS_REPEAT",
 	}
 	MessageStatus_value = map[string]int32{
 		"MESSAGE_STATUS_STORED":      0,
 		"MESSAGE_STATUS_DUPLICATE":   1,
 		"MESSAGE_STATUS_NOT_APPLIED": 2,
 		"MESSAGE_STATUS_UNKNOWN":     3,
+		"MESSAGE_STATUS_REPEAT":      4,
 	}
 )
 
@@ -1069,7 +1082,10 @@ type CreateTopicRequest struct {
 	// So all partitions get about the same load. 0: groups stay where they are.
 	AutoBalance uint64 `protobuf:"varint,9,opt,name=auto_balance,json=autoBalance,proto3" json:"auto_balance,omitempty"`
 	// 1: timers do not fire. They can still be set and cancelled. 0: they fire when they are due.
-	HoldTimers    uint64 `protobuf:"varint,10,opt,name=hold_timers,json=holdTimers,proto3" json:"hold_timers,omitempty"`
+	HoldTimers uint64 `protobuf:"varint,10,opt,name=hold_timers,json=holdTimers,proto3" json:"hold_timers,omitempty"`
+	// Milliseconds for which the topic remembers the id of a send, and the reply to a call; 0: 10
+	// minutes.
+	IdWindowMs    uint64 `protobuf:"varint,11,opt,name=id_window_ms,json=idWindowMs,proto3" json:"id_window_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1174,6 +1190,13 @@ func (x *CreateTopicRequest) GetHoldTimers() uint64 {
 	return 0
 }
 
+func (x *CreateTopicRequest) GetIdWindowMs() uint64 {
+	if x != nil {
+		return x.IdWindowMs
+	}
+	return 0
+}
+
 type CreateTopicResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Topic *TopicInfo             `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
@@ -1248,7 +1271,9 @@ type TopicInfo struct {
 	// 1: groups move by themselves to balance the load.
 	AutoBalance uint64 `protobuf:"varint,10,opt,name=auto_balance,json=autoBalance,proto3" json:"auto_balance,omitempty"`
 	// 1: timers do not fire.
-	HoldTimers    uint64 `protobuf:"varint,11,opt,name=hold_timers,json=holdTimers,proto3" json:"hold_timers,omitempty"`
+	HoldTimers uint64 `protobuf:"varint,11,opt,name=hold_timers,json=holdTimers,proto3" json:"hold_timers,omitempty"`
+	// Milliseconds for which the topic remembers ids and replies. 0: below feature level 9.
+	IdWindowMs    uint64 `protobuf:"varint,12,opt,name=id_window_ms,json=idWindowMs,proto3" json:"id_window_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1356,6 +1381,13 @@ func (x *TopicInfo) GetAutoBalance() uint64 {
 func (x *TopicInfo) GetHoldTimers() uint64 {
 	if x != nil {
 		return x.HoldTimers
+	}
+	return 0
+}
+
+func (x *TopicInfo) GetIdWindowMs() uint64 {
+	if x != nil {
+		return x.IdWindowMs
 	}
 	return 0
 }
@@ -2345,6 +2377,13 @@ type OrderedProduceRequest struct {
 	// all its messages in this request. A retry repeats them unchanged. Below feature level 8, the
 	// request is refused with UNSUPPORTED.
 	Timers []*TimerChange `protobuf:"bytes,7,rep,name=timers,proto3" json:"timers,omitempty"`
+	// Left out, or one value per run: the run's id, up to 256 bytes; empty: none. An id names one run
+	// of one group for the topic's `id_window_ms`, and for as long as a step for it is outstanding. A
+	// repeat from any process gets MESSAGE_STATUS_REPEAT and the first receipt. Other values under
+	// that id are refused with ID_REUSED, and an id beyond a limit with TOO_MANY_IDS. Ids need no
+	// `producer_id`: give `run_lengths` without `run_sequences` then. Below feature level 9, the
+	// request is refused with UNSUPPORTED.
+	RunIds []string `protobuf:"bytes,8,rep,name=run_ids,json=runIds,proto3" json:"run_ids,omitempty"`
 	// 1 to `request_messages_max`, each with a message group; the order within a group is kept.
 	Messages      []*Message `protobuf:"bytes,15,rep,name=messages,proto3" json:"messages,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2426,6 +2465,13 @@ func (x *OrderedProduceRequest) GetRunExpectedSequences() []uint64 {
 func (x *OrderedProduceRequest) GetTimers() []*TimerChange {
 	if x != nil {
 		return x.Timers
+	}
+	return nil
+}
+
+func (x *OrderedProduceRequest) GetRunIds() []string {
+	if x != nil {
+		return x.RunIds
 	}
 	return nil
 }
@@ -2813,6 +2859,9 @@ type OrderedProduceResponse struct {
 	Sequences []uint64 `protobuf:"varint,8,rep,packed,name=sequences,proto3" json:"sequences,omitempty"`
 	// One for each of the request's `timers`, in their order; empty if all are unknown.
 	CancelResults []CancelResult `protobuf:"varint,9,rep,packed,name=cancel_results,json=cancelResults,proto3,enum=seriatim.v1.CancelResult" json:"cancel_results,omitempty"`
+	// One for each message: the route epoch that its sequence belongs to; 0 where not stored, or not
+	// known. Empty below feature level 9.
+	RouteEpochs   []uint64 `protobuf:"varint,10,rep,packed,name=route_epochs,json=routeEpochs,proto3" json:"route_epochs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2906,6 +2955,13 @@ func (x *OrderedProduceResponse) GetSequences() []uint64 {
 func (x *OrderedProduceResponse) GetCancelResults() []CancelResult {
 	if x != nil {
 		return x.CancelResults
+	}
+	return nil
+}
+
+func (x *OrderedProduceResponse) GetRouteEpochs() []uint64 {
+	if x != nil {
+		return x.RouteEpochs
 	}
 	return nil
 }
@@ -3622,6 +3678,9 @@ type FetchResponse struct {
 	// this response, because they are not stored any more. After a start at an offset, at a time or
 	// at the end, the stream counts from its first message on.
 	RemovedMessages uint64 `protobuf:"varint,12,opt,name=removed_messages,json=removedMessages,proto3" json:"removed_messages,omitempty"`
+	// Only with `follow_group`, in a response without messages: a read after this sequence and
+	// `route_epoch` continues here. 0: the stream is at the group's beginning, or does not know.
+	PassedSequence uint64 `protobuf:"varint,13,opt,name=passed_sequence,json=passedSequence,proto3" json:"passed_sequence,omitempty"`
 	// As their producers sent them, byte for byte.
 	Messages      []*Message `protobuf:"bytes,15,rep,name=messages,proto3" json:"messages,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3738,6 +3797,13 @@ func (x *FetchResponse) GetGroupRouteEpoch() uint64 {
 func (x *FetchResponse) GetRemovedMessages() uint64 {
 	if x != nil {
 		return x.RemovedMessages
+	}
+	return 0
+}
+
+func (x *FetchResponse) GetPassedSequence() uint64 {
+	if x != nil {
+		return x.PassedSequence
 	}
 	return 0
 }
@@ -4869,7 +4935,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\vReplicaInfo\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x16\n" +
 	"\x06behind\x18\x02 \x01(\x04R\x06behind\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"\xe5\x02\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"\x87\x03\n" +
 	"\x12CreateTopicRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n" +
 	"\n" +
@@ -4886,10 +4952,12 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\fauto_balance\x18\t \x01(\x04R\vautoBalance\x12\x1f\n" +
 	"\vhold_timers\x18\n" +
 	" \x01(\x04R\n" +
-	"holdTimers\"W\n" +
+	"holdTimers\x12 \n" +
+	"\fid_window_ms\x18\v \x01(\x04R\n" +
+	"idWindowMs\"W\n" +
 	"\x13CreateTopicResponse\x12,\n" +
 	"\x05topic\x18\x01 \x01(\v2\x16.seriatim.v1.TopicInfoR\x05topic\x12\x12\n" +
-	"\x04hint\x18\x02 \x01(\tR\x04hint\"\xec\x02\n" +
+	"\x04hint\x18\x02 \x01(\tR\x04hint\"\x8e\x03\n" +
 	"\tTopicInfo\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\x12\x1e\n" +
@@ -4907,7 +4975,9 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\fauto_balance\x18\n" +
 	" \x01(\x04R\vautoBalance\x12\x1f\n" +
 	"\vhold_timers\x18\v \x01(\x04R\n" +
-	"holdTimers\"\x13\n" +
+	"holdTimers\x12 \n" +
+	"\fid_window_ms\x18\f \x01(\x04R\n" +
+	"idWindowMs\"\x13\n" +
 	"\x11ListTopicsRequest\"D\n" +
 	"\x12ListTopicsResponse\x12.\n" +
 	"\x06topics\x18\x01 \x03(\v2\x16.seriatim.v1.TopicInfoR\x06topics\"*\n" +
@@ -4969,7 +5039,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"partitions\x126\n" +
 	"\x17last_producer_sequences\x18\x05 \x03(\x04R\x15lastProducerSequences\x120\n" +
 	"\x14last_group_sequences\x18\x06 \x03(\x04R\x12lastGroupSequences\x12\x16\n" +
-	"\x06opened\x18\a \x01(\bR\x06opened\"\xd5\x02\n" +
+	"\x06opened\x18\a \x01(\bR\x06opened\"\xee\x02\n" +
 	"\x15OrderedProduceRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1f\n" +
 	"\vproducer_id\x18\x02 \x01(\x04R\n" +
@@ -4979,7 +5049,8 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"runLengths\x12#\n" +
 	"\rrun_sequences\x18\x05 \x03(\x04R\frunSequences\x124\n" +
 	"\x16run_expected_sequences\x18\x06 \x03(\x04R\x14runExpectedSequences\x120\n" +
-	"\x06timers\x18\a \x03(\v2\x18.seriatim.v1.TimerChangeR\x06timers\x120\n" +
+	"\x06timers\x18\a \x03(\v2\x18.seriatim.v1.TimerChangeR\x06timers\x12\x17\n" +
+	"\arun_ids\x18\b \x03(\tR\x06runIds\x120\n" +
 	"\bmessages\x18\x0f \x03(\v2\x14.seriatim.v1.MessageR\bmessages\"U\n" +
 	"\x11ListTimersRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +
@@ -5002,7 +5073,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12\x12\n" +
 	"\x04name\x18\x03 \x01(\tR\x04name\"3\n" +
 	"\x13CancelTimerResponse\x12\x1c\n" +
-	"\tcancelled\x18\x01 \x01(\bR\tcancelled\"\xdb\x03\n" +
+	"\tcancelled\x18\x01 \x01(\bR\tcancelled\"\xfe\x03\n" +
 	"\x16OrderedProduceResponse\x12O\n" +
 	"\x13partition_responses\x18\x01 \x03(\v2\x1e.seriatim.v1.PartitionResponseR\x12partitionResponses\x12F\n" +
 	"\x10partition_errors\x18\x02 \x03(\v2\x1b.seriatim.v1.PartitionErrorR\x0fpartitionErrors\x12%\n" +
@@ -5014,7 +5085,9 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"partitions\x12\x18\n" +
 	"\aoffsets\x18\a \x03(\x04R\aoffsets\x12\x1c\n" +
 	"\tsequences\x18\b \x03(\x04R\tsequences\x12@\n" +
-	"\x0ecancel_results\x18\t \x03(\x0e2\x19.seriatim.v1.CancelResultR\rcancelResults\"\x85\x01\n" +
+	"\x0ecancel_results\x18\t \x03(\x0e2\x19.seriatim.v1.CancelResultR\rcancelResults\x12!\n" +
+	"\froute_epochs\x18\n" +
+	" \x03(\x04R\vrouteEpochs\"\x85\x01\n" +
 	"\x12OrderedProduceCall\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12\x1d\n" +
 	"\n" +
@@ -5072,7 +5145,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\atime_ms\x18\n" +
 	" \x01(\x04R\x06timeMs\x12%\n" +
 	"\x0eafter_sequence\x18\v \x01(\x04R\rafterSequence\x12#\n" +
-	"\rlast_messages\x18\f \x01(\x04R\flastMessages\"\x85\x04\n" +
+	"\rlast_messages\x18\f \x01(\x04R\flastMessages\"\xae\x04\n" +
 	"\rFetchResponse\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x1f\n" +
 	"\vbase_offset\x18\x02 \x01(\x04R\n" +
@@ -5090,7 +5163,8 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x0fgroup_partition\x18\n" +
 	" \x01(\rR\x0egroupPartition\x12*\n" +
 	"\x11group_route_epoch\x18\v \x01(\x04R\x0fgroupRouteEpoch\x12)\n" +
-	"\x10removed_messages\x18\f \x01(\x04R\x0fremovedMessages\x120\n" +
+	"\x10removed_messages\x18\f \x01(\x04R\x0fremovedMessages\x12'\n" +
+	"\x0fpassed_sequence\x18\r \x01(\x04R\x0epassedSequence\x120\n" +
 	"\bmessages\x18\x0f \x03(\v2\x14.seriatim.v1.MessageR\bmessages\"=\n" +
 	"\x0fGetRouteRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +
@@ -5169,7 +5243,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x05total\x18\a \x01(\x04R\x05total\x12\x1b\n" +
 	"\twaits_for\x18\b \x03(\tR\bwaitsFor\"@\n" +
 	"\x12ListRoutesResponse\x12*\n" +
-	"\x06routes\x18\x01 \x03(\v2\x12.seriatim.v1.RouteR\x06routes*\x8a\x11\n" +
+	"\x06routes\x18\x01 \x03(\v2\x12.seriatim.v1.RouteR\x06routes*\xc1\x11\n" +
 	"\vRequestType\x12\x1c\n" +
 	"\x18REQUEST_TYPE_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14REQUEST_TYPE_PRODUCE\x10\x01\x12\x16\n" +
@@ -5238,12 +5312,15 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x1aREQUEST_TYPE_DISCARD_EMITS\x10?\x12\x1c\n" +
 	"\x18REQUEST_TYPE_LIST_STATES\x10A\x12\x1d\n" +
 	"\x19REQUEST_TYPE_DELETE_GROUP\x10B\x12'\n" +
-	"#REQUEST_TYPE_DISCARD_DAMAGED_GROUPS\x10C*\x84\x01\n" +
+	"#REQUEST_TYPE_DISCARD_DAMAGED_GROUPS\x10C\x12\x15\n" +
+	"\x11REQUEST_TYPE_CALL\x10D\x12\x1e\n" +
+	"\x1aREQUEST_TYPE_AWAIT_REPLIES\x10E*\x9f\x01\n" +
 	"\rMessageStatus\x12\x19\n" +
 	"\x15MESSAGE_STATUS_STORED\x10\x00\x12\x1c\n" +
 	"\x18MESSAGE_STATUS_DUPLICATE\x10\x01\x12\x1e\n" +
 	"\x1aMESSAGE_STATUS_NOT_APPLIED\x10\x02\x12\x1a\n" +
-	"\x16MESSAGE_STATUS_UNKNOWN\x10\x03*e\n" +
+	"\x16MESSAGE_STATUS_UNKNOWN\x10\x03\x12\x19\n" +
+	"\x15MESSAGE_STATUS_REPEAT\x10\x04*e\n" +
 	"\fCancelResult\x12\x19\n" +
 	"\x15CANCEL_RESULT_UNKNOWN\x10\x00\x12\x1b\n" +
 	"\x17CANCEL_RESULT_CANCELLED\x10\x01\x12\x1d\n" +

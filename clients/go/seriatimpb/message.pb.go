@@ -382,7 +382,10 @@ type Effects struct {
 	// Changes of the own group's timers; `group` and `timers_only` are ignored. Each subscription
 	// has its own names, but a change also removes a producer's timer of that name. A message has up
 	// to 2 KiB. The timers count for the limits of their group; below feature level 9, for 32.
-	Timers        []*TimerChange `protobuf:"bytes,4,rep,name=timers,proto3" json:"timers,omitempty"`
+	Timers []*TimerChange `protobuf:"bytes,4,rep,name=timers,proto3" json:"timers,omitempty"`
+	// The answers for callers, at most one for each message of the step. They count for the 2 MiB.
+	// Send them only if the delivery or the task has `can_reply`, as from feature level 9 on.
+	Replies       []*Reply `protobuf:"bytes,5,rep,name=replies,proto3" json:"replies,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -445,6 +448,67 @@ func (x *Effects) GetTimers() []*TimerChange {
 	return nil
 }
 
+func (x *Effects) GetReplies() []*Reply {
+	if x != nil {
+		return x.Replies
+	}
+	return nil
+}
+
+type Reply struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The sequence of the message that it answers; 0: the step's last message.
+	Sequence uint64 `protobuf:"varint,1,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	// Up to 64 KiB. It may be empty.
+	Value         []byte `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Reply) Reset() {
+	*x = Reply{}
+	mi := &file_seriatim_v1_message_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Reply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Reply) ProtoMessage() {}
+
+func (x *Reply) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_message_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Reply.ProtoReflect.Descriptor instead.
+func (*Reply) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_message_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Reply) GetSequence() uint64 {
+	if x != nil {
+		return x.Sequence
+	}
+	return 0
+}
+
+func (x *Reply) GetValue() []byte {
+	if x != nil {
+		return x.Value
+	}
+	return nil
+}
+
 type Emit struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// One of the subscription's `emits_to`.
@@ -457,7 +521,7 @@ type Emit struct {
 
 func (x *Emit) Reset() {
 	*x = Emit{}
-	mi := &file_seriatim_v1_message_proto_msgTypes[5]
+	mi := &file_seriatim_v1_message_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -469,7 +533,7 @@ func (x *Emit) String() string {
 func (*Emit) ProtoMessage() {}
 
 func (x *Emit) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_message_proto_msgTypes[5]
+	mi := &file_seriatim_v1_message_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -482,7 +546,7 @@ func (x *Emit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Emit.ProtoReflect.Descriptor instead.
 func (*Emit) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_message_proto_rawDescGZIP(), []int{5}
+	return file_seriatim_v1_message_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Emit) GetTopic() string {
@@ -527,12 +591,16 @@ const file_seriatim_v1_message_proto_rawDesc = "" +
 	"\x06cancel\x18\x05 \x01(\bR\x06cancel\x12\x1f\n" +
 	"\vtimers_only\x18\x06 \x01(\bR\n" +
 	"timersOnly\x12.\n" +
-	"\amessage\x18\x0f \x01(\v2\x14.seriatim.v1.MessageR\amessage\"\x9d\x01\n" +
+	"\amessage\x18\x0f \x01(\v2\x14.seriatim.v1.MessageR\amessage\"\xcb\x01\n" +
 	"\aEffects\x12\x14\n" +
 	"\x05state\x18\x01 \x01(\fR\x05state\x12!\n" +
 	"\fclears_state\x18\x02 \x01(\bR\vclearsState\x12'\n" +
 	"\x05emits\x18\x03 \x03(\v2\x11.seriatim.v1.EmitR\x05emits\x120\n" +
-	"\x06timers\x18\x04 \x03(\v2\x18.seriatim.v1.TimerChangeR\x06timers\"L\n" +
+	"\x06timers\x18\x04 \x03(\v2\x18.seriatim.v1.TimerChangeR\x06timers\x12,\n" +
+	"\areplies\x18\x05 \x03(\v2\x12.seriatim.v1.ReplyR\areplies\"9\n" +
+	"\x05Reply\x12\x1a\n" +
+	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value\"L\n" +
 	"\x04Emit\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12.\n" +
 	"\amessage\x18\x0f \x01(\v2\x14.seriatim.v1.MessageR\amessageB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
@@ -549,26 +617,28 @@ func file_seriatim_v1_message_proto_rawDescGZIP() []byte {
 	return file_seriatim_v1_message_proto_rawDescData
 }
 
-var file_seriatim_v1_message_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_seriatim_v1_message_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
 var file_seriatim_v1_message_proto_goTypes = []any{
 	(*Message)(nil),      // 0: seriatim.v1.Message
 	(*Header)(nil),       // 1: seriatim.v1.Header
 	(*PendingTimer)(nil), // 2: seriatim.v1.PendingTimer
 	(*TimerChange)(nil),  // 3: seriatim.v1.TimerChange
 	(*Effects)(nil),      // 4: seriatim.v1.Effects
-	(*Emit)(nil),         // 5: seriatim.v1.Emit
+	(*Reply)(nil),        // 5: seriatim.v1.Reply
+	(*Emit)(nil),         // 6: seriatim.v1.Emit
 }
 var file_seriatim_v1_message_proto_depIdxs = []int32{
 	1, // 0: seriatim.v1.Message.headers:type_name -> seriatim.v1.Header
 	0, // 1: seriatim.v1.TimerChange.message:type_name -> seriatim.v1.Message
-	5, // 2: seriatim.v1.Effects.emits:type_name -> seriatim.v1.Emit
+	6, // 2: seriatim.v1.Effects.emits:type_name -> seriatim.v1.Emit
 	3, // 3: seriatim.v1.Effects.timers:type_name -> seriatim.v1.TimerChange
-	0, // 4: seriatim.v1.Emit.message:type_name -> seriatim.v1.Message
-	5, // [5:5] is the sub-list for method output_type
-	5, // [5:5] is the sub-list for method input_type
-	5, // [5:5] is the sub-list for extension type_name
-	5, // [5:5] is the sub-list for extension extendee
-	0, // [0:5] is the sub-list for field type_name
+	5, // 4: seriatim.v1.Effects.replies:type_name -> seriatim.v1.Reply
+	0, // 5: seriatim.v1.Emit.message:type_name -> seriatim.v1.Message
+	6, // [6:6] is the sub-list for method output_type
+	6, // [6:6] is the sub-list for method input_type
+	6, // [6:6] is the sub-list for extension type_name
+	6, // [6:6] is the sub-list for extension extendee
+	0, // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_seriatim_v1_message_proto_init() }
@@ -582,7 +652,7 @@ func file_seriatim_v1_message_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_seriatim_v1_message_proto_rawDesc), len(file_seriatim_v1_message_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   6,
+			NumMessages:   7,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1104,7 +1104,10 @@ type ConsumeResponse struct {
 	// for `credit_bytes`.
 	States [][]byte `protobuf:"bytes,20,rep,name=states,proto3" json:"states,omitempty"`
 	// On a stream with `steps`: who knows which timers are stale. It holds for the response's runs.
-	TimerKeeping  TimerKeeping `protobuf:"varint,21,opt,name=timer_keeping,json=timerKeeping,proto3,enum=seriatim.v1.TimerKeeping" json:"timer_keeping,omitempty"`
+	TimerKeeping TimerKeeping `protobuf:"varint,21,opt,name=timer_keeping,json=timerKeeping,proto3,enum=seriatim.v1.TimerKeeping" json:"timer_keeping,omitempty"`
+	// On a stream with `steps`: the steps of the response's runs may have `Effects.replies`. Without
+	// it, leave the replies out: nobody can wait for one, and an older node would end the stream.
+	CanReply      bool `protobuf:"varint,22,opt,name=can_reply,json=canReply,proto3" json:"can_reply,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1284,6 +1287,13 @@ func (x *ConsumeResponse) GetTimerKeeping() TimerKeeping {
 		return x.TimerKeeping
 	}
 	return TimerKeeping_TIMER_KEEPING_CONSUMER
+}
+
+func (x *ConsumeResponse) GetCanReply() bool {
+	if x != nil {
+		return x.CanReply
+	}
+	return false
 }
 
 type ConsumeEvent struct {
@@ -4897,6 +4907,418 @@ func (x *GroupSteps) GetStuckSend() *UnsentMessages {
 	return nil
 }
 
+type CallRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Topic string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	// The subscription.
+	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// Up to 256 bytes; see `OrderedProduceRequest.run_ids`. Empty: the node makes one up, so a
+	// repeat of this request is a new call.
+	Id string `protobuf:"bytes,3,opt,name=id,proto3" json:"id,omitempty"`
+	// How long to wait for the reply in milliseconds, at most 60,000; 0: 30,000.
+	TimeoutMs uint32 `protobuf:"varint,4,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
+	// It must have a `message_group`.
+	Message       *Message `protobuf:"bytes,15,opt,name=message,proto3" json:"message,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CallRequest) Reset() {
+	*x = CallRequest{}
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[47]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallRequest) ProtoMessage() {}
+
+func (x *CallRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[47]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallRequest.ProtoReflect.Descriptor instead.
+func (*CallRequest) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{47}
+}
+
+func (x *CallRequest) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *CallRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *CallRequest) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *CallRequest) GetTimeoutMs() uint32 {
+	if x != nil {
+		return x.TimeoutMs
+	}
+	return 0
+}
+
+func (x *CallRequest) GetMessage() *Message {
+	if x != nil {
+		return x.Message
+	}
+	return nil
+}
+
+type CallResponse struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Receipt *CallReceipt           `protobuf:"bytes,1,opt,name=receipt,proto3" json:"receipt,omitempty"`
+	// An earlier call with this id has stored the message.
+	Duplicate     bool        `protobuf:"varint,2,opt,name=duplicate,proto3" json:"duplicate,omitempty"`
+	Answer        *CallAnswer `protobuf:"bytes,3,opt,name=answer,proto3" json:"answer,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CallResponse) Reset() {
+	*x = CallResponse{}
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[48]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallResponse) ProtoMessage() {}
+
+func (x *CallResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[48]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallResponse.ProtoReflect.Descriptor instead.
+func (*CallResponse) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{48}
+}
+
+func (x *CallResponse) GetReceipt() *CallReceipt {
+	if x != nil {
+		return x.Receipt
+	}
+	return nil
+}
+
+func (x *CallResponse) GetDuplicate() bool {
+	if x != nil {
+		return x.Duplicate
+	}
+	return false
+}
+
+func (x *CallResponse) GetAnswer() *CallAnswer {
+	if x != nil {
+		return x.Answer
+	}
+	return nil
+}
+
+// Where a message is stored.
+type CallReceipt struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Group         string                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
+	Partition     uint32                 `protobuf:"varint,2,opt,name=partition,proto3" json:"partition,omitempty"`
+	Offset        uint64                 `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`
+	Sequence      uint64                 `protobuf:"varint,4,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	RouteEpoch    uint64                 `protobuf:"varint,5,opt,name=route_epoch,json=routeEpoch,proto3" json:"route_epoch,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CallReceipt) Reset() {
+	*x = CallReceipt{}
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[49]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallReceipt) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallReceipt) ProtoMessage() {}
+
+func (x *CallReceipt) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[49]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallReceipt.ProtoReflect.Descriptor instead.
+func (*CallReceipt) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{49}
+}
+
+func (x *CallReceipt) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *CallReceipt) GetPartition() uint32 {
+	if x != nil {
+		return x.Partition
+	}
+	return 0
+}
+
+func (x *CallReceipt) GetOffset() uint64 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
+}
+
+func (x *CallReceipt) GetSequence() uint64 {
+	if x != nil {
+		return x.Sequence
+	}
+	return 0
+}
+
+func (x *CallReceipt) GetRouteEpoch() uint64 {
+	if x != nil {
+		return x.RouteEpoch
+	}
+	return 0
+}
+
+// The reply to a stored message, or the reason why there is none.
+type CallAnswer struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Valid if `code` is empty.
+	Reply []byte `protobuf:"bytes,1,opt,name=reply,proto3" json:"reply,omitempty"`
+	// GROUP_BLOCKED: the group is parked or paused. DEADLINE: the time is over. In both cases, the
+	// message will still be handled, and AwaitReplies can wait again. NO_REPLY: the message is
+	// settled, and has no reply. UNKNOWN_SUBSCRIPTION, UNKNOWN_TOPIC: it was deleted, so no reply will
+	// come. Any other code: the node could not find out.
+	Code string `protobuf:"bytes,2,opt,name=code,proto3" json:"code,omitempty"`
+	// With `code`: why, for people.
+	Message       string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CallAnswer) Reset() {
+	*x = CallAnswer{}
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[50]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallAnswer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallAnswer) ProtoMessage() {}
+
+func (x *CallAnswer) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[50]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallAnswer.ProtoReflect.Descriptor instead.
+func (*CallAnswer) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{50}
+}
+
+func (x *CallAnswer) GetReply() []byte {
+	if x != nil {
+		return x.Reply
+	}
+	return nil
+}
+
+func (x *CallAnswer) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *CallAnswer) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+type AwaitRepliesRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Topic string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	// The subscription.
+	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// Up to 1,024. A request with none checks what a call needs before its message is sent: the right
+	// `read`, the feature level, and a subscription with steps whose start is stored (else
+	// SUBSCRIPTION_NOT_READY). Its stream has no response.
+	Receipts []*CallReceipt `protobuf:"bytes,3,rep,name=receipts,proto3" json:"receipts,omitempty"`
+	// As in CallRequest.
+	TimeoutMs     uint32 `protobuf:"varint,4,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AwaitRepliesRequest) Reset() {
+	*x = AwaitRepliesRequest{}
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[51]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AwaitRepliesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AwaitRepliesRequest) ProtoMessage() {}
+
+func (x *AwaitRepliesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[51]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AwaitRepliesRequest.ProtoReflect.Descriptor instead.
+func (*AwaitRepliesRequest) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{51}
+}
+
+func (x *AwaitRepliesRequest) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *AwaitRepliesRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *AwaitRepliesRequest) GetReceipts() []*CallReceipt {
+	if x != nil {
+		return x.Receipts
+	}
+	return nil
+}
+
+func (x *AwaitRepliesRequest) GetTimeoutMs() uint32 {
+	if x != nil {
+		return x.TimeoutMs
+	}
+	return 0
+}
+
+type AwaitRepliesResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Parallel to `answers`: the place of each one's receipt in the request, from 0.
+	Places        []uint32      `protobuf:"varint,1,rep,packed,name=places,proto3" json:"places,omitempty"`
+	Answers       []*CallAnswer `protobuf:"bytes,2,rep,name=answers,proto3" json:"answers,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AwaitRepliesResponse) Reset() {
+	*x = AwaitRepliesResponse{}
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[52]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AwaitRepliesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AwaitRepliesResponse) ProtoMessage() {}
+
+func (x *AwaitRepliesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[52]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AwaitRepliesResponse.ProtoReflect.Descriptor instead.
+func (*AwaitRepliesResponse) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{52}
+}
+
+func (x *AwaitRepliesResponse) GetPlaces() []uint32 {
+	if x != nil {
+		return x.Places
+	}
+	return nil
+}
+
+func (x *AwaitRepliesResponse) GetAnswers() []*CallAnswer {
+	if x != nil {
+		return x.Answers
+	}
+	return nil
+}
+
 type GetStateRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Topic string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
@@ -4909,7 +5331,7 @@ type GetStateRequest struct {
 
 func (x *GetStateRequest) Reset() {
 	*x = GetStateRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[47]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4921,7 +5343,7 @@ func (x *GetStateRequest) String() string {
 func (*GetStateRequest) ProtoMessage() {}
 
 func (x *GetStateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[47]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4934,7 +5356,7 @@ func (x *GetStateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStateRequest.ProtoReflect.Descriptor instead.
 func (*GetStateRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{47}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *GetStateRequest) GetTopic() string {
@@ -4968,7 +5390,7 @@ type GetStateResponse struct {
 
 func (x *GetStateResponse) Reset() {
 	*x = GetStateResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[48]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4980,7 +5402,7 @@ func (x *GetStateResponse) String() string {
 func (*GetStateResponse) ProtoMessage() {}
 
 func (x *GetStateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[48]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4993,7 +5415,7 @@ func (x *GetStateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStateResponse.ProtoReflect.Descriptor instead.
 func (*GetStateResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{48}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *GetStateResponse) GetState() []byte {
@@ -5020,7 +5442,7 @@ type ListStatesRequest struct {
 
 func (x *ListStatesRequest) Reset() {
 	*x = ListStatesRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[49]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5032,7 +5454,7 @@ func (x *ListStatesRequest) String() string {
 func (*ListStatesRequest) ProtoMessage() {}
 
 func (x *ListStatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[49]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5045,7 +5467,7 @@ func (x *ListStatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListStatesRequest.ProtoReflect.Descriptor instead.
 func (*ListStatesRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{49}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ListStatesRequest) GetTopic() string {
@@ -5094,7 +5516,7 @@ type ListStatesResponse struct {
 
 func (x *ListStatesResponse) Reset() {
 	*x = ListStatesResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[50]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5106,7 +5528,7 @@ func (x *ListStatesResponse) String() string {
 func (*ListStatesResponse) ProtoMessage() {}
 
 func (x *ListStatesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[50]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5119,7 +5541,7 @@ func (x *ListStatesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListStatesResponse.ProtoReflect.Descriptor instead.
 func (*ListStatesResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{50}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ListStatesResponse) GetStates() []*ListedState {
@@ -5149,7 +5571,7 @@ type ListedState struct {
 
 func (x *ListedState) Reset() {
 	*x = ListedState{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[51]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5161,7 +5583,7 @@ func (x *ListedState) String() string {
 func (*ListedState) ProtoMessage() {}
 
 func (x *ListedState) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[51]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5174,7 +5596,7 @@ func (x *ListedState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListedState.ProtoReflect.Descriptor instead.
 func (*ListedState) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{51}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ListedState) GetGroup() string {
@@ -5217,7 +5639,7 @@ type SetStateRequest struct {
 
 func (x *SetStateRequest) Reset() {
 	*x = SetStateRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[52]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5229,7 +5651,7 @@ func (x *SetStateRequest) String() string {
 func (*SetStateRequest) ProtoMessage() {}
 
 func (x *SetStateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[52]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5242,7 +5664,7 @@ func (x *SetStateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetStateRequest.ProtoReflect.Descriptor instead.
 func (*SetStateRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{52}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *SetStateRequest) GetTopic() string {
@@ -5302,7 +5724,7 @@ type SetStateResponse struct {
 
 func (x *SetStateResponse) Reset() {
 	*x = SetStateResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[53]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5314,7 +5736,7 @@ func (x *SetStateResponse) String() string {
 func (*SetStateResponse) ProtoMessage() {}
 
 func (x *SetStateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[53]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5327,7 +5749,7 @@ func (x *SetStateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetStateResponse.ProtoReflect.Descriptor instead.
 func (*SetStateResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{53}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{59}
 }
 
 var File_seriatim_v1_subscription_proto protoreflect.FileDescriptor
@@ -5379,7 +5801,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x12group_messages_max\x18\x10 \x01(\rR\x10groupMessagesMax\x12\x12\n" +
 	"\x04node\x18\x11 \x01(\rR\x04node\x12/\n" +
 	"\x13unlisted_partitions\x18\x12 \x03(\rR\x12unlistedPartitions\x12\x14\n" +
-	"\x05steps\x18\x13 \x01(\bR\x05steps\"\xb6\x06\n" +
+	"\x05steps\x18\x13 \x01(\bR\x05steps\"\xd3\x06\n" +
 	"\x0fConsumeResponse\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x1f\n" +
 	"\vrun_lengths\x18\x02 \x03(\rR\n" +
@@ -5409,7 +5831,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\n" +
 	"state_runs\x18\x13 \x03(\rR\tstateRuns\x12\x16\n" +
 	"\x06states\x18\x14 \x03(\fR\x06states\x12>\n" +
-	"\rtimer_keeping\x18\x15 \x01(\x0e2\x19.seriatim.v1.TimerKeepingR\ftimerKeeping\"\xc7\x04\n" +
+	"\rtimer_keeping\x18\x15 \x01(\x0e2\x19.seriatim.v1.TimerKeepingR\ftimerKeeping\x12\x1b\n" +
+	"\tcan_reply\x18\x16 \x01(\bR\bcanReply\"\xc7\x04\n" +
 	"\fConsumeEvent\x121\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1d.seriatim.v1.ConsumeEventKindR\x04kind\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\rR\tpartition\x12\x14\n" +
@@ -5720,7 +6143,39 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\n" +
 	"blocked_by\x18\x04 \x01(\v2\x1b.seriatim.v1.UnsentMessagesR\tblockedBy\x12:\n" +
 	"\n" +
-	"stuck_send\x18\x05 \x01(\v2\x1b.seriatim.v1.UnsentMessagesR\tstuckSend\"Q\n" +
+	"stuck_send\x18\x05 \x01(\v2\x1b.seriatim.v1.UnsentMessagesR\tstuckSend\"\x96\x01\n" +
+	"\vCallRequest\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x0e\n" +
+	"\x02id\x18\x03 \x01(\tR\x02id\x12\x1d\n" +
+	"\n" +
+	"timeout_ms\x18\x04 \x01(\rR\ttimeoutMs\x12.\n" +
+	"\amessage\x18\x0f \x01(\v2\x14.seriatim.v1.MessageR\amessage\"\x91\x01\n" +
+	"\fCallResponse\x122\n" +
+	"\areceipt\x18\x01 \x01(\v2\x18.seriatim.v1.CallReceiptR\areceipt\x12\x1c\n" +
+	"\tduplicate\x18\x02 \x01(\bR\tduplicate\x12/\n" +
+	"\x06answer\x18\x03 \x01(\v2\x17.seriatim.v1.CallAnswerR\x06answer\"\x96\x01\n" +
+	"\vCallReceipt\x12\x14\n" +
+	"\x05group\x18\x01 \x01(\tR\x05group\x12\x1c\n" +
+	"\tpartition\x18\x02 \x01(\rR\tpartition\x12\x16\n" +
+	"\x06offset\x18\x03 \x01(\x04R\x06offset\x12\x1a\n" +
+	"\bsequence\x18\x04 \x01(\x04R\bsequence\x12\x1f\n" +
+	"\vroute_epoch\x18\x05 \x01(\x04R\n" +
+	"routeEpoch\"P\n" +
+	"\n" +
+	"CallAnswer\x12\x14\n" +
+	"\x05reply\x18\x01 \x01(\fR\x05reply\x12\x12\n" +
+	"\x04code\x18\x02 \x01(\tR\x04code\x12\x18\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage\"\x94\x01\n" +
+	"\x13AwaitRepliesRequest\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x124\n" +
+	"\breceipts\x18\x03 \x03(\v2\x18.seriatim.v1.CallReceiptR\breceipts\x12\x1d\n" +
+	"\n" +
+	"timeout_ms\x18\x04 \x01(\rR\ttimeoutMs\"a\n" +
+	"\x14AwaitRepliesResponse\x12\x16\n" +
+	"\x06places\x18\x01 \x03(\rR\x06places\x121\n" +
+	"\aanswers\x18\x02 \x03(\v2\x17.seriatim.v1.CallAnswerR\aanswers\"Q\n" +
 	"\x0fGetStateRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -5807,7 +6262,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\vStateChoice\x12\x1c\n" +
 	"\x18STATE_CHOICE_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11STATE_CHOICE_KEEP\x10\x01\x12\x16\n" +
-	"\x12STATE_CHOICE_CLEAR\x10\x022\xfa\r\n" +
+	"\x12STATE_CHOICE_CLEAR\x10\x022\x8e\x0f\n" +
 	"\rSubscriptions\x12H\n" +
 	"\aConsume\x12\x1b.seriatim.v1.ConsumeRequest\x1a\x1c.seriatim.v1.ConsumeResponse(\x010\x01\x12e\n" +
 	"\x12CreateSubscription\x12&.seriatim.v1.CreateSubscriptionRequest\x1a'.seriatim.v1.CreateSubscriptionResponse\x12b\n" +
@@ -5828,7 +6283,9 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\bGetState\x12\x1c.seriatim.v1.GetStateRequest\x1a\x1d.seriatim.v1.GetStateResponse\x12M\n" +
 	"\n" +
 	"ListStates\x12\x1e.seriatim.v1.ListStatesRequest\x1a\x1f.seriatim.v1.ListStatesResponse\x12G\n" +
-	"\bSetState\x12\x1c.seriatim.v1.SetStateRequest\x1a\x1d.seriatim.v1.SetStateResponseB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
+	"\bSetState\x12\x1c.seriatim.v1.SetStateRequest\x1a\x1d.seriatim.v1.SetStateResponse\x12;\n" +
+	"\x04Call\x12\x18.seriatim.v1.CallRequest\x1a\x19.seriatim.v1.CallResponse\x12U\n" +
+	"\fAwaitReplies\x12 .seriatim.v1.AwaitRepliesRequest\x1a!.seriatim.v1.AwaitRepliesResponse0\x01B\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
 
 var (
 	file_seriatim_v1_subscription_proto_rawDescOnce sync.Once
@@ -5843,7 +6300,7 @@ func file_seriatim_v1_subscription_proto_rawDescGZIP() []byte {
 }
 
 var file_seriatim_v1_subscription_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_seriatim_v1_subscription_proto_msgTypes = make([]protoimpl.MessageInfo, 54)
+var file_seriatim_v1_subscription_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
 var file_seriatim_v1_subscription_proto_goTypes = []any{
 	(SettlementKind)(0),                     // 0: seriatim.v1.SettlementKind
 	(TimerKeeping)(0),                       // 1: seriatim.v1.TimerKeeping
@@ -5901,23 +6358,29 @@ var file_seriatim_v1_subscription_proto_goTypes = []any{
 	(*StoredTimer)(nil),                     // 53: seriatim.v1.StoredTimer
 	(*UnsentMessages)(nil),                  // 54: seriatim.v1.UnsentMessages
 	(*GroupSteps)(nil),                      // 55: seriatim.v1.GroupSteps
-	(*GetStateRequest)(nil),                 // 56: seriatim.v1.GetStateRequest
-	(*GetStateResponse)(nil),                // 57: seriatim.v1.GetStateResponse
-	(*ListStatesRequest)(nil),               // 58: seriatim.v1.ListStatesRequest
-	(*ListStatesResponse)(nil),              // 59: seriatim.v1.ListStatesResponse
-	(*ListedState)(nil),                     // 60: seriatim.v1.ListedState
-	(*SetStateRequest)(nil),                 // 61: seriatim.v1.SetStateRequest
-	(*SetStateResponse)(nil),                // 62: seriatim.v1.SetStateResponse
-	(*Message)(nil),                         // 63: seriatim.v1.Message
-	(*PendingTimer)(nil),                    // 64: seriatim.v1.PendingTimer
-	(*Effects)(nil),                         // 65: seriatim.v1.Effects
+	(*CallRequest)(nil),                     // 56: seriatim.v1.CallRequest
+	(*CallResponse)(nil),                    // 57: seriatim.v1.CallResponse
+	(*CallReceipt)(nil),                     // 58: seriatim.v1.CallReceipt
+	(*CallAnswer)(nil),                      // 59: seriatim.v1.CallAnswer
+	(*AwaitRepliesRequest)(nil),             // 60: seriatim.v1.AwaitRepliesRequest
+	(*AwaitRepliesResponse)(nil),            // 61: seriatim.v1.AwaitRepliesResponse
+	(*GetStateRequest)(nil),                 // 62: seriatim.v1.GetStateRequest
+	(*GetStateResponse)(nil),                // 63: seriatim.v1.GetStateResponse
+	(*ListStatesRequest)(nil),               // 64: seriatim.v1.ListStatesRequest
+	(*ListStatesResponse)(nil),              // 65: seriatim.v1.ListStatesResponse
+	(*ListedState)(nil),                     // 66: seriatim.v1.ListedState
+	(*SetStateRequest)(nil),                 // 67: seriatim.v1.SetStateRequest
+	(*SetStateResponse)(nil),                // 68: seriatim.v1.SetStateResponse
+	(*Message)(nil),                         // 69: seriatim.v1.Message
+	(*PendingTimer)(nil),                    // 70: seriatim.v1.PendingTimer
+	(*Effects)(nil),                         // 71: seriatim.v1.Effects
 }
 var file_seriatim_v1_subscription_proto_depIdxs = []int32{
 	10, // 0: seriatim.v1.ConsumeRequest.open:type_name -> seriatim.v1.ConsumeOpen
 	0,  // 1: seriatim.v1.ConsumeRequest.settle_kinds:type_name -> seriatim.v1.SettlementKind
 	51, // 2: seriatim.v1.ConsumeRequest.steps:type_name -> seriatim.v1.Step
 	12, // 3: seriatim.v1.ConsumeResponse.events:type_name -> seriatim.v1.ConsumeEvent
-	63, // 4: seriatim.v1.ConsumeResponse.messages:type_name -> seriatim.v1.Message
+	69, // 4: seriatim.v1.ConsumeResponse.messages:type_name -> seriatim.v1.Message
 	1,  // 5: seriatim.v1.ConsumeResponse.timer_keeping:type_name -> seriatim.v1.TimerKeeping
 	2,  // 6: seriatim.v1.ConsumeEvent.kind:type_name -> seriatim.v1.ConsumeEventKind
 	3,  // 7: seriatim.v1.CreateSubscriptionRequest.start:type_name -> seriatim.v1.SubscriptionStart
@@ -5937,7 +6400,7 @@ var file_seriatim_v1_subscription_proto_depIdxs = []int32{
 	28, // 21: seriatim.v1.ResetSubscriptionResponse.partitions:type_name -> seriatim.v1.PartitionReset
 	8,  // 22: seriatim.v1.RewindGroupRequest.state:type_name -> seriatim.v1.StateChoice
 	5,  // 23: seriatim.v1.ExplainGroupResponse.state:type_name -> seriatim.v1.GroupState
-	64, // 24: seriatim.v1.ExplainGroupResponse.timers:type_name -> seriatim.v1.PendingTimer
+	70, // 24: seriatim.v1.ExplainGroupResponse.timers:type_name -> seriatim.v1.PendingTimer
 	55, // 25: seriatim.v1.ExplainGroupResponse.steps:type_name -> seriatim.v1.GroupSteps
 	37, // 26: seriatim.v1.ExplainGroupResponse.memory:type_name -> seriatim.v1.GroupMemory
 	40, // 27: seriatim.v1.ListParkedGroupsResponse.groups:type_name -> seriatim.v1.ParkedGroup
@@ -5946,57 +6409,66 @@ var file_seriatim_v1_subscription_proto_depIdxs = []int32{
 	6,  // 30: seriatim.v1.WaitingGroup.kind:type_name -> seriatim.v1.WaitKind
 	54, // 31: seriatim.v1.WaitingGroup.stuck_send:type_name -> seriatim.v1.UnsentMessages
 	7,  // 32: seriatim.v1.ResolveGroupRequest.resolution:type_name -> seriatim.v1.GroupResolution
-	63, // 33: seriatim.v1.ResolveGroupRequest.replacement:type_name -> seriatim.v1.Message
+	69, // 33: seriatim.v1.ResolveGroupRequest.replacement:type_name -> seriatim.v1.Message
 	50, // 34: seriatim.v1.ListSubscriptionActionsResponse.actions:type_name -> seriatim.v1.SubscriptionAction
-	65, // 35: seriatim.v1.Step.effects:type_name -> seriatim.v1.Effects
+	71, // 35: seriatim.v1.Step.effects:type_name -> seriatim.v1.Effects
 	53, // 36: seriatim.v1.StoredState.timers:type_name -> seriatim.v1.StoredTimer
 	54, // 37: seriatim.v1.GroupSteps.unsent:type_name -> seriatim.v1.UnsentMessages
 	54, // 38: seriatim.v1.GroupSteps.blocked_by:type_name -> seriatim.v1.UnsentMessages
 	54, // 39: seriatim.v1.GroupSteps.stuck_send:type_name -> seriatim.v1.UnsentMessages
-	60, // 40: seriatim.v1.ListStatesResponse.states:type_name -> seriatim.v1.ListedState
-	9,  // 41: seriatim.v1.Subscriptions.Consume:input_type -> seriatim.v1.ConsumeRequest
-	13, // 42: seriatim.v1.Subscriptions.CreateSubscription:input_type -> seriatim.v1.CreateSubscriptionRequest
-	15, // 43: seriatim.v1.Subscriptions.AlterSubscription:input_type -> seriatim.v1.AlterSubscriptionRequest
-	18, // 44: seriatim.v1.Subscriptions.ListSubscriptions:input_type -> seriatim.v1.ListSubscriptionsRequest
-	20, // 45: seriatim.v1.Subscriptions.DescribeSubscription:input_type -> seriatim.v1.DescribeSubscriptionRequest
-	24, // 46: seriatim.v1.Subscriptions.DeleteSubscription:input_type -> seriatim.v1.DeleteSubscriptionRequest
-	26, // 47: seriatim.v1.Subscriptions.ResetSubscription:input_type -> seriatim.v1.ResetSubscriptionRequest
-	29, // 48: seriatim.v1.Subscriptions.PauseSubscription:input_type -> seriatim.v1.PauseSubscriptionRequest
-	31, // 49: seriatim.v1.Subscriptions.ResumeSubscription:input_type -> seriatim.v1.ResumeSubscriptionRequest
-	33, // 50: seriatim.v1.Subscriptions.RewindGroup:input_type -> seriatim.v1.RewindGroupRequest
-	35, // 51: seriatim.v1.Subscriptions.ExplainGroup:input_type -> seriatim.v1.ExplainGroupRequest
-	38, // 52: seriatim.v1.Subscriptions.ListParkedGroups:input_type -> seriatim.v1.ListParkedGroupsRequest
-	41, // 53: seriatim.v1.Subscriptions.ListWaitingGroups:input_type -> seriatim.v1.ListWaitingGroupsRequest
-	46, // 54: seriatim.v1.Subscriptions.ResolveGroup:input_type -> seriatim.v1.ResolveGroupRequest
-	44, // 55: seriatim.v1.Subscriptions.DiscardSends:input_type -> seriatim.v1.DiscardSendsRequest
-	48, // 56: seriatim.v1.Subscriptions.ListSubscriptionActions:input_type -> seriatim.v1.ListSubscriptionActionsRequest
-	56, // 57: seriatim.v1.Subscriptions.GetState:input_type -> seriatim.v1.GetStateRequest
-	58, // 58: seriatim.v1.Subscriptions.ListStates:input_type -> seriatim.v1.ListStatesRequest
-	61, // 59: seriatim.v1.Subscriptions.SetState:input_type -> seriatim.v1.SetStateRequest
-	11, // 60: seriatim.v1.Subscriptions.Consume:output_type -> seriatim.v1.ConsumeResponse
-	14, // 61: seriatim.v1.Subscriptions.CreateSubscription:output_type -> seriatim.v1.CreateSubscriptionResponse
-	16, // 62: seriatim.v1.Subscriptions.AlterSubscription:output_type -> seriatim.v1.AlterSubscriptionResponse
-	19, // 63: seriatim.v1.Subscriptions.ListSubscriptions:output_type -> seriatim.v1.ListSubscriptionsResponse
-	21, // 64: seriatim.v1.Subscriptions.DescribeSubscription:output_type -> seriatim.v1.DescribeSubscriptionResponse
-	25, // 65: seriatim.v1.Subscriptions.DeleteSubscription:output_type -> seriatim.v1.DeleteSubscriptionResponse
-	27, // 66: seriatim.v1.Subscriptions.ResetSubscription:output_type -> seriatim.v1.ResetSubscriptionResponse
-	30, // 67: seriatim.v1.Subscriptions.PauseSubscription:output_type -> seriatim.v1.PauseSubscriptionResponse
-	32, // 68: seriatim.v1.Subscriptions.ResumeSubscription:output_type -> seriatim.v1.ResumeSubscriptionResponse
-	34, // 69: seriatim.v1.Subscriptions.RewindGroup:output_type -> seriatim.v1.RewindGroupResponse
-	36, // 70: seriatim.v1.Subscriptions.ExplainGroup:output_type -> seriatim.v1.ExplainGroupResponse
-	39, // 71: seriatim.v1.Subscriptions.ListParkedGroups:output_type -> seriatim.v1.ListParkedGroupsResponse
-	42, // 72: seriatim.v1.Subscriptions.ListWaitingGroups:output_type -> seriatim.v1.ListWaitingGroupsResponse
-	47, // 73: seriatim.v1.Subscriptions.ResolveGroup:output_type -> seriatim.v1.ResolveGroupResponse
-	45, // 74: seriatim.v1.Subscriptions.DiscardSends:output_type -> seriatim.v1.DiscardSendsResponse
-	49, // 75: seriatim.v1.Subscriptions.ListSubscriptionActions:output_type -> seriatim.v1.ListSubscriptionActionsResponse
-	57, // 76: seriatim.v1.Subscriptions.GetState:output_type -> seriatim.v1.GetStateResponse
-	59, // 77: seriatim.v1.Subscriptions.ListStates:output_type -> seriatim.v1.ListStatesResponse
-	62, // 78: seriatim.v1.Subscriptions.SetState:output_type -> seriatim.v1.SetStateResponse
-	60, // [60:79] is the sub-list for method output_type
-	41, // [41:60] is the sub-list for method input_type
-	41, // [41:41] is the sub-list for extension type_name
-	41, // [41:41] is the sub-list for extension extendee
-	0,  // [0:41] is the sub-list for field type_name
+	69, // 40: seriatim.v1.CallRequest.message:type_name -> seriatim.v1.Message
+	58, // 41: seriatim.v1.CallResponse.receipt:type_name -> seriatim.v1.CallReceipt
+	59, // 42: seriatim.v1.CallResponse.answer:type_name -> seriatim.v1.CallAnswer
+	58, // 43: seriatim.v1.AwaitRepliesRequest.receipts:type_name -> seriatim.v1.CallReceipt
+	59, // 44: seriatim.v1.AwaitRepliesResponse.answers:type_name -> seriatim.v1.CallAnswer
+	66, // 45: seriatim.v1.ListStatesResponse.states:type_name -> seriatim.v1.ListedState
+	9,  // 46: seriatim.v1.Subscriptions.Consume:input_type -> seriatim.v1.ConsumeRequest
+	13, // 47: seriatim.v1.Subscriptions.CreateSubscription:input_type -> seriatim.v1.CreateSubscriptionRequest
+	15, // 48: seriatim.v1.Subscriptions.AlterSubscription:input_type -> seriatim.v1.AlterSubscriptionRequest
+	18, // 49: seriatim.v1.Subscriptions.ListSubscriptions:input_type -> seriatim.v1.ListSubscriptionsRequest
+	20, // 50: seriatim.v1.Subscriptions.DescribeSubscription:input_type -> seriatim.v1.DescribeSubscriptionRequest
+	24, // 51: seriatim.v1.Subscriptions.DeleteSubscription:input_type -> seriatim.v1.DeleteSubscriptionRequest
+	26, // 52: seriatim.v1.Subscriptions.ResetSubscription:input_type -> seriatim.v1.ResetSubscriptionRequest
+	29, // 53: seriatim.v1.Subscriptions.PauseSubscription:input_type -> seriatim.v1.PauseSubscriptionRequest
+	31, // 54: seriatim.v1.Subscriptions.ResumeSubscription:input_type -> seriatim.v1.ResumeSubscriptionRequest
+	33, // 55: seriatim.v1.Subscriptions.RewindGroup:input_type -> seriatim.v1.RewindGroupRequest
+	35, // 56: seriatim.v1.Subscriptions.ExplainGroup:input_type -> seriatim.v1.ExplainGroupRequest
+	38, // 57: seriatim.v1.Subscriptions.ListParkedGroups:input_type -> seriatim.v1.ListParkedGroupsRequest
+	41, // 58: seriatim.v1.Subscriptions.ListWaitingGroups:input_type -> seriatim.v1.ListWaitingGroupsRequest
+	46, // 59: seriatim.v1.Subscriptions.ResolveGroup:input_type -> seriatim.v1.ResolveGroupRequest
+	44, // 60: seriatim.v1.Subscriptions.DiscardSends:input_type -> seriatim.v1.DiscardSendsRequest
+	48, // 61: seriatim.v1.Subscriptions.ListSubscriptionActions:input_type -> seriatim.v1.ListSubscriptionActionsRequest
+	62, // 62: seriatim.v1.Subscriptions.GetState:input_type -> seriatim.v1.GetStateRequest
+	64, // 63: seriatim.v1.Subscriptions.ListStates:input_type -> seriatim.v1.ListStatesRequest
+	67, // 64: seriatim.v1.Subscriptions.SetState:input_type -> seriatim.v1.SetStateRequest
+	56, // 65: seriatim.v1.Subscriptions.Call:input_type -> seriatim.v1.CallRequest
+	60, // 66: seriatim.v1.Subscriptions.AwaitReplies:input_type -> seriatim.v1.AwaitRepliesRequest
+	11, // 67: seriatim.v1.Subscriptions.Consume:output_type -> seriatim.v1.ConsumeResponse
+	14, // 68: seriatim.v1.Subscriptions.CreateSubscription:output_type -> seriatim.v1.CreateSubscriptionResponse
+	16, // 69: seriatim.v1.Subscriptions.AlterSubscription:output_type -> seriatim.v1.AlterSubscriptionResponse
+	19, // 70: seriatim.v1.Subscriptions.ListSubscriptions:output_type -> seriatim.v1.ListSubscriptionsResponse
+	21, // 71: seriatim.v1.Subscriptions.DescribeSubscription:output_type -> seriatim.v1.DescribeSubscriptionResponse
+	25, // 72: seriatim.v1.Subscriptions.DeleteSubscription:output_type -> seriatim.v1.DeleteSubscriptionResponse
+	27, // 73: seriatim.v1.Subscriptions.ResetSubscription:output_type -> seriatim.v1.ResetSubscriptionResponse
+	30, // 74: seriatim.v1.Subscriptions.PauseSubscription:output_type -> seriatim.v1.PauseSubscriptionResponse
+	32, // 75: seriatim.v1.Subscriptions.ResumeSubscription:output_type -> seriatim.v1.ResumeSubscriptionResponse
+	34, // 76: seriatim.v1.Subscriptions.RewindGroup:output_type -> seriatim.v1.RewindGroupResponse
+	36, // 77: seriatim.v1.Subscriptions.ExplainGroup:output_type -> seriatim.v1.ExplainGroupResponse
+	39, // 78: seriatim.v1.Subscriptions.ListParkedGroups:output_type -> seriatim.v1.ListParkedGroupsResponse
+	42, // 79: seriatim.v1.Subscriptions.ListWaitingGroups:output_type -> seriatim.v1.ListWaitingGroupsResponse
+	47, // 80: seriatim.v1.Subscriptions.ResolveGroup:output_type -> seriatim.v1.ResolveGroupResponse
+	45, // 81: seriatim.v1.Subscriptions.DiscardSends:output_type -> seriatim.v1.DiscardSendsResponse
+	49, // 82: seriatim.v1.Subscriptions.ListSubscriptionActions:output_type -> seriatim.v1.ListSubscriptionActionsResponse
+	63, // 83: seriatim.v1.Subscriptions.GetState:output_type -> seriatim.v1.GetStateResponse
+	65, // 84: seriatim.v1.Subscriptions.ListStates:output_type -> seriatim.v1.ListStatesResponse
+	68, // 85: seriatim.v1.Subscriptions.SetState:output_type -> seriatim.v1.SetStateResponse
+	57, // 86: seriatim.v1.Subscriptions.Call:output_type -> seriatim.v1.CallResponse
+	61, // 87: seriatim.v1.Subscriptions.AwaitReplies:output_type -> seriatim.v1.AwaitRepliesResponse
+	67, // [67:88] is the sub-list for method output_type
+	46, // [46:67] is the sub-list for method input_type
+	46, // [46:46] is the sub-list for extension type_name
+	46, // [46:46] is the sub-list for extension extendee
+	0,  // [0:46] is the sub-list for field type_name
 }
 
 func init() { file_seriatim_v1_subscription_proto_init() }
@@ -6011,7 +6483,7 @@ func file_seriatim_v1_subscription_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_seriatim_v1_subscription_proto_rawDesc), len(file_seriatim_v1_subscription_proto_rawDesc)),
 			NumEnums:      9,
-			NumMessages:   54,
+			NumMessages:   60,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

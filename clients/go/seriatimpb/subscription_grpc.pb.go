@@ -37,6 +37,8 @@ const (
 	Subscriptions_GetState_FullMethodName                = "/seriatim.v1.Subscriptions/GetState"
 	Subscriptions_ListStates_FullMethodName              = "/seriatim.v1.Subscriptions/ListStates"
 	Subscriptions_SetState_FullMethodName                = "/seriatim.v1.Subscriptions/SetState"
+	Subscriptions_Call_FullMethodName                    = "/seriatim.v1.Subscriptions/Call"
+	Subscriptions_AwaitReplies_FullMethodName            = "/seriatim.v1.Subscriptions/AwaitReplies"
 )
 
 // SubscriptionsClient is the client API for Subscriptions service.
@@ -146,6 +148,17 @@ type SubscriptionsClient interface {
 	// state has no effect, and runs again. A parked group stays parked. Below feature level 9, the
 	// group must be parked. Errors as GetState and ResolveGroup.
 	SetState(ctx context.Context, in *SetStateRequest, opts ...grpc.CallOption) (*SetStateResponse, error)
+	// Stores a message under an id, and waits for the reply of its step. Once the message is stored,
+	// the call ends with OK, and `answer` says why there is no reply. It waits until `timeout_ms` or
+	// its deadline, whichever comes first. Errors as OrderedProduce, and these, which store nothing.
+	// NOT_FOUND: UNKNOWN_SUBSCRIPTION. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (it has no steps).
+	// UNIMPLEMENTED: UNSUPPORTED (the feature level is below 9).
+	Call(ctx context.Context, in *CallRequest, opts ...grpc.CallOption) (*CallResponse, error)
+	// Waits for the replies to stored messages, and never sends. It answers each receipt once, as
+	// soon as it can, and then ends. Any node serves it, and the partition's leader is quickest. A
+	// receipt that names no stored message of its group gets the `code` INVALID_REQUEST. Errors as
+	// Call.
+	AwaitReplies(ctx context.Context, in *AwaitRepliesRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[AwaitRepliesResponse], error)
 }
 
 type subscriptionsClient struct {
@@ -358,6 +371,35 @@ func (c *subscriptionsClient) SetState(ctx context.Context, in *SetStateRequest,
 	return out, nil
 }
 
+func (c *subscriptionsClient) Call(ctx context.Context, in *CallRequest, opts ...grpc.CallOption) (*CallResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(CallResponse)
+	err := c.cc.Invoke(ctx, Subscriptions_Call_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *subscriptionsClient) AwaitReplies(ctx context.Context, in *AwaitRepliesRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[AwaitRepliesResponse], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &Subscriptions_ServiceDesc.Streams[2], Subscriptions_AwaitReplies_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[AwaitRepliesRequest, AwaitRepliesResponse]{ClientStream: stream}
+	if err := x.ClientStream.SendMsg(in); err != nil {
+		return nil, err
+	}
+	if err := x.ClientStream.CloseSend(); err != nil {
+		return nil, err
+	}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Subscriptions_AwaitRepliesClient = grpc.ServerStreamingClient[AwaitRepliesResponse]
+
 // SubscriptionsServer is the server API for Subscriptions service.
 // All implementations must embed UnimplementedSubscriptionsServer
 // for forward compatibility.
@@ -465,6 +507,17 @@ type SubscriptionsServer interface {
 	// state has no effect, and runs again. A parked group stays parked. Below feature level 9, the
 	// group must be parked. Errors as GetState and ResolveGroup.
 	SetState(context.Context, *SetStateRequest) (*SetStateResponse, error)
+	// Stores a message under an id, and waits for the reply of its step. Once the message is stored,
+	// the call ends with OK, and `answer` says why there is no reply. It waits until `timeout_ms` or
+	// its deadline, whichever comes first. Errors as OrderedProduce, and these, which store nothing.
+	// NOT_FOUND: UNKNOWN_SUBSCRIPTION. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (it has no steps).
+	// UNIMPLEMENTED: UNSUPPORTED (the feature level is below 9).
+	Call(context.Context, *CallRequest) (*CallResponse, error)
+	// Waits for the replies to stored messages, and never sends. It answers each receipt once, as
+	// soon as it can, and then ends. Any node serves it, and the partition's leader is quickest. A
+	// receipt that names no stored message of its group gets the `code` INVALID_REQUEST. Errors as
+	// Call.
+	AwaitReplies(*AwaitRepliesRequest, grpc.ServerStreamingServer[AwaitRepliesResponse]) error
 	mustEmbedUnimplementedSubscriptionsServer()
 }
 
@@ -531,6 +584,12 @@ func (UnimplementedSubscriptionsServer) ListStates(context.Context, *ListStatesR
 }
 func (UnimplementedSubscriptionsServer) SetState(context.Context, *SetStateRequest) (*SetStateResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method SetState not implemented")
+}
+func (UnimplementedSubscriptionsServer) Call(context.Context, *CallRequest) (*CallResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Call not implemented")
+}
+func (UnimplementedSubscriptionsServer) AwaitReplies(*AwaitRepliesRequest, grpc.ServerStreamingServer[AwaitRepliesResponse]) error {
+	return status.Error(codes.Unimplemented, "method AwaitReplies not implemented")
 }
 func (UnimplementedSubscriptionsServer) mustEmbedUnimplementedSubscriptionsServer() {}
 func (UnimplementedSubscriptionsServer) testEmbeddedByValue()                       {}
@@ -877,6 +936,35 @@ func _Subscriptions_SetState_Handler(srv interface{}, ctx context.Context, dec f
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Subscriptions_Call_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CallRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SubscriptionsServer).Call(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Subscriptions_Call_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SubscriptionsServer).Call(ctx, req.(*CallRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Subscriptions_AwaitReplies_Handler(srv interface{}, stream grpc.ServerStream) error {
+	m := new(AwaitRepliesRequest)
+	if err := stream.RecvMsg(m); err != nil {
+		return err
+	}
+	return srv.(SubscriptionsServer).AwaitReplies(m, &grpc.GenericServerStream[AwaitRepliesRequest, AwaitRepliesResponse]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Subscriptions_AwaitRepliesServer = grpc.ServerStreamingServer[AwaitRepliesResponse]
+
 // Subscriptions_ServiceDesc is the grpc.ServiceDesc for Subscriptions service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -952,6 +1040,10 @@ var Subscriptions_ServiceDesc = grpc.ServiceDesc{
 			MethodName: "SetState",
 			Handler:    _Subscriptions_SetState_Handler,
 		},
+		{
+			MethodName: "Call",
+			Handler:    _Subscriptions_Call_Handler,
+		},
 	},
 	Streams: []grpc.StreamDesc{
 		{
@@ -963,6 +1055,11 @@ var Subscriptions_ServiceDesc = grpc.ServiceDesc{
 		{
 			StreamName:    "ListParkedGroups",
 			Handler:       _Subscriptions_ListParkedGroups_Handler,
+			ServerStreams: true,
+		},
+		{
+			StreamName:    "AwaitReplies",
+			Handler:       _Subscriptions_AwaitReplies_Handler,
 			ServerStreams: true,
 		},
 	},

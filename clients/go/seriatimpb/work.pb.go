@@ -342,7 +342,10 @@ type Task struct {
 	// Only for a subscription with `steps`: the group's state before these messages; empty: none.
 	State []byte `protobuf:"bytes,10,opt,name=state,proto3" json:"state,omitempty"`
 	// Only for a subscription with `steps`: the node knows TASK_OUTCOME_PARKED.
-	CanPark       bool `protobuf:"varint,11,opt,name=can_park,json=canPark,proto3" json:"can_park,omitempty"`
+	CanPark bool `protobuf:"varint,11,opt,name=can_park,json=canPark,proto3" json:"can_park,omitempty"`
+	// Only for a subscription with `steps`: the result may have `Effects.replies`. Without it, leave
+	// the replies out: nobody can wait for one, and an older node would end the stream.
+	CanReply      bool `protobuf:"varint,12,opt,name=can_reply,json=canReply,proto3" json:"can_reply,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -450,6 +453,13 @@ func (x *Task) GetState() []byte {
 func (x *Task) GetCanPark() bool {
 	if x != nil {
 		return x.CanPark
+	}
+	return false
+}
+
+func (x *Task) GetCanReply() bool {
+	if x != nil {
+		return x.CanReply
 	}
 	return false
 }
@@ -639,7 +649,7 @@ const file_seriatim_v1_work_proto_rawDesc = "" +
 	"\x05tasks\x18\x01 \x03(\v2\x11.seriatim.v1.TaskR\x05tasks\x12\x1d\n" +
 	"\n" +
 	"lost_tasks\x18\x02 \x03(\x04R\tlostTasks\x12\"\n" +
-	"\rextra_wait_ms\x18\x03 \x01(\rR\vextraWaitMs\"\xd5\x02\n" +
+	"\rextra_wait_ms\x18\x03 \x01(\rR\vextraWaitMs\"\xf2\x02\n" +
 	"\x04Task\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x120\n" +
@@ -652,7 +662,8 @@ const file_seriatim_v1_work_proto_rawDesc = "" +
 	"\x05token\x18\t \x01(\v2\x19.seriatim.v1.FencingTokenR\x05token\x12\x14\n" +
 	"\x05state\x18\n" +
 	" \x01(\fR\x05state\x12\x19\n" +
-	"\bcan_park\x18\v \x01(\bR\acanPark\"\x7f\n" +
+	"\bcan_park\x18\v \x01(\bR\acanPark\x12\x1b\n" +
+	"\tcan_reply\x18\f \x01(\bR\bcanReply\"\x7f\n" +
 	"\fFencingToken\x12\x1e\n" +
 	"\n" +
 	"generation\x18\x01 \x01(\x04R\n" +

@@ -102,6 +102,10 @@ class _RequestTypeEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._En
     """It needs feature level 9."""
     REQUEST_TYPE_DISCARD_DAMAGED_GROUPS: _RequestType.ValueType  # 67
     """It needs feature level 9."""
+    REQUEST_TYPE_CALL: _RequestType.ValueType  # 68
+    """It needs feature level 9."""
+    REQUEST_TYPE_AWAIT_REPLIES: _RequestType.ValueType  # 69
+    """It needs feature level 9."""
 
 class RequestType(_RequestType, metaclass=_RequestTypeEnumTypeWrapper):
     """The calls that a server may support. GetCapabilities answers with these numbers, so that a client
@@ -184,6 +188,10 @@ REQUEST_TYPE_DELETE_GROUP: RequestType.ValueType  # 66
 """It needs feature level 9."""
 REQUEST_TYPE_DISCARD_DAMAGED_GROUPS: RequestType.ValueType  # 67
 """It needs feature level 9."""
+REQUEST_TYPE_CALL: RequestType.ValueType  # 68
+"""It needs feature level 9."""
+REQUEST_TYPE_AWAIT_REPLIES: RequestType.ValueType  # 69
+"""It needs feature level 9."""
 global___RequestType = RequestType
 
 class _MessageStatus:
@@ -202,6 +210,10 @@ class _MessageStatusEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._
     """May or may not be stored; see the partition error that names its index. Repeat the run to find
     out.
     """
+    MESSAGE_STATUS_REPEAT: _MessageStatus.ValueType  # 4
+    """Only for a run with an id: another send with that id has stored it, and the receipt is that
+    send's. The run has used none of its producer's sequences, and has changed no timer.
+    """
 
 class MessageStatus(_MessageStatus, metaclass=_MessageStatusEnumTypeWrapper):
     """What became of one message."""
@@ -215,6 +227,10 @@ MESSAGE_STATUS_NOT_APPLIED: MessageStatus.ValueType  # 2
 MESSAGE_STATUS_UNKNOWN: MessageStatus.ValueType  # 3
 """May or may not be stored; see the partition error that names its index. Repeat the run to find
 out.
+"""
+MESSAGE_STATUS_REPEAT: MessageStatus.ValueType  # 4
+"""Only for a run with an id: another send with that id has stored it, and the receipt is that
+send's. The run has used none of its producer's sequences, and has changed no timer.
 """
 global___MessageStatus = MessageStatus
 
@@ -546,6 +562,7 @@ class CreateTopicRequest(google.protobuf.message.Message):
     CLEANUP_INTERVAL_MS_FIELD_NUMBER: builtins.int
     AUTO_BALANCE_FIELD_NUMBER: builtins.int
     HOLD_TIMERS_FIELD_NUMBER: builtins.int
+    ID_WINDOW_MS_FIELD_NUMBER: builtins.int
     name: builtins.str
     """1 to 128 of [A-Za-z0-9._-]: INVALID_TOPIC_NAME."""
     partitions: builtins.int
@@ -580,6 +597,10 @@ class CreateTopicRequest(google.protobuf.message.Message):
     """
     hold_timers: builtins.int
     """1: timers do not fire. They can still be set and cancelled. 0: they fire when they are due."""
+    id_window_ms: builtins.int
+    """Milliseconds for which the topic remembers the id of a send, and the reply to a call; 0: 10
+    minutes.
+    """
     def __init__(
         self,
         *,
@@ -593,8 +614,9 @@ class CreateTopicRequest(google.protobuf.message.Message):
         cleanup_interval_ms: builtins.int = ...,
         auto_balance: builtins.int = ...,
         hold_timers: builtins.int = ...,
+        id_window_ms: builtins.int = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["auto_balance", b"auto_balance", "cleanup_interval_ms", b"cleanup_interval_ms", "group_ttl_ms", b"group_ttl_ms", "groups_max", b"groups_max", "hold_timers", b"hold_timers", "name", b"name", "partitions", b"partitions", "replicas", b"replicas", "retention_bytes", b"retention_bytes", "retention_ms", b"retention_ms"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["auto_balance", b"auto_balance", "cleanup_interval_ms", b"cleanup_interval_ms", "group_ttl_ms", b"group_ttl_ms", "groups_max", b"groups_max", "hold_timers", b"hold_timers", "id_window_ms", b"id_window_ms", "name", b"name", "partitions", b"partitions", "replicas", b"replicas", "retention_bytes", b"retention_bytes", "retention_ms", b"retention_ms"]) -> None: ...
 
 global___CreateTopicRequest = CreateTopicRequest
 
@@ -636,6 +658,7 @@ class TopicInfo(google.protobuf.message.Message):
     CLEANUP_INTERVAL_MS_FIELD_NUMBER: builtins.int
     AUTO_BALANCE_FIELD_NUMBER: builtins.int
     HOLD_TIMERS_FIELD_NUMBER: builtins.int
+    ID_WINDOW_MS_FIELD_NUMBER: builtins.int
     name: builtins.str
     id: builtins.int
     """The id is never reused, even if the name is."""
@@ -655,6 +678,8 @@ class TopicInfo(google.protobuf.message.Message):
     """1: groups move by themselves to balance the load."""
     hold_timers: builtins.int
     """1: timers do not fire."""
+    id_window_ms: builtins.int
+    """Milliseconds for which the topic remembers ids and replies. 0: below feature level 9."""
     def __init__(
         self,
         *,
@@ -669,8 +694,9 @@ class TopicInfo(google.protobuf.message.Message):
         cleanup_interval_ms: builtins.int = ...,
         auto_balance: builtins.int = ...,
         hold_timers: builtins.int = ...,
+        id_window_ms: builtins.int = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["auto_balance", b"auto_balance", "cleanup_interval_ms", b"cleanup_interval_ms", "group_ttl_ms", b"group_ttl_ms", "groups_max", b"groups_max", "hold_timers", b"hold_timers", "id", b"id", "name", b"name", "partitions", b"partitions", "replicas", b"replicas", "retention_bytes", b"retention_bytes", "retention_ms", b"retention_ms"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["auto_balance", b"auto_balance", "cleanup_interval_ms", b"cleanup_interval_ms", "group_ttl_ms", b"group_ttl_ms", "groups_max", b"groups_max", "hold_timers", b"hold_timers", "id", b"id", "id_window_ms", b"id_window_ms", "name", b"name", "partitions", b"partitions", "replicas", b"replicas", "retention_bytes", b"retention_bytes", "retention_ms", b"retention_ms"]) -> None: ...
 
 global___TopicInfo = TopicInfo
 
@@ -1086,6 +1112,7 @@ class OrderedProduceRequest(google.protobuf.message.Message):
     RUN_SEQUENCES_FIELD_NUMBER: builtins.int
     RUN_EXPECTED_SEQUENCES_FIELD_NUMBER: builtins.int
     TIMERS_FIELD_NUMBER: builtins.int
+    RUN_IDS_FIELD_NUMBER: builtins.int
     MESSAGES_FIELD_NUMBER: builtins.int
     topic: builtins.str
     producer_id: builtins.int
@@ -1123,6 +1150,16 @@ class OrderedProduceRequest(google.protobuf.message.Message):
         """
 
     @property
+    def run_ids(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]:
+        """Left out, or one value per run: the run's id, up to 256 bytes; empty: none. An id names one run
+        of one group for the topic's `id_window_ms`, and for as long as a step for it is outstanding. A
+        repeat from any process gets MESSAGE_STATUS_REPEAT and the first receipt. Other values under
+        that id are refused with ID_REUSED, and an id beyond a limit with TOO_MANY_IDS. Ids need no
+        `producer_id`: give `run_lengths` without `run_sequences` then. Below feature level 9, the
+        request is refused with UNSUPPORTED.
+        """
+
+    @property
     def messages(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[seriatim.v1.message_pb2.Message]:
         """1 to `request_messages_max`, each with a message group; the order within a group is kept."""
 
@@ -1136,9 +1173,10 @@ class OrderedProduceRequest(google.protobuf.message.Message):
         run_sequences: collections.abc.Iterable[builtins.int] | None = ...,
         run_expected_sequences: collections.abc.Iterable[builtins.int] | None = ...,
         timers: collections.abc.Iterable[seriatim.v1.message_pb2.TimerChange] | None = ...,
+        run_ids: collections.abc.Iterable[builtins.str] | None = ...,
         messages: collections.abc.Iterable[seriatim.v1.message_pb2.Message] | None = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["messages", b"messages", "producer_epoch", b"producer_epoch", "producer_id", b"producer_id", "run_expected_sequences", b"run_expected_sequences", "run_lengths", b"run_lengths", "run_sequences", b"run_sequences", "timers", b"timers", "topic", b"topic"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["messages", b"messages", "producer_epoch", b"producer_epoch", "producer_id", b"producer_id", "run_expected_sequences", b"run_expected_sequences", "run_ids", b"run_ids", "run_lengths", b"run_lengths", "run_sequences", b"run_sequences", "timers", b"timers", "topic", b"topic"]) -> None: ...
 
 global___OrderedProduceRequest = OrderedProduceRequest
 
@@ -1293,6 +1331,7 @@ class OrderedProduceResponse(google.protobuf.message.Message):
     OFFSETS_FIELD_NUMBER: builtins.int
     SEQUENCES_FIELD_NUMBER: builtins.int
     CANCEL_RESULTS_FIELD_NUMBER: builtins.int
+    ROUTE_EPOCHS_FIELD_NUMBER: builtins.int
     total_messages: builtins.int
     """Number of messages in the request."""
     successful_messages: builtins.int
@@ -1323,6 +1362,12 @@ class OrderedProduceResponse(google.protobuf.message.Message):
     def cancel_results(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[global___CancelResult.ValueType]:
         """One for each of the request's `timers`, in their order; empty if all are unknown."""
 
+    @property
+    def route_epochs(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
+        """One for each message: the route epoch that its sequence belongs to; 0 where not stored, or not
+        known. Empty below feature level 9.
+        """
+
     def __init__(
         self,
         *,
@@ -1335,8 +1380,9 @@ class OrderedProduceResponse(google.protobuf.message.Message):
         offsets: collections.abc.Iterable[builtins.int] | None = ...,
         sequences: collections.abc.Iterable[builtins.int] | None = ...,
         cancel_results: collections.abc.Iterable[global___CancelResult.ValueType] | None = ...,
+        route_epochs: collections.abc.Iterable[builtins.int] | None = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["cancel_results", b"cancel_results", "offsets", b"offsets", "partition_errors", b"partition_errors", "partition_responses", b"partition_responses", "partitions", b"partitions", "sequences", b"sequences", "statuses", b"statuses", "successful_messages", b"successful_messages", "total_messages", b"total_messages"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["cancel_results", b"cancel_results", "offsets", b"offsets", "partition_errors", b"partition_errors", "partition_responses", b"partition_responses", "partitions", b"partitions", "route_epochs", b"route_epochs", "sequences", b"sequences", "statuses", b"statuses", "successful_messages", b"successful_messages", "total_messages", b"total_messages"]) -> None: ...
 
 global___OrderedProduceResponse = OrderedProduceResponse
 
@@ -1647,6 +1693,7 @@ class FetchResponse(google.protobuf.message.Message):
     GROUP_PARTITION_FIELD_NUMBER: builtins.int
     GROUP_ROUTE_EPOCH_FIELD_NUMBER: builtins.int
     REMOVED_MESSAGES_FIELD_NUMBER: builtins.int
+    PASSED_SEQUENCE_FIELD_NUMBER: builtins.int
     MESSAGES_FIELD_NUMBER: builtins.int
     partition: builtins.int
     base_offset: builtins.int
@@ -1667,6 +1714,10 @@ class FetchResponse(google.protobuf.message.Message):
     """Only with `follow_group`: how many messages of the group the stream has left out just before
     this response, because they are not stored any more. After a start at an offset, at a time or
     at the end, the stream counts from its first message on.
+    """
+    passed_sequence: builtins.int
+    """Only with `follow_group`, in a response without messages: a read after this sequence and
+    `route_epoch` continues here. 0: the stream is at the group's beginning, or does not know.
     """
     @property
     def run_lengths(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
@@ -1711,9 +1762,10 @@ class FetchResponse(google.protobuf.message.Message):
         group_partition: builtins.int = ...,
         group_route_epoch: builtins.int = ...,
         removed_messages: builtins.int = ...,
+        passed_sequence: builtins.int = ...,
         messages: collections.abc.Iterable[seriatim.v1.message_pb2.Message] | None = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["base_offset", b"base_offset", "group_partition", b"group_partition", "group_route_epoch", b"group_route_epoch", "high_watermark", b"high_watermark", "messages", b"messages", "partition", b"partition", "removed_messages", b"removed_messages", "route_epoch", b"route_epoch", "run_lengths", b"run_lengths", "run_offsets", b"run_offsets", "run_route_epochs", b"run_route_epochs", "run_sequences", b"run_sequences", "run_timestamps_ms", b"run_timestamps_ms"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["base_offset", b"base_offset", "group_partition", b"group_partition", "group_route_epoch", b"group_route_epoch", "high_watermark", b"high_watermark", "messages", b"messages", "partition", b"partition", "passed_sequence", b"passed_sequence", "removed_messages", b"removed_messages", "route_epoch", b"route_epoch", "run_lengths", b"run_lengths", "run_offsets", b"run_offsets", "run_route_epochs", b"run_route_epochs", "run_sequences", b"run_sequences", "run_timestamps_ms", b"run_timestamps_ms"]) -> None: ...
 
 global___FetchResponse = FetchResponse
 

@@ -199,6 +199,7 @@ class Effects(google.protobuf.message.Message):
     CLEARS_STATE_FIELD_NUMBER: builtins.int
     EMITS_FIELD_NUMBER: builtins.int
     TIMERS_FIELD_NUMBER: builtins.int
+    REPLIES_FIELD_NUMBER: builtins.int
     state: builtins.bytes
     """The group's new state, up to 64 KiB. Empty: the state stays as it is."""
     clears_state: builtins.bool
@@ -216,6 +217,12 @@ class Effects(google.protobuf.message.Message):
         to 2 KiB. The timers count for the limits of their group; below feature level 9, for 32.
         """
 
+    @property
+    def replies(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___Reply]:
+        """The answers for callers, at most one for each message of the step. They count for the 2 MiB.
+        Send them only if the delivery or the task has `can_reply`, as from feature level 9 on.
+        """
+
     def __init__(
         self,
         *,
@@ -223,10 +230,31 @@ class Effects(google.protobuf.message.Message):
         clears_state: builtins.bool = ...,
         emits: collections.abc.Iterable[global___Emit] | None = ...,
         timers: collections.abc.Iterable[global___TimerChange] | None = ...,
+        replies: collections.abc.Iterable[global___Reply] | None = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["clears_state", b"clears_state", "emits", b"emits", "state", b"state", "timers", b"timers"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["clears_state", b"clears_state", "emits", b"emits", "replies", b"replies", "state", b"state", "timers", b"timers"]) -> None: ...
 
 global___Effects = Effects
+
+@typing.final
+class Reply(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    SEQUENCE_FIELD_NUMBER: builtins.int
+    VALUE_FIELD_NUMBER: builtins.int
+    sequence: builtins.int
+    """The sequence of the message that it answers; 0: the step's last message."""
+    value: builtins.bytes
+    """Up to 64 KiB. It may be empty."""
+    def __init__(
+        self,
+        *,
+        sequence: builtins.int = ...,
+        value: builtins.bytes = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["sequence", b"sequence", "value", b"value"]) -> None: ...
+
+global___Reply = Reply
 
 @typing.final
 class Emit(google.protobuf.message.Message):

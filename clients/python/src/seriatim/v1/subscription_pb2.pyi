@@ -670,6 +670,7 @@ class ConsumeResponse(google.protobuf.message.Message):
     STATE_RUNS_FIELD_NUMBER: builtins.int
     STATES_FIELD_NUMBER: builtins.int
     TIMER_KEEPING_FIELD_NUMBER: builtins.int
+    CAN_REPLY_FIELD_NUMBER: builtins.int
     partition: builtins.int
     token_epoch: builtins.int
     lease_milliseconds: builtins.int
@@ -690,6 +691,10 @@ class ConsumeResponse(google.protobuf.message.Message):
     """
     timer_keeping: global___TimerKeeping.ValueType
     """On a stream with `steps`: who knows which timers are stale. It holds for the response's runs."""
+    can_reply: builtins.bool
+    """On a stream with `steps`: the steps of the response's runs may have `Effects.replies`. Without
+    it, leave the replies out: nobody can wait for one, and an older node would end the stream.
+    """
     @property
     def run_lengths(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
         """Number of messages in each run, at least 1. Their sum is the number of messages."""
@@ -783,8 +788,9 @@ class ConsumeResponse(google.protobuf.message.Message):
         state_runs: collections.abc.Iterable[builtins.int] | None = ...,
         states: collections.abc.Iterable[builtins.bytes] | None = ...,
         timer_keeping: global___TimerKeeping.ValueType = ...,
+        can_reply: builtins.bool = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["events", b"events", "generation", b"generation", "lease_milliseconds", b"lease_milliseconds", "messages", b"messages", "partition", b"partition", "quiet_runs", b"quiet_runs", "refused_codes", b"refused_codes", "refused_rows", b"refused_rows", "run_attempts", b"run_attempts", "run_lengths", b"run_lengths", "run_offsets", b"run_offsets", "run_route_epochs", b"run_route_epochs", "run_sequences", b"run_sequences", "run_timestamps_ms", b"run_timestamps_ms", "run_token_counters", b"run_token_counters", "settled_rows", b"settled_rows", "state_runs", b"state_runs", "states", b"states", "suspect_runs", b"suspect_runs", "timer_keeping", b"timer_keeping", "token_epoch", b"token_epoch"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["can_reply", b"can_reply", "events", b"events", "generation", b"generation", "lease_milliseconds", b"lease_milliseconds", "messages", b"messages", "partition", b"partition", "quiet_runs", b"quiet_runs", "refused_codes", b"refused_codes", "refused_rows", b"refused_rows", "run_attempts", b"run_attempts", "run_lengths", b"run_lengths", "run_offsets", b"run_offsets", "run_route_epochs", b"run_route_epochs", "run_sequences", b"run_sequences", "run_timestamps_ms", b"run_timestamps_ms", "run_token_counters", b"run_token_counters", "settled_rows", b"settled_rows", "state_runs", b"state_runs", "states", b"states", "suspect_runs", b"suspect_runs", "timer_keeping", b"timer_keeping", "token_epoch", b"token_epoch"]) -> None: ...
 
 global___ConsumeResponse = ConsumeResponse
 
@@ -2274,6 +2280,180 @@ class GroupSteps(google.protobuf.message.Message):
     def ClearField(self, field_name: typing.Literal["blocked_by", b"blocked_by", "state", b"state", "state_code", b"state_code", "stuck_send", b"stuck_send", "unsent", b"unsent"]) -> None: ...
 
 global___GroupSteps = GroupSteps
+
+@typing.final
+class CallRequest(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    TOPIC_FIELD_NUMBER: builtins.int
+    NAME_FIELD_NUMBER: builtins.int
+    ID_FIELD_NUMBER: builtins.int
+    TIMEOUT_MS_FIELD_NUMBER: builtins.int
+    MESSAGE_FIELD_NUMBER: builtins.int
+    topic: builtins.str
+    name: builtins.str
+    """The subscription."""
+    id: builtins.str
+    """Up to 256 bytes; see `OrderedProduceRequest.run_ids`. Empty: the node makes one up, so a
+    repeat of this request is a new call.
+    """
+    timeout_ms: builtins.int
+    """How long to wait for the reply in milliseconds, at most 60,000; 0: 30,000."""
+    @property
+    def message(self) -> seriatim.v1.message_pb2.Message:
+        """It must have a `message_group`."""
+
+    def __init__(
+        self,
+        *,
+        topic: builtins.str = ...,
+        name: builtins.str = ...,
+        id: builtins.str = ...,
+        timeout_ms: builtins.int = ...,
+        message: seriatim.v1.message_pb2.Message | None = ...,
+    ) -> None: ...
+    def HasField(self, field_name: typing.Literal["message", b"message"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing.Literal["id", b"id", "message", b"message", "name", b"name", "timeout_ms", b"timeout_ms", "topic", b"topic"]) -> None: ...
+
+global___CallRequest = CallRequest
+
+@typing.final
+class CallResponse(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    RECEIPT_FIELD_NUMBER: builtins.int
+    DUPLICATE_FIELD_NUMBER: builtins.int
+    ANSWER_FIELD_NUMBER: builtins.int
+    duplicate: builtins.bool
+    """An earlier call with this id has stored the message."""
+    @property
+    def receipt(self) -> global___CallReceipt: ...
+    @property
+    def answer(self) -> global___CallAnswer: ...
+    def __init__(
+        self,
+        *,
+        receipt: global___CallReceipt | None = ...,
+        duplicate: builtins.bool = ...,
+        answer: global___CallAnswer | None = ...,
+    ) -> None: ...
+    def HasField(self, field_name: typing.Literal["answer", b"answer", "receipt", b"receipt"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing.Literal["answer", b"answer", "duplicate", b"duplicate", "receipt", b"receipt"]) -> None: ...
+
+global___CallResponse = CallResponse
+
+@typing.final
+class CallReceipt(google.protobuf.message.Message):
+    """Where a message is stored."""
+
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    GROUP_FIELD_NUMBER: builtins.int
+    PARTITION_FIELD_NUMBER: builtins.int
+    OFFSET_FIELD_NUMBER: builtins.int
+    SEQUENCE_FIELD_NUMBER: builtins.int
+    ROUTE_EPOCH_FIELD_NUMBER: builtins.int
+    group: builtins.str
+    partition: builtins.int
+    offset: builtins.int
+    sequence: builtins.int
+    route_epoch: builtins.int
+    def __init__(
+        self,
+        *,
+        group: builtins.str = ...,
+        partition: builtins.int = ...,
+        offset: builtins.int = ...,
+        sequence: builtins.int = ...,
+        route_epoch: builtins.int = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["group", b"group", "offset", b"offset", "partition", b"partition", "route_epoch", b"route_epoch", "sequence", b"sequence"]) -> None: ...
+
+global___CallReceipt = CallReceipt
+
+@typing.final
+class CallAnswer(google.protobuf.message.Message):
+    """The reply to a stored message, or the reason why there is none."""
+
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    REPLY_FIELD_NUMBER: builtins.int
+    CODE_FIELD_NUMBER: builtins.int
+    MESSAGE_FIELD_NUMBER: builtins.int
+    reply: builtins.bytes
+    """Valid if `code` is empty."""
+    code: builtins.str
+    """GROUP_BLOCKED: the group is parked or paused. DEADLINE: the time is over. In both cases, the
+    message will still be handled, and AwaitReplies can wait again. NO_REPLY: the message is
+    settled, and has no reply. UNKNOWN_SUBSCRIPTION, UNKNOWN_TOPIC: it was deleted, so no reply will
+    come. Any other code: the node could not find out.
+    """
+    message: builtins.str
+    """With `code`: why, for people."""
+    def __init__(
+        self,
+        *,
+        reply: builtins.bytes = ...,
+        code: builtins.str = ...,
+        message: builtins.str = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["code", b"code", "message", b"message", "reply", b"reply"]) -> None: ...
+
+global___CallAnswer = CallAnswer
+
+@typing.final
+class AwaitRepliesRequest(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    TOPIC_FIELD_NUMBER: builtins.int
+    NAME_FIELD_NUMBER: builtins.int
+    RECEIPTS_FIELD_NUMBER: builtins.int
+    TIMEOUT_MS_FIELD_NUMBER: builtins.int
+    topic: builtins.str
+    name: builtins.str
+    """The subscription."""
+    timeout_ms: builtins.int
+    """As in CallRequest."""
+    @property
+    def receipts(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___CallReceipt]:
+        """Up to 1,024. A request with none checks what a call needs before its message is sent: the right
+        `read`, the feature level, and a subscription with steps whose start is stored (else
+        SUBSCRIPTION_NOT_READY). Its stream has no response.
+        """
+
+    def __init__(
+        self,
+        *,
+        topic: builtins.str = ...,
+        name: builtins.str = ...,
+        receipts: collections.abc.Iterable[global___CallReceipt] | None = ...,
+        timeout_ms: builtins.int = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["name", b"name", "receipts", b"receipts", "timeout_ms", b"timeout_ms", "topic", b"topic"]) -> None: ...
+
+global___AwaitRepliesRequest = AwaitRepliesRequest
+
+@typing.final
+class AwaitRepliesResponse(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    PLACES_FIELD_NUMBER: builtins.int
+    ANSWERS_FIELD_NUMBER: builtins.int
+    @property
+    def places(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
+        """Parallel to `answers`: the place of each one's receipt in the request, from 0."""
+
+    @property
+    def answers(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___CallAnswer]: ...
+    def __init__(
+        self,
+        *,
+        places: collections.abc.Iterable[builtins.int] | None = ...,
+        answers: collections.abc.Iterable[global___CallAnswer] | None = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["answers", b"answers", "places", b"places"]) -> None: ...
+
+global___AwaitRepliesResponse = AwaitRepliesResponse
 
 @typing.final
 class GetStateRequest(google.protobuf.message.Message):

@@ -129,6 +129,16 @@ class SubscriptionsStub(object):
                 request_serializer=seriatim_dot_v1_dot_subscription__pb2.SetStateRequest.SerializeToString,
                 response_deserializer=seriatim_dot_v1_dot_subscription__pb2.SetStateResponse.FromString,
                 )
+        self.Call = channel.unary_unary(
+                '/seriatim.v1.Subscriptions/Call',
+                request_serializer=seriatim_dot_v1_dot_subscription__pb2.CallRequest.SerializeToString,
+                response_deserializer=seriatim_dot_v1_dot_subscription__pb2.CallResponse.FromString,
+                )
+        self.AwaitReplies = channel.unary_stream(
+                '/seriatim.v1.Subscriptions/AwaitReplies',
+                request_serializer=seriatim_dot_v1_dot_subscription__pb2.AwaitRepliesRequest.SerializeToString,
+                response_deserializer=seriatim_dot_v1_dot_subscription__pb2.AwaitRepliesResponse.FromString,
+                )
 
 
 class SubscriptionsServicer(object):
@@ -331,6 +341,27 @@ class SubscriptionsServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def Call(self, request, context):
+        """Stores a message under an id, and waits for the reply of its step. Once the message is stored,
+        the call ends with OK, and `answer` says why there is no reply. It waits until `timeout_ms` or
+        its deadline, whichever comes first. Errors as OrderedProduce, and these, which store nothing.
+        NOT_FOUND: UNKNOWN_SUBSCRIPTION. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (it has no steps).
+        UNIMPLEMENTED: UNSUPPORTED (the feature level is below 9).
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def AwaitReplies(self, request, context):
+        """Waits for the replies to stored messages, and never sends. It answers each receipt once, as
+        soon as it can, and then ends. Any node serves it, and the partition's leader is quickest. A
+        receipt that names no stored message of its group gets the `code` INVALID_REQUEST. Errors as
+        Call.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_SubscriptionsServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -428,6 +459,16 @@ def add_SubscriptionsServicer_to_server(servicer, server):
                     servicer.SetState,
                     request_deserializer=seriatim_dot_v1_dot_subscription__pb2.SetStateRequest.FromString,
                     response_serializer=seriatim_dot_v1_dot_subscription__pb2.SetStateResponse.SerializeToString,
+            ),
+            'Call': grpc.unary_unary_rpc_method_handler(
+                    servicer.Call,
+                    request_deserializer=seriatim_dot_v1_dot_subscription__pb2.CallRequest.FromString,
+                    response_serializer=seriatim_dot_v1_dot_subscription__pb2.CallResponse.SerializeToString,
+            ),
+            'AwaitReplies': grpc.unary_stream_rpc_method_handler(
+                    servicer.AwaitReplies,
+                    request_deserializer=seriatim_dot_v1_dot_subscription__pb2.AwaitRepliesRequest.FromString,
+                    response_serializer=seriatim_dot_v1_dot_subscription__pb2.AwaitRepliesResponse.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -779,5 +820,39 @@ class Subscriptions(object):
         return grpc.experimental.unary_unary(request, target, '/seriatim.v1.Subscriptions/SetState',
             seriatim_dot_v1_dot_subscription__pb2.SetStateRequest.SerializeToString,
             seriatim_dot_v1_dot_subscription__pb2.SetStateResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def Call(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/seriatim.v1.Subscriptions/Call',
+            seriatim_dot_v1_dot_subscription__pb2.CallRequest.SerializeToString,
+            seriatim_dot_v1_dot_subscription__pb2.CallResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def AwaitReplies(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_stream(request, target, '/seriatim.v1.Subscriptions/AwaitReplies',
+            seriatim_dot_v1_dot_subscription__pb2.AwaitRepliesRequest.SerializeToString,
+            seriatim_dot_v1_dot_subscription__pb2.AwaitRepliesResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)

@@ -217,6 +217,27 @@ class SubscriptionsStub:
     group must be parked. Errors as GetState and ResolveGroup.
     """
 
+    Call: grpc.UnaryUnaryMultiCallable[
+        seriatim.v1.subscription_pb2.CallRequest,
+        seriatim.v1.subscription_pb2.CallResponse,
+    ]
+    """Stores a message under an id, and waits for the reply of its step. Once the message is stored,
+    the call ends with OK, and `answer` says why there is no reply. It waits until `timeout_ms` or
+    its deadline, whichever comes first. Errors as OrderedProduce, and these, which store nothing.
+    NOT_FOUND: UNKNOWN_SUBSCRIPTION. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (it has no steps).
+    UNIMPLEMENTED: UNSUPPORTED (the feature level is below 9).
+    """
+
+    AwaitReplies: grpc.UnaryStreamMultiCallable[
+        seriatim.v1.subscription_pb2.AwaitRepliesRequest,
+        seriatim.v1.subscription_pb2.AwaitRepliesResponse,
+    ]
+    """Waits for the replies to stored messages, and never sends. It answers each receipt once, as
+    soon as it can, and then ends. Any node serves it, and the partition's leader is quickest. A
+    receipt that names no stored message of its group gets the `code` INVALID_REQUEST. Errors as
+    Call.
+    """
+
 class SubscriptionsAsyncStub:
     """Lets consumers take messages in order, group by group. It has the same port as Broker, and the
     same rules for errors, trailers and numbers (see the service Broker).
@@ -414,6 +435,27 @@ class SubscriptionsAsyncStub:
     """Corrects the state of a group, and records that as an action. A step that began with the old
     state has no effect, and runs again. A parked group stays parked. Below feature level 9, the
     group must be parked. Errors as GetState and ResolveGroup.
+    """
+
+    Call: grpc.aio.UnaryUnaryMultiCallable[
+        seriatim.v1.subscription_pb2.CallRequest,
+        seriatim.v1.subscription_pb2.CallResponse,
+    ]
+    """Stores a message under an id, and waits for the reply of its step. Once the message is stored,
+    the call ends with OK, and `answer` says why there is no reply. It waits until `timeout_ms` or
+    its deadline, whichever comes first. Errors as OrderedProduce, and these, which store nothing.
+    NOT_FOUND: UNKNOWN_SUBSCRIPTION. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (it has no steps).
+    UNIMPLEMENTED: UNSUPPORTED (the feature level is below 9).
+    """
+
+    AwaitReplies: grpc.aio.UnaryStreamMultiCallable[
+        seriatim.v1.subscription_pb2.AwaitRepliesRequest,
+        seriatim.v1.subscription_pb2.AwaitRepliesResponse,
+    ]
+    """Waits for the replies to stored messages, and never sends. It answers each receipt once, as
+    soon as it can, and then ends. Any node serves it, and the partition's leader is quickest. A
+    receipt that names no stored message of its group gets the `code` INVALID_REQUEST. Errors as
+    Call.
     """
 
 class SubscriptionsServicer(metaclass=abc.ABCMeta):
@@ -651,6 +693,31 @@ class SubscriptionsServicer(metaclass=abc.ABCMeta):
         """Corrects the state of a group, and records that as an action. A step that began with the old
         state has no effect, and runs again. A parked group stays parked. Below feature level 9, the
         group must be parked. Errors as GetState and ResolveGroup.
+        """
+
+    @abc.abstractmethod
+    def Call(
+        self,
+        request: seriatim.v1.subscription_pb2.CallRequest,
+        context: _ServicerContext,
+    ) -> typing.Union[seriatim.v1.subscription_pb2.CallResponse, collections.abc.Awaitable[seriatim.v1.subscription_pb2.CallResponse]]:
+        """Stores a message under an id, and waits for the reply of its step. Once the message is stored,
+        the call ends with OK, and `answer` says why there is no reply. It waits until `timeout_ms` or
+        its deadline, whichever comes first. Errors as OrderedProduce, and these, which store nothing.
+        NOT_FOUND: UNKNOWN_SUBSCRIPTION. INVALID_ARGUMENT: INVALID_SUBSCRIPTION (it has no steps).
+        UNIMPLEMENTED: UNSUPPORTED (the feature level is below 9).
+        """
+
+    @abc.abstractmethod
+    def AwaitReplies(
+        self,
+        request: seriatim.v1.subscription_pb2.AwaitRepliesRequest,
+        context: _ServicerContext,
+    ) -> typing.Union[collections.abc.Iterator[seriatim.v1.subscription_pb2.AwaitRepliesResponse], collections.abc.AsyncIterator[seriatim.v1.subscription_pb2.AwaitRepliesResponse]]:
+        """Waits for the replies to stored messages, and never sends. It answers each receipt once, as
+        soon as it can, and then ends. Any node serves it, and the partition's leader is quickest. A
+        receipt that names no stored message of its group gets the `code` INVALID_REQUEST. Errors as
+        Call.
         """
 
 def add_SubscriptionsServicer_to_server(servicer: SubscriptionsServicer, server: typing.Union[grpc.Server, grpc.aio.Server]) -> None: ...

@@ -197,6 +197,7 @@ class Task(google.protobuf.message.Message):
     TOKEN_FIELD_NUMBER: builtins.int
     STATE_FIELD_NUMBER: builtins.int
     CAN_PARK_FIELD_NUMBER: builtins.int
+    CAN_REPLY_FIELD_NUMBER: builtins.int
     id: builtins.int
     """Unique on this stream, from 1."""
     group: builtins.str
@@ -208,6 +209,10 @@ class Task(google.protobuf.message.Message):
     """Only for a subscription with `steps`: the group's state before these messages; empty: none."""
     can_park: builtins.bool
     """Only for a subscription with `steps`: the node knows TASK_OUTCOME_PARKED."""
+    can_reply: builtins.bool
+    """Only for a subscription with `steps`: the result may have `Effects.replies`. Without it, leave
+    the replies out: nobody can wait for one, and an older node would end the stream.
+    """
     @property
     def messages(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[seriatim.v1.message_pb2.Message]:
         """At least one, in order, as their producers sent them. A task is below 4 MiB, unless its only
@@ -240,9 +245,10 @@ class Task(google.protobuf.message.Message):
         token: global___FencingToken | None = ...,
         state: builtins.bytes = ...,
         can_park: builtins.bool = ...,
+        can_reply: builtins.bool = ...,
     ) -> None: ...
     def HasField(self, field_name: typing.Literal["token", b"token"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing.Literal["attempt", b"attempt", "can_park", b"can_park", "group", b"group", "id", b"id", "messages", b"messages", "offsets", b"offsets", "partition", b"partition", "sequences", b"sequences", "state", b"state", "timestamps_ms", b"timestamps_ms", "token", b"token"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["attempt", b"attempt", "can_park", b"can_park", "can_reply", b"can_reply", "group", b"group", "id", b"id", "messages", b"messages", "offsets", b"offsets", "partition", b"partition", "sequences", b"sequences", "state", b"state", "timestamps_ms", b"timestamps_ms", "token", b"token"]) -> None: ...
 
 global___Task = Task
 
