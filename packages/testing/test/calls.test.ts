@@ -296,7 +296,10 @@ describe('a call that is not stored', () => {
       const next = () => Promise.reject(new RefusalError('PERMISSION_DENIED', 'it needs the right read'));
       connection.awaitReplies = () => ({ next, cancel: () => {} });
     });
-    expect(await failureOf(call('g', 1))).toMatchObject({ code: 'PERMISSION_DENIED', outcome: 'not-applied' });
+    expect(await failureOf(call('g', 1))).toMatchObject({
+      code: 'PERMISSION_DENIED',
+      outcome: 'not-applied',
+    });
     expect(await broker.messages('t')).toEqual([]);
   });
 

@@ -45,7 +45,10 @@ async function seriatim(line: string, isTTY = false) {
     AwaitReplies(stream: ServerWritableStream<AwaitRepliesRequest, unknown>) {
       const { name, receipts } = stream.request;
       if (name !== 's') {
-        stream.emit('error', toServiceError(new RefusalError('UNKNOWN_SUBSCRIPTION', 'no such subscription')));
+        stream.emit(
+          'error',
+          toServiceError(new RefusalError('UNKNOWN_SUBSCRIPTION', 'no such subscription')),
+        );
         return;
       }
       for (const { group } of receipts) stream.write({ places: [0], answers: [ANSWERS[group]] });

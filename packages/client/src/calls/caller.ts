@@ -74,7 +74,10 @@ export class Caller {
   }
 
   /** It uses `send` before it returns, so that the message takes its place in its group at once. */
-  call<Reply>(given: CallArguments<Reply>, send: (order: CallSend<Reply>, waiter: CallWaiter<Reply>) => void): Promise<Reply> {
+  call<Reply>(
+    given: CallArguments<Reply>,
+    send: (order: CallSend<Reply>, waiter: CallWaiter<Reply>) => void,
+  ): Promise<Reply> {
     return traced('call', given, (waiter) => {
       let order: CallSend<Reply>;
       try {

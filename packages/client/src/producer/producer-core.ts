@@ -148,7 +148,11 @@ export class ProducerCore {
     this.#shut();
   }
 
-  #take<Result>(given: SendArguments, resultOf: (result: SendResult) => Result, waiter: Waiter<Result>): void {
+  #take<Result>(
+    given: SendArguments,
+    resultOf: (result: SendResult) => Result,
+    waiter: Waiter<Result>,
+  ): void {
     this.#requireOpen(given.topic);
     this.loop.watchCluster();
     this.#intake.take(given, resultOf, waiter as Waiter<unknown>);
