@@ -66,7 +66,7 @@ export async function produceWithKey(
     ...given,
     runLengths: runs.map(({ indexes }) => indexes.length),
     runIds: runs.map(({ content }) => idOf(key, content)),
-    messages: order.map((index) => given.messages?.[index]),
+    messages: order.map((index) => given.messages?.[index] ?? {}),
   };
   const send = async (request: GivenRequest): Promise<OrderedProduceResponse> =>
     decodeOrderedProduceResponse(
