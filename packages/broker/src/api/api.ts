@@ -139,7 +139,8 @@ export class Api {
       // It may run again after a catch-up, and the rule may then need more.
       this.#check(name, caller, request);
       if (REFUSED_WHILE_CLOSING.has(name)) this.#checkOpen();
-      const call = () => this.#answers[name](audited ? signed(request, caller) : request, deadline, caller, controls);
+      const call = () =>
+        this.#answers[name](audited ? signed(request, caller) : request, deadline, caller, controls);
       return this.heapGuard.admit(name, request, call);
     };
     const answered = confirmAbsence(answer, () => this.#context.catchUp(deadline));

@@ -8,7 +8,9 @@ import {
 } from '@grpc/grpc-js';
 import { ReflectionService } from '@grpc/reflection';
 import type { Clock } from '@seriatim/multiraft';
-import { type CallRequest, type CallResponse,
+import {
+  type CallRequest,
+  type CallResponse,
   duplexHandler,
   type FailureListener,
   GRPC_MESSAGE_BYTES_MAX,
@@ -247,7 +249,13 @@ export class GrpcServer {
     call.on('cancelled', cancel);
     try {
       const { signal } = controller;
-      return await this.#options.api.answer('Call', this.#port.callerOf(call), request, this.#deadline(call), { signal });
+      return await this.#options.api.answer(
+        'Call',
+        this.#port.callerOf(call),
+        request,
+        this.#deadline(call),
+        { signal },
+      );
     } finally {
       call.off('cancelled', cancel);
     }

@@ -99,7 +99,9 @@ export class HttpApi {
       const target = readTarget(match, request, response);
       const exchange = { ...target, api, clock, caller, request, response, signal: controller.signal };
       const bytes = method === 'POST' ? valueBytesOf(request, messageBytesMax) : 0;
-      await this.#holding(action, caller, bytes, (releaseBytes) => this.#route(match.name, exchange, releaseBytes));
+      await this.#holding(action, caller, bytes, (releaseBytes) =>
+        this.#route(match.name, exchange, releaseBytes),
+      );
     } catch (error) {
       await discardBody(request, clock);
       throw error;
@@ -138,7 +140,12 @@ export class HttpApi {
    * Counts a request against the limits of the port and of its caller while `work` runs. A call
    * releases its bytes earlier: it may wait for a minute, and waiting calls have their own limit.
    */
-  async #holding(name: MethodName, caller: Caller, bytes: number, work: (releaseBytes: () => void) => Promise<void>): Promise<void> {
+  async #holding(
+    name: MethodName,
+    caller: Caller,
+    bytes: number,
+    work: (releaseBytes: () => void) => Promise<void>,
+  ): Promise<void> {
     if (bytes > SMALL_BYTES_MAX && this.#bytesInFlight + bytes > BYTES_IN_FLIGHT_MAX)
       throw new RefusalError('OVERLOADED', 'too many large requests are being handled; try again');
     const release = caller.hold(name, this.#options.api.streams(name) ? 'streams' : 'requestsInFlight');
@@ -156,12 +163,23 @@ export class HttpApi {
     }
   }
 
-  async #call(caller: Caller, request: IncomingMessage, response: ServerResponse, onStored: () => void): Promise<void> {
+  async #call(
+    caller: Caller,
+    request: IncomingMessage,
+    response: ServerResponse,
+    onStored: () => void,
+  ): Promise<void> {
     const { api, clock } = this.#options;
     // No limit counts the JSON during the wait, so no variable may keep it.
     const given = await readBody(request, response).then((body) => requestFromJson('Call', textOf(body)));
     const controls = { signal: signalOf(response), onStored };
-    const answer = await api.answer('Call', caller, given as never, clock.now() + CALL_MILLISECONDS, controls);
+    const answer = await api.answer(
+      'Call',
+      caller,
+      given as never,
+      clock.now() + CALL_MILLISECONDS,
+      controls,
+    );
     sendAnswer(response, 'Call', answer);
   }
 

@@ -65,7 +65,11 @@ export async function serveSend(exchange: HttpExchange, readValue: ReadValue): P
 }
 
 /** Stores the body as a message, and answers with the reply of its step. */
-export async function serveCall(exchange: HttpExchange, readValue: ReadValue, onStored: () => void): Promise<void> {
+export async function serveCall(
+  exchange: HttpExchange,
+  readValue: ReadValue,
+  onStored: () => void,
+): Promise<void> {
   const { api, caller, clock, parameters, request, response, subscription: name, topic } = exchange;
   const milliseconds = timeoutOf(parameters.get('timeout'));
   const key = idempotencyKeyOf(request);
@@ -79,7 +83,10 @@ export async function serveCall(exchange: HttpExchange, readValue: ReadValue, on
     () => {
       const timeoutMs = Math.max(1, Math.ceil(end - clock.now()));
       const call = { topic, name, id, timeoutMs: Math.min(timeoutMs, milliseconds), message };
-      return api.answer('Call', caller, call, end + STORE_MILLISECONDS, { signal: exchange.signal, onStored });
+      return api.answer('Call', caller, call, end + STORE_MILLISECONDS, {
+        signal: exchange.signal,
+        onStored,
+      });
     },
   ).catch((error: unknown) => throwExplained(error, true));
   if (answer === null || receipt === null) throw new Error('a call ended without a receipt or an answer');

@@ -79,7 +79,11 @@ export function refusalAsResponse(
 }
 
 /** A copy of `rows` in which row `indexes[at]` has `values[at]`. */
-function overwritten(rows: readonly number[], indexes: readonly number[], values: readonly number[]): number[] {
+function overwritten(
+  rows: readonly number[],
+  indexes: readonly number[],
+  values: readonly number[],
+): number[] {
   const result = [...rows];
   for (const [at, value] of values.entries()) result[indexes[at] ?? 0] = value;
   return result;

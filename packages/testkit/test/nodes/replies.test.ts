@@ -224,7 +224,8 @@ test('streams that nobody reads leave room for others, and lose their answers af
     const leader = leaderOf(receipt);
     const { api, caller } = nodeOf(leader);
     const request = { ...PLACE, receipts: Array(1_024).fill(receipt), timeoutMs: 1_000 };
-    const open = () => api.stream('AwaitReplies', caller, request, new AbortController().signal, () => 65_536);
+    const open = () =>
+      api.stream('AwaitReplies', caller, request, new AbortController().signal, () => 65_536);
     const streams = Array.from({ length: 40 }, open);
     await streams[0].next();
     expect(api.callHandler.bytes).toBe(8 * 1024 * 1024 - 65_536);

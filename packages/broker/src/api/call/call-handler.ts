@@ -90,7 +90,12 @@ export class CallHandler {
   }
 
   /** Rejects only if the message is not known to be stored. */
-  async call(request: CallRequest, deadline: number, caller: Caller, { signal, onStored }: CallControls = {}): Promise<CallResponse> {
+  async call(
+    request: CallRequest,
+    deadline: number,
+    caller: Caller,
+    { signal, onStored }: CallControls = {},
+  ): Promise<CallResponse> {
     const { clock, limits, token } = this.#context;
     const { id, message } = request;
     const start = clock.now();
@@ -167,7 +172,10 @@ export class CallHandler {
         const response = await gathered.take(responseBytesMax());
         left -= response.places.length;
         if (left > 0)
-          cancelTimer ??= clock.after(Math.max(0, Math.ceil(until - clock.now())) + LINGER_MILLISECONDS, giveUp);
+          cancelTimer ??= clock.after(
+            Math.max(0, Math.ceil(until - clock.now())) + LINGER_MILLISECONDS,
+            giveUp,
+          );
         const bytes = response.answers.reduce((sum, { reply }) => sum + reply.length, 0);
         const debt = caller.fetch(bytes);
         if (debt > 0) await pauseUnless(clock, debt, signal);

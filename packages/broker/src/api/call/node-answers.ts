@@ -1,9 +1,5 @@
 import type { NodeId } from '@seriatim/multiraft';
-import {
-  ASK_REPLIES,
-  type RemoteQuestion,
-  TELL_REPLIES,
-} from '../../partition-calls/replies.ts';
+import { ASK_REPLIES, type RemoteQuestion, TELL_REPLIES } from '../../partition-calls/replies.ts';
 import { callPeer, servePeer } from '../../peer/call.ts';
 import { pause } from '../../runtime/deadline.ts';
 import type { ApiContext } from '../context.ts';
@@ -92,7 +88,11 @@ class NodeAnswers {
   async #send(): Promise<void> {
     const { calls, clock } = this.#context;
     while (!this.#answers.isEmpty || this.#lost.length > 0) {
-      const request = { asker: this.asker, answers: this.#answers.take(CALL_BYTES), lost: this.#lost.splice(0) };
+      const request = {
+        asker: this.asker,
+        answers: this.#answers.take(CALL_BYTES),
+        lost: this.#lost.splice(0),
+      };
       try {
         await callPeer(calls, this.#node, TELL_REPLIES, request, clock.now() + CALL_MILLISECONDS);
       } catch {

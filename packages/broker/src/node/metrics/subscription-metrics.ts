@@ -68,7 +68,11 @@ export function subscriptionMetrics(node: OpenNode): PulledMetric[] {
     gauge('seriatim_reply_memory_bytes', 'Memory that the replicas on this node need for replies.', () =>
       [...node.partitions.all()].reduce((sum, { replies }) => sum + replies.memoryBytes, 0),
     ),
-    gauge('seriatim_waiting_callers', 'Receipts that wait for a reply at this node.', () => callHandler.waiting),
+    gauge(
+      'seriatim_waiting_callers',
+      'Receipts that wait for a reply at this node.',
+      () => callHandler.waiting,
+    ),
     counter(
       'seriatim_call_answers_total',
       'Answers to waiting callers since the start. A reply has the code OK.',
