@@ -99,7 +99,7 @@ describe('the service Subscriptions', () => {
     });
     const signal = (): AbortSignal | undefined => waiting.mock.calls[0]?.[3];
     const { path, requestSerialize, responseDeserialize } = subscriptionsService.Call;
-    const request = { topic: 'orders', name: 'billing' };
+    const request = { ...PLACE, id: '', timeoutMs: 0, message: null };
     const sent = client.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, () => {});
     await expect.poll(() => signal()?.aborted).toBe(false);
     sent.cancel();

@@ -18,9 +18,9 @@ function leader() {
     handle: (_kind: number, handler: typeof handle) => {
       handle = handler;
     },
-    call: async (_to: number, _kind: number, body: Uint8Array) => {
-      told.push(...TELL_REPLIES.request.decode(body, 1 as never).answers);
-      return TELL_REPLIES.answer.encode(null);
+    call: async (_to: number, _kind: number, body: Uint8Array[]) => {
+      told.push(...TELL_REPLIES.request.decode(Buffer.concat(body), 1 as never).answers);
+      return Buffer.concat(TELL_REPLIES.answer.encode(null));
     },
   };
   const awaitReplies = ({ messages }: ReplyQuestion, sink: ReplySink) => {
@@ -32,7 +32,7 @@ function leader() {
   const ask = (ids: number[], receipts: number, cancelled: number[] = [], asker = 'a') => {
     const messages = Array(receipts).fill({ group: 'g', offset: 0, sequence: 1, routeEpoch: 1 });
     const questions = ids.map((id) => ({ id, shard: 1, subscription: 1, milliseconds: 1_000, messages }));
-    return handle(2, ASK_REPLIES.request.encode({ asker, questions, cancelled } as never));
+    return handle(2, Buffer.concat(ASK_REPLIES.request.encode({ asker, questions, cancelled } as never)));
   };
   const drain = async (): Promise<RemoteAnswer[]> => {
     for (const work of planned.splice(0)) work();
