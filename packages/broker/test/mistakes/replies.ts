@@ -143,7 +143,11 @@ export const replyMistakes: readonly Mistake<Library>[] = [
       });
     },
     mutants: [
-      { file: 'partition/state/subscription-progress.ts', find: '!== 0 ? rows.next(row) :', replace: '!== 0 ? floor :' },
+      {
+        file: 'partition/state/subscription-progress.ts',
+        find: '!== 0 ? rows.next(row) :',
+        replace: '!== 0 ? floor :',
+      },
       {
         file: 'partition/leader/operator/group-standing.ts',
         find: '(flags & (FLAG_PARKED | FLAG_PAUSED))',
