@@ -94,10 +94,10 @@ const failure = (work: Promise<unknown>): Promise<ServiceError> =>
 describe('the service Subscriptions', () => {
   it('ends the wait of a Call that its client cancels', async () => {
     const waiting = vi.spyOn(access.api.callHandler, 'call').mockImplementationOnce(async (...all) => {
-      await once(all[3] as AbortSignal, 'abort');
+      await once(all[3]?.signal as AbortSignal, 'abort');
       return { receipt: null, duplicate: false, answer: null };
     });
-    const signal = (): AbortSignal | undefined => waiting.mock.calls[0]?.[3];
+    const signal = (): AbortSignal | undefined => waiting.mock.calls[0]?.[3]?.signal;
     const { path, requestSerialize, responseDeserialize } = subscriptionsService.Call;
     const request = { ...PLACE, id: '', timeoutMs: 0, message: null };
     const sent = client.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, () => {});
