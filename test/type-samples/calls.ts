@@ -20,15 +20,14 @@ expectTypeOf(await accounts.producer().call('ledger', message, { schema })).toEq
 expectTypeOf(
   await cluster.producer().call('accounts', 'ledger', { group: 'ann', value: '' }),
 ).toEqualTypeOf<Buffer>();
-// @ts-expect-error The value does not fit the topic.
-await accounts.call('ledger', { group: 'ann', value: 1 });
+expectTypeOf({ group: 'ann', value: 1 }).not.toExtend<Parameters<typeof accounts.call>[1]>();
 
 const receipt = await accounts.producer().send(message);
 expectTypeOf(await accounts.reply('ledger', { ...receipt, group: 'ann' }, { schema })).toEqualTypeOf<{
   at: Date;
 }>();
-// @ts-expect-error The receipt of a send does not name its group.
-await accounts.reply('ledger', receipt);
+// The receipt of a send does not name its group.
+expectTypeOf(receipt).not.toExtend<Parameters<typeof accounts.reply>[1]>();
 await accounts
   .call('ledger', message)
   .catch((error) => error instanceof CallError && accounts.reply('ledger', error.receipt));
