@@ -5,7 +5,7 @@
  * - `--seconds N`: the time of one round
  * - `--against DIRECTORY`: a built clone, whose nodes and client the part `against` compares
  * - `--ids N`: the ids of `memory`
- * - `--profile DIRECTORY`: `rate` writes CPU profiles of the callers, the worker and the nodes
+ * - `--profile DIRECTORY`: `rate` and `ids` write CPU profiles of the callers, the worker and the nodes
  */
 import { parseArgs } from 'node:util';
 import { installProbe } from '../steps/probe.ts';
@@ -31,6 +31,6 @@ if (!Number.isInteger(ids) || ids < 1) throw new Error('--ids needs a whole numb
 await installProbe();
 const [lone, rate] = [parts.includes('lone'), parts.includes('rate')];
 if (lone || rate) await measureCalls({ lone, rate, seconds, profile });
-if (parts.includes('ids')) await measureIds(seconds);
+if (parts.includes('ids')) await measureIds(seconds, profile);
 if (parts.includes('against') && against !== undefined) await measureAgainst(against, seconds);
 if (parts.includes('memory')) await measureIdMemory(ids);

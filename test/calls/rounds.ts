@@ -1,4 +1,7 @@
 /** What the parts of the benchmark share: timed loops, in rounds that alternate. */
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import type { Cluster } from '@seriatim/client';
 import { cpuMicrosOf } from '../costs/cost.ts';
 import type { ProcessCluster } from '../support/process-cluster.ts';
 
@@ -7,7 +10,11 @@ export const GROUPS = 1_000;
 const WARM_UPS = 2;
 const ROUNDS = 5;
 
-export const groupOf = (number: number): string => `account-${number % GROUPS}`;
+export const groupOf = (number: number, groups: number = GROUPS): string => `account-${number % groups}`;
+export const messageOf = (number: number, groups?: number): { group: string; value: Buffer } => ({
+  group: groupOf(number, groups),
+  value: VALUE,
+});
 
 /** Makes one request. Each gets a new number. */
 export type Request = (number: number) => Promise<unknown>;
@@ -25,6 +32,17 @@ export interface Load {
 export type Figures = Readonly<Record<'rate' | 'p50' | 'p99', number>>;
 
 let requests = 0;
+
+/** Uses the compiled client of a clone, as users do. The sources run with helpers that cost time. */
+export async function withClient(
+  clone: string,
+  { endpoints }: ProcessCluster,
+  use: (cluster: Cluster) => Promise<void>,
+): Promise<void> {
+  const client = createRequire(import.meta.url)(join(clone, 'dist/index.cjs'));
+  const cluster: Cluster = new client.Cluster({ endpoints });
+  await use(cluster).finally(() => cluster.close());
+}
 
 /** Runs the loads in turn, in an order that alternates. Gives the median figures of each. */
 export async function alternate(loads: readonly Load[], seconds: number): Promise<Figures[]> {
