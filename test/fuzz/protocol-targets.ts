@@ -27,6 +27,7 @@ export const PROTOCOL_TARGETS: readonly Target[] = [
       messages: [message],
       timers: [{ group: 'aü', name: 'n', afterMs: 5, message: { value: Buffer.of(1) } }],
     },
+    { topic: 't', messages: [message, { messageGroup: 'b' }], runLengths: [1, 1], runIds: ['idü', ''] },
     {
       ...filledMessage('OrderedProduceRequest'),
       runLengths: [2],
@@ -127,6 +128,15 @@ function walked(
           ...one,
           message: one.message && referenceDecode('Message', one.message),
         }));
+      }
+      if ('runIdBounds' in fields) {
+        const bounds = (fields.runIdBounds ?? []) as readonly number[];
+        const runIds = Array.from({ length: bounds.length / 2 }, (_, run) =>
+          buffer.subarray(bounds[2 * run], bounds[2 * run + 1]),
+        );
+        ok(runIds.every(isUtf8), 'an id is not UTF-8');
+        delete fields.runIdBounds;
+        Object.assign(fields, { runIds: runIds.map(String) });
       }
       deepStrictEqual({ ...fields, messages }, referenceDecode(type, bytes));
     },

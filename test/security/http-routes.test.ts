@@ -1,4 +1,4 @@
-/** The plain HTTP routes of a secured node have the rights, quotas and audit of their gRPC calls. */
+/** On a secured node, HTTP routes have the rights, quotas and audit of their gRPC calls. */
 import { readFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { get } from 'node:https';

@@ -5133,8 +5133,8 @@ type CallAnswer struct {
 	Reply []byte `protobuf:"bytes,1,opt,name=reply,proto3" json:"reply,omitempty"`
 	// GROUP_BLOCKED: the group is parked or paused. DEADLINE: the time is over. In both cases, the
 	// message will still be handled, and AwaitReplies can wait again. NO_REPLY: the message is
-	// settled, and has no reply. UNKNOWN_SUBSCRIPTION, UNKNOWN_TOPIC: it was deleted, so no reply will
-	// come. Any other code: the node could not find out.
+	// settled, and has no reply. UNKNOWN_SUBSCRIPTION, UNKNOWN_TOPIC: it was deleted, so no reply
+	// will come. Any other code: the node could not find out.
 	Code string `protobuf:"bytes,2,opt,name=code,proto3" json:"code,omitempty"`
 	// With `code`: why, for people.
 	Message       string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`

@@ -77,6 +77,8 @@ function program(terminal: Terminal, onFailure: () => void): Command {
     writeErr: (text) => terminal.stderr.write(text),
   });
   root.configureHelp({
+    // The entry of `call` leaves 39 columns, and by default a text in fewer than 40 is not wrapped.
+    minWidthToWrap: 30,
     optionDescription: (option) =>
       option.isBoolean() ? option.description : new Help().optionDescription(option),
   });

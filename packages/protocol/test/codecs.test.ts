@@ -137,10 +137,11 @@ describe('produce codec', () => {
       ),
       totalMessages: fc.nat(),
       successfulMessages: fc.nat(),
-      statuses: fc.array(fc.integer({ min: 0, max: 3 })),
+      statuses: fc.array(fc.integer({ min: 0, max: 4 })),
       partitions: fc.array(fc.nat()),
       offsets: columns,
       sequences: columns,
+      routeEpochs: columns,
       cancelResults: fc.array(fc.integer({ min: 0, max: 2 })),
     });
     fc.assert(

@@ -26,6 +26,7 @@ const anyColumns: fc.Arbitrary<ConsumeResponse> = fc.record({
   quietRuns: small,
   stateRuns: narrow,
   states: fc.array(text.map((one) => Buffer.from(one))),
+  canReply: fc.boolean(),
   timerKeeping: fc.nat({ max: 2 }),
   generation: natural,
   tokenEpoch: natural,

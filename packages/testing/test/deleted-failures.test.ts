@@ -1,3 +1,4 @@
+import { RejectMessage } from '@seriatim/client';
 import { expect, it } from 'vitest';
 import * as library from './deletion/library.ts';
 import { setUp } from './deletion/scene.ts';
@@ -7,7 +8,7 @@ async function repaired(failures: number) {
   const { admin, broker, consumer, send } = await setUp(library);
   let left = failures;
   void consumer().run(({ group }) => {
-    if (group === 'a' && left-- > 0) throw new library.RejectMessage('nobody lives in Elm Street');
+    if (group === 'a' && left-- > 0) throw new RejectMessage('nobody lives in Elm Street');
   });
   await send('a1 b1');
   await broker.advance('5s');

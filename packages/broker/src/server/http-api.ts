@@ -193,7 +193,7 @@ export class HttpApi {
     const produce = (request: Buffer) => api.produce('OrderedProduce', caller, request, deadline);
     const key = String(headers['idempotency-key'] ?? '');
     if (key === '') return produce(bytes);
-    // Until an upgrade is finished, the header has no effect, as on the nodes that are not upgraded.
+    // Until an upgrade is finished, the header has no effect, as on the older nodes.
     const { featureLevel } = await api.answer('GetCapabilities', caller, {}, deadline);
     const answer = featureLevel >= IDS_LEVEL ? await produceWithKey(key, json, produce) : null;
     return answer ?? produce(bytes);

@@ -40,7 +40,7 @@ interface GivenTimer {
 interface Run {
   /** Their indexes in the given request. */
   readonly indexes: number[];
-  /** What a repeat must have too. It has no times and no headers, because a retry may change them. */
+  /** What a repeat must have too. It has no times or headers, which a retry may change. */
   readonly content: unknown[];
 }
 
@@ -124,7 +124,7 @@ const idOf = (key: string, content: readonly unknown[]): string =>
     .digest('base64url')
     .slice(0, 22);
 
-/** Puts the rows back into the caller's order. Message `at` of the sent request was its `order[at]`. */
+/** Restores the caller's order of rows. Message `at` of the sent request was its `order[at]`. */
 function asGiven(answer: OrderedProduceResponse, order: readonly number[]): OrderedProduceResponse {
   const restored = (column: readonly number[]): number[] => {
     const rows = [...column];

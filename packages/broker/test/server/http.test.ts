@@ -55,6 +55,7 @@ function metrics(): NodeMetrics {
     shard,
     timerFigures: () => ({ pending: 3, bytes: 30, fired: 1, overdueMilliseconds: 1_500 }),
     idFigures: () => ({ count: 4, bytes: 200 }),
+    replies: { count: 6, memoryBytes: 700 },
     appendedBytes: 500,
     highWatermark: 90,
     lowWatermark: 10,
@@ -80,6 +81,7 @@ function metrics(): NodeMetrics {
     meta: { router: { hitRate: () => 0.75 } },
     api: {
       consumed: { streams: 2, delivered: 30, settlements: 20, refusedSettlements: 1 },
+      callHandler: { waiting: 8, answered: new Map([['OK', 9]]) },
       relay: { streams: 1 },
       produced: { requests: 1, messages: 2, bytes: 3, unrouted: new Map([['NO_META_LEADER', 4]]) },
     },
@@ -173,6 +175,12 @@ describe('the HTTP port', () => {
       'seriatim_peer_detour{node="2"} 3',
       'seriatim_pauses_total 2',
       'seriatim_timer_overdue_seconds{shard="5",topic="orders",partition="3"} 1.5',
+      'seriatim_remembered_ids{shard="5",topic="orders",partition="3"} 4',
+      'seriatim_remembered_id_bytes{shard="5",topic="orders",partition="3"} 200',
+      'seriatim_replies 6',
+      'seriatim_reply_memory_bytes 700',
+      'seriatim_waiting_callers 8',
+      'seriatim_call_answers_total{code="OK"} 9',
     ];
     for (const line of lines) expect(text.split('\n')).toContain(line);
     expect(text).toMatch(/^process_cpu_user_seconds_total /m);

@@ -12,7 +12,7 @@ export interface Receipt {
   readonly offset: number;
   /** Position in its group, from 1. */
   readonly sequence: number;
-  /** An earlier attempt, or an earlier send with its id, had stored it: this is the first receipt. */
+  /** An earlier attempt, or a send with its id, had stored it: this is the first receipt. */
   readonly duplicate: boolean;
   /**
    * The route epoch that `sequence` belongs to, as in a stored message. It is missing if the node

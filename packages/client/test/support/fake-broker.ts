@@ -76,6 +76,7 @@ export class FakeBroker {
       partitions,
       replicas,
       holdTimers: 0,
+      idWindowMs: TOPIC_SETTINGS.idWindowMs.default,
       ...topicSettings((setting) => TOPIC_SETTINGS[setting].default),
     };
     this.topics.set(name, {

@@ -2385,8 +2385,8 @@ class CallAnswer(google.protobuf.message.Message):
     code: builtins.str
     """GROUP_BLOCKED: the group is parked or paused. DEADLINE: the time is over. In both cases, the
     message will still be handled, and AwaitReplies can wait again. NO_REPLY: the message is
-    settled, and has no reply. UNKNOWN_SUBSCRIPTION, UNKNOWN_TOPIC: it was deleted, so no reply will
-    come. Any other code: the node could not find out.
+    settled, and has no reply. UNKNOWN_SUBSCRIPTION, UNKNOWN_TOPIC: it was deleted, so no reply
+    will come. Any other code: the node could not find out.
     """
     message: builtins.str
     """With `code`: why, for people."""

@@ -50,7 +50,7 @@ export interface NodeReport extends NodeHealth {
     readonly behind: readonly number[];
   }[];
   readonly subscriptions: readonly SubscriptionFigures[];
-  /** From followers too, because they serve look-ups. Nodes of earlier releases do not report it. */
+  /** From followers too, because they serve look-ups. Earlier releases do not report it. */
   readonly sleepDamage?: readonly (SleepDamage & { readonly shard: number })[];
 }
 

@@ -293,7 +293,7 @@ export class CallHandler {
   }
 }
 
-/** Until the start of a new subscription is stored, it could be after a message that is sent now. */
+/** Until the start of a new subscription is stored, it could be after a message sent now. */
 function requireStart({ generation, name, ready }: SubscriptionView): void {
   if (ready || generation !== 1) return;
   throw new AbsentError('SUBSCRIPTION_NOT_READY', `subscription "${name}" is not ready; try again`);

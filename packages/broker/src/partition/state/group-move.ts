@@ -30,7 +30,7 @@ export const COMMAND_SEAL = 5;
 /** Kind: groups arrive, see above. */
 export const COMMAND_INSTALL = 6;
 
-/** An answer to a seal takes no further group at this size. Only timers and ids make it so large. */
+/** An answer to a seal takes no further group at this size. Only timers and ids fill it. */
 const SEALED_BYTES = 12 * 1024 * 1024;
 
 /** A group that arrives. */

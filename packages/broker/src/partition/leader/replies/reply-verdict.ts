@@ -11,7 +11,7 @@ import { blockageOf, stateOf } from '../operator/group-standing.ts';
 const STORED = 'The message is stored, and will still be handled.';
 const OR_EXPIRED = ", or its reply has expired after the topic's idWindow";
 
-/** A message without a reply. `key` is NO_KEY if retention has removed it, and its group is gone. */
+/** A message without a reply. `key` is NO_KEY if retention removed it and its group is gone. */
 export interface Unanswered {
   readonly key: GroupKey;
   readonly offset: number;

@@ -48,7 +48,7 @@ export class IdQueue {
   readonly #counts: GroupCounts;
   readonly #row: IdRow = newRow();
 
-  /** The indexes don't shrink below `slotsMin`. That suits a queue which fills and empties often. */
+  /** The indexes don't shrink below `slotsMin`. That suits a queue that often runs empty. */
   constructor(slotsMin = 8) {
     this.#bucketsMin = slotsMin;
     this.#counts = new GroupCounts(slotsMin);
