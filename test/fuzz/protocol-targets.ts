@@ -90,10 +90,16 @@ function plainStep({ effects, ...step }: protocol.Step) {
     message: one.message && referenceDecode('Message', one.message),
   });
   if (effects === null) return { ...step, effects };
-  const { state, emits, timers } = effects;
+  const { state, emits, timers, replies } = effects;
   return {
     ...step,
-    effects: { ...effects, state: Buffer.from(state), emits: emits.map(plain), timers: timers.map(plain) },
+    effects: {
+      ...effects,
+      state: Buffer.from(state),
+      emits: emits.map(plain),
+      timers: timers.map(plain),
+      replies: replies.map((reply) => ({ ...reply, value: Buffer.from(reply.value) })),
+    },
   };
 }
 

@@ -9,7 +9,11 @@ const commands = () => import('../commands/topic-command.ts');
 
 /** Adds the commands `topic …` to the program. */
 export function addTopicCommands({ root, leaf, run, terminal }: CommandLine): void {
-  const topic = root.command('topic').description('Create, list, describe and delete topics.');
+  const topic = root
+    .command('topic')
+    .description('Create, list, describe and delete topics.')
+    // With their arguments, the commands would not leave space for what they do.
+    .configureHelp({ ...root.configureHelp(), subcommandTerm: (command) => command.name() });
   const create = leaf(topic, 'create <topic>', 'Create a topic, and wait until each partition has a leader.')
     .option('--partitions <n>', 'number of partitions, 1 to 1024 (default: 8)', wholeNumber(0))
     .option(
