@@ -5,6 +5,8 @@ import type { StreamControl } from './unsent-bytes.ts';
 
 /** Assumed bytes of one page of a listing. Only gRPC knows its encoded size. */
 const PAGE_BYTES: number = 128 * 1024;
+/** Each stream ends with this. A new reason would capture a stack trace for each one. */
+const CLOSED = new Error('the stream is closed');
 
 /**
  * Resolves when the client has taken everything, or is gone. Rejects with the refusal that ended
@@ -17,7 +19,7 @@ export async function serveResponseStream<Request, Response>(
 ): Promise<void> {
   const { signal } = controller;
   const outlet = openOutlet((refusal) => controller.abort(refusal));
-  const cancel = (): void => controller.abort();
+  const cancel = (): void => controller.abort(CLOSED);
   call.on('cancelled', cancel);
   call.on('error', cancel);
   signal.addEventListener('abort', () => outlet.close());
