@@ -135,7 +135,7 @@ describe('bad input', () => {
     [SEND, { ...BYTES, 'content-encoding': 'gzip' }, 415, 'uncompressed'],
     [SEND, keyed(''), 400, '1 to 256'],
     [SEND, keyed('k'.repeat(257)), 400, '1 to 256'],
-    [SEND, keyed('"k"'), 400, 'quotes'],
+    [SEND, keyed('"k'), 400, 'quotes'],
     [SEND, keyed('ü'), 400, 'ASCII'],
     [CALL, BYTES, 404, '"s"'],
     [`${CALL}&timeout=5`, BYTES, 400, 'unit'],
@@ -372,4 +372,9 @@ test('a node that stops ends its streams and answers its callers, and another no
   const second = follow('group=stop', { 'last-event-id': first.lastEventId });
   await expect.poll(() => second.values).toEqual(['b']);
   expect(nodes.unexpectedEnds).toEqual([]);
+});
+
+test('a key in quotes is the same id as without them', async () => {
+  expect(await send('quoted', 'x', '"k"')).toMatchObject({ sequence: 1, duplicate: false });
+  expect(await send('quoted', 'x', 'k')).toMatchObject({ sequence: 1, duplicate: true });
 });

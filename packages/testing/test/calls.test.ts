@@ -388,6 +388,7 @@ describe('waits', () => {
     const far = failureOf(topic.reply('s', { ...receipt, offset: 1_000, sequence: 1_000 }));
     expect(await topic.reply('s', receipt)).toBe(1);
     expect([(await wrong).code, (await far).code]).toEqual(['INVALID_REQUEST', 'INVALID_REQUEST']);
+    expect(await wrong).not.toBeInstanceOf(CallError);
   });
 
   it('that begin one after the other take few streams', { timeout: 60_000 }, async () => {
@@ -403,4 +404,20 @@ describe('waits', () => {
     expect(streams.most).toBeLessThan(130);
     expect(streams.open).toBeLessThan(streams.most);
   });
+});
+
+it.each([
+  ['DEADLINE', 10],
+  ['GROUP_BLOCKED', 1],
+])("%s has a handler's error without its stack", async (code, attemptsMax) => {
+  const { served, topic } = await setUp();
+  await served.createSubscription('buggy', { steps: true, attemptsMax });
+  const consumer = served.consumer({ subscription: 'buggy', state: NUMBER });
+  for (const event of ['failed', 'parked'] as const) consumer.events.on(event, () => {});
+  void consumer.run(() => {
+    throw new TypeError('a bug');
+  });
+  const error = await failureOf(topic.call('buggy', { group: 'a', value: 1 }, { timeout: '2s' }));
+  expect(error).toMatchObject({ code, message: expect.stringContaining('a bug') });
+  expect(error.message).not.toContain('calls.test.ts');
 });

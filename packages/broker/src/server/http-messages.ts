@@ -113,14 +113,17 @@ export async function serveState(exchange: HttpExchange): Promise<void> {
 
 /** Null: the request has none. */
 function idempotencyKeyOf({ headersDistinct }: IncomingMessage): string | null {
-  const [key, ...others] = headersDistinct['idempotency-key'] ?? [];
-  if (key === undefined) return null;
+  const [given, ...others] = headersDistinct['idempotency-key'] ?? [];
+  if (given === undefined) return null;
+  // The IETF's draft puts the key in quotes, and most clients don't. Both forms are one id.
+  const key = /^"([^"\\]*)"$/.exec(given)?.[1] ?? given;
   if (others.length > 0) throw invalid('the header Idempotency-Key is given twice');
   if (key.length === 0 || key.length > SEND_ID_BYTES_MAX)
     throw invalid(`the Idempotency-Key has ${key.length} bytes, allowed are 1 to ${SEND_ID_BYTES_MAX}`);
-  // Clients differ in how they encode and quote a header, so one key could become two ids.
+  // Clients differ in how they encode and escape a header, so one key could become two ids.
   if (/[^ -~]/.test(key)) throw invalid('the Idempotency-Key must be printable ASCII, such as a UUID');
-  if (key.startsWith('"')) throw invalid('the Idempotency-Key is in quotes; send it without them');
+  if (key.startsWith('"'))
+    throw invalid('an Idempotency-Key in quotes must end with a quote, and have no escapes');
   return key;
 }
 

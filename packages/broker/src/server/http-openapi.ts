@@ -135,7 +135,7 @@ const PARAMETERS: Readonly<Record<string, object>> = {
   last: { in: 'query', description: 'Begin with so many of the newest messages.', schema: COUNT },
   'Idempotency-Key': {
     in: 'header',
-    description: 'The id of the message in its group, without quotes. A repeat stores nothing.',
+    description: 'The id of the message in its group. A repeat stores nothing.',
     schema: { ...TEXT, maxLength: SEND_ID_BYTES_MAX, pattern: '^[!#-~][ -~]*$' },
   },
   'Last-Event-ID': {

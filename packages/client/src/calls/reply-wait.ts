@@ -1,4 +1,5 @@
 import type { Buffer } from 'node:buffer';
+import { SeriatimError } from '../contracts/error.ts';
 import { CallError, type CallProblem, type CallReceipt } from './call-error.ts';
 import type { SharedSignal } from './shared-signal.ts';
 
@@ -45,7 +46,11 @@ export class ReplyWait {
   }
 
   fail(problem: CallProblem): void {
-    if (this.#end()) this.#reject(new CallError(problem, this.order.receipt));
+    if (!this.#end()) return;
+    const { code, message } = problem;
+    // The receipt names no stored message, so the error must not say that it is stored.
+    if (code === 'INVALID_REQUEST') this.#reject(new SeriatimError(code, message, { outcome: 'unknown' }));
+    else this.#reject(new CallError(problem, this.order.receipt));
   }
 
   /** Ends the wait with DEADLINE and the last known reason. */

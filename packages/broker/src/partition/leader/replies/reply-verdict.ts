@@ -37,7 +37,11 @@ export function verdictOf(dispatcher: SubscriptionDispatcher, message: Unanswere
   return blockage === '' ? null : blocked(blockage);
 }
 
-export const blocked = (blockage: string): CallAnswer => unreplied('GROUP_BLOCKED', `${blockage}. ${STORED}`);
+export const blocked = (blockage: string): CallAnswer =>
+  unreplied('GROUP_BLOCKED', `${withoutStack(blockage)}. ${STORED}`);
+
+/** Servers pass these sentences on to their own users, who must not see a worker's stack. */
+const withoutStack = (reason: string): string => reason.split('\n', 1)[0] ?? '';
 
 /** The answer when the time is over. It has the sentence of ExplainGroup. */
 export function overdue(dispatcher: SubscriptionDispatcher, key: GroupKey, isStuck: boolean): CallAnswer {
@@ -47,7 +51,7 @@ export function overdue(dispatcher: SubscriptionDispatcher, key: GroupKey, isStu
     ? 'The group gets no further message until the targets accept its unsent messages.'
     : nextOf(dispatcher, stateOf(dispatcher, key, row));
   const reason = rows.details.get(key)?.reason ?? '';
-  const why = reason === '' ? '' : ` Last reason: ${reason}`;
+  const why = reason === '' ? '' : ` Last reason: ${withoutStack(reason)}`;
   return unreplied('DEADLINE', `no reply came in time. ${STORED} About its group: ${next}${why}`);
 }
 
