@@ -409,9 +409,9 @@ describe('waits', () => {
 it.each([
   ['DEADLINE', 10],
   ['GROUP_BLOCKED', 1],
-])("%s has a handler's error without its stack", async (code, attemptsMax) => {
+])("%s has a handler's error without its stack", async (code, maxDeliveries) => {
   const { served, topic } = await setUp();
-  await served.createSubscription('buggy', { steps: true, attemptsMax });
+  await served.createSubscription('buggy', { steps: true, maxDeliveries });
   const consumer = served.consumer({ subscription: 'buggy', state: NUMBER });
   for (const event of ['failed', 'parked'] as const) consumer.events.on(event, () => {});
   void consumer.run(() => {
