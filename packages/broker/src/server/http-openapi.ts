@@ -136,7 +136,7 @@ const PARAMETERS: Readonly<Record<string, object>> = {
   'Idempotency-Key': {
     in: 'header',
     description: 'The id of the message in its group. A repeat stores nothing.',
-    schema: { ...TEXT, maxLength: SEND_ID_BYTES_MAX, pattern: '^[!#-~][ -~]*$' },
+    schema: { ...TEXT, maxLength: SEND_ID_BYTES_MAX, pattern: '^[!-~][ -~]*$' },
   },
   'Last-Event-ID': {
     in: 'header',

@@ -11,6 +11,7 @@ import type { ApiContext } from '../context.ts';
 import { requireGroupName, requirePartition, requireTopic, throwNotApplied } from '../look-up.ts';
 
 const RETRY_MILLISECONDS = 50;
+const CATCH_UP_MILLISECONDS = 1_000;
 /** No attempt begins this close to the deadline, so that the caller hears the real reason. */
 const LAST_ATTEMPT_MILLISECONDS = 500;
 
@@ -42,10 +43,14 @@ export async function deleteGroup(
 
 /** A repair can quote a group that has ended, so this does not depend on its stays. */
 async function forgetFailures(
-  { state, submitChecked }: ApiContext,
+  { catchUp, clock, state, submitChecked }: ApiContext,
   { topic, group }: DeleteGroupRequest,
   deadline: number,
 ): Promise<void> {
+  // A repair may have begun during the deletion. But a failure here must not ask for a repeat.
+  await catchUp(Math.min(deadline, clock.now() + CATCH_UP_MILLISECONDS)).catch((error: unknown) => {
+    if (!(error instanceof RefusalError)) throw error;
+  });
   const repairs = [...state.repairs.values()].filter((repair) => repair.topic === topic);
   if (repairs.some((repair) => withoutFailuresOf(repair, group) !== null))
     await submitChecked({ type: 'forgetFailures', topic, group }, deadline);

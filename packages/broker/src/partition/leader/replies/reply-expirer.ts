@@ -69,7 +69,7 @@ export class ReplyExpirer {
   async #makeRoom(): Promise<void> {
     const { config, state } = this.#options;
     const wanted = Math.floor(config.repliesMax * (1 - FREED_PART));
-    if (await this.#sweep(wanted, ALL)) return;
+    if ((await this.#sweep(wanted, ALL)) || state.replies.count <= config.repliesMax) return;
     const offsets = new IdOffsets(state.ids);
     if (await this.#sweep(wanted, (offset) => offsets.has(offset))) return;
     if (state.replies.count > config.repliesMax) await this.#sweep(wanted, NONE);
