@@ -385,7 +385,7 @@ export const CHECKS: readonly Mistake<Library>[] = [
       await reading;
       expect(values).toEqual(['b1', 'b2']);
       // A reader of an earlier release asks for the offset after its last message.
-      expect(await read({ partition: 0, from: 1 })).toEqual(['b2']);
+      expect(await read({ partition: 0, from: 1 }).catch(({ code }) => code)).toEqual(['b2']);
     },
     mutants: [without('partition/read/range-reader.ts', ' - deleted.lastRemoved', '')],
   },

@@ -76,7 +76,10 @@ export class OutboxScene {
     await admin.topics.create({ name: SOURCE, partitions: PARTITIONS, retentionMs: 500 });
     for (const name of [ROOMY, TIGHT])
       await admin.topics.create({ name, partitions: PARTITIONS, ...QUICK_EXPIRY });
-    await producer.send(TIGHT, { group: ANCHOR, value: '', timers: { awake: { after: '1d', value: '' } } });
+    await producer.send(TIGHT, { group: ANCHOR, value: '' });
+    // A paused group stays awake.
+    await admin.subscriptions.create({ topic: TIGHT, name: 'awake' });
+    await admin.subscriptions.pause(TIGHT, 'awake', { group: ANCHOR });
     await admin.subscriptions.create({
       topic: SOURCE,
       name: SUBSCRIPTION,

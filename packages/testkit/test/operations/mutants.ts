@@ -139,7 +139,8 @@ export const mutants: readonly OperationMutant[] = [
   },
   {
     name: 'a removed message is delivered again after a skip',
-    rule: 'removed',
+    // The message is both removed and settled, and either rule can see it first.
+    rule: '(?:removed|settled)',
     actions: 'poison,send,retentionBySize,skip,wait',
     seed: 1,
     edits: edit(
