@@ -1,4 +1,4 @@
-import type { OrderedProducer, StepConsumer } from '@seriatim/client';
+import type { OrderedProducer, SeriatimError, StepConsumer } from '@seriatim/client';
 import { expect } from 'vitest';
 import { httpCaller } from '../calls/wire-callers.ts';
 import { SUBSCRIPTION } from '../steps/account.ts';
@@ -15,6 +15,8 @@ const PATIENCE_MILLISECONDS = 60_000;
 export class EarlyCalls {
   readonly #nodes: ProcessCluster;
   readonly #producer: OrderedProducer;
+  /** The code with which `step.reply` has failed, by the number of the step. */
+  readonly #replyRefusals = new Map<number, string>();
   #worker: StepConsumer | undefined;
   #plainSends = 0;
 
@@ -31,11 +33,15 @@ export class EarlyCalls {
     void this.#worker.run((_, step) => {
       const steps = `${Number(`${step.state ?? 0}`) + 1}`;
       step.set(steps);
-      step.reply(steps);
+      try {
+        step.reply(steps);
+      } catch (error) {
+        this.#replyRefusals.set(Number(steps), (error as SeriatimError).code);
+      }
     });
   }
 
-  /** Below level 9, ids and calls store nothing. A handler that replies still commits its steps. */
+  /** Below level 9, ids and calls store nothing. A reply fails too, and its step can still commit. */
   async expectRefused(): Promise<void> {
     const refusal = { code: 'UNSUPPORTED', outcome: 'not-applied' };
     for (const attempt of [() => this.#send(), () => this.#call()]) {
@@ -45,6 +51,7 @@ export class EarlyCalls {
     const { sequence } = await this.#producer.send(TOPIC, MESSAGE);
     expect(sequence).toBe(++this.#plainSends);
     await this.#expectSteps(this.#plainSends);
+    expect(this.#replyRefusals.get(sequence)).toBe('UNSUPPORTED');
   }
 
   /** From level 9 on, the refused ids work. Each further try is a repeat, at any node. */
