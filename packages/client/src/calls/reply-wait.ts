@@ -23,7 +23,7 @@ export class ReplyWait {
   obstacle: CallProblem | null = null;
   #isOver = false;
   #resolve: (reply: Buffer) => void = () => {};
-  #reject: (error: CallError) => void = () => {};
+  #reject: (error: SeriatimError) => void = () => {};
   readonly #onEnd: (wait: ReplyWait) => void;
 
   constructor(order: WaitOrder, generation: number, onEnd: (wait: ReplyWait) => void) {
