@@ -5,7 +5,7 @@
  * - `--seconds N`: the time of one round
  * - `--against DIRECTORY`: a built clone, whose nodes and client the part `against` compares
  * - `--ids N`: the ids of `memory`
- * - `--profile DIRECTORY`: `rate` and `ids` write CPU profiles of the callers, the worker and the nodes
+ * - `--profile DIRECTORY`: `rate` and `ids` write a CPU profile of each process
  */
 import { parseArgs } from 'node:util';
 import { installProbe } from '../steps/probe.ts';

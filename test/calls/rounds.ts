@@ -33,7 +33,7 @@ export type Figures = Readonly<Record<'rate' | 'p50' | 'p99', number>>;
 
 let requests = 0;
 
-/** Uses the compiled client of a clone, as users do. The sources run with helpers that cost time. */
+/** Uses the compiled client of a clone, as users do. The sources run more slowly. */
 export async function withClient(
   clone: string,
   { endpoints }: ProcessCluster,

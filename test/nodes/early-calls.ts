@@ -41,7 +41,7 @@ export class EarlyCalls {
     });
   }
 
-  /** Below level 9, ids and calls store nothing. A reply fails too, and its step can still commit. */
+  /** Below level 9, ids and calls store nothing. A reply fails too, but its step can commit. */
   async expectRefused(): Promise<void> {
     const refusal = { code: 'UNSUPPORTED', outcome: 'not-applied' };
     for (const attempt of [() => this.#send(), () => this.#call()]) {
