@@ -7,6 +7,7 @@ export type {
   DescribeClusterResponse,
   DescribeTopicResponse,
   DescribeTrafficResponse,
+  DiscardDamagedGroupsResponse,
   GetCapabilitiesResponse,
   IdentityInfo,
   ListNodesResponse,
