@@ -24,11 +24,11 @@ const FAKE_TIMERS = [
   'packages/client/test/connection/consume-call.test.ts',
   'packages/client/test/connection/produce-stream.test.ts',
   'packages/client/test/consumer/postpone.test.ts',
-  'packages/client/test/producer/timers.test.ts',
+  'packages/client/test/producer/{send-id,timers}.test.ts',
   'packages/console/test/messages.test.ts',
   'packages/sqs/test/{held-groups,receipt-log}.test.ts',
   'packages/storage/test/files/node-file-system.linux.test.ts',
-  'packages/testing/test/test-broker.test.ts',
+  'packages/testing/test/{calls,test-broker}.test.ts',
 ];
 
 /** Tests outside `packages/` that start no node. */
