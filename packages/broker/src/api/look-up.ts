@@ -115,22 +115,22 @@ export function requireProducer(state: MetaView, producerId: number): void {
 }
 
 /** Like {@link requireTimers}, for sends with ids. */
-export function requireIds({ featureLevel }: MetaView): void {
-  if (featureLevel >= IDS_LEVEL) return;
-  if (featureLevel === 0) throw new RefusalError('NOT_READY', 'ids work when every node has started once');
-  throw new AbsentError(
-    'UNSUPPORTED',
-    `ids need feature level ${IDS_LEVEL}, and the cluster has ${featureLevel}; upgrade all nodes, then run: seriatim cluster upgrade --finish`,
-  );
+export function requireIds(state: MetaView): void {
+  requireLevel(state, IDS_LEVEL, 'ids');
 }
 
 /** Throws UNSUPPORTED until the upgrade is finished, and NOT_READY while a new cluster forms. */
-export function requireTimers({ featureLevel }: MetaView): void {
-  if (featureLevel >= TIMERS_LEVEL) return;
-  if (featureLevel === 0) throw new RefusalError('NOT_READY', 'timers work when every node has started once');
+export function requireTimers(state: MetaView): void {
+  requireLevel(state, TIMERS_LEVEL, 'timers');
+}
+
+function requireLevel({ featureLevel }: MetaView, level: number, what: 'ids' | 'timers'): void {
+  if (featureLevel >= level) return;
+  if (featureLevel === 0)
+    throw new RefusalError('NOT_READY', `${what} work when every node has started once`);
   throw new AbsentError(
     'UNSUPPORTED',
-    `timers need feature level ${TIMERS_LEVEL}, and the cluster has ${featureLevel}; upgrade all nodes, then run: seriatim cluster upgrade --finish`,
+    `${what} need feature level ${level}, and the cluster has ${featureLevel}; upgrade all nodes, then run: seriatim cluster upgrade --finish`,
   );
 }
 
