@@ -117,6 +117,10 @@ const OPERATIONS: Readonly<Record<HttpRouteName, Operation>> = {
   },
 };
 
+const BARE_KEY = `[!#-~][ -~]{0,${SEND_ID_BYTES_MAX - 1}}`;
+/** The quotes are no part of the key, so they do not count for its length. */
+const QUOTED_KEY = String.raw`"[ !#-\[\]-~]{1,${SEND_ID_BYTES_MAX}}"`;
+
 const PARAMETERS: Readonly<Record<string, object>> = {
   topic: { in: 'path', required: true, schema: TEXT },
   subscription: { in: 'path', required: true, description: 'It must have steps.', schema: TEXT },
@@ -136,7 +140,7 @@ const PARAMETERS: Readonly<Record<string, object>> = {
   'Idempotency-Key': {
     in: 'header',
     description: 'The id of the message in its group. A repeat stores nothing.',
-    schema: { ...TEXT, maxLength: SEND_ID_BYTES_MAX, pattern: '^[!-~][ -~]*$' },
+    schema: { ...TEXT, pattern: `^(${BARE_KEY}|${QUOTED_KEY})$` },
   },
   'Last-Event-ID': {
     in: 'header',

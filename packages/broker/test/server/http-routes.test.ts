@@ -17,6 +17,7 @@ import {
   type Outcome,
   RefusalError,
   requestFromJson,
+  SEND_ID_BYTES_MAX,
   WireWriter,
 } from '@seriatim/protocol';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
@@ -102,6 +103,20 @@ async function* quiet(_name: string, _caller: unknown, _request: unknown, signal
 
 test('docs/reference/openapi.json is the description that a node serves; vitest -u writes it', async () => {
   await expect(openApiText()).toMatchFileSnapshot('../../../../docs/reference/openapi.json');
+});
+
+test('the description of Idempotency-Key allows exactly the keys that a node takes', async () => {
+  const { schema } = JSON.parse(openApiText()).components.parameters['Idempotency-Key'];
+  const isDescribed = (key: string): boolean =>
+    new RegExp(schema.pattern, 'u').test(key) && key.length <= (schema.maxLength ?? key.length);
+  const { send } = await serve({ produce: failing([]) });
+  const longest = 'k'.repeat(SEND_ID_BYTES_MAX);
+  const good = ['k', 'a b', 'a"\\', '"k"', '"[a b]"', longest, `"${longest}"`];
+  const bad = ['', '""', '"k', '"a"b"', '"a\\b"', 'é', `${longest}k`, `"${longest}k"`];
+  for (const key of [...good, ...bad]) {
+    const { status } = await send({ 'idempotency-key': key });
+    expect([isDescribed(key), status], key).toEqual(good.includes(key) ? [true, 200] : [false, 400]);
+  }
 });
 
 describe('a send', () => {
