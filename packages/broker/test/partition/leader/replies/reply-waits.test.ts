@@ -206,6 +206,20 @@ it('at the limit, a reply with an id outlasts the replies without one in its own
   expect(replay(setup.shard).hash()).toBe(setup.partition.state.hash());
 });
 
+it('each reply to a send with a live id stays, if the limit holds without the others', async () => {
+  const { setup, one } = await withCalls({ repliesMax: 4 });
+  const first = await send(setup, 'a', 1, 4);
+  reply(one, 'A1', 'A2', 'A3', 'A4');
+  await review(setup);
+  const plain = await send(setup, 'b');
+  reply(one, 'B');
+  await review(setup);
+  const receipts = [0, 1, 2, 3].map((at) => ({ ...first, offset: first.offset + at, sequence: 1 + at }));
+  const texts = [];
+  for (const receipt of [...receipts, plain]) texts.push((await ask(setup, receipt)).text);
+  expect(texts).toEqual(['A1', 'A2', 'A3', 'A4', 'NO_REPLY']);
+});
+
 it('a reply outlasts its message, but not its group', async () => {
   const { setup, one } = await withCalls();
   const receipt = await send(setup, 'a');

@@ -12,10 +12,10 @@ export const WINDOW_MILLISECONDS = 60_000;
 
 export const withCalls = (config = {}) => withSteps(config, {}, { idWindowMs: WINDOW_MILLISECONDS });
 
-/** Stores one message, with the id that a number above 0 stands for. */
-export async function send(setup: Setup, group: string, id = 0): Promise<MessagePlace> {
+/** Stores messages with the id that a number above 0 stands for. Gives the place of the first. */
+export async function send(setup: Setup, group: string, id = 0, count = 1): Promise<MessagePlace> {
   const ids = id === 0 ? undefined : Int32Array.of(id, 0, 0, 0, 0);
-  const run = { ...batch([{ group, values: [':x'] }]), ids };
+  const run = { ...batch([{ group, values: Array(count).fill(':x') }]), ids };
   const [answer] = await Promise.all([setup.partition.append(run, setup.clock.time + 1_000), turn(setup)]);
   const { firstOffset, firstSequence } = receipt(answer);
   return { group, routeEpoch: 1, offset: firstOffset[0] as number, sequence: firstSequence[0] as number };
