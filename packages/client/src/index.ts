@@ -97,7 +97,7 @@ export { type FakeMessage, fakeMessage } from './consumer/fake-message.ts';
 export { type MessageHandler, RejectMessage, type TaskHandler } from './consumer/handler-pool.ts';
 export type { ConsumedBatch } from './consumer/message-iterator.ts';
 export type { ConsumerStatus } from './consumer/status-watch.ts';
-export type { ReplyTarget, RunsSteps, Step } from './consumer/steps/step.ts';
+export type { ReplyingStep, ReplyTarget, RunsSteps, Step } from './consumer/steps/step.ts';
 export type { Duration } from './contracts/arguments.ts';
 export type { ConsumedMessage, LeaseToken, NackOptions } from './contracts/consumed-message.ts';
 export {
@@ -144,7 +144,7 @@ export type { TypedConsumer, TypedMessage, TypedStepConsumer } from './typed/typ
 export type { TypedOrderedMessage, TypedProducer } from './typed/typed-producer.ts';
 export type { TypedCallOptions, TypedReplyOptions } from './typed/typed-reply.ts';
 export type { TypedStateListOptions } from './typed/typed-states.ts';
-export type { TypedStep } from './typed/typed-step.ts';
+export type { TypedReplyingStep, TypedStep } from './typed/typed-step.ts';
 export type { TypedStoredMessage, TypedTopic } from './typed/typed-topic.ts';
 
 // For the other packages of this repository. `./internal` has these names too, except `NodeAdmin`.

@@ -19,7 +19,7 @@ import type { SchemaResult, StandardSchema } from './standard-schema.ts';
 import { StateWarnings } from './state/state-warnings.ts';
 import { StepState } from './state/step-state.ts';
 import { UnfitStates } from './state/unfit-states.ts';
-import { JsonStep, type TypedStep } from './typed-step.ts';
+import { JsonStep, type TypedReplyingStep } from './typed-step.ts';
 
 /** A consumed message whose value fits the schema of its topic. */
 export interface TypedMessage<Value> extends Omit<ConsumedMessage, 'value'> {
@@ -36,7 +36,8 @@ export type TypedStepConsumer<
   StateInput = unknown,
   State = StateInput,
   Reply = unknown,
-> = RunsSteps<TypedMessage<Output>, TypedStep<Input, StateInput, State, Reply>> & TypedConsumer<Output>;
+> = RunsSteps<TypedMessage<Output>, TypedReplyingStep<Input, StateInput, State, Reply>> &
+  TypedConsumer<Output>;
 
 /** A {@link Consumer} whose handler gets only values that fit a schema. */
 export class TypedConsumer<Value> {

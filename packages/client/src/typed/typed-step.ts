@@ -14,7 +14,7 @@ import type { TypedTopic } from './typed-topic.ts';
  * A {@link Step} whose values are JSON. A method throws INVALID_MESSAGE if its value does not fit
  * the schema. With an asynchronous schema, the message fails after the handler has returned.
  */
-export interface TypedStep<Value, StateInput = unknown, State = StateInput, Reply = unknown>
+export interface TypedStep<Value, StateInput = unknown, State = StateInput>
   extends Pick<Step, 'clear' | 'cancelTimer'> {
   /**
    * The schema's output for the group's state; undefined: none. Only {@link set} stores a change.
@@ -32,7 +32,12 @@ export interface TypedStep<Value, StateInput = unknown, State = StateInput, Repl
   emit<Input, Output>(topic: TypedTopic<Input, Output>, message: TypedOrderedMessage<NoInfer<Input>>): void;
   /** See {@link Step.setTimer}. */
   setTimer(name: string, timer: Timer<Value>): void;
-  /** See {@link Step.reply}. The value is the input of the consumer's schema `reply`. */
+}
+
+/** The step that a typed consumer gives to its handler. */
+export interface TypedReplyingStep<Value, StateInput = unknown, State = StateInput, Reply = unknown>
+  extends TypedStep<Value, StateInput, State> {
+  /** See {@link ReplyingStep.reply}. The value is the input of the consumer's schema `reply`. */
   reply(value: Reply, options?: ReplyTarget): void;
 }
 
@@ -40,7 +45,7 @@ export interface TypedStep<Value, StateInput = unknown, State = StateInput, Repl
 export const topicSchemas: WeakMap<object, StandardSchema> = new WeakMap();
 
 /** Checks values as their readers will see them, and passes their JSON to a step. */
-export class JsonStep implements TypedStep<unknown> {
+export class JsonStep implements TypedReplyingStep<unknown> {
   readonly #step: OpenStep;
   readonly #valueSchema: StandardSchema;
   readonly #replySchema: StandardSchema;

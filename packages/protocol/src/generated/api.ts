@@ -1608,11 +1608,11 @@ export interface FetchRequest {
    */
   readonly routeEpoch: number;
   /** Only with FETCH_FROM_TIME: milliseconds since 1970-01-01 UTC. */
-  readonly timeMs: number;
+  readonly timeMs?: number;
   /** Only with FETCH_FROM_AFTER_SEQUENCE. */
-  readonly afterSequence: number;
+  readonly afterSequence?: number;
   /** Only with FETCH_FROM_LAST_MESSAGES. */
-  readonly lastMessages: number;
+  readonly lastMessages?: number;
 }
 
 /**
@@ -2320,7 +2320,7 @@ export interface CreateSubscriptionRequest {
    * setting, that happens only while a group has about 768 fired and pending timers. Needs feature
    * level 9.
    */
-  readonly timersInOrder: boolean;
+  readonly timersInOrder?: boolean;
 }
 
 export interface CreateSubscriptionResponse {

@@ -48,7 +48,8 @@ export async function findStart(stream: FetchStream, present: GroupStay): Promis
   const stays = await staysUpTo(stream, present);
   if (stays === null) return null;
   if (request.from === FETCH_FROM_TIME) {
-    const { place } = await searchStays(stream, stays, ({ timestamp }) => timestamp >= request.timeMs);
+    const { timeMs = 0 } = request;
+    const { place } = await searchStays(stream, stays, ({ timestamp }) => timestamp >= timeMs);
     return { place, previous: null, removed: 0 };
   }
   const last = await lastSequenceOf(stream, stays);
@@ -60,8 +61,8 @@ export async function findStart(stream: FetchStream, present: GroupStay): Promis
 
 /** The sequence after which the read begins, in the group's present run of sequences. */
 function sequenceBefore(request: FetchRequest, stays: readonly GroupStay[], last: number | null): number {
-  if (request.from === FETCH_FROM_LAST_MESSAGES) return Math.max(0, (last ?? 0) - request.lastMessages);
-  const { afterSequence, routeEpoch } = request;
+  const { afterSequence = 0, lastMessages = 0, routeEpoch } = request;
+  if (request.from === FETCH_FROM_LAST_MESSAGES) return Math.max(0, (last ?? 0) - lastMessages);
   const present = (stays.at(-1) as GroupStay).routeEpoch;
   if (routeEpoch > present)
     throw new RefusalError(

@@ -58,7 +58,7 @@ async function* fetchPartition(stream: FetchStream): AsyncGenerator<FetchPart, v
 
 /** Null: the stream's signal aborted. */
 async function firstPlace({ context, request, signal }: FetchStream): Promise<FetchPlace | null> {
-  const { partition, offset, from, timeMs } = request;
+  const { partition, offset, from, timeMs = 0 } = request;
   const place = { partition, offset: 0, routeEpoch: 0 };
   if (from === FETCH_FROM_EARLIEST) return { ...place, from: 'earliest' };
   if (from === FETCH_FROM_LATEST) return { ...place, from: 'latest' };

@@ -36,7 +36,7 @@ import type { DeliveredMessage } from '../delivery.ts';
 import { type FinishedStep, type LeaseSteps, NO_STATE } from './lease-steps.ts';
 import { withTimer } from './listed-timers.ts';
 import { repliedSequence } from './reply-target.ts';
-import type { Step } from './step.ts';
+import type { ReplyingStep } from './step.ts';
 import { encoded, settingStep, traced, withoutStepHeader } from './step-message.ts';
 
 /** More than an emit, a timer change or a reply needs in a request besides its content. */
@@ -45,7 +45,7 @@ const NO_FIELD = new Uint8Array(0);
 const NO_REPLIES: readonly Reply[] = [];
 
 /** Collects the effects of a handler that runs. */
-export class OpenStep implements Step {
+export class OpenStep implements ReplyingStep {
   /**
    * Below feature level 9: true for a timer that was cancelled or replaced. No handler may get it.
    */

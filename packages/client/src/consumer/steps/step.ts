@@ -31,6 +31,13 @@ export interface Step {
   setTimer(name: string, timer: Timer): void;
   /** Cancels a timer. If a step has set it, the handler never gets it, even if it has fired. */
   cancelTimer(name: string): void;
+}
+
+/**
+ * The step that a consumer gives to its handler. Programs may implement {@link Step} themselves,
+ * so that type can't require more than its first release did.
+ */
+export interface ReplyingStep extends Step {
   /**
    * Answers the caller of a message with up to 64 KiB, once. The caller gets the reply after the
    * commit. In a step of several messages, `to` names the message. Throws UNSUPPORTED below feature
