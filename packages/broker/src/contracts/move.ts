@@ -48,8 +48,9 @@ export type Remainder =
 export interface PartitionMoves {
   /**
    * The partition takes no more appends to these groups in these epochs. May be repeated: the
-   * record of a group stays the same until its route has changed. The answer may have only the
-   * first groups; then ask again for the others.
+   * record of a group stays the same until its route has changed. The answer may have only some
+   * groups; then ask again for the others. Rejects with OVERLOADED if all groups must wait. Below
+   * feature level 9, the answer always has the first groups.
    */
   seal(groups: readonly GroupRoute[], deadline: number): Promise<SealedGroups>;
   /**

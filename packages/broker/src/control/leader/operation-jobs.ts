@@ -6,7 +6,7 @@
 import { META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
 import { RefusalError, SUBSCRIPTION_START_EARLIEST } from '@seriatim/protocol';
 import { routeOf, type TopicId } from '../../contracts/cluster.ts';
-import type { GroupRoute } from '../../contracts/move.ts';
+import type { GroupRoute, SealedGroups } from '../../contracts/move.ts';
 import type { StartPosition } from '../../contracts/subscription.ts';
 import { wantedMembers } from '../../meta/membership.ts';
 import {
@@ -169,29 +169,34 @@ export class OperationJobs {
 
   /**
    * Moves the operation's groups, some of each partition at a time. A partition that can't be asked
-   * keeps only its own groups waiting.
+   * keeps only its own groups waiting. The groups that wait are left for the next run.
    */
   async #move(id: number, deadline: number): Promise<boolean> {
     const { clock, state, submit } = this.#context;
+    const waiting = new Map<string, unknown>();
     for (;;) {
       const operation = state.operation(id);
       // The operation ends by itself when its topic is deleted.
       if (operation?.kind !== 'moveGroups' || operation.state !== 'running') return true;
       if (operation.groups.length === 0) return true;
-      const failures: unknown[] = [];
-      for (const [shard, routes] of this.#routesOf(operation.topic, operation.groups)) {
+      const ready = operation.groups.filter((group) => !waiting.has(group));
+      if (ready.length === 0) throw waiting.values().next().value;
+      let isStale = false;
+      for (const [shard, routes] of this.#routesOf(operation.topic, ready)) {
         try {
-          await this.#moveFrom(shard, operation, routes.slice(0, MOVED_AT_ONCE), deadline);
+          await this.#moveFrom(shard, operation, routes.slice(0, MOVED_AT_ONCE), waiting, deadline);
         } catch (error) {
-          failures.push(error);
+          isStale ||= error instanceof RefusalError && error.code === 'STALE_ROUTE';
+          for (const { group } of routes) waiting.set(group, error);
         }
       }
-      if (failures.some((error) => error instanceof RefusalError && error.code === 'STALE_ROUTE')) {
+      if (isStale) {
         await submit({ type: 'renewMove', operation: id }, deadline);
         return false;
       }
-      if (failures.length > 0) throw failures[0];
-      if (clock.now() >= deadline) return false;
+      if (clock.now() < deadline) continue;
+      if (waiting.size > 0) throw waiting.values().next().value;
+      return false;
     }
   }
 
@@ -199,11 +204,13 @@ export class OperationJobs {
    * Moves groups of one partition: it seals them, the new one installs them, then their routes
    * change. Between the first and the last step, nobody can send to them. So the new partition has
    * to answer before the first one. `shard`: undefined for groups that have no route any more.
+   * It adds the groups that must wait to `waiting`, each with the reason.
    */
   async #moveFrom(
     shard: ShardId | undefined,
     move: MoveGroupsOperation,
     routes: readonly GroupRoute[],
+    waiting: Map<string, unknown>,
     deadline: number,
   ): Promise<void> {
     const { id: operation, topic, to, routeEpoch } = move;
@@ -214,14 +221,21 @@ export class OperationJobs {
       const newer = routes.find((route) => route.routeEpoch > routeEpoch);
       if (newer !== undefined) throw new RefusalError('STALE_ROUTE', `"${newer.group}" began again`);
       await administration.at(target).remainders(null, [], deadline);
-      const sealed = await administration.at(shard).seal(routes, deadline);
+      let sealed: SealedGroups;
+      try {
+        sealed = await administration.at(shard).seal(routes, deadline);
+      } catch (error) {
+        if (!(error instanceof RefusalError) || error.code !== 'OVERLOADED') throw error;
+        for (const group of groups) waiting.set(group, error);
+        return;
+      }
       await administration.at(target).install(routeEpoch, sealed, deadline);
       groups = sealed.groups;
     }
     await submit({ type: 'groupsMoved', operation, routeEpoch, groups }, deadline);
-    // The groups had too many ids for one seal, or their records were too large for one answer.
-    if (groups.length < routes.length)
-      await this.#moveFrom(shard, move, routes.slice(groups.length), deadline);
+    // These groups must wait, or their ids or records did not fit into the seal.
+    const left = routes.filter(({ group }) => !groups.includes(group));
+    if (left.length > 0) await this.#moveFrom(shard, move, left, waiting, deadline);
   }
 
   /** The groups' routes by the shard that they lead to; undefined: they have none. */

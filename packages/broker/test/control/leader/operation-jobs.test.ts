@@ -10,12 +10,15 @@ import type { MetaState } from '../../../src/meta/state.ts';
 import { FakeLeaders, FakeMetaShard, registerNodes, topicCommand, utf8 } from '../../meta/fakes.ts';
 
 const TOPIC = 1 as TopicId;
-const GROUPS = Array.from({ length: 20 }, (_, at) => `g${at}`);
+const GROUPS = Array.from({ length: 600 }, (_, at) => `g${at}`);
 
 let meta: FakeMetaShard;
 let state: MetaState;
 /** Partitions that can't be asked. */
 let unreachable: Set<number>;
+/** Groups that a seal leaves out. */
+let waiting: Set<string>;
+let refusesInstall: boolean;
 /** What partitions were asked: the call and the groups. */
 let asked: string[];
 
@@ -23,6 +26,8 @@ beforeEach(() => {
   meta = new FakeMetaShard(1);
   state = meta.state(1);
   unreachable = new Set();
+  waiting = new Set();
+  refusesInstall = false;
   asked = [];
   registerNodes(meta, 3);
   meta.run(topicCommand('orders', 4, 3));
@@ -42,8 +47,15 @@ function administrationOf(shard: ShardId): PartitionAdministration {
     return answer;
   };
   return {
-    seal: (routes) => ask('seal', { groups: routes.map(({ group }) => group), records: new Uint8Array(0) }),
-    install: () => ask('install', undefined),
+    seal: async (routes) => {
+      const groups = routes.map(({ group }) => group).filter((group) => !waiting.has(group));
+      if (groups.length === 0) throw new RefusalError('OVERLOADED', 'too many ids');
+      return ask('seal', { groups, records: new Uint8Array(0) });
+    },
+    install: async () => {
+      if (refusesInstall) throw new RefusalError('OVERLOADED', 'too many commands');
+      return ask('install', undefined);
+    },
     remainders: () => ask('remainders', []),
   } as Partial<PartitionAdministration> as PartitionAdministration;
 }
@@ -73,6 +85,22 @@ test('groups of a partition that answers move, although another one does not', a
   const left = GROUPS.filter((group) => partitionOf(group) === 1);
   await expect(move(0)).rejects.toMatchObject({ code: 'NO_LEADER' });
   expect(GROUPS.filter((group) => partitionOf(group) !== 0)).toEqual(left);
+});
+
+test('groups that must wait hold up no other group of their move', async () => {
+  const groups = GROUPS.filter((group) => partitionOf(group) === 1);
+  waiting = new Set(groups.filter((_, at) => at < 60 || at % 7 === 0));
+  await expect(move(0)).rejects.toMatchObject({ code: 'OVERLOADED' });
+  expect(GROUPS.filter((group) => partitionOf(group) !== 0)).toEqual([...waiting]);
+  waiting.clear();
+  expect(await move(0)).toBe(true);
+  expect(GROUPS.filter((group) => partitionOf(group) !== 0)).toEqual([]);
+});
+
+test('no further groups of a partition are sealed after a refused installation', async () => {
+  refusesInstall = true;
+  await expect(move(0)).rejects.toMatchObject({ code: 'OVERLOADED' });
+  expect(asked.filter((call) => call === 'seal 1')).toHaveLength(1);
 });
 
 test('no group is sealed while the partition that it moves to does not answer', async () => {

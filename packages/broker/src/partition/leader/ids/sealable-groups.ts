@@ -5,8 +5,8 @@ import type { PartitionState } from '../../state/partition-state.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 
 /**
- * The first groups of a move whose ids fit one seal. Throws OVERLOADED if the first group must wait
- * until the ids of earlier moves have expired.
+ * The first groups of a move whose ids fit one seal. It leaves out the groups that must wait until
+ * the ids of earlier moves have expired. Throws OVERLOADED if all groups must wait.
  *
  * A partition keeps a copy of each id that moves away, for as long as the new partition has it. So
  * the limit for these copies also bounds the ids that arrive anywhere. It holds before the seal,
@@ -18,20 +18,20 @@ export function sealableGroups(
 ): readonly GroupRoute[] {
   const { formerIdsMax, sealIdsMax } = config;
   const isFull = state.ids.movedSize >= formerIdsMax && formerIds(state) >= formerIdsMax;
+  const sealable: GroupRoute[] = [];
   let total = 0;
-  for (const [at, { group, routeEpoch }] of routes.entries()) {
+  for (const { group, routeEpoch } of routes) {
     const isSealed = state.former.has(groupAt(state, Buffer.from(group, 'utf8'), routeEpoch));
     const stays = groupNumbers(state, group).filter((stay) => state.former.has(stay) === isSealed);
     const count = stays.reduce((sum, stay) => sum + state.ids.countOf(stay), 0);
-    const mustWait = isFull && count > 0 && !isSealed;
+    if (isFull && count > 0 && !isSealed) continue;
     total += count;
-    if (at > 0 && (mustWait || total > sealIdsMax)) return routes.slice(0, at);
-    if (mustWait) {
-      const message = `the partition keeps ${formerIdsMax} ids of groups that have moved away, which is its limit; the move continues when their window is over and their steps are done`;
-      throw new RefusalError('OVERLOADED', message);
-    }
+    if (sealable.length > 0 && total > sealIdsMax) break;
+    sealable.push({ group, routeEpoch });
   }
-  return routes;
+  if (sealable.length > 0 || routes.length === 0) return sealable;
+  const message = `the partition keeps ${formerIdsMax} ids of groups that have moved away, which is its limit; groups with ids move when the window of those is over and their steps are done`;
+  throw new RefusalError('OVERLOADED', message);
 }
 
 function formerIds({ former, ids }: PartitionState): number {

@@ -145,6 +145,7 @@ it('lets a move wait while too many ids have moved away, and keeps its group ope
   await send([X, { ...X, group: 'b' }, { group: 'c' }]);
   await handle();
   expect([await seal('a'), await seal(...'acb')]).toEqual([['a'], ['a', 'c']]);
+  expect([await seal(...'bc'), await seal(...'abc')]).toEqual([['c'], ['a', 'c']]);
   await move('a', 1);
   await expect(seal('b')).rejects.toMatchObject({ code: 'OVERLOADED' });
   expect(await send({ id: 'y', group: 'b' })).toBe('stored 3/2');
