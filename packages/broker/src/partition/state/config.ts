@@ -44,7 +44,7 @@ export const defaultPartitionConfig = {
   idsMax: 2_000_000,
   groupIdsMax: 360_000,
   /** Ids that a seal takes, unless its first group has more. That bounds the time to apply it. */
-  sealIdsMax: 100_000,
+  sealIdsMax: 20_000,
   /** Copies of the ids of groups that have moved away. Beyond, further groups with ids wait. */
   formerIdsMax: 2_000_000,
   /**
