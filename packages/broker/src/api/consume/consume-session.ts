@@ -156,6 +156,7 @@ export class ConsumeSession implements ConsumerStream {
 
   deliver(partition: number, delivery: Delivery): void {
     this.#counters.delivered += delivery.messages;
+    this.#steps?.learnFrom(delivery);
     const canReply = this.#steps?.takesReplies === true;
     this.#responses.deliver(partition, delivery, this.#context.state.generationOffset ?? 0, canReply);
   }

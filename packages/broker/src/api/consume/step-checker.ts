@@ -14,11 +14,13 @@ import {
   STEP_SENDS_MAX,
   STEP_TIMER_BYTES_MAX,
   type Step,
+  TIMER_KEEPING_CONSUMER,
   TIMER_MILLISECONDS_MAX,
   TIMER_NAME_BYTES_MAX,
   type TimerChange,
 } from '@seriatim/protocol';
 import type { Caller } from '../../access/caller.ts';
+import type { Delivery } from '../../contracts/consume.ts';
 import type { CheckedStep, Send } from '../../contracts/steps.ts';
 import type { SubscriptionId, SubscriptionView } from '../../contracts/subscription.ts';
 import { REPLIES_LEVEL } from '../../meta/model.ts';
@@ -40,6 +42,8 @@ export class StepChecker {
   readonly #caller: Caller;
   /** The grants of an identity never change, so each list is checked once. */
   #allowedTargets: SubscriptionView['emitsTo'];
+  /** A partition can know of feature level 9 before this node's meta state does. */
+  #hasDeliveryShownLevel = false;
 
   constructor(context: Context, subscription: SubscriptionId, caller: Caller) {
     this.paidAt = caller.stepsPaidAt;
@@ -61,7 +65,12 @@ export class StepChecker {
 
   /** False below feature level 9, where no caller can wait and a step with replies is refused. */
   get takesReplies(): boolean {
-    return this.#context.state.featureLevel >= REPLIES_LEVEL;
+    return this.#hasDeliveryShownLevel || this.#context.state.featureLevel >= REPLIES_LEVEL;
+  }
+
+  /** Replies begin at the level at which the broker keeps the timers of handlers. */
+  learnFrom({ timerKeeping }: Delivery): void {
+    this.#hasDeliveryShownLevel ||= timerKeeping !== TIMER_KEEPING_CONSUMER;
   }
 
   /**

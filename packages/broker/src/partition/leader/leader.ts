@@ -76,7 +76,8 @@ export class Leader {
 
   constructor(options: LeaderOptions) {
     const { remover, term } = options;
-    const base = { ...options, entries: new StepEntries(options.source) };
+    const keepsHandlerTimers = withLevelOfLog(options);
+    const base = { ...options, keepsHandlerTimers, entries: new StepEntries(options.source) };
     const outboxes = new Outboxes(base);
     const removeRoutes = (routes: readonly OldRoute[]): void => void remover.remove(routes);
     const appender = new Appender({ ...base, onOldRoutes: removeRoutes });
@@ -159,4 +160,16 @@ export class Leader {
     };
     this.term.every(interval, upkeep, first);
   }
+}
+
+/**
+ * An earlier leader may have used feature level 9 before this node hears of it. At level 8, a
+ * consumer would drop the timers of that leader as stale, and would give its callers no reply.
+ */
+function withLevelOfLog({ keepsHandlerTimers, state }: LeaderContext): () => boolean {
+  let isKnown = false;
+  return () => {
+    isKnown ||= keepsHandlerTimers() || state.ids.size > 0 || state.timers.hasSeenOrigin;
+    return isKnown;
+  };
 }

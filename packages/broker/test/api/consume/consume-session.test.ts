@@ -9,8 +9,11 @@ import {
   encodeConsumeRequest,
   RefusalError,
   SETTLEMENT_KIND_POSTPONE,
+  TIMER_KEEPING_BROKER,
+  TIMER_KEEPING_CONSUMER,
 } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
+import { definition } from '../../partition/fake-definitions.ts';
 import type { FakeCluster } from '../fakes.ts';
 import { NOTHING, OPEN, consumeStream as setUp, turn } from './consuming.ts';
 import { delivery } from './fake-dispatch.ts';
@@ -401,4 +404,20 @@ describe("a consumer's stream", () => {
     await open();
     expect(wire.ended).toMatchObject([{ code: 'TOO_MANY_CONSUMERS' }]);
   });
+});
+
+it.each([
+  { timerKeeping: TIMER_KEEPING_CONSUMER, canReply: false, ended: [{ code: 'NOT_READY' }] },
+  { timerKeeping: TIMER_KEEPING_BROKER, canReply: true, ended: [] },
+])('below level 9, takes replies if the partition knows better: $canReply', async (wanted) => {
+  const { cluster, dispatch, responses, send, wire } = setUp();
+  cluster.definitions.set(definition(1, { steps: true }));
+  send({ open: { ...OPEN, steps: true }, creditMessages: 10, creditBytes: 1_000 });
+  await turn();
+  dispatch(0).attachment.sink.deliver({ ...delivery(1, 1), timerKeeping: wanted.timerKeeping });
+  const replies = [{ sequence: 1, value: Buffer.from('yes') }];
+  const effects = { state: Buffer.alloc(0), clearsState: false, emits: [], timers: [], replies };
+  send({ ...ack([[0, 1, 1]]), steps: [{ firstSequence: 1, checksum: 0, effects }] });
+  expect(responses.find(({ runLengths }) => runLengths.length > 0)?.canReply).toBe(wanted.canReply);
+  expect(wire.ended).toMatchObject(wanted.ended);
 });

@@ -26,6 +26,8 @@ export class TimerTable {
   /** The pending timers and their bytes, without those that have left. */
   count = 0;
   bytes = 0;
+  /** True once a timer had an origin, which needs feature level 9. Not part of an image. */
+  hasSeenOrigin = false;
   /** The groups with a timer that has fired, without those that have left. */
   readonly withFired: Set<GroupNumber> = new Set();
   readonly #names: GroupNames;
@@ -152,6 +154,7 @@ export class TimerTable {
     if (writer.length <= KEY_BYTES_MAX) this.#small.add(row, writer.bytes, 0, writer.length);
     else this.#large.set(row, writer.copy());
     this.#count(timers, phase, 1);
+    this.hasSeenOrigin ||= timers.some(({ origin }) => origin !== undefined);
     if (phase === PHASE_LEFT) return;
     this.#dues.set(row, timers.find(isPending)?.due ?? NEVER);
     if (!timers.every(isPending)) this.withFired.add(group);
