@@ -15,6 +15,7 @@ import { type ConsumeCounters, ConsumeSession } from './consume/consume-session.
 import { admitWorker } from './consume/worker-admission.ts';
 import { WorkerSuccession } from './consume/worker-succession.ts';
 import type { ApiContext } from './context.ts';
+import { hasFeatureLevel, learnLevel, mayMissLevel } from './feature-level.ts';
 import {
   callerOf,
   FORWARDED_LIST,
@@ -118,6 +119,11 @@ export class Api {
     return Object.hasOwn(this.#streams, name);
   }
 
+  /** See {@link hasFeatureLevel}. */
+  hasFeatureLevel(level: number, deadline: number): Promise<boolean> {
+    return hasFeatureLevel(this.#context, level, deadline);
+  }
+
   /** Answers a call that has one request and one response. Only `Call` looks at `controls`. */
   async answer<Name extends keyof SmallCalls>(
     name: Name,
@@ -127,6 +133,7 @@ export class Api {
     { mayForward = true, ...controls }: CallControls & { readonly mayForward?: boolean } = {},
   ): Promise<SmallCalls[Name][1]> {
     this.#check(name, caller, request);
+    if (mayMissLevel(this.#context, name)) await learnLevel(this.#context, name, deadline);
     const isBehind = isList(name) && (await catchUpIfPossible(this.#context, deadline)) !== null;
     const target = isBehind && mayForward ? forwardingTarget(this.#context) : undefined;
     if (target !== undefined && isList(name)) {

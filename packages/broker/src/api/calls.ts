@@ -16,7 +16,7 @@ import {
 } from '../meta/model.ts';
 import { serveLeader } from '../partition-calls/leader-call.ts';
 import { VERSION } from '../runtime/version.ts';
-import { serveCatchUp } from './admin/catch-up-all.ts';
+import { catchUpAll, serveCatchUp } from './admin/catch-up-all.ts';
 import { deleteGroup } from './admin/delete-group.ts';
 import { DESCRIBE_HANDLERS } from './admin/describe.ts';
 import { discardDamagedGroups } from './admin/discard-damaged.ts';
@@ -170,9 +170,12 @@ const HANDLERS: Handlers<Exclude<keyof SmallCalls, keyof BackupAnswers | 'GetOve
   DrainNode: ({ nodes }, { id, cancel }, deadline) =>
     nodes.setState(id, cancel ? 'active' : 'draining', deadline).then(() => ({})),
   RemoveNode: ({ nodes }, { id }, deadline) => nodes.setState(id, 'leaving', deadline).then(() => ({})),
-  FinishUpgrade: async ({ nodes }, _request, deadline) => ({
-    featureLevel: await nodes.finishUpgrade(deadline),
-  }),
+  FinishUpgrade: async (context, _request, deadline) => {
+    const featureLevel = await context.nodes.finishUpgrade(deadline);
+    // Programs may use the new level at once, through any node.
+    await catchUpAll(context, deadline);
+    return { featureLevel };
+  },
   RecoverCluster: ({ nodes }, request, deadline) => nodes.recover(request, deadline),
 
   // The service Access.

@@ -1,5 +1,49 @@
-import { RefusalError } from '@seriatim/protocol';
+import { type MethodName, RefusalError } from '@seriatim/protocol';
+import { FEATURE_LEVEL } from '../meta/model.ts';
+import { catchUpIfPossible } from './admin/catch-up-if-possible.ts';
 import type { ApiContext } from './context.ts';
+
+/** Calls that do less, or answer otherwise, below this program's level. */
+const DEPENDS_ON_LEVEL: ReadonlySet<MethodName> = new Set<MethodName>([
+  'GetCapabilities',
+  'CreateTopic',
+  'AlterTopic',
+  'DeleteTopic',
+  'CreateSubscription',
+  'PauseSubscription',
+  'ResolveGroup',
+  'SetState',
+]);
+/** Clients use GetCapabilities to check that a node is alive, so it must answer soon. */
+const CAPABILITIES_MILLISECONDS = 400;
+
+/** True if the call depends on an upgrade that may have been finished through another node. */
+export const mayMissLevel = ({ state }: ApiContext, name: MethodName): boolean =>
+  state.featureLevel > 0 && state.featureLevel < FEATURE_LEVEL && DEPENDS_ON_LEVEL.has(name);
+
+/** Catches up before such a call. Without a quorum, the call uses the level that is known. */
+export async function learnLevel(context: ApiContext, name: MethodName, deadline: number): Promise<void> {
+  const end = name === 'GetCapabilities' ? context.clock.now() + CAPABILITIES_MILLISECONDS : deadline;
+  await catchUpIfPossible(context, Math.min(deadline, end));
+}
+
+/**
+ * For a guarantee that begins at `level`. Rejects with NOT_READY if this node can't catch up,
+ * unless it knows of a node with an earlier program: that node keeps the cluster below the level.
+ */
+export async function hasFeatureLevel(
+  context: ApiContext,
+  level: number,
+  deadline: number,
+): Promise<boolean> {
+  const { catchUp, state } = context;
+  const isReached = (): boolean => state.featureLevel >= level;
+  const isPossible = (): boolean => state.nodes().every(({ featureLevel }) => featureLevel >= level);
+  if (isReached()) return true;
+  const isCurrent = (await catchUpIfPossible(context, deadline)) === null;
+  if (!isCurrent && !isReached() && isPossible()) await catchUp(deadline);
+  return isReached();
+}
 
 /** Rejects with UNSUPPORTED if the cluster is below `level`. `what` names the call for people. */
 export async function requireFeatureLevel(

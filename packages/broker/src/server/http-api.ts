@@ -194,8 +194,8 @@ export class HttpApi {
     const key = String(headers['idempotency-key'] ?? '');
     if (key === '') return produce(bytes);
     // Until an upgrade is finished, the header has no effect, as on the older nodes.
-    const { featureLevel } = await api.answer('GetCapabilities', caller, {}, deadline);
-    const answer = featureLevel >= IDS_LEVEL ? await produceWithKey(key, json, produce) : null;
+    const hasIds = await api.hasFeatureLevel(IDS_LEVEL, deadline);
+    const answer = hasIds ? await produceWithKey(key, json, produce) : null;
     return answer ?? produce(bytes);
   }
 

@@ -290,7 +290,7 @@ export class FakeCluster {
       limits,
       token: () => 'token',
       // Only overviews, repairs, identities and nodes need these.
-      ...({} as Pick<ApiContext, 'submitChecked' | 'access' | 'nodes' | 'health'>),
+      ...({ nodes: {} } as Pick<ApiContext, 'submitChecked' | 'access' | 'nodes' | 'health'>),
       subscriptions: this.subscriptions,
       administration: this.administration,
       router: {

@@ -239,17 +239,24 @@ describe('/api/OrderedProduce with a key', () => {
     { featureLevel: 9, fields: { producerId: 5, runLengths: [3] } },
   ])('stays as it is at level $featureLevel with $fields', async ({ featureLevel, fields }) => {
     const produce = failing([]);
-    const { post } = await serve({ produce, answer: async () => ({ featureLevel }) });
+    const { post } = await serve({ produce, hasFeatureLevel: async () => featureLevel === 9 });
     for (const headers of [key, {}])
       await post('/api/OrderedProduce', headers, JSON.stringify({ ...fields, messages }));
     const [withKey, without] = produce.mock.calls.map((given) => given[2]);
     expect([produce.mock.calls.length, withKey]).toEqual([2, without]);
   });
 
+  test('is not stored while the node can not tell whether the upgrade is finished', async () => {
+    const produce = failing([]);
+    const { post } = await serve({ produce, hasFeatureLevel: failing([refusal('NOT_READY')]) });
+    const { status } = await post('/api/OrderedProduce', key, JSON.stringify({ messages }));
+    expect([status, produce.mock.calls]).toEqual([503, []]);
+  });
+
   test('names a failed message by its index in the given request', async () => {
     const failure = { statuses: [0, 0, 2], partitionErrors: [{ code: 'NO_LEADER', messageIndexes: [2] }] };
     const produce = failing([], encodeOrderedProduceResponse(failure));
-    const { post } = await serve({ produce, answer: async () => ({ featureLevel: 9 }) });
+    const { post } = await serve({ produce, hasFeatureLevel: async () => true });
     const { text } = await post('/api/OrderedProduce', key, JSON.stringify({ messages }));
     expect(JSON.parse(text)).toMatchObject({
       statuses: [0, 2, 0],
@@ -279,7 +286,7 @@ describe('/api/OrderedProduce with a key', () => {
       if (next instanceof RefusalError) throw next;
       return next;
     });
-    const { post } = await serve({ produce, answer: async () => ({ featureLevel: 9 }) });
+    const { post } = await serve({ produce, hasFeatureLevel: async () => true });
     const { status, text } = await post('/api/OrderedProduce', key, JSON.stringify({ messages, timers }));
     return { status, body: JSON.parse(text), resent: produce.mock.calls.slice(1).map((given) => given[2]) };
   }
