@@ -79,7 +79,11 @@ export class LeaderQuestions {
       try {
         await callPeer(calls, node, ASK_REPLIES, request, clock.now() + CALL_MILLISECONDS);
       } catch {
-        for (const { id } of questions) this.#lose(id);
+        // The request may have arrived. A failed cancel is not repeated, so that this loop ends.
+        for (const { id } of questions) {
+          if (this.#open.has(id)) unsent.cancelled.push(id);
+          this.#lose(id);
+        }
       }
     }
     this.#unsent.delete(node);
