@@ -95,7 +95,7 @@ export class Caller {
     return this.#quota.stepsPaidAt;
   }
 
-  /** Counts the sends of a step. Returns when they are paid for. */
+  /** Counts the sends and replies of a step. Returns when they are paid for. */
   stepped(messages: number, bytes: number, now: number): number {
     this.produced(messages, bytes);
     const { messagesPerSecond, bytesPerSecond } = this.#quota.spent;

@@ -34,7 +34,7 @@ type Context = Pick<ApiContext, 'clock' | 'limits' | 'state'>;
 
 /** Validates the steps of one stream. A committed send must be one that its target can store. */
 export class StepChecker {
-  /** When this stream's sends are paid for. It inherits the debt of earlier streams. */
+  /** When this stream's sends and replies are paid for. It inherits earlier streams' debt. */
   paidAt: number;
   readonly #context: Context;
   readonly #subscription: SubscriptionId;
@@ -113,8 +113,12 @@ export class StepChecker {
     atMost(withReplies, 'bytes of messages and replies', STEP_BYTES_MAX);
     const sends = emits.map((emit) => this.#emit(view, emit));
     if (timers.length > 0) this.#checkTimers(timers);
-    if (emits.length + timers.length > 0)
-      this.paidAt = this.#caller.stepped(emits.length + timers.length, bytes, this.#context.clock.now());
+    if (emits.length + timers.length + withReplies > 0)
+      this.paidAt = this.#caller.stepped(
+        emits.length + timers.length,
+        withReplies,
+        this.#context.clock.now(),
+      );
     return sends;
   }
 

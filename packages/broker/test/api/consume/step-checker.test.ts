@@ -3,14 +3,34 @@ import { expect, it } from 'vitest';
 import { StepChecker } from '../../../src/api/consume/step-checker.ts';
 import { definition } from '../../partition/fake-definitions.ts';
 
-/** Checks a step of the sequences 3 to 42 with replies to these, each of so many bytes. */
-function check(sequences: readonly number[], bytes = 1, featureLevel = 9) {
+/** A checker whose caller pays a millisecond for each byte. */
+function checkerAt(featureLevel: number) {
   const state = { featureLevel, subscriptionById: () => definition(1, { steps: true }) };
-  const checker = new StepChecker({ state, limits: DEFAULT_LIMITS } as never, 1 as never, {} as never);
+  const charges: { messages: number; bytes: number }[] = [];
+  const stepped = (messages: number, bytes: number, now: number): number => {
+    charges.push({ messages, bytes });
+    return now + bytes;
+  };
+  const context = { state, limits: DEFAULT_LIMITS, clock: { now: () => 5 } };
+  return { charges, checker: new StepChecker(context as never, 1 as never, { stepped } as never) };
+}
+
+/** A step of the sequences 3 to 42 with replies to these, each of so many bytes. */
+function stepOf(sequences: readonly number[], bytes: number) {
   const replies = sequences.map((sequence) => ({ sequence, value: Buffer.alloc(bytes) }));
   const effects = { state: Buffer.alloc(0), clearsState: false, emits: [], timers: [], replies };
-  return checker.check({ firstSequence: 3, checksum: 0, listsNoTimers: true, effects }, 42);
+  return { firstSequence: 3, checksum: 0, listsNoTimers: true, effects };
 }
+
+const check = (sequences: readonly number[], bytes = 1, featureLevel = 9) =>
+  checkerAt(featureLevel).checker.check(stepOf(sequences, bytes), 42);
+
+it("charges the bytes of replies to the consumer's rate, and counts no message for them", () => {
+  const { charges, checker } = checkerAt(9);
+  checker.check(stepOf([3, 4], 1_000), 42);
+  checker.check(stepOf([], 0), 42);
+  expect([charges, checker.paidAt]).toEqual([[{ messages: 0, bytes: 2_000 }], 2_005]);
+});
 
 it('puts replies in order, and gives the sequence 0 to the last message', () => {
   const { problem, replies } = check([0, 3, 5], 65_536);
