@@ -32,6 +32,8 @@ export const defaultPartitionConfig = {
   callersMax: 100_000,
   /** Replies of all subscriptions. Beyond, old ones expire early. It must be above `idsMax`. */
   repliesMax: 2_500_000,
+  /** Their bytes in the log, which come on top of `retentionBytes`. Beyond, the same happens. */
+  replyBytesMax: 1_073_741_824,
   /** Sleep commands in one table of the index. A restart reads up to this many from the log. */
   indexTableCommandsMax: 256,
   /** Pending timers, and the bytes of their names and messages. Beyond: TOO_MANY_TIMERS. */

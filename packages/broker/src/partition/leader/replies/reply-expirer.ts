@@ -9,7 +9,7 @@ import { IdOffsets } from './id-offsets.ts';
 const ROWS_AT_ONCE = 8_192;
 /** A window has up to this many stamps. So a reply stays longer by that part of it. */
 const STAMPS_PER_WINDOW = 32;
-/** At the limit, this part of the replies leaves. */
+/** At a limit, replies leave until this part of both limits is free. */
 const FREED_PART = 1 / 16;
 const CATCH_UP_MILLISECONDS = 2_000;
 
@@ -23,7 +23,15 @@ type Spares = (offset: number) => boolean;
 const ALL: Spares = () => true;
 const NONE: Spares = () => false;
 
-/** Removes the replies whose window is over, and the oldest ones beyond the limit. */
+/** Rows of the table, and the bytes of their replies in the log. */
+interface Amount {
+  readonly rows: number;
+  readonly bytes: number;
+}
+const EVERYTHING: Amount = { rows: Number.POSITIVE_INFINITY, bytes: Number.POSITIVE_INFINITY };
+const isAny = ({ rows, bytes }: Amount): boolean => rows > 0 || bytes > 0;
+
+/** Removes the replies whose window is over, and the oldest ones beyond the limits. */
 export class ReplyExpirer {
   readonly #options: ReplyExpirerOptions;
   #isRunning = false;
@@ -34,20 +42,20 @@ export class ReplyExpirer {
 
   /** Call it when the term is confirmed. */
   start(): void {
-    const { config, state, term } = this.#options;
+    const { term } = this.#options;
     term.listen({
       stepped: () => {
-        if (state.replies.count > config.repliesMax && !this.#isRunning) term.soon(() => void this.round());
+        if (!this.#isRunning && this.#isFull()) term.soon(() => void this.round());
       },
     });
   }
 
   /** Call it regularly. A later round repeats what fails. */
   async round(): Promise<void> {
-    const { config, state } = this.#options;
+    const { state } = this.#options;
     if (this.#isRunning || state.replies.count === 0) return;
     this.#isRunning = true;
-    await (state.replies.count > config.repliesMax ? this.#makeRoom() : this.#expire()).catch(asRefusal);
+    await (this.#isFull() ? this.#makeRoom() : this.#expire()).catch(asRefusal);
     this.#isRunning = false;
   }
 
@@ -67,34 +75,50 @@ export class ReplyExpirer {
    * the last message of its send, so the first sweep spares all that it may cover.
    */
   async #makeRoom(): Promise<void> {
-    const { config, state } = this.#options;
-    const wanted = Math.floor(config.repliesMax * (1 - FREED_PART));
-    if ((await this.#sweep(wanted, ALL)) || state.replies.count <= config.repliesMax) return;
-    const offsets = new IdOffsets(state.ids);
-    if (await this.#sweep(wanted, (offset) => offsets.has(offset))) return;
-    if (state.replies.count > config.repliesMax) await this.#sweep(wanted, NONE);
+    if ((await this.#sweep(ALL)) || !this.#isFull()) return;
+    const offsets = new IdOffsets(this.#options.state.ids);
+    if (await this.#sweep((offset) => offsets.has(offset))) return;
+    if (this.#isFull()) await this.#sweep(NONE);
   }
 
-  /** Removes the oldest rows until `wanted` are left. False: it has been through all of them. */
-  async #sweep(wanted: number, spares: Spares): Promise<boolean> {
+  /** Removes the oldest rows until there is no excess. False: it has been through all of them. */
+  async #sweep(spares: Spares): Promise<boolean> {
     const { rows } = this.#options.state.replies;
     const { end } = rows;
-    while (rows.first < Math.min(end, rows.end - wanted))
-      await this.#remove(Math.min(end, rows.end - wanted), spares);
-    return rows.end - rows.first <= wanted;
+    while (rows.first < end && isAny(this.#excess())) await this.#remove(end, spares, this.#excess());
+    return !isAny(this.#excess());
   }
 
-  /** Removes some of the rows below `wantedEnd`. */
-  #remove(wantedEnd: number, spares: Spares): Promise<void> {
+  /** Removes some of the rows below `wantedEnd`, and stops when `wanted` has left. */
+  #remove(wantedEnd: number, spares: Spares, wanted = EVERYTHING): Promise<void> {
     const { state, term } = this.#options;
     const { rows } = state.replies;
-    const end = Math.min(wantedEnd, rows.first + ROWS_AT_ONCE);
+    const endMax = Math.min(wantedEnd, rows.first + ROWS_AT_ONCE);
+    const left = { ...wanted };
     const renewed: number[] = [];
-    for (let row = rows.first; row < end; row++) {
-      const { group, index, offset } = rows.get(row);
+    let row = rows.first;
+    for (; row < endMax && isAny(left); row++) {
+      const { group, index, length, offset } = rows.get(row);
       if (index > 0 && spares(offset) && state.ids.mayBeRepeated(group, offset)) renewed.push(row);
+      else {
+        left.rows--;
+        if (index > 0) left.bytes -= length;
+      }
     }
-    return term.commit(encodeReplyExpiry({ time: 0, end, renewed }));
+    return term.commit(encodeReplyExpiry({ time: 0, end: row, renewed }));
+  }
+
+  #isFull(): boolean {
+    return isAny(this.#excess(1));
+  }
+
+  /** What the table has beyond this part of its limits. */
+  #excess(part = 1 - FREED_PART): Amount {
+    const { config, state } = this.#options;
+    return {
+      rows: state.replies.count - Math.floor(config.repliesMax * part),
+      bytes: state.replies.bytes - Math.floor(config.replyBytesMax * part),
+    };
   }
 
   /** The time for the replies that have none; 0: it is too early, or the clocks disagree. */
