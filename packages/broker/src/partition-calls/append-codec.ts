@@ -170,8 +170,9 @@ export function encodeAppendAnswer(answer: AppendAnswer): Uint8Array {
   const isLong = elsewhere.length > 0 || answer.errors.some((error) => error.currentSequence !== undefined);
   const withoutCancels = isLong ? VERSION_WITH_EXPECTATIONS : VERSION;
   const withoutRepeats = cancels ? VERSION_WITH_CANCELS : withoutCancels;
-  const isNew = answer.status.includes(RUN_REPEAT) || elsewhere.some((one) => one.routeEpoch !== undefined);
-  const version = isNew ? VERSION_WITH_REPEATS : withoutRepeats;
+  const hasRepeats =
+    answer.status.includes(RUN_REPEAT) || elsewhere.some((one) => one.routeEpoch !== undefined);
+  const version = hasRepeats ? VERSION_WITH_REPEATS : withoutRepeats;
   const writer = new ByteWriter(32 + answer.status.length * 12);
   writer.u8(version).u8(RECEIPT);
   writer.varint(answer.timestamp);
@@ -188,7 +189,7 @@ export function encodeAppendAnswer(answer: AppendAnswer): Uint8Array {
     writer.string(error.message);
     if (version > VERSION) writer.varint((error.currentSequence ?? -1) + 1);
   }
-  if (isNew) {
+  if (hasRepeats) {
     const stays = elsewhere.map((one) => ({ routeEpoch: 0, ...one }));
     storedInStays.write(writer, stays);
   } else if (version > VERSION) storedElsewhere.write(writer, elsewhere);
@@ -200,7 +201,7 @@ export function encodeAppendAnswer(answer: AppendAnswer): Uint8Array {
 export function decodeAppendAnswer(bytes: Uint8Array): AppendAnswer {
   const reader = new ByteReader(bytes);
   const version = readVersion(reader, VERSION_WITH_REPEATS);
-  const isNew = version === VERSION_WITH_REPEATS;
+  const hasRepeats = version === VERSION_WITH_REPEATS;
   const isLong = version > VERSION;
   const type = reader.u8();
   if (type === REFUSAL) return { type: 'refusal', ...refusalFields.read(reader) };
@@ -212,7 +213,7 @@ export function decodeAppendAnswer(bytes: Uint8Array): AppendAnswer {
   const firstSequence: number[] = [];
   for (let run = 0; run < runs; run++) {
     const code = reader.u8();
-    if (code > (isNew ? RUN_REPEAT : RUN_UNKNOWN))
+    if (code > (hasRepeats ? RUN_REPEAT : RUN_UNKNOWN))
       throw new DecodeError(`run status ${code} is not known here`);
     status.push(code);
     firstOffset.push(reader.varint());
@@ -226,7 +227,7 @@ export function decodeAppendAnswer(bytes: Uint8Array): AppendAnswer {
     errors.push(current === 0 ? error : { ...error, currentSequence: current - 1 });
   }
   const receipt = { type: 'receipt', timestamp, status, firstOffset, firstSequence, errors } as const;
-  const elsewhere = isLong ? (isNew ? storedInStays : storedElsewhere).read(reader) : [];
+  const elsewhere = isLong ? (hasRepeats ? storedInStays : storedElsewhere).read(reader) : [];
   const placed = elsewhere.length === 0 ? receipt : { ...receipt, elsewhere };
   const cancels = version >= VERSION_WITH_CANCELS ? cancellingRuns.read(reader) : [];
   return cancels.length > 0 ? { ...placed, cancels } : placed;

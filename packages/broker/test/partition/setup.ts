@@ -49,6 +49,7 @@ export const ALONE = {
   partitionCount: () => 1,
   canSleep: () => false,
   canSleepLasting: () => false,
+  knowsIds: () => true,
   get indexStore() {
     return new MemoryIndexStore();
   },

@@ -77,7 +77,7 @@ export interface NodeServices {
   /** True when all nodes know the origins of timers. */
   readonly keepsHandlerTimers: () => boolean;
   /** True when all nodes know ids, and the route epochs in the answer to an append. */
-  readonly knowsIds?: (() => boolean) | undefined;
+  readonly knowsIds: () => boolean;
   /** Calls PartitionTimers.ofHandlers at the partition that has the group's route now. */
   readonly askHandlerTimers: (
     question: { readonly topic: TopicId; readonly group: string; readonly subscription: number },

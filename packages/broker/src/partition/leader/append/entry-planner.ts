@@ -278,7 +278,7 @@ export class EntryPlanner {
       return;
     }
     if (earlierStay !== undefined)
-      pending.noteElsewhere(earlierStay.partition, this.#knowsIds?.() ? earlierStay.routeEpoch : null);
+      pending.noteElsewhere(earlierStay.partition, this.#knowsIds() ? earlierStay.routeEpoch : null);
     pending.duplicate(status, offset, sequence, inFlight);
   }
 

@@ -11,7 +11,7 @@ import { batch } from '../../batches.ts';
 function emptyPlanner(): EntryPlanner {
   const state = new PartitionState({ tailBytesMax: 1_000 });
   const timers = new PendingTimers({ state, clock: new ManualClock(), config: defaultPartitionConfig });
-  return new EntryPlanner(state, timers, { config: defaultPartitionConfig });
+  return new EntryPlanner(state, timers, { config: defaultPartitionConfig, knowsIds: () => true });
 }
 
 it('gives a number once, although two commands in flight have closed its last group', () => {
