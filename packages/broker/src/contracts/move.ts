@@ -70,6 +70,8 @@ export interface PartitionMoves {
     groups: readonly GroupRoute[],
     deadline: number,
   ): Promise<readonly Remainder[]>;
+  /** The first offset with this time stamp or a later one, else the high watermark. */
+  offsetAt(time: number, deadline: number): Promise<number>;
   /** For each question, whether a stay here still has these ids. Since feature level 9. */
   keepsMovedIds(questions: readonly MovedIdsQuestion[], deadline: number): Promise<readonly boolean[]>;
   /**

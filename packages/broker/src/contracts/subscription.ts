@@ -219,9 +219,10 @@ export interface PartitionAdministration extends PartitionDeletion, PartitionMov
   /**
    * Gives up the sleep command at `entry`, and the earlier ones that the leader has found damaged.
    * It first makes sure that no replica can read them. Returns all that is given up until `entry`.
-   * Since feature level 9.
+   * It refuses while another partition may have earlier messages of their groups. It does not ask
+   * the `lostPartitions`, which a recovery has given up. Since feature level 9.
    */
-  discardDamaged(entry: number, deadline: number): Promise<SleepLoss>;
+  discardDamaged(entry: number, lostPartitions: readonly number[], deadline: number): Promise<SleepLoss>;
   /**
    * A job of an operation, see {@link PositionChange}. Resolves when it is committed and applied.
    */
@@ -299,8 +300,6 @@ export interface PartitionAdministration extends PartitionDeletion, PartitionMov
     resolution: Resolution | null,
     deadline: number,
   ): Promise<readonly GroupResult[]>;
-  /** The first offset with this time stamp or a later one, else the high watermark. */
-  offsetAt(time: number, deadline: number): Promise<number>;
   /** Newest first. */
   actions(
     subscription: SubscriptionId,

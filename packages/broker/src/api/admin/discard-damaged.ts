@@ -14,7 +14,9 @@ export async function discardDamagedGroups(
     const message = `discarding damaged groups needs feature level ${LASTING_SLEEP_LEVEL}, and the cluster has ${state.featureLevel}; below it, no sleeping group holds up retention`;
     throw new AbsentError('UNSUPPORTED', message);
   }
-  const { shard } = requirePartition(requireTopic(state, topic), partition);
-  const { groups, timers } = await administration.at(shard).discardDamaged(entry, deadline);
+  const view = requireTopic(state, topic);
+  const { shard } = requirePartition(view, partition);
+  const lost = view.partitions.filter(({ replicas }) => replicas.length === 0).map((one) => one.partition);
+  const { groups, timers } = await administration.at(shard).discardDamaged(entry, lost, deadline);
   return { groups, timers };
 }

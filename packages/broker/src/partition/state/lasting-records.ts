@@ -26,6 +26,10 @@ export interface LastingCommand extends NewBounds {
   readonly timers: number;
   /** About what the log grows by if these records wake, copy their states, and sleep again. */
   readonly copyBytes: number;
+  /** When the groups went to sleep. All their messages are older. */
+  readonly timestamp: number;
+  /** The partitions from which its groups have come, in rising order. A wake removes none. */
+  readonly earlierPartitions: readonly number[];
 }
 
 /** A record with its decoded parts. */
@@ -127,6 +131,7 @@ export class LastingRecords {
     const bounds = records
       .map(({ record, parts }) => boundsOf(record, parts, sleep))
       .reduce(lowerBounds, NO_BOUNDS);
+    const earlier = records.flatMap(({ parts }) => (parts.isFormer ? [] : parts.earlier));
     let command: LastingCommand = {
       ...bounds,
       index,
@@ -136,6 +141,8 @@ export class LastingRecords {
       former: 0,
       timers: 0,
       copyBytes: 0,
+      timestamp: sleep.timestamp,
+      earlierPartitions: [...new Set(earlier.map(({ partition }) => partition))].sort((a, b) => a - b),
     };
     for (const record of records) command = this.#count(command, record, 1);
     this.#commands.set(index, command);
@@ -198,7 +205,7 @@ export class LastingRecords {
    * The layout, where `v` is a varint: the sums; v subscriptions, each (v id, v states, v bytes);
    * v subscriptions, each (v id, v index of the clearing); v commands, each (v index, v
    * checkedAt, bounds, v records, v former, v timers, v copy bytes, the live bits as hexadecimal
-   * text).
+   * text, v time stamp, v earlier partitions, each v).
    */
   *write(writer: ByteWriter): Generator<void> {
     for (const sum of SUMS) writer.varint(this.#sums[sum]);
@@ -211,6 +218,8 @@ export class LastingRecords {
       const { index, checkedAt, records, former, timers, copyBytes, live } = command;
       writeBounds(writer.varint(index).varint(checkedAt), command);
       writer.varint(records).varint(former).varint(timers).varint(copyBytes).string(live.toString(16));
+      writer.varint(command.timestamp).varint(command.earlierPartitions.length);
+      for (const partition of command.earlierPartitions) writer.varint(partition);
       yield;
     }
   }
@@ -226,7 +235,18 @@ export class LastingRecords {
       const bounds = readBounds(reader);
       const [records, former, timers, copyBytes] = [next(), next(), next(), next()];
       const live = BigInt(`0x${reader.string()}`);
-      this.#commands.set(index, { ...bounds, index, checkedAt, live, records, former, timers, copyBytes });
+      const timestamp = next();
+      const earlierPartitions = Array.from({ length: reader.count() }, next);
+      const counts = { records, former, timers, copyBytes };
+      this.#commands.set(index, {
+        ...bounds,
+        ...counts,
+        index,
+        checkedAt,
+        live,
+        timestamp,
+        earlierPartitions,
+      });
       yield;
     }
   }
@@ -266,6 +286,8 @@ export class LastingRecords {
       former: command.former + sign * Number(parts.isFormer),
       timers: command.timers + sign * pending.length,
       copyBytes: command.copyBytes + sign * copyBytes,
+      timestamp: command.timestamp,
+      earlierPartitions: command.earlierPartitions,
     };
   }
 }

@@ -21,7 +21,7 @@ async function withDamage() {
     return code === undefined ? command(index) : Promise.reject(new RefusalError(code, 'lost'));
   };
   const discard = (index = entry) =>
-    answered(setup, partition.administration.discardDamaged(index, deadline(setup)));
+    answered(setup, partition.administration.discardDamaged(index, [], deadline(setup)));
   return { setup, partition, state, entry, sleep, faults, logged, discard };
 }
 

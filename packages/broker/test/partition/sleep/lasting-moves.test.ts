@@ -1,5 +1,7 @@
+import { RefusalError } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
 import type { SealedGroups } from '../../../src/contracts/move.ts';
+import { SKEW_MILLISECONDS_MAX } from '../../../src/contracts/node-time.ts';
 import { COMMAND_LASTING_WAKE } from '../../../src/partition/state/sleep-command.ts';
 import { commit, set, stored } from '../leader/append/timing.ts';
 import type { Setup } from '../setup.ts';
@@ -17,6 +19,10 @@ async function twoPartitions(others: Services = {}) {
     partitionCount: () => 2,
     // The other partition has its own clock, which stands still meanwhile.
     movesOf: (at: number) => ({
+      offsetAt: (time) => {
+        const other = all[at] as Setup;
+        return other.partition.administration.offsetAt(time, deadline(other));
+      },
       remainders: (about, routes) => {
         const other = all[at] as Setup;
         return other.partition.administration.remainders(about, routes, deadline(other));
@@ -126,5 +132,43 @@ describe('a group that has moved', () => {
     await pass(second, IDLE);
     await passUntil(second, second.clock.wall + HOUR / 2, 3_000);
     expect(await stored(second)).toEqual(['a!t']);
+  });
+});
+
+describe('a damaged record of a group that has moved here', () => {
+  async function withDamage() {
+    const { first, second, move, passBoth } = await twoPartitions();
+    await move(first, second);
+    await passBoth(IDLE);
+    const { state } = second.partition;
+    const entry = state.sleep.lastIndex;
+    second.source.command = () => Promise.reject(new RefusalError('RECORDS_DAMAGED', 'lost'));
+    const discard = async (givenUp: number[] = []) => {
+      const call = second.partition.administration.discardDamaged(entry, givenUp, deadline(second));
+      await Promise.allSettled([call, passBoth(1_000)]);
+      return call;
+    };
+    return { first, second, state, entry, passBoth, discard };
+  }
+
+  it('is discarded only when its old partition has no earlier messages', async () => {
+    const { first, second, state, entry, passBoth, discard } = await withDamage();
+    second.shard.lose();
+    state.restore([...state.image()]);
+    second.shard.leadConfirmed();
+    await expect(discard()).rejects.toMatchObject({
+      code: 'INVALID_REQUEST',
+      message: expect.stringContaining('partition 0 may still have earlier messages'),
+    });
+    expect(state.sleep.lasting.isDiscarded(entry)).toBe(false);
+    removeMessages(first);
+    await passBoth(2 * SKEW_MILLISECONDS_MAX);
+    await send(first, { group: 'newer', routeEpoch: 9 });
+    expect(await discard()).toMatchObject({ groups: 1 });
+  });
+
+  it('is discarded without an old partition that a recovery has given up', async () => {
+    const { discard } = await withDamage();
+    expect(await discard([0])).toMatchObject({ groups: 1 });
   });
 });

@@ -1,11 +1,13 @@
 import { RefusalError } from '@seriatim/protocol';
+import { SKEW_MILLISECONDS_MAX } from '../../../contracts/node-time.ts';
 import type { SleepLoss } from '../../../contracts/sleep-damage.ts';
 import { type DamagedCommands, lossOf } from '../../sleep/damaged-commands.ts';
 import { NO_BOUNDS } from '../../state/record-bounds.ts';
 import { encodeLastingWake } from '../../state/sleep-command.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 
-export interface DamageDiscardOptions extends Pick<LeaderContext, 'state' | 'term'> {
+export interface DamageDiscardOptions
+  extends Pick<LeaderContext, 'movesOf' | 'partition' | 'state' | 'term'> {
   readonly damagedCommands: Pick<DamagedCommands, 'isDamaged' | 'known'>;
 }
 
@@ -14,7 +16,12 @@ export interface DamageDiscardOptions extends Pick<LeaderContext, 'state' | 'ter
  * retention can pass them. Their groups end later, together with their messages. If they ended at
  * once, a second history could begin beside these messages, or an older record could revive them.
  */
-export async function discardDamaged(options: DamageDiscardOptions, entry: number): Promise<SleepLoss> {
+export async function discardDamaged(
+  options: DamageDiscardOptions,
+  entry: number,
+  lostPartitions: readonly number[],
+  deadline: number,
+): Promise<SleepLoss> {
   const { damagedCommands, state, term } = options;
   if (!state.sleep.lasting.commands.has(entry))
     throw nothingDiscarded(`no group sleeps with a state, a timer or a move in entry ${entry}`);
@@ -23,6 +30,7 @@ export async function discardDamaged(options: DamageDiscardOptions, entry: numbe
   const damaged = [entry];
   for (const index of damagedCommands.known())
     if (index < entry && (await damagedCommands.isDamaged(index))) damaged.push(index);
+  await requireEarlierMessagesGone(options, damaged, lostPartitions, deadline);
   const lift = (index: number): Promise<void> =>
     term.commit(encodeLastingWake({ bounds: { ...NO_BOUNDS, index, checkedAt: index }, records: [] }));
   // Retention can drop a command as soon as it is discarded.
@@ -31,6 +39,34 @@ export async function discardDamaged(options: DamageDiscardOptions, entry: numbe
   );
   await Promise.all(damaged.map(lift));
   return lossOf(commands);
+}
+
+/**
+ * A group that begins again knows no earlier stay, so it would not wait for the messages there.
+ * Even settled ones count, because a reset delivers them again. The names of the groups are lost,
+ * so each message from before their sleep counts. Retention of this partition keeps the order by
+ * itself.
+ */
+async function requireEarlierMessagesGone(
+  { movesOf, partition, state }: DamageDiscardOptions,
+  entries: readonly number[],
+  lostPartitions: readonly number[],
+  deadline: number,
+): Promise<void> {
+  const sleptAt = new Map<number, number>();
+  for (const command of entries.flatMap((index) => state.sleep.lasting.commands.get(index) ?? [])) {
+    for (const earlier of command.earlierPartitions)
+      sleptAt.set(earlier, Math.max(sleptAt.get(earlier) ?? 0, command.timestamp));
+  }
+  for (const [earlier, timestamp] of sleptAt) {
+    if (earlier === partition || lostPartitions.includes(earlier)) continue;
+    const time = timestamp + SKEW_MILLISECONDS_MAX;
+    const end = await movesOf(earlier).offsetAt(time, deadline);
+    if ((await movesOf(earlier).offsetAt(0, deadline)) >= end) continue;
+    const reason = `partition ${earlier} may still have earlier messages of these groups, so nothing was discarded`;
+    const advice = `try again when retention has removed its messages from before ${new Date(time).toISOString()}`;
+    throw new RefusalError('INVALID_REQUEST', `${reason}; ${advice}`);
+  }
 }
 
 function nothingDiscarded(reason: string): RefusalError {

@@ -469,8 +469,8 @@ export class GroupAdministration implements PartitionAdministration {
     return this.#by(deadline, () => countAwake(this.#options));
   }
 
-  discardDamaged(entry: number, deadline: number): Promise<SleepLoss> {
-    return this.#by(deadline, () => discardDamaged(this.#options, entry));
+  discardDamaged(entry: number, lostPartitions: readonly number[], deadline: number): Promise<SleepLoss> {
+    return this.#by(deadline, () => discardDamaged(this.#options, entry, lostPartitions, deadline));
   }
 
   traffic(groupsMax: number, deadline: number): Promise<PartitionTraffic> {
