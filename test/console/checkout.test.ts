@@ -139,6 +139,26 @@ test('the shop refuses bad requests, stores none of them, and serves the next go
   expect(await ahead.text()).toContain('event: reset\n');
 });
 
+test('the button Pay keeps its key until an answer is final, and then takes a new one', async () => {
+  const browser = await openBrowser();
+  onTestFinished(() => browser.close());
+  const shop = await Shop.start();
+  await shop.post('max/orders', 'first', { item: 'mug' });
+  const page = await browser.newPage();
+  await page.goto(`${shop.url}/?customer=max`);
+  const keys: (string | undefined)[] = [];
+  await page.route('**/payments', (route) => {
+    const status = [202, 424][keys.length];
+    keys.push(route.request().headers()['idempotency-key']);
+    return status === undefined ? route.continue() : route.fulfill({ status, json: { why: `${status}` } });
+  });
+  for (const answer of ['202', '424', 'Order 1 is paid.']) {
+    await page.getByRole('button', { name: 'Pay', exact: true }).click();
+    await expect.poll(() => page.locator('#answer').textContent()).toContain(answer);
+  }
+  expect(keys.map((key) => key === keys[0])).toEqual([true, true, false]);
+});
+
 test("the page shows each event once, although the partition's leader and the shop are killed", async () => {
   const browser = await openBrowser();
   onTestFinished(() => browser.close());
