@@ -149,6 +149,12 @@ describe('a call', () => {
 });
 
 describe('a stored message without a reply', () => {
+  it('says that it is stored, whatever the words of the reason are', () => {
+    const receipt = { group: 'g', partition: 0, offset: 0, sequence: 1, routeEpoch: 1 };
+    const { message } = new CallError({ code: 'GROUP_BLOCKED', message: 'no card is stored' }, receipt);
+    expect(message).toBe('message 1 of group "g" is stored: no card is stored');
+  });
+
   it('times out with the reason, and reply waits again', async () => {
     const { broker, topic, work, call } = await setUp();
     const start = broker.now;
@@ -335,6 +341,29 @@ describe('a call that is not stored', () => {
     broker.failNext('PERMISSION_DENIED');
     await broker.advance('5s');
     expect(await call('g', 100)).toBe(111);
+  });
+
+  it('does not halt its group if its named producer cannot open that group', async () => {
+    const { broker, cluster, work } = await setUp();
+    work();
+    const producer = cluster.producer({ producerName: 'p' });
+    const call = (group: string) => producer.call('t', 's', { group, value: '1' }).then(String);
+    await call('other');
+    broker.failNext('PERMISSION_DENIED', { call: 'OpenWriter' });
+    const errors = await Promise.all([failureOf(call('g')), failureOf(call('g'))]);
+    expect(errors.map(({ code }) => code)).toEqual(['PERMISSION_DENIED', 'EARLIER_FAILED']);
+    expect(await call('g')).toBe('1');
+  });
+
+  it('lets nothing overtake a send behind it, if its named producer cannot open the group', async () => {
+    const { broker, cluster, work } = await setUp();
+    work();
+    const producer = cluster.producer({ producerName: 'p' });
+    await producer.call('t', 's', { group: 'other', value: '1' });
+    broker.failNext('PERMISSION_DENIED', { call: 'OpenWriter' });
+    const message = { group: 'g', value: '1' };
+    await Promise.all([failureOf(producer.call('t', 's', message)), failureOf(producer.send('t', message))]);
+    expect((await failureOf(producer.send('t', message))).code).toBe('EARLIER_FAILED');
   });
 
   it('does not lift the halt that a send has caused', async () => {

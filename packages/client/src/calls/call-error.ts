@@ -33,9 +33,7 @@ export class CallError extends SeriatimError {
   readonly receipt: CallReceipt;
 
   constructor({ code, message, details, cause }: CallProblem, receipt: CallReceipt) {
-    // A node's sentence may say so already.
-    const stored = message.includes('is stored') ? '' : ' is stored';
-    const text = `message ${receipt.sequence} of group "${receipt.group}"${stored}: ${message}`;
+    const text = `message ${receipt.sequence} of group "${receipt.group}" is stored: ${message}`;
     super(code, text, { outcome: 'unknown', details, cause });
     this.name = 'CallError';
     this.receipt = receipt;

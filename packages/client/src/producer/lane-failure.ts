@@ -89,6 +89,20 @@ export function failWaiting(lane: Lane, error: SeriatimError): void {
   for (const segment of lane.takeFrom(() => true)) failSegment(segment, error);
 }
 
+/** True if a message waits whose own failure halts the group. */
+export function hasHaltingMessage(lane: Lane): boolean {
+  for (let segment = lane.first; segment !== null; segment = segment.behind)
+    if (segment.call.order.neverHalts !== true) return true;
+  return false;
+}
+
+/** Fails the first waiting call with `error`, and those behind it with EARLIER_FAILED. */
+export function failFromFirst(lane: Lane, error: SeriatimError): void {
+  const earlier = new GroupHaltedError(error);
+  for (const [at, segment] of lane.takeFrom(() => true).entries())
+    failSegment(segment, at === 0 ? error : earlier);
+}
+
 /**
  * Fails the lane's messages whose calls were given up. A run that may be stored stays in the lane,
  * and is sent again until its outcome is known, so that no later message overtakes it. `reason` is

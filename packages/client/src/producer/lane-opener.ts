@@ -144,7 +144,7 @@ export class LaneOpener {
       }
       waiting.delete(lane);
       if (error !== undefined) {
-        this.#lanes.halt(lane, errorOf(error, lane.group));
+        this.#lanes.failUnopened(lane, errorOf(error, lane.group));
         continue;
       }
       const { partition, lastProducerSequence } = positionOf(answer, lane.group, index);
@@ -163,7 +163,7 @@ export class LaneOpener {
     if (error.retryable || error.code === 'CLOSED') return this.#backoff.failed();
     for (const lane of lanes) waiting.delete(lane);
     if (error.code === 'PRODUCER_FENCED') this.#lanes.fence(error);
-    else for (const lane of lanes) this.#lanes.halt(lane, error);
+    else for (const lane of lanes) this.#lanes.failUnopened(lane, error);
     return 0;
   }
 

@@ -7,9 +7,11 @@ import {
   abandonLane,
   dropRun,
   type FailureReason,
+  failFromFirst,
   failRun,
   failWaiting,
   haltsGroup,
+  hasHaltingMessage,
   returnRun,
 } from './lane-failure.ts';
 import type { ProducerConfig } from './producer-config.ts';
@@ -134,6 +136,16 @@ export class ProducerLanes {
     else if (isAwaited(run)) failRun(run, { code, message, notApplied: false }, this.#cluster.clock.now());
     else dropRun(run, this.#cluster.clock.now());
     run.lane.renewed = false;
+  }
+
+  /**
+   * Fails the messages of a lane that the broker refuses to open. The refusal concerns them all,
+   * so a plain send halts the group even if it waits behind a call.
+   */
+  failUnopened(lane: Lane, error: SeriatimError): void {
+    this.beforeFailure();
+    if (hasHaltingMessage(lane)) this.halt(lane, error);
+    else failFromFirst(lane, error);
   }
 
   /** Fails the waiting messages of a lane. It takes no more until {@link resumeGroup}. */
