@@ -79,6 +79,15 @@ export class ConnectionTable {
     return busy + spare <= connectionsMax && descriptorOf(tcpSocketOf(socket)) + spare <= descriptorMax;
   }
 
+  /** How many further connections the port can take beside `socket`, if it closes the idle ones. */
+  available(socket: Socket): number {
+    const { connectionsMax, descriptorMax } = this.#limits;
+    const { size } = this.#calls;
+    const capacity = this.#high.size === 0 ? connectionsMax : this.#capacity;
+    const descriptors = Math.max(descriptorMax - descriptorOf(tcpSocketOf(socket)), CONNECTIONS_MIN - size);
+    return this.#idle.size + Math.max(0, Math.min(capacity - size, descriptors));
+  }
+
   began(socket: Socket): void {
     const calls = this.#calls.get(socket);
     if (calls === undefined) return;

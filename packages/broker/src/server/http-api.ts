@@ -1,7 +1,13 @@
 import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Clock } from '@seriatim/multiraft';
-import { type MethodName, RefusalError, requestFromJson, responseToJson } from '@seriatim/protocol';
+import {
+  type CallRequest,
+  type MethodName,
+  RefusalError,
+  requestFromJson,
+  responseToJson,
+} from '@seriatim/protocol';
 import type { Caller } from '../access/caller.ts';
 import type { Api } from '../api/api.ts';
 import type { StreamName } from '../api/calls.ts';
@@ -10,7 +16,8 @@ import { pause } from '../runtime/deadline.ts';
 import { discardBody, readBody, valueBytesOf } from './http-body.ts';
 import { serveEvents } from './http-events.ts';
 import { produceWithKey } from './http-keyed-produce.ts';
-import { serveCall, serveSend, serveState } from './http-messages.ts';
+import { idempotencyKeyOf, serveCall, serveSend, serveState } from './http-messages.ts';
+import { invalid, quoted } from './http-refusal.ts';
 import {
   HTTP_ROUTES,
   type HttpExchange,
@@ -75,7 +82,7 @@ export class HttpApi {
       if (api.streams(name)) return this.#stream(name, caller, given, response);
       const deadline = clock.now() + CALL_MILLISECONDS;
       const answer = await (name === 'OrderedProduce'
-        ? this.#produce(caller, request, { json, bytes: given as Buffer }, deadline)
+        ? this.#produce(caller, request, response, { json, bytes: given as Buffer }, deadline)
         : api.answer(name, caller, given as never, deadline));
       sendAnswer(response, name, answer);
     });
@@ -176,7 +183,7 @@ export class HttpApi {
     const answer = await api.answer(
       'Call',
       caller,
-      given as never,
+      withKeyAsId(given as CallRequest, request),
       clock.now() + CALL_MILLISECONDS,
       controls,
     );
@@ -186,6 +193,7 @@ export class HttpApi {
   async #produce(
     caller: Caller,
     { headers }: IncomingMessage,
+    response: ServerResponse,
     { json, bytes }: { readonly json: string; readonly bytes: Buffer },
     deadline: number,
   ): Promise<Buffer> {
@@ -196,7 +204,8 @@ export class HttpApi {
     // Until an upgrade is finished, the header has no effect, as on the older nodes.
     const hasIds = await api.hasFeatureLevel(IDS_LEVEL, deadline);
     const answer = hasIds ? await produceWithKey(key, json, produce) : null;
-    return answer ?? produce(bytes);
+    if (answer?.hasAllIds !== true) response.setHeader('seriatim-key-ignored', 'true');
+    return answer?.bytes ?? produce(bytes);
   }
 
   async #stream(name: StreamName, caller: Caller, given: unknown, response: ServerResponse): Promise<void> {
@@ -218,6 +227,13 @@ export class HttpApi {
     }
     response.end();
   }
+}
+
+function withKeyAsId(call: CallRequest, request: IncomingMessage): CallRequest {
+  const key = idempotencyKeyOf(request);
+  if (key === null || key === call.id) return call;
+  if (call.id === '') return { ...call, id: key };
+  throw invalid(`the id is ${quoted(call.id)}, but the Idempotency-Key is ${quoted(key)}; give only one`);
 }
 
 function sendAnswer(response: ServerResponse, name: MethodName, answer: unknown): void {

@@ -5,9 +5,8 @@ import {
   FETCH_FROM_AFTER_SEQUENCE,
   FETCH_FROM_LAST_MESSAGES,
   type FetchRequest,
-  RefusalError,
 } from '@seriatim/protocol';
-import { quoted } from './http-refusal.ts';
+import { invalid, quoted } from './http-refusal.ts';
 
 /** A place in a group, after the message with this sequence. Epoch 0: the epoch is not known. */
 interface Position {
@@ -108,5 +107,3 @@ const oneLine = (data: object): string =>
     /[\u0085\u2028\u2029]/g,
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
   );
-
-const invalid = (message: string): RefusalError => new RefusalError('INVALID_REQUEST', message);

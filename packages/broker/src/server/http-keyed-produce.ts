@@ -44,6 +44,13 @@ interface Run {
   readonly content: unknown[];
 }
 
+/** The response to a request with a key. */
+export interface KeyedAnswer {
+  readonly bytes: Buffer;
+  /** False if the node has sent some group's messages without an id. */
+  readonly hasAllIds: boolean;
+}
+
 /**
  * Gives each group of a request an id, and resolves with the encoded response. `json` must be a
  * valid request. Null: nothing is stored, and the caller must send the request as it is.
@@ -56,7 +63,7 @@ export async function produceWithKey(
   key: string,
   json: string,
   produce: (request: Buffer) => Promise<Buffer>,
-): Promise<Buffer | null> {
+): Promise<KeyedAnswer | null> {
   const given = JSON.parse(json) as GivenRequest;
   const hasOwnRuns = Boolean(given.producerId || given.runLengths?.length || given.runIds?.length);
   if (hasOwnRuns) return null;
@@ -80,11 +87,12 @@ export async function produceWithKey(
     throw error;
   }
   const { request, ...part } = partWithoutRoom(given, answer);
-  if (part.messages.length === 0) return encodeOrderedProduceResponse(answer);
+  if (part.messages.length === 0) return { bytes: encodeOrderedProduceResponse(answer), hasAllIds: true };
   // Other groups may be stored, so a refusal of this part must not refuse the whole request.
   const resent = await send(request).catch((error: unknown) => refusalAsResponse(error, part, answer));
   const partitionErrors = answer.partitionErrors.filter((error) => !lacksRoom(error));
-  return encodeOrderedProduceResponse(withResent({ ...answer, partitionErrors }, part, resent));
+  const whole = withResent({ ...answer, partitionErrors }, part, resent);
+  return { bytes: encodeOrderedProduceResponse(whole), hasAllIds: false };
 }
 
 /** The messages and timers of the groups that had no room for an id, and a request with them. */

@@ -18,7 +18,7 @@ import {
   WireWriter,
   writeOrderedProduceRequest,
 } from '@seriatim/protocol';
-import { HttpRefusal, quoted } from './http-refusal.ts';
+import { HttpRefusal, invalid, quoted } from './http-refusal.ts';
 import { RETRY_WINDOW_MILLISECONDS, withRetries } from './http-retry.ts';
 import type { HttpExchange } from './http-routes.ts';
 
@@ -53,7 +53,7 @@ export async function serveSend(exchange: HttpExchange, readValue: ReadValue): P
     if (error === undefined) return answer;
     const outcome = error.notApplied ? 'not-applied' : 'unknown';
     throw new RefusalError(isErrorCode(error.code) ? error.code : 'INTERNAL', error.message, { outcome });
-  }).catch((error: unknown) => throwExplained(error, key !== null));
+  }).catch((error: unknown) => throwExplained(error, key));
   const receipt = {
     group,
     partition: stored.partitions[0] ?? 0,
@@ -88,7 +88,7 @@ export async function serveCall(
         onStored,
       });
     },
-  ).catch((error: unknown) => throwExplained(error, true));
+  ).catch((error: unknown) => throwExplained(error, id));
   if (answer === null || receipt === null) throw new Error('a call ended without a receipt or an answer');
   // Only this request knows an id that the node has made up.
   const stored = shown(receipt, duplicate && key !== null);
@@ -111,8 +111,8 @@ export async function serveState(exchange: HttpExchange): Promise<void> {
   else sendValue(response, state);
 }
 
-/** Null: the request has none. */
-function idempotencyKeyOf({ headersDistinct }: IncomingMessage): string | null {
+/** The id that a request's header gives its message. Null: it has none. */
+export function idempotencyKeyOf({ headersDistinct }: IncomingMessage): string | null {
   const [given, ...others] = headersDistinct['idempotency-key'] ?? [];
   if (given === undefined) return null;
   // The IETF's draft puts the key in quotes, and most clients don't. Both forms are one id.
@@ -153,15 +153,16 @@ function produceRequest(topic: string, message: Message, id: string | null): Buf
   return writer.take();
 }
 
-/** Adds what the caller can do if its message may be stored. */
-function throwExplained(error: unknown, hasKey: boolean): never {
+/** Adds what the caller can do if its message may be stored. The node may have made `key` up. */
+function throwExplained(error: unknown, key: string | null): never {
   if (!(error instanceof RefusalError)) throw error;
   const { code, message, outcome, reached } = error;
   if (code === 'MESSAGE_TOO_LARGE') throw new HttpRefusal(413, message, code);
   if (outcome !== 'unknown') throw error;
-  const advice = hasKey
-    ? 'repeat the request with the same Idempotency-Key'
-    : 'a repeat could store it twice, because the request had no Idempotency-Key';
+  const advice =
+    key === null
+      ? 'a repeat could store it twice, because the request had no Idempotency-Key'
+      : `repeat the request with the same Idempotency-Key: ${key}`;
   throw new RefusalError(code, `${message}; the message may be stored: ${advice}`, { outcome, reached });
 }
 
@@ -182,5 +183,3 @@ function sendValue(response: ServerResponse, value: Uint8Array): void {
   });
   response.end(value);
 }
-
-const invalid = (message: string): RefusalError => new RefusalError('INVALID_REQUEST', message);

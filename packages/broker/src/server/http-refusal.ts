@@ -37,6 +37,9 @@ export class HttpRefusal extends RefusalError {
   }
 }
 
+/** The refusal of a wrong parameter or header. */
+export const invalid = (message: string): RefusalError => new RefusalError('INVALID_REQUEST', message);
+
 /** Shows a caller's text in a sentence. */
 export const quoted = (text: string): string => JSON.stringify(text.slice(0, 100));
 

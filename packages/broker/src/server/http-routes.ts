@@ -4,7 +4,7 @@ import type { Clock } from '@seriatim/multiraft';
 import { type MethodName, RefusalError } from '@seriatim/protocol';
 import type { Caller } from '../access/caller.ts';
 import type { Api } from '../api/api.ts';
-import { HttpRefusal, quoted } from './http-refusal.ts';
+import { HttpRefusal, invalid, quoted } from './http-refusal.ts';
 
 export const ROUTES_PREFIX = '/v1/';
 export const OPENAPI_PATH = '/v1/openapi.json';
@@ -137,5 +137,3 @@ function decoded(text: string): string {
     throw invalid(`${quoted(text)} in the URL can't be decoded; ${advice}`);
   }
 }
-
-const invalid = (message: string): RefusalError => new RefusalError('INVALID_REQUEST', message);

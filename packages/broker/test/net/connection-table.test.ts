@@ -79,3 +79,14 @@ test('a connection has spare ones beside it only while descriptors are left too'
   const table = new ConnectionTable({ connectionsMax: 2_048, descriptorMax: 100 });
   expect([75, 76].map((fd) => table.hasSpare(socket(fd), 1 / 4))).toEqual([true, false]);
 });
+
+test('the available connections are the idle ones, and those that have a descriptor left', () => {
+  const table = new ConnectionTable({ connectionsMax: 2_048, descriptorMax: 100 });
+  expect(table.available(socket(200))).toBe(8);
+  for (let descriptor = 20; descriptor < 40; descriptor++) {
+    const taken = socket(descriptor);
+    table.take(taken);
+    if (descriptor >= 22) table.began(taken);
+  }
+  expect([97, 200].map((fd) => table.available(socket(fd)))).toEqual([5, 2]);
+});

@@ -1,6 +1,6 @@
 /** The plain routes over a scripted API, in virtual time. test/http has them on real nodes. */
 import { once } from 'node:events';
-import { get, type IncomingMessage } from 'node:http';
+import { get, type IncomingMessage, request } from 'node:http';
 import {
   CANCEL_RESULT_CANCELLED,
   CANCEL_RESULT_UNKNOWN,
@@ -55,6 +55,7 @@ async function serve(script: object, { messageBytesMax = 100, connectionsMax = 8
     const init = { method: 'POST', body, headers: { 'content-type': 'application/json', ...headers } };
     const answer = fetch(url + path, init).then(async (one) => ({
       status: one.status,
+      headers: one.headers,
       text: await one.text(),
     }));
     for (;;) {
@@ -184,6 +185,48 @@ test.each(['/v1/topics/t/subscriptions/s/call?group=g', '/api/Call'])(
   },
 );
 
+test('a call without a key names the made-up key if its outcome is unknown', async () => {
+  const answer = failing([refusal('DISK_FULL', 'unknown')]);
+  const { post } = await serve({ answer });
+  const { text } = await post('/v1/topics/t/subscriptions/s/call?group=g');
+  const [id] = answer.mock.calls.map((given) => (given[2] as { id: string }).id);
+  expect(JSON.parse(text).error.message).toContain(`Idempotency-Key: ${id}`);
+});
+
+test.each([
+  { key: 'k', id: undefined, status: 200, ids: ['k'] },
+  { key: '"k"', id: 'k', status: 200, ids: ['k'] },
+  { key: undefined, id: 'a', status: 200, ids: ['a'] },
+  { key: 'k', id: 'a', status: 400, ids: [] },
+  { key: '"k', id: undefined, status: 400, ids: [] },
+])('/api/Call with the key $key and the id $id gives $status', async ({ key, id, ...expected }) => {
+  const answer = failing([], {});
+  const { post } = await serve({ answer, answers: () => true });
+  const headers = key === undefined ? {} : { 'idempotency-key': key };
+  const { status } = await post('/api/Call', headers, JSON.stringify({ id }));
+  const ids = answer.mock.calls.map((given) => (given[2] as { id: string }).id);
+  expect({ status, ids }).toEqual(expected);
+});
+
+test.each([
+  { name: 'Fetch', connectionsMax: 64, served: 60 },
+  { name: 'WatchOverview', connectionsMax: 8, served: 7 },
+])('/api/$name leaves the last of $connectionsMax connections', async ({ name, connectionsMax, served }) => {
+  async function* stream(_name: string, _caller: unknown, _request: unknown, signal: AbortSignal) {
+    yield {};
+    if (!signal.aborted) await once(signal, 'abort');
+  }
+  const { url } = await serve({ stream, streams: () => true }, { connectionsMax });
+  const options = { method: 'POST', headers: { 'content-type': 'application/json' }, agent: false };
+  const statuses = [];
+  for (let count = 0; count < connectionsMax; count++) {
+    const [response] = await once(request(`${url}/api/${name}`, options).end('{}'), 'response');
+    statuses.push(response.on('error', () => {}).resume().statusCode);
+  }
+  expect(statuses).toEqual([...Array(served).fill(200), ...Array(connectionsMax - served).fill(429)]);
+  expect((await fetch(`${url}/livez`)).status).toBe(200);
+});
+
 test.each(['UNKNOWN_SUBSCRIPTION', 'UNKNOWN_TOPIC'])('a wait that ends with %s is final', async (code) => {
   const receipt = { group: 'g', partition: 0, offset: 0, sequence: 1, routeEpoch: 1 };
   const { post } = await serve({ answer: async () => ({ receipt, answer: { code, message: 'deleted' } }) });
@@ -287,9 +330,32 @@ describe('/api/OrderedProduce with a key', () => {
       return next;
     });
     const { post } = await serve({ produce, hasFeatureLevel: async () => true });
-    const { status, text } = await post('/api/OrderedProduce', key, JSON.stringify({ messages, timers }));
-    return { status, body: JSON.parse(text), resent: produce.mock.calls.slice(1).map((given) => given[2]) };
+    const { status, headers, text } = await post(
+      '/api/OrderedProduce',
+      key,
+      JSON.stringify({ messages, timers }),
+    );
+    return {
+      status,
+      headers,
+      body: JSON.parse(text),
+      resent: produce.mock.calls.slice(1).map((given) => given[2]),
+    };
   }
+
+  test.each([
+    { groups: 'no group', answers: [STORED], header: null },
+    { groups: 'one group', answers: [PARTLY_FULL, STORED], header: 'true' },
+    { groups: 'each group', answers: [refusal('TOO_MANY_IDS'), STORED], header: 'true' },
+    {
+      groups: 'a failed send',
+      answers: [refusal('TOO_MANY_IDS'), refusal('NOT_COMMITTED', 'unknown')],
+      header: 'true',
+    },
+  ])('says in a header whether the key is ignored, for $groups', async ({ answers, header }) => {
+    const { headers } = await postAnsweredBy(...answers);
+    expect(headers.get('seriatim-key-ignored')).toBe(header);
+  });
 
   test('is stored without ids if no group has room for one', async () => {
     const { status, resent } = await postAnsweredBy(refusal('TOO_MANY_IDS'), STORED);
