@@ -201,7 +201,9 @@ export class SendCall {
     this.#rows[index * ROW + SEQUENCE] = sequence;
     this.#rows[index * ROW + ROUTE_EPOCH] = routeEpoch;
     if (duplicate) this.duplicates++;
-    this.order.waiters?.[index]?.resolve(this.at(index) as Receipt);
+    // Not from the row: V8 would allocate each number that comes from a Float64Array.
+    const waiter = this.order.waiters?.[index];
+    waiter?.resolve(this.#receipt(index, partition, offset, sequence, routeEpoch, duplicate));
     if (--this.#pending === 0) this.#finish();
   }
 
@@ -224,7 +226,17 @@ export class SendCall {
     const offset = this.#rows[index * ROW + OFFSET] as number;
     const sequence = this.#rows[index * ROW + SEQUENCE] as number;
     const routeEpoch = this.#rows[index * ROW + ROUTE_EPOCH] as number;
-    const duplicate = status === DUPLICATE;
+    return this.#receipt(index, partition, offset, sequence, routeEpoch, status === DUPLICATE);
+  }
+
+  #receipt(
+    index: number,
+    partition: number,
+    offset: number,
+    sequence: number,
+    routeEpoch: number,
+    duplicate: boolean,
+  ): Receipt {
     const receipt: Receipt =
       routeEpoch === 0
         ? { partition, offset, sequence, duplicate }

@@ -52,7 +52,7 @@ export class ProduceAnswer {
   readonly #offsets: Float64Array;
   readonly #sequences: Float64Array;
   /** Empty below feature level 9. */
-  readonly #routeEpochs: number[];
+  readonly #routeEpochs: Float64Array;
   /** The CancelResult of each cancel that has one. */
   #cancelResults: Map<WantedChange, number> | null = null;
   #successful = 0;
@@ -69,7 +69,7 @@ export class ProduceAnswer {
     this.#partitions = new Uint32Array(messages).fill(NO_PARTITION);
     this.#offsets = new Float64Array(messages);
     this.#sequences = new Float64Array(messages);
-    this.#routeEpochs = withRouteEpochs ? new Array<number>(messages).fill(0) : [];
+    this.#routeEpochs = new Float64Array(withRouteEpochs ? messages : 0);
   }
 
   /** Adds the answer to one partition's batch. */
