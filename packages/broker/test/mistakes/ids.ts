@@ -157,8 +157,25 @@ export const idMistakes: readonly Mistake<Library>[] = [
       expect(counts()).toEqual([0]);
     },
     mutants: [
-      { file: TABLE, find: 'hasMessage && isOutstanding(', replace: 'false && isOutstanding(' },
+      { file: TABLE, find: 'hasMessage && isUnsettled(', replace: 'false && isUnsettled(' },
       { file: TABLE, find: 'wasHeld = isHeldIn(row) || ', replace: 'wasHeld = ' },
+    ],
+  },
+  {
+    title: 'an id outlasts a step that comes just before the end of its window',
+    check: async ({ idTopic }) => {
+      const { handle, move, pass, send } = await idTopic({ partitions: 2 });
+      const moved = { ...X, group: 'b' };
+      await send([X, moved]);
+      await move('b', 1);
+      await pass(WINDOW - 2_000);
+      for (const group of 'ab') await handle(group);
+      await pass(2 * ROUND);
+      expect([await send(X), await send(moved)]).toEqual(['repeat 0/1', 'repeat 1/1 in 0@1']);
+    },
+    mutants: [
+      { file: TABLE, find: 'fresh.check(lastSequenceIn(row) > 0', replace: 'fresh.check(false' },
+      { file: MOVED, find: '(!isChecked && lastStamp < times.halfBefore)', replace: 'false' },
     ],
   },
   {
@@ -166,9 +183,9 @@ export const idMistakes: readonly Mistake<Library>[] = [
     check: async ({ idTopic }) => {
       const { at, counts, handle, pass, send } = await idTopic();
       await send(X);
+      await handle();
       at().isCurrent = false;
       await pass(3 * WINDOW);
-      await handle();
       at().isCurrent = true;
       await pass(WINDOW - 2_000);
       expect(counts()).toEqual([1]);

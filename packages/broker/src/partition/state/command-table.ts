@@ -35,10 +35,13 @@ import {
   decodeSeal,
 } from './group-move.ts';
 import {
+  applyCheckIds,
   applyExpireIds,
   applyReviewMovedIds,
+  COMMAND_CHECK_IDS,
   COMMAND_EXPIRE_IDS,
   COMMAND_REVIEW_MOVED_IDS,
+  decodeCheckIds,
   decodeExpireIds,
   decodeReviewMovedIds,
 } from './ids/id-commands.ts';
@@ -345,6 +348,14 @@ export const COMMANDS: readonly CommandRow[] = [
     hasRecords: false,
     decode: ({ data }) => decodeDeleteGroup(data),
     apply: applyDeleteGroup,
+  }),
+  row({
+    kind: COMMAND_CHECK_IDS,
+    name: 'checkIds',
+    level: 9,
+    hasRecords: false,
+    decode: ({ data }) => decodeCheckIds(data),
+    apply: applyCheckIds,
   }),
   row({
     kind: COMMAND_EXPIRE_IDS,

@@ -27,7 +27,7 @@ const GATES: [number, string[]][] = [
   [SAFEGUARDS_LEVEL, ['end']],
   [SLEEP_LEVEL, ['sleep', 'wake', 'sleepAgain']],
   [DELETE_GROUP_LEVEL, ['deleteGroup']],
-  [IDS_LEVEL, ['expireIds', 'reviewMovedIds']],
+  [IDS_LEVEL, ['checkIds', 'expireIds', 'reviewMovedIds']],
   [TIMERS_LEVEL, ['dropTimers']],
   [STEPS_LEVEL, ['steps', 'carryStates', 'dropStates', 'forwarded', 'releaseMarks']],
   [REPLIES_LEVEL, ['repliedSteps', 'expireReplies', 'carryReplies']],

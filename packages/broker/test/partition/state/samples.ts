@@ -17,6 +17,7 @@ import {
 } from '../../../src/partition/state/group-move.ts';
 import {
   EXPIRED,
+  encodeCheckIds,
   encodeExpireIds,
   encodeReviewMovedIds,
 } from '../../../src/partition/state/ids/id-commands.ts';
@@ -256,13 +257,14 @@ export const COMMAND_SAMPLES: Record<string, Uint8Array[]> = {
   lastingSleep: [...WITH_TIMER, STEPS, LASTING_SLEEP],
   lastingWake: [...WITH_TIMER, STEPS, LASTING_SLEEP, lastingWakeOf(LASTING_SLEEP, 4)],
   deleteGroup: [...WITH_TIMER, STEPS, PAUSE, DELETE],
+  checkIds: [...WITH_ID, encodeCheckIds({ now: 9, halfBefore: 2, subscriptions: [1] })],
   expireIds: [...WITH_ID, encodeExpireIds({ now: 9, dueBefore: 2, overdueBefore: 0, subscriptions: [1] })],
   reviewMovedIds: [
     ...WITH_ID,
     encodeSeal(ROUTES),
     encodeReviewMovedIds([
-      { group: 0, routeEpoch: 1, stamp: 9, isHeld: true },
-      { group: 0, routeEpoch: 2, stamp: EXPIRED, isHeld: false },
+      { group: 0, routeEpoch: 1, stamp: 9, isHeld: true, isChecked: true },
+      { group: 0, routeEpoch: 2, stamp: EXPIRED, isHeld: false, isChecked: false },
     ]),
   ],
 };

@@ -1,18 +1,18 @@
 import { idWindowOf } from '@seriatim/protocol';
-import { encodeExpireIds } from '../../state/ids/id-commands.ts';
-import { isDue, type ReviewTimes } from '../../state/ids/id-table.ts';
+import { encodeCheckIds, encodeExpireIds } from '../../state/ids/id-commands.ts';
+import { type CheckTimes, isDue, isHalfOver, type ReviewTimes } from '../../state/ids/id-table.ts';
 import { ANSWER_MILLISECONDS } from '../moves/ask-remainders.ts';
 import { succeeds } from '../term/refusals.ts';
-import { type ReviewOptions, reviewTimes, withSteps } from './review-times.ts';
+import { checkTimes, type ReviewOptions, reviewTimes, withSteps } from './review-times.ts';
 
-/** The pause after a round that could not remove what is due. */
+/** The pause after a round that could not commit what is due. */
 const RETRY_MILLISECONDS = 1_000;
 /** Longest time until a shorter window takes effect, or a stamp from the future is noticed. */
 const LOOK_MILLISECONDS_MAX = 10_000;
 
 /**
- * Proposes an expireIds command when the window of the oldest id ends, so about once a second under
- * load. A partition without ids has no timer.
+ * Proposes a checkIds command in the middle of an id's window, and an expireIds command at its end.
+ * Under load, each comes about once a second. A partition without ids has no timer.
  */
 export class IdExpiry {
   readonly #options: ReviewOptions;
@@ -31,18 +31,38 @@ export class IdExpiry {
   #watch(): void {
     if (this.#isWatching) return;
     this.#isWatching = true;
-    void this.#expireAll();
+    this.#options.term.soon(() => void this.#expireAll());
   }
 
   async #expireAll(): Promise<void> {
-    const { clock, settings, state, term } = this.#options;
-    for (let stamps = state.ids.firstStamps(); stamps.length > 0; stamps = state.ids.firstStamps()) {
-      const left = Math.min(...stamps) * 1_000 + idWindowOf(settings()) - clock.wallTime();
-      if (left > 0) await term.pause(Math.min(left, LOOK_MILLISECONDS_MAX));
-      const hasExpired = await this.#expireDue();
-      if (!hasExpired && left <= 0) await term.pause(RETRY_MILLISECONDS);
+    const { state, term } = this.#options;
+    while (state.ids.firstStamps().length > 0) {
+      if (this.#halfTimes() === null && this.#dueTimes() === null) await term.pause(this.#idleTime());
+      else if (!(await this.#commitDue())) await term.pause(RETRY_MILLISECONDS);
     }
     this.#isWatching = false;
+  }
+
+  /** Milliseconds until the next look, given that nothing is due. */
+  #idleTime(): number {
+    const { clock, settings, state } = this.#options;
+    const window = idWindowOf(settings());
+    const end = Math.min(...state.ids.firstStamps()) * 1_000 + window;
+    const half =
+      checkTimes(this.#options) === null ? end : state.ids.firstUncheckedStamp() * 1_000 + window / 2;
+    const left = Math.min(end, half) - clock.wallTime();
+    // An id that arrives meanwhile needs its check after half a window.
+    return Math.min(left > 0 ? left : RETRY_MILLISECONDS, window / 2, LOOK_MILLISECONDS_MAX);
+  }
+
+  /** Returns false if it has committed no command. */
+  async #commitDue(): Promise<boolean> {
+    const times = this.#halfTimes();
+    const subscriptions = withSteps(this.#options).map(({ id }) => id);
+    const hasChecked =
+      times !== null &&
+      (await succeeds(this.#options.term.commit(encodeCheckIds({ ...times, subscriptions }))));
+    return (await this.#expireDue()) || hasChecked;
   }
 
   /** Returns false if it has committed no command. */
@@ -55,6 +75,12 @@ export class IdExpiry {
     if (times === null) return false;
     const subscriptions = withSteps(this.#options).map(({ id }) => id);
     return succeeds(term.commit(encodeExpireIds({ ...times, subscriptions })));
+  }
+
+  #halfTimes(): CheckTimes | null {
+    const times = checkTimes(this.#options);
+    const stamp = this.#options.state.ids.firstUncheckedStamp();
+    return times !== null && Number.isFinite(stamp) && isHalfOver(stamp, times) ? times : null;
   }
 
   #dueTimes(): ReviewTimes | null {

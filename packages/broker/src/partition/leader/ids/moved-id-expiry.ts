@@ -2,14 +2,14 @@ import type { MovedIdsQuestion } from '../../../contracts/move.ts';
 import { groupNumbers } from '../../state/former-groups.ts';
 import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
 import { EXPIRED, encodeReviewMovedIds, type MovedIdsChange } from '../../state/ids/id-commands.ts';
-import { isAhead, isDue, type ReviewTimes } from '../../state/ids/id-table.ts';
+import { isAhead, isDue } from '../../state/ids/id-table.ts';
 import type { MovedIds } from '../../state/ids/moved-ids.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
 import type { Appender } from '../append/appender.ts';
 import { ANSWER_MILLISECONDS, askRemainders } from '../moves/ask-remainders.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { succeeds, unlessRefused } from '../term/refusals.ts';
-import { type ReviewOptions, reviewTimes, withSteps } from './review-times.ts';
+import { type LeaderTimes, type ReviewOptions, reviewTimes, withSteps } from './review-times.ts';
 
 /** Groups that one command, and one question to a partition, covers. */
 const GROUPS_AT_ONCE = 512;
@@ -47,9 +47,13 @@ export class MovedIdExpiry {
     const { catchUp, clock, state, term } = this.#options;
     if (this.#isRunning) return;
     const times = reviewTimes(this.#options);
-    const groups = state.ids
-      .movedGroups()
-      .filter((group) => times !== null && state.ids.movedOf(group).some(({ stamp }) => isDue(stamp, times)));
+    if (times === null) return;
+    const groups = state.ids.movedGroups().filter((group) => {
+      const isFormer = state.former.has(group);
+      return state.ids
+        .movedOf(group)
+        .some((ids) => (isFormer ? isDue(ids.stamp, times) : needsReview(ids, times)));
+    });
     this.#isRunning = true;
     while (groups.length > 0 && !term.ended) {
       // The window, the subscriptions and the routes must be current.
@@ -66,7 +70,7 @@ export class MovedIdExpiry {
     const times = reviewTimes(this.#options);
     if (times === null) return;
     const questions = groups.flatMap((group) => {
-      const due = state.ids.movedOf(group).filter(({ stamp }) => isDue(stamp, times));
+      const due = state.ids.movedOf(group).filter((ids) => needsReview(ids, times));
       return due.map((ids) => {
         const stay = state.records.stays(group).find(({ routeEpoch }) => routeEpoch === ids.routeEpoch);
         return this.#question(group, ids, stay?.partition ?? -1);
@@ -102,7 +106,7 @@ export class MovedIdExpiry {
       unlessRefused(() => movesOf(partition).keepsMovedIds(routes, clock.now() + ANSWER_MILLISECONDS), []),
     );
     const givenUp = questions.filter((question) => !kept.has(question));
-    await this.#commit(givenUp, () => ({ stamp: EXPIRED, isHeld: false }));
+    await this.#commit(givenUp, () => ({ stamp: EXPIRED, isHeld: false, isChecked: true }));
   }
 
   #question(group: GroupNumber, ids: MovedIds, partition: number): Question {
@@ -122,17 +126,26 @@ export class MovedIdExpiry {
   }
 }
 
-type IdWindow = Pick<MovedIdsChange, 'isHeld' | 'stamp'>;
+type IdWindow = Pick<MovedIdsChange, 'isChecked' | 'isHeld' | 'stamp'>;
+
+/** True at the end of a window, and in the middle of the youngest id's first one. */
+const needsReview = ({ isChecked, lastStamp, stamp }: MovedIds, times: LeaderTimes): boolean =>
+  isDue(stamp, times) || (!isChecked && lastStamp < times.halfBefore);
 
 /** As IdTable.expire does for single ids. The youngest id of the stay must be due too. */
 function nextWindow(
-  { isHeld, lastStamp, stamp }: MovedIds,
+  { isChecked, isHeld, lastStamp, stamp }: MovedIds,
   isOutstanding: boolean,
-  times: ReviewTimes,
+  times: LeaderTimes,
 ): IdWindow {
-  if (isOutstanding || isHeld || stamp < times.overdueBefore || isAhead(lastStamp, times))
-    return { stamp: times.now, isHeld: isOutstanding };
-  return { stamp: lastStamp < times.dueBefore ? EXPIRED : lastStamp, isHeld: false };
+  const isLate = stamp < times.overdueBefore || (!isChecked && lastStamp < times.missedBefore);
+  if (isOutstanding || isHeld || isLate || isAhead(lastStamp, times))
+    return { stamp: times.now, isHeld: isOutstanding, isChecked: true };
+  return {
+    stamp: lastStamp < times.dueBefore ? EXPIRED : lastStamp,
+    isHeld: false,
+    isChecked: isChecked || lastStamp < times.halfBefore,
+  };
 }
 
 /** Asks each partition once. Returns the questions whose answer is true, or is missing. */

@@ -1,7 +1,7 @@
 import { idWindowOf } from '@seriatim/protocol';
 import { canStamp, timeAgo } from '../../../contracts/node-time.ts';
 import { stampOfTime } from '../../state/ids/id-row.ts';
-import type { ReviewTimes } from '../../state/ids/id-table.ts';
+import type { CheckTimes, ReviewTimes } from '../../state/ids/id-table.ts';
 import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 
@@ -15,8 +15,25 @@ export type ReviewOptions = Pick<
   'catchUp' | 'clock' | 'clockTrusted' | 'config' | 'definitions' | 'settings' | 'state' | 'term'
 >;
 
+/** What a leader knows at a review. */
+export interface LeaderTimes extends CheckTimes, ReviewTimes {
+  /** The middle of a window that began before this stamp has been over for long. */
+  readonly missedBefore: number;
+}
+
+/**
+ * The times for a check now. Null: the topic has no steps, or the clock gives no stamp. A check
+ * can only prolong ids, so it needs neither a trusted clock nor the newest settings.
+ */
+export function checkTimes(options: ReviewOptions): CheckTimes | null {
+  const { clock, settings } = options;
+  if (!canStamp(clock) || withSteps(options).length === 0) return null;
+  const since = clock.wallTime() - idWindowOf(settings()) / 2;
+  return { now: stampOfTime(clock.wallTime()), halfBefore: Math.max(0, Math.floor(since / 1_000) + 1) };
+}
+
 /** The times for a review of ids now. Null: this node's clock may be wrong, so nothing expires. */
-export function reviewTimes(options: ReviewOptions): ReviewTimes | null {
+export function reviewTimes(options: ReviewOptions): LeaderTimes | null {
   const { clock, clockTrusted, config, settings } = options;
   if (!clockTrusted() || !canStamp(clock)) return null;
   const window = idWindowOf(settings());
@@ -25,7 +42,9 @@ export function reviewTimes(options: ReviewOptions): ReviewTimes | null {
   const checks = Math.ceil((OVERDUE_CHECKS * config.retentionIntervalMilliseconds) / 1_000);
   const lateness = Math.max(OVERDUE_SECONDS_MIN, checks);
   const overdueBefore = withSteps(options).length === 0 ? 0 : Math.max(0, dueBefore - lateness);
-  return { now: stampOfTime(clock.wallTime()), dueBefore, overdueBefore };
+  const halfBefore = checkTimes(options)?.halfBefore ?? 0;
+  const missedBefore = Math.max(0, halfBefore - lateness);
+  return { now: stampOfTime(clock.wallTime()), dueBefore, overdueBefore, halfBefore, missedBefore };
 }
 
 /** The subscriptions that have steps, or whose definition has not reached this node. */

@@ -1,7 +1,18 @@
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
 import type { GroupNumber } from '../group-key.ts';
 import { GroupCounts } from './group-counts.ts';
-import { copyRow, GROUP, groupIn, hasHash, type IdRow, indexKey, newRow, ROW_WORDS } from './id-row.ts';
+import {
+  copyRow,
+  GROUP,
+  groupIn,
+  hasHash,
+  type IdRow,
+  indexKey,
+  newRow,
+  ROW_WORDS,
+  setWindow,
+  stampIn,
+} from './id-row.ts';
 
 /** Rows or buckets in a page, as a power of two. */
 const PAGE_BITS = 10;
@@ -33,12 +44,16 @@ interface Page {
  */
 export class IdQueue {
   size = 0;
+  /** So many of the first rows have passed {@link check}. */
+  checkedCount = 0;
   readonly #pages: Page[] = [];
   /** The running number of the first page's first row. Places count from that row. */
   #base = 0;
   /** The place of the first row, which is never a removed one, and the place after the last. */
   #head = 0;
   #tail = 0;
+  /** The place of the first row that has not passed {@link check}, or the tail. */
+  #unchecked = 0;
   /** Pages with the first link of each bucket. */
   readonly #buckets: Int32Array[] = [];
   #bucketCount = 1;
@@ -76,6 +91,22 @@ export class IdQueue {
 
   first(): IdRow | null {
     return this.size === 0 ? null : this.#rowAt(this.#head);
+  }
+
+  firstUnchecked(): IdRow | null {
+    return this.checkedCount === this.size ? null : this.#rowAt(this.#unchecked);
+  }
+
+  /** Counts the row {@link firstUnchecked} as checked, and can mark it as held. */
+  check(marksHeld: boolean): void {
+    const place = this.#unchecked++;
+    if (marksHeld) {
+      this.#ownPage(place);
+      const row = this.#rowAt(place);
+      setWindow(row, stampIn(row), true);
+    }
+    this.checkedCount++;
+    this.#trim();
   }
 
   /** Shows each row to `onRow`, which must not change the queue. */
@@ -121,10 +152,7 @@ export class IdQueue {
       if (this.#isRemoved(place) || !groups.has(groupIn(this.#rowAt(place)))) continue;
       onRow?.(this.#rowAt(place));
       this.#unlist(place);
-      const page = this.#pages[place >>> PAGE_BITS] as Page;
-      if (page.isShared) page.rows = page.rows.slice();
-      page.isShared = false;
-      page.rows[(place & PAGE_MASK) * ROW_WORDS] = 0;
+      this.#ownPage(place).rows[(place & PAGE_MASK) * ROW_WORDS] = 0;
       left--;
     }
     this.#trim();
@@ -175,19 +203,30 @@ export class IdQueue {
     return row;
   }
 
+  /** The page of a place, which no image reads any more. */
+  #ownPage(place: number): Page {
+    const page = this.#pages[place >>> PAGE_BITS] as Page;
+    if (page.isShared) page.rows = page.rows.slice();
+    page.isShared = false;
+    return page;
+  }
+
   #isRemoved(place: number): boolean {
     const { rows, at } = this.#rowAt(place);
     return rows[at] === 0;
   }
 
-  /** Skips the removed rows at the front, and frees the pages before the first row. */
+  /** Moves both marks past removed rows, and frees the pages before the first row. */
   #trim(): void {
     while (this.#head < this.#tail && this.#isRemoved(this.#head)) this.#head++;
+    this.#unchecked = Math.max(this.#unchecked, this.#head);
+    while (this.#unchecked < this.#tail && this.#isRemoved(this.#unchecked)) this.#unchecked++;
     while (this.#head >= PAGE_SIZE) {
       this.#pages.shift();
       this.#base = (this.#base + PAGE_SIZE) & LINK_MASK;
       this.#head -= PAGE_SIZE;
       this.#tail -= PAGE_SIZE;
+      this.#unchecked -= PAGE_SIZE;
     }
   }
 
@@ -202,6 +241,7 @@ export class IdQueue {
       this.#setLinkAfter(before, this.#linkAfter(link));
     }
     this.#counts.lower(groupIn(this.#rowAt(place)));
+    if (place < this.#unchecked) this.checkedCount--;
     if (--this.size < this.#bucketCount && this.#bucketCount > this.#bucketsMin) this.#removeBucket();
   }
 

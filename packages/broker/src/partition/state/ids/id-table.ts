@@ -20,7 +20,14 @@ import { IdBlock, type MovedIds, readMovedIds, writeMovedIds } from './moved-ids
 const ROWS_AT_ONCE = 8_192;
 const NO_STAYS: readonly MovedIds[] = [];
 
-/** The leader's clock at a review of ids, as stamps: seconds since 1970. */
+/** The leader's clock at a check in the middle of windows, as stamps: seconds since 1970. */
+export interface CheckTimes {
+  readonly now: number;
+  /** A window that began before this stamp is half over. */
+  readonly halfBefore: number;
+}
+
+/** The leader's clock at a review of ids, as stamps. */
 export interface ReviewTimes {
   readonly now: number;
   /** A window that began before this stamp is over. */
@@ -30,12 +37,19 @@ export interface ReviewTimes {
 }
 
 /** True for a stamp that only a wrong clock can have made. Its window begins again. */
-export const isAhead = (stamp: number, { now }: ReviewTimes): boolean =>
+export const isAhead = (stamp: number, { now }: { readonly now: number }): boolean =>
   stamp > now + SKEW_MILLISECONDS_MAX / 1_000;
 
 /** True if a review must look at a window that began at `stamp`. */
 export const isDue = (stamp: number, times: ReviewTimes): boolean =>
   stamp < times.dueBefore || isAhead(stamp, times);
+
+/** True if a check must look at a window that began at `stamp`. */
+export const isHalfOver = (stamp: number, times: CheckTimes): boolean =>
+  stamp < times.halfBefore || isAhead(stamp, times);
+
+/** True if a subscription with steps has not settled this message. */
+export type IsUnsettled = (group: GroupNumber, offset: number) => boolean;
 
 /**
  * The ids of a partition's sends, by group number. They stay here while their group sleeps. Each id
@@ -124,12 +138,31 @@ export class IdTable {
     return [this.#fresh.first(), this.#prolonged.first()].flatMap((row) => (row ? stampIn(row) : []));
   }
 
+  /** The stamp of the row that {@link check} looks at first. Infinity: there is none. */
+  firstUncheckedStamp(): number {
+    const row = this.#fresh.firstUnchecked();
+    return row === null ? Number.POSITIVE_INFINITY : stampIn(row);
+  }
+
+  /**
+   * Marks the ids as held whose message is unsettled in the middle of their first window. So a step
+   * just before the end still prolongs its id. It takes all such rows at once, because after an
+   * outage it must come before the first step.
+   */
+  check(times: CheckTimes, isUnsettled: IsUnsettled): void {
+    const fresh = this.#fresh;
+    for (let row = fresh.firstUnchecked(); row !== null; row = fresh.firstUnchecked()) {
+      if (!isHalfOver(stampIn(row), times)) return;
+      fresh.check(lastSequenceIn(row) > 0 && isUnsettled(groupIn(row), lastOffsetIn(row)));
+    }
+  }
+
   /**
    * Removes the first ids whose window is over. An id gets a further window instead if its step is
    * outstanding, or may have been so during the last window. It then goes to the end of a queue, so
    * it delays no other id.
    */
-  expire(times: ReviewTimes, isOutstanding: (group: GroupNumber, offset: number) => boolean): void {
+  expire(times: ReviewTimes, lowWatermark: number, isUnsettled: IsUnsettled): void {
     const row = this.#copy;
     for (const queue of [this.#prolonged, this.#fresh]) {
       for (let left = Math.min(queue.size, ROWS_AT_ONCE); left > 0; left--) {
@@ -139,9 +172,12 @@ export class IdTable {
         queue.shift();
         const hasMessage = lastSequenceIn(row) > 0;
         if (queue === this.#fresh && hasMessage) this.#freshFrom = lastOffsetIn(row) + 1;
-        const isHeld = hasMessage && isOutstanding(groupIn(row), lastOffsetIn(row));
+        const isOpen = hasMessage && isUnsettled(groupIn(row), lastOffsetIn(row));
+        // No step can begin for a message that retention has removed, but one may still run.
+        const isHeld = isOpen && lastOffsetIn(row) >= lowWatermark;
+        const mayRun = isOpen && queue === this.#fresh;
         const wasHeld = isHeldIn(row) || stamp < times.overdueBefore;
-        if (!isHeld && !wasHeld && !isAhead(stamp, times)) continue;
+        if (!isHeld && !mayRun && !wasHeld && !isAhead(stamp, times)) continue;
         setWindow(row, times.now, isHeld);
         this.#prolonged.push(row);
       }
@@ -166,6 +202,7 @@ export class IdTable {
       const rows = new Int32Array(count * MOVED_WORDS);
       leaving.set(group, { rows, at: 0, stamp: Number.POSITIVE_INFINITY, lastStamp: 0, isHeld: false });
     }
+    const firstUnchecked = this.firstUncheckedStamp();
     const gather = (row: IdRow): void => {
       const into = leaving.get(groupIn(row));
       if (into === undefined) return;
@@ -177,7 +214,8 @@ export class IdTable {
     };
     for (const queue of [this.#prolonged, this.#fresh]) queue.take(new Set(leaving.keys()), gather);
     for (const [group, { rows, stamp, lastStamp, isHeld }] of leaving) {
-      const ids = { routeEpoch: routeEpochOf(group), stamp, lastStamp, isHeld, block: new IdBlock(rows) };
+      const window = { stamp, lastStamp, isHeld, isChecked: lastStamp < firstUnchecked };
+      const ids = { routeEpoch: routeEpochOf(group), ...window, block: new IdBlock(rows) };
       this.setMoved(group, [...this.movedOf(group), ids]);
     }
     this.#freeEmptyQueues();
@@ -202,16 +240,17 @@ export class IdTable {
 
   /**
    * Returns a function that writes the table as it is now: v first offset with a fresh id, the two
-   * queues, and v groups with moved ids, each v group and its stays.
+   * queues, v checked fresh rows, and v groups with moved ids, each v group and its stays.
    */
   image(): (writer: ByteWriter) => Generator<void> {
     const freshFrom = this.#freshFrom;
     const queues = [this.#fresh.image(), this.#prolonged.image()];
+    const { checkedCount } = this.#fresh;
     const moved = [...this.#moved];
     return function* (writer) {
       writer.varint(freshFrom);
       for (const writeQueue of queues) yield* writeQueue(writer);
-      writer.varint(moved.length);
+      writer.varint(checkedCount).varint(moved.length);
       for (const [group, stays] of moved) yield* writeMovedIds(writer.varint(group), stays);
     };
   }
@@ -221,6 +260,10 @@ export class IdTable {
     this.#freshFrom = reader.varint();
     yield* this.#fresh.read(reader);
     yield* this.#prolonged.read(reader);
+    for (let left = reader.varint(); left > 0; left--) {
+      this.#fresh.check(false);
+      if (left % ROWS_AT_ONCE === 0) yield;
+    }
     for (let left = reader.varint(); left > 0; left--)
       this.setMoved(reader.varint() as GroupNumber, yield* readMovedIds(reader));
   }

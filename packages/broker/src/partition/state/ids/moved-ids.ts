@@ -16,8 +16,20 @@ export interface MovedIds {
   readonly lastStamp: number;
   /** True if a step was outstanding at the last review. */
   readonly isHeld: boolean;
+  /** True if the youngest id has had the check in the middle of its window, or needs none. */
+  readonly isChecked: boolean;
   readonly block: IdBlock;
 }
+
+type Flags = Pick<MovedIds, 'isChecked' | 'isHeld'>;
+
+/** Bit 0: held; bit 1: checked. */
+export const byteOfFlags = ({ isChecked, isHeld }: Flags): number => (isHeld ? 1 : 0) | (isChecked ? 2 : 0);
+
+export const flagsOfByte = (byte: number): Flags => ({
+  isHeld: (byte & 1) !== 0,
+  isChecked: (byte & 2) !== 0,
+});
 
 /** Rows of {@link MOVED_WORDS} words that never change. */
 export class IdBlock {
@@ -60,13 +72,13 @@ export class IdBlock {
 }
 
 /**
- * Writes v stays, each: v route epoch, v stamp, v last stamp, u8 held, v rows, and their words as
+ * Writes v stays, each: v route epoch, v stamp, v last stamp, u8 flags, v rows, and their words as
  * u32. Yields between them.
  */
 export function* writeMovedIds(writer: ByteWriter, stays: readonly MovedIds[]): Generator<void> {
   writer.varint(stays.length);
-  for (const { routeEpoch, stamp, lastStamp, isHeld, block } of stays) {
-    writer.varint(routeEpoch).varint(stamp).varint(lastStamp).u8(Number(isHeld)).varint(block.count);
+  for (const { routeEpoch, stamp, lastStamp, block, ...flags } of stays) {
+    writer.varint(routeEpoch).varint(stamp).varint(lastStamp).u8(byteOfFlags(flags)).varint(block.count);
     for (let word = 0; word < block.rows.length; word++) {
       writer.u32((block.rows[word] as number) >>> 0);
       if (word % WORDS_AT_ONCE === 0) yield;
@@ -78,13 +90,13 @@ export function* readMovedIds(reader: ByteReader): Generator<void, MovedIds[]> {
   const stays: MovedIds[] = [];
   for (let left = reader.varint(); left > 0; left--) {
     const head = { routeEpoch: reader.varint(), stamp: reader.varint(), lastStamp: reader.varint() };
-    const isHeld = reader.u8() === 1;
+    const flags = flagsOfByte(reader.u8());
     const rows = new Int32Array(reader.varint() * MOVED_WORDS);
     for (let word = 0; word < rows.length; word++) {
       rows[word] = reader.u32();
       if (word % WORDS_AT_ONCE === 0) yield;
     }
-    stays.push({ ...head, isHeld, block: new IdBlock(rows) });
+    stays.push({ ...head, ...flags, block: new IdBlock(rows) });
   }
   return stays;
 }
