@@ -6,6 +6,7 @@
 import type { NodeId, ShardId } from '@seriatim/multiraft';
 import type { PartitionView, TopicId } from '../../contracts/cluster.ts';
 import { loadOf } from '../../contracts/traffic.ts';
+import { SpreadTrial } from './spread-trial.ts';
 
 /** Shortest time between two looks at the load. */
 const LOOK_MILLISECONDS = 1_000;
@@ -63,6 +64,8 @@ export class LeaderGathering {
   #lookedAt = Number.NEGATIVE_INFINITY;
   #busyMilliseconds = 0;
   #heavyLooks = 0;
+  /** Judges the last time that this node spread its topics because it was busy. */
+  #lastSpread: { readonly topics: readonly Watched[]; readonly trial: SpreadTrial } | null = null;
 
   constructor(options: GatheringOptions) {
     this.#options = options;
@@ -84,18 +87,18 @@ export class LeaderGathering {
     const passed = now - this.#lookedAt;
     if (passed < LOOK_MILLISECONDS) return;
     const busyMilliseconds = this.#options.busyMilliseconds();
-    const isBusy = busyMilliseconds - this.#busyMilliseconds > BUSY_MAX * passed;
+    const busyPart = (busyMilliseconds - this.#busyMilliseconds) / passed;
     this.#busyMilliseconds = busyMilliseconds;
     this.#lookedAt = now;
     this.#measure(topics, now, passed);
+    const mayBeBusy = this.#undoHarmfulSpread(now, busyPart);
+    const isBusy = busyPart > BUSY_MAX && !mayBeBusy;
     this.#shed(now, isBusy);
     for (const topic of this.#watched.values()) {
       if (this.#gathered.has(topic)) continue;
       const isLight = !isBusy && now >= topic.bannedUntil && topic.load >= LOAD_MIN && this.#hasRoom(topic);
       topic.lightLooks = isLight ? topic.lightLooks + 1 : 0;
-      if (topic.lightLooks < LIGHT_LOOKS) continue;
-      topic.gatheredAt = now;
-      this.#gathered.add(topic);
+      if (topic.lightLooks >= LIGHT_LOOKS) this.#gather(topic, now);
     }
   }
 
@@ -127,6 +130,18 @@ export class LeaderGathering {
     return sum;
   }
 
+  /** Gathers the topics again when spreading proves harmful. True while that verdict holds. */
+  #undoHarmfulSpread(now: number, busyPart: number): boolean {
+    if (this.#lastSpread === null) return false;
+    const { trial } = this.#lastSpread;
+    const topics = this.#lastSpread.topics.filter((topic) => this.#watched.get(topic.id) === topic);
+    const wasHarmful = trial.isHarmful;
+    trial.look(sumOf(topics, 'load'), busyPart);
+    if (wasHarmful || !trial.isHarmful) return trial.isHarmful;
+    for (const topic of topics) if (this.#hasRoom(topic)) this.#gather(topic, now);
+    return true;
+  }
+
   /** Lets idle topics go, and the heaviest ones if this node has too much to do. */
   #shed(now: number, isBusy: boolean): void {
     for (const topic of this.#gathered) {
@@ -135,7 +150,9 @@ export class LeaderGathering {
     const isOverLimits = (): boolean =>
       this.#sum('load') > LOAD_MAX || this.#sum('partitions') > PARTITIONS_MAX;
     this.#heavyLooks = isBusy || isOverLimits() ? this.#heavyLooks + 1 : 0;
-    if (this.#heavyLooks < HEAVY_LOOKS) return;
+    if (this.#heavyLooks < HEAVY_LOOKS || this.#gathered.size === 0) return;
+    if (!isOverLimits())
+      this.#lastSpread = { topics: [...this.#gathered], trial: new SpreadTrial(this.#sum('load')) };
     for (const topic of [...this.#gathered].sort((left, right) => right.load - left.load)) {
       // Consumers can keep the node busy, and their work is not part of the load.
       if (!isBusy && !isOverLimits()) return;
@@ -145,6 +162,11 @@ export class LeaderGathering {
       topic.bannedUntil = now + topic.ban;
       topic.ban = Math.min(2 * topic.ban, BAN_MILLISECONDS.max);
     }
+  }
+
+  #gather(topic: Watched, now: number): void {
+    topic.gatheredAt = now;
+    this.#gathered.add(topic);
   }
 
   #release(topic: Watched): void {
@@ -157,8 +179,9 @@ export class LeaderGathering {
   }
 
   #sum(field: 'load' | 'partitions'): number {
-    let sum = 0;
-    for (const topic of this.#gathered) sum += topic[field];
-    return sum;
+    return sumOf([...this.#gathered], field);
   }
 }
+
+const sumOf = (topics: readonly Watched[], field: 'load' | 'partitions'): number =>
+  topics.reduce((sum, topic) => sum + topic[field], 0);

@@ -68,6 +68,43 @@ test('a busy node spreads all topics, and gathers none', () => {
   expect(pass(2, [500, 500, 500], { busyPart: 0.95 })).toEqual(['spread', 'spread', 'spread']);
 });
 
+/** A topic with 7,000 messages a second, which was just spread because its node was busy. */
+function spreadByBusyNode() {
+  const watched = watching(8);
+  watched.pass(3, [7_000]);
+  expect(watched.pass(2, [7_000], { busyPart: 0.95 })).toEqual(['spread']);
+  return watched;
+}
+
+test('a topic that carries much less while it is spread returns to its busy node for ten minutes', () => {
+  const { pass } = spreadByBusyNode();
+  expect(pass(4, [2_500], { busyPart: 0.7 })).toEqual(['spread']);
+  expect(pass(1, [2_500], { busyPart: 0.7 })).toEqual(['here']);
+  expect(pass(590, [7_000], { busyPart: 0.95 })).toEqual(['here']);
+  expect(pass(10, [7_000], { busyPart: 0.95 })).toEqual(['spread']);
+});
+
+test.each([
+  ['its load stays', 7_000, 0.95],
+  ['its load falls, and the node has little to do', 2_500, 0.3],
+])('a topic of a busy node stays spread if %s', (_, rate, busyPart) => {
+  const { pass } = spreadByBusyNode();
+  for (let second = 0; second < 50; second++) expect(pass(1, [rate], { busyPart })).toEqual(['spread']);
+});
+
+test('a topic whose load fell by chance is spread again, and stays so', () => {
+  const { pass } = spreadByBusyNode();
+  expect(pass(5, [2_500], { busyPart: 0.95 })).toEqual(['here']);
+  expect(pass(6, [2_500], { busyPart: 0.95 })).toEqual(['spread']);
+  expect(pass(100, [2_500], { busyPart: 0.7 })).toEqual(['spread']);
+});
+
+test('too much load spreads a topic that has returned to its busy node', () => {
+  const { pass } = spreadByBusyNode();
+  expect(pass(5, [2_500], { busyPart: 0.7 })).toEqual(['here']);
+  expect(pass(2, [100_000], { busyPart: 0.95 })).toEqual(['spread']);
+});
+
 test('each overload keeps a topic spread for twice as long', () => {
   const { pass } = watching(8);
   pass(3, [500]);
