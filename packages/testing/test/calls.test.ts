@@ -75,6 +75,16 @@ async function setUp(change: (connection: Required<BrokerConnection>) => void = 
 }
 
 describe('a call', () => {
+  it.each([-5, 0])('with the timeout %d stores nothing, before and after other calls', async (timeout) => {
+    const { work, call } = await setUp();
+    work();
+    for (const sum of [1, 2]) {
+      const error = await failureOf(call('g', 100, { timeout }));
+      expect(error).toMatchObject({ code: 'DEADLINE', outcome: 'not-applied' });
+      expect(await call('g', 1)).toBe(sum);
+    }
+  });
+
   it('gets the reply of its step, and without an id each one counts', async () => {
     const { work, call } = await setUp();
     work();

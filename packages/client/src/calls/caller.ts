@@ -113,6 +113,9 @@ export class Caller {
     const { signal, timeoutMilliseconds = given.defaultMilliseconds } = options;
     const read = readerFor?.(options.schema);
     this.#requireRoom();
+    // Otherwise a race between the send and its deadline would decide if the message is stored.
+    if (timeoutMilliseconds <= 0)
+      throw new SeriatimError('DEADLINE', `the timeout is ${timeoutMilliseconds} ms; nothing was sent`);
     const deadline = this.#cluster.clock.now() + timeoutMilliseconds;
     let group = '';
     return {
