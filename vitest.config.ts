@@ -22,7 +22,7 @@ const FAKE_TIMERS = [
   'packages/cli/test/output/table.test.ts',
   'packages/client/test/connection/connection-pool.test.ts',
   'packages/client/test/connection/consume-call.test.ts',
-  'packages/client/test/connection/produce-stream.test.ts',
+  'packages/client/test/connection/{produce-stream,reply-streams}.test.ts',
   'packages/client/test/consumer/postpone.test.ts',
   'packages/client/test/producer/{send-id,timers}.test.ts',
   'packages/console/test/messages.test.ts',

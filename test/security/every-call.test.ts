@@ -12,7 +12,13 @@ import { repository } from '../support/source-files.ts';
 import { TestSecurity } from '../support/test-security.ts';
 import { callGrpc, callHttp, METHOD_NAMES, requestAbout, type Shown } from './probe.ts';
 
-const ONLY_GRPC: readonly MethodName[] = ['OrderedProduceStream', 'Produce', 'Consume', 'Work'];
+const ONLY_GRPC: readonly MethodName[] = [
+  'OrderedProduceStream',
+  'AwaitRepliesStream',
+  'Produce',
+  'Consume',
+  'Work',
+];
 const RULES = readFileSync(join(repository, 'docs/operating/rights.md'), 'utf8')
   .split('\n')
   .filter((line) => line.startsWith('|'));

@@ -6262,7 +6262,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\vStateChoice\x12\x1c\n" +
 	"\x18STATE_CHOICE_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11STATE_CHOICE_KEEP\x10\x01\x12\x16\n" +
-	"\x12STATE_CHOICE_CLEAR\x10\x022\x8e\x0f\n" +
+	"\x12STATE_CHOICE_CLEAR\x10\x022\xed\x0f\n" +
 	"\rSubscriptions\x12H\n" +
 	"\aConsume\x12\x1b.seriatim.v1.ConsumeRequest\x1a\x1c.seriatim.v1.ConsumeResponse(\x010\x01\x12e\n" +
 	"\x12CreateSubscription\x12&.seriatim.v1.CreateSubscriptionRequest\x1a'.seriatim.v1.CreateSubscriptionResponse\x12b\n" +
@@ -6285,7 +6285,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"ListStates\x12\x1e.seriatim.v1.ListStatesRequest\x1a\x1f.seriatim.v1.ListStatesResponse\x12G\n" +
 	"\bSetState\x12\x1c.seriatim.v1.SetStateRequest\x1a\x1d.seriatim.v1.SetStateResponse\x12;\n" +
 	"\x04Call\x12\x18.seriatim.v1.CallRequest\x1a\x19.seriatim.v1.CallResponse\x12U\n" +
-	"\fAwaitReplies\x12 .seriatim.v1.AwaitRepliesRequest\x1a!.seriatim.v1.AwaitRepliesResponse0\x01B\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
+	"\fAwaitReplies\x12 .seriatim.v1.AwaitRepliesRequest\x1a!.seriatim.v1.AwaitRepliesResponse0\x01\x12]\n" +
+	"\x12AwaitRepliesStream\x12 .seriatim.v1.AwaitRepliesRequest\x1a!.seriatim.v1.AwaitRepliesResponse(\x010\x01B\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
 
 var (
 	file_seriatim_v1_subscription_proto_rawDescOnce sync.Once
@@ -6443,29 +6444,31 @@ var file_seriatim_v1_subscription_proto_depIdxs = []int32{
 	67, // 64: seriatim.v1.Subscriptions.SetState:input_type -> seriatim.v1.SetStateRequest
 	56, // 65: seriatim.v1.Subscriptions.Call:input_type -> seriatim.v1.CallRequest
 	60, // 66: seriatim.v1.Subscriptions.AwaitReplies:input_type -> seriatim.v1.AwaitRepliesRequest
-	11, // 67: seriatim.v1.Subscriptions.Consume:output_type -> seriatim.v1.ConsumeResponse
-	14, // 68: seriatim.v1.Subscriptions.CreateSubscription:output_type -> seriatim.v1.CreateSubscriptionResponse
-	16, // 69: seriatim.v1.Subscriptions.AlterSubscription:output_type -> seriatim.v1.AlterSubscriptionResponse
-	19, // 70: seriatim.v1.Subscriptions.ListSubscriptions:output_type -> seriatim.v1.ListSubscriptionsResponse
-	21, // 71: seriatim.v1.Subscriptions.DescribeSubscription:output_type -> seriatim.v1.DescribeSubscriptionResponse
-	25, // 72: seriatim.v1.Subscriptions.DeleteSubscription:output_type -> seriatim.v1.DeleteSubscriptionResponse
-	27, // 73: seriatim.v1.Subscriptions.ResetSubscription:output_type -> seriatim.v1.ResetSubscriptionResponse
-	30, // 74: seriatim.v1.Subscriptions.PauseSubscription:output_type -> seriatim.v1.PauseSubscriptionResponse
-	32, // 75: seriatim.v1.Subscriptions.ResumeSubscription:output_type -> seriatim.v1.ResumeSubscriptionResponse
-	34, // 76: seriatim.v1.Subscriptions.RewindGroup:output_type -> seriatim.v1.RewindGroupResponse
-	36, // 77: seriatim.v1.Subscriptions.ExplainGroup:output_type -> seriatim.v1.ExplainGroupResponse
-	39, // 78: seriatim.v1.Subscriptions.ListParkedGroups:output_type -> seriatim.v1.ListParkedGroupsResponse
-	42, // 79: seriatim.v1.Subscriptions.ListWaitingGroups:output_type -> seriatim.v1.ListWaitingGroupsResponse
-	47, // 80: seriatim.v1.Subscriptions.ResolveGroup:output_type -> seriatim.v1.ResolveGroupResponse
-	45, // 81: seriatim.v1.Subscriptions.DiscardSends:output_type -> seriatim.v1.DiscardSendsResponse
-	49, // 82: seriatim.v1.Subscriptions.ListSubscriptionActions:output_type -> seriatim.v1.ListSubscriptionActionsResponse
-	63, // 83: seriatim.v1.Subscriptions.GetState:output_type -> seriatim.v1.GetStateResponse
-	65, // 84: seriatim.v1.Subscriptions.ListStates:output_type -> seriatim.v1.ListStatesResponse
-	68, // 85: seriatim.v1.Subscriptions.SetState:output_type -> seriatim.v1.SetStateResponse
-	57, // 86: seriatim.v1.Subscriptions.Call:output_type -> seriatim.v1.CallResponse
-	61, // 87: seriatim.v1.Subscriptions.AwaitReplies:output_type -> seriatim.v1.AwaitRepliesResponse
-	67, // [67:88] is the sub-list for method output_type
-	46, // [46:67] is the sub-list for method input_type
+	60, // 67: seriatim.v1.Subscriptions.AwaitRepliesStream:input_type -> seriatim.v1.AwaitRepliesRequest
+	11, // 68: seriatim.v1.Subscriptions.Consume:output_type -> seriatim.v1.ConsumeResponse
+	14, // 69: seriatim.v1.Subscriptions.CreateSubscription:output_type -> seriatim.v1.CreateSubscriptionResponse
+	16, // 70: seriatim.v1.Subscriptions.AlterSubscription:output_type -> seriatim.v1.AlterSubscriptionResponse
+	19, // 71: seriatim.v1.Subscriptions.ListSubscriptions:output_type -> seriatim.v1.ListSubscriptionsResponse
+	21, // 72: seriatim.v1.Subscriptions.DescribeSubscription:output_type -> seriatim.v1.DescribeSubscriptionResponse
+	25, // 73: seriatim.v1.Subscriptions.DeleteSubscription:output_type -> seriatim.v1.DeleteSubscriptionResponse
+	27, // 74: seriatim.v1.Subscriptions.ResetSubscription:output_type -> seriatim.v1.ResetSubscriptionResponse
+	30, // 75: seriatim.v1.Subscriptions.PauseSubscription:output_type -> seriatim.v1.PauseSubscriptionResponse
+	32, // 76: seriatim.v1.Subscriptions.ResumeSubscription:output_type -> seriatim.v1.ResumeSubscriptionResponse
+	34, // 77: seriatim.v1.Subscriptions.RewindGroup:output_type -> seriatim.v1.RewindGroupResponse
+	36, // 78: seriatim.v1.Subscriptions.ExplainGroup:output_type -> seriatim.v1.ExplainGroupResponse
+	39, // 79: seriatim.v1.Subscriptions.ListParkedGroups:output_type -> seriatim.v1.ListParkedGroupsResponse
+	42, // 80: seriatim.v1.Subscriptions.ListWaitingGroups:output_type -> seriatim.v1.ListWaitingGroupsResponse
+	47, // 81: seriatim.v1.Subscriptions.ResolveGroup:output_type -> seriatim.v1.ResolveGroupResponse
+	45, // 82: seriatim.v1.Subscriptions.DiscardSends:output_type -> seriatim.v1.DiscardSendsResponse
+	49, // 83: seriatim.v1.Subscriptions.ListSubscriptionActions:output_type -> seriatim.v1.ListSubscriptionActionsResponse
+	63, // 84: seriatim.v1.Subscriptions.GetState:output_type -> seriatim.v1.GetStateResponse
+	65, // 85: seriatim.v1.Subscriptions.ListStates:output_type -> seriatim.v1.ListStatesResponse
+	68, // 86: seriatim.v1.Subscriptions.SetState:output_type -> seriatim.v1.SetStateResponse
+	57, // 87: seriatim.v1.Subscriptions.Call:output_type -> seriatim.v1.CallResponse
+	61, // 88: seriatim.v1.Subscriptions.AwaitReplies:output_type -> seriatim.v1.AwaitRepliesResponse
+	61, // 89: seriatim.v1.Subscriptions.AwaitRepliesStream:output_type -> seriatim.v1.AwaitRepliesResponse
+	68, // [68:90] is the sub-list for method output_type
+	46, // [46:68] is the sub-list for method input_type
 	46, // [46:46] is the sub-list for extension type_name
 	46, // [46:46] is the sub-list for extension extendee
 	0,  // [0:46] is the sub-list for field type_name

@@ -39,6 +39,7 @@ const (
 	Subscriptions_SetState_FullMethodName                = "/seriatim.v1.Subscriptions/SetState"
 	Subscriptions_Call_FullMethodName                    = "/seriatim.v1.Subscriptions/Call"
 	Subscriptions_AwaitReplies_FullMethodName            = "/seriatim.v1.Subscriptions/AwaitReplies"
+	Subscriptions_AwaitRepliesStream_FullMethodName      = "/seriatim.v1.Subscriptions/AwaitRepliesStream"
 )
 
 // SubscriptionsClient is the client API for Subscriptions service.
@@ -159,6 +160,10 @@ type SubscriptionsClient interface {
 	// receipt that names no stored message of its group gets the `code` INVALID_REQUEST. Errors as
 	// Call.
 	AwaitReplies(ctx context.Context, in *AwaitRepliesRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[AwaitRepliesResponse], error)
+	// Does the same as AwaitReplies for one request after the other, so that a quick call needs no
+	// new stream. Send a request only when each receipt of the one before has its answer. The first
+	// error ends the stream.
+	AwaitRepliesStream(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[AwaitRepliesRequest, AwaitRepliesResponse], error)
 }
 
 type subscriptionsClient struct {
@@ -400,6 +405,19 @@ func (c *subscriptionsClient) AwaitReplies(ctx context.Context, in *AwaitReplies
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Subscriptions_AwaitRepliesClient = grpc.ServerStreamingClient[AwaitRepliesResponse]
 
+func (c *subscriptionsClient) AwaitRepliesStream(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[AwaitRepliesRequest, AwaitRepliesResponse], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &Subscriptions_ServiceDesc.Streams[3], Subscriptions_AwaitRepliesStream_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[AwaitRepliesRequest, AwaitRepliesResponse]{ClientStream: stream}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Subscriptions_AwaitRepliesStreamClient = grpc.BidiStreamingClient[AwaitRepliesRequest, AwaitRepliesResponse]
+
 // SubscriptionsServer is the server API for Subscriptions service.
 // All implementations must embed UnimplementedSubscriptionsServer
 // for forward compatibility.
@@ -518,6 +536,10 @@ type SubscriptionsServer interface {
 	// receipt that names no stored message of its group gets the `code` INVALID_REQUEST. Errors as
 	// Call.
 	AwaitReplies(*AwaitRepliesRequest, grpc.ServerStreamingServer[AwaitRepliesResponse]) error
+	// Does the same as AwaitReplies for one request after the other, so that a quick call needs no
+	// new stream. Send a request only when each receipt of the one before has its answer. The first
+	// error ends the stream.
+	AwaitRepliesStream(grpc.BidiStreamingServer[AwaitRepliesRequest, AwaitRepliesResponse]) error
 	mustEmbedUnimplementedSubscriptionsServer()
 }
 
@@ -590,6 +612,9 @@ func (UnimplementedSubscriptionsServer) Call(context.Context, *CallRequest) (*Ca
 }
 func (UnimplementedSubscriptionsServer) AwaitReplies(*AwaitRepliesRequest, grpc.ServerStreamingServer[AwaitRepliesResponse]) error {
 	return status.Error(codes.Unimplemented, "method AwaitReplies not implemented")
+}
+func (UnimplementedSubscriptionsServer) AwaitRepliesStream(grpc.BidiStreamingServer[AwaitRepliesRequest, AwaitRepliesResponse]) error {
+	return status.Error(codes.Unimplemented, "method AwaitRepliesStream not implemented")
 }
 func (UnimplementedSubscriptionsServer) mustEmbedUnimplementedSubscriptionsServer() {}
 func (UnimplementedSubscriptionsServer) testEmbeddedByValue()                       {}
@@ -965,6 +990,13 @@ func _Subscriptions_AwaitReplies_Handler(srv interface{}, stream grpc.ServerStre
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Subscriptions_AwaitRepliesServer = grpc.ServerStreamingServer[AwaitRepliesResponse]
 
+func _Subscriptions_AwaitRepliesStream_Handler(srv interface{}, stream grpc.ServerStream) error {
+	return srv.(SubscriptionsServer).AwaitRepliesStream(&grpc.GenericServerStream[AwaitRepliesRequest, AwaitRepliesResponse]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Subscriptions_AwaitRepliesStreamServer = grpc.BidiStreamingServer[AwaitRepliesRequest, AwaitRepliesResponse]
+
 // Subscriptions_ServiceDesc is the grpc.ServiceDesc for Subscriptions service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -1061,6 +1093,12 @@ var Subscriptions_ServiceDesc = grpc.ServiceDesc{
 			StreamName:    "AwaitReplies",
 			Handler:       _Subscriptions_AwaitReplies_Handler,
 			ServerStreams: true,
+		},
+		{
+			StreamName:    "AwaitRepliesStream",
+			Handler:       _Subscriptions_AwaitRepliesStream_Handler,
+			ServerStreams: true,
+			ClientStreams: true,
 		},
 	},
 	Metadata: "seriatim/v1/subscription.proto",

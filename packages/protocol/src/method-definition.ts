@@ -62,7 +62,7 @@ export function smallMethod<Request, Response>(
   let decode: ((bytes: Buffer) => Request) | undefined;
   const requestDeserialize = (bytes: Buffer): Request => {
     try {
-      decode ??= strictDecoder(`${name}Request`, loaded.requestDeserialize);
+      decode ??= strictDecoder(methodOf(service, name).requestType, loaded.requestDeserialize);
       return decode(bytes);
     } catch (refusal) {
       // The refusal takes the place of the request. unaryHandler and streamHandler answer with it.

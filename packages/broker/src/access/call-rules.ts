@@ -93,6 +93,7 @@ export const CALL_RULES: { readonly [Name in MethodName]: CallRule<RequestOf<Nam
   ListStates: call(onTopic('read', 'resolve')),
   Call: call(({ topic }) => [...need(topic, 'produce'), ...need(topic, 'read')]),
   AwaitReplies: call(onTopic('read')),
+  AwaitRepliesStream: call(onTopic('read')),
   SetState: action(onTopic('resolve')),
   ListSubscriptionActions: call(onTopic('consume', 'resolve')),
 

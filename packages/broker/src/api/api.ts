@@ -161,9 +161,9 @@ export class Api {
     return answered;
   }
 
-  /** Answers a call that has one request and many responses. */
+  /** Answers one request that has many responses. */
   async *stream(
-    name: StreamName,
+    name: StreamName | 'AwaitRepliesStream',
     caller: Caller,
     request: unknown,
     signal: AbortSignal,
@@ -175,7 +175,8 @@ export class Api {
     if (isRead) this.heapGuard.admitStream(this.#openStreams);
     const open = () => {
       if (isRead) this.#checkOpen();
-      return this.#streams[name](request as never, signal, responseBytesMax, caller);
+      const respond = this.#streams[name === 'AwaitRepliesStream' ? 'AwaitReplies' : name];
+      return respond(request as never, signal, responseBytesMax, caller);
     };
     const deadline = clock.now() + PAGE_MILLISECONDS;
     if (isRead) this.#reads++;

@@ -36,6 +36,7 @@ import { ClientPort, SILENT_CONSUMER_MILLISECONDS } from './client-port.ts';
 import { serveConsumeStream } from './consume-stream.ts';
 import type { Keepalive } from './pings.ts';
 import { type AnswerRequest, serveProduceStream } from './produce-stream.ts';
+import { serveRequestsInTurn } from './requests-in-turn.ts';
 import { serveResponseStream } from './response-stream.ts';
 import { typedStatusInterceptor } from './typed-status.ts';
 import { type StreamControl, UnsentBytes } from './unsent-bytes.ts';
@@ -220,6 +221,11 @@ export class GrpcServer {
             name === 'OrderedProduceStream' ? this.#produceStream(call) : this.#consumeStream(name, call),
           );
         }, onFailure);
+      case 'AwaitRepliesStream':
+        return duplexHandler<unknown, unknown>((call) => {
+          this.#port.follow(call);
+          return this.#counted(this.#repliesStream(call));
+        }, onFailure);
       case 'OrderedProduce':
       case 'Produce':
         return unaryHandler<Buffer, Buffer>(
@@ -265,6 +271,13 @@ export class GrpcServer {
     const open = (signal: AbortSignal, responseBytesMax: () => number) =>
       this.#options.api.stream(name, this.#port.callerOf(call), call.request, signal, responseBytesMax);
     return this.#stream(call, (control) => serveResponseStream(call, control, open));
+  }
+
+  async #repliesStream(call: ServerDuplexStream<unknown, unknown>): Promise<void> {
+    const caller = this.#port.callerOf(call);
+    const respond = (request: unknown, signal: AbortSignal, responseBytesMax: () => number) =>
+      this.#options.api.stream('AwaitRepliesStream', caller, request, signal, responseBytesMax);
+    return this.#stream(call, (control) => serveRequestsInTurn(call, control, respond));
   }
 
   async #consumeStream(name: 'Consume' | 'Work', stream: ServerDuplexStream<Buffer, Buffer>): Promise<void> {

@@ -1,5 +1,5 @@
 /** Writes the responses of a server stream, no faster than the client takes them. */
-import type { ServerWritableStream } from '@grpc/grpc-js';
+import type { ServerDuplexStream, ServerWritableStream } from '@grpc/grpc-js';
 import { RefusalError } from '@seriatim/protocol';
 import type { StreamControl } from './unsent-bytes.ts';
 
@@ -13,7 +13,7 @@ const CLOSED = new Error('the stream is closed');
  * the stream.
  */
 export async function serveResponseStream<Request, Response>(
-  call: ServerWritableStream<Request, Response>,
+  call: ServerWritableStream<Request, Response> | ServerDuplexStream<Request, Response>,
   { controller, openOutlet }: StreamControl,
   open: (signal: AbortSignal, responseBytesMax: () => number) => AsyncGenerator<Response>,
 ): Promise<void> {

@@ -1,5 +1,5 @@
 import { Buffer } from 'node:buffer';
-import { Server, ServerCredentials, type ServerWritableStream } from '@grpc/grpc-js';
+import { Server, ServerCredentials, type ServerDuplexStream, type ServerWritableStream } from '@grpc/grpc-js';
 import {
   type AwaitRepliesRequest,
   brokerService,
@@ -43,16 +43,19 @@ async function seriatim(line: string, isTTY = false) {
   });
   server.addService(subscriptionsService, {
     AwaitReplies(stream: ServerWritableStream<AwaitRepliesRequest, unknown>) {
-      const { name, receipts } = stream.request;
-      if (name !== 's') {
+      if (stream.request.name !== 's') {
         stream.emit(
           'error',
           toServiceError(new RefusalError('UNKNOWN_SUBSCRIPTION', 'no such subscription')),
         );
         return;
       }
-      for (const { group } of receipts) stream.write({ places: [0], answers: [ANSWERS[group]] });
       stream.end();
+    },
+    AwaitRepliesStream(stream: ServerDuplexStream<AwaitRepliesRequest, unknown>) {
+      stream.on('data', ({ receipts }: AwaitRepliesRequest) => {
+        for (const { group } of receipts) stream.write({ places: [0], answers: [ANSWERS[group]] });
+      });
     },
   });
   const port = await new Promise<number>((resolve) =>

@@ -53,7 +53,7 @@ export interface LineListener {
 
 /**
  * Asks one node for the replies of one subscription. The receipts of one turn of the event loop
- * share an AwaitReplies stream, and the node answers each as soon as it can.
+ * share a request, which takes a stream until the node has answered each of them.
  *
  * Slow replies keep their streams open. The line can't cancel streams to merge them, because HTTP/2
  * servers drop a client that cancels many. Instead, a crowded line opens fewer streams, with more

@@ -42,6 +42,7 @@ import { type Credentials, credentialsOf, type SecurityOptions } from './credent
 import { NodeChannel } from './node-channel.ts';
 import { describeNodes } from './node-discovery.ts';
 import { ProduceStream } from './produce-stream.ts';
+import { type ReplyStream, ReplyStreams } from './reply-streams.ts';
 import { ResponseStream } from './response-stream.ts';
 import { StreamOpenings } from './stream-openings.ts';
 
@@ -90,6 +91,7 @@ class GrpcConnection implements BrokerConnection {
   /** The last error of `#prepareStreams`. */
   #streamFailure: unknown = null;
   readonly #produceStream: ProduceStream;
+  readonly #replyStreams = new ReplyStreams((first, onEnd) => this.#replyStream(first, onEnd));
   /** False after a node has refused OrderedProduceStream as unsupported. */
   #streams = true;
   /** The channel's `socketCount` when the node last proved to be in the expected cluster. */
@@ -153,7 +155,9 @@ class GrpcConnection implements BrokerConnection {
   }
 
   awaitReplies(request: AwaitRepliesRequest): IncomingStream<AwaitRepliesResponse> {
-    return this.#stream(subscriptionsService.AwaitReplies, request);
+    // A request without receipts has no response, so only the end of its stream answers it.
+    if (request.receipts.length === 0) return this.#stream(subscriptionsService.AwaitReplies, request);
+    return this.#replyStreams.ask(request);
   }
 
   consume(listener: ConsumeListener): ConsumeCall {
@@ -170,11 +174,13 @@ class GrpcConnection implements BrokerConnection {
 
   reconnect(): void {
     if (this.#channel.leave()) this.#produceStream.close();
+    this.#replyStreams.retire();
     for (const connection of this.#pool.added) connection.reconnect();
   }
 
   close(): void {
     this.#produceStream.close();
+    this.#replyStreams.retire();
     this.#channel.close();
     this.#pool.close();
   }
@@ -274,7 +280,9 @@ class GrpcConnection implements BrokerConnection {
     });
   }
 
-  #duplex(method: MethodDefinition<Buffer, Buffer>): ClientDuplexStream<Buffer, Buffer> {
+  #duplex<Request, Response>(
+    method: MethodDefinition<Request, Response>,
+  ): ClientDuplexStream<Request, Response> {
     const { path, requestSerialize, responseDeserialize } = method;
     return this.#channel.start((client) =>
       client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, this.#headers),
@@ -302,6 +310,27 @@ class GrpcConnection implements BrokerConnection {
     const translate = (error: unknown): RefusalError => connection().#translate(error);
     const isQueued = (call: ClientReadableStream<Response>): boolean => connection().#channel.isQueued(call);
     return new ResponseStream({ connected, openings, open, isQueued, translate, onEnd });
+  }
+
+  #replyStream(first: AwaitRepliesRequest, onEnd: () => void): ReplyStream {
+    const { connected, connection, onEnd: release } = this.#reserve();
+    let call: ClientDuplexStream<AwaitRepliesRequest, AwaitRepliesResponse> | undefined;
+    const responses = new ResponseStream<AwaitRepliesResponse>({
+      connected,
+      openings: null,
+      open: () => {
+        call = connection().#duplex(subscriptionsService.AwaitRepliesStream);
+        call.write(first);
+        return call;
+      },
+      isQueued: (opened) => connection().#channel.isQueued(opened),
+      translate: (error) => connection().#translate(error),
+      onEnd: () => {
+        release();
+        onEnd();
+      },
+    });
+    return { responses, write: (request) => call?.write(request), end: () => call?.end() };
   }
 
   /** Finds the connection for one long-lived stream: this one, or one that the pool adds. */

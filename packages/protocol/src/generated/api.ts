@@ -381,10 +381,16 @@ export interface SubscriptionsService extends ServiceDefinition {
    * Call.
    */
   readonly AwaitReplies: MethodDefinition<AwaitRepliesRequest, AwaitRepliesResponse>;
+  /**
+   * Does the same as AwaitReplies for one request after the other, so that a quick call needs no
+   * new stream. Send a request only when each receipt of the one before has its answer. The first
+   * error ends the stream.
+   */
+  readonly AwaitRepliesStream: MethodDefinition<AwaitRepliesRequest, AwaitRepliesResponse>;
 }
 
 /** Any RPC of Subscriptions. */
-export type SubscriptionsMethod = 'Consume' | 'CreateSubscription' | 'AlterSubscription' | 'ListSubscriptions' | 'DescribeSubscription' | 'DeleteSubscription' | 'ResetSubscription' | 'PauseSubscription' | 'ResumeSubscription' | 'RewindGroup' | 'ExplainGroup' | 'ListParkedGroups' | 'ListWaitingGroups' | 'ResolveGroup' | 'DiscardSends' | 'ListSubscriptionActions' | 'GetState' | 'ListStates' | 'SetState' | 'Call' | 'AwaitReplies';
+export type SubscriptionsMethod = 'Consume' | 'CreateSubscription' | 'AlterSubscription' | 'ListSubscriptions' | 'DescribeSubscription' | 'DeleteSubscription' | 'ResetSubscription' | 'PauseSubscription' | 'ResumeSubscription' | 'RewindGroup' | 'ExplainGroup' | 'ListParkedGroups' | 'ListWaitingGroups' | 'ResolveGroup' | 'DiscardSends' | 'ListSubscriptionActions' | 'GetState' | 'ListStates' | 'SetState' | 'Call' | 'AwaitReplies' | 'AwaitRepliesStream';
 
 /** For clients, and for `server.addService`. */
 export const subscriptionsService: SubscriptionsService = {
@@ -409,6 +415,7 @@ export const subscriptionsService: SubscriptionsService = {
   SetState: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'SetState'),
   Call: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'Call'),
   AwaitReplies: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'AwaitReplies'),
+  AwaitRepliesStream: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'AwaitRepliesStream'),
 };
 
 /** Fully qualified name of the service, as health checks ask for it. */

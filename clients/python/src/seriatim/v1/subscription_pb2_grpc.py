@@ -139,6 +139,11 @@ class SubscriptionsStub(object):
                 request_serializer=seriatim_dot_v1_dot_subscription__pb2.AwaitRepliesRequest.SerializeToString,
                 response_deserializer=seriatim_dot_v1_dot_subscription__pb2.AwaitRepliesResponse.FromString,
                 )
+        self.AwaitRepliesStream = channel.stream_stream(
+                '/seriatim.v1.Subscriptions/AwaitRepliesStream',
+                request_serializer=seriatim_dot_v1_dot_subscription__pb2.AwaitRepliesRequest.SerializeToString,
+                response_deserializer=seriatim_dot_v1_dot_subscription__pb2.AwaitRepliesResponse.FromString,
+                )
 
 
 class SubscriptionsServicer(object):
@@ -362,6 +367,15 @@ class SubscriptionsServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def AwaitRepliesStream(self, request_iterator, context):
+        """Does the same as AwaitReplies for one request after the other, so that a quick call needs no
+        new stream. Send a request only when each receipt of the one before has its answer. The first
+        error ends the stream.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_SubscriptionsServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -467,6 +481,11 @@ def add_SubscriptionsServicer_to_server(servicer, server):
             ),
             'AwaitReplies': grpc.unary_stream_rpc_method_handler(
                     servicer.AwaitReplies,
+                    request_deserializer=seriatim_dot_v1_dot_subscription__pb2.AwaitRepliesRequest.FromString,
+                    response_serializer=seriatim_dot_v1_dot_subscription__pb2.AwaitRepliesResponse.SerializeToString,
+            ),
+            'AwaitRepliesStream': grpc.stream_stream_rpc_method_handler(
+                    servicer.AwaitRepliesStream,
                     request_deserializer=seriatim_dot_v1_dot_subscription__pb2.AwaitRepliesRequest.FromString,
                     response_serializer=seriatim_dot_v1_dot_subscription__pb2.AwaitRepliesResponse.SerializeToString,
             ),
@@ -852,6 +871,23 @@ class Subscriptions(object):
             timeout=None,
             metadata=None):
         return grpc.experimental.unary_stream(request, target, '/seriatim.v1.Subscriptions/AwaitReplies',
+            seriatim_dot_v1_dot_subscription__pb2.AwaitRepliesRequest.SerializeToString,
+            seriatim_dot_v1_dot_subscription__pb2.AwaitRepliesResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def AwaitRepliesStream(request_iterator,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.stream_stream(request_iterator, target, '/seriatim.v1.Subscriptions/AwaitRepliesStream',
             seriatim_dot_v1_dot_subscription__pb2.AwaitRepliesRequest.SerializeToString,
             seriatim_dot_v1_dot_subscription__pb2.AwaitRepliesResponse.FromString,
             options, channel_credentials,

@@ -238,6 +238,15 @@ class SubscriptionsStub:
     Call.
     """
 
+    AwaitRepliesStream: grpc.StreamStreamMultiCallable[
+        seriatim.v1.subscription_pb2.AwaitRepliesRequest,
+        seriatim.v1.subscription_pb2.AwaitRepliesResponse,
+    ]
+    """Does the same as AwaitReplies for one request after the other, so that a quick call needs no
+    new stream. Send a request only when each receipt of the one before has its answer. The first
+    error ends the stream.
+    """
+
 class SubscriptionsAsyncStub:
     """Lets consumers take messages in order, group by group. It has the same port as Broker, and the
     same rules for errors, trailers and numbers (see the service Broker).
@@ -456,6 +465,15 @@ class SubscriptionsAsyncStub:
     soon as it can, and then ends. Any node serves it, and the partition's leader is quickest. A
     receipt that names no stored message of its group gets the `code` INVALID_REQUEST. Errors as
     Call.
+    """
+
+    AwaitRepliesStream: grpc.aio.StreamStreamMultiCallable[
+        seriatim.v1.subscription_pb2.AwaitRepliesRequest,
+        seriatim.v1.subscription_pb2.AwaitRepliesResponse,
+    ]
+    """Does the same as AwaitReplies for one request after the other, so that a quick call needs no
+    new stream. Send a request only when each receipt of the one before has its answer. The first
+    error ends the stream.
     """
 
 class SubscriptionsServicer(metaclass=abc.ABCMeta):
@@ -718,6 +736,17 @@ class SubscriptionsServicer(metaclass=abc.ABCMeta):
         soon as it can, and then ends. Any node serves it, and the partition's leader is quickest. A
         receipt that names no stored message of its group gets the `code` INVALID_REQUEST. Errors as
         Call.
+        """
+
+    @abc.abstractmethod
+    def AwaitRepliesStream(
+        self,
+        request_iterator: _MaybeAsyncIterator[seriatim.v1.subscription_pb2.AwaitRepliesRequest],
+        context: _ServicerContext,
+    ) -> typing.Union[collections.abc.Iterator[seriatim.v1.subscription_pb2.AwaitRepliesResponse], collections.abc.AsyncIterator[seriatim.v1.subscription_pb2.AwaitRepliesResponse]]:
+        """Does the same as AwaitReplies for one request after the other, so that a quick call needs no
+        new stream. Send a request only when each receipt of the one before has its answer. The first
+        error ends the stream.
         """
 
 def add_SubscriptionsServicer_to_server(servicer: SubscriptionsServicer, server: typing.Union[grpc.Server, grpc.aio.Server]) -> None: ...
