@@ -27,22 +27,14 @@ export async function learnLevel(context: ApiContext, name: MethodName, deadline
   await catchUpIfPossible(context, Math.min(deadline, end));
 }
 
-/**
- * For a guarantee that begins at `level`. Rejects with NOT_READY if this node can't catch up,
- * unless it knows of a node with an earlier program: that node keeps the cluster below the level.
- */
+/** For a request that also works below `level`. Without a quorum, it uses the known level. */
 export async function hasFeatureLevel(
   context: ApiContext,
   level: number,
   deadline: number,
 ): Promise<boolean> {
-  const { catchUp, state } = context;
-  const isReached = (): boolean => state.featureLevel >= level;
-  const isPossible = (): boolean => state.nodes().every(({ featureLevel }) => featureLevel >= level);
-  if (isReached()) return true;
-  const isCurrent = (await catchUpIfPossible(context, deadline)) === null;
-  if (!isCurrent && !isReached() && isPossible()) await catchUp(deadline);
-  return isReached();
+  if (context.state.featureLevel < level) await catchUpIfPossible(context, deadline);
+  return context.state.featureLevel >= level;
 }
 
 /** Rejects with UNSUPPORTED if the cluster is below `level`. `what` names the call for people. */

@@ -7,20 +7,19 @@ import { FakeCluster } from './fakes.ts';
 
 const isCutOff = () => Promise.reject(new RefusalError('NOT_READY', 'no meta leader'));
 
-/** The node learns of level 9 when it catches up. `programs` are the levels that the nodes know. */
-function lagging(programs = [9, 9]) {
+/** The node learns of level 9 when it catches up. */
+function lagging() {
   const cluster = new FakeCluster(1, 2);
   const { state } = cluster.client.context;
-  const nodes = state.nodes().map((node, at) => ({ ...node, featureLevel: programs[at] }));
-  Object.assign(state, { featureLevel: 8, nodes: () => nodes });
+  Object.assign(state, { featureLevel: 8 });
   cluster.catchUp = async () => void Object.assign(state, { featureLevel: 9 });
   const hasLevel9 = () => cluster.client.api.hasFeatureLevel(9, cluster.deadline());
   return { cluster, hasLevel9, ...cluster.client };
 }
 
 describe('the question whether the cluster has a level', () => {
-  it.each([[[9, 9]], [[9, 8]]])('catches up once, with programs of the levels %j', async (programs) => {
-    const { cluster, hasLevel9 } = lagging(programs);
+  it('catches up once', async () => {
+    const { cluster, hasLevel9 } = lagging();
     expect(await hasLevel9()).toBe(true);
     cluster.catchUp = isCutOff;
     expect(await hasLevel9()).toBe(true);
@@ -32,16 +31,10 @@ describe('the question whether the cluster has a level', () => {
     expect(await hasLevel9()).toBe(false);
   });
 
-  it('gets a no without the meta shard while a node runs an earlier program', async () => {
-    const { cluster, hasLevel9 } = lagging([9, 8]);
-    cluster.catchUp = isCutOff;
-    expect(await hasLevel9()).toBe(false);
-  });
-
-  it('is refused without the meta shard once all nodes are upgraded', async () => {
+  it('gets a no, and no refusal, without the meta shard', async () => {
     const { cluster, hasLevel9 } = lagging();
     cluster.catchUp = isCutOff;
-    await expect(hasLevel9()).rejects.toMatchObject({ code: 'NOT_READY', outcome: 'not-applied' });
+    expect(await hasLevel9()).toBe(false);
   });
 });
 

@@ -289,13 +289,6 @@ describe('/api/OrderedProduce with a key', () => {
     expect([produce.mock.calls.length, withKey]).toEqual([2, without]);
   });
 
-  test('is not stored while the node can not tell whether the upgrade is finished', async () => {
-    const produce = failing([]);
-    const { post } = await serve({ produce, hasFeatureLevel: failing([refusal('NOT_READY')]) });
-    const { status } = await post('/api/OrderedProduce', key, JSON.stringify({ messages }));
-    expect([status, produce.mock.calls]).toEqual([503, []]);
-  });
-
   test('names a failed message by its index in the given request', async () => {
     const failure = { statuses: [0, 0, 2], partitionErrors: [{ code: 'NO_LEADER', messageIndexes: [2] }] };
     const produce = failing([], encodeOrderedProduceResponse(failure));
