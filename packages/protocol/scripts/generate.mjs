@@ -38,6 +38,8 @@ const OPTIONAL = new Set([
   'FetchRequest.afterSequence',
   'FetchRequest.lastMessages',
   'Effects.replies',
+  'ConsumeRequest.recallsObeyed',
+  'Step.listsNoTimers',
   'CreateSubscriptionRequest.steps',
   'CreateSubscriptionRequest.emitsTo',
   'CreateSubscriptionRequest.timersInOrder',

@@ -2056,7 +2056,7 @@ export interface ConsumeRequest {
   /** On a stream with `steps`: one for each ACK row, in order. */
   readonly steps: readonly Step[];
   /** How many RECALLED events the consumer has obeyed since its last request. */
-  readonly recallsObeyed: number;
+  readonly recallsObeyed?: number;
 }
 
 /**
@@ -2784,7 +2784,7 @@ export interface Step {
   /** Here `state` is an encoded StoredState, and `clears_state` stands for an empty one. */
   readonly effects: Effects | null;
   /** The step has not listed its timers, because `timer_keeping` was not CONSUMER. */
-  readonly listsNoTimers: boolean;
+  readonly listsNoTimers?: boolean;
 }
 
 /**

@@ -224,7 +224,8 @@ export class ConsumeSession implements ConsumerStream {
       }
     }
     this.#settle(request);
-    this.#recalls.obeyed = Math.min(this.#recalls.sent, this.#recalls.obeyed + request.recallsObeyed);
+    const { recallsObeyed = 0 } = request;
+    this.#recalls.obeyed = Math.min(this.#recalls.sent, this.#recalls.obeyed + recallsObeyed);
     if (request.ping) this.#responses.answerPing();
     if (request.leave) void this.#leave();
   }

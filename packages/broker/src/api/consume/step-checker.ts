@@ -83,7 +83,7 @@ export class StepChecker {
     if (step === undefined)
       throw new RefusalError('INVALID_REQUEST', 'ConsumeRequest: an ACK row has no step');
     this.requireRights(view);
-    const { firstSequence, checksum, effects, listsNoTimers } = step;
+    const { firstSequence, checksum, effects, listsNoTimers = false } = step;
     const given = effects?.replies ?? NONE;
     // Another node has delivered the message. The consumer sends the step again on its next stream.
     if (given.length > 0 && !this.takesReplies) {
