@@ -31,6 +31,13 @@ interface Amount {
 const EVERYTHING: Amount = { rows: Number.POSITIVE_INFINITY, bytes: Number.POSITIVE_INFINITY };
 const isAny = ({ rows, bytes }: Amount): boolean => rows > 0 || bytes > 0;
 
+/** The rows below `end` leave, except the `renewed` ones. Then `left` is still to be freed. */
+interface Slice {
+  readonly end: number;
+  readonly renewed: number[];
+  readonly left: Amount;
+}
+
 /** Removes the replies whose window is over, and the oldest ones beyond the limits. */
 export class ReplyExpirer {
   readonly #options: ReplyExpirerOptions;
@@ -70,33 +77,55 @@ export class ReplyExpirer {
     while (state.replies.rows.first < end) await this.#remove(end, ALL);
   }
 
-  /**
-   * Replies whose ids live go last: only if the limit can't be kept otherwise. An id knows only
-   * the last message of its send, so the first sweep spares all that it may cover.
-   */
+  /** Removes the oldest rows of one kind, until there is no excess or it has been through all. */
   async #makeRoom(): Promise<void> {
-    if ((await this.#sweep(ALL)) || !this.#isFull()) return;
-    const offsets = new IdOffsets(this.#options.state.ids);
-    if (await this.#sweep((offset) => offsets.has(offset))) return;
-    if (this.#isFull()) await this.#sweep(NONE);
+    const { rows } = this.#options.state.replies;
+    // Later rows stay: their ids can be newer than the choice of what to spare.
+    const { end } = rows;
+    const spares = await this.#mostSparing(end, this.#excess());
+    while (rows.first < end && isAny(this.#excess())) await this.#remove(end, spares, this.#excess());
   }
 
-  /** Removes the oldest rows until there is no excess. False: it has been through all of them. */
-  async #sweep(spares: Spares): Promise<boolean> {
-    const { rows } = this.#options.state.replies;
-    const { end } = rows;
-    while (rows.first < end && isAny(this.#excess())) await this.#remove(end, spares, this.#excess());
-    return !isAny(this.#excess());
+  /**
+   * Replies whose ids live go last: only if the others are less than `wanted`. An id knows only
+   * the last message of its send, so the first choice spares all that it may cover.
+   *
+   * It only counts. A sweep that falls short would renew the whole table in vain, and so put the
+   * newest replies in front, where the next sweep removes them.
+   */
+  async #mostSparing(end: number, wanted: Amount): Promise<Spares> {
+    if (await this.#wouldFree(end, ALL, wanted)) return ALL;
+    const offsets = new IdOffsets(this.#options.state.ids);
+    const lastOfSend: Spares = (offset) => offsets.has(offset);
+    return (await this.#wouldFree(end, lastOfSend, wanted)) ? lastOfSend : NONE;
+  }
+
+  /** Says if `wanted` can leave below `end`. Other work runs between its slices. */
+  async #wouldFree(end: number, spares: Spares, wanted: Amount): Promise<boolean> {
+    const { state, term } = this.#options;
+    let slice = this.#slice(state.replies.rows.first, end, spares, wanted);
+    while (slice.end < end && isAny(slice.left)) {
+      await new Promise<void>((resolve) => term.soon(resolve));
+      slice = this.#slice(slice.end, end, spares, slice.left);
+    }
+    return !isAny(slice.left);
   }
 
   /** Removes some of the rows below `wantedEnd`, and stops when `wanted` has left. */
   #remove(wantedEnd: number, spares: Spares, wanted = EVERYTHING): Promise<void> {
     const { state, term } = this.#options;
+    const { end, renewed } = this.#slice(state.replies.rows.first, wantedEnd, spares, wanted);
+    return term.commit(encodeReplyExpiry({ time: 0, end, renewed }));
+  }
+
+  /** What one command would do that begins at the row `first`. */
+  #slice(first: number, wantedEnd: number, spares: Spares, wanted: Amount): Slice {
+    const { state } = this.#options;
     const { rows } = state.replies;
-    const endMax = Math.min(wantedEnd, rows.first + ROWS_AT_ONCE);
+    const endMax = Math.min(wantedEnd, first + ROWS_AT_ONCE);
     const left = { ...wanted };
     const renewed: number[] = [];
-    let row = rows.first;
+    let row = first;
     for (; row < endMax && isAny(left); row++) {
       const { group, index, length, offset } = rows.get(row);
       if (index > 0 && spares(offset) && state.ids.mayBeRepeated(group, offset)) renewed.push(row);
@@ -105,7 +134,7 @@ export class ReplyExpirer {
         if (index > 0) left.bytes -= length;
       }
     }
-    return term.commit(encodeReplyExpiry({ time: 0, end: row, renewed }));
+    return { end: row, renewed, left };
   }
 
   #isFull(): boolean {

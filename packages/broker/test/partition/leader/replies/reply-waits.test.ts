@@ -206,13 +206,13 @@ it('at the limit, a reply with an id outlasts the replies without one in its own
   expect(replay(setup.shard).hash()).toBe(setup.partition.state.hash());
 });
 
-it('each reply to a send with a live id stays, if the limit holds without the others', async () => {
-  const { setup, one } = await withCalls({ repliesMax: 4 });
+it('each reply to a send with a live id stays, if the others free a sixteenth', async () => {
+  const { setup, one } = await withCalls({ repliesMax: 5 });
   const first = await send(setup, 'a', 1, 4);
   reply(one, 'A1', 'A2', 'A3', 'A4');
   await review(setup);
-  const plain = await send(setup, 'b');
-  reply(one, 'B');
+  const plain = await send(setup, 'b', 0, 2);
+  reply(one, 'B1', 'B2');
   await review(setup);
   const receipts = [0, 1, 2, 3].map((at) => ({ ...first, offset: first.offset + at, sequence: 1 + at }));
   const texts = [];
