@@ -30,9 +30,15 @@ export const defaultPartitionConfig = {
   waitersMax: 100_000,
   /** Receipts that wait for a reply at the same time. More get OVERLOADED. */
   callersMax: 100_000,
-  /** Replies of all subscriptions. Beyond, old ones expire early. It must be above `idsMax`. */
+  /**
+   * Replies that a partition keeps for all subscriptions. Above this limit, the oldest replies
+   * expire early until a sixteenth of it is free. The other 15/16 must be more than `idsMax`.
+   */
   repliesMax: 2_500_000,
-  /** Their bytes in the log, which come on top of `retentionBytes`. Beyond, the same happens. */
+  /**
+   * Bytes that a partition's replies take in the log, on top of `retentionBytes`. Above this
+   * limit, the oldest replies expire early until a sixteenth of it is free.
+   */
   replyBytesMax: 1_073_741_824,
   /** Sleep commands in one table of the index. A restart reads up to this many from the log. */
   indexTableCommandsMax: 256,
