@@ -57,12 +57,23 @@ export class IdExpiry {
 
   /** Returns false if it has committed no command. */
   async #commitDue(): Promise<boolean> {
-    const times = this.#halfTimes();
-    const subscriptions = withSteps(this.#options).map(({ id }) => id);
-    const hasChecked =
-      times !== null &&
-      (await succeeds(this.#options.term.commit(encodeCheckIds({ ...times, subscriptions }))));
+    const hasChecked = await this.#checkHalfOver();
     return (await this.#expireDue()) || hasChecked;
+  }
+
+  /**
+   * Proposes all needed commands together, so that after an outage no step comes between them.
+   * Returns false if it has committed no command.
+   */
+  async #checkHalfOver(): Promise<boolean> {
+    const { state, term } = this.#options;
+    const times = this.#halfTimes();
+    if (times === null) return false;
+    const subscriptions = withSteps(this.#options).map(({ id }) => id);
+    const commits = Array.from({ length: state.ids.checksNeeded(times) }, () =>
+      succeeds(term.commit(encodeCheckIds({ ...times, subscriptions }))),
+    );
+    return (await Promise.all(commits)).includes(true);
   }
 
   /** Returns false if it has committed no command. */

@@ -109,6 +109,19 @@ export class IdQueue {
     this.#trim();
   }
 
+  /**
+   * How many ranges of `length` places it takes to cover the unchecked rows up to the first one
+   * that fails `passes`. It reads only the first row of each range, so the answer can be too high.
+   */
+  uncheckedRanges(length: number, passes: (row: IdRow) => boolean): number {
+    let count = 0;
+    for (let place = this.#unchecked; place < this.#tail; place += length) {
+      if (!this.#isRemoved(place) && !passes(this.#rowAt(place))) break;
+      count++;
+    }
+    return count;
+  }
+
   /** Shows each row to `onRow`, which must not change the queue. */
   each(onRow: (row: IdRow) => void): void {
     for (let place = this.#head; place < this.#tail; place++)

@@ -3,7 +3,8 @@
  * - 0 to 4: the hash and the checksum, see contracts/ids.ts
  * - 5 to 7: offset and sequence of the run's last message, with 48 bits each. A repeat has as many
  *   messages as the original, so that gives the first receipt. Placeholders have zeros.
- * - 8: the group's number, and in the highest bit whether a step held the id at its last check or review
+ * - 8: the group's number, and in the highest bit whether a step held the id at its last check or
+ *   review
  * - 9: when its window began, in seconds since 1970
  */
 import { randomInt } from 'node:crypto';

@@ -144,15 +144,20 @@ export class IdTable {
     return row === null ? Number.POSITIVE_INFINITY : stampIn(row);
   }
 
+  /** So many calls of {@link check} are enough for all rows whose window is half over. */
+  checksNeeded(times: CheckTimes): number {
+    return this.#fresh.uncheckedRanges(ROWS_AT_ONCE, (row) => isHalfOver(stampIn(row), times));
+  }
+
   /**
    * Marks the ids as held whose message is unsettled in the middle of their first window. So a step
-   * just before the end still prolongs its id. It takes all such rows at once, because after an
-   * outage it must come before the first step.
+   * just before the end still prolongs its id. It takes up to {@link ROWS_AT_ONCE} rows.
    */
   check(times: CheckTimes, isUnsettled: IsUnsettled): void {
     const fresh = this.#fresh;
-    for (let row = fresh.firstUnchecked(); row !== null; row = fresh.firstUnchecked()) {
-      if (!isHalfOver(stampIn(row), times)) return;
+    for (let left = ROWS_AT_ONCE; left > 0; left--) {
+      const row = fresh.firstUnchecked();
+      if (row === null || !isHalfOver(stampIn(row), times)) return;
       fresh.check(lastSequenceIn(row) > 0 && isUnsettled(groupIn(row), lastOffsetIn(row)));
     }
   }

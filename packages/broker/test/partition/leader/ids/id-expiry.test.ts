@@ -1,4 +1,5 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
+import { COMMAND_CHECK_IDS } from '../../../../src/partition/state/ids/id-commands.ts';
 import { PartitionState } from '../../../../src/partition/state/partition-state.ts';
 import { removeMessages } from '../../sleep/lasting.ts';
 import { idTopic, ROUND, WINDOW } from './sending.ts';
@@ -84,6 +85,48 @@ it('checks the same ids on a replica that began with an image, and leaves that i
   expect(restored.hash()).toBe(hash);
   restored.apply(shard.log.slice(restored.appliedIndex, shard.committed));
   expect(restored.hash()).toBe(partition.state.hash());
+});
+
+describe('more ids than one check command covers', () => {
+  async function withManyIds() {
+    const topic = await idTopic();
+    const sendMany = async (name: string): Promise<void> => {
+      for (let part = 0; part < 9; part++)
+        await topic.send(Array.from({ length: 1_000 }, (_, run) => ({ id: name + part, group: `g${run}` })));
+    };
+    await sendMany('old');
+    return { ...topic, sendMany };
+  }
+
+  it('are checked 8,192 at a time', async () => {
+    const { ids } = (await withManyIds()).at().partition.state;
+    const now = ids.firstUncheckedStamp() + WINDOW / 1_000;
+    const looks = [1, 2, 3].map(() => {
+      const isUnsettled = vi.fn(() => true);
+      ids.check({ now, halfBefore: now }, isUnsettled);
+      return isUnsettled.mock.calls.length;
+    });
+    expect(looks).toEqual([8_192, 808, 0]);
+  });
+
+  it('get all their commands together after an outage, and younger ids get none', async () => {
+    const { at, pass, sendMany } = await withManyIds();
+    const { clock, partition, shard } = at();
+    await pass(WINDOW / 4);
+    await sendMany('young');
+    shard.lose();
+    clock.wall += WINDOW / 4 + 2_000;
+    const appliedAtChecks: number[] = [];
+    const propose = shard.propose.bind(shard);
+    vi.spyOn(shard, 'propose').mockImplementation((data, settle) => {
+      if (data[1] === COMMAND_CHECK_IDS) appliedAtChecks.push(partition.state.appliedIndex);
+      return propose(data, settle);
+    });
+    shard.leadConfirmed();
+    await pass(2_000);
+    expect(appliedAtChecks).toEqual([appliedAtChecks[0], appliedAtChecks[0]]);
+    expect(partition.state.ids.firstUncheckedStamp() * 1_000).toBeGreaterThan(clock.wall - WINDOW / 2);
+  });
 });
 
 it('replaces all stamps from the future in one go', async () => {
