@@ -180,7 +180,7 @@ export class OperationJobs {
       if (operation?.kind !== 'moveGroups' || operation.state !== 'running') return true;
       if (operation.groups.length === 0) return true;
       const ready = operation.groups.filter((group) => !waiting.has(group));
-      if (ready.length === 0) throw waiting.values().next().value;
+      if (ready.length === 0) throw errorToReport(waiting);
       let isStale = false;
       for (const [shard, routes] of this.#routesOf(operation.topic, ready)) {
         try {
@@ -195,7 +195,7 @@ export class OperationJobs {
         return false;
       }
       if (clock.now() < deadline) continue;
-      if (waiting.size > 0) throw waiting.values().next().value;
+      if (waiting.size > 0) throw errorToReport(waiting);
       return false;
     }
   }
@@ -225,7 +225,7 @@ export class OperationJobs {
       try {
         sealed = await administration.at(shard).seal(routes, deadline);
       } catch (error) {
-        if (!(error instanceof RefusalError) || error.code !== 'OVERLOADED') throw error;
+        if (!isOverloaded(error)) throw error;
         for (const group of groups) waiting.set(group, error);
         return;
       }
@@ -281,4 +281,14 @@ export class OperationJobs {
     if (node === undefined || !this.#context.alive(node)) return false;
     return (await this.#context.ask(node, question, deadline)).done;
   }
+}
+
+/** OVERLOADED only says that groups have to wait, so the first other error comes before it. */
+function errorToReport(waiting: ReadonlyMap<string, unknown>): unknown {
+  const errors = [...waiting.values()];
+  return errors.find((error) => !isOverloaded(error)) ?? errors[0];
+}
+
+function isOverloaded(error: unknown): boolean {
+  return error instanceof RefusalError && error.code === 'OVERLOADED';
 }

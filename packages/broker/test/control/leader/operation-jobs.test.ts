@@ -61,7 +61,7 @@ function administrationOf(shard: ShardId): PartitionAdministration {
 }
 
 /** Runs the job of an operation that moves all groups to a partition. */
-async function move(to: number, before = (): void => {}): Promise<boolean> {
+async function move(to: number, before = (): void => {}, milliseconds = 5_000): Promise<boolean> {
   meta.run({ type: 'moveGroups', topic: TOPIC, groups: GROUPS, to, token: 'one', time: 1 });
   const clock: Clock = new ManualClock(REAL_TURNS);
   const jobs = new OperationJobs({
@@ -77,7 +77,7 @@ async function move(to: number, before = (): void => {}): Promise<boolean> {
   const job = operation === undefined ? undefined : jobs.of(operation)[0];
   if (job === undefined) throw new Error('there is no job');
   before();
-  return job.run(clock.now() + 5_000);
+  return job.run(clock.now() + milliseconds);
 }
 
 test('groups of a partition that answers move, although another one does not', async () => {
@@ -95,6 +95,21 @@ test('groups that must wait hold up no other group of their move', async () => {
   waiting.clear();
   expect(await move(0)).toBe(true);
   expect(GROUPS.filter((group) => partitionOf(group) !== 0)).toEqual([]);
+});
+
+test.each([
+  [1, 2],
+  [2, 1],
+])('waiting groups of partition %i do not hide the error of partition %i', async (busy, silent) => {
+  waiting = new Set(GROUPS.filter((group) => partitionOf(group) === busy));
+  unreachable.add(silent);
+  await expect(move(0)).rejects.toMatchObject({ code: 'NO_LEADER', message: `partition ${silent}` });
+});
+
+test('waiting groups hide no error when the time is over', async () => {
+  waiting = new Set(GROUPS.filter((group) => partitionOf(group) === 1));
+  unreachable.add(2);
+  await expect(move(0, undefined, 0)).rejects.toMatchObject({ code: 'NO_LEADER' });
 });
 
 test('no further groups of a partition are sealed after a refused installation', async () => {
