@@ -167,6 +167,13 @@ describe('a damaged record of a group that has moved here', () => {
     expect(await discard()).toMatchObject({ groups: 1 });
   });
 
+  it('is refused with the way out, and with what that removes', async () => {
+    const { discard } = await withDamage();
+    await expect(discard()).rejects.toThrow(
+      /topic alter TOPIC --retention .* removes the older messages of all partitions, even unsettled ones/,
+    );
+  });
+
   it('is discarded without an old partition that a recovery has given up', async () => {
     const { discard } = await withDamage();
     expect(await discard([0])).toMatchObject({ groups: 1 });

@@ -64,7 +64,11 @@ async function requireEarlierMessagesGone(
     const end = await movesOf(earlier).offsetAt(time, deadline);
     if ((await movesOf(earlier).offsetAt(0, deadline)) >= end) continue;
     const reason = `partition ${earlier} may still have earlier messages of these groups, so nothing was discarded`;
-    const advice = `try again when retention has removed its messages from before ${new Date(time).toISOString()}`;
+    const advice =
+      `retention must first remove its messages from before ${new Date(time).toISOString()}. ` +
+      'If the topic keeps them too long, run: npx seriatim topic alter TOPIC --retention DURATION. ' +
+      'That removes the older messages of all partitions, even unsettled ones. ' +
+      'If retention waits for a subscription, see runbook 22';
     throw new RefusalError('INVALID_REQUEST', `${reason}; ${advice}`);
   }
 }
