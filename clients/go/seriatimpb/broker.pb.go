@@ -104,7 +104,8 @@ const (
 	// It needs feature level 9.
 	RequestType_REQUEST_TYPE_CALL RequestType = 68
 	// It needs feature level 9.
-	RequestType_REQUEST_TYPE_AWAIT_REPLIES RequestType = 69
+	RequestType_REQUEST_TYPE_AWAIT_REPLIES        RequestType = 69
+	RequestType_REQUEST_TYPE_AWAIT_REPLIES_STREAM RequestType = 70
 )
 
 // Enum value maps for RequestType.
@@ -179,6 +180,7 @@ var (
 		67: "REQUEST_TYPE_DISCARD_DAMAGED_GROUPS",
 		68: "REQUEST_TYPE_CALL",
 		69: "REQUEST_TYPE_AWAIT_REPLIES",
+		70: "REQUEST_TYPE_AWAIT_REPLIES_STREAM",
 	}
 	RequestType_value = map[string]int32{
 		"REQUEST_TYPE_UNSPECIFIED":               0,
@@ -250,6 +252,7 @@ var (
 		"REQUEST_TYPE_DISCARD_DAMAGED_GROUPS":    67,
 		"REQUEST_TYPE_CALL":                      68,
 		"REQUEST_TYPE_AWAIT_REPLIES":             69,
+		"REQUEST_TYPE_AWAIT_REPLIES_STREAM":      70,
 	}
 )
 
@@ -5243,7 +5246,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x05total\x18\a \x01(\x04R\x05total\x12\x1b\n" +
 	"\twaits_for\x18\b \x03(\tR\bwaitsFor\"@\n" +
 	"\x12ListRoutesResponse\x12*\n" +
-	"\x06routes\x18\x01 \x03(\v2\x12.seriatim.v1.RouteR\x06routes*\xc1\x11\n" +
+	"\x06routes\x18\x01 \x03(\v2\x12.seriatim.v1.RouteR\x06routes*\xe8\x11\n" +
 	"\vRequestType\x12\x1c\n" +
 	"\x18REQUEST_TYPE_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14REQUEST_TYPE_PRODUCE\x10\x01\x12\x16\n" +
@@ -5314,7 +5317,8 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x19REQUEST_TYPE_DELETE_GROUP\x10B\x12'\n" +
 	"#REQUEST_TYPE_DISCARD_DAMAGED_GROUPS\x10C\x12\x15\n" +
 	"\x11REQUEST_TYPE_CALL\x10D\x12\x1e\n" +
-	"\x1aREQUEST_TYPE_AWAIT_REPLIES\x10E*\x9f\x01\n" +
+	"\x1aREQUEST_TYPE_AWAIT_REPLIES\x10E\x12%\n" +
+	"!REQUEST_TYPE_AWAIT_REPLIES_STREAM\x10F*\x9f\x01\n" +
 	"\rMessageStatus\x12\x19\n" +
 	"\x15MESSAGE_STATUS_STORED\x10\x00\x12\x1c\n" +
 	"\x18MESSAGE_STATUS_DUPLICATE\x10\x01\x12\x1e\n" +

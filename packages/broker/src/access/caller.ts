@@ -71,16 +71,21 @@ export class Caller {
 
   /** Counts a connection or call until the returned function is called. Throws LIMIT_EXCEEDED. */
   hold(action: string, what: Held): () => void {
-    const { held, spent } = this.#quota;
+    const { held } = this.#quota;
     this.#check(action, what);
     if (what !== 'connections') {
       // Refuse now, before the request is read.
       if (PRODUCING.has(action)) this.produce(action, 0, 0);
-      this.#check(action, 'requestsPerSecond');
-      spent.requestsPerSecond.spend(1);
+      this.request(action);
     }
     held[what]++;
     return () => held[what]--;
+  }
+
+  /** Counts a request for its rate. Throws LIMIT_EXCEEDED. */
+  request(action: string): void {
+    this.#check(action, 'requestsPerSecond');
+    this.#quota.spent.requestsPerSecond.spend(1);
   }
 
   /** Counts a produce request. Throws LIMIT_EXCEEDED. */

@@ -14,8 +14,8 @@ const DEPENDS_ON_LEVEL: ReadonlySet<MethodName> = new Set<MethodName>([
   'ResolveGroup',
   'SetState',
 ]);
-/** Clients use GetCapabilities to check that a node is alive, so it must answer soon. */
-const CAPABILITIES_MILLISECONDS = 400;
+/** Sends and GetCapabilities must not wait for an election. They wait half of this time. */
+const QUICK_MILLISECONDS = 400;
 
 /** True if the call depends on an upgrade that may have been finished through another node. */
 export const mayMissLevel = ({ state }: ApiContext, name: MethodName): boolean =>
@@ -23,7 +23,7 @@ export const mayMissLevel = ({ state }: ApiContext, name: MethodName): boolean =
 
 /** Catches up before such a call. Without a quorum, the call uses the level that is known. */
 export async function learnLevel(context: ApiContext, name: MethodName, deadline: number): Promise<void> {
-  const end = name === 'GetCapabilities' ? context.clock.now() + CAPABILITIES_MILLISECONDS : deadline;
+  const end = name === 'GetCapabilities' ? context.clock.now() + QUICK_MILLISECONDS : deadline;
   await catchUpIfPossible(context, Math.min(deadline, end));
 }
 
@@ -33,7 +33,8 @@ export async function hasFeatureLevel(
   level: number,
   deadline: number,
 ): Promise<boolean> {
-  if (context.state.featureLevel < level) await catchUpIfPossible(context, deadline);
+  const end = Math.min(deadline, context.clock.now() + QUICK_MILLISECONDS);
+  if (context.state.featureLevel < level) await catchUpIfPossible(context, end);
   return context.state.featureLevel >= level;
 }
 

@@ -24,6 +24,7 @@ export interface ConnectionLimits {
  */
 export class ConnectionTable {
   readonly #limits: ConnectionLimits;
+  readonly #extraMax: number;
   /** Calls under way, by connection. */
   readonly #calls = new Map<Socket, number>();
   /** Connections without calls, the longest idle first. */
@@ -38,14 +39,21 @@ export class ConnectionTable {
    */
   #capacity: number;
 
-  constructor(limits: ConnectionLimits) {
+  /** While all its connections are busy, the port takes `extraMax` more. */
+  constructor(limits: ConnectionLimits, extraMax = 0) {
     this.#limits = limits;
+    this.#extraMax = extraMax;
     this.#capacity = limits.connectionsMax;
+  }
+
+  /** True while more connections are busy than the port may have without the extra ones. */
+  get isOverfull(): boolean {
+    return this.#calls.size - this.#idle.size > this.#capacity;
   }
 
   /**
    * Takes a new connection. A full port closes the one that has been idle longest. If none is idle,
-   * the port closes the new one and returns false.
+   * and the extra ones are taken, the port closes the new one and returns false.
    */
   take(socket: Socket): boolean {
     if (this.#calls.has(socket)) return true;
@@ -57,12 +65,13 @@ export class ConnectionTable {
     else if (this.#high.size === 0) this.#capacity = this.#limits.connectionsMax;
     if (size >= this.#capacity) {
       const [longest] = this.#idle;
-      if (longest === undefined) {
+      if (longest !== undefined) {
+        this.#remove(longest);
+        longest.destroy();
+      } else if (size >= this.#capacity + this.#extraMax) {
         socket.destroy();
         return false;
       }
-      this.#remove(longest);
-      longest.destroy();
     }
     if (high) this.#high.add(socket);
     this.#calls.set(socket, 0);
@@ -77,15 +86,6 @@ export class ConnectionTable {
     const spare = Math.ceil(Math.min(connectionsMax, descriptorMax) * part);
     const busy = this.#calls.size - this.#idle.size;
     return busy + spare <= connectionsMax && descriptorOf(tcpSocketOf(socket)) + spare <= descriptorMax;
-  }
-
-  /** How many further connections the port can take beside `socket`, if it closes the idle ones. */
-  available(socket: Socket): number {
-    const { connectionsMax, descriptorMax } = this.#limits;
-    const { size } = this.#calls;
-    const capacity = this.#high.size === 0 ? connectionsMax : this.#capacity;
-    const descriptors = Math.max(descriptorMax - descriptorOf(tcpSocketOf(socket)), CONNECTIONS_MIN - size);
-    return this.#idle.size + Math.max(0, Math.min(capacity - size, descriptors));
   }
 
   began(socket: Socket): void {

@@ -275,8 +275,12 @@ export class GrpcServer {
 
   async #repliesStream(call: ServerDuplexStream<unknown, unknown>): Promise<void> {
     const caller = this.#port.callerOf(call);
-    const respond = (request: unknown, signal: AbortSignal, responseBytesMax: () => number) =>
-      this.#options.api.stream('AwaitRepliesStream', caller, request, signal, responseBytesMax);
+    let requests = 0;
+    const respond = (request: unknown, signal: AbortSignal, responseBytesMax: () => number) => {
+      // The first one has counted as the new stream.
+      if (++requests > 1) caller.request('AwaitRepliesStream');
+      return this.#options.api.stream('AwaitRepliesStream', caller, request, signal, responseBytesMax);
+    };
     return this.#stream(call, (control) => serveRequestsInTurn(call, control, respond));
   }
 

@@ -46,11 +46,8 @@ const SPARE_PARTS: Readonly<Record<string, number>> = {
   Call: 1 / 8,
   AwaitReplies: 1 / 8,
 };
-const STREAMS: ReadonlySet<string> = new Set(
-  Object.entries(METHODS).flatMap(([name, { responseStream }]) => (responseStream ? [name] : [])),
-);
-/** Released programs may fill the port with the other streams, so those leave only this many. */
-const LAST_CONNECTIONS_MAX = 4;
+/** The other streams may fill the port. It then takes so many further connections, for `/livez`. */
+const PROBE_CONNECTIONS = 4;
 
 /**
  * The HTTP port: the console, `/livez` (the process), `/readyz` (caught up), `/metrics`,
@@ -68,7 +65,7 @@ export class HttpServer {
 
   constructor(options: HttpOptions) {
     this.#options = options;
-    this.#table = new ConnectionTable(options.connections);
+    this.#table = new ConnectionTable(options.connections, PROBE_CONNECTIONS);
     this.#gate = options.tls === null ? null : new TlsGate(options.tls, 'HTTP port', 'http/1.1');
     const timeouts = { requestTimeout: REQUEST_MILLISECONDS, headersTimeout: HEADERS_MILLISECONDS };
     this.#server = createServer(
@@ -132,7 +129,7 @@ export class HttpServer {
       if (isPage) return await this.#page(path, request, response);
       const caller = await this.#identify(request, response, action);
       if (!this.#options.guard.secured) requireLocalName(request);
-      this.#requireSpare(socket, match?.name ?? action);
+      this.#requireSpare(socket, SPARE_PARTS[match?.name ?? action]);
       if (name !== null) await this.#api().serve(name, caller, request, response);
       else if (match !== null) await this.#api().serveRoute(match, caller, request, response);
       else throw unknownRoute();
@@ -150,18 +147,8 @@ export class HttpServer {
     throw new RefusalError('NOT_READY', `this node is starting: ${this.#options.notReady() ?? 'try again'}`);
   }
 
-  /** `name` is a route or a call. */
-  #leavesSpare(socket: Socket, name: string): boolean {
-    const part = SPARE_PARTS[name];
-    if (part !== undefined) return this.#table.hasSpare(socket, part);
-    if (!STREAMS.has(name)) return true;
-    // A small port keeps an eighth of its other connections, so it can always serve one stream.
-    const eighth = Math.ceil((this.#options.connections.connectionsMax - 1) / 8);
-    return this.#table.available(socket) >= Math.min(LAST_CONNECTIONS_MAX, eighth);
-  }
-
-  #requireSpare(socket: Socket, name: string): void {
-    if (this.#leavesSpare(socket, name)) return;
+  #requireSpare(socket: Socket, part: number | undefined): void {
+    if (part === undefined ? !this.#table.isOverfull : this.#table.hasSpare(socket, part)) return;
     const limits = `limits.httpConnectionsMax (${this.#options.connections.connectionsMax}) or ulimit -n`;
     const message = `the HTTP port keeps its last connections for requests that don't wait; ask another node, or raise ${limits}`;
     throw new RefusalError('OVERLOADED', message);

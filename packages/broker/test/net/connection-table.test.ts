@@ -80,13 +80,12 @@ test('a connection has spare ones beside it only while descriptors are left too'
   expect([75, 76].map((fd) => table.hasSpare(socket(fd), 1 / 4))).toEqual([true, false]);
 });
 
-test('the available connections are the idle ones, and those that have a descriptor left', () => {
-  const table = new ConnectionTable({ connectionsMax: 2_048, descriptorMax: 100 });
-  expect(table.available(socket(200))).toBe(8);
-  for (let descriptor = 20; descriptor < 40; descriptor++) {
-    const taken = socket(descriptor);
-    table.take(taken);
-    if (descriptor >= 22) table.began(taken);
-  }
-  expect([97, 200].map((fd) => table.available(socket(fd)))).toEqual([5, 2]);
+test('a port whose connections are all busy takes only its extra ones', () => {
+  const table = new ConnectionTable({ connectionsMax: 2, descriptorMax: 100 }, 1);
+  const results = [20, 21, 22, 23].map(socket).map((one) => {
+    const isTaken = table.take(one);
+    table.began(one);
+    return [isTaken, table.isOverfull].join();
+  });
+  expect(results).toEqual(['true,false', 'true,false', 'true,true', 'false,true']);
 });

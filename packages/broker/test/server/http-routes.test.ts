@@ -209,23 +209,26 @@ test.each([
 });
 
 test.each([
-  { name: 'Fetch', connectionsMax: 64, served: 60 },
-  { name: 'WatchOverview', connectionsMax: 8, served: 7 },
-])('/api/$name leaves the last of $connectionsMax connections', async ({ name, connectionsMax, served }) => {
-  async function* stream(_name: string, _caller: unknown, _request: unknown, signal: AbortSignal) {
-    yield {};
-    if (!signal.aborted) await once(signal, 'abort');
-  }
-  const { url } = await serve({ stream, streams: () => true }, { connectionsMax });
-  const options = { method: 'POST', headers: { 'content-type': 'application/json' }, agent: false };
-  const statuses = [];
-  for (let count = 0; count < connectionsMax; count++) {
-    const [response] = await once(request(`${url}/api/${name}`, options).end('{}'), 'response');
-    statuses.push(response.on('error', () => {}).resume().statusCode);
-  }
-  expect(statuses).toEqual([...Array(served).fill(200), ...Array(connectionsMax - served).fill(429)]);
-  expect((await fetch(`${url}/livez`)).status).toBe(200);
-});
+  { name: 'Fetch', connectionsMax: 64 },
+  { name: 'WatchOverview', connectionsMax: 8 },
+])(
+  '/livez answers while /api/$name has all $connectionsMax connections',
+  async ({ name, connectionsMax }) => {
+    async function* stream(_name: string, _caller: unknown, _request: unknown, signal: AbortSignal) {
+      yield {};
+      if (!signal.aborted) await once(signal, 'abort');
+    }
+    const { url } = await serve({ stream, streams: () => true }, { connectionsMax });
+    const options = { method: 'POST', headers: { 'content-type': 'application/json' }, agent: false };
+    const statuses = [];
+    for (let count = 0; count <= connectionsMax; count++) {
+      const [response] = await once(request(`${url}/api/${name}`, options).end('{}'), 'response');
+      statuses.push(response.on('error', () => {}).resume().statusCode);
+    }
+    expect(statuses).toEqual([...Array(connectionsMax).fill(200), 429]);
+    expect((await fetch(`${url}/livez`)).status).toBe(200);
+  },
+);
 
 test.each(['UNKNOWN_SUBSCRIPTION', 'UNKNOWN_TOPIC'])('a wait that ends with %s is final', async (code) => {
   const receipt = { group: 'g', partition: 0, offset: 0, sequence: 1, routeEpoch: 1 };

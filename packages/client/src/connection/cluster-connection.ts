@@ -376,7 +376,7 @@ function gaveUp(
   milliseconds: number,
 ): SeriatimError {
   const code: ErrorCode = error.code;
-  const text = milliseconds > 0 ? ` (gave up after ${timeOption(milliseconds)})` : '';
+  const text = milliseconds > 0 ? ` (gave up after ${timeOption(Math.ceil(milliseconds))})` : '';
   const outcome = earlierUnknown ? 'unknown' : error.outcome;
   const details = { operation: what, ...limitDetails(error) };
   return new SeriatimError(code, `${error.message}${text}`, { outcome, details, cause: error });

@@ -330,7 +330,12 @@ class GrpcConnection implements BrokerConnection {
         onEnd();
       },
     });
-    return { responses, write: (request) => call?.write(request), end: () => call?.end() };
+    const end = (): void => {
+      call?.end();
+      // The call is over only when its end is read. No caller waits for an error any more.
+      responses.next().catch(() => {});
+    };
+    return { responses, write: (request) => call?.write(request), end };
   }
 
   /** Finds the connection for one long-lived stream: this one, or one that the pool adds. */
@@ -414,6 +419,8 @@ class GrpcConnection implements BrokerConnection {
       return new RefusalError('INTERNAL', `${this.#address}: ${error}`, { outcome: 'unknown', cause: error });
     }
     const refusal = fromServiceError(error);
+    // Idle streams must not use up the identity's limit.
+    if (refusal.reached?.limit === 'streams') this.#replyStreams.retire();
     const isNew = refusal.code === 'NEW_CLUSTER';
     if (isNew || refusal.code === 'WRONG_CLUSTER') return this.#wrongCluster(isNew);
     if (error.metadata.get(CODE_TRAILER).length > 0) return refusal;

@@ -37,7 +37,7 @@ export interface TypedStep<Value, StateInput = unknown, State = StateInput>
 /** The step that a typed consumer gives to its handler. */
 export interface TypedReplyingStep<Value, StateInput = unknown, State = StateInput, Reply = unknown>
   extends TypedStep<Value, StateInput, State> {
-  /** See {@link ReplyingStep.reply}. The value is the input of the consumer's schema `reply`. */
+  /** Like `reply` of an untyped step. The value is the input of the consumer's schema `reply`. */
   reply(value: Reply, options?: ReplyTarget): void;
 }
 

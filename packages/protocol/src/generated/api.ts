@@ -788,6 +788,7 @@ export const REQUEST_TYPES = {
   DISCARD_DAMAGED_GROUPS: 67,
   CALL: 68,
   AWAIT_REPLIES: 69,
+  AWAIT_REPLIES_STREAM: 70,
 } as const;
 
 // MessageStatus

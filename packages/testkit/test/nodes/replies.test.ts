@@ -130,7 +130,7 @@ test('a call tells its server that the message is stored while it counts the byt
 
 test('without a worker, a call ends at its timeout and says why', () =>
   withCalls(async ({ call }) => {
-    const message = expect.stringMatching(/The message is stored.*No consumer is attached/);
+    const message = expect.stringMatching(/The message will still be handled.*No consumer is attached/);
     for (const node of IDS)
       expect((await call(node, 'a', 'x', { timeoutMs: 500 })).answer).toMatchObject({
         code: 'DEADLINE',

@@ -113,7 +113,7 @@ export class StepChecker {
     atMost(withReplies, 'bytes of messages and replies', STEP_BYTES_MAX);
     const sends = emits.map((emit) => this.#emit(view, emit));
     if (timers.length > 0) this.#checkTimers(timers);
-    if (emits.length + timers.length + withReplies > 0)
+    if (emits.length + timers.length > 0 || withReplies > 0)
       this.paidAt = this.#caller.stepped(
         emits.length + timers.length,
         withReplies,

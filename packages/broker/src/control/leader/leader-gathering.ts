@@ -91,9 +91,9 @@ export class LeaderGathering {
     this.#busyMilliseconds = busyMilliseconds;
     this.#lookedAt = now;
     this.#measure(topics, now, passed);
-    const mayBeBusy = this.#undoHarmfulSpread(now, busyPart);
-    const isBusy = busyPart > BUSY_MAX && !mayBeBusy;
-    this.#shed(now, isBusy);
+    const isBusy = busyPart > BUSY_MAX;
+    const isSpreadingHarmful = this.#undoHarmfulSpread(now, busyPart);
+    this.#shed(now, isBusy && !isSpreadingHarmful);
     for (const topic of this.#watched.values()) {
       if (this.#gathered.has(topic)) continue;
       const isLight = !isBusy && now >= topic.bannedUntil && topic.load >= LOAD_MIN && this.#hasRoom(topic);

@@ -69,10 +69,10 @@ test('a busy node spreads all topics, and gathers none', () => {
 });
 
 /** A topic with 7,000 messages a second, which was just spread because its node was busy. */
-function spreadByBusyNode() {
-  const watched = watching(8);
+function spreadByBusyNode(sizes = [8]) {
+  const watched = watching(...sizes);
   watched.pass(3, [7_000]);
-  expect(watched.pass(2, [7_000], { busyPart: 0.95 })).toEqual(['spread']);
+  expect(watched.pass(2, [7_000], { busyPart: 0.95 })[0]).toBe('spread');
   return watched;
 }
 
@@ -97,6 +97,12 @@ test('a topic whose load fell by chance is spread again, and stays so', () => {
   expect(pass(5, [2_500], { busyPart: 0.95 })).toEqual(['here']);
   expect(pass(6, [2_500], { busyPart: 0.95 })).toEqual(['spread']);
   expect(pass(100, [2_500], { busyPart: 0.7 })).toEqual(['spread']);
+});
+
+test('a busy node that took its topic back gathers no other topic', () => {
+  const { pass } = spreadByBusyNode([8, 8]);
+  pass(5, [2_500], { busyPart: 0.7 });
+  expect(pass(10, [7_000, 500], { busyPart: 0.95 })).toEqual(['here', 'spread']);
 });
 
 test('too much load spreads a topic that has returned to its busy node', () => {

@@ -8,7 +8,7 @@ import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher
 import { nextOf } from '../operator/group-explanation.ts';
 import { blockageOf, stateOf } from '../operator/group-standing.ts';
 
-const STORED = 'The message is stored, and will still be handled.';
+const STORED = 'The message will still be handled.';
 const OR_EXPIRED = ", or its reply has expired after the topic's idWindow";
 
 /** A message without a reply. `key` is NO_KEY if retention removed it and its group is gone. */
