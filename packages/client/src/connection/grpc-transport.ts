@@ -420,7 +420,7 @@ class GrpcConnection implements BrokerConnection {
     }
     const refusal = fromServiceError(error);
     // Idle streams must not use up the identity's limit.
-    if (refusal.reached?.limit === 'streams') this.#replyStreams.retire();
+    if (refusal.reached?.name === 'streams') this.#replyStreams.retire();
     const isNew = refusal.code === 'NEW_CLUSTER';
     if (isNew || refusal.code === 'WRONG_CLUSTER') return this.#wrongCluster(isNew);
     if (error.metadata.get(CODE_TRAILER).length > 0) return refusal;
