@@ -63,15 +63,15 @@ export class ConnectionTable {
     const high = descriptorOf(tcpSocketOf(socket)) > this.#limits.descriptorMax;
     if (high) this.#capacity = Math.min(this.#capacity, Math.max(size, CONNECTIONS_MIN));
     else if (this.#high.size === 0) this.#capacity = this.#limits.connectionsMax;
-    if (size >= this.#capacity) {
+    const isAllBusy = size - this.#idle.size >= this.#capacity;
+    if (size >= this.#capacity + (isAllBusy ? this.#extraMax : 0)) {
       const [longest] = this.#idle;
-      if (longest !== undefined) {
-        this.#remove(longest);
-        longest.destroy();
-      } else if (size >= this.#capacity + this.#extraMax) {
+      if (longest === undefined) {
         socket.destroy();
         return false;
       }
+      this.#remove(longest);
+      longest.destroy();
     }
     if (high) this.#high.add(socket);
     this.#calls.set(socket, 0);

@@ -148,9 +148,10 @@ export class HttpServer {
   }
 
   #requireSpare(socket: Socket, part: number | undefined): void {
-    if (part === undefined ? !this.#table.isOverfull : this.#table.hasSpare(socket, part)) return;
+    const fits = part === undefined ? !this.#table.isOverfull : this.#table.hasSpare(socket, part);
+    if (fits) return;
     const limits = `limits.httpConnectionsMax (${this.#options.connections.connectionsMax}) or ulimit -n`;
-    const message = `the HTTP port keeps its last connections for requests that don't wait; ask another node, or raise ${limits}`;
+    const message = `the HTTP port has too few free connections for this request; ask another node, or raise ${limits}`;
     throw new RefusalError('OVERLOADED', message);
   }
 

@@ -72,7 +72,7 @@ export class SubscriptionChecks {
     const sender = new RequestSender(this.#cluster);
     const limit = () => ({ timeoutMilliseconds: deadline - this.#cluster.clock.now() });
     const { requestTypes } = await sender.call('GetCapabilities', {}, limit());
-    if (!requestTypes.includes(REQUEST_TYPES.AWAIT_REPLIES))
+    if (!requestTypes.includes(REQUEST_TYPES.AWAIT_REPLIES_STREAM))
       throw new SeriatimError('UNSUPPORTED', 'calls need feature level 9; upgrade the cluster');
     await this.#cluster.retrying('AwaitReplies', limit(), ({ connection, timeoutMilliseconds }) => {
       const stream = connection.awaitReplies?.({ topic, name, receipts: [], timeoutMs: 0 });

@@ -52,11 +52,14 @@ export const mutants: readonly OperationMutant[] = [
     rule: 'id twice',
     actions: 'repeatParked',
     seed: 1,
-    edits: edit(
-      `${PARTITION}/state/ids/id-table.ts`,
-      'isOutstanding(groupIn(row), lastOffsetIn(row))',
-      'false',
-    ),
+    edits: [
+      ...edit(`${PARTITION}/state/ids/id-table.ts`, 'hasMessage && isUnsettled(', 'false && isUnsettled('),
+      ...edit(
+        `${PARTITION}/state/ids/id-table.ts`,
+        'fresh.check(lastSequenceIn(row) > 0',
+        'fresh.check(false',
+      ),
+    ],
   },
   {
     name: 'a moved id expires while its step is outstanding',

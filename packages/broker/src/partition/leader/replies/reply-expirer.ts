@@ -77,13 +77,18 @@ export class ReplyExpirer {
     while (state.replies.rows.first < end) await this.#remove(end, ALL);
   }
 
-  /** Removes the oldest rows of one kind, until there is no excess or it has been through all. */
+  /** Removes the oldest rows of one kind, until the excess has left. */
   async #makeRoom(): Promise<void> {
     const { rows } = this.#options.state.replies;
     // Later rows stay: their ids can be newer than the choice of what to spare.
     const { end } = rows;
-    const spares = await this.#mostSparing(end, this.#excess());
-    while (rows.first < end && isAny(this.#excess())) await this.#remove(end, spares, this.#excess());
+    let wanted = this.#excess();
+    const spares = await this.#mostSparing(end, wanted);
+    while (rows.first < end && isAny(wanted)) {
+      const left = await this.#remove(end, spares, wanted);
+      // A sparing sweep can free only what was counted, so it ignores replies that arrive later.
+      wanted = spares === NONE ? this.#excess() : left;
+    }
   }
 
   /**
@@ -111,11 +116,12 @@ export class ReplyExpirer {
     return !isAny(slice.left);
   }
 
-  /** Removes some of the rows below `wantedEnd`, and stops when `wanted` has left. */
-  #remove(wantedEnd: number, spares: Spares, wanted = EVERYTHING): Promise<void> {
+  /** Removes some of the rows below `wantedEnd`, at most `wanted`. Gives what is left of it. */
+  async #remove(wantedEnd: number, spares: Spares, wanted = EVERYTHING): Promise<Amount> {
     const { state, term } = this.#options;
-    const { end, renewed } = this.#slice(state.replies.rows.first, wantedEnd, spares, wanted);
-    return term.commit(encodeReplyExpiry({ time: 0, end, renewed }));
+    const { end, renewed, left } = this.#slice(state.replies.rows.first, wantedEnd, spares, wanted);
+    await term.commit(encodeReplyExpiry({ time: 0, end, renewed }));
+    return left;
   }
 
   /** What one command would do that begins at the row `first`. */
