@@ -104,7 +104,8 @@ const (
 	// It needs feature level 9.
 	RequestType_REQUEST_TYPE_CALL RequestType = 68
 	// It needs feature level 9.
-	RequestType_REQUEST_TYPE_AWAIT_REPLIES        RequestType = 69
+	RequestType_REQUEST_TYPE_AWAIT_REPLIES RequestType = 69
+	// It needs feature level 9.
 	RequestType_REQUEST_TYPE_AWAIT_REPLIES_STREAM RequestType = 70
 )
 

@@ -160,9 +160,9 @@ type SubscriptionsClient interface {
 	// receipt that names no stored message of its group gets the `code` INVALID_REQUEST. Errors as
 	// Call.
 	AwaitReplies(ctx context.Context, in *AwaitRepliesRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[AwaitRepliesResponse], error)
-	// Does the same as AwaitReplies for one request after the other, so that a quick call needs no
-	// new stream. Send a request only when each receipt of the one before has its answer. The first
-	// error ends the stream.
+	// Like AwaitReplies, but serves many requests, one at a time. So a quick call needs no new
+	// stream. Send the next request only when all receipts of the last one have their answers. A
+	// request without receipts gets no response. The first error ends the stream.
 	AwaitRepliesStream(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[AwaitRepliesRequest, AwaitRepliesResponse], error)
 }
 
@@ -536,9 +536,9 @@ type SubscriptionsServer interface {
 	// receipt that names no stored message of its group gets the `code` INVALID_REQUEST. Errors as
 	// Call.
 	AwaitReplies(*AwaitRepliesRequest, grpc.ServerStreamingServer[AwaitRepliesResponse]) error
-	// Does the same as AwaitReplies for one request after the other, so that a quick call needs no
-	// new stream. Send a request only when each receipt of the one before has its answer. The first
-	// error ends the stream.
+	// Like AwaitReplies, but serves many requests, one at a time. So a quick call needs no new
+	// stream. Send the next request only when all receipts of the last one have their answers. A
+	// request without receipts gets no response. The first error ends the stream.
 	AwaitRepliesStream(grpc.BidiStreamingServer[AwaitRepliesRequest, AwaitRepliesResponse]) error
 	mustEmbedUnimplementedSubscriptionsServer()
 }

@@ -14,7 +14,7 @@ const DEPENDS_ON_LEVEL: ReadonlySet<MethodName> = new Set<MethodName>([
   'ResolveGroup',
   'SetState',
 ]);
-/** Sends and GetCapabilities must not wait for an election. `catchUpIfPossible` halves this. */
+/** Sends and GetCapabilities must not wait for an election. They wait at most half of this. */
 const QUICK_MILLISECONDS = 400;
 
 /** True if the call depends on an upgrade that may have been finished through another node. */

@@ -53,7 +53,8 @@ export class ConnectionTable {
 
   /**
    * Takes a new connection. A full port closes the one that has been idle longest. If none is idle,
-   * and the extra ones are taken, the port closes the new one and returns false.
+   * it closes the new one and returns false. Busy connections that fill the port raise its limit
+   * by `extraMax`.
    */
   take(socket: Socket): boolean {
     if (this.#calls.has(socket)) return true;
@@ -63,8 +64,8 @@ export class ConnectionTable {
     const high = descriptorOf(tcpSocketOf(socket)) > this.#limits.descriptorMax;
     if (high) this.#capacity = Math.min(this.#capacity, Math.max(size, CONNECTIONS_MIN));
     else if (this.#high.size === 0) this.#capacity = this.#limits.connectionsMax;
-    const isAllBusy = size - this.#idle.size >= this.#capacity;
-    if (size >= this.#capacity + (isAllBusy ? this.#extraMax : 0)) {
+    const mayTakeExtra = size - this.#idle.size >= this.#capacity;
+    if (size >= this.#capacity + (mayTakeExtra ? this.#extraMax : 0)) {
       const [longest] = this.#idle;
       if (longest === undefined) {
         socket.destroy();

@@ -92,13 +92,9 @@ test('a port whose connections are all busy takes only its extra ones', () => {
 
 test('an extra connection does not close another one that has not sent its request yet', () => {
   const table = new ConnectionTable({ connectionsMax: 1, descriptorMax: 100 }, 2);
-  const sockets = [20, 21, 22].map((descriptor) => {
-    const one = socket(descriptor);
-    table.take(one);
-    if (descriptor === 20) table.began(one);
-    return one;
-  });
-  for (const one of sockets) table.began(one);
-  table.ended(sockets[2] as (typeof sockets)[0]);
-  expect(table.isOverfull).toBe(true);
+  const [busy, first, second] = [socket(20), socket(21), socket(22)];
+  table.take(busy);
+  table.began(busy);
+  expect([table.take(first), table.take(second)]).toEqual([true, true]);
+  expect(first.destroyed).toBe(false);
 });

@@ -382,9 +382,9 @@ export interface SubscriptionsService extends ServiceDefinition {
    */
   readonly AwaitReplies: MethodDefinition<AwaitRepliesRequest, AwaitRepliesResponse>;
   /**
-   * Does the same as AwaitReplies for one request after the other, so that a quick call needs no
-   * new stream. Send a request only when each receipt of the one before has its answer. The first
-   * error ends the stream.
+   * Like AwaitReplies, but serves many requests, one at a time. So a quick call needs no new
+   * stream. Send the next request only when all receipts of the last one have their answers. A
+   * request without receipts gets no response. The first error ends the stream.
    */
   readonly AwaitRepliesStream: MethodDefinition<AwaitRepliesRequest, AwaitRepliesResponse>;
 }

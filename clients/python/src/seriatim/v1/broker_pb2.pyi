@@ -107,6 +107,7 @@ class _RequestTypeEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._En
     REQUEST_TYPE_AWAIT_REPLIES: _RequestType.ValueType  # 69
     """It needs feature level 9."""
     REQUEST_TYPE_AWAIT_REPLIES_STREAM: _RequestType.ValueType  # 70
+    """It needs feature level 9."""
 
 class RequestType(_RequestType, metaclass=_RequestTypeEnumTypeWrapper):
     """The calls that a server may support. GetCapabilities answers with these numbers, so that a client
@@ -194,6 +195,7 @@ REQUEST_TYPE_CALL: RequestType.ValueType  # 68
 REQUEST_TYPE_AWAIT_REPLIES: RequestType.ValueType  # 69
 """It needs feature level 9."""
 REQUEST_TYPE_AWAIT_REPLIES_STREAM: RequestType.ValueType  # 70
+"""It needs feature level 9."""
 global___RequestType = RequestType
 
 class _MessageStatus:

@@ -368,9 +368,9 @@ class SubscriptionsServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def AwaitRepliesStream(self, request_iterator, context):
-        """Does the same as AwaitReplies for one request after the other, so that a quick call needs no
-        new stream. Send a request only when each receipt of the one before has its answer. The first
-        error ends the stream.
+        """Like AwaitReplies, but serves many requests, one at a time. So a quick call needs no new
+        stream. Send the next request only when all receipts of the last one have their answers. A
+        request without receipts gets no response. The first error ends the stream.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

@@ -242,9 +242,9 @@ class SubscriptionsStub:
         seriatim.v1.subscription_pb2.AwaitRepliesRequest,
         seriatim.v1.subscription_pb2.AwaitRepliesResponse,
     ]
-    """Does the same as AwaitReplies for one request after the other, so that a quick call needs no
-    new stream. Send a request only when each receipt of the one before has its answer. The first
-    error ends the stream.
+    """Like AwaitReplies, but serves many requests, one at a time. So a quick call needs no new
+    stream. Send the next request only when all receipts of the last one have their answers. A
+    request without receipts gets no response. The first error ends the stream.
     """
 
 class SubscriptionsAsyncStub:
@@ -471,9 +471,9 @@ class SubscriptionsAsyncStub:
         seriatim.v1.subscription_pb2.AwaitRepliesRequest,
         seriatim.v1.subscription_pb2.AwaitRepliesResponse,
     ]
-    """Does the same as AwaitReplies for one request after the other, so that a quick call needs no
-    new stream. Send a request only when each receipt of the one before has its answer. The first
-    error ends the stream.
+    """Like AwaitReplies, but serves many requests, one at a time. So a quick call needs no new
+    stream. Send the next request only when all receipts of the last one have their answers. A
+    request without receipts gets no response. The first error ends the stream.
     """
 
 class SubscriptionsServicer(metaclass=abc.ABCMeta):
@@ -744,9 +744,9 @@ class SubscriptionsServicer(metaclass=abc.ABCMeta):
         request_iterator: _MaybeAsyncIterator[seriatim.v1.subscription_pb2.AwaitRepliesRequest],
         context: _ServicerContext,
     ) -> typing.Union[collections.abc.Iterator[seriatim.v1.subscription_pb2.AwaitRepliesResponse], collections.abc.AsyncIterator[seriatim.v1.subscription_pb2.AwaitRepliesResponse]]:
-        """Does the same as AwaitReplies for one request after the other, so that a quick call needs no
-        new stream. Send a request only when each receipt of the one before has its answer. The first
-        error ends the stream.
+        """Like AwaitReplies, but serves many requests, one at a time. So a quick call needs no new
+        stream. Send the next request only when all receipts of the last one have their answers. A
+        request without receipts gets no response. The first error ends the stream.
         """
 
 def add_SubscriptionsServicer_to_server(servicer: SubscriptionsServicer, server: typing.Union[grpc.Server, grpc.aio.Server]) -> None: ...

@@ -77,7 +77,7 @@ export class ReplyExpirer {
     while (state.replies.rows.first < end) await this.#remove(end, ALL);
   }
 
-  /** Removes the oldest rows of one kind, until the excess has left. */
+  /** Removes the oldest rows of one kind, until it has freed the excess. */
   async #makeRoom(): Promise<void> {
     const { rows } = this.#options.state.replies;
     // Later rows stay: their ids can be newer than the choice of what to spare.
@@ -85,9 +85,9 @@ export class ReplyExpirer {
     let wanted = this.#excess();
     const spares = await this.#mostSparing(end, wanted);
     while (rows.first < end && isAny(wanted)) {
-      const left = await this.#remove(end, spares, wanted);
-      // A sparing sweep can free only what was counted, so it ignores replies that arrive later.
-      wanted = spares === NONE ? this.#excess() : left;
+      const rest = await this.#remove(end, spares, wanted);
+      // A sparing sweep frees at most what was counted. A deletion can make that less.
+      wanted = spares === NONE ? this.#excess() : smaller(rest, this.#excess());
     }
   }
 
@@ -116,7 +116,7 @@ export class ReplyExpirer {
     return !isAny(slice.left);
   }
 
-  /** Removes some of the rows below `wantedEnd`, at most `wanted`. Gives what is left of it. */
+  /** Commits one slice of the rows below `wantedEnd`. Returns what is still to be freed. */
   async #remove(wantedEnd: number, spares: Spares, wanted = EVERYTHING): Promise<Amount> {
     const { state, term } = this.#options;
     const { end, renewed, left } = this.#slice(state.replies.rows.first, wantedEnd, spares, wanted);
@@ -174,3 +174,8 @@ export class ReplyExpirer {
     return state.replies.stamps.findLast(({ time }) => time < since)?.end ?? 0;
   }
 }
+
+const smaller = (one: Amount, other: Amount): Amount => ({
+  rows: Math.min(one.rows, other.rows),
+  bytes: Math.min(one.bytes, other.bytes),
+});

@@ -38,7 +38,9 @@ it('a caller waits on while the handler fails, and hears the reason at its deadl
   await review(setup);
   expect(hasty).toMatchObject({
     text: 'DEADLINE',
-    message: expect.stringMatching(/will still be handled.*After the delay.*Last reason: invalid step: too large$/),
+    message: expect.stringMatching(
+      /will still be handled.*After the delay.*Last reason: invalid step: too large$/,
+    ),
   });
   await pass(setup, 100);
   reply(one, 'at last');
