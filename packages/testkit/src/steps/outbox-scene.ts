@@ -76,8 +76,8 @@ export class OutboxScene {
     await admin.topics.create({ name: SOURCE, partitions: PARTITIONS, retentionMs: 500 });
     for (const name of [ROOMY, TIGHT])
       await admin.topics.create({ name, partitions: PARTITIONS, ...QUICK_EXPIRY });
-    await producer.send(TIGHT, { group: ANCHOR, value: '' });
-    // A paused group stays awake.
+    await producer.send(TIGHT, { group: ANCHOR, value: '', timers: { awake: { after: '1d', value: '' } } });
+    // A paused group stays awake. After a move, only its timer keeps its route.
     await admin.subscriptions.create({ topic: TIGHT, name: 'awake' });
     await admin.subscriptions.pause(TIGHT, 'awake', { group: ANCHOR });
     await admin.subscriptions.create({
