@@ -20,10 +20,17 @@ const MANY_NAMES = 16;
 const NAME_MILLISECONDS = 4;
 /** Pause after all replicas have refused. */
 const RETRY_MILLISECONDS = 50;
+/** Longest wait for the newest routes after a search in vain. A search needs no quorum. */
+const ROUTES_MILLISECONDS = 250;
 /** The time for a look-up whose caller has no deadline. */
 export const LOOK_UP_MILLISECONDS = 2_000;
 
 type Ports = CallPorts & Pick<NodeContext, 'alive' | 'fitness'> & { readonly state: MetaView };
+
+type PlacePorts = Ports & {
+  readonly state: { readonly routeEpochMax: number };
+  catchUp(deadline: number): Promise<unknown>;
+};
 
 interface ReplicaRequest extends ShardRequest {
   /** A follower refuses unless it has applied this index. */
@@ -184,15 +191,27 @@ class TopicSearch {
 
 /** Where a group is, awake or asleep; undefined: it does not exist. Rejects like FindSleeping. */
 export async function placeOfGroup(
-  ports: Ports,
+  ports: PlacePorts,
   topic: TopicId,
   group: string,
   deadline: number = ports.clock.now() + LOOK_UP_MILLISECONDS,
 ): Promise<GroupStay | undefined> {
-  const route = routeOf(ports.state, topic, group);
-  if (route !== undefined) return { partition: route.partition, routeEpoch: route.epoch };
-  const [found] = await findSleeping(ports, topic, [Buffer.from(group, 'utf8')], deadline);
-  return found && { partition: found.partition, routeEpoch: found.routeEpoch };
+  const { clock, state } = ports;
+  for (;;) {
+    const route = routeOf(state, topic, group);
+    if (route !== undefined) return { partition: route.partition, routeEpoch: route.epoch };
+    if (state.sleepProgress(topic) === undefined) return undefined;
+    const since = state.routeEpochMax;
+    const [found] = await findSleeping(ports, topic, [Buffer.from(group, 'utf8')], deadline);
+    if (found !== undefined) return { partition: found.partition, routeEpoch: found.routeEpoch };
+    // A move can take the group from a partition that answers late to one that has answered. The
+    // group then has a route, or has given up a newer one.
+    await ports.catchUp(Math.min(deadline, clock.now() + ROUTES_MILLISECONDS)).catch((error: unknown) => {
+      if (!(error instanceof RefusalError)) throw error;
+    });
+    const hasNewerSlept = (state.sleepProgress(topic)?.epoch ?? 0) > since;
+    if (!hasNewerSlept && routeOf(state, topic, group) === undefined) return undefined;
+  }
 }
 
 /** Calls {@link FIND_GROUPS} at any replica on another node. */

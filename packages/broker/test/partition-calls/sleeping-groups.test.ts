@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { ManualClock, REAL_TURNS } from '../../../testkit/test/support/manual-clock.ts';
 import type { TopicId } from '../../src/contracts/cluster.ts';
 import { servePartitionCalls } from '../../src/partition-calls/service.ts';
-import { findSleeping } from '../../src/partition-calls/sleeping-groups.ts';
+import { findSleeping, placeOfGroup } from '../../src/partition-calls/sleeping-groups.ts';
 import { CALL_KINDS } from '../../src/peer/call.ts';
 import { FakeNetwork } from '../meta/fakes.ts';
 
@@ -58,7 +58,7 @@ function cluster(nodes: readonly number[], featureLevel = 9) {
     for (await new Promise(setImmediate); !isOver; await new Promise(setImmediate)) clock.advance(50);
     return (await search).map(({ at, partition }) => `${groups[at]} in ${partition}`).sort();
   };
-  return { behind, clock, find, lookUps, network };
+  return { behind, clock, find, lookUps, network, ports: ports[0] };
 }
 
 describe('a search for sleeping groups', () => {
@@ -107,5 +107,53 @@ describe('a search for sleeping groups', () => {
     const { behind, find } = cluster([2, 3]);
     behind.add(2).add(3);
     await expect(find('new')).rejects.toMatchObject({ code: 'NOT_READY' });
+  });
+});
+
+describe('the place of a group that a search has missed', () => {
+  /** Until the node catches up with `change`, the group has no route, and is found nowhere. */
+  function placeAfter(change: (meta: { row: number; sleptEpoch: number }, names: { g: string }) => void) {
+    const { ports } = cluster([1, 2, 3]);
+    const meta = { row: -1, sleptEpoch: 7 };
+    const names = { g: 'other' };
+    const state = {
+      ...ports?.state,
+      get routeEpochMax() {
+        return meta.sleptEpoch;
+      },
+      sleepProgress: () => ({ epoch: meta.sleptEpoch, indexes: [0, 0, 5] }),
+      findRoute: () => meta.row,
+      routePartition: () => 1,
+      routeEpoch: () => 8,
+    };
+    const found = { routeEpoch: 8, at: 0 };
+    const replica = {
+      screenGroups: () => (names.g === 'g' ? [0] : []),
+      findGroups: async () => ({ applied: 5, groups: [found] }),
+    };
+    const catchUp = async () => change(meta, names);
+    const all = { ...ports, state, partitions: { get: () => replica }, catchUp };
+    return placeOfGroup(all as never, 1 as TopicId, 'g');
+  }
+
+  it('is that of the route which a move has given it', async () => {
+    const place = placeAfter((meta) => Object.assign(meta, { row: 0 }));
+    expect(await place).toEqual({ partition: 1, routeEpoch: 8 });
+  });
+
+  it('is found by a second search if the group sleeps again', async () => {
+    const place = placeAfter((meta, names) => {
+      meta.sleptEpoch = 8;
+      names.g = 'g';
+    });
+    expect(await place).toEqual({ partition: 2, routeEpoch: 8 });
+  });
+
+  it('is none if nothing has changed, or the meta shard does not answer', async () => {
+    expect(await placeAfter(() => {})).toBeUndefined();
+    const withoutMeta = placeAfter(() => {
+      throw new RefusalError('NOT_READY', 'no meta leader');
+    });
+    expect(await withoutMeta).toBeUndefined();
   });
 });
