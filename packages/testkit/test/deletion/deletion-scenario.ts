@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { type BackupSource, createBackup, verifyBackup } from '@seriatim/broker/internal';
 import { Cluster, type Consumer, type OrderedProducer, SeriatimError } from '@seriatim/client';
 import type { NodeId } from '@seriatim/multiraft';
+import { RefusalError } from '@seriatim/protocol';
 import { expect } from 'vitest';
 import { clientPorts } from '../../src/nodes/cut-transport.ts';
 import { NodeSimulation } from '../../src/nodes/node-simulation.ts';
@@ -180,7 +181,13 @@ class DeletionScenario {
 
   async #checkReads(): Promise<void> {
     const node = this.#random.pick([...this.#simulation.world.nodes.values()]);
-    const read = (fields: object) => rawFetch(node, { topic: TOPIC, untilEnd: true, ...fields });
+    const fetch = (fields: object) => rawFetch(node, { topic: TOPIC, untilEnd: true, ...fields });
+    // The simulated index can be slower than a look-up waits. Then the SDK asks again too.
+    const read = (fields: object) =>
+      fetch(fields).catch((error: unknown) => {
+        if (error instanceof RefusalError && error.code === 'NOT_READY') return fetch(fields);
+        throw error;
+      });
     const ofPartitions = (await Promise.all(PARTITIONS.map((partition) => read({ partition })))).flat();
     const ofGroups = (await Promise.all(GROUPS.map((group) => read({ group, followGroup: true })))).flat();
     for (const values of [ofPartitions, ofGroups].map((all) => all.map(({ value }) => value))) {

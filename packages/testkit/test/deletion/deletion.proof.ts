@@ -2,4 +2,8 @@ import { test } from 'vitest';
 import { seeds } from '../support/seeds.ts';
 import { checkDeletions } from './deletion-scenario.ts';
 
-test.each(seeds(10, 200))('seed %d: nobody gets the data of a deleted group', (seed) => checkDeletions(seed));
+// With the first seed, a search missed a group that moved. With the second, an index was slow.
+test.each([496_716_235, 496_716_278, ...seeds(10, 200)])(
+  'seed %d: nobody gets the data of a deleted group',
+  (seed) => checkDeletions(seed),
+);
