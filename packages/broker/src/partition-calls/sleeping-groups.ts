@@ -189,12 +189,16 @@ class TopicSearch {
   }
 }
 
-/** Where a group is, awake or asleep; undefined: it does not exist. Rejects like FindSleeping. */
+/**
+ * Where a group is, awake or asleep; undefined: it does not exist. Rejects like FindSleeping. With
+ * `mustBeSure`, it also rejects if the meta shard can't confirm that the group has not moved.
+ */
 export async function placeOfGroup(
   ports: PlacePorts,
   topic: TopicId,
   group: string,
   deadline: number = ports.clock.now() + LOOK_UP_MILLISECONDS,
+  { mustBeSure = false } = {},
 ): Promise<GroupStay | undefined> {
   const { clock, state } = ports;
   for (;;) {
@@ -206,8 +210,9 @@ export async function placeOfGroup(
     if (found !== undefined) return { partition: found.partition, routeEpoch: found.routeEpoch };
     // A move can take the group from a partition that answers late to one that has answered. The
     // group then has a route, or has given up a newer one.
-    await ports.catchUp(Math.min(deadline, clock.now() + ROUTES_MILLISECONDS)).catch((error: unknown) => {
-      if (!(error instanceof RefusalError)) throw error;
+    const until = mustBeSure ? deadline : Math.min(deadline, clock.now() + ROUTES_MILLISECONDS);
+    await ports.catchUp(until).catch((error: unknown) => {
+      if (mustBeSure || !(error instanceof RefusalError)) throw error;
     });
     const hasNewerSlept = (state.sleepProgress(topic)?.epoch ?? 0) > since;
     if (!hasNewerSlept && routeOf(state, topic, group) === undefined) return undefined;

@@ -112,7 +112,10 @@ describe('a search for sleeping groups', () => {
 
 describe('the place of a group that a search has missed', () => {
   /** Until the node catches up with `change`, the group has no route, and is found nowhere. */
-  function placeAfter(change: (meta: { row: number; sleptEpoch: number }, names: { g: string }) => void) {
+  function placeAfter(
+    change: (meta: { row: number; sleptEpoch: number }, names: { g: string }) => void,
+    mustBeSure = false,
+  ) {
     const { ports } = cluster([1, 2, 3]);
     const meta = { row: -1, sleptEpoch: 7 };
     const names = { g: 'other' };
@@ -133,7 +136,7 @@ describe('the place of a group that a search has missed', () => {
     };
     const catchUp = async () => change(meta, names);
     const all = { ...ports, state, partitions: { get: () => replica }, catchUp };
-    return placeOfGroup(all as never, 1 as TopicId, 'g');
+    return placeOfGroup(all as never, 1 as TopicId, 'g', undefined, { mustBeSure });
   }
 
   it('is that of the route which a move has given it', async () => {
@@ -155,5 +158,12 @@ describe('the place of a group that a search has missed', () => {
       throw new RefusalError('NOT_READY', 'no meta leader');
     });
     expect(await withoutMeta).toBeUndefined();
+  });
+
+  it('is refused without the meta shard if the caller must be sure', async () => {
+    const place = placeAfter(() => {
+      throw new RefusalError('NOT_READY', 'no meta leader');
+    }, true);
+    await expect(place).rejects.toMatchObject({ code: 'NOT_READY' });
   });
 });

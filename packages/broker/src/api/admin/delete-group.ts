@@ -93,7 +93,8 @@ class StayByStay {
       const message = `deleting a group needs feature level ${DELETE_GROUP_LEVEL}, and the cluster has ${state.featureLevel}; upgrade all nodes, then run: seriatim cluster upgrade --finish`;
       throw new RefusalError('UNSUPPORTED', message);
     }
-    return placeOfGroup(this.#context, requireTopic(state, topic).id, group, this.#deadline);
+    const { id } = requireTopic(state, topic);
+    return placeOfGroup(this.#context, id, group, this.#deadline, { mustBeSure: true });
   }
 
   async #delete(

@@ -79,7 +79,8 @@ async function placesOf(
   group: string,
   deadline: number,
 ): Promise<(ShardRequest & { readonly route: GroupRoute })[]> {
-  const place = await placeOfGroup(context, topic.id, group, deadline).catch(throwNotApplied);
+  const search = placeOfGroup(context, topic.id, group, deadline, { mustBeSure: true });
+  const place = await search.catch(throwNotApplied);
   if (place === undefined) return [];
   return [
     { shard: requirePartition(topic, place.partition).shard, route: { group, routeEpoch: place.routeEpoch } },
