@@ -198,7 +198,7 @@ export async function placeOfGroup(
   topic: TopicId,
   group: string,
   deadline: number = ports.clock.now() + LOOK_UP_MILLISECONDS,
-  { mustBeSure = false } = {},
+  { mustBeSure = false }: { readonly mustBeSure?: boolean } = {},
 ): Promise<GroupStay | undefined> {
   const { clock, state } = ports;
   for (;;) {
