@@ -2079,7 +2079,9 @@ type InitProducerResponse struct {
 	// id with WRITER_UNKNOWN accepts this one.
 	ProducerId uint64 `protobuf:"varint,1,opt,name=producer_id,json=producerId,proto3" json:"producer_id,omitempty"`
 	// Always 1.
-	Epoch         uint32 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Epoch uint32 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	// The cluster's feature level. 0: the node has a release before feature level 9.
+	FeatureLevel  uint32 `protobuf:"varint,3,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2124,6 +2126,13 @@ func (x *InitProducerResponse) GetProducerId() uint64 {
 func (x *InitProducerResponse) GetEpoch() uint32 {
 	if x != nil {
 		return x.Epoch
+	}
+	return 0
+}
+
+func (x *InitProducerResponse) GetFeatureLevel() uint32 {
+	if x != nil {
+		return x.FeatureLevel
 	}
 	return 0
 }
@@ -2261,7 +2270,9 @@ type OpenWriterResponse struct {
 	// False: nothing was opened, because `previous_epoch` was not the newest epoch. `epoch` is the
 	// newest one, and belongs to another process. To take over, open again with it as
 	// `previous_epoch`.
-	Opened        bool `protobuf:"varint,7,opt,name=opened,proto3" json:"opened,omitempty"`
+	Opened bool `protobuf:"varint,7,opt,name=opened,proto3" json:"opened,omitempty"`
+	// As in InitProducerResponse.
+	FeatureLevel  uint32 `protobuf:"varint,8,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2345,6 +2356,13 @@ func (x *OpenWriterResponse) GetOpened() bool {
 	return false
 }
 
+func (x *OpenWriterResponse) GetFeatureLevel() uint32 {
+	if x != nil {
+		return x.FeatureLevel
+	}
+	return 0
+}
+
 // Idempotent producers (`producer_id` not 0) send their messages as runs. A run is a series of
 // adjacent messages of one group. The producer follows these rules:
 //   - It counts its messages in each group, from 1.
@@ -2354,8 +2372,9 @@ func (x *OpenWriterResponse) GetOpened() bool {
 //
 // The broker then stores each run once, and answers a retry with the original receipt.
 //
-// A group that has ended takes the retry of a run with sequence 1 for a first attempt. To ask for
-// the receipt without that risk, repeat the run with 2^53 - 1 in `run_expected_sequences`.
+// A group that has ended takes the retry of a run with sequence 1 for a first attempt. So a retry
+// gives the run's age in `run_ages_ms`. To ask for a receipt without storing anything, repeat the
+// run with 2^53 - 1 in `run_expected_sequences`.
 type OrderedProduceRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Topic string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
@@ -2388,6 +2407,11 @@ type OrderedProduceRequest struct {
 	// `producer_id`: give `run_lengths` without `run_sequences` then. Below feature level 9, the
 	// request is refused with UNSUPPORTED.
 	RunIds []string `protobuf:"bytes,8,rep,name=run_ids,json=runIds,proto3" json:"run_ids,omitempty"`
+	// Left out, or one value per run. If an attempt of the run had an unknown outcome: milliseconds
+	// since its first attempt began, at least 1. Otherwise 0. A stored run gets its receipt at any
+	// age. If the group may have stored the run and ended since, the node stores nothing, and refuses
+	// the run with WRITER_UNKNOWN. Send it only if the producer's `feature_level` is at least 9.
+	RunAgesMs []uint64 `protobuf:"varint,9,rep,packed,name=run_ages_ms,json=runAgesMs,proto3" json:"run_ages_ms,omitempty"`
 	// 1 to `request_messages_max`, each with a message group; the order within a group is kept.
 	Messages      []*Message `protobuf:"bytes,15,rep,name=messages,proto3" json:"messages,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2476,6 +2500,13 @@ func (x *OrderedProduceRequest) GetTimers() []*TimerChange {
 func (x *OrderedProduceRequest) GetRunIds() []string {
 	if x != nil {
 		return x.RunIds
+	}
+	return nil
+}
+
+func (x *OrderedProduceRequest) GetRunAgesMs() []uint64 {
+	if x != nil {
+		return x.RunAgesMs
 	}
 	return nil
 }
@@ -3107,8 +3138,12 @@ type CallError struct {
 	// host:port of the node to ask instead, where known.
 	LeaderAddress string `protobuf:"bytes,4,opt,name=leader_address,json=leaderAddress,proto3" json:"leader_address,omitempty"`
 	// With LIMIT_EXCEEDED: `seriatim-limit` and `seriatim-retry-after-ms`.
-	Limit         string `protobuf:"bytes,5,opt,name=limit,proto3" json:"limit,omitempty"`
-	RetryAfterMs  uint64 `protobuf:"varint,6,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"`
+	Limit        string `protobuf:"bytes,5,opt,name=limit,proto3" json:"limit,omitempty"`
+	RetryAfterMs uint64 `protobuf:"varint,6,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"`
+	// `seriatim-retry`. Nodes of earlier releases leave it false.
+	Retryable bool `protobuf:"varint,7,opt,name=retryable,proto3" json:"retryable,omitempty"`
+	// `seriatim-run`, if the refusal has it: one value.
+	RefusedRuns   []uint32 `protobuf:"varint,8,rep,packed,name=refused_runs,json=refusedRuns,proto3" json:"refused_runs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3183,6 +3218,20 @@ func (x *CallError) GetRetryAfterMs() uint64 {
 		return x.RetryAfterMs
 	}
 	return 0
+}
+
+func (x *CallError) GetRetryable() bool {
+	if x != nil {
+		return x.Retryable
+	}
+	return false
+}
+
+func (x *CallError) GetRefusedRuns() []uint32 {
+	if x != nil {
+		return x.RefusedRuns
+	}
+	return nil
 }
 
 type PartitionResponse struct {
@@ -3283,8 +3332,10 @@ type PartitionError struct {
 	LeaderAddress string `protobuf:"bytes,6,opt,name=leader_address,json=leaderAddress,proto3" json:"leader_address,omitempty"`
 	// With SEQUENCE_CONFLICT: the group's last sequence. Else 0.
 	CurrentSequence uint64 `protobuf:"varint,7,opt,name=current_sequence,json=currentSequence,proto3" json:"current_sequence,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// As the trailer `seriatim-retry`. Nodes of earlier releases leave it false.
+	Retryable     bool `protobuf:"varint,8,opt,name=retryable,proto3" json:"retryable,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PartitionError) Reset() {
@@ -3364,6 +3415,13 @@ func (x *PartitionError) GetCurrentSequence() uint64 {
 		return x.CurrentSequence
 	}
 	return 0
+}
+
+func (x *PartitionError) GetRetryable() bool {
+	if x != nil {
+		return x.Retryable
+	}
+	return false
 }
 
 type ProduceRequest struct {
@@ -5019,11 +5077,12 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x1cDiscardDamagedGroupsResponse\x12\x16\n" +
 	"\x06groups\x18\x01 \x01(\x04R\x06groups\x12\x16\n" +
 	"\x06timers\x18\x02 \x01(\x04R\x06timers\"\x15\n" +
-	"\x13InitProducerRequest\"M\n" +
+	"\x13InitProducerRequest\"r\n" +
 	"\x14InitProducerResponse\x12\x1f\n" +
 	"\vproducer_id\x18\x01 \x01(\x04R\n" +
 	"producerId\x12\x14\n" +
-	"\x05epoch\x18\x02 \x01(\rR\x05epoch\"\xe0\x01\n" +
+	"\x05epoch\x18\x02 \x01(\rR\x05epoch\x12#\n" +
+	"\rfeature_level\x18\x03 \x01(\rR\ffeatureLevel\"\xe0\x01\n" +
 	"\x11OpenWriterRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12#\n" +
 	"\rproducer_name\x18\x02 \x01(\tR\fproducerName\x12\x14\n" +
@@ -5032,7 +5091,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"producerId\x12\x16\n" +
 	"\x06groups\x18\x05 \x03(\tR\x06groups\x12\x1a\n" +
 	"\binstance\x18\x06 \x01(\tR\binstance\x12%\n" +
-	"\x0eprevious_epoch\x18\a \x01(\rR\rpreviousEpoch\"\xb5\x02\n" +
+	"\x0eprevious_epoch\x18\a \x01(\rR\rpreviousEpoch\"\xda\x02\n" +
 	"\x12OpenWriterResponse\x12\x1f\n" +
 	"\vproducer_id\x18\x01 \x01(\x04R\n" +
 	"producerId\x12\x14\n" +
@@ -5043,7 +5102,8 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"partitions\x126\n" +
 	"\x17last_producer_sequences\x18\x05 \x03(\x04R\x15lastProducerSequences\x120\n" +
 	"\x14last_group_sequences\x18\x06 \x03(\x04R\x12lastGroupSequences\x12\x16\n" +
-	"\x06opened\x18\a \x01(\bR\x06opened\"\xee\x02\n" +
+	"\x06opened\x18\a \x01(\bR\x06opened\x12#\n" +
+	"\rfeature_level\x18\b \x01(\rR\ffeatureLevel\"\x8e\x03\n" +
 	"\x15OrderedProduceRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1f\n" +
 	"\vproducer_id\x18\x02 \x01(\x04R\n" +
@@ -5054,7 +5114,8 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\rrun_sequences\x18\x05 \x03(\x04R\frunSequences\x124\n" +
 	"\x16run_expected_sequences\x18\x06 \x03(\x04R\x14runExpectedSequences\x120\n" +
 	"\x06timers\x18\a \x03(\v2\x18.seriatim.v1.TimerChangeR\x06timers\x12\x17\n" +
-	"\arun_ids\x18\b \x03(\tR\x06runIds\x120\n" +
+	"\arun_ids\x18\b \x03(\tR\x06runIds\x12\x1e\n" +
+	"\vrun_ages_ms\x18\t \x03(\x04R\trunAgesMs\x120\n" +
 	"\bmessages\x18\x0f \x03(\v2\x14.seriatim.v1.MessageR\bmessages\"U\n" +
 	"\x11ListTimersRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +
@@ -5100,7 +5161,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x13OrderedProduceReply\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\x04R\x04call\x12?\n" +
 	"\bresponse\x18\x02 \x01(\v2#.seriatim.v1.OrderedProduceResponseR\bresponse\x12,\n" +
-	"\x05error\x18\x03 \x01(\v2\x16.seriatim.v1.CallErrorR\x05error\"\xbd\x01\n" +
+	"\x05error\x18\x03 \x01(\v2\x16.seriatim.v1.CallErrorR\x05error\"\xfe\x01\n" +
 	"\tCallError\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x1f\n" +
@@ -5108,14 +5169,16 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"notApplied\x12%\n" +
 	"\x0eleader_address\x18\x04 \x01(\tR\rleaderAddress\x12\x14\n" +
 	"\x05limit\x18\x05 \x01(\tR\x05limit\x12$\n" +
-	"\x0eretry_after_ms\x18\x06 \x01(\x04R\fretryAfterMs\"\xa9\x01\n" +
+	"\x0eretry_after_ms\x18\x06 \x01(\x04R\fretryAfterMs\x12\x1c\n" +
+	"\tretryable\x18\a \x01(\bR\tretryable\x12!\n" +
+	"\frefused_runs\x18\b \x03(\rR\vrefusedRuns\"\xa9\x01\n" +
 	"\x11PartitionResponse\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x1a\n" +
 	"\bmessages\x18\x02 \x01(\rR\bmessages\x12\x1f\n" +
 	"\vbase_offset\x18\x03 \x01(\x04R\n" +
 	"baseOffset\x12!\n" +
 	"\ftimestamp_ms\x18\x04 \x01(\x03R\vtimestampMs\x12\x16\n" +
-	"\x06leader\x18\x05 \x01(\rR\x06leader\"\xf8\x01\n" +
+	"\x06leader\x18\x05 \x01(\rR\x06leader\"\x96\x02\n" +
 	"\x0ePartitionError\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\tR\x04code\x12\x18\n" +
@@ -5124,7 +5187,8 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"notApplied\x12'\n" +
 	"\x0fmessage_indexes\x18\x05 \x03(\rR\x0emessageIndexes\x12%\n" +
 	"\x0eleader_address\x18\x06 \x01(\tR\rleaderAddress\x12)\n" +
-	"\x10current_sequence\x18\a \x01(\x04R\x0fcurrentSequence\"v\n" +
+	"\x10current_sequence\x18\a \x01(\x04R\x0fcurrentSequence\x12\x1c\n" +
+	"\tretryable\x18\b \x01(\bR\tretryable\"v\n" +
 	"\x0eProduceRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\rR\tpartition\x120\n" +

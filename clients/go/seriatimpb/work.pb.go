@@ -40,6 +40,11 @@ const (
 	// only for a task with `can_park`; otherwise send REJECTED. If the partition's leader has an
 	// earlier release, the group is postponed for 10 s instead.
 	TaskOutcome_TASK_OUTCOME_PARKED TaskOutcome = 5
+	// After a status. No handler has seen the message after `done_messages`. The node gives the group
+	// back, and counts no failure. Send it for a task that waits for a slot, or for its group's
+	// handler of an earlier stream: after 1 s, or after half of `task_timeout_ms` if that is shorter.
+	// Also send it for a lost task that has not started.
+	TaskOutcome_TASK_OUTCOME_NOT_STARTED TaskOutcome = 6
 )
 
 // Enum value maps for TaskOutcome.
@@ -51,6 +56,7 @@ var (
 		3: "TASK_OUTCOME_REJECTED",
 		4: "TASK_OUTCOME_POSTPONED",
 		5: "TASK_OUTCOME_PARKED",
+		6: "TASK_OUTCOME_NOT_STARTED",
 	}
 	TaskOutcome_value = map[string]int32{
 		"TASK_OUTCOME_UNSPECIFIED": 0,
@@ -59,6 +65,7 @@ var (
 		"TASK_OUTCOME_REJECTED":    3,
 		"TASK_OUTCOME_POSTPONED":   4,
 		"TASK_OUTCOME_PARKED":      5,
+		"TASK_OUTCOME_NOT_STARTED": 6,
 	}
 )
 
@@ -97,7 +104,21 @@ type WorkRequest struct {
 	Results []*TaskResult          `protobuf:"bytes,2,rep,name=results,proto3" json:"results,omitempty"`
 	// The worker wants to stop. The node sends no more tasks, but some might be on their way. When
 	// all tasks have results and these are durable, the node ends the stream with the status OK.
-	Stop          bool `protobuf:"varint,3,opt,name=stop,proto3" json:"stop,omitempty"`
+	Stop bool `protobuf:"varint,3,opt,name=stop,proto3" json:"stop,omitempty"`
+	// After a status. Send it when the number changes.
+	Slots *WorkSlots `protobuf:"bytes,4,opt,name=slots,proto3" json:"slots,omitempty"`
+	// After a status. The worker lets the node put a group's next messages into a task, beyond
+	// `messages_per_task`. Send it once. The node does so only for fast handlers, and never with
+	// `steps` or `task_timeout_ms`. The worker has these rules for such a task:
+	//   - Call the handler with up to `messages_per_task` messages at a time, in order.
+	//   - At the first call that is not done, answer with its outcome. `done_messages` counts from the
+	//     start of the task.
+	//   - Start no further call after 100 ms since the first one, or after a stop or a loss. Answer
+	//     with NOT_STARTED and `done_messages` then.
+	//   - Put the task into `progress` when you answer a heartbeat.
+	TakesAhead bool `protobuf:"varint,5,opt,name=takes_ahead,json=takesAhead,proto3" json:"takes_ahead,omitempty"`
+	// After a status. The node applies it before `results`.
+	Progress      []*TaskProgress `protobuf:"bytes,6,rep,name=progress,proto3" json:"progress,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -153,6 +174,128 @@ func (x *WorkRequest) GetStop() bool {
 	return false
 }
 
+func (x *WorkRequest) GetSlots() *WorkSlots {
+	if x != nil {
+		return x.Slots
+	}
+	return nil
+}
+
+func (x *WorkRequest) GetTakesAhead() bool {
+	if x != nil {
+		return x.TakesAhead
+	}
+	return false
+}
+
+func (x *WorkRequest) GetProgress() []*TaskProgress {
+	if x != nil {
+		return x.Progress
+	}
+	return nil
+}
+
+type WorkSlots struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The stream may have this many tasks without a result, up to `concurrency`. It is lower while
+	// handlers of an earlier stream still run.
+	Slots         uint32 `protobuf:"varint,1,opt,name=slots,proto3" json:"slots,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WorkSlots) Reset() {
+	*x = WorkSlots{}
+	mi := &file_seriatim_v1_work_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WorkSlots) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WorkSlots) ProtoMessage() {}
+
+func (x *WorkSlots) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_work_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WorkSlots.ProtoReflect.Descriptor instead.
+func (*WorkSlots) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_work_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *WorkSlots) GetSlots() uint32 {
+	if x != nil {
+		return x.Slots
+	}
+	return 0
+}
+
+// The first messages of a task are done, and the handler works on the next one.
+type TaskProgress struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The id of a task that has no result yet.
+	Task uint64 `protobuf:"varint,1,opt,name=task,proto3" json:"task,omitempty"`
+	// It counts from the start of the task, and is below the number of its messages.
+	DoneMessages  uint32 `protobuf:"varint,2,opt,name=done_messages,json=doneMessages,proto3" json:"done_messages,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TaskProgress) Reset() {
+	*x = TaskProgress{}
+	mi := &file_seriatim_v1_work_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TaskProgress) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TaskProgress) ProtoMessage() {}
+
+func (x *TaskProgress) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_work_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TaskProgress.ProtoReflect.Descriptor instead.
+func (*TaskProgress) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_work_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *TaskProgress) GetTask() uint64 {
+	if x != nil {
+		return x.Task
+	}
+	return 0
+}
+
+func (x *TaskProgress) GetDoneMessages() uint32 {
+	if x != nil {
+		return x.DoneMessages
+	}
+	return 0
+}
+
 type WorkOpen struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	Topic        string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
@@ -175,7 +318,7 @@ type WorkOpen struct {
 
 func (x *WorkOpen) Reset() {
 	*x = WorkOpen{}
-	mi := &file_seriatim_v1_work_proto_msgTypes[1]
+	mi := &file_seriatim_v1_work_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -187,7 +330,7 @@ func (x *WorkOpen) String() string {
 func (*WorkOpen) ProtoMessage() {}
 
 func (x *WorkOpen) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_work_proto_msgTypes[1]
+	mi := &file_seriatim_v1_work_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -200,7 +343,7 @@ func (x *WorkOpen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkOpen.ProtoReflect.Descriptor instead.
 func (*WorkOpen) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_work_proto_rawDescGZIP(), []int{1}
+	return file_seriatim_v1_work_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *WorkOpen) GetTopic() string {
@@ -252,9 +395,9 @@ func (x *WorkOpen) GetAnswersHeartbeats() bool {
 	return false
 }
 
-// A response to the worker. An empty response is a *heartbeat*. The node sends one when it has
-// accepted the stream, and then every second. If no response comes for 5 seconds, the node or the
-// network has failed: cancel the stream, and open a new one.
+// A response to the worker. A response that is empty, or has only `status`, is a *heartbeat*. The
+// node sends one when it has accepted the stream, and then every second. If no response comes for 5
+// seconds, the node or the network has failed: cancel the stream, and open a new one.
 type WorkResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Tasks of different groups, which the worker can handle at the same time.
@@ -264,14 +407,16 @@ type WorkResponse struct {
 	LostTasks []uint64 `protobuf:"varint,2,rep,packed,name=lost_tasks,json=lostTasks,proto3" json:"lost_tasks,omitempty"`
 	// Above 0: the next response is large, and heartbeats can't overtake it on a slow link. Wait this
 	// many milliseconds for it, in addition to the 5 seconds. The other fields are empty then.
-	ExtraWaitMs   uint32 `protobuf:"varint,3,opt,name=extra_wait_ms,json=extraWaitMs,proto3" json:"extra_wait_ms,omitempty"`
+	ExtraWaitMs uint32 `protobuf:"varint,3,opt,name=extra_wait_ms,json=extraWaitMs,proto3" json:"extra_wait_ms,omitempty"`
+	// Only in heartbeats, and only with the header `seriatim-worker-slots`.
+	Status        *WorkStatus `protobuf:"bytes,4,opt,name=status,proto3" json:"status,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *WorkResponse) Reset() {
 	*x = WorkResponse{}
-	mi := &file_seriatim_v1_work_proto_msgTypes[2]
+	mi := &file_seriatim_v1_work_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -283,7 +428,7 @@ func (x *WorkResponse) String() string {
 func (*WorkResponse) ProtoMessage() {}
 
 func (x *WorkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_work_proto_msgTypes[2]
+	mi := &file_seriatim_v1_work_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -296,7 +441,7 @@ func (x *WorkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkResponse.ProtoReflect.Descriptor instead.
 func (*WorkResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_work_proto_rawDescGZIP(), []int{2}
+	return file_seriatim_v1_work_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *WorkResponse) GetTasks() []*Task {
@@ -318,6 +463,58 @@ func (x *WorkResponse) GetExtraWaitMs() uint32 {
 		return x.ExtraWaitMs
 	}
 	return 0
+}
+
+func (x *WorkResponse) GetStatus() *WorkStatus {
+	if x != nil {
+		return x.Status
+	}
+	return nil
+}
+
+type WorkStatus struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The partitions from which no task can come at the moment, ascending.
+	MissingPartitions []uint32 `protobuf:"varint,1,rep,packed,name=missing_partitions,json=missingPartitions,proto3" json:"missing_partitions,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
+}
+
+func (x *WorkStatus) Reset() {
+	*x = WorkStatus{}
+	mi := &file_seriatim_v1_work_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WorkStatus) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WorkStatus) ProtoMessage() {}
+
+func (x *WorkStatus) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_work_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WorkStatus.ProtoReflect.Descriptor instead.
+func (*WorkStatus) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_work_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *WorkStatus) GetMissingPartitions() []uint32 {
+	if x != nil {
+		return x.MissingPartitions
+	}
+	return nil
 }
 
 // The next messages of one group. The group's next task comes only after the result of this one.
@@ -352,7 +549,7 @@ type Task struct {
 
 func (x *Task) Reset() {
 	*x = Task{}
-	mi := &file_seriatim_v1_work_proto_msgTypes[3]
+	mi := &file_seriatim_v1_work_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -364,7 +561,7 @@ func (x *Task) String() string {
 func (*Task) ProtoMessage() {}
 
 func (x *Task) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_work_proto_msgTypes[3]
+	mi := &file_seriatim_v1_work_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -377,7 +574,7 @@ func (x *Task) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Task.ProtoReflect.Descriptor instead.
 func (*Task) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_work_proto_rawDescGZIP(), []int{3}
+	return file_seriatim_v1_work_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Task) GetId() uint64 {
@@ -478,7 +675,7 @@ type FencingToken struct {
 
 func (x *FencingToken) Reset() {
 	*x = FencingToken{}
-	mi := &file_seriatim_v1_work_proto_msgTypes[4]
+	mi := &file_seriatim_v1_work_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -490,7 +687,7 @@ func (x *FencingToken) String() string {
 func (*FencingToken) ProtoMessage() {}
 
 func (x *FencingToken) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_work_proto_msgTypes[4]
+	mi := &file_seriatim_v1_work_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -503,7 +700,7 @@ func (x *FencingToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FencingToken.ProtoReflect.Descriptor instead.
 func (*FencingToken) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_work_proto_rawDescGZIP(), []int{4}
+	return file_seriatim_v1_work_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *FencingToken) GetGeneration() uint64 {
@@ -558,7 +755,7 @@ type TaskResult struct {
 
 func (x *TaskResult) Reset() {
 	*x = TaskResult{}
-	mi := &file_seriatim_v1_work_proto_msgTypes[5]
+	mi := &file_seriatim_v1_work_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -570,7 +767,7 @@ func (x *TaskResult) String() string {
 func (*TaskResult) ProtoMessage() {}
 
 func (x *TaskResult) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_work_proto_msgTypes[5]
+	mi := &file_seriatim_v1_work_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -583,7 +780,7 @@ func (x *TaskResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskResult.ProtoReflect.Descriptor instead.
 func (*TaskResult) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_work_proto_rawDescGZIP(), []int{5}
+	return file_seriatim_v1_work_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *TaskResult) GetTask() uint64 {
@@ -632,11 +829,20 @@ var File_seriatim_v1_work_proto protoreflect.FileDescriptor
 
 const file_seriatim_v1_work_proto_rawDesc = "" +
 	"\n" +
-	"\x16seriatim/v1/work.proto\x12\vseriatim.v1\x1a\x19seriatim/v1/message.proto\"\x7f\n" +
+	"\x16seriatim/v1/work.proto\x12\vseriatim.v1\x1a\x19seriatim/v1/message.proto\"\x85\x02\n" +
 	"\vWorkRequest\x12)\n" +
 	"\x04open\x18\x01 \x01(\v2\x15.seriatim.v1.WorkOpenR\x04open\x121\n" +
 	"\aresults\x18\x02 \x03(\v2\x17.seriatim.v1.TaskResultR\aresults\x12\x12\n" +
-	"\x04stop\x18\x03 \x01(\bR\x04stop\"\x81\x02\n" +
+	"\x04stop\x18\x03 \x01(\bR\x04stop\x12,\n" +
+	"\x05slots\x18\x04 \x01(\v2\x16.seriatim.v1.WorkSlotsR\x05slots\x12\x1f\n" +
+	"\vtakes_ahead\x18\x05 \x01(\bR\n" +
+	"takesAhead\x125\n" +
+	"\bprogress\x18\x06 \x03(\v2\x19.seriatim.v1.TaskProgressR\bprogress\"!\n" +
+	"\tWorkSlots\x12\x14\n" +
+	"\x05slots\x18\x01 \x01(\rR\x05slots\"G\n" +
+	"\fTaskProgress\x12\x12\n" +
+	"\x04task\x18\x01 \x01(\x04R\x04task\x12#\n" +
+	"\rdone_messages\x18\x02 \x01(\rR\fdoneMessages\"\x81\x02\n" +
 	"\bWorkOpen\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\"\n" +
 	"\fsubscription\x18\x02 \x01(\tR\fsubscription\x12\x16\n" +
@@ -644,12 +850,16 @@ const file_seriatim_v1_work_proto_rawDesc = "" +
 	"\vconcurrency\x18\x04 \x01(\rR\vconcurrency\x12*\n" +
 	"\x11messages_per_task\x18\x05 \x01(\rR\x0fmessagesPerTask\x12&\n" +
 	"\x0ftask_timeout_ms\x18\x06 \x01(\rR\rtaskTimeoutMs\x12-\n" +
-	"\x12answers_heartbeats\x18\a \x01(\bR\x11answersHeartbeats\"z\n" +
+	"\x12answers_heartbeats\x18\a \x01(\bR\x11answersHeartbeats\"\xab\x01\n" +
 	"\fWorkResponse\x12'\n" +
 	"\x05tasks\x18\x01 \x03(\v2\x11.seriatim.v1.TaskR\x05tasks\x12\x1d\n" +
 	"\n" +
 	"lost_tasks\x18\x02 \x03(\x04R\tlostTasks\x12\"\n" +
-	"\rextra_wait_ms\x18\x03 \x01(\rR\vextraWaitMs\"\xf2\x02\n" +
+	"\rextra_wait_ms\x18\x03 \x01(\rR\vextraWaitMs\x12/\n" +
+	"\x06status\x18\x04 \x01(\v2\x17.seriatim.v1.WorkStatusR\x06status\";\n" +
+	"\n" +
+	"WorkStatus\x12-\n" +
+	"\x12missing_partitions\x18\x01 \x03(\rR\x11missingPartitions\"\xf2\x02\n" +
 	"\x04Task\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x120\n" +
@@ -680,14 +890,15 @@ const file_seriatim_v1_work_proto_rawDesc = "" +
 	"\rdone_messages\x18\x04 \x01(\rR\fdoneMessages\x12\x1f\n" +
 	"\vpostpone_ms\x18\x05 \x01(\rR\n" +
 	"postponeMs\x12.\n" +
-	"\aeffects\x18\x06 \x01(\v2\x14.seriatim.v1.EffectsR\aeffects*\xab\x01\n" +
+	"\aeffects\x18\x06 \x01(\v2\x14.seriatim.v1.EffectsR\aeffects*\xc9\x01\n" +
 	"\vTaskOutcome\x12\x1c\n" +
 	"\x18TASK_OUTCOME_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11TASK_OUTCOME_DONE\x10\x01\x12\x17\n" +
 	"\x13TASK_OUTCOME_FAILED\x10\x02\x12\x19\n" +
 	"\x15TASK_OUTCOME_REJECTED\x10\x03\x12\x1a\n" +
 	"\x16TASK_OUTCOME_POSTPONED\x10\x04\x12\x17\n" +
-	"\x13TASK_OUTCOME_PARKED\x10\x052J\n" +
+	"\x13TASK_OUTCOME_PARKED\x10\x05\x12\x1c\n" +
+	"\x18TASK_OUTCOME_NOT_STARTED\x10\x062J\n" +
 	"\aWorkers\x12?\n" +
 	"\x04Work\x12\x18.seriatim.v1.WorkRequest\x1a\x19.seriatim.v1.WorkResponse(\x010\x01B\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
 
@@ -704,33 +915,39 @@ func file_seriatim_v1_work_proto_rawDescGZIP() []byte {
 }
 
 var file_seriatim_v1_work_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_seriatim_v1_work_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_seriatim_v1_work_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_seriatim_v1_work_proto_goTypes = []any{
 	(TaskOutcome)(0),     // 0: seriatim.v1.TaskOutcome
 	(*WorkRequest)(nil),  // 1: seriatim.v1.WorkRequest
-	(*WorkOpen)(nil),     // 2: seriatim.v1.WorkOpen
-	(*WorkResponse)(nil), // 3: seriatim.v1.WorkResponse
-	(*Task)(nil),         // 4: seriatim.v1.Task
-	(*FencingToken)(nil), // 5: seriatim.v1.FencingToken
-	(*TaskResult)(nil),   // 6: seriatim.v1.TaskResult
-	(*Message)(nil),      // 7: seriatim.v1.Message
-	(*Effects)(nil),      // 8: seriatim.v1.Effects
+	(*WorkSlots)(nil),    // 2: seriatim.v1.WorkSlots
+	(*TaskProgress)(nil), // 3: seriatim.v1.TaskProgress
+	(*WorkOpen)(nil),     // 4: seriatim.v1.WorkOpen
+	(*WorkResponse)(nil), // 5: seriatim.v1.WorkResponse
+	(*WorkStatus)(nil),   // 6: seriatim.v1.WorkStatus
+	(*Task)(nil),         // 7: seriatim.v1.Task
+	(*FencingToken)(nil), // 8: seriatim.v1.FencingToken
+	(*TaskResult)(nil),   // 9: seriatim.v1.TaskResult
+	(*Message)(nil),      // 10: seriatim.v1.Message
+	(*Effects)(nil),      // 11: seriatim.v1.Effects
 }
 var file_seriatim_v1_work_proto_depIdxs = []int32{
-	2, // 0: seriatim.v1.WorkRequest.open:type_name -> seriatim.v1.WorkOpen
-	6, // 1: seriatim.v1.WorkRequest.results:type_name -> seriatim.v1.TaskResult
-	4, // 2: seriatim.v1.WorkResponse.tasks:type_name -> seriatim.v1.Task
-	7, // 3: seriatim.v1.Task.messages:type_name -> seriatim.v1.Message
-	5, // 4: seriatim.v1.Task.token:type_name -> seriatim.v1.FencingToken
-	0, // 5: seriatim.v1.TaskResult.outcome:type_name -> seriatim.v1.TaskOutcome
-	8, // 6: seriatim.v1.TaskResult.effects:type_name -> seriatim.v1.Effects
-	1, // 7: seriatim.v1.Workers.Work:input_type -> seriatim.v1.WorkRequest
-	3, // 8: seriatim.v1.Workers.Work:output_type -> seriatim.v1.WorkResponse
-	8, // [8:9] is the sub-list for method output_type
-	7, // [7:8] is the sub-list for method input_type
-	7, // [7:7] is the sub-list for extension type_name
-	7, // [7:7] is the sub-list for extension extendee
-	0, // [0:7] is the sub-list for field type_name
+	4,  // 0: seriatim.v1.WorkRequest.open:type_name -> seriatim.v1.WorkOpen
+	9,  // 1: seriatim.v1.WorkRequest.results:type_name -> seriatim.v1.TaskResult
+	2,  // 2: seriatim.v1.WorkRequest.slots:type_name -> seriatim.v1.WorkSlots
+	3,  // 3: seriatim.v1.WorkRequest.progress:type_name -> seriatim.v1.TaskProgress
+	7,  // 4: seriatim.v1.WorkResponse.tasks:type_name -> seriatim.v1.Task
+	6,  // 5: seriatim.v1.WorkResponse.status:type_name -> seriatim.v1.WorkStatus
+	10, // 6: seriatim.v1.Task.messages:type_name -> seriatim.v1.Message
+	8,  // 7: seriatim.v1.Task.token:type_name -> seriatim.v1.FencingToken
+	0,  // 8: seriatim.v1.TaskResult.outcome:type_name -> seriatim.v1.TaskOutcome
+	11, // 9: seriatim.v1.TaskResult.effects:type_name -> seriatim.v1.Effects
+	1,  // 10: seriatim.v1.Workers.Work:input_type -> seriatim.v1.WorkRequest
+	5,  // 11: seriatim.v1.Workers.Work:output_type -> seriatim.v1.WorkResponse
+	11, // [11:12] is the sub-list for method output_type
+	10, // [10:11] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_seriatim_v1_work_proto_init() }
@@ -745,7 +962,7 @@ func file_seriatim_v1_work_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_seriatim_v1_work_proto_rawDesc), len(file_seriatim_v1_work_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   6,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

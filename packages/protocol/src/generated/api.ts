@@ -16,7 +16,12 @@ export const BROKER_SERVICE_NAME = 'seriatim.v1.Broker';
  * - `seriatim-code`: the stable name of the error, which clients switch on;
  * - `seriatim-outcome`: `not-applied` (certainly nothing changed) or `unknown` (something may have
  *   changed);
- * - `seriatim-leader`: host:port of the node to ask instead, where known.
+ * - `seriatim-leader`: host:port of the node to ask instead, where known;
+ * - `seriatim-retry`: `yes` if the same request may succeed after a pause, otherwise `no`;
+ * - `seriatim-run`: if one run has made the node refuse a whole produce request, its index from 0.
+ *   The other runs can be sent again at once.
+ *
+ * Nodes of earlier releases send neither of the last two. errors.proto lists the codes.
  *
  * Every call may end with INVALID_ARGUMENT (INVALID_REQUEST: unknown field, field given twice,
  * wrong wire type, bytes that stop in the middle, text that is not UTF-8, a number out of range),
@@ -637,6 +642,11 @@ export interface WorkersService extends ServiceDefinition {
    * each such task comes again, alone and with a higher attempt. So the poison policy applies in
    * the end to a message that kills its workers. A node that stops in order sends no more tasks,
    * waits for the results, and counts no failure.
+   *
+   * A worker can send the header `seriatim-worker-slots` with the number of tasks that it can start
+   * now, from 0 to `concurrency`. The node then puts `status` into each heartbeat, and the first
+   * heartbeat comes before any task. A worker may use the parts that say "after a status" only when
+   * it has got a status on this stream. A node of an earlier release sends none, and refuses them.
    */
   readonly Work: MethodDefinition<Buffer, Buffer>;
 }
@@ -1031,6 +1041,13 @@ export const TASK_OUTCOME_POSTPONED = 4;
  * earlier release, the group is postponed for 10 s instead.
  */
 export const TASK_OUTCOME_PARKED = 5;
+/**
+ * After a status. No handler has seen the message after `done_messages`. The node gives the group
+ * back, and counts no failure. Send it for a task that waits for a slot, or for its group's handler
+ * of an earlier stream: after 1 s, or after half of `task_timeout_ms` if that is shorter. Also send
+ * it for a lost task that has not started.
+ */
+export const TASK_OUTCOME_NOT_STARTED = 6;
 
 export type GetCapabilitiesRequest = Record<never, never>;
 
@@ -1299,6 +1316,8 @@ export interface InitProducerResponse {
   readonly producerId: number;
   /** Always 1. */
   readonly epoch: number;
+  /** The cluster's feature level. 0: the node has a release before feature level 9. */
+  readonly featureLevel?: number;
 }
 
 /**
@@ -1368,6 +1387,8 @@ export interface OpenWriterResponse {
    * `previous_epoch`.
    */
   readonly opened: boolean;
+  /** As in InitProducerResponse. */
+  readonly featureLevel?: number;
 }
 
 /**
@@ -1380,8 +1401,9 @@ export interface OpenWriterResponse {
  *
  * The broker then stores each run once, and answers a retry with the original receipt.
  *
- * A group that has ended takes the retry of a run with sequence 1 for a first attempt. To ask for
- * the receipt without that risk, repeat the run with 2^53 - 1 in `run_expected_sequences`.
+ * A group that has ended takes the retry of a run with sequence 1 for a first attempt. So a retry
+ * gives the run's age in `run_ages_ms`. To ask for a receipt without storing anything, repeat the
+ * run with 2^53 - 1 in `run_expected_sequences`.
  */
 export interface OrderedProduceRequest {
   readonly topic: string;
@@ -1424,6 +1446,13 @@ export interface OrderedProduceRequest {
    * request is refused with UNSUPPORTED.
    */
   readonly runIds?: readonly string[];
+  /**
+   * Left out, or one value per run. If an attempt of the run had an unknown outcome: milliseconds
+   * since its first attempt began, at least 1. Otherwise 0. A stored run gets its receipt at any
+   * age. If the group may have stored the run and ended since, the node stores nothing, and refuses
+   * the run with WRITER_UNKNOWN. Send it only if the producer's `feature_level` is at least 9.
+   */
+  readonly runAgesMs?: readonly number[];
 }
 
 export interface ListTimersRequest {
@@ -1536,6 +1565,10 @@ export interface CallError {
   /** With LIMIT_EXCEEDED: `seriatim-limit` and `seriatim-retry-after-ms`. */
   readonly limit: string;
   readonly retryAfterMs: number;
+  /** `seriatim-retry`. Nodes of earlier releases leave it false. */
+  readonly retryable?: boolean;
+  /** `seriatim-run`, if the refusal has it: one value. */
+  readonly refusedRuns?: readonly number[];
 }
 
 export interface PartitionResponse {
@@ -1569,6 +1602,8 @@ export interface PartitionError {
   readonly leaderAddress: string;
   /** With SEQUENCE_CONFLICT: the group's last sequence. Else 0. */
   readonly currentSequence: number;
+  /** As the trailer `seriatim-retry`. Nodes of earlier releases leave it false. */
+  readonly retryable?: boolean;
 }
 
 export interface ProduceRequest {
@@ -3439,6 +3474,38 @@ export interface WorkRequest {
    * all tasks have results and these are durable, the node ends the stream with the status OK.
    */
   readonly stop: boolean;
+  /** After a status. Send it when the number changes. */
+  readonly slots?: WorkSlots | null;
+  /**
+   * After a status. The worker lets the node put a group's next messages into a task, beyond
+   * `messages_per_task`. Send it once. The node does so only for fast handlers, and never with
+   * `steps` or `task_timeout_ms`. The worker has these rules for such a task:
+   * - Call the handler with up to `messages_per_task` messages at a time, in order.
+   * - At the first call that is not done, answer with its outcome. `done_messages` counts from the
+   *   start of the task.
+   * - Start no further call after 100 ms since the first one, or after a stop or a loss. Answer
+   *   with NOT_STARTED and `done_messages` then.
+   * - Put the task into `progress` when you answer a heartbeat.
+   */
+  readonly takesAhead?: boolean;
+  /** After a status. The node applies it before `results`. */
+  readonly progress?: readonly TaskProgress[];
+}
+
+export interface WorkSlots {
+  /**
+   * The stream may have this many tasks without a result, up to `concurrency`. It is lower while
+   * handlers of an earlier stream still run.
+   */
+  readonly slots: number;
+}
+
+/** The first messages of a task are done, and the handler works on the next one. */
+export interface TaskProgress {
+  /** The id of a task that has no result yet. */
+  readonly task: number;
+  /** It counts from the start of the task, and is below the number of its messages. */
+  readonly doneMessages: number;
 }
 
 export interface WorkOpen {
@@ -3463,9 +3530,9 @@ export interface WorkOpen {
 }
 
 /**
- * A response to the worker. An empty response is a *heartbeat*. The node sends one when it has
- * accepted the stream, and then every second. If no response comes for 5 seconds, the node or the
- * network has failed: cancel the stream, and open a new one.
+ * A response to the worker. A response that is empty, or has only `status`, is a *heartbeat*. The
+ * node sends one when it has accepted the stream, and then every second. If no response comes for 5
+ * seconds, the node or the network has failed: cancel the stream, and open a new one.
  */
 export interface WorkResponse {
   /** Tasks of different groups, which the worker can handle at the same time. */
@@ -3480,6 +3547,13 @@ export interface WorkResponse {
    * many milliseconds for it, in addition to the 5 seconds. The other fields are empty then.
    */
   readonly extraWaitMs: number;
+  /** Only in heartbeats, and only with the header `seriatim-worker-slots`. */
+  readonly status?: WorkStatus | null;
+}
+
+export interface WorkStatus {
+  /** The partitions from which no task can come at the moment, ascending. */
+  readonly missingPartitions: readonly number[];
 }
 
 /**

@@ -28,8 +28,11 @@ import type {
   StoredState,
   StoredTimer,
   WorkRequest,
+  WorkSlots,
+  TaskProgress,
   WorkOpen,
   WorkResponse,
+  WorkStatus,
   Task,
   FencingToken,
   TaskResult,
@@ -48,6 +51,7 @@ export function writeOrderedProduceRequest(writer: WireWriter, from: Fields<Orde
   writer.packedField(6, from.runExpectedSequences ?? NONE);
   if (from.timers?.length) for (const one of from.timers) messageField(writer, 7, one, writeTimerChange);
   if (from.runIds?.length) for (const one of from.runIds) stringItem(writer, 8, one);
+  writer.packedField(9, from.runAgesMs ?? NONE);
 }
 
 /** Appends the fields of OrderedProduceResponse. */
@@ -140,6 +144,8 @@ function writeCallError(writer: WireWriter, from: Fields<CallError>): void {
   writer.stringField(4, from.leaderAddress ?? '');
   writer.stringField(5, from.limit ?? '');
   writer.varintField(6, from.retryAfterMs ?? 0);
+  writer.varintField(7, from.retryable ? 1 : 0);
+  writer.packedField(8, from.refusedRuns ?? NONE);
 }
 
 /** Reads CallError. Throws a RangeError where the bytes are none. */
@@ -150,6 +156,8 @@ function readCallError(reader: WireReader): CallError {
   let leaderAddress: string = '';
   let limit: string = '';
   let retryAfterMs: number = 0;
+  let retryable: boolean = false;
+  const refusedRuns: number[] = [];
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -159,10 +167,12 @@ function readCallError(reader: WireReader): CallError {
       case 34: leaderAddress = reader.string(); break;
       case 42: limit = reader.string(); break;
       case 48: retryAfterMs = reader.varint(); break;
+      case 56: retryable = reader.varint() !== 0; break;
+      case 66: case 64: reader.repeated(tag & 7, refusedRuns); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { code, message, notApplied, leaderAddress, limit, retryAfterMs };
+  return { code, message, notApplied, leaderAddress, limit, retryAfterMs, retryable, refusedRuns };
 }
 
 /** Appends the fields of PartitionResponse. */
@@ -204,6 +214,7 @@ function writePartitionError(writer: WireWriter, from: Fields<PartitionError>): 
   writer.packedField(5, from.messageIndexes ?? NONE);
   writer.stringField(6, from.leaderAddress ?? '');
   writer.varintField(7, from.currentSequence ?? 0);
+  writer.varintField(8, from.retryable ? 1 : 0);
 }
 
 /** Reads PartitionError. Throws a RangeError where the bytes are none. */
@@ -215,6 +226,7 @@ function readPartitionError(reader: WireReader): PartitionError {
   const messageIndexes: number[] = [];
   let leaderAddress: string = '';
   let currentSequence: number = 0;
+  let retryable: boolean = false;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -225,10 +237,11 @@ function readPartitionError(reader: WireReader): PartitionError {
       case 42: case 40: reader.repeated(tag & 7, messageIndexes); break;
       case 50: leaderAddress = reader.string(); break;
       case 56: currentSequence = reader.varint(); break;
+      case 64: retryable = reader.varint() !== 0; break;
       default: reader.skip(tag & 7);
     }
   }
-  return { partition, code, message, notApplied, messageIndexes, leaderAddress, currentSequence };
+  return { partition, code, message, notApplied, messageIndexes, leaderAddress, currentSequence, retryable };
 }
 
 /** Appends the fields of ProduceRequest, except its messages. */
@@ -836,6 +849,9 @@ export function writeWorkRequest(writer: WireWriter, from: Fields<WorkRequest>):
   if (from.open) messageField(writer, 1, from.open, writeWorkOpen);
   if (from.results?.length) for (const one of from.results) messageField(writer, 2, one, writeTaskResult);
   writer.varintField(3, from.stop ? 1 : 0);
+  if (from.slots) messageField(writer, 4, from.slots, writeWorkSlots);
+  writer.varintField(5, from.takesAhead ? 1 : 0);
+  if (from.progress?.length) for (const one of from.progress) messageField(writer, 6, one, writeTaskProgress);
 }
 
 /** Reads WorkRequest. Throws a RangeError where the bytes are none. */
@@ -843,16 +859,61 @@ export function readWorkRequest(reader: WireReader): WorkRequest {
   let open: WorkOpen | null = null;
   const results: TaskResult[] = [];
   let stop: boolean = false;
+  let slots: WorkSlots | null = null;
+  let takesAhead: boolean = false;
+  const progress: TaskProgress[] = [];
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
       case 10: open = readWorkOpen(innerReader(reader)); break;
       case 18: results.push(readTaskResult(innerReader(reader))); break;
       case 24: stop = reader.varint() !== 0; break;
+      case 34: slots = readWorkSlots(innerReader(reader)); break;
+      case 40: takesAhead = reader.varint() !== 0; break;
+      case 50: progress.push(readTaskProgress(innerReader(reader))); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { open, results, stop };
+  return { open, results, stop, slots, takesAhead, progress };
+}
+
+/** Appends the fields of WorkSlots. */
+function writeWorkSlots(writer: WireWriter, from: Fields<WorkSlots>): void {
+  writer.varintField(1, from.slots ?? 0);
+}
+
+/** Reads WorkSlots. Throws a RangeError where the bytes are none. */
+function readWorkSlots(reader: WireReader): WorkSlots {
+  let slots: number = 0;
+  while (!reader.done) {
+    const tag = reader.varint();
+    switch (tag) {
+      case 8: slots = reader.varint(); break;
+      default: reader.skip(tag & 7);
+    }
+  }
+  return { slots };
+}
+
+/** Appends the fields of TaskProgress. */
+function writeTaskProgress(writer: WireWriter, from: Fields<TaskProgress>): void {
+  writer.varintField(1, from.task ?? 0);
+  writer.varintField(2, from.doneMessages ?? 0);
+}
+
+/** Reads TaskProgress. Throws a RangeError where the bytes are none. */
+function readTaskProgress(reader: WireReader): TaskProgress {
+  let task: number = 0;
+  let doneMessages: number = 0;
+  while (!reader.done) {
+    const tag = reader.varint();
+    switch (tag) {
+      case 8: task = reader.varint(); break;
+      case 16: doneMessages = reader.varint(); break;
+      default: reader.skip(tag & 7);
+    }
+  }
+  return { task, doneMessages };
 }
 
 /** Appends the fields of WorkOpen. */
@@ -896,6 +957,7 @@ export function writeWorkResponse(writer: WireWriter, from: Fields<WorkResponse>
   if (from.tasks?.length) for (const one of from.tasks) messageField(writer, 1, one, writeTask);
   writer.packedField(2, from.lostTasks ?? NONE);
   writer.varintField(3, from.extraWaitMs ?? 0);
+  if (from.status) messageField(writer, 4, from.status, writeWorkStatus);
 }
 
 /** Reads WorkResponse. Throws a RangeError where the bytes are none. */
@@ -903,16 +965,18 @@ export function readWorkResponse(reader: WireReader): WorkResponse {
   const tasks: Task[] = [];
   const lostTasks: number[] = [];
   let extraWaitMs: number = 0;
+  let status: WorkStatus | null = null;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
       case 10: tasks.push(readTask(innerReader(reader))); break;
       case 18: case 16: reader.repeated(tag & 7, lostTasks); break;
       case 24: extraWaitMs = reader.varint(); break;
+      case 34: status = readWorkStatus(innerReader(reader)); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { tasks, lostTasks, extraWaitMs };
+  return { tasks, lostTasks, extraWaitMs, status };
 }
 
 /** The bytes of WorkResponse. */
@@ -920,6 +984,24 @@ export const encodeWorkResponse = (from: Fields<WorkResponse>): Buffer => encode
 
 /** Reads WorkResponse. Throws a RangeError where the bytes are none. */
 export const decodeWorkResponse = (bytes: Buffer): WorkResponse => readWorkResponse(new WireReader(bytes));
+
+/** Appends the fields of WorkStatus. */
+function writeWorkStatus(writer: WireWriter, from: Fields<WorkStatus>): void {
+  writer.packedField(1, from.missingPartitions ?? NONE);
+}
+
+/** Reads WorkStatus. Throws a RangeError where the bytes are none. */
+function readWorkStatus(reader: WireReader): WorkStatus {
+  const missingPartitions: number[] = [];
+  while (!reader.done) {
+    const tag = reader.varint();
+    switch (tag) {
+      case 10: case 8: reader.repeated(tag & 7, missingPartitions); break;
+      default: reader.skip(tag & 7);
+    }
+  }
+  return { missingPartitions };
+}
 
 /** Appends the fields of Task, except its messages. */
 export function writeTask(writer: WireWriter, from: Fields<Task>): void {

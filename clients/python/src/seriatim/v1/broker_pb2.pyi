@@ -958,19 +958,23 @@ class InitProducerResponse(google.protobuf.message.Message):
 
     PRODUCER_ID_FIELD_NUMBER: builtins.int
     EPOCH_FIELD_NUMBER: builtins.int
+    FEATURE_LEVEL_FIELD_NUMBER: builtins.int
     producer_id: builtins.int
     """From 1; higher than all that were given before, by any node. So a group that refused an older
     id with WRITER_UNKNOWN accepts this one.
     """
     epoch: builtins.int
     """Always 1."""
+    feature_level: builtins.int
+    """The cluster's feature level. 0: the node has a release before feature level 9."""
     def __init__(
         self,
         *,
         producer_id: builtins.int = ...,
         epoch: builtins.int = ...,
+        feature_level: builtins.int = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["epoch", b"epoch", "producer_id", b"producer_id"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["epoch", b"epoch", "feature_level", b"feature_level", "producer_id", b"producer_id"]) -> None: ...
 
 global___InitProducerResponse = InitProducerResponse
 
@@ -1052,6 +1056,7 @@ class OpenWriterResponse(google.protobuf.message.Message):
     LAST_PRODUCER_SEQUENCES_FIELD_NUMBER: builtins.int
     LAST_GROUP_SEQUENCES_FIELD_NUMBER: builtins.int
     OPENED_FIELD_NUMBER: builtins.int
+    FEATURE_LEVEL_FIELD_NUMBER: builtins.int
     producer_id: builtins.int
     epoch: builtins.int
     opened: builtins.bool
@@ -1059,6 +1064,8 @@ class OpenWriterResponse(google.protobuf.message.Message):
     newest one, and belongs to another process. To take over, open again with it as
     `previous_epoch`.
     """
+    feature_level: builtins.int
+    """As in InitProducerResponse."""
     @property
     def partition_errors(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___PartitionError]:
         """What partitions refused. `message_indexes` are indexes of groups; they are empty if only the
@@ -1087,8 +1094,9 @@ class OpenWriterResponse(google.protobuf.message.Message):
         last_producer_sequences: collections.abc.Iterable[builtins.int] | None = ...,
         last_group_sequences: collections.abc.Iterable[builtins.int] | None = ...,
         opened: builtins.bool = ...,
+        feature_level: builtins.int = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["epoch", b"epoch", "last_group_sequences", b"last_group_sequences", "last_producer_sequences", b"last_producer_sequences", "opened", b"opened", "partition_errors", b"partition_errors", "partitions", b"partitions", "producer_id", b"producer_id"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["epoch", b"epoch", "feature_level", b"feature_level", "last_group_sequences", b"last_group_sequences", "last_producer_sequences", b"last_producer_sequences", "opened", b"opened", "partition_errors", b"partition_errors", "partitions", b"partitions", "producer_id", b"producer_id"]) -> None: ...
 
 global___OpenWriterResponse = OpenWriterResponse
 
@@ -1103,8 +1111,9 @@ class OrderedProduceRequest(google.protobuf.message.Message):
 
     The broker then stores each run once, and answers a retry with the original receipt.
 
-    A group that has ended takes the retry of a run with sequence 1 for a first attempt. To ask for
-    the receipt without that risk, repeat the run with 2^53 - 1 in `run_expected_sequences`.
+    A group that has ended takes the retry of a run with sequence 1 for a first attempt. So a retry
+    gives the run's age in `run_ages_ms`. To ask for a receipt without storing anything, repeat the
+    run with 2^53 - 1 in `run_expected_sequences`.
     """
 
     DESCRIPTOR: google.protobuf.descriptor.Descriptor
@@ -1117,6 +1126,7 @@ class OrderedProduceRequest(google.protobuf.message.Message):
     RUN_EXPECTED_SEQUENCES_FIELD_NUMBER: builtins.int
     TIMERS_FIELD_NUMBER: builtins.int
     RUN_IDS_FIELD_NUMBER: builtins.int
+    RUN_AGES_MS_FIELD_NUMBER: builtins.int
     MESSAGES_FIELD_NUMBER: builtins.int
     topic: builtins.str
     producer_id: builtins.int
@@ -1164,6 +1174,14 @@ class OrderedProduceRequest(google.protobuf.message.Message):
         """
 
     @property
+    def run_ages_ms(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
+        """Left out, or one value per run. If an attempt of the run had an unknown outcome: milliseconds
+        since its first attempt began, at least 1. Otherwise 0. A stored run gets its receipt at any
+        age. If the group may have stored the run and ended since, the node stores nothing, and refuses
+        the run with WRITER_UNKNOWN. Send it only if the producer's `feature_level` is at least 9.
+        """
+
+    @property
     def messages(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[seriatim.v1.message_pb2.Message]:
         """1 to `request_messages_max`, each with a message group; the order within a group is kept."""
 
@@ -1178,9 +1196,10 @@ class OrderedProduceRequest(google.protobuf.message.Message):
         run_expected_sequences: collections.abc.Iterable[builtins.int] | None = ...,
         timers: collections.abc.Iterable[seriatim.v1.message_pb2.TimerChange] | None = ...,
         run_ids: collections.abc.Iterable[builtins.str] | None = ...,
+        run_ages_ms: collections.abc.Iterable[builtins.int] | None = ...,
         messages: collections.abc.Iterable[seriatim.v1.message_pb2.Message] | None = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["messages", b"messages", "producer_epoch", b"producer_epoch", "producer_id", b"producer_id", "run_expected_sequences", b"run_expected_sequences", "run_ids", b"run_ids", "run_lengths", b"run_lengths", "run_sequences", b"run_sequences", "timers", b"timers", "topic", b"topic"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["messages", b"messages", "producer_epoch", b"producer_epoch", "producer_id", b"producer_id", "run_ages_ms", b"run_ages_ms", "run_expected_sequences", b"run_expected_sequences", "run_ids", b"run_ids", "run_lengths", b"run_lengths", "run_sequences", b"run_sequences", "timers", b"timers", "topic", b"topic"]) -> None: ...
 
 global___OrderedProduceRequest = OrderedProduceRequest
 
@@ -1457,6 +1476,8 @@ class CallError(google.protobuf.message.Message):
     LEADER_ADDRESS_FIELD_NUMBER: builtins.int
     LIMIT_FIELD_NUMBER: builtins.int
     RETRY_AFTER_MS_FIELD_NUMBER: builtins.int
+    RETRYABLE_FIELD_NUMBER: builtins.int
+    REFUSED_RUNS_FIELD_NUMBER: builtins.int
     code: builtins.str
     """`seriatim-code`."""
     message: builtins.str
@@ -1468,6 +1489,12 @@ class CallError(google.protobuf.message.Message):
     limit: builtins.str
     """With LIMIT_EXCEEDED: `seriatim-limit` and `seriatim-retry-after-ms`."""
     retry_after_ms: builtins.int
+    retryable: builtins.bool
+    """`seriatim-retry`. Nodes of earlier releases leave it false."""
+    @property
+    def refused_runs(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
+        """`seriatim-run`, if the refusal has it: one value."""
+
     def __init__(
         self,
         *,
@@ -1477,8 +1504,10 @@ class CallError(google.protobuf.message.Message):
         leader_address: builtins.str = ...,
         limit: builtins.str = ...,
         retry_after_ms: builtins.int = ...,
+        retryable: builtins.bool = ...,
+        refused_runs: collections.abc.Iterable[builtins.int] | None = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["code", b"code", "leader_address", b"leader_address", "limit", b"limit", "message", b"message", "not_applied", b"not_applied", "retry_after_ms", b"retry_after_ms"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["code", b"code", "leader_address", b"leader_address", "limit", b"limit", "message", b"message", "not_applied", b"not_applied", "refused_runs", b"refused_runs", "retry_after_ms", b"retry_after_ms", "retryable", b"retryable"]) -> None: ...
 
 global___CallError = CallError
 
@@ -1524,6 +1553,7 @@ class PartitionError(google.protobuf.message.Message):
     MESSAGE_INDEXES_FIELD_NUMBER: builtins.int
     LEADER_ADDRESS_FIELD_NUMBER: builtins.int
     CURRENT_SEQUENCE_FIELD_NUMBER: builtins.int
+    RETRYABLE_FIELD_NUMBER: builtins.int
     partition: builtins.int
     """The partition, or 4294967295 if the group has no route yet."""
     code: builtins.str
@@ -1539,6 +1569,8 @@ class PartitionError(google.protobuf.message.Message):
     """host:port of the leader, where known."""
     current_sequence: builtins.int
     """With SEQUENCE_CONFLICT: the group's last sequence. Else 0."""
+    retryable: builtins.bool
+    """As the trailer `seriatim-retry`. Nodes of earlier releases leave it false."""
     @property
     def message_indexes(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
         """Indexes of the request's messages that have this error, from 0, ascending."""
@@ -1553,8 +1585,9 @@ class PartitionError(google.protobuf.message.Message):
         message_indexes: collections.abc.Iterable[builtins.int] | None = ...,
         leader_address: builtins.str = ...,
         current_sequence: builtins.int = ...,
+        retryable: builtins.bool = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["code", b"code", "current_sequence", b"current_sequence", "leader_address", b"leader_address", "message", b"message", "message_indexes", b"message_indexes", "not_applied", b"not_applied", "partition", b"partition"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["code", b"code", "current_sequence", b"current_sequence", "leader_address", b"leader_address", "message", b"message", "message_indexes", b"message_indexes", "not_applied", b"not_applied", "partition", b"partition", "retryable", b"retryable"]) -> None: ...
 
 global___PartitionError = PartitionError
 

@@ -14,7 +14,12 @@ class BrokerStub(object):
     - `seriatim-code`: the stable name of the error, which clients switch on;
     - `seriatim-outcome`: `not-applied` (certainly nothing changed) or `unknown` (something may have
     changed);
-    - `seriatim-leader`: host:port of the node to ask instead, where known.
+    - `seriatim-leader`: host:port of the node to ask instead, where known;
+    - `seriatim-retry`: `yes` if the same request may succeed after a pause, otherwise `no`;
+    - `seriatim-run`: if one run has made the node refuse a whole produce request, its index from 0.
+    The other runs can be sent again at once.
+
+    Nodes of earlier releases send neither of the last two. errors.proto lists the codes.
 
     Every call may end with INVALID_ARGUMENT (INVALID_REQUEST: unknown field, field given twice,
     wrong wire type, bytes that stop in the middle, text that is not UTF-8, a number out of range),
@@ -163,7 +168,12 @@ class BrokerServicer(object):
     - `seriatim-code`: the stable name of the error, which clients switch on;
     - `seriatim-outcome`: `not-applied` (certainly nothing changed) or `unknown` (something may have
     changed);
-    - `seriatim-leader`: host:port of the node to ask instead, where known.
+    - `seriatim-leader`: host:port of the node to ask instead, where known;
+    - `seriatim-retry`: `yes` if the same request may succeed after a pause, otherwise `no`;
+    - `seriatim-run`: if one run has made the node refuse a whole produce request, its index from 0.
+    The other runs can be sent again at once.
+
+    Nodes of earlier releases send neither of the last two. errors.proto lists the codes.
 
     Every call may end with INVALID_ARGUMENT (INVALID_REQUEST: unknown field, field given twice,
     wrong wire type, bytes that stop in the middle, text that is not UTF-8, a number out of range),
@@ -553,7 +563,12 @@ class Broker(object):
     - `seriatim-code`: the stable name of the error, which clients switch on;
     - `seriatim-outcome`: `not-applied` (certainly nothing changed) or `unknown` (something may have
     changed);
-    - `seriatim-leader`: host:port of the node to ask instead, where known.
+    - `seriatim-leader`: host:port of the node to ask instead, where known;
+    - `seriatim-retry`: `yes` if the same request may succeed after a pause, otherwise `no`;
+    - `seriatim-run`: if one run has made the node refuse a whole produce request, its index from 0.
+    The other runs can be sent again at once.
+
+    Nodes of earlier releases send neither of the last two. errors.proto lists the codes.
 
     Every call may end with INVALID_ARGUMENT (INVALID_REQUEST: unknown field, field given twice,
     wrong wire type, bytes that stop in the middle, text that is not UTF-8, a number out of range),

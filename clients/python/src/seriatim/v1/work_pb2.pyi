@@ -46,6 +46,12 @@ class _TaskOutcomeEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._En
     only for a task with `can_park`; otherwise send REJECTED. If the partition's leader has an
     earlier release, the group is postponed for 10 s instead.
     """
+    TASK_OUTCOME_NOT_STARTED: _TaskOutcome.ValueType  # 6
+    """After a status. No handler has seen the message after `done_messages`. The node gives the group
+    back, and counts no failure. Send it for a task that waits for a slot, or for its group's
+    handler of an earlier stream: after 1 s, or after half of `task_timeout_ms` if that is shorter.
+    Also send it for a lost task that has not started.
+    """
 
 class TaskOutcome(_TaskOutcome, metaclass=_TaskOutcomeEnumTypeWrapper): ...
 
@@ -69,6 +75,12 @@ decoded. The group is parked whatever the poison policy is, and no failure is co
 only for a task with `can_park`; otherwise send REJECTED. If the partition's leader has an
 earlier release, the group is postponed for 10 s instead.
 """
+TASK_OUTCOME_NOT_STARTED: TaskOutcome.ValueType  # 6
+"""After a status. No handler has seen the message after `done_messages`. The node gives the group
+back, and counts no failure. Send it for a task that waits for a slot, or for its group's
+handler of an earlier stream: after 1 s, or after half of `task_timeout_ms` if that is shorter.
+Also send it for a lost task that has not started.
+"""
 global___TaskOutcome = TaskOutcome
 
 @typing.final
@@ -82,25 +94,90 @@ class WorkRequest(google.protobuf.message.Message):
     OPEN_FIELD_NUMBER: builtins.int
     RESULTS_FIELD_NUMBER: builtins.int
     STOP_FIELD_NUMBER: builtins.int
+    SLOTS_FIELD_NUMBER: builtins.int
+    TAKES_AHEAD_FIELD_NUMBER: builtins.int
+    PROGRESS_FIELD_NUMBER: builtins.int
     stop: builtins.bool
     """The worker wants to stop. The node sends no more tasks, but some might be on their way. When
     all tasks have results and these are durable, the node ends the stream with the status OK.
+    """
+    takes_ahead: builtins.bool
+    """After a status. The worker lets the node put a group's next messages into a task, beyond
+    `messages_per_task`. Send it once. The node does so only for fast handlers, and never with
+    `steps` or `task_timeout_ms`. The worker has these rules for such a task:
+    - Call the handler with up to `messages_per_task` messages at a time, in order.
+    - At the first call that is not done, answer with its outcome. `done_messages` counts from the
+      start of the task.
+    - Start no further call after 100 ms since the first one, or after a stop or a loss. Answer
+      with NOT_STARTED and `done_messages` then.
+    - Put the task into `progress` when you answer a heartbeat.
     """
     @property
     def open(self) -> global___WorkOpen: ...
     @property
     def results(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___TaskResult]: ...
+    @property
+    def slots(self) -> global___WorkSlots:
+        """After a status. Send it when the number changes."""
+
+    @property
+    def progress(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___TaskProgress]:
+        """After a status. The node applies it before `results`."""
+
     def __init__(
         self,
         *,
         open: global___WorkOpen | None = ...,
         results: collections.abc.Iterable[global___TaskResult] | None = ...,
         stop: builtins.bool = ...,
+        slots: global___WorkSlots | None = ...,
+        takes_ahead: builtins.bool = ...,
+        progress: collections.abc.Iterable[global___TaskProgress] | None = ...,
     ) -> None: ...
-    def HasField(self, field_name: typing.Literal["open", b"open"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing.Literal["open", b"open", "results", b"results", "stop", b"stop"]) -> None: ...
+    def HasField(self, field_name: typing.Literal["open", b"open", "slots", b"slots"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing.Literal["open", b"open", "progress", b"progress", "results", b"results", "slots", b"slots", "stop", b"stop", "takes_ahead", b"takes_ahead"]) -> None: ...
 
 global___WorkRequest = WorkRequest
+
+@typing.final
+class WorkSlots(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    SLOTS_FIELD_NUMBER: builtins.int
+    slots: builtins.int
+    """The stream may have this many tasks without a result, up to `concurrency`. It is lower while
+    handlers of an earlier stream still run.
+    """
+    def __init__(
+        self,
+        *,
+        slots: builtins.int = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["slots", b"slots"]) -> None: ...
+
+global___WorkSlots = WorkSlots
+
+@typing.final
+class TaskProgress(google.protobuf.message.Message):
+    """The first messages of a task are done, and the handler works on the next one."""
+
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    TASK_FIELD_NUMBER: builtins.int
+    DONE_MESSAGES_FIELD_NUMBER: builtins.int
+    task: builtins.int
+    """The id of a task that has no result yet."""
+    done_messages: builtins.int
+    """It counts from the start of the task, and is below the number of its messages."""
+    def __init__(
+        self,
+        *,
+        task: builtins.int = ...,
+        done_messages: builtins.int = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["done_messages", b"done_messages", "task", b"task"]) -> None: ...
+
+global___TaskProgress = TaskProgress
 
 @typing.final
 class WorkOpen(google.protobuf.message.Message):
@@ -145,9 +222,9 @@ global___WorkOpen = WorkOpen
 
 @typing.final
 class WorkResponse(google.protobuf.message.Message):
-    """A response to the worker. An empty response is a *heartbeat*. The node sends one when it has
-    accepted the stream, and then every second. If no response comes for 5 seconds, the node or the
-    network has failed: cancel the stream, and open a new one.
+    """A response to the worker. A response that is empty, or has only `status`, is a *heartbeat*. The
+    node sends one when it has accepted the stream, and then every second. If no response comes for 5
+    seconds, the node or the network has failed: cancel the stream, and open a new one.
     """
 
     DESCRIPTOR: google.protobuf.descriptor.Descriptor
@@ -155,6 +232,7 @@ class WorkResponse(google.protobuf.message.Message):
     TASKS_FIELD_NUMBER: builtins.int
     LOST_TASKS_FIELD_NUMBER: builtins.int
     EXTRA_WAIT_MS_FIELD_NUMBER: builtins.int
+    STATUS_FIELD_NUMBER: builtins.int
     extra_wait_ms: builtins.int
     """Above 0: the next response is large, and heartbeats can't overtake it on a slow link. Wait this
     many milliseconds for it, in addition to the 5 seconds. The other fields are empty then.
@@ -169,16 +247,40 @@ class WorkResponse(google.protobuf.message.Message):
         so stop working on them. Each still needs a result, which only lets another task come.
         """
 
+    @property
+    def status(self) -> global___WorkStatus:
+        """Only in heartbeats, and only with the header `seriatim-worker-slots`."""
+
     def __init__(
         self,
         *,
         tasks: collections.abc.Iterable[global___Task] | None = ...,
         lost_tasks: collections.abc.Iterable[builtins.int] | None = ...,
         extra_wait_ms: builtins.int = ...,
+        status: global___WorkStatus | None = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["extra_wait_ms", b"extra_wait_ms", "lost_tasks", b"lost_tasks", "tasks", b"tasks"]) -> None: ...
+    def HasField(self, field_name: typing.Literal["status", b"status"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing.Literal["extra_wait_ms", b"extra_wait_ms", "lost_tasks", b"lost_tasks", "status", b"status", "tasks", b"tasks"]) -> None: ...
 
 global___WorkResponse = WorkResponse
+
+@typing.final
+class WorkStatus(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    MISSING_PARTITIONS_FIELD_NUMBER: builtins.int
+    @property
+    def missing_partitions(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
+        """The partitions from which no task can come at the moment, ascending."""
+
+    def __init__(
+        self,
+        *,
+        missing_partitions: collections.abc.Iterable[builtins.int] | None = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["missing_partitions", b"missing_partitions"]) -> None: ...
+
+global___WorkStatus = WorkStatus
 
 @typing.final
 class Task(google.protobuf.message.Message):

@@ -49,6 +49,11 @@ class WorkersServicer(object):
         each such task comes again, alone and with a higher attempt. So the poison policy applies in
         the end to a message that kills its workers. A node that stops in order sends no more tasks,
         waits for the results, and counts no failure.
+
+        A worker can send the header `seriatim-worker-slots` with the number of tasks that it can start
+        now, from 0 to `concurrency`. The node then puts `status` into each heartbeat, and the first
+        heartbeat comes before any task. A worker may use the parts that say "after a status" only when
+        it has got a status on this stream. A node of an earlier release sends none, and refuses them.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
