@@ -1,0 +1,4 @@
+/** @param {import('./model.mjs').Model} _model @returns {Record<string, string>} */
+export function pythonFiles(_model) {
+  return {};
+}
