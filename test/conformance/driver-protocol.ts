@@ -7,6 +7,11 @@ export interface Connect {
   readonly token?: string;
   readonly caFile?: string;
   readonly sendTimeoutMs?: number;
+  /** The client gets a token supplier that reads this file each time. */
+  readonly tokenFile?: string;
+  readonly producerName?: string;
+  /** The size of the producer's buffer. */
+  readonly bufferBytes?: number;
 }
 
 export interface Send {
@@ -19,6 +24,11 @@ export interface Send {
   readonly traceparent?: string;
   /** Each name comes once. A send without values has exactly one change. */
   readonly timers?: readonly TimerChange[];
+  readonly sendId?: string;
+  /** Use the form that waits for space in the buffer, and read no further line until it returns. */
+  readonly wait?: true;
+  /** Each value is the text `{"n":INTEGER}`, and goes through the client's JSON codec. */
+  readonly json?: true;
 }
 
 export interface TimerChange {
@@ -38,6 +48,12 @@ export interface Work {
   readonly messagesPerTask: number;
   readonly taskTimeoutMs?: number;
   readonly steps?: true;
+  /** Messages, states and replies go through the client's JSON codec. */
+  readonly json?: true;
+  /** A cancelled handler writes `cancelled`, but still waits for `finish`. */
+  readonly ignoresCancel?: true;
+  /** The handler decides by itself, and the answer has `handled`. */
+  readonly fast?: true;
 }
 
 export interface Finish {
@@ -51,27 +67,112 @@ export interface Finish {
   readonly state?: string;
   readonly emits?: readonly { readonly topic: string; readonly group: string; readonly value: string }[];
   readonly timers?: readonly TimerChange[];
+  readonly reply?: string;
+  /** The handler wraps its rejection or postponement in other errors. */
+  readonly wrapped?: true;
+  /** The handler first makes a gRPC call to this address, with its own context. */
+  readonly callAddress?: string;
 }
+
+/** A subscription. */
+interface Place {
+  readonly topic: string;
+  readonly subscription: string;
+}
+
+/** A group of a subscription. */
+interface GroupPlace extends Place {
+  readonly group: string;
+}
+
+export interface Call extends GroupPlace {
+  readonly op: 'call';
+  readonly value: string;
+  readonly sendId?: string;
+  readonly timeoutMs: number;
+}
+
+/** It has at most one of `from`, `fromMs`, `after` and `last`. */
+export interface Read {
+  readonly op: 'read';
+  readonly topic: string;
+  readonly group?: string;
+  readonly from?: 'latest';
+  readonly fromMs?: number;
+  readonly after?: { readonly routeEpoch: number; readonly sequence: number };
+  readonly last?: number;
+  /** Follow, and end after this many messages. Without it, the read ends at the present end. */
+  readonly follow?: number;
+}
+
+/** A call that shows or changes topics, subscriptions, groups or states. */
+export type AdminQuestion =
+  | { readonly op: 'createTopic'; readonly topic: string; readonly partitions: number }
+  | { readonly op: 'listTopics' }
+  | { readonly op: 'describeTopic' | 'deleteTopic' | 'listSubscriptions'; readonly topic: string }
+  | (Place & { readonly op: 'createSubscription' | 'deleteSubscription' | 'listParked' })
+  | (Place & { readonly op: 'listStates'; readonly prefix: string })
+  | (GroupPlace & { readonly op: 'state'; readonly json?: true })
+  | (GroupPlace & { readonly op: 'explain' })
+  | (GroupPlace & { readonly op: 'resolve'; readonly resolution: 'retry' | 'skip' })
+  | (GroupPlace & { readonly op: 'rewind'; readonly sequence: number })
+  | { readonly op: 'deleteGroup'; readonly topic: string; readonly group: string };
 
 /** A command that gets an id and an answer. */
 export type Question =
   | Connect
   | Send
   | Work
-  | { readonly op: 'createTopic'; readonly topic: string; readonly partitions: number }
-  | { readonly op: 'createSubscription'; readonly topic: string; readonly subscription: string }
-  | { readonly op: 'resumeGroup'; readonly topic: string; readonly group: string };
+  | Call
+  | Read
+  | AdminQuestion
+  | (Place & { readonly op: 'reply'; readonly receipt: CallReceipt; readonly timeoutMs: number })
+  | { readonly op: 'resumeGroup' | 'position'; readonly topic: string; readonly group: string }
+  | { readonly op: 'flush' | 'close' | 'status' };
 
 /** A command without an answer. */
 export type Order = Finish | { readonly op: 'stop' };
 
 const count = z.int().nonnegative();
+const flag = z.boolean().nullish();
+
+const CALL_RECEIPT = z.object({
+  group: z.string(),
+  partition: count,
+  offset: count,
+  sequence: count,
+  routeEpoch: count,
+});
 
 export const ANSWER = z.discriminatedUnion('ok', [
   z.object({
     id: count,
     ok: z.literal(true),
-    receipts: z.array(z.object({ partition: count, offset: count, sequence: count })).nullish(),
+    receipts: z
+      .array(z.object({ partition: count, offset: count, sequence: count, duplicate: flag }))
+      .nullish(),
+    /** `send` that only cancels a timer. */
+    cancelled: flag,
+    /** `close`. */
+    lost: flag,
+    /** `call` and `reply`. */
+    reply: z.string().nullish(),
+    /** `position`, `describeTopic` and `rewind`. */
+    count: count.nullish(),
+    /** `listTopics`, `listSubscriptions` and `listParked`. */
+    names: z.array(z.string()).nullish(),
+    /** `state`, `explain` and `status`. */
+    state: z.string().nullish(),
+    /** `listStates`. */
+    states: z.array(z.object({ group: z.string(), state: z.string() })).nullish(),
+    /** `explain`. */
+    why: z.string().nullish(),
+    /** `status`. */
+    missingPartitions: z.array(count).nullish(),
+    /** `work` with `fast`. */
+    handled: z
+      .array(z.object({ group: z.string(), value: z.string(), sequence: count, attempt: count }))
+      .nullish(),
   }),
   z.object({
     id: count,
@@ -79,12 +180,22 @@ export const ANSWER = z.discriminatedUnion('ok', [
     code: z.string(),
     outcome: z.enum(['not-applied', 'unknown']),
     message: z.string(),
+    /** `call` and `reply`, if the message is stored. */
+    receipt: CALL_RECEIPT.nullish(),
   }),
 ]);
 
 export const EVENT = z.discriminatedUnion('event', [
   z.object({ event: z.literal('queued'), id: count }),
   z.object({ event: z.literal('cancelled'), task: count }),
+  z.object({
+    event: z.literal('message'),
+    id: count,
+    group: z.string(),
+    value: z.string(),
+    sequence: count,
+    routeEpoch: count,
+  }),
   z.object({
     event: z.literal('task'),
     task: count,
@@ -107,5 +218,6 @@ export const EVENT = z.discriminatedUnion('event', [
 ]);
 
 export type Answer = z.infer<typeof ANSWER>;
+export type CallReceipt = z.infer<typeof CALL_RECEIPT>;
 export type DriverEvent = z.infer<typeof EVENT>;
 export type Task = Extract<DriverEvent, { event: 'task' }>;
