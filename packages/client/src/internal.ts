@@ -1,7 +1,7 @@
 /** `@seriatim/client/internal`: for the other packages of this repository. It is not public. */
 
 export { describeNodes } from './connection/node-discovery.ts';
-export { embed, trustSuspects } from './consumer/consumer.ts';
+export { type Embedded, embed, trustSuspects } from './consumer/consumer.ts';
 export type { DeliveredMessage } from './consumer/delivery.ts';
 export type { OpenStep } from './consumer/steps/open-step.ts';
 export * as argumentChecks from './contracts/arguments.ts';

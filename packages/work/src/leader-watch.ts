@@ -34,6 +34,12 @@ export class LeaderWatch {
     );
   }
 
+  /** The partitions that have no leader here now, ascending. Call `unreached` first. */
+  get missing(): number[] {
+    const missing = [...this.#since].filter(([, since]) => Number.isFinite(since));
+    return missing.map(([partition]) => partition).sort((one, other) => one - other);
+  }
+
   /** Why the worker should try another node. */
   refusal(unreached: readonly number[]): RefusalError {
     const { code, message = 'no leader is known' } = this.#lastError ?? {};

@@ -6,8 +6,10 @@ import {
   RefusalError,
   TASK_OUTCOME_DONE,
   TASK_OUTCOME_FAILED,
+  TASK_OUTCOME_NOT_STARTED,
   TASK_OUTCOME_PARKED,
   TASK_OUTCOME_POSTPONED,
+  type TaskProgress,
   type TaskResult,
   WireWriter,
   writeTask,
@@ -32,6 +34,8 @@ interface OpenTask {
   readonly resolve: () => void;
   /** Monotonic milliseconds. */
   sentAt: number;
+  /** So many messages at its start are acknowledged. */
+  doneMessages: number;
   toldLost: boolean;
 }
 
@@ -39,6 +43,8 @@ interface OpenTask {
 export class OpenTasks {
   /** Bytes of the deliveries that they keep in memory, and of steps without an answer. */
   bytes = 0;
+  /** One call of the worker's handler gets so many messages of a task. */
+  callMessages = 1;
   #all: { bytes: number };
   readonly #clock: ClientClock;
   readonly #write: (response: Buffer) => void;
@@ -80,34 +86,35 @@ export class OpenTasks {
     const last = messages.at(-1) ?? first;
     const id = ++this.#lastId;
     return new Promise((resolve) => {
-      this.#unsent.push({ id, messages, first, last, encoded, step, resolve, sentAt: 0, toldLost: false });
+      this.#unsent.push({
+        id,
+        messages,
+        first,
+        last,
+        encoded,
+        step,
+        resolve,
+        sentAt: 0,
+        doneMessages: 0,
+        toldLost: false,
+      });
     });
+  }
+
+  /** Acknowledges the first messages of a task that goes on. Throws INVALID_REQUEST. */
+  advance({ task: id, doneMessages }: TaskProgress): void {
+    acknowledge(this.#find(id), doneMessages);
   }
 
   /** Applies a result. The result of a lost task settles nothing. Throws INVALID_REQUEST. */
   settle(result: TaskResult): void {
-    const { task: id, outcome, reason, postponeMs, effects } = result;
-    const task = this.#sent.get(id);
-    if (task === undefined) throw invalidResult(`task ${id} was not sent, or has a result already`);
-    if (outcome !== TASK_OUTCOME_DONE) {
-      const { messages } = task;
-      const doneMessages = task.step === null ? result.doneMessages : 0;
-      const failed = messages[doneMessages];
-      if (failed === undefined)
-        throw invalidResult(
-          `done_messages is ${doneMessages}, but task ${id} has ${messages.length} messages`,
-        );
-      messages[doneMessages - 1]?.ack();
-      // A step can't end early, so only a task of one message shows which message has to wait.
-      if (outcome === TASK_OUTCOME_POSTPONED && task.step !== null) task.first.splitTask(task.last);
-      if (outcome === TASK_OUTCOME_POSTPONED) failed.postpone(postponeMs, reason);
-      else if (outcome === TASK_OUTCOME_PARKED) failed.park(reason);
-      else task.first.splitTask(task.last);
-      if (!failed.settled && outcome === TASK_OUTCOME_FAILED) failed.nack({ reason });
-      else if (!failed.settled) failed.reject(reason);
-    } else if (effects !== null) {
-      const problem = applyEffects(effects, task.step);
-      if (problem !== null) fail(task, `the task's effects are invalid: ${problem}`);
+    const task = this.#find(result.task);
+    if (result.outcome !== TASK_OUTCOME_DONE) {
+      acknowledge(task, result.doneMessages);
+      this.#settleNext(task, result);
+    } else if (result.effects !== null) {
+      const problem = applyEffects(result.effects, task.step);
+      if (problem !== null) this.#fail(task, `the task's effects are invalid: ${problem}`);
     }
     this.#close(task);
   }
@@ -117,7 +124,7 @@ export class OpenTasks {
     const now = this.#clock.now();
     for (const task of this.#sent.values()) {
       if (now - task.sentAt < timeoutMilliseconds) return;
-      fail(task, `the task had no result within ${timeoutMilliseconds} ms`);
+      this.#fail(task, `the task had no result within ${timeoutMilliseconds} ms`);
     }
   }
 
@@ -128,7 +135,7 @@ export class OpenTasks {
 
   /** Tells the worker of each task whose lease has ended, once. */
   tellLost(): void {
-    const lost = [...this.#sent.values()].filter(({ first, toldLost }) => !toldLost && first.settled);
+    const lost = [...this.#sent.values()].filter(({ last, toldLost }) => !toldLost && last.settled);
     for (const task of lost) task.toldLost = true;
     if (lost.length > 0) this.#write(encodeWorkResponse({ lostTasks: lost.map(({ id }) => id) }));
   }
@@ -143,7 +150,7 @@ export class OpenTasks {
 
   /** Stops waiting for the results of lost tasks. */
   forgetLost(): void {
-    for (const task of this.#sent.values()) if (task.first.settled) this.#close(task);
+    for (const task of this.#sent.values()) if (task.last.settled) this.#close(task);
   }
 
   countBytes(change: number): void {
@@ -155,6 +162,40 @@ export class OpenTasks {
   dispose(): void {
     this.#all.bytes -= this.bytes;
     this.#all = { bytes: 0 };
+  }
+
+  #find(id: number): OpenTask {
+    const task = this.#sent.get(id);
+    if (task === undefined) throw invalidResult(`task ${id} was not sent, or has a result already`);
+    return task;
+  }
+
+  /** Applies an outcome other than DONE to the task's first message that is not done. */
+  #settleNext(task: OpenTask, { outcome, reason, postponeMs }: TaskResult): void {
+    const next = task.messages[task.doneMessages] as DeliveredMessage;
+    if (outcome === TASK_OUTCOME_NOT_STARTED) next.giveBack();
+    else if (outcome === TASK_OUTCOME_PARKED) next.park(reason);
+    else if (outcome === TASK_OUTCOME_FAILED) this.#fail(task, reason);
+    else if (outcome === TASK_OUTCOME_POSTPONED) {
+      // A step can't end early, so only a task of one message shows which message has to wait.
+      if (task.step !== null) this.#split(task);
+      next.postpone(postponeMs, reason);
+    } else {
+      this.#split(task);
+      if (!next.settled) next.reject(reason);
+    }
+  }
+
+  #fail(task: OpenTask, reason: string): void {
+    this.#split(task);
+    const next = task.messages[task.doneMessages] as DeliveredMessage;
+    if (!next.settled) next.nack({ reason });
+  }
+
+  /** If a call with several messages has finished none, they come again one by one. */
+  #split({ messages, doneMessages, last }: OpenTask): void {
+    if (doneMessages % this.callMessages !== 0) return;
+    messages[doneMessages]?.splitTask(messages[doneMessages + this.callMessages - 1] ?? last);
   }
 
   #close(task: OpenTask): void {
@@ -188,9 +229,16 @@ export class OpenTasks {
   }
 }
 
-function fail({ first, last }: OpenTask, reason: string): void {
-  first.splitTask(last);
-  if (!first.settled) first.nack({ reason });
+/** A step can't end early, so none of its messages is acknowledged. */
+function acknowledge(task: OpenTask, doneMessages: number): void {
+  if (task.step !== null) return;
+  const { id, messages } = task;
+  if (doneMessages >= messages.length)
+    throw invalidResult(`done_messages is ${doneMessages}, but task ${id} has ${messages.length} messages`);
+  if (doneMessages < task.doneMessages)
+    throw invalidResult(`done_messages is ${doneMessages}, but task ${id} has reported ${task.doneMessages}`);
+  task.doneMessages = doneMessages;
+  messages[doneMessages - 1]?.ack();
 }
 
 function writeOpenTask(writer: WireWriter, { id, messages, first, encoded, step }: OpenTask): void {

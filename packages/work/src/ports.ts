@@ -30,6 +30,8 @@ export interface WorkerStream {
 export interface Admission {
   /** Missing or null if the worker does not number its streams. */
   readonly stream?: WorkerStream | null;
+  /** The value of the header `seriatim-worker-slots`. Missing or null if there is none. */
+  readonly slots?: number | null;
   readonly steps: boolean;
   /** Gives the current lease time. */
   readonly leaseMilliseconds: () => number;

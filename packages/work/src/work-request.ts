@@ -6,7 +6,7 @@ import {
   strictDecoder,
   TASK_MESSAGES_MAX,
   TASK_OUTCOME_DONE,
-  TASK_OUTCOME_PARKED,
+  TASK_OUTCOME_NOT_STARTED,
   TASK_OUTCOME_POSTPONED,
   TOPIC_NAME,
   WireReader,
@@ -14,6 +14,8 @@ import {
 } from '@seriatim/protocol';
 
 const CONCURRENCY_MAX = 1_024;
+/** A result and a report of progress for each task, and the single fields. */
+const REQUEST_FIELDS_MAX: number = 2 * CONCURRENCY_MAX + 4;
 const EFFECT_FIELDS_MAX: number = CONCURRENCY_MAX * (STEP_SENDS_MAX + 4);
 /** The tags of `WorkRequest.results` and `TaskResult.effects`. */
 const EFFECTS_PATH = [0x12, 0x32];
@@ -21,8 +23,8 @@ const EFFECTS_PATH = [0x12, 0x32];
 /** Reads a WorkRequest strictly. Throws a RefusalError INVALID_REQUEST that names the field. */
 export const decodeWorkRequest: (bytes: Buffer) => WorkRequest = strictDecoder('WorkRequest', (bytes) => {
   // Count first: 8 MiB of empty results would become millions of objects.
-  if (countFields(bytes, [], CONCURRENCY_MAX + 1) > CONCURRENCY_MAX + 1)
-    throw new RangeError(`it has more than ${CONCURRENCY_MAX} results`);
+  if (countFields(bytes, [], REQUEST_FIELDS_MAX) > REQUEST_FIELDS_MAX)
+    throw new RangeError(`it has more than ${CONCURRENCY_MAX} results or reports of progress`);
   if (bytes.length > EFFECT_FIELDS_MAX)
     within(
       'the number of effects',
@@ -32,6 +34,7 @@ export const decodeWorkRequest: (bytes: Buffer) => WorkRequest = strictDecoder('
     );
   const request = readWorkRequest(new WireReader(bytes));
   const { open, results } = request;
+  if (results.length > CONCURRENCY_MAX) throw new RangeError(`it has more than ${CONCURRENCY_MAX} results`);
   if (open !== null) {
     within('open.concurrency', open.concurrency, 0, CONCURRENCY_MAX);
     within('open.messages_per_task', open.messagesPerTask, 0, TASK_MESSAGES_MAX);
@@ -39,7 +42,7 @@ export const decodeWorkRequest: (bytes: Buffer) => WorkRequest = strictDecoder('
       throw new RangeError('open.worker is not up to 128 of [A-Za-z0-9._-]');
   }
   for (const { outcome, postponeMs } of results) {
-    within('outcome', outcome, TASK_OUTCOME_DONE, TASK_OUTCOME_PARKED);
+    within('outcome', outcome, TASK_OUTCOME_DONE, TASK_OUTCOME_NOT_STARTED);
     if (outcome === TASK_OUTCOME_POSTPONED) within('postpone_ms', postponeMs, 1, NACK_DELAY_MILLISECONDS_MAX);
   }
   return request;

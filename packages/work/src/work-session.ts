@@ -1,7 +1,19 @@
 import { Buffer } from 'node:buffer';
 import { Cluster, type Consumer, SeriatimError } from '@seriatim/client';
-import { type ClientClock, type DeliveredMessage, embed, type OpenStep } from '@seriatim/client/internal';
-import { encodeWorkResponse, isErrorCode, RefusalError, type WorkOpen } from '@seriatim/protocol';
+import {
+  type ClientClock,
+  type DeliveredMessage,
+  type Embedded,
+  embed,
+  type OpenStep,
+} from '@seriatim/client/internal';
+import {
+  encodeWorkResponse,
+  isErrorCode,
+  RefusalError,
+  type WorkOpen,
+  type WorkRequest,
+} from '@seriatim/protocol';
 import { innerConnection } from './inner-connection.ts';
 import { LeaderWatch } from './leader-watch.ts';
 import { OpenTasks } from './open-tasks.ts';
@@ -43,7 +55,11 @@ interface Accepted extends Pick<Admission, 'isCutOffFrom'> {
   readonly cluster: Cluster;
   readonly consumer: Consumer;
   readonly leaders: LeaderWatch;
-  readonly hold: (isHeld: boolean) => void;
+  readonly embedded: Embedded;
+  /** True if the worker reads the status in heartbeats. */
+  readonly readsStatus: boolean;
+  /** False if a task must be one call: a step is one commit, and a time limit is for one call. */
+  readonly canGiveAhead: boolean;
   readonly leaseMilliseconds: () => number;
 }
 
@@ -59,6 +75,8 @@ export class WorkSession {
   #status: RefusalError | null = null;
   #isFull = false;
   #heartbeatAt = 0;
+  /** The last heartbeat. */
+  #heartbeat = HEARTBEAT;
   #owesAnswer = false;
   /** Counted in looks, so that a stall of this node is not taken for the worker's silence. */
   #silentMilliseconds = 0;
@@ -73,10 +91,12 @@ export class WorkSession {
   take(bytes: Buffer): void {
     if (this.#state === 'leaving' || this.#state === 'over') return;
     try {
-      const { open, results, stop } = decodeWorkRequest(bytes);
+      const { open, results, stop, progress = [], ...wishes } = decodeWorkRequest(bytes);
       if ((this.#state === 'new') !== (open !== null))
         throw new RefusalError('INVALID_REQUEST', 'WorkRequest: the first request, and no other, needs open');
       this.#owesAnswer = false;
+      this.#steer(wishes);
+      for (const one of progress) this.#tasks.advance(one);
       for (const result of results) this.#tasks.settle(result);
       if (open !== null) this.#serve(open).catch((error: unknown) => this.#end(refusalOf(error)));
       if (stop) this.drain(null);
@@ -137,6 +157,15 @@ export class WorkSession {
     return this.#stream?.worker === later.worker && this.#stream.number < later.number;
   }
 
+  #steer({ slots, takesAhead }: Pick<WorkRequest, 'slots' | 'takesAhead'>): void {
+    if (!slots && !takesAhead) return;
+    if (this.#accepted === null)
+      throw new RefusalError('INVALID_REQUEST', 'WorkRequest: send slots and takes_ahead after a status');
+    const { embedded, canGiveAhead } = this.#accepted;
+    if (takesAhead && canGiveAhead) embedded.giveAhead();
+    if (slots) embedded.setSlots(slots.slots);
+  }
+
   async #serve(open: WorkOpen): Promise<void> {
     this.#state = 'open';
     const admission = await this.#options.host.admit(open);
@@ -145,7 +174,8 @@ export class WorkSession {
     this.#end(this.#status);
   }
 
-  #consume(open: WorkOpen, { steps, leaseMilliseconds, isCutOffFrom }: Admission): Promise<void> {
+  #consume(open: WorkOpen, admission: Admission): Promise<void> {
+    const { steps, slots = null, leaseMilliseconds, isCutOffFrom } = admission;
     const { host, clock, memory } = this.#options;
     const transport = { connect: () => innerConnection(host, clock) };
     const cluster = new Cluster({ endpoints: ['this-node:0'], transport, clock, quiet: true });
@@ -162,27 +192,39 @@ export class WorkSession {
           outcome: 'unknown',
         });
     });
-    const hold = embed(consumer, sessionPrefix(host.node), (change) => {
+    const embedded = embed(consumer, sessionPrefix(host.node), (change) => {
       this.#tasks.countBytes(change);
       // An answer is still being applied, so no handler may start yet.
       if (change < 0) clock.soon(() => this.#regulate());
       else this.#regulate();
     });
-    this.#accepted = { open, cluster, consumer, leaders, hold, leaseMilliseconds, isCutOffFrom };
+    if (slots !== null) embedded.setSlots(slots);
+    const traits = { readsStatus: slots !== null, canGiveAhead: !steps && open.taskTimeoutMs === 0 };
+    this.#accepted = {
+      open,
+      cluster,
+      consumer,
+      leaders,
+      embedded,
+      ...traits,
+      leaseMilliseconds,
+      isCutOffFrom,
+    };
     this.#look(this.#accepted);
+    const limits = { concurrency: open.concurrency || 1, messagesPerTask: open.messagesPerTask || 1 };
+    this.#tasks.callMessages = limits.messagesPerTask;
     const handle = (messages: readonly unknown[], step: OpenStep | null = null): Promise<void> => {
       const answered = this.#tasks.add(messages as readonly DeliveredMessage[], step);
       this.#regulate();
       return answered;
     };
-    const limits = { concurrency: open.concurrency || 1, messagesPerTask: open.messagesPerTask || 1 };
     // If the consumer fails, the worker hears of it at once.
     return consumer.run(handle, { ...limits, closeMilliseconds: 0, handlerWarningMilliseconds: 0 });
   }
 
   /** Holds the consumer back while further tasks would only pile up in this node. */
   #regulate(): void {
-    this.#accepted?.hold(this.#isFull || this.#options.memory.isFull(this.#tasks.bytes));
+    this.#accepted?.embedded.hold(this.#isFull || this.#options.memory.isFull(this.#tasks.bytes));
   }
 
   #write(response: Buffer): void {
@@ -213,18 +255,23 @@ export class WorkSession {
     else this.#beat(accepted);
   }
 
-  /** Sends the heartbeat when it is due, and ends the stream of a silent worker. */
-  #beat({ open, leaseMilliseconds }: Accepted): void {
+  /** Sends a heartbeat when it is due or has news, and ends the stream of a silent worker. */
+  #beat({ open, leaders, readsStatus, leaseMilliseconds }: Accepted): void {
+    const heartbeat = readsStatus
+      ? encodeWorkResponse({ status: { missingPartitions: leaders.missing } })
+      : HEARTBEAT;
+    const hasNews = !heartbeat.equals(this.#heartbeat);
     const now = this.#options.clock.now();
     const isSilent = this.#isFull || this.#owesAnswer;
     this.#silentMilliseconds = isSilent ? this.#silentMilliseconds + LOOK_MILLISECONDS : 0;
     if (this.#silentMilliseconds > leaseMilliseconds()) {
       const what = this.#isFull ? 'taken no response' : 'answered no heartbeat';
       this.#end(new RefusalError('DEADLINE', `the worker has ${what} for ${leaseMilliseconds()} ms`));
-    } else if (now >= this.#heartbeatAt && !this.#isFull) {
+    } else if ((hasNews || now >= this.#heartbeatAt) && !this.#isFull) {
       this.#heartbeatAt = now + HEARTBEAT_MILLISECONDS - LOOK_MILLISECONDS / 2;
       this.#owesAnswer = open.answersHeartbeats && this.#state !== 'leaving';
-      this.#write(HEARTBEAT);
+      this.#heartbeat = heartbeat;
+      this.#write(heartbeat);
     }
   }
 

@@ -13,6 +13,7 @@ import { type ConsumeEnd, ConsumeRelay } from './consume/consume-relay.ts';
 import type { ConsumeWire } from './consume/consume-responses.ts';
 import { type ConsumeCounters, ConsumeSession } from './consume/consume-session.ts';
 import { admitWorker } from './consume/worker-admission.ts';
+import { slotsOf, type WorkerHeaders } from './consume/worker-headers.ts';
 import { WorkerSuccession } from './consume/worker-succession.ts';
 import type { ApiContext } from './context.ts';
 import { hasFeatureLevel, learnLevel, mayMissLevel } from './feature-level.ts';
@@ -227,18 +228,16 @@ export class Api {
     return this.relay.open(caller, wire);
   }
 
-  /**
-   * Opens a worker's stream. Its consumer calls this API as `caller`. `streamHeader` is the value
-   * of the header `seriatim-worker-stream`.
-   */
-  work(caller: Caller, wire: ConsumeWire, streamHeader = ''): ConsumeEnd {
+  /** Opens a worker's stream. Its consumer calls this API as `caller`. */
+  work(caller: Caller, wire: ConsumeWire, headers: WorkerHeaders): ConsumeEnd {
     const host: WorkHost = {
       node: this.#context.node,
       admit: async (open) => {
         this.#check('Work', caller, open);
         this.heapGuard.admitStream(this.#openStreams);
+        const slots = slotsOf(headers);
         const admission = await admitWorker(this.#context, open);
-        return { ...admission, stream: this.#succession.begin(caller, open, streamHeader) };
+        return { ...admission, slots, stream: this.#succession.begin(caller, open, headers.stream) };
       },
       answer: (name, request, timeout) =>
         this.answer(name, caller, request, this.#context.clock.now() + timeout),

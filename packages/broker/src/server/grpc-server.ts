@@ -27,7 +27,7 @@ import type { Guard } from '../access/guard.ts';
 import type { Api, ProduceName } from '../api/api.ts';
 import type { StreamName } from '../api/calls.ts';
 import type { ConsumeWire } from '../api/consume/consume-responses.ts';
-import { WORKER_STREAM_HEADER } from '../api/consume/worker-succession.ts';
+import { workerHeadersOf } from '../api/consume/worker-headers.ts';
 import type { HostPort } from '../net/address.ts';
 import type { ConnectionLimits } from '../net/connection-table.ts';
 import type { TlsOptions } from '../net/tls-gate.ts';
@@ -288,10 +288,10 @@ export class GrpcServer {
     const caller = this.#port.callerOf(stream);
     const pings = this.#port.pingsOf(stream);
     const { api } = this.#options;
-    const header = stream.metadata.get(WORKER_STREAM_HEADER).join();
+    const headers = workerHeadersOf(stream.metadata);
     const open = (wire: ConsumeWire) =>
       pings.open(wire, (guarded) =>
-        name === 'Work' ? api.work(caller, guarded, header) : api.consume(caller, guarded),
+        name === 'Work' ? api.work(caller, guarded, headers) : api.consume(caller, guarded),
       );
     return this.#stream(
       stream,

@@ -50,26 +50,44 @@ export function trustSuspects(consumer: Consumer, canPostpone: boolean): void {
   suspects.policy = canPostpone ? 'clear' : 'pass';
 }
 
+/** How a node steers the consumer of a remote worker. */
+export interface Embedded {
+  /** Holds the handlers back, or lets them start again. */
+  hold(isHeld: boolean): void;
+  /** Lets at most this many handlers run. */
+  setSlots(slots: number): void;
+  /** From now on, a task of a fast group can have the messages for several calls. */
+  giveAhead(): void;
+}
+
 /**
  * Prepares a consumer to run inside a node, for a remote worker. It then writes nothing to stderr.
- * Its session begins with `sessionPrefix`. The returned function holds its handlers back, or lets
- * them start again.
+ * Its session begins with `sessionPrefix`.
  */
 export function embed(
   consumer: Consumer,
   sessionPrefix: string,
   onStepBytes?: Intake['onStepBytes'],
-): (isHeld: boolean) => void {
+): Embedded {
   const { intake, reporter, identity } = parts.get(consumer) as NonNullable<ReturnType<typeof parts.get>>;
   identity.session = sessionPrefix + identity.session;
   reporter.isQuiet = true;
   intake.isRemote = true;
   intake.onStepBytes = onStepBytes;
-  return (isHeld) => {
-    if (intake.isHeld === isHeld) return;
-    intake.isHeld = isHeld;
-    if (isHeld) intake.demand.ready(0);
-    else intake.wakeUp();
+  return {
+    hold(isHeld) {
+      if (intake.isHeld === isHeld) return;
+      intake.isHeld = isHeld;
+      if (isHeld) intake.demand.ready(0);
+      else intake.wakeUp();
+    },
+    setSlots(slots) {
+      intake.slots = slots;
+      intake.wakeUp();
+    },
+    giveAhead() {
+      intake.givesAhead = true;
+    },
   };
 }
 

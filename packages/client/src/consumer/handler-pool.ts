@@ -11,7 +11,7 @@ import type { HandlerWatch } from './handler-watch.ts';
 import type { Intake } from './intake.ts';
 import { OpenStep } from './steps/open-step.ts';
 import type { SuspectGate } from './suspect-gate.ts';
-import { fillTask, type Task } from './task.ts';
+import { callsAfter, fillTask, type Task } from './task.ts';
 
 /** A handler throws this if a message can never be handled, however often it is tried. */
 export class RejectMessage extends Error {
@@ -70,6 +70,8 @@ interface PooledGroup {
   begunAt: number;
   /** The mean time of its handlers. It is negative until the first one is measured. */
   milliseconds: number;
+  /** For how many calls of a remote handler its next task may have messages. */
+  calls: number;
   /** True while a handler works on it. */
   busy: boolean;
   /** The step of its current handler. It is null if the subscription has no steps. */
@@ -172,6 +174,7 @@ export class HandlerPool {
         turnAt: 0,
         begunAt: 0,
         milliseconds: -1,
+        calls: 1,
         busy: false,
         step: null,
       };
@@ -181,9 +184,14 @@ export class HandlerPool {
     }
   }
 
+  /** How many more handlers may run. */
+  get #free(): number {
+    return Math.max(0, Math.min(this.#concurrency, this.#intake.slots) - this.#working);
+  }
+
   /** True if a group waits, and a handler is free. */
   get #mayStart(): boolean {
-    return this.#working < this.#concurrency && this.#first.length + this.#ready.length > 0;
+    return this.#free > 0 && this.#first.length + this.#ready.length > 0;
   }
 
   /**
@@ -208,21 +216,24 @@ export class HandlerPool {
     }
     this.#pumping = false;
     if (!this.#mayStart) this.#ramp.rest();
-    this.#intake.demand.ready(this.#intake.isHeld ? 0 : this.#concurrency - this.#working);
+    this.#intake.demand.ready(this.#intake.isHeld ? 0 : this.#free);
     if (this.#intake.over && this.#working === 0) this.#resolve();
   }
 
   /** Handles tasks of one group, up to `turn`. Synchronous handlers cost no promise. */
   #work(group: PooledGroup, turn: number): void {
     for (let left = turn; left > 0 && this.#intake.open; left--) {
+      if (this.#working > this.#intake.slots) break;
       const now = this.#intake.takenAt;
       const isOver = this.#first.length > 0 || now - group.turnAt > TURN_MILLISECONDS_MAX;
       if ((isOver || group.run?.lease.shed === true) && left < TURN_TASKS) break;
       const first = next(group, now);
       if (first === null) break;
       const taken: Task = [first];
-      if (this.#pace.taskMessages > 1 && !this.#isCareful)
-        fillTask(taken, (group.run as DeliveredRun).lease, group.runs, this.#pace.taskMessages, now);
+      // A crash counts against each suspect that is being tried, so it must reveal its real cause.
+      const calls = this.#suspects.tries ? 1 : group.calls;
+      if (this.#pace.taskMessages * calls > 1 && !this.#isCareful)
+        fillTask(taken, (group.run as DeliveredRun).lease, group.runs, this.#pace.taskMessages, calls, now);
       group.begunAt = now;
       this.#pace.began(group.run?.quiet === true);
       let working: Promise<void> | null;
@@ -343,7 +354,10 @@ export class HandlerPool {
   #measure(group: PooledGroup, task: Task): void {
     this.#intake.demand.finished(task.length);
     const trip = this.#intake.isRemote ? TRIP_MILLISECONDS + this.#working * TRIP_MILLISECONDS_PER_TASK : 0;
-    const milliseconds = Math.max(0, this.#intake.touch() - group.begunAt - trip);
+    const taskMilliseconds = Math.max(0, this.#intake.touch() - group.begunAt - trip);
+    const calls = Math.ceil(task.length / this.#pace.taskMessages);
+    const milliseconds = taskMilliseconds / calls;
+    if (this.#intake.givesAhead) group.calls = callsAfter(group.calls, calls, taskMilliseconds);
     const { lease, messageBytes } = group.run as DeliveredRun;
     this.#pace.ended(milliseconds);
     // A pause of all handlers says nothing about this group.
@@ -362,7 +376,7 @@ export class HandlerPool {
    */
   #shed(now: number): void {
     // Without a free handler, the credit would be of no use to other groups.
-    if (this.#working >= this.#concurrency) return;
+    if (this.#free === 0) return;
     for (const { busy, run, runs, begunAt, milliseconds } of this.#groups.values()) {
       // A worker may never answer a lost task. Its group must not wait here for that.
       if (busy && run?.lease.ended === true && this.#intake.isRemote) dropAll(runs, now);

@@ -17,6 +17,10 @@ export class Intake {
   isRemote = false;
   /** While true, the application gets no message, and asks for none. */
   isHeld = false;
+  /** No more handlers than this may run, whatever their concurrency is. */
+  slots: number = Number.POSITIVE_INFINITY;
+  /** True if a task may have the messages for several calls of a remote handler. */
+  givesAhead = false;
   /** Gets each change of the bytes that {@link countStep} counts. */
   onStepBytes: ((change: number) => void) | undefined;
   readonly #clock: ClientClock;

@@ -35,6 +35,11 @@ export class SuspectGate {
     return this.#alone;
   }
 
+  /** True while it tries any suspect. */
+  get tries(): boolean {
+    return this.#trials > 0;
+  }
+
   /** Adds messages that arrived. A suspect is one run with one message. */
   add(delivery: Delivery): void {
     if (!delivery.suspect || this.policy === 'pass') {

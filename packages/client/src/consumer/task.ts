@@ -1,4 +1,4 @@
-import { TASK_BYTES_MAX } from '@seriatim/protocol';
+import { TASK_BYTES_MAX, TASK_MESSAGES_MAX } from '@seriatim/protocol';
 import type { DeliveredMessage, DeliveredRun } from './delivery.ts';
 import type { Lease } from './lease.ts';
 import { settingStep } from './steps/step-message.ts';
@@ -6,12 +6,36 @@ import { settingStep } from './steps/step-message.ts';
 /** The messages of one call of a handler: at least one, of one lease, in order. */
 export type Task = [DeliveredMessage, ...DeliveredMessage[]];
 
+/** Messages for later calls of a remote handler fill a task only up to this size. */
+const AHEAD_BYTES_MAX: number = 64 * 1024;
+/** A group's next task has twice as many calls after a task that took less than this time. */
+const AHEAD_MILLISECONDS = 5;
+
+/**
+ * For how many calls of a remote handler the group's next task has messages. The number begins at 1
+ * and doubles. So if a message kills workers, each crash at least halves the distance to it. The
+ * last task had `calls` of the `allowed` ones, and took `milliseconds`.
+ */
+export function callsAfter(allowed: number, calls: number, milliseconds: number): number {
+  if (milliseconds < AHEAD_MILLISECONDS) return Math.max(allowed, 2 * calls);
+  return Math.max(1, Math.min(calls, Math.floor((2 * AHEAD_MILLISECONDS * calls) / milliseconds)));
+}
+
 /**
  * Moves waiting messages of `lease` from `runs` into a task that has its first message. A message
  * with an attempt above 1 stays alone; every suspect has such an attempt. So does the timer of a
- * step, because the message before it might cancel it.
+ * step, because the message before it might cancel it. The task is for a number of `calls`, each
+ * with `callMessages`.
  */
-export function fillTask(task: Task, lease: Lease, runs: DeliveredRun[], most: number, now: number): void {
+export function fillTask(
+  task: Task,
+  lease: Lease,
+  runs: DeliveredRun[],
+  callMessages: number,
+  calls: number,
+  now: number,
+): void {
+  const most = Math.min(callMessages * calls, TASK_MESSAGES_MAX);
   const { steps } = lease;
   if (task[0].attempt > 1 || (steps !== null && settingStep(task[0]) !== null)) return;
   let bytes = task[0].bytes + (steps?.stored.length ?? 0);
@@ -20,7 +44,8 @@ export function fillTask(task: Task, lease: Lease, runs: DeliveredRun[], most: n
     if (message === null || message.attempt > 1) return;
     if (steps !== null && (run.stored !== null || run.followsTimer || settingStep(message) !== null)) return;
     bytes += message.bytes;
-    if (bytes > TASK_BYTES_MAX || run.take(now) === null) return;
+    const bytesMax = task.length < callMessages ? TASK_BYTES_MAX : AHEAD_BYTES_MAX;
+    if (bytes > bytesMax || run.take(now) === null) return;
     task.push(message);
     if (run.left === 0) runs.shift();
   }

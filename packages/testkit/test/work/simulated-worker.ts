@@ -17,6 +17,8 @@ export class SimulatedWorker {
   readonly stream: ReturnType<ServingNode['api']['work']>;
   /** Each `extra_wait_ms` above 0. */
   readonly waits: number[] = [];
+  /** The missing partitions of each heartbeat with a status. */
+  readonly statuses: (readonly number[])[] = [];
   heartbeats = 0;
   responses = 0;
   bytes = 0;
@@ -34,7 +36,7 @@ export class SimulatedWorker {
   constructor(
     node: ServingNode,
     open: Partial<protocol.WorkOpen> | null,
-    streamHeader = '',
+    headers: { readonly stream?: string; readonly slots?: string } = {},
     caller: ServingNode['caller'] = node.caller,
   ) {
     this.#node = node;
@@ -46,7 +48,7 @@ export class SimulatedWorker {
         this.onEnd();
       },
     };
-    this.stream = node.api.work(caller, wire, streamHeader);
+    this.stream = node.api.work(caller, wire, { stream: '', slots: '', ...headers });
     if (open !== null) this.send({ open: { ...NAMES, ...open } });
   }
 
@@ -78,7 +80,8 @@ export class SimulatedWorker {
     this.bytes += bytes.length;
     this.lost.push(...response.lostTasks);
     if (response.extraWaitMs > 0) this.waits.push(response.extraWaitMs);
-    if (bytes.length === 0) {
+    if (response.status) this.statuses.push(response.status.missingPartitions);
+    if (bytes.length === 0 || response.status) {
       this.heartbeats++;
       clock.soon(() => this.onHeartbeat());
     }

@@ -10,9 +10,9 @@ describe('a later stream of a worker', () => {
   ])('at %s frees the groups of the earlier one at once, and counts no failure', (_where, next) =>
     withWorkScene({ partitions: 3 }, async ({ node, send, sleep, until }) => {
       await send(['a1', 'b1', 'c1']);
-      const earlier = new SimulatedWorker(node(1), { concurrency: 2 }, `${ID}/1`);
+      const earlier = new SimulatedWorker(node(1), { concurrency: 2 }, { stream: `${ID}/1` });
       await until(() => earlier.tasks.length === 2);
-      const later = new SimulatedWorker(node(next), {}, `${ID}/3`).finishAll();
+      const later = new SimulatedWorker(node(next), {}, { stream: `${ID}/3` }).finishAll();
       await sleep(500);
       expect([earlier.status, later.status]).toEqual(['DEADLINE', null]);
       expect(later.seen.sort()).toEqual(['a1#1', 'b1#1', 'c1#1']);
@@ -23,7 +23,7 @@ describe('a later stream of a worker', () => {
     withWorkScene({}, async ({ cluster, node, send, sleep, until }) => {
       await cluster.admin.subscriptions.create({ topic: NAMES.topic, name: 'other' });
       await send(['a1']);
-      const holder = new SimulatedWorker(node(1), {}, `${ID}/5`);
+      const holder = new SimulatedWorker(node(1), {}, { stream: `${ID}/5` });
       await until(() => holder.tasks.length === 1);
       const { caller } = node(2);
       const stranger: typeof caller = new Proxy(caller, {
@@ -34,11 +34,11 @@ describe('a later stream of a worker', () => {
         },
       });
       const others = [
-        new SimulatedWorker(node(2), {}, `${ID}0/6`),
-        new SimulatedWorker(node(2), {}, `${ID}/6`, stranger),
-        new SimulatedWorker(node(2), { subscription: 'other' }, `${ID}/6`),
-        new SimulatedWorker(node(2), {}, `${ID}/4`),
-        new SimulatedWorker(node(2), {}, `${ID}/six`),
+        new SimulatedWorker(node(2), {}, { stream: `${ID}0/6` }),
+        new SimulatedWorker(node(2), {}, { stream: `${ID}/6` }, stranger),
+        new SimulatedWorker(node(2), { subscription: 'other' }, { stream: `${ID}/6` }),
+        new SimulatedWorker(node(2), {}, { stream: `${ID}/4` }),
+        new SimulatedWorker(node(2), {}, { stream: `${ID}/six` }),
       ];
       await sleep(3_000);
       expect([holder, ...others].map(({ status }) => status)).toEqual(Array(6).fill(null));

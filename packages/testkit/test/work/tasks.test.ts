@@ -172,7 +172,7 @@ describe('the node', () => {
       await send(['a1']);
       const mistakes: Record<string, (one: SimulatedWorker) => void> = {
         'outcome is 0': (one) => one.answer(one.tasks[0], { outcome: 0 }),
-        'outcome is 6': (one) => one.answer(one.tasks[0], { outcome: 6 }),
+        'outcome is 7': (one) => one.answer(one.tasks[0], { outcome: 7 }),
         'postpone_ms is 0': (one) => one.answer(one.tasks[0], { outcome: 4 }),
         'task 2 was not sent': (one) => one.answer(one.tasks[0], { task: 2 }),
         'done_messages is 1': (one) => one.answer(one.tasks[0], { outcome: 2, doneMessages: 1 }),

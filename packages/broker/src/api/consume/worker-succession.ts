@@ -5,8 +5,6 @@ import { CALL_KINDS, callPeer, type PeerCall, servePeer } from '../../peer/call.
 import { binary, empty, record, text, varint } from '../../peer/codec.ts';
 import type { ApiContext } from '../context.ts';
 
-/** The optional header of a Work call: the worker's random id, a slash, and the stream's number. */
-export const WORKER_STREAM_HEADER = 'seriatim-worker-stream';
 const HEADER_VALUE = /^([A-Za-z0-9-]{16,64})\/([1-9]\d{0,14})$/;
 const ANSWER_MILLISECONDS = 5_000;
 
