@@ -150,8 +150,10 @@ class Client(contextlib.AbstractContextManager["Client"], contextlib.AbstractAsy
         await asyncio.to_thread(self.close)
 
     def _dial(self, to: str) -> Connection:
+        # gRPC obeys `https_proxy`. That proxy must see neither plain text nor loopback traffic.
         tls = self._tls
-        return Connection(to, grpc.secure_channel(to, tls, _OPTIONS) if tls else grpc.insecure_channel(to, _OPTIONS))
+        options = [*_OPTIONS, ("grpc.enable_http_proxy", int(bool(tls) and not _LOOPBACK.fullmatch(to)))]
+        return Connection(to, grpc.secure_channel(to, tls, options) if tls else grpc.insecure_channel(to, options))
 
     def _ask(self, node: Connection, method: Callable[..., Out], request: object, timeout: float) -> Out:
         """Makes one call inside `connect`. Gives it up if the node is silent."""
