@@ -73,6 +73,18 @@ describe('the reference', () => {
     expect(documented).toEqual(actual);
   });
 
+  it('gives each error code the meaning that errors.proto gives it', () => {
+    const plain = (text: string): string => text.replace(/\[([^\]]+)\]\([^)]+\)/g, '$1').toLowerCase();
+    const documented = tableRows(page('docs/reference/errors.md'))
+      .filter((cells) => /^`[A-Z_]+`$/.test(cells[0] ?? ''))
+      .map(([, , , meaning = '']) => plain(meaning).replace(/: see .*/, ''));
+    const comments = all(page('proto/seriatim/v1/errors.proto'), /((?:^ {2}\/\/ .*\n)+)/gm);
+    const actual = comments.map((lines) =>
+      plain(lines.replace(/\s*\/\//g, '').replace(/^[^.]+\. |\.\n$/g, '')),
+    );
+    expect(documented).toEqual(actual);
+  });
+
   it('has exactly the calls of the services, each under its own service', () => {
     const actual = sourceFiles('proto', ['.proto']).flatMap(({ text }) =>
       all(text, /^ {2}rpc (\w+)\(/gm).map((call) => `${all(text, /^service (\w+)/gm)}.${call}`),

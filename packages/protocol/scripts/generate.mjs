@@ -1,7 +1,7 @@
 /**
  * Writes src/generated from proto/seriatim/v1/*.proto: the descriptors, the API's types, constants
- * and services with the comments of the proto files, and the codecs of the hot messages. With
- * --check it only compares.
+ * and services with the comments of the proto files, the error codes, and the codecs of the hot
+ * messages. With --check it only compares.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -61,7 +61,7 @@ const OPTIONAL = new Set([
 const root = new protobuf.Root();
 root.resolvePath = (_origin, path) => join(protoRoot, path);
 root.loadSync(
-  ['broker', 'subscription', 'access', 'desk', 'nodes', 'backup', 'work'].map(
+  ['broker', 'subscription', 'access', 'desk', 'nodes', 'backup', 'work', 'errors'].map(
     (name) => `seriatim/v1/${name}.proto`,
   ),
   {
@@ -73,7 +73,9 @@ root.resolveAll();
 /** @type {ReadonlyArray<protobuf.ReflectionObject>} */
 const definitions = /** @type {protobuf.Namespace} */ (root.lookup(PACKAGE)).nestedArray;
 const services = definitions.filter((one) => one instanceof protobuf.Service);
-const enums = definitions.filter((one) => one instanceof protobuf.Enum);
+/** These travel as text, so they get a table instead of constants. */
+const errorCodes = root.lookupEnum('ErrorCode');
+const enums = definitions.filter((one) => one instanceof protobuf.Enum && one !== errorCodes);
 const messages = definitions.filter((one) => one instanceof protobuf.Type);
 
 /** Requests and responses that gRPC passes on as bytes, and a group's state. */
@@ -171,6 +173,18 @@ function requestTypes(list) {
     .filter(([, value]) => value > 0)
     .map(([name, value]) => `  ${name.replace('REQUEST_TYPE_', '')}: ${value},\n`);
   return `${comment(list.comment, '')}export const REQUEST_TYPES = {\n${members.join('')}} as const;\n`;
+}
+
+/**
+ * A row of the table of error codes. Its values come from the start of the code's comment.
+ * @param {string} name
+ */
+function errorRow(name) {
+  const [, status, retryable, text = ''] =
+    /^([A-Z_]+)(, retryable)?\.\s+(.*)$/s.exec(errorCodes.comments[name] ?? '') ?? [];
+  if (status === undefined) throw new Error(`The comment of ${name} must begin with a gRPC status.`);
+  const head = comment(text.startsWith('A deprecated ') ? `@deprecated ${text}` : text, '  ');
+  return `${head}  ${name.replace('ERROR_CODE_', '')}: ['${status}', ${retryable !== undefined}],\n`;
 }
 
 /** @param {protobuf.Method} method */
@@ -392,6 +406,12 @@ const NO_BYTES = new Uint8Array(0);
   ...hotMessages().flatMap(codec),
 ].join('\n');
 
+const codes = `${HEAD}
+/** Every code that a node answers, its gRPC status, and whether it is retryable. */
+export const CODES = {
+${Object.keys(errorCodes.values).slice(1).map(errorRow).join('')}} as const;
+`;
+
 const descriptor = `${HEAD}import type { INamespace } from 'protobufjs';
 
 /** The API as a protobufjs descriptor, embedded so that a deployed node needs no .proto file beside it. */
@@ -414,6 +434,7 @@ for (const [name, text] of Object.entries({
   'api.ts': api,
   'codecs.ts': codecs,
   'descriptor.ts': descriptor,
+  'error-codes.ts': codes,
   'file-descriptors.ts': files,
 })) {
   const file = join(target, name);

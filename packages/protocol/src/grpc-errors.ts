@@ -1,7 +1,7 @@
 /**
  * Translates between {@link RefusalError} and gRPC errors. Only this file knows the trailers.
- * Servers send `seriatim-code`, `seriatim-outcome` and, where known, `seriatim-leader`; clients
- * read them and never look at an error's text.
+ * Servers send `seriatim-code`, `seriatim-outcome`, `seriatim-retry` and those that apply to the
+ * refusal; clients read them and never look at an error's text.
  */
 import { Metadata, type ServiceError, type StatusObject, status } from '@grpc/grpc-js';
 import { ERRORS, type ErrorCode, isErrorCode, type Outcome, RefusalError } from './errors.ts';
@@ -14,9 +14,13 @@ export const CODE_TRAILER = 'seriatim-code';
 export const OUTCOME_TRAILER = 'seriatim-outcome';
 /** Trailer with the address (host:port) of the node to ask instead. */
 export const LEADER_TRAILER = 'seriatim-leader';
+/** Trailer that says whether the same request may succeed after a pause: `yes` or `no`. */
+const RETRY_TRAILER = 'seriatim-retry';
+/** Trailer with {@link RefusalError.refusedRun}. */
+const RUN_TRAILER = 'seriatim-run';
 /** Trailers of LIMIT_EXCEEDED. */
 const LIMIT_TRAILER = 'seriatim-limit';
-const RETRY_TRAILER = 'seriatim-retry-after-ms';
+const RETRY_AFTER_TRAILER = 'seriatim-retry-after-ms';
 
 /** The error that grpc-js expects from a failed handler. */
 export type GrpcFailure = Error & StatusObject;
@@ -40,10 +44,12 @@ export function toServiceError(error: unknown): GrpcFailure {
   const metadata = new Metadata();
   metadata.set(CODE_TRAILER, refusal.code);
   metadata.set(OUTCOME_TRAILER, refusal.outcome);
+  metadata.set(RETRY_TRAILER, ERRORS[refusal.code].retryable ? 'yes' : 'no');
+  if (refusal.refusedRun !== undefined) metadata.set(RUN_TRAILER, String(refusal.refusedRun));
   if (refusal.leaderAddress !== undefined) metadata.set(LEADER_TRAILER, refusal.leaderAddress);
   if (refusal.reached !== undefined) {
     metadata.set(LIMIT_TRAILER, refusal.reached.name);
-    metadata.set(RETRY_TRAILER, String(refusal.reached.retryAfterMs));
+    metadata.set(RETRY_AFTER_TRAILER, String(refusal.reached.retryAfterMs));
   }
   // A text that was cut may end within a character. grpc-js would throw, and end the process.
   const details = refusal.message.toWellFormed();
@@ -96,11 +102,15 @@ export function fromServiceError(error: ServiceError): RefusalError {
   const code = codeOf(error);
   const outcome: Outcome = trailer(error, OUTCOME_TRAILER) === 'not-applied' ? 'not-applied' : 'unknown';
   const name = trailer(error, LIMIT_TRAILER);
+  const run = trailer(error, RUN_TRAILER);
   return new RefusalError(code, error.details, {
     reached:
-      name === undefined ? undefined : { name, retryAfterMs: Number(trailer(error, RETRY_TRAILER)) || 0 },
+      name === undefined
+        ? undefined
+        : { name, retryAfterMs: Number(trailer(error, RETRY_AFTER_TRAILER)) || 0 },
     outcome,
     leaderAddress: trailer(error, LEADER_TRAILER),
+    refusedRun: run === undefined ? undefined : Number(run),
     cause: error,
   });
 }

@@ -17,6 +17,7 @@ export * from './credentials.ts';
 export * from './generated/codecs.ts';
 export * from './grpc-errors.ts';
 export * from './json-codec.ts';
+export * from './late-retry.ts';
 export * from './message-codec.ts';
 export { bytesField, messageField, type StoredMessages } from './message-fields.ts';
 export * from './message-layout.ts';

@@ -3,7 +3,7 @@
  * bytes.
  */
 import type { Buffer } from 'node:buffer';
-import { isErrorCode, RefusalError } from './errors.ts';
+import { ERRORS, isErrorCode, RefusalError } from './errors.ts';
 import type { OrderedProduceCall } from './generated/api.ts';
 import {
   readOrderedProduceReply,
@@ -75,7 +75,7 @@ export function encodeProduceReply({ call, answer }: ProduceReply): Buffer {
   const writer = new WireWriter((refused ? answer.message : answer).length + FRAME_BYTES_MAX);
   if (!refused) writeOrderedProduceReply(writer, { call, response: answer });
   else {
-    const { code, message, outcome, leaderAddress = '' } = answer;
+    const { code, message, outcome, leaderAddress = '', refusedRun } = answer;
     const { name: limit = '', retryAfterMs = 0 } = answer.reached ?? {};
     const error = {
       code,
@@ -84,6 +84,8 @@ export function encodeProduceReply({ call, answer }: ProduceReply): Buffer {
       leaderAddress,
       limit,
       retryAfterMs,
+      retryable: ERRORS[code].retryable,
+      refusedRuns: refusedRun === undefined ? [] : [refusedRun],
     };
     writeOrderedProduceReply(writer, { call, error });
   }
@@ -94,11 +96,12 @@ export function encodeProduceReply({ call, answer }: ProduceReply): Buffer {
 export function decodeProduceReply(bytes: Buffer): ProduceReply {
   const { call, response, error } = readOrderedProduceReply(new WireReader(bytes));
   if (error === null) return { call, answer: response ?? bytes.subarray(0, 0) };
-  const { code, message, notApplied, leaderAddress, limit, retryAfterMs } = error;
+  const { code, message, notApplied, leaderAddress, limit, retryAfterMs, refusedRuns } = error;
   const answer = new RefusalError(isErrorCode(code) ? code : 'INTERNAL', message, {
     outcome: notApplied ? 'not-applied' : 'unknown',
     leaderAddress: leaderAddress === '' ? undefined : leaderAddress,
     reached: limit === '' ? undefined : { name: limit, retryAfterMs },
+    refusedRun: refusedRuns?.[0],
   });
   return { call, answer };
 }

@@ -132,6 +132,7 @@ describe('produce codec', () => {
           messageIndexes: fc.array(fc.nat()),
           leaderAddress: fc.string(),
           currentSequence: natural,
+          retryable: fc.boolean(),
         }),
         { maxLength: 3 },
       ),

@@ -35,3 +35,7 @@ it('names the entries of a map as protoc does', () => {
     nestedType: [{ name: 'StatusesEntry', field: [{}, { typeName: '.grpc.health.v1.HealthCheckResponse' }] }],
   });
 });
+
+it('describes the error codes, which no other file imports', () => {
+  expect(fileOf('seriatim/v1/errors.proto')).toMatchObject({ enumType: [{ name: 'ErrorCode' }] });
+});

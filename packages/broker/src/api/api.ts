@@ -213,7 +213,13 @@ export class Api {
     const produce = () =>
       name === 'Produce'
         ? this.#produce.produce(request, deadline, admit)
-        : this.#produce.orderedProduce(request, deadline, admit, mayForward ? caller?.origin : undefined);
+        : this.#produce.orderedProduce(
+            request,
+            start,
+            deadline,
+            admit,
+            mayForward ? caller?.origin : undefined,
+          );
     const answer = await confirmAbsence(produce, () => catchUp(deadline));
     onProduced?.(clock.now() - start);
     return answer;

@@ -143,9 +143,10 @@ const HANDLERS: Handlers<Exclude<keyof SmallCalls, keyof BackupAnswers | 'GetOve
     );
     return { requestTypes, version: VERSION, featureLevel, ...limits };
   },
-  InitProducer: async ({ admin }, _request, deadline) => ({
+  InitProducer: async ({ admin, state }, _request, deadline) => ({
     producerId: await admin.producerId(deadline),
     epoch: FIRST_EPOCH,
+    featureLevel: state.featureLevel,
   }),
   OpenWriter: openWriter,
   ListOperations: async ({ operations }) => ({ operations: operations.list() }),

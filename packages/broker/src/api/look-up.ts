@@ -10,8 +10,8 @@ import { IDS_LEVEL, TIMERS_LEVEL } from '../meta/model.ts';
  * the answer is final only after {@link confirmAbsence}.
  */
 export class AbsentError extends RefusalError {
-  constructor(code: ErrorCode, message: string) {
-    super(code, message);
+  constructor(code: ErrorCode, message: string, refusedRun?: number) {
+    super(code, message, { refusedRun });
     this.name = 'AbsentError';
   }
 }
@@ -114,23 +114,32 @@ export function requireProducer(state: MetaView, producerId: number): void {
   );
 }
 
+/** Gives the first run of a produce request that needs the feature. */
+type FindRun = () => number | undefined;
+
 /** Like {@link requireTimers}, for sends with ids. */
-export function requireIds(state: MetaView): void {
-  requireLevel(state, IDS_LEVEL, 'ids');
+export function requireIds(state: MetaView, findRun?: FindRun): void {
+  requireLevel(state, IDS_LEVEL, 'ids', findRun);
 }
 
 /** Throws UNSUPPORTED until the upgrade is finished, and NOT_READY while a new cluster forms. */
-export function requireTimers(state: MetaView): void {
-  requireLevel(state, TIMERS_LEVEL, 'timers');
+export function requireTimers(state: MetaView, findRun?: FindRun): void {
+  requireLevel(state, TIMERS_LEVEL, 'timers', findRun);
 }
 
-function requireLevel({ featureLevel }: MetaView, level: number, what: 'ids' | 'timers'): void {
+function requireLevel(
+  { featureLevel }: MetaView,
+  level: number,
+  what: 'ids' | 'timers',
+  findRun?: FindRun,
+): void {
   if (featureLevel >= level) return;
   if (featureLevel === 0)
     throw new RefusalError('NOT_READY', `${what} work when every node has started once`);
   throw new AbsentError(
     'UNSUPPORTED',
     `${what} need feature level ${level}, and the cluster has ${featureLevel}; upgrade all nodes, then run: seriatim cluster upgrade --finish`,
+    findRun?.(),
   );
 }
 

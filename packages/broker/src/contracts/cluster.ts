@@ -167,6 +167,20 @@ export interface TopicView extends TopicSettings {
   readonly ready: boolean;
   /** Partitions of groups that stay where they are, by the groups' names. */
   readonly pinned?: Readonly<Record<string, number>> | undefined;
+  /** Missing until one of these settings is changed at feature level 9. */
+  readonly formerMemory?: FormerMemory | undefined;
+}
+
+/** The settings that say for how long a group recognises the retry of a run. */
+export type MemorySettings = Pick<
+  TopicSettings,
+  'retentionMs' | 'retentionBytes' | 'groupTtlMs' | 'idWindowMs'
+>;
+
+/** Of the values that a topic had before, those that let a group forget a run soonest. */
+export interface FormerMemory extends MemorySettings {
+  /** The time of the last change, in milliseconds since 1970. */
+  readonly untilMs: number;
 }
 
 /** The partition that a group is pinned to; undefined: it may be anywhere. */

@@ -235,17 +235,17 @@ const unknown = (code: ErrorCode, message: string): RefusalError =>
 
 /** The bytes that carry any thrown value to another node. */
 export function writeRefusal(error: unknown): Buffer {
-  const { code, message, outcome, leaderAddress, reached } =
+  const { code, message, outcome, leaderAddress, reached, refusedRun } =
     error instanceof RefusalError
       ? error
       : unknown('INTERNAL', error instanceof Error ? error.message : String(error));
-  return Buffer.from(JSON.stringify({ code, message, outcome, leaderAddress, reached }), 'utf8');
+  return Buffer.from(JSON.stringify({ code, message, outcome, leaderAddress, reached, refusedRun }), 'utf8');
 }
 
 /** Reads what {@link writeRefusal} wrote. Other bytes give INTERNAL, outcome unknown. */
 export function readRefusal(body: Uint8Array, from: NodeId): RefusalError {
   try {
-    const { code, message, outcome, leaderAddress, reached }: RefusalError = JSON.parse(
+    const { code, message, outcome, leaderAddress, reached, refusedRun }: RefusalError = JSON.parse(
       Buffer.from(body).toString('utf8'),
     );
     if (Object.hasOwn(ERRORS, code)) {
@@ -253,6 +253,7 @@ export function readRefusal(body: Uint8Array, from: NodeId): RefusalError {
         outcome: outcome === 'not-applied' ? outcome : 'unknown',
         leaderAddress: typeof leaderAddress === 'string' ? leaderAddress : undefined,
         reached,
+        refusedRun,
       });
     }
   } catch {

@@ -1,6 +1,7 @@
 /** Joins the responses to a produce request and to a part of it that the node has sent again. */
 import {
   CANCEL_RESULT_UNKNOWN,
+  ERRORS,
   MESSAGE_STATUS_NOT_APPLIED,
   MESSAGE_STATUS_UNKNOWN,
   NO_PARTITION,
@@ -59,7 +60,8 @@ export function refusalAsResponse(
     const partition = first.partitions[index] ?? NO_PARTITION;
     if (indexesOf.get(partition)?.push(at) === undefined) indexesOf.set(partition, [at]);
   }
-  const reason = { code, message, notApplied, leaderAddress, currentSequence: 0 };
+  const { retryable } = ERRORS[code];
+  const reason = { code, message, notApplied, leaderAddress, currentSequence: 0, retryable };
   return {
     partitionResponses: [],
     partitionErrors: [...indexesOf].map(([partition, messageIndexes]) => ({

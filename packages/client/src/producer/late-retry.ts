@@ -9,7 +9,7 @@
  */
 
 import {
-  GROUP_IDLE_MILLISECONDS_MIN,
+  groupLifeOf,
   type OrderedProduceResponse,
   type RefusalError,
   type TopicInfo,
@@ -17,8 +17,6 @@ import {
 import { isAwaited, type Run, type RunRefusal } from './lane.ts';
 import type { BuiltRequest } from './request-builder.ts';
 
-/** The group sequence that a probe expects. */
-export const PROBE_SEQUENCE: number = Number.MAX_SAFE_INTEGER;
 /** How long the producer relies on a topic's settings. An operator may change them. */
 const SETTINGS_MILLISECONDS = 10_000;
 /** Timeout of the request for the settings. */
@@ -57,7 +55,7 @@ export function retryDeadline(run: Run, settings: TopicInfo | null, now: number)
   if (settings === null) {
     return { code: 'NOT_READY', message: "the node did not give the topic's settings", notApplied: true };
   }
-  const lifetime = lifetimeOf(settings, run);
+  const lifetime = groupLifeOf(settings, run.timersOnly);
   // The other half is for the retry's way to the broker, and for clocks that differ.
   const end = run.firstSentAt + lifetime / 2;
   if (now < end) return Math.min(end, now + SETTINGS_MILLISECONDS);
@@ -65,13 +63,4 @@ export function retryDeadline(run: Run, settings: TopicInfo | null, now: number)
     `an attempt got no answer ${Math.round(now - run.firstSentAt)} ms ago, and the topic may end a group after ` +
     `${lifetime} ms; the message may have been stored and removed since, so it is not sent again`;
   return { code: 'WRITER_UNKNOWN', message, notApplied: true };
-}
-
-/** A group stays until retention has removed its messages, and until it has been idle for long. */
-function lifetimeOf({ retentionMs, retentionBytes, groupTtlMs }: TopicInfo, { timersOnly }: Run): number {
-  // A node that names no time to live never ends a group.
-  if (groupTtlMs === 0) return Number.POSITIVE_INFINITY;
-  // Placeholders store no message that would keep the group.
-  const stored = timersOnly || retentionBytes > 0 ? 0 : retentionMs || Number.POSITIVE_INFINITY;
-  return Math.max(stored, Math.min(groupTtlMs, GROUP_IDLE_MILLISECONDS_MIN));
 }

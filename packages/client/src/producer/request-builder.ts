@@ -1,9 +1,9 @@
 import type { Buffer } from 'node:buffer';
-import { writeOrderedProduceRequest } from '@seriatim/protocol';
+import { PROBE_SEQUENCE, writeOrderedProduceRequest } from '@seriatim/protocol';
 import type { NodeLink } from '../connection/node-link.ts';
 import { type EncodedMessages, type EncodedTimers, idBytes, type MessageWriter } from './encoded-messages.ts';
 import type { Lane, LaneQueue, ProducerIdentity, Run, Segment, TopicLanes } from './lane.ts';
-import { needsProbe, PROBE_SEQUENCE } from './late-retry.ts';
+import { needsProbe } from './late-retry.ts';
 import type { ProducerConfig } from './producer-config.ts';
 import type { SendOrder } from './send-call.ts';
 

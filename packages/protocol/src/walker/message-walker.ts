@@ -52,6 +52,8 @@ export interface WalkedOrderedProduce extends WalkedMessages {
   readonly runExpectedSequences: readonly number[];
   /** Left out, or start and end of each run's id. They are equal for a run without an id. */
   readonly runIdBounds?: readonly number[] | undefined;
+  /** Left out, or one value per run: for a retry, milliseconds since its first attempt; else 0. */
+  readonly runAgesMs?: readonly number[] | undefined;
   /** Left out if there are none. The router checks that they fit the messages. */
   readonly timers?: readonly TimerChange[] | undefined;
   /** For each timer change, how many messages precede it in the request. */
@@ -72,7 +74,7 @@ const TAG_FIELD_5 = 0x2a;
 const TAG_TIMESTAMP = 0x20;
 const TAG_MESSAGES = 0x7a;
 
-const ORDERED_PRODUCE_FIELDS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 15];
+const ORDERED_PRODUCE_FIELDS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 15];
 const PRODUCE_FIELDS: readonly number[] = [1, 2, 15];
 const MESSAGE_FIELDS: readonly number[] = [1, 2, 3, 4, 5];
 const HEADER_FIELDS: readonly number[] = [1, 2];
@@ -104,6 +106,7 @@ export class MessageWalker {
     this.#begin(bytes, true);
     const at = this.#at;
     const countMax = this.#limits.requestMessagesMax;
+    at.runMessagesMax = countMax;
     const runLengths: number[] = [];
     const runSequences: number[] = [];
     const runExpectedSequences: number[] = [];
@@ -111,6 +114,7 @@ export class MessageWalker {
     let timers: TimerChange[] | undefined;
     let timerPlaces: number[] | undefined;
     let runIdBounds: number[] | undefined;
+    let runAgesMs: number[] | undefined;
     let producerId = 0;
     let producerEpoch = 0;
     let seen = 0;
@@ -146,6 +150,9 @@ export class MessageWalker {
       } else if (tag === 0x42) {
         runIdBounds ??= [];
         this.#runId(bytes, runIdBounds);
+      } else if (tag === 0x4a || tag === 0x48) {
+        runAgesMs ??= [];
+        at.repeated(tag === 0x4a, 'run_ages_ms', Number.MAX_SAFE_INTEGER, countMax, runAgesMs);
       } else throw at.unexpected(start, ORDERED_PRODUCE_FIELDS);
     }
     // Field by field: spreading objects costs more than walking a small request.
@@ -164,6 +171,7 @@ export class MessageWalker {
       runSequences,
       runExpectedSequences,
       runIdBounds,
+      runAgesMs,
       timers,
       timerPlaces,
     };
@@ -224,6 +232,8 @@ export class MessageWalker {
     this.#at.position = 0;
     this.#at.messageIndex = -1;
     this.#at.timerIndex = -1;
+    this.#at.runIndex = -1;
+    this.#at.runMessagesMax = 0;
     this.#count = 0;
     this.#groupWanted = groupWanted;
     const limit = this.#limits.requestBytesMax;
@@ -286,6 +296,7 @@ export class MessageWalker {
     const run = bounds.length / 2;
     const limit = this.#limits.requestMessagesMax;
     if (run === limit) throw at.fail('too many run_ids, at least', limit + 1, limit, 'BATCH_TOO_LARGE');
+    at.runIndex = run;
     const length = at.length(at.position);
     const start = at.position;
     at.position += length;
@@ -293,6 +304,7 @@ export class MessageWalker {
     if (at.position > bytes.length) throw at.cut();
     if (!isText(bytes, start, at.position)) throw at.fail(`id ${run} is not UTF-8`);
     bounds.push(start, at.position);
+    at.runIndex = -1;
   }
 
   #timer(bytes: Buffer, index: number): TimerChange {
@@ -432,6 +444,8 @@ export class MessageWalker {
       const expected = runExpectedSequences.length;
       throw at.fail(`run_expected_sequences has ${expected} values, run_lengths`, runs);
     }
+    const ages = walked.runAgesMs?.length ?? 0;
+    if (ages > 0 && ages !== runs) throw at.fail(`run_ages_ms has ${ages} values, run_lengths`, runs);
     if (producerId === 0 && !hasOnlyIds) {
       if (runs > 0) throw at.fail('runs need a producer_id; runs given', runs);
       return;
@@ -441,7 +455,10 @@ export class MessageWalker {
     for (let run = 0; run < runs; run++) {
       const length = runLengths[run] as number;
       if (length === 0) throw at.fail('a run has no messages; its index', run);
-      if (runSequences[run] === 0) throw at.fail('run_sequences start at 1; 0 is at index', run);
+      if (runSequences[run] === 0) {
+        at.runIndex = run;
+        throw at.fail('run_sequences start at 1; 0 is at index', run);
+      }
       if (first + length > count)
         throw at.fail('the sum of run_lengths is above the number of messages', first + length, count);
       for (let index = first + 1; index < first + length; index++) {

@@ -1,5 +1,6 @@
 import { Buffer, isUtf8 } from 'node:buffer';
 import { type ErrorCode, RefusalError } from '../errors.ts';
+import { runAt } from './refused-run.ts';
 
 /**
  * Details of a {@link WalkError}: the message, the value and the limit. The error's text has them
@@ -12,6 +13,8 @@ export interface WalkDetails {
   readonly messageIndex?: number | undefined;
   readonly value?: number | undefined;
   readonly limit?: number | undefined;
+  /** See {@link RefusalError.refusedRun}. */
+  readonly refusedRun?: number | undefined;
 }
 
 /** The error for an invalid produce request. Nothing of the request was applied. */
@@ -24,7 +27,9 @@ export class WalkError extends RefusalError {
     const where = details.messageIndex === undefined ? 'request' : `message ${details.messageIndex}`;
     const value = details.value === undefined ? '' : `: ${details.value}`;
     const limit = details.limit === undefined ? '' : ` (limit ${details.limit})`;
-    super(code, `${where}: ${what}${value}${limit}; nothing of the request was applied`);
+    super(code, `${where}: ${what}${value}${limit}; nothing of the request was applied`, {
+      refusedRun: details.refusedRun,
+    });
     this.messageIndex = details.messageIndex;
     this.value = details.value;
     this.limit = details.limit;
@@ -39,19 +44,29 @@ export class WalkCursor {
   messageIndex = -1;
   /** Index of the timer change that is being read, or -1. */
   timerIndex = -1;
+  /** Index of the run whose id or sequence is being checked, or -1. */
+  runIndex = -1;
+  /** Most messages that the runs may have; 0 unless the bytes are an OrderedProduceRequest. */
+  runMessagesMax = 0;
 
   /**
    * An error at the current position. Without `code` it is INVALID_MESSAGE inside a message,
    * INVALID_TIMER inside a timer change, and otherwise INVALID_REQUEST.
    */
   fail(what: string, value?: number, limit?: number, code?: ErrorCode): WalkError {
+    const refusedRun = this.runMessagesMax === 0 ? undefined : runAt(this, this.runMessagesMax);
     if (this.timerIndex >= 0)
-      return new WalkError(code ?? 'INVALID_TIMER', `timer ${this.timerIndex}: ${what}`, { value, limit });
+      return new WalkError(code ?? 'INVALID_TIMER', `timer ${this.timerIndex}: ${what}`, {
+        value,
+        limit,
+        refusedRun,
+      });
     const inside = this.messageIndex >= 0;
     return new WalkError(code ?? (inside ? 'INVALID_MESSAGE' : 'INVALID_REQUEST'), what, {
       messageIndex: inside ? this.messageIndex : undefined,
       value,
       limit,
+      refusedRun,
     });
   }
 

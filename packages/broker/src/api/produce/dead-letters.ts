@@ -5,6 +5,7 @@ import {
   type ErrorCode,
   isErrorCode,
   MESSAGE_GROUP_TAG,
+  PROBE_SEQUENCE,
   RefusalError,
   splitMessage,
   WireWriter,
@@ -22,8 +23,6 @@ export const DEAD_LETTER_HEADER = 'seriatim-dead-letter-';
 export const UNGROUPED_DEAD_LETTERS = 'seriatim-ungrouped-';
 /** The producers of dead letters are never taken over. */
 const EPOCH = 1;
-/** A probe expects this group sequence, which no group has. */
-const PROBE_SEQUENCE = Number.MAX_SAFE_INTEGER;
 
 type Context = Pick<ApiContext, 'state'> & {
   /** Handles an OrderedProduceRequest. */

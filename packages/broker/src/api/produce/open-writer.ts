@@ -1,5 +1,6 @@
 import { Buffer } from 'node:buffer';
 import {
+  ERRORS,
   NO_PARTITION,
   OPEN_WRITER_GROUPS_MAX,
   type OpenWriterRequest,
@@ -41,7 +42,8 @@ export async function openWriter(
   const topic = readyTopic(context.state, request.topic);
   const names = checked(context, request);
   const { opened, ...writer } = await instance(context, request, deadline);
-  if (!opened) return { ...NOTHING, ...writer, opened };
+  const { featureLevel } = context.state;
+  if (!opened) return { ...NOTHING, ...writer, opened, featureLevel };
   const { asked, unrouted } = await askedOf(context, topic, names, deadline);
   // A producer that opens, or comes to another topic, fences lower epochs in every partition. A
   // question about groups goes only to their partitions.
@@ -51,6 +53,7 @@ export async function openWriter(
   const answer = {
     ...writer,
     opened,
+    featureLevel,
     partitionErrors:
       unrouted.length === 0 ? [] : [errorOf(NO_PARTITION, withoutRoute(context, topic), unrouted, '')],
     partitions: zeros(),
@@ -220,6 +223,7 @@ function errorOf(
     messageIndexes,
     leaderAddress: address,
     currentSequence: 0,
+    retryable: ERRORS[code].retryable,
   };
 }
 

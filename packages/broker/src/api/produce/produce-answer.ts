@@ -3,9 +3,11 @@ import {
   CANCEL_RESULT_CANCELLED,
   CANCEL_RESULT_NOT_PENDING,
   CANCEL_RESULT_UNKNOWN,
+  decodeOrderedProduceResponse,
   ERRORS,
   type ErrorCode,
   encodeOrderedProduceResponse,
+  isErrorCode,
   MESSAGE_STATUS_DUPLICATE,
   MESSAGE_STATUS_NOT_APPLIED,
   MESSAGE_STATUS_REPEAT,
@@ -27,6 +29,7 @@ import {
 import type { WantedChange } from '../../contracts/timers.ts';
 import type { Appended } from '../../partition-calls/partition-appender.ts';
 import type { PlannedBatch } from './batch-builder.ts';
+import type { ProbeMiss } from './late-retries.ts';
 import type { RequestRuns } from './request-runs.ts';
 
 /** The status of a message, by that of a run which has a receipt. */
@@ -72,8 +75,8 @@ export class ProduceAnswer {
     this.#routeEpochs = new Float64Array(withRouteEpochs ? messages : 0);
   }
 
-  /** Adds the answer to one partition's batch. */
-  add(planned: PlannedBatch, { answer, leader }: Appended): void {
+  /** Adds the answer to one partition's batch. `probes` are the runs that this node made probes. */
+  add(planned: PlannedBatch, { answer, leader }: Appended, probes?: ReadonlyMap<number, ProbeMiss>): void {
     const partition = planned.partition.partition;
     for (const run of planned.runs) this.#partitionOf(run, partition);
     if (answer.type === 'refusal') {
@@ -81,7 +84,7 @@ export class ProduceAnswer {
       for (const run of planned.runs) this.#fail(run, partition, code, message, notApplied, leader);
       return;
     }
-    this.#addReceipt(planned, answer, leader);
+    this.#addReceipt(planned, answer, leader, probes);
     if (answer.cancels !== undefined) this.#addCancels(planned, answer.cancels);
   }
 
@@ -131,7 +134,12 @@ export class ProduceAnswer {
     }
   }
 
-  #addReceipt(planned: PlannedBatch, receipt: AppendReceipt, leader: number): void {
+  #addReceipt(
+    planned: PlannedBatch,
+    receipt: AppendReceipt,
+    leader: number,
+    probes: ReadonlyMap<number, ProbeMiss> | undefined,
+  ): void {
     const partition = planned.partition.partition;
     const { start, order } = this.#runs;
     const elsewhere = receipt.elsewhere && new Map(receipt.elsewhere.map((one) => [one.run, one]));
@@ -166,7 +174,8 @@ export class ProduceAnswer {
       const run = planned.runs[error.run];
       if (run === undefined) continue;
       const notApplied = receipt.status[error.run] === RUN_REFUSED;
-      const { code, message, currentSequence } = error;
+      const miss = error.code === 'SEQUENCE_CONFLICT' ? probes?.get(run) : undefined;
+      const { code, message, currentSequence } = miss === undefined ? error : { ...miss, currentSequence: 0 };
       this.#fail(run, partition, code, message, notApplied, leader, currentSequence);
     }
     if (messages === 0) return;
@@ -194,7 +203,7 @@ export class ProduceAnswer {
     let error = this.#errors.get(key);
     if (error === undefined) {
       const leaderAddress = this.#leaderAddress(leader);
-      const rest = { messageIndexes: [], leaderAddress, currentSequence };
+      const rest = { messageIndexes: [], leaderAddress, currentSequence, retryable: ERRORS[code].retryable };
       error = { partition, code, message, notApplied, ...rest };
       this.#errors.set(key, error);
     }
@@ -205,6 +214,16 @@ export class ProduceAnswer {
       error.messageIndexes.push(index);
     }
   }
+}
+
+/** Sets `retryable` in the errors of a response. Nodes of earlier releases leave it false. */
+export function withRetryable(bytes: Buffer): Buffer {
+  const response = decodeOrderedProduceResponse(bytes);
+  if (response.partitionErrors.length === 0) return bytes;
+  const partitionErrors = response.partitionErrors.map((error) =>
+    isErrorCode(error.code) ? { ...error, retryable: ERRORS[error.code].retryable } : error,
+  );
+  return encodeOrderedProduceResponse({ ...response, partitionErrors });
 }
 
 /**

@@ -12,6 +12,7 @@ import { type AppendReceipt, RUN_REFUSED, RUN_STORED, type TopicView } from '../
 import { HANDLER_TIMERS_LEVEL, IDS_LEVEL } from '../../meta/model.ts';
 import { appendToLeader } from '../../partition-calls/partition-appender.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
+import { catchUpIfPossible } from '../admin/catch-up-if-possible.ts';
 import type { ApiContext } from '../context.ts';
 import { FORWARDED_PRODUCE, forward, forwardingTarget } from '../forwarding.ts';
 import {
@@ -24,9 +25,11 @@ import {
   withoutRoute,
 } from '../look-up.ts';
 import { type PlannedBatch, planBatches } from './batch-builder.ts';
-import { ProduceAnswer } from './produce-answer.ts';
+import { type ProbeMiss, probesOf, type Retries, retriesOf, withProbes } from './late-retries.ts';
+import { ProduceAnswer, withRetryable } from './produce-answer.ts';
 import { type RequestRuns, RunBuilder, routeAgain, UNROUTED } from './request-runs.ts';
-import { timersOfRuns } from './request-timers.ts';
+import { runOfGroup, timersOfRuns } from './request-timers.ts';
+import { firstRunWithId } from './run-ids.ts';
 
 /** Runs that are copied into batches without a break: a few milliseconds of work. */
 const RUNS_AT_ONCE = 4_096;
@@ -42,6 +45,16 @@ export interface ProduceCounters {
 
 /** Throws if the caller may not produce this. */
 type AdmitProduce = (topic: string, messages: number) => void;
+
+/** An OrderedProduceRequest on its way to the partitions. */
+interface Sending {
+  readonly walked: WalkedOrderedProduce;
+  readonly runs: RequestRuns;
+  /** Null unless the age of a run matters. */
+  readonly retries: Retries | null;
+  readonly answer: ProduceAnswer;
+  readonly deadline: number;
+}
 
 /** Serves OrderedProduce and Produce. */
 export class ProduceHandler {
@@ -60,9 +73,11 @@ export class ProduceHandler {
    * Handles an OrderedProduceRequest. Appends the messages of groups with a route at once, and
    * those of new groups as soon as they have one. Throws a {@link RefusalError} if the request is
    * wrong, or as {@link ProduceAnswer.encode} does. With an `origin`, another node may handle it.
+   * `arrivedAt` and `deadline` are in monotonic milliseconds.
    */
   async orderedProduce(
     bytes: Buffer,
+    arrivedAt: number,
     deadline: number,
     admit: AdmitProduce,
     origin?: Origin,
@@ -74,11 +89,15 @@ export class ProduceHandler {
     if (target !== undefined && origin !== undefined) {
       const forwarded = { origin, request: bytes };
       const response = await forward(this.#context, target, FORWARDED_PRODUCE, forwarded, deadline);
-      if (response !== null) return response;
+      if (response !== null) return withRetryable(response);
     }
     requireProducer(this.#context.state, walked.producerId);
-    if (walked.timers !== undefined) requireTimers(this.#context.state);
-    if (walked.runIdBounds !== undefined) requireIds(this.#context.state);
+    this.#requireFeatures(walked);
+    const list = walked.runAgesMs === undefined ? null : retriesOf(walked, arrivedAt);
+    // The topic's settings decide about a retry, and this node may have missed a change of them.
+    const retries = list?.length
+      ? { list, unconfirmed: await catchUpIfPossible(this.#context, deadline) }
+      : null;
     const topic = readyTopic(this.#context.state, walked.topic);
     this.#count(walked.count, bytes.length);
     const plain = this.#runs.build(walked, topic);
@@ -107,8 +126,9 @@ export class ProduceHandler {
       else routed.push(run);
     }
     if (unrouted.length > 0) this.#requireDisk(unrouted.length);
-    const known = this.#appendRuns(walked, runs, routed, topic, answer, deadline);
-    if (unrouted.length > 0) await this.#assignAndAppend(walked, runs, unrouted, topic, answer, deadline);
+    const sending = { walked, runs, retries, answer, deadline };
+    const known = this.#appendRuns(sending, routed, topic);
+    if (unrouted.length > 0) await this.#assignAndAppend(sending, unrouted, topic);
     await known;
     const { reason, trouble } = this.#context.fitness;
     // As in #requireDisk. With a producer id, the client can safely repeat what is stored already.
@@ -145,6 +165,13 @@ export class ProduceHandler {
     });
   }
 
+  #requireFeatures(walked: WalkedOrderedProduce): void {
+    const { runIdBounds, timers } = walked;
+    const { state } = this.#context;
+    if (timers !== undefined) requireTimers(state, () => runOfGroup(walked, timers[0]?.group ?? ''));
+    if (runIdBounds !== undefined) requireIds(state, () => firstRunWithId(runIdBounds));
+  }
+
   /**
    * A node with a stalled disk learns no routes. It refuses the whole request, because some clients
    * stay with a node that stores a part of each request.
@@ -157,14 +184,8 @@ export class ProduceHandler {
     throw refusal;
   }
 
-  async #assignAndAppend(
-    walked: WalkedOrderedProduce,
-    runs: RequestRuns,
-    unrouted: readonly number[],
-    topic: TopicView,
-    answer: ProduceAnswer,
-    deadline: number,
-  ): Promise<void> {
+  async #assignAndAppend(sending: Sending, unrouted: readonly number[], topic: TopicView): Promise<void> {
+    const { walked, runs, answer, deadline } = sending;
     const names = unrouted.map((run) => {
       const message = runs.order[runs.start[run] ?? 0] ?? 0;
       return walked.buffer.subarray(walked.groupStarts[message] ?? 0, walked.groupEnds[message] ?? 0);
@@ -185,30 +206,31 @@ export class ProduceHandler {
       this.#countUnrouted(left.length, refusal);
       answer.unrouted(left, refusal);
     }
-    await this.#appendRuns(walked, runs, routed, grown, answer, deadline);
+    await this.#appendRuns(sending, routed, grown);
   }
 
-  async #appendRuns(
-    walked: WalkedOrderedProduce,
-    runs: RequestRuns,
-    routed: readonly number[],
-    topic: TopicView,
-    answer: ProduceAnswer,
-    deadline: number,
-  ): Promise<void> {
+  async #appendRuns(sending: Sending, routed: readonly number[], topic: TopicView): Promise<void> {
+    const { walked, retries } = sending;
+    // Decide now: a retry has grown older while it waited for its route.
+    const probes = retries === null ? undefined : probesOf(retries, sending.runs, topic, this.#context.clock);
+    const runs = probes === undefined ? sending.runs : withProbes(sending.runs, probes);
     const slices = timeSlices(this.#context.clock, 'records');
     const appends: Promise<void>[] = [];
     for (let from = 0; from < routed.length; from += RUNS_AT_ONCE) {
       if (from > 0 && slices.over) await slices.next();
       const part = routed.length <= RUNS_AT_ONCE ? routed : routed.slice(from, from + RUNS_AT_ONCE);
       const batches = planBatches(walked, runs, part, topic.partitions, walked);
-      for (const planned of batches) appends.push(this.#append(planned, answer, deadline));
+      for (const planned of batches) appends.push(this.#append(sending, planned, probes));
     }
     await Promise.all(appends);
   }
 
-  async #append(planned: PlannedBatch, answer: ProduceAnswer, deadline: number): Promise<void> {
-    answer.add(planned, await appendToLeader(this.#context, planned.batch, deadline));
+  async #append(
+    { answer, deadline }: Sending,
+    planned: PlannedBatch,
+    probes: ReadonlyMap<number, ProbeMiss> | undefined,
+  ): Promise<void> {
+    answer.add(planned, await appendToLeader(this.#context, planned.batch, deadline), probes);
   }
 
   /**

@@ -88,6 +88,7 @@ export class RunBuilder {
         throw new RefusalError(
           'INVALID_REQUEST',
           `runs ${earlier} and ${run} have the same message group; a group may have one run in a request; nothing of the request was applied`,
+          { refusedRun: run },
         );
       }
       message += walked.runLengths[run] ?? 0;

@@ -15,6 +15,10 @@ export function timersOfRuns(
   withPlaces = false,
 ): (RunTimers | null)[] {
   const { buffer, groupEnds, groupStarts, timers = [], timerPlaces = [] } = walked;
+  const invalid = (group: string, problem: string): WalkError =>
+    new WalkError('INVALID_TIMER', `group ${JSON.stringify(group.slice(0, 256))} ${problem}`, {
+      refusedRun: runOfGroup(walked, group),
+    });
   const byGroup = new Map<string, { readonly timersOnly: boolean; readonly changes: WantedChange[] }>();
   const placeInRequest = new Map<WantedChange, number>();
   for (const [at, change] of timers.entries()) {
@@ -50,12 +54,20 @@ export function timersOfRuns(
   return ofRuns;
 }
 
+/** The run that has this group. Undefined if there is none, or if the request gives no runs. */
+export function runOfGroup(walked: WalkedOrderedProduce, group: string): number | undefined {
+  const { buffer, groupEnds, groupStarts, runLengths } = walked;
+  let first = 0;
+  for (const [run, length] of runLengths.entries()) {
+    if (buffer.toString('utf8', groupStarts[first], groupEnds[first]) === group) return run;
+    first += length;
+  }
+  return undefined;
+}
+
 function hasContent({ starts, ends, groupStarts, groupEnds }: WalkedOrderedProduce, at: number): boolean {
   const asField = (bytes: number): number => 1 + varintSize(bytes) + bytes;
   return (
     (ends[at] ?? 0) - (starts[at] ?? 0) > asField(asField((groupEnds[at] ?? 0) - (groupStarts[at] ?? 0)))
   );
 }
-
-const invalid = (group: string, problem: string): WalkError =>
-  new WalkError('INVALID_TIMER', `group ${JSON.stringify(group.slice(0, 256))} ${problem}`);

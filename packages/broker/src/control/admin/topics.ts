@@ -115,7 +115,8 @@ export class MetaAdmin {
       const placing = this.#placing(replicas, grows ? await this.#unfitNodes(replicas, deadline) : []);
       await submitChecked({ type: 'growTopic', name, partitions, ...placing }, deadline);
     }
-    const altering = submitChecked({ type: 'alterTopic', name, settings }, deadline);
+    const stamp = state.featureLevel >= IDS_LEVEL ? { time: this.#context.clock.wallTime() } : {};
+    const altering = submitChecked({ type: 'alterTopic', name, settings, ...stamp }, deadline);
     await (partitions === 0 ? altering : laterStage(altering));
     const look = (): TopicView | undefined => {
       const topic = state.topic(name);

@@ -1,8 +1,8 @@
 /** Creating and changing topics, and the last stage of every operation. */
 
 import type { NodeId, ShardId } from '@seriatim/multiraft';
-import { DEFAULT_TOPIC_SETTINGS, type TopicSettings, topicSettings } from '@seriatim/protocol';
-import type { TopicId } from '../../contracts/cluster.ts';
+import { DEFAULT_TOPIC_SETTINGS, idWindowOf, type TopicSettings, topicSettings } from '@seriatim/protocol';
+import type { FormerMemory, MemorySettings, TopicId, TopicView } from '../../contracts/cluster.ts';
 import { memberOf } from '../membership.ts';
 import type { MetaTables } from '../meta-tables.ts';
 import {
@@ -114,14 +114,16 @@ function newPartition(tables: MetaTables, nodes: readonly NodeId[], partition: n
   return { partition, shard, replicas, founders: replicas.map(({ replica }) => replica) };
 }
 
-/** Changes some settings of a topic. */
+/** Changes some settings of a topic. Commands before feature level 9 have no `time`. */
 export function alterTopic(
   tables: MetaTables,
-  { name, settings }: { readonly name: string; readonly settings: Partial<TopicSettings> },
+  command: { readonly name: string; readonly settings: Partial<TopicSettings>; readonly time?: number },
 ): Done | Refused {
+  const { name, settings, time } = command;
   const topic = tables.topicsByName.get(name);
   if (topic === undefined) return unknown(name);
   const altered = { ...topic, ...settings };
+  if (time !== undefined && changesMemory(topic, altered)) altered.formerMemory = formerMemory(topic, time);
   const routes = tables.routes.get(topic.id);
   routes?.limit(altered.groupsMax);
   if (altered.autoBalance === 0 && altered.traffic !== undefined) {
@@ -130,6 +132,25 @@ export function alterTopic(
   }
   tables.putTopic(altered);
   return DONE;
+}
+
+const changesMemory = (before: MemorySettings, after: MemorySettings): boolean =>
+  before.retentionMs !== after.retentionMs ||
+  before.retentionBytes !== after.retentionBytes ||
+  before.groupTtlMs !== after.groupTtlMs ||
+  idWindowOf(before) !== idWindowOf(after);
+
+/** Adds the settings that end at `time` to the former ones. A retention of 0 has no limit. */
+function formerMemory(topic: TopicView, time: number): FormerMemory {
+  const former = topic.formerMemory ?? topic;
+  const shorter = (one: number, other: number): number => Math.min(one || other, other || one);
+  return {
+    retentionMs: shorter(topic.retentionMs, former.retentionMs),
+    retentionBytes: shorter(topic.retentionBytes, former.retentionBytes),
+    groupTtlMs: shorter(topic.groupTtlMs, former.groupTtlMs),
+    idWindowMs: shorter(idWindowOf(topic), idWindowOf(former)),
+    untilMs: Math.max(time, topic.formerMemory?.untilMs ?? 0),
+  };
 }
 
 /**

@@ -30,7 +30,7 @@ describe('a request with timers', () => {
     const handler = new ProduceHandler((await timerNodes()).cluster.client.context);
     const timers = ['t', 'u', 'v'].map((name) => ({ group: 'a', name }));
     const request = encodeRequest('OrderedProduce', { messages: [{ messageGroup: 'a' }], timers });
-    const answer = handler.orderedProduce(request, 0, (_, count) => {
+    const answer = handler.orderedProduce(request, 0, 0, (_, count) => {
       throw new Error(`no quota for ${count}`);
     });
     await expect(answer).rejects.toThrow('no quota for 3');

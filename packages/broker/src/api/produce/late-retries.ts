@@ -1,0 +1,105 @@
+/**
+ * Keeps a late retry from storing a run twice.
+ *
+ * A group that ends forgets its producers. It then refuses every run except one with sequence 1,
+ * which looks like a first attempt. A group also forgets an id after the topic's window. So if the
+ * group may have forgotten a run since its first attempt, the retry goes to the partition as a
+ * *probe*: it expects a sequence that no group has. The partition gives the original receipt if it
+ * has the run, and otherwise stores nothing.
+ */
+import type { Clock } from '@seriatim/multiraft';
+import {
+  groupLifeOf,
+  idWindowOf,
+  PROBE_SEQUENCE,
+  type RefusalError,
+  type WalkedOrderedProduce,
+} from '@seriatim/protocol';
+import type { MemorySettings, RunError, TopicView } from '../../contracts/cluster.ts';
+import type { RequestRuns } from './request-runs.ts';
+
+/** Time for a change of settings to reach the partitions' leaders. */
+const CHANGE_MILLISECONDS = 10_000;
+
+/** What the caller gets in place of the conflict, if a probe does not find its run. */
+export type ProbeMiss = Pick<RunError, 'code' | 'message'>;
+
+/** A run that the group would store again, if it had forgotten an earlier attempt. */
+export interface Retry {
+  readonly run: number;
+  /** When its first attempt began, in this node's monotonic milliseconds. */
+  readonly firstAttemptAt: number;
+  readonly hasProducer: boolean;
+  readonly hasId: boolean;
+}
+
+/** The retries of a request, and why this node may not know the topic's newest settings. */
+export interface Retries {
+  readonly list: readonly Retry[];
+  readonly unconfirmed: RefusalError | null;
+}
+
+/** Finds the runs whose age matters. `arrivedAt` is in monotonic milliseconds. */
+export function retriesOf(walked: WalkedOrderedProduce, arrivedAt: number): Retry[] {
+  const { producerId, runAgesMs = [], runExpectedSequences, runIdBounds, runSequences } = walked;
+  const hasProducer = producerId !== 0;
+  return runAgesMs.flatMap((age, run) => {
+    if (age === 0 || runExpectedSequences[run] === PROBE_SEQUENCE) return [];
+    const hasId = runIdBounds?.[2 * run] !== runIdBounds?.[2 * run + 1];
+    const ageMatters = hasProducer ? runSequences[run] === 1 : hasId;
+    return ageMatters ? [{ run, firstAttemptAt: arrivedAt - age, hasProducer, hasId }] : [];
+  });
+}
+
+/** The runs that must be probes now. */
+export function probesOf(
+  { list, unconfirmed }: Retries,
+  runs: RequestRuns,
+  topic: TopicView,
+  clock: Clock,
+): ReadonlyMap<number, ProbeMiss> {
+  const probes = new Map<number, ProbeMiss>();
+  for (const retry of list) {
+    const miss =
+      unconfirmed === null
+        ? refusalForAge(retry, runs.timers?.[retry.run]?.timersOnly === true, topic, clock)
+        : ({ code: 'NOT_READY', message: unconfirmed.message } as const);
+    if (miss !== null) probes.set(retry.run, miss);
+  }
+  return probes;
+}
+
+/** The runs, with the expected sequence of a probe for each of `probes`. */
+export function withProbes(runs: RequestRuns, probes: ReadonlyMap<number, ProbeMiss>): RequestRuns {
+  const expectedSequence = Array.from({ length: runs.count }, (_, run) =>
+    probes.has(run) ? PROBE_SEQUENCE : (runs.expectedSequence[run] ?? 0),
+  );
+  return probes.size === 0 ? runs : { ...runs, expectedSequence };
+}
+
+/**
+ * Null if the group can't have forgotten the run. A retry may use half of the group's memory. The
+ * other half is for its way to the partition, and for clocks that differ.
+ */
+function refusalForAge(retry: Retry, timersOnly: boolean, topic: TopicView, clock: Clock): ProbeMiss | null {
+  const age = Math.round(clock.now() - retry.firstAttemptAt);
+  const memory = memoryOf(retry, topic, timersOnly);
+  if (age >= memory / 2) return tooLate(age, memory);
+  if (topic.formerMemory === undefined) return null;
+  // The group may have forgotten the run before an operator lengthened the settings.
+  const sinceChange = Math.max(0, clock.wallTime() - topic.formerMemory.untilMs - CHANGE_MILLISECONDS);
+  const former = memoryOf(retry, topic.formerMemory, timersOnly);
+  return age - sinceChange >= former / 2 ? tooLate(age, former) : null;
+}
+
+/** For how many milliseconds a group certainly recognises a run that it has stored. */
+function memoryOf({ hasProducer, hasId }: Retry, topic: MemorySettings, timersOnly: boolean): number {
+  return Math.max(hasProducer ? groupLifeOf(topic, timersOnly) : 0, hasId ? idWindowOf(topic) : 0);
+}
+
+const tooLate = (age: number, memory: number): ProbeMiss => ({
+  code: 'WRITER_UNKNOWN',
+  message:
+    `the first attempt of this run began ${age} ms ago, and its group may forget a run after ${memory} ms; ` +
+    'the run may have been stored and forgotten since, so it is not stored now',
+});
