@@ -200,6 +200,7 @@ describe('a wrong request', () => {
   it.each(wrong)('$what is refused with $code', async ({ method, request, code, says = [] }) => {
     const outcome = await raw.unary(method, request());
     expect(outcome).toMatchObject({ status: status[ERRORS[code].status], code, outcome: 'not-applied' });
+    expect(outcome.retry).toBe('no');
     // Thousands separators are a matter of taste; the numbers are not.
     const digits = outcome.message.replaceAll(/(?<=\d),(?=\d{3})/g, '');
     for (const text of says) expect(digits).toContain(text);
@@ -210,6 +211,12 @@ describe('a wrong request', () => {
     await expect(cluster.admin.routes.get(topic, 'innocent')).rejects.toMatchObject({
       code: 'UNKNOWN_GROUP',
     });
+  });
+
+  it('names the run that is at fault', async () => {
+    const runs = [numberField(4, 2), numberField(4, 1), bytesField(8, 'one'), bytesField(8, 'two')];
+    const outcome = await raw.unary('OrderedProduce', ordered(good, good, message(value), ...runs));
+    expect(outcome).toMatchObject({ code: 'INVALID_GROUP', run: '1' });
   });
 
   it('leaves nothing behind in the topic', async () => {

@@ -8,6 +8,10 @@ export interface RawOutcome {
   readonly code: string;
   /** Trailer `seriatim-outcome`. */
   readonly outcome: string;
+  /** Trailer `seriatim-retry`. */
+  readonly retry: string;
+  /** Trailer `seriatim-run`. */
+  readonly run: string;
   readonly message: string;
   readonly response: Uint8Array;
 }
@@ -50,6 +54,8 @@ function outcomeOf(error: ServiceError | null, response: Uint8Array | undefined)
     status: status[error?.code ?? status.OK] ?? 'none',
     code: trailer('seriatim-code'),
     outcome: trailer('seriatim-outcome'),
+    retry: trailer('seriatim-retry'),
+    run: trailer('seriatim-run'),
     message: error?.details ?? '',
     response: response ?? new Uint8Array(0),
   };
