@@ -104,6 +104,8 @@ func (w *worker) serve(ctx context.Context, shared *link, silence *time.Timer, h
 		Concurrency: w.Concurrency, MessagesPerTask: w.MessagesPerTask, AnswersHeartbeats: true,
 		TaskTimeoutMs: uint32((w.TaskTimeout + time.Millisecond - 1).Milliseconds())}})
 	defer context.AfterFunc(w.stop, func() { send(&pb.WorkRequest{Stop: true}) })()
+	// The stream's metadata has the token. A handler gets only the metadata of Work's caller.
+	callers, _ := metadata.FromOutgoingContext(w.stop)
 	var cancels sync.Map // By the id of the task.
 	for {
 		response, err := stream.Recv()
@@ -120,7 +122,7 @@ func (w *worker) serve(ctx context.Context, shared *link, silence *time.Timer, h
 			send(&pb.WorkRequest{})
 		}
 		for _, task := range response.Tasks {
-			ctx, cancel := context.WithCancel(ctx)
+			ctx, cancel := context.WithCancel(metadata.NewOutgoingContext(ctx, callers))
 			cancels.Store(task.Id, cancel)
 			w.handlers.Go(func() {
 				defer func() { cancels.Delete(task.Id); cancel() }()

@@ -226,3 +226,10 @@ func TestAWorkerNumbersItsStreams(t *testing.T) {
 	_, other := startWorker(n, WorkerConfig{})
 	equal(t, strings.HasPrefix(name(other), id), false)
 }
+
+func TestAHandlersContextHasNoMetadataOfTheClient(t *testing.T) {
+	w, s := startWorker(startNode(t), WorkerConfig{})
+	s.give(1, "a", "1")
+	md, _ := metadata.FromOutgoingContext(receive(t, w.calls).ctx)
+	equal(t, len(md), 0)
+}
