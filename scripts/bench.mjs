@@ -7,6 +7,7 @@ import { root, runSource } from './lib/prepare.mjs';
 const BENCHMARKS = {
   accounts: 'test/accounts/run.ts',
   calls: 'test/calls/costs.ts',
+  clients: 'test/peers/languages/run-main.ts',
   console: 'test/console/scale.ts',
   costs: 'test/costs/run.ts',
   fairness: 'test/costs/fairness.ts',

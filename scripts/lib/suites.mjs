@@ -57,7 +57,13 @@ const ALWAYS = {
     'sqs/dead-letters',
     'sqs/sending',
   ],
-  languages: ['languages/go-client', 'languages/java-client', 'languages/python-client', 'languages/ruby'],
+  languages: [
+    'languages/benchmark-programs',
+    'languages/go-client',
+    'languages/java-client',
+    'languages/python-client',
+    'languages/ruby',
+  ],
 };
 
 /**

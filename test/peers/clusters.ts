@@ -13,6 +13,8 @@ import type { Sandbox } from './sandbox.ts';
 export interface Processes {
   readonly servers: readonly ChildProcess[];
   readonly client: ChildProcess;
+  /** The addresses for clients. */
+  readonly endpoints: readonly string[];
 }
 
 export const REPLICAS = 3;
@@ -44,7 +46,12 @@ export function nodeProgramOf(clone: string): string {
   return program;
 }
 
-export async function startSeriatim(sandbox: Sandbox, name: string, clone: string): Promise<Processes> {
+export async function startSeriatim(
+  sandbox: Sandbox,
+  name: string,
+  clone: string,
+  moreFlags: readonly string[] = [],
+): Promise<Processes> {
   const program = nodeProgramOf(clone);
   // The program's first line has options for Node.
   const flags = /^#!.*/.exec(readFileSync(program, 'utf8'))?.[0].match(/--\S+/g) ?? [];
@@ -57,15 +64,16 @@ export async function startSeriatim(sandbox: Sandbox, name: string, clone: strin
   const servers = localNodes(join(sandbox.directory, name), ports).map((node) => {
     mkdirSync(node.directory, { recursive: true });
     writeFileSync(node.configFile, JSON.stringify(node.settings));
-    const command = [process.execPath, ...flags, program, '--config', node.configFile];
+    const command = [process.execPath, ...flags, ...moreFlags, program, '--config', node.configFile];
     return sandbox.start(`${name}-${node.id}`, 'server', command);
   });
   for (const { http } of ports) {
     const isReady = async (): Promise<boolean> => (await fetch(`http://${local(http)}/readyz`)).ok;
     await until(`the start of ${name}`, START_MILLISECONDS_MAX, isReady);
   }
-  const endpoints = clientEndpoints(ports).join(',');
-  return { servers, client: sandbox.start(`${name}-client`, 'client', [...NODE_CLIENT, endpoints, clone]) };
+  const endpoints = clientEndpoints(ports);
+  const client = [...NODE_CLIENT, endpoints.join(','), clone];
+  return { servers, endpoints, client: sandbox.start(`${name}-client`, 'client', client) };
 }
 
 export async function startNats(sandbox: Sandbox, program: string): Promise<Processes> {
@@ -89,7 +97,8 @@ export async function startNats(sandbox: Sandbox, program: string): Promise<Proc
     const isReady = (): boolean => readFileSync(log, 'utf8').includes('Server is ready');
     await until('the start of NATS', START_MILLISECONDS_MAX, isReady);
   }
-  return { servers, client: sandbox.start('nats-client', 'client', [...NODE_CLIENT, endpoints.join(',')]) };
+  const client = [...NODE_CLIENT, endpoints.join(',')];
+  return { servers, endpoints, client: sandbox.start('nats-client', 'client', client) };
 }
 
 /** The client waits for the brokers by itself. It also sets how topics and producers sync. */
@@ -126,5 +135,5 @@ export async function startKafka(sandbox: Sandbox, java: readonly string[]): Pro
   };
   const servers = await Promise.all(NODES.map(startNode));
   const client = [...java, '-Xmx1G', join(CLIENTS, 'KafkaClient.java'), endpoints.join(',')];
-  return { servers, client: sandbox.start('kafka-client', 'client', client) };
+  return { servers, endpoints, client: sandbox.start('kafka-client', 'client', client) };
 }

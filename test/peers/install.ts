@@ -1,18 +1,17 @@
-/** Fetches each peer from its registry into the clone, at its first use. */
-import { spawnSync } from 'node:child_process';
-import { existsSync, renameSync, rmSync } from 'node:fs';
+/** Fetches each peer from its registry into the cache, at its first use. */
 import { join } from 'node:path';
 import { repository } from '../support/source-files.ts';
 import { findProgram } from '../support/tools.ts';
+import { cached, run } from './cache.ts';
 import type { Peer } from './rows.ts';
 
 export const VERSIONS: Readonly<Record<Peer, string>> = { NATS: '2.15.3', Kafka: '4.4.0' };
 
 /** Returns the path of the server's program. */
 export function installNats(): string {
-  const folder = cached('NATS', (target) => {
+  const folder = cached(`nats-${VERSIONS.NATS}`, (target) => {
     const module = `github.com/nats-io/nats-server/v2@v${VERSIONS.NATS}`;
-    run(toolFor('NATS', 'go', '/usr/local/go/bin'), ['install', module], { GOBIN: target });
+    run(toolFor('NATS', 'go', '/usr/local/go/bin'), ['install', module], { variables: { GOBIN: target } });
   });
   return join(folder, 'nats-server');
 }
@@ -22,7 +21,7 @@ export function installKafka(): readonly string[] {
   const java = toolFor('Kafka', 'java');
   // Java runs the client from its source, and only a JDK has the compiler for that.
   toolFor('Kafka', 'javac');
-  const folder = cached('Kafka', (target) =>
+  const folder = cached(`kafka-${VERSIONS.Kafka}`, (target) =>
     run(toolFor('Kafka', 'mvn'), [
       '--batch-mode',
       '--quiet',
@@ -35,18 +34,6 @@ export function installKafka(): readonly string[] {
   return [java, '-cp', join(folder, '*')];
 }
 
-/** The folder gets its name last, so that an interrupted install does not count. */
-function cached(peer: Peer, install: (target: string) => void): string {
-  const folder = join(repository, '.peers', `${peer.toLowerCase()}-${VERSIONS[peer]}`);
-  if (existsSync(folder)) return folder;
-  console.error(`Installing ${peer} ${VERSIONS[peer]} into ${folder} ...`);
-  const partial = `${folder}.partial`;
-  rmSync(partial, { recursive: true, force: true });
-  install(partial);
-  renameSync(partial, folder);
-  return folder;
-}
-
 function toolFor(peer: Peer, name: string, ...otherDirectories: string[]): string {
   try {
     return findProgram(name, otherDirectories);
@@ -55,12 +42,4 @@ function toolFor(peer: Peer, name: string, ...otherDirectories: string[]): strin
       `${peer} needs ${name} on the PATH. Install it, or pass --without ${peer.toLowerCase()}.`,
     );
   }
-}
-
-function run(program: string, args: readonly string[], variables: NodeJS.ProcessEnv = {}): void {
-  const { status } = spawnSync(program, args, {
-    stdio: ['ignore', 2, 2],
-    env: { ...process.env, ...variables },
-  });
-  if (status !== 0) throw new Error(`${program} could not install the peer; see the lines above.`);
 }

@@ -20,6 +20,8 @@ export interface Row {
 
 /** The size of a message, unless a row names another one. */
 export const MESSAGE_BYTES = 200;
+export const PARTITIONS = 8;
+export const KNOWN_GROUPS = 10_000;
 const BULK_MESSAGES_PER_CALL = 250;
 
 function callers(count: number, groups: CallersLoad['groups']): Row {

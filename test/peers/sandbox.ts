@@ -1,4 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, statfsSync } from 'node:fs';
 import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,6 +14,7 @@ const REMOVE_RETRIES_MAX = 5;
 export class Sandbox {
   readonly directory: string;
   readonly #children = new Set<ChildProcess>();
+  readonly #stopped = new Set<ChildProcess>();
   readonly #wrapper = endWithStarter('/usr/bin/setpriv');
 
   constructor() {
@@ -45,7 +47,7 @@ export class Sandbox {
     closeSync(log);
     this.#children.add(child);
     child.once('exit', (code, signal) => {
-      if (role === 'tool' && code === 0) return;
+      if (this.#stopped.has(child) || (role === 'tool' && code === 0)) return;
       const tail = readFileSync(logFile, 'utf8').trimEnd().split('\n').slice(-LOG_LINES_MAX);
       console.error(
         [...tail, `${name} has ended unexpectedly (${signal ?? `exit code ${code}`}).`].join('\n'),
@@ -53,5 +55,12 @@ export class Sandbox {
       process.exit(1);
     });
     return child;
+  }
+
+  /** Lets a process end in order, so that it can write a profile. */
+  async stop(child: ChildProcess): Promise<void> {
+    this.#stopped.add(child);
+    child.kill('SIGTERM');
+    await once(child, 'exit');
   }
 }

@@ -1,41 +1,30 @@
-import { once } from 'node:events';
-import { createInterface, type Interface } from 'node:readline';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { cpuMicrosOf } from '../costs/cost.ts';
 import type { Answer, Command } from './clients/commands.ts';
 import { type Processes, REPLICAS } from './clusters.ts';
 import type { Disk } from './disk.ts';
+import { awaitIdle, cpuMicrosOfAll, Dialogue } from './processes.ts';
 import type { Figures } from './report.ts';
-import { MESSAGE_BYTES, type Row, WARM_UP_ROWS } from './rows.ts';
+import { KNOWN_GROUPS, MESSAGE_BYTES, PARTITIONS, type Row, WARM_UP_ROWS } from './rows.ts';
 
-const PARTITIONS = 8;
-const KNOWN_GROUPS = 10_000;
 const BACKLOG_GROUPS = 100_000;
 /** A system has been idle before its turn, so its load runs this long before the clock starts. */
 const LEAD_IN_SECONDS = 0.2;
 /** A light load calls each function seldom, so compilers need longer to notice it. */
 const LIGHT_WARM_UP_FACTOR = 2;
-const ANSWER_MILLISECONDS_MAX = 120_000;
-/** A system counts as idle if its processes use less than this share of a core during one pause. */
-const IDLE_CORES_MAX = 0.4;
-const PAUSE_MILLISECONDS = 200;
-const PAUSES_MAX = 15;
 
 /** A running cluster with its client process: one column of the table. */
 export class System {
   readonly name: string;
   readonly #processes: Processes;
-  readonly #answers: Interface;
+  readonly #client: Dialogue;
   readonly #disk: Disk;
   /** Heavy loads fill the disk, so their topic is deleted again and again. */
   #heavyTopic: string | undefined;
   #heavyTopics = 0;
 
   constructor(name: string, processes: Processes, disk: Disk) {
-    if (processes.client.stdout === null) throw new Error(`the client of ${name} has no pipe`);
     this.name = name;
     this.#processes = processes;
-    this.#answers = createInterface(processes.client.stdout);
+    this.#client = new Dialogue(name, processes.client);
     this.#disk = disk;
   }
 
@@ -107,27 +96,15 @@ export class System {
     return { ...answer, seconds, cpuMicros: this.#cpuMicros() - cpuMicrosBefore };
   }
 
-  /** Compilers and collectors go on working after a load, and would slow down the next system. */
-  async #awaitIdle(): Promise<void> {
-    for (let pauses = 0; pauses < PAUSES_MAX; pauses++) {
-      const before = this.#cpuMicros();
-      await sleep(PAUSE_MILLISECONDS);
-      if (this.#cpuMicros() - before < IDLE_CORES_MAX * PAUSE_MILLISECONDS * 1000) return;
-    }
+  #awaitIdle(): Promise<void> {
+    return awaitIdle([...this.#processes.servers, this.#processes.client]);
   }
 
   #cpuMicros(): number {
-    const { servers, client } = this.#processes;
-    return [...servers, client].reduce((sum, { pid = 0 }) => sum + cpuMicrosOf(pid), 0);
+    return cpuMicrosOfAll([...this.#processes.servers, this.#processes.client]);
   }
 
   async #ask(command: Command): Promise<Answer> {
-    const text = JSON.stringify(command);
-    this.#processes.client.stdin?.write(`${text}\n`);
-    const signal = AbortSignal.timeout(ANSWER_MILLISECONDS_MAX);
-    const [line] = await once(this.#answers, 'line', { signal }).catch(() => {
-      throw new Error(`${this.name} did not finish within ${ANSWER_MILLISECONDS_MAX / 1000} s: ${text}`);
-    });
-    return JSON.parse(line);
+    return JSON.parse(await this.#client.ask(JSON.stringify(command)));
   }
 }

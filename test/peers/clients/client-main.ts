@@ -24,8 +24,8 @@ async function execute(command: Command): Promise<Answer> {
     if (loaded !== undefined) return {};
     const created = new LoadedTopic(await createTopic(command.topic, command.partitions), command.groups);
     topics.set(command.topic, created);
-    await created.fill(command.bytes);
-    return {};
+    await created.fill(command.bytes, command.messagesPerGroup ?? 1);
+    return { leader: created.topic.leader };
   }
   if (loaded === undefined) throw new Error(`the topic ${command.topic} is not open`);
   switch (command.type) {
@@ -38,8 +38,7 @@ async function execute(command: Command): Promise<Answer> {
     case 'leaders':
       return { leaders: await loaded.topic.leaders() };
     case 'subscribe':
-      await loaded.topic.subscribe();
-      return {};
+      return loaded.topic.subscribe();
     case 'delete':
       topics.delete(command.topic);
       await loaded.topic.delete();

@@ -29,11 +29,13 @@ export interface ConsumeLoad {
 
 export type Load = CallersLoad | RateLoad | ConsumeLoad;
 
-/** Creates the topic, with one message in each group. Does nothing if the topic exists. */
+/** Creates the topic, with messages in each group. Does nothing if the topic exists. */
 export interface Open {
   readonly type: 'open';
   readonly partitions: number;
   readonly groups: number;
+  /** The default is 1. The groups take turns. */
+  readonly messagesPerGroup?: number;
   readonly bytes: number;
 }
 
@@ -50,4 +52,8 @@ export interface Answer {
   readonly p99Milliseconds?: number;
   /** How many nodes lead partitions of the topic. */
   readonly leaders?: number;
+  /** The name that `subscribe` has chosen. */
+  readonly subscription?: string;
+  /** Only for NATS: the index of the endpoint that leads the stream or the new consumer. */
+  readonly leader?: number | undefined;
 }

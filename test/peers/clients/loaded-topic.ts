@@ -19,10 +19,10 @@ export class LoadedTopic {
     this.#knownGroups = knownGroups;
   }
 
-  /** Stores one message in each known group. */
-  async fill(bytes: number): Promise<void> {
+  /** Stores messages in each known group. */
+  async fill(bytes: number, messagesPerGroup: number): Promise<void> {
     const value = randomBytes(bytes);
-    for (let left = this.#knownGroups; left > 0; left -= FILL_MESSAGES_PER_CALL) {
+    for (let left = this.#knownGroups * messagesPerGroup; left > 0; left -= FILL_MESSAGES_PER_CALL) {
       await this.topic.sendMany(this.#nextMany(Math.min(left, FILL_MESSAGES_PER_CALL), 'known', value));
     }
   }

@@ -23,6 +23,7 @@ export async function natsTopics(endpoints: readonly string[]): Promise<CreateTo
     if (connection === undefined) throw new Error(`NATS has no server "${server}"`);
     return connection;
   };
+  const leaderOf = (cluster: ClusterInfo | undefined) => connections.indexOf(connectionTo(cluster?.leader));
   const clientAt = (cluster: ClusterInfo | undefined) =>
     jetstream(connectionTo(cluster?.leader), { timeout: WAIT_MILLISECONDS_MAX });
   const { streams, consumers } = await jetstreamManager(await connect({ servers: [...endpoints] }), {
@@ -35,19 +36,22 @@ export async function natsTopics(endpoints: readonly string[]): Promise<CreateTo
     await until(`a leader for the stream ${name}`, WAIT_MILLISECONDS_MAX, async () =>
       Boolean((await streams.add(stream)).cluster?.leader),
     );
-    const client = clientAt((await streams.info(name)).cluster);
+    const { cluster } = await streams.info(name);
+    const client = clientAt(cluster);
     const send = ({ group, value }: Message) => client.publish(`${name}.${group}`, value);
     let subscribed = 0;
     return {
+      leader: leaderOf(cluster),
       send,
       sendMany: (messages) => Promise.all(messages.map(send)),
       async subscribe() {
         if (subscribed > 0) await consumers.delete(name, `worker-${subscribed}`);
-        await consumers.add(name, {
+        const added = await consumers.add(name, {
           durable_name: `worker-${++subscribed}`,
           ack_policy: AckPolicy.Explicit,
           max_ack_pending: UNACKNOWLEDGED_MESSAGES_MAX,
         });
+        return { subscription: added.name, leader: leaderOf(added.cluster) };
       },
       async consume(messages) {
         const info = await consumers.info(name, `worker-${subscribed}`);

@@ -27,6 +27,7 @@ export async function seriatimTopics(endpoints: readonly string[], clone: string
       async subscribe() {
         if (subscribed > 0) await admin.subscriptions.delete(topic, `worker-${subscribed}`);
         await admin.subscriptions.create({ topic, name: `worker-${++subscribed}` });
+        return { subscription: `worker-${subscribed}` };
       },
       async consume(messages) {
         const consumer = cluster.consumer({ topic, subscription: `worker-${subscribed}` });

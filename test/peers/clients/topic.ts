@@ -5,10 +5,12 @@ export interface Message {
 
 /** What the loads need of a topic in Seriatim, or of a stream in NATS. */
 export interface Topic {
+  /** Only for NATS: the index of the endpoint that leads the stream. */
+  readonly leader?: number;
   /** Resolves when the system has acknowledged the message. */
   send(message: Message): Promise<unknown>;
   sendMany(messages: readonly Message[]): Promise<unknown>;
-  subscribe(): Promise<void>;
+  subscribe(): Promise<{ readonly subscription: string; readonly leader?: number }>;
   /** Resolves when the system has the acknowledgements of this many messages. */
   consume(messages: number): Promise<void>;
   /** How many nodes lead a part of the topic. */

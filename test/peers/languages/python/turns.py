@@ -1,0 +1,38 @@
+"""Reads the turns of the benchmark; see ../turn.ts."""
+
+import asyncio
+import sys
+import time
+from collections.abc import AsyncIterator, Iterator
+from typing import NamedTuple
+
+
+class Turn(NamedTuple):
+    action: str
+    topic: str
+    subscription: str
+    leader: int
+    messages: int
+    seconds: int
+    concurrency: int
+    groups: int
+    value_bytes: int
+
+    @classmethod
+    def parse(cls, line: str) -> "Turn":
+        action, topic, subscription, *numbers = line.split()
+        return cls(action, topic, subscription, *map(int, numbers))
+
+    def groups_to_send(self) -> Iterator[str]:
+        """Gives the group of each message, until the time is up."""
+        end = time.monotonic() + self.seconds
+        for number in range(self.messages):
+            if time.monotonic() >= end:
+                return
+            yield f"g{number % self.groups}"
+
+
+async def read_turns() -> AsyncIterator[Turn]:
+    """Keeps the event loop running between turns."""
+    while line := await asyncio.to_thread(sys.stdin.readline):
+        yield Turn.parse(line)
