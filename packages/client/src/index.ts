@@ -75,6 +75,7 @@ export {
   DEFAULT_TIMEOUT_MILLISECONDS,
 } from './connection/cluster-connection.ts';
 export type { SecurityOptions, TlsFiles } from './connection/credentials.ts';
+export type { TokenSupplier } from './connection/token-supplier.ts';
 export { Consumer, type StepConsumer } from './consumer/consumer.ts';
 export {
   type ConsumerConfig,
@@ -134,6 +135,7 @@ export {
   type ProducerConfig,
   type ProducerSettings,
 } from './producer/producer-config.ts';
+export type { ProducerCloseOptions } from './producer/producer-core.ts';
 export type { ProducerEvents, RetryEvent } from './producer/producer-events.ts';
 export type { SendFailure, SendResult } from './producer/send-call.ts';
 export type { MessagePosition, ReadFrom, StartOptions } from './reader/read-start.ts';

@@ -33,10 +33,11 @@ import { Backoff, type BackoffConfig, DEFAULT_BACKOFF } from '../runtime/backoff
 import { systemClock } from '../runtime/system-clock.ts';
 import { ClusterIdentity } from './cluster-identity.ts';
 import { ClusterView } from './cluster-view.ts';
-import type { SecurityOptions, TlsFiles } from './credentials.ts';
+import type { SecurityOptions, SuppliedSecurity, TlsFiles } from './credentials.ts';
 import { grpcTransport } from './grpc-transport.ts';
 import { discoverNodes } from './node-discovery.ts';
 import { NodeLink } from './node-link.ts';
+import type { TokenSupplier } from './token-supplier.ts';
 
 /** How to reach a cluster. */
 export interface ClusterOptions extends SecurityOptions {
@@ -61,6 +62,9 @@ export interface ClusterOptions extends SecurityOptions {
 /** The constructor also takes a part of a back-off, and durations with a unit. */
 type Pauses = { readonly backoff?: (Partial<BackoffConfig> & Durations<keyof BackoffConfig>) | undefined };
 
+/** {@link ClusterOptions} with a token that can also be a supplier. */
+export type ConnectOptions = Omit<ClusterOptions, 'token'> & SuppliedSecurity;
+
 const addresses = list(
   accepting<string>('host:port', (value) => typeof value === 'string' && /^.+:\d{1,5}$/.test(value)),
 );
@@ -75,7 +79,7 @@ const tlsFiles = nested<TlsFiles>({
 });
 
 /** For clients whose options include those of a cluster. */
-export const CLUSTER_CHECKS: Checks<ClusterOptions> = {
+export const CLUSTER_CHECKS: Checks<ConnectOptions> = {
   endpoints: (value, field) => {
     const endpoints = addresses(value, field);
     if (endpoints.length > 0) return endpoints;
@@ -85,7 +89,9 @@ export const CLUSTER_CHECKS: Checks<ClusterOptions> = {
   quiet: optional(flag),
   transport: optional(accepting('a transport', (value) => hasMethods(value, 'connect'))),
   clock: optional(accepting('a clock', (value) => hasMethods(value, 'now', 'random', 'schedule', 'soon'))),
-  token: optional(text),
+  token: optional((value, field) =>
+    typeof value === 'function' ? (value as TokenSupplier) : text(value, field),
+  ),
   tls: optional((value, field) => value !== false && (isTrue(value) || tlsFiles(value, field))),
 };
 
@@ -94,7 +100,7 @@ export const sharedCluster: Check<ClusterConnection> = accepting('a Cluster', (v
   hasMethods(value, 'retrying'),
 );
 
-const CLUSTER_OPTIONS = fields<ClusterOptions>(CLUSTER_CHECKS);
+const CLUSTER_OPTIONS = fields<ConnectOptions>(CLUSTER_CHECKS);
 const timeLimit = optional(
   accepting<number>('a number of milliseconds', (value) => typeof value === 'number'),
 );
@@ -153,7 +159,7 @@ export class ClusterConnection {
   /** True until a node answers, or the client has written that no node answers. */
   #owesNotice: boolean;
 
-  constructor(given: ClusterOptions | (Omit<ClusterOptions, 'backoff'> & Pauses)) {
+  constructor(given: ClusterOptions | (Omit<ConnectOptions, 'backoff'> & Pauses)) {
     const options = CLUSTER_OPTIONS(given, 'options');
     this.clock = options.clock ?? systemClock;
     this.backoff = options.backoff ?? DEFAULT_BACKOFF;

@@ -1,9 +1,16 @@
 import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { checkServerIdentity, createSecureContext } from 'node:tls';
-import { type ChannelCredentials, type ChannelOptions, credentials, Metadata } from '@grpc/grpc-js';
+import {
+  type CallCredentials,
+  type ChannelCredentials,
+  type ChannelOptions,
+  credentials,
+  type Metadata,
+} from '@grpc/grpc-js';
 import { decodePem } from '@seriatim/protocol';
 import { SeriatimError } from '../contracts/error.ts';
+import { suppliedCredentials, type TokenSupplier, tokenHeaders } from './token-supplier.ts';
 
 /** Files in PEM format. Each new connection reads them again, so you can replace them any time. */
 export interface TlsFiles {
@@ -22,25 +29,30 @@ export interface SecurityOptions {
   readonly tls?: boolean | TlsFiles | undefined;
 }
 
+/** {@link SecurityOptions} as the constructor of a cluster takes them. */
+export interface SuppliedSecurity extends Omit<SecurityOptions, 'token'> {
+  /** A function is asked for each call and stream, so its token can change at any time. */
+  readonly token?: string | TokenSupplier | undefined;
+}
+
 /** {@link SecurityOptions} in the form that gRPC needs. */
 export interface Credentials {
   /** The headers of every call. */
   readonly metadata: Metadata;
+  /** The options of every call. Only a token supplier needs any. */
+  readonly call: { readonly credentials?: CallCredentials };
   readonly channel: (address: string) => readonly [ChannelCredentials, ChannelOptions];
 }
 
 /** Throws INVALID_ARGUMENT if the token or a file can't be used. */
-export function credentialsOf({ token = '', tls = false }: SecurityOptions): Credentials {
-  const metadata = new Metadata();
-  // Check the token here, because gRPC would show an invalid token in its error message.
-  if (!/^[!-~]*$/.test(token.trim())) {
-    throw new SeriatimError('INVALID_ARGUMENT', 'token: it has spaces or characters outside ASCII');
-  }
-  if (token.trim() !== '') metadata.set('authorization', `Bearer ${token.trim()}`);
-  if (tls === false) return { metadata, channel: () => [credentials.createInsecure(), {}] };
+export function credentialsOf({ token = '', tls = false }: SuppliedSecurity): Credentials {
+  const metadata = tokenHeaders(typeof token === 'string' ? token : '');
+  const call = typeof token === 'string' ? {} : { credentials: suppliedCredentials(token) };
+  if (tls === false) return { metadata, call, channel: () => [credentials.createInsecure(), {}] };
   const context = freshContext(tls === true ? {} : tls);
   return {
     metadata,
+    call,
     channel: (address) => {
       const host = address.replace(/:\d+$/, '').replace(/^\[|\]$/g, '');
       const channel = credentials.createFromSecureContext(context, {

@@ -1,5 +1,7 @@
 import type { Buffer } from 'node:buffer';
+import type { EventEmitter } from 'node:events';
 import {
+  type Client,
   type ClientDuplexStream,
   type ClientReadableStream,
   connectivityState,
@@ -38,13 +40,14 @@ import type {
 } from '../contracts/ports.ts';
 import { ConnectionPool } from './connection-pool.ts';
 import { GrpcConsumeCall } from './consume-call.ts';
-import { type Credentials, credentialsOf, type SecurityOptions } from './credentials.ts';
+import { type Credentials, credentialsOf, type SuppliedSecurity } from './credentials.ts';
 import { NodeChannel } from './node-channel.ts';
 import { describeNodes } from './node-discovery.ts';
 import { ProduceStream } from './produce-stream.ts';
 import { type ReplyStream, ReplyStreams } from './reply-streams.ts';
 import { ResponseStream } from './response-stream.ts';
 import { StreamOpenings } from './stream-openings.ts';
+import { supplierTrouble, watchAcceptance } from './token-supplier.ts';
 
 const SMALL: {
   readonly [Name in keyof SmallCalls]: MethodDefinition<SmallCalls[Name][0], SmallCalls[Name][1]>;
@@ -65,7 +68,7 @@ const READ_OPENING_MILLISECONDS = 250;
 const STREAMED_BYTES_MAX = 16 * 1024;
 
 /** Connects over gRPC. Throws INVALID_ARGUMENT if the token or a file can't be used. */
-export function grpcTransport(options: SecurityOptions): BrokerTransport {
+export function grpcTransport(options: SuppliedSecurity): BrokerTransport {
   const credentials = credentialsOf(options);
   return { connect: (address, cluster) => new GrpcConnection(address, credentials, cluster) };
 }
@@ -83,6 +86,7 @@ class GrpcConnection implements BrokerConnection {
   readonly #channel: NodeChannel;
   readonly #cluster: ExpectedCluster | undefined;
   readonly #metadata: Metadata;
+  readonly #callOptions: Credentials['call'];
   readonly #pool: ConnectionPool<GrpcConnection>;
   readonly #consumeOpenings = new StreamOpenings();
   /** Reads have their own line, because a consumer that waits too long loses its leases. */
@@ -103,6 +107,7 @@ class GrpcConnection implements BrokerConnection {
     this.#address = address;
     this.#cluster = cluster;
     this.#metadata = credentials.metadata.clone();
+    this.#callOptions = credentials.call;
     this.#channel = new NodeChannel(address, credentials);
     this.#pool = new ConnectionPool<GrpcConnection>({
       address,
@@ -267,7 +272,7 @@ class GrpcConnection implements BrokerConnection {
           method.responseDeserialize,
           request,
           this.#headers,
-          { deadline },
+          { deadline, ...this.#callOptions },
           (error, response) => {
             signal?.removeEventListener('abort', abort);
             if (error === null && response !== undefined) resolve(response);
@@ -284,9 +289,21 @@ class GrpcConnection implements BrokerConnection {
     method: MethodDefinition<Request, Response>,
   ): ClientDuplexStream<Request, Response> {
     const { path, requestSerialize, responseDeserialize } = method;
-    return this.#channel.start((client) =>
-      client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, this.#headers),
+    return this.#startStream((client) =>
+      client.makeBidiStreamRequest(
+        path,
+        requestSerialize,
+        responseDeserialize,
+        this.#headers,
+        this.#callOptions,
+      ),
     );
+  }
+
+  #startStream<Stream extends EventEmitter>(open: (client: Client) => Stream): Stream {
+    const stream = this.#channel.start(open);
+    if (this.#callOptions.credentials !== undefined) watchAcceptance(stream);
+    return stream;
   }
 
   #stream<Request, Response>(
@@ -297,13 +314,14 @@ class GrpcConnection implements BrokerConnection {
     const { connected, connection, onEnd } = this.#reserve();
     const open = (): ClientReadableStream<Response> => {
       const bytes = serialize(method, request);
-      return connection().#channel.start((client) =>
+      return connection().#startStream((client) =>
         client.makeServerStreamRequest(
           method.path,
           () => bytes,
           method.responseDeserialize,
           request,
           this.#headers,
+          this.#callOptions,
         ),
       );
     };
@@ -419,6 +437,8 @@ class GrpcConnection implements BrokerConnection {
       return new RefusalError('INTERNAL', `${this.#address}: ${error}`, { outcome: 'unknown', cause: error });
     }
     const refusal = fromServiceError(error);
+    const trouble = this.#callOptions.credentials && supplierTrouble(error);
+    if (trouble !== undefined) return trouble;
     // Idle streams must not use up the identity's limit.
     if (refusal.reached?.name === 'streams') this.#replyStreams.retire();
     const isNew = refusal.code === 'NEW_CLUSTER';

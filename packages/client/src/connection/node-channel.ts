@@ -53,7 +53,8 @@ const CHANNEL_OPTIONS: ChannelOptions = {
 };
 
 /** Loopback addresses. The channel uses no proxy for them, because a proxy can't reach them. */
-const LOCAL = /^(?:dns:\/*)?(?:(?:.+\.)?localhost\.?|127(?:\.\d+){3}|0\.0\.0\.0|\[::1?\]):\d+$/i;
+const LOCAL =
+  /^(?:(?:dns|ipv[46]):\/*)?(?:(?:.+\.)?localhost\.?|127(?:\.\d+){1,3}|0\.0\.0\.0|\[[0:]+1?\]|\[::ffff:127(?:\.\d+){3}\]):\d+$/i;
 
 /**
  * The gRPC channel to one address. It closes a socket that transfers no bytes, for example because

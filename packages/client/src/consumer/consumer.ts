@@ -23,7 +23,7 @@ import { ConsumerStreams } from './consumer-streams.ts';
 import type { Delivery } from './delivery.ts';
 import { Demand } from './demand.ts';
 import { EventReporter } from './event-reporter.ts';
-import { HandlerPool, type MessageHandler, type TaskHandler } from './handler-pool.ts';
+import { HandlerPool, isPromise, type MessageHandler, type TaskHandler } from './handler-pool.ts';
 import { HandlerWatch } from './handler-watch.ts';
 import { Intake } from './intake.ts';
 import type { Lease } from './lease.ts';
@@ -35,6 +35,7 @@ import { endsLease, kindName, type SentRow, settles } from './settlement-ledger.
 import type { ConsumerStatus } from './status-watch.ts';
 import type { ReplyingStep, RunsSteps } from './steps/step.ts';
 import { SuspectGate } from './suspect-gate.ts';
+import { throwUnwrapped } from './wrapped-signals.ts';
 
 const DEFAULT_CONCURRENCY = 16;
 const DEFAULT_CLOSE_MILLISECONDS = 10_000;
@@ -212,6 +213,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
    * - If it throws, the message failed, and is delivered again after the subscription's back-off.
    * - If it throws a {@link RejectMessage}, the message is not tried again.
    * - If it throws a {@link Postpone}, the group waits, and no failure is counted.
+   * - Both also count as the `cause` of an error, and in an AggregateError that has no others.
    *
    * The consumer extends the lease while the handler runs. If the lease is lost anyway, the
    * message's signal aborts. A handler that blocks the event loop keeps its lease for two thirds
@@ -246,7 +248,12 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
       handler: (task, step) => {
         // The handler gets a copy of the task, because it may change its array.
         const given = messagesPerTask === undefined ? task[0] : [...task];
-        return step === null ? call(given) : call(given, step);
+        try {
+          const result = step === null ? call(given) : call(given, step);
+          return isPromise(result) ? Promise.resolve(result).catch(throwUnwrapped) : undefined;
+        } catch (error) {
+          return throwUnwrapped(error);
+        }
       },
       messagesPerTask: messagesPerTask ?? 1,
       concurrency,

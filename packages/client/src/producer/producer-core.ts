@@ -1,7 +1,7 @@
 import { EventEmitter } from 'node:events';
 import { type CallArguments, Caller } from '../calls/caller.ts';
 import type { ClusterConnection } from '../connection/cluster-connection.ts';
-import { accepting, list, options, text } from '../contracts/arguments.ts';
+import { accepting, flag, list, optional, options, text } from '../contracts/arguments.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import type { Receipt, TimerReceipt } from '../contracts/message.ts';
 import { warnAboutIdFields } from '../contracts/send-id.ts';
@@ -22,12 +22,25 @@ import { SendLoop } from './send-loop.ts';
 /** Options of a call that only takes a timeout. */
 export type TimeLimit = Omit<SendOptions, 'signal' | 'id'>;
 
+/** Options of a producer's `close`. */
+export interface ProducerCloseOptions extends TimeLimit {
+  /**
+   * True: `close` throws if a message fails that was pending when it was called. The error has the
+   * code of the first such message, and their number in `details.lost`. Default: false.
+   */
+  readonly throwIfLost?: boolean | undefined;
+}
+
 /** Checks the topic of a call. */
 export const topicName: (value: unknown, field: string) => string = accepting(
   'the name of a topic',
   (value) => typeof value === 'string' && value !== '',
 );
 const timeLimit = options<TimeLimit>({ timeoutMilliseconds: optionalTimeout });
+const closeOptions = options<ProducerCloseOptions>({
+  timeoutMilliseconds: optionalTimeout,
+  throwIfLost: optional(flag),
+});
 const groupNames = list(text);
 
 /** What plain and typed producers share. `OrderedProducer` documents the methods. */
@@ -130,16 +143,18 @@ export class ProducerCore {
     await this.loop.calls.whenSettled();
   }
 
-  async close(limit: unknown): Promise<void> {
-    const { timeoutMilliseconds } = timeLimit(limit, 'options');
+  async close(given: unknown): Promise<void> {
+    const { timeoutMilliseconds, throwIfLost = false } = closeOptions(given, 'options');
     this.#closed = true;
     let cancel = (): void => {};
     if (timeoutMilliseconds !== undefined) {
       cancel = this.#cluster.clock.schedule(Math.max(0, timeoutMilliseconds), () => this.abort());
     }
-    await this.flush();
+    this.loop.gatherer.flushAll();
+    const errors = await this.loop.calls.comingErrors();
     cancel();
     this.#shut();
+    if (throwIfLost) throwLost(errors);
   }
 
   abort(): void {
@@ -169,6 +184,14 @@ export class ProducerCore {
     if (this.loop.lanes.fenced !== null) throw this.loop.lanes.fenced;
     topicName(topic, 'topic');
   }
+}
+
+function throwLost(errors: readonly SeriatimError[]): void {
+  const [first] = errors;
+  if (first === undefined) return;
+  const outcome = errors.some((error) => error.outcome === 'unknown') ? 'unknown' : 'not-applied';
+  const message = `the producer is closed, and ${errors.length} of its messages failed: ${first.message}`;
+  throw new SeriatimError(first.code, message, { outcome, details: { lost: errors.length }, cause: first });
 }
 
 /** The result is a promise only if it has to wait for one. */

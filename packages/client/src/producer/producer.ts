@@ -9,7 +9,13 @@ import type { OrderedMessage, Receipt, TimerReceipt } from '../contracts/message
 import type { ScheduledMessage, TimerKey, WithTimers } from '../contracts/timer.ts';
 import type { GroupPosition } from './lane-opener.ts';
 import { type ProducerSettings, producerOptionsOf } from './producer-config.ts';
-import { ProducerCore, receiptOf, receiptsOf, type TimeLimit } from './producer-core.ts';
+import {
+  type ProducerCloseOptions,
+  ProducerCore,
+  receiptOf,
+  receiptsOf,
+  type TimeLimit,
+} from './producer-core.ts';
 import type { ProducerEvents } from './producer-events.ts';
 import type { SendResult } from './send-call.ts';
 import type { GroupSendOptions, SendOptions } from './send-intake.ts';
@@ -205,9 +211,10 @@ export class OrderedProducer {
 
   /**
    * Takes no more messages, waits until all pending ones are settled, and closes. After the time
-   * limit, if there is one, the remaining messages fail with CLOSED.
+   * limit, if there is one, the remaining messages fail with CLOSED. Pass `throwIfLost` if you do
+   * not await each send.
    */
-  close(options: TimeLimit = {}): Promise<void> {
+  close(options: ProducerCloseOptions = {}): Promise<void> {
     return this.#core.close(options);
   }
 

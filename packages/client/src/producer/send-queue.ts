@@ -158,6 +158,15 @@ export class SendQueue implements CallOwner {
     await Promise.all(this.#all().map((call) => call.result));
   }
 
+  /** As {@link whenSettled}, and gives the errors of the messages that fail from now on. */
+  async comingErrors(): Promise<SeriatimError[]> {
+    const calls = this.#all();
+    const earlier = new Set(calls.flatMap(({ failures }) => failures));
+    const results = await Promise.all(calls.map((call) => call.result));
+    const failures = results.flatMap((result) => result.failures);
+    return failures.filter((failure) => !earlier.has(failure)).map(({ error }) => error);
+  }
+
   /** Gives a call up. Messages that were already sent may be stored. */
   abandon(call: SendCall, error: SeriatimError): void {
     if (call.settled) return;

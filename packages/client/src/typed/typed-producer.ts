@@ -6,7 +6,13 @@ import type { MessageInput } from '../contracts/message-input.ts';
 import { reasonOf } from '../contracts/reason.ts';
 import type { ScheduledMessage, TimerKey, WithTimers } from '../contracts/timer.ts';
 import type { GroupPosition } from '../producer/lane-opener.ts';
-import { type ProducerCore, receiptOf, receiptsOf, type TimeLimit } from '../producer/producer-core.ts';
+import {
+  type ProducerCloseOptions,
+  type ProducerCore,
+  receiptOf,
+  receiptsOf,
+  type TimeLimit,
+} from '../producer/producer-core.ts';
 import type { ProducerEvents } from '../producer/producer-events.ts';
 import {
   type GroupSendOptions,
@@ -116,7 +122,7 @@ export class TypedProducer<Value> {
   }
 
   /** See {@link OrderedProducer.close}. It also waits for calls that are not validated yet. */
-  close(options?: TimeLimit): Promise<void> {
+  close(options?: ProducerCloseOptions): Promise<void> {
     return this.#core.close(options);
   }
 

@@ -196,7 +196,7 @@ describe('a connection', () => {
     vi.stubEnv('grpc_proxy', `http://127.0.0.1:${await listen(proxy)}`);
     for (const name of ['no_grpc_proxy', 'no_proxy']) vi.stubEnv(name, '');
     const { port } = await fakeNode();
-    for (const host of ['127.0.0.1', 'localhost']) {
+    for (const host of ['127.0.0.1', 'localhost', 'ipv4:127.0.0.1', '127.1']) {
       const connection = open(`${host}:${port}`);
       await expect.poll(() => outcomeOf(connection)).toBe('ok');
     }

@@ -1,5 +1,6 @@
 import type { DeliveredMessage } from '../../consumer/delivery.ts';
 import { RejectMessage } from '../../consumer/handler-pool.ts';
+import { signalIn } from '../../consumer/wrapped-signals.ts';
 import { isPostpone } from '../../contracts/postpone.ts';
 import { reasonOf } from '../../contracts/reason.ts';
 import { describeIssues } from '../json-value.ts';
@@ -30,10 +31,11 @@ export class UnfitStates {
 
   /** The cause might be an outage of something that the schema asks, so the group waits first. */
   threw(message: DeliveredMessage, error: unknown): never {
-    if (isPostpone(error)) throw error;
+    const signal = signalIn(error);
+    if (isPostpone(signal)) throw error;
     const reason = `the schema threw for the stored state: ${reasonOf(error)}`;
     const count = this.#exceptions.get(message.group) ?? 0;
-    const wait = error instanceof RejectMessage ? undefined : WAITS_MILLISECONDS[count];
+    const wait = signal instanceof RejectMessage ? undefined : WAITS_MILLISECONDS[count];
     if (wait === undefined) this.#park(message, new RejectMessage(reason, { cause: error }));
     this.#exceptions.set(message.group, count + 1);
     if (this.#exceptions.size > GROUPS_MAX)

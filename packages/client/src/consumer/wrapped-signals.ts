@@ -1,0 +1,43 @@
+/** Finds a {@link RejectMessage} or a {@link Postpone} inside the errors that wrap it. */
+import { isPostpone, Postpone } from '../contracts/postpone.ts';
+import { isError, reasonOf } from '../contracts/reason.ts';
+import { RejectMessage } from './handler-pool.ts';
+
+type Signal = RejectMessage | Postpone;
+
+/** The search looks at this many errors at most, because causes can form a circle. */
+const ERRORS_MAX = 1_024;
+
+/** Throws the signal that `error` wraps, with the text of `error`. Without one, throws `error`. */
+export function throwUnwrapped(error: unknown): never {
+  const signal = signalIn(error);
+  if (signal === undefined || signal === error) throw error;
+  if (isPostpone(signal)) throw new Postpone(signal.delayMilliseconds, error, { cause: error });
+  throw new RejectMessage(reasonOf(error), { cause: error });
+}
+
+/**
+ * The outermost signal counts. An AggregateError is a signal only if all its errors are: another
+ * error among them must count as a failure. A rejection then wins, or else the longest delay.
+ */
+export function signalIn(thrown: unknown): Signal | undefined {
+  let left = ERRORS_MAX;
+  const search = (error: unknown): Signal | undefined => {
+    if (!isError(error) || left-- <= 0) return undefined;
+    if (isPostpone(error) || error instanceof RejectMessage) return error;
+    if (!(error instanceof AggregateError) || error.errors.length === 0) return search(error.cause);
+    const signals = error.errors.map(search);
+    return signals.every((one) => one !== undefined) ? signals.reduce(stronger) : undefined;
+  };
+  try {
+    return search(thrown);
+  } catch {
+    // A getter of the error has thrown.
+    return undefined;
+  }
+}
+
+function stronger(one: Signal, other: Signal): Signal {
+  if (!isPostpone(one)) return one;
+  return isPostpone(other) && other.delayMilliseconds <= one.delayMilliseconds ? one : other;
+}
