@@ -220,4 +220,6 @@ export const EVENT = z.discriminatedUnion('event', [
 export type Answer = z.infer<typeof ANSWER>;
 export type CallReceipt = z.infer<typeof CALL_RECEIPT>;
 export type DriverEvent = z.infer<typeof EVENT>;
+export type Success = Extract<Answer, { ok: true }>;
+export type ReadMessage = Extract<DriverEvent, { event: 'message' }>;
 export type Task = Extract<DriverEvent, { event: 'task' }>;

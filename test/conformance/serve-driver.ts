@@ -1,11 +1,16 @@
 /** The part of a driver that is the same for all clients in TypeScript: its input and output. */
 import { createInterface } from 'node:readline';
-import type { Receipt } from '@seriatim/testkit';
-import type { Connect, Finish, Order, Question, Task } from './driver-protocol.ts';
+import type { Connect, Finish, Order, Question, Success, Task } from './driver-protocol.ts';
+
+/** What the answer to a command has, besides `id` and `ok`. */
+export type Findings = { readonly [Field in Exclude<keyof Success, 'id' | 'ok'>]?: Readonly<Success[Field]> };
 
 /** A client, as its driver sees it. It throws errors with `code` and `outcome`. */
 export interface DrivenClient {
-  run(question: Exclude<Question, Connect>): Promise<readonly Receipt[] | undefined>;
+  /** `id` is for the events of the command. */
+  run(question: Exclude<Question, Connect>, id: number): Promise<Findings | undefined>;
+  /** Resolves when the producer's buffer has space. */
+  whenSpace?(): Promise<void>;
   stop(): void;
   close(): Promise<void>;
 }
@@ -20,7 +25,7 @@ interface Message {
 const waiting = new Map<number, (finish: Finish) => void>();
 let tasks = 0;
 
-const write = (line: object): void => console.log(JSON.stringify(line));
+export const write = (line: object): void => console.log(JSON.stringify(line));
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
 
 /** Reports a task, and waits until the runner finishes it. Throws if `signal` aborts before. */
@@ -28,6 +33,7 @@ export function awaitFinish(
   facts: Pick<Task, 'group' | 'attempt' | 'token' | 'state'>,
   content: readonly Message[],
   signal: AbortSignal,
+  ignoresCancel = false,
 ): Promise<Finish> {
   signal.throwIfAborted();
   const task = ++tasks;
@@ -44,8 +50,9 @@ export function awaitFinish(
   write({ event: 'task', task, ...facts, messages });
   return new Promise((resolve, reject) => {
     const cancel = (): void => {
-      waiting.delete(task);
       write({ event: 'cancelled', task });
+      if (ignoresCancel) return;
+      waiting.delete(task);
       reject(signal.reason);
     };
     signal.addEventListener('abort', cancel, { once: true });
@@ -62,15 +69,19 @@ export async function serveDriver(connect: (settings: Connect) => DrivenClient):
   let client: DrivenClient | undefined;
   const answer = async ({ id, ...question }: Question & { readonly id: number }): Promise<void> => {
     try {
-      if (question.op === 'connect') client = connect(question);
-      write({ id, ok: true, receipts: question.op === 'connect' ? undefined : await client?.run(question) });
+      if (question.op === 'connect') {
+        await client?.close();
+        client = connect(question);
+      }
+      write({ id, ok: true, ...(question.op === 'connect' ? {} : await client?.run(question, id)) });
     } catch (error) {
-      const { code, outcome, message } = error as Record<string, unknown>;
-      write({ id, ok: false, code, outcome, message });
+      const { code, outcome, message, receipt } = error as Record<string, unknown>;
+      write({ id, ok: false, code, outcome, message, receipt });
     }
   };
   for await (const line of createInterface({ input: process.stdin })) {
     const command: Order | (Question & { readonly id: number }) = JSON.parse(line);
+    if (command.op === 'send' && command.wait) await client?.whenSpace?.();
     if (command.op === 'finish') waiting.get(command.task)?.(command);
     else if (command.op === 'stop') client?.stop();
     else void answer(command);

@@ -11,7 +11,7 @@ await serveDriver((settings) => {
   let stopping = new AbortController();
   return {
     async run(command) {
-      if (command.op === 'send') return send(command);
+      if (command.op === 'send') return { receipts: await send(command) };
       if (command.op !== 'work') throw new Error(`this client can't ${command.op}`);
       stopping = new AbortController();
       await flawedWorker(settings, command, flaw, stopping.signal);

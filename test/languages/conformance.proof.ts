@@ -6,6 +6,7 @@ import { buildDriver as python } from '../conformance/drivers/python.ts';
 import { buildDriver as ruby } from '../conformance/drivers/ruby.ts';
 import { sourceDriver, buildDriver as typescript } from '../conformance/drivers/typescript.ts';
 import { play, type Result } from '../conformance/runner/play.ts';
+import { isNamed } from '../conformance/runner/scenario.ts';
 import { Testbed } from '../conformance/runner/testbed.ts';
 import type { Candidate } from '../conformance/runner/trial.ts';
 import { SCENARIOS } from '../conformance/scenarios/index.ts';
@@ -15,6 +16,8 @@ import { FLAWS, type Flaw } from '../conformance/wrong-clients/flaws.ts';
 
 const DRIVERS = { typescript, go, java, python };
 const ROUTES = { direct: false, 'through haproxy with TLS': true };
+/** The other families test nothing more through haproxy: those that need TLS bring their own. */
+const PROXY_FAMILIES = ['producer', 'worker'];
 const PATIENCE_SECONDS = 120;
 /** Two wrong clients fail by a wait that ends, and the faults begin only after that. */
 const WRONG_PATIENCE_SECONDS = 45;
@@ -60,7 +63,14 @@ beforeAll(async () => {
   for (const [language, buildDriver] of Object.entries(DRIVERS)) {
     const command = await buildDriver();
     for (const [route, proxy] of Object.entries(ROUTES)) {
-      candidates.push({ name: `${language} ${route}`, command, proxy, patienceSeconds: PATIENCE_SECONDS });
+      const only = proxy ? PROXY_FAMILIES : undefined;
+      candidates.push({
+        name: `${language} ${route}`,
+        command,
+        proxy,
+        only,
+        patienceSeconds: PATIENCE_SECONDS,
+      });
     }
   }
   const testbed = await Testbed.start({ proxy: true });
@@ -73,10 +83,11 @@ beforeAll(async () => {
 }, RUN_MILLISECONDS);
 
 describe.each(Object.keys(DRIVERS))('the %s client', (language) => {
-  it.each(Object.keys(ROUTES))('passes all scenarios %s', (route) => {
+  it.each(Object.entries(ROUTES))('passes its scenarios %s', (route, proxy) => {
+    const played = SCENARIOS.filter((one) => !proxy || PROXY_FAMILIES.some((family) => isNamed(one, family)));
     expectPassed(
       `${language} ${route}`,
-      SCENARIOS.map(({ name }) => name),
+      played.map(({ name }) => name),
     );
   });
 });

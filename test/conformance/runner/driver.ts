@@ -8,6 +8,7 @@ import {
   EVENT,
   type Order,
   type Question,
+  type ReadMessage,
 } from '../driver-protocol.ts';
 
 const LOG_CHARACTERS_MAX = 2_000;
@@ -22,6 +23,8 @@ process.on('exit', () => {
 /** What a driver has said about a command so far. */
 export interface Call {
   queued: boolean;
+  /** What a `read` has given. */
+  readonly messages: ReadMessage[];
   answer?: Answer;
   onAnswer?: (answer: Answer) => void;
 }
@@ -34,17 +37,20 @@ export class Driver {
   end: number | string | undefined;
   /** The end of what the process wrote to stderr. */
   log = '';
-  onHandlerEvent: (event: Exclude<DriverEvent, { event: 'queued' }>) => void = () => {};
+  /** How many lines the process has written to stderr. */
+  logLines = 0;
+  onHandlerEvent: (event: Extract<DriverEvent, { task: number }>) => void = () => {};
   readonly #child: ChildProcessWithoutNullStreams;
   readonly #calls: Call[] = [];
 
-  constructor([program = '', ...args]: readonly string[]) {
+  constructor([program = '', ...args]: readonly string[], variables: NodeJS.ProcessEnv = {}) {
     // In a process group of its own, so that `kill` also reaches a driver behind a wrapper script.
-    this.#child = spawn(program, args, { detached: true });
+    this.#child = spawn(program, args, { detached: true, env: { ...process.env, ...variables } });
     started.add(this);
     this.#child.stdin.on('error', () => {});
     this.#child.stderr.setEncoding('utf8').on('data', (text: string) => {
       this.log = (this.log + text).slice(-LOG_CHARACTERS_MAX);
+      this.logLines += text.split('\n').length - 1;
     });
     createInterface({ input: this.#child.stdout }).on('line', (line) => this.#read(line));
     this.#child.on('error', (error) => {
@@ -57,7 +63,7 @@ export class Driver {
   }
 
   ask(question: Question): Call {
-    const call = { queued: false };
+    const call = { queued: false, messages: [] };
     this.#write({ id: this.#calls.push(call), ...question });
     return call;
   }
@@ -101,7 +107,8 @@ export class Driver {
     }
     const call = this.#calls[line.id - 1];
     if (call === undefined) throw new Error('no command has this id');
-    if ('event' in line) call.queued = true;
+    if ('event' in line && line.event === 'message') call.messages.push(line);
+    else if ('event' in line) call.queued = true;
     else if (call.answer !== undefined) throw new Error('the command has an answer already');
     else {
       call.answer = line;

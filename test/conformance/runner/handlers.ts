@@ -5,7 +5,7 @@ import {
   SeriatimError,
 } from '@seriatim/client';
 import { checkHandled, type HandledEntry } from '@seriatim/testkit';
-import type { Finish, Task, Work } from '../driver-protocol.ts';
+import type { Answer, Finish, Task, Work } from '../driver-protocol.ts';
 import type { Call, Driver } from './driver.ts';
 import { expectError, expectOk, type Trial } from './trial.ts';
 
@@ -115,6 +115,11 @@ export class Handlers {
     this.#worker?.driver.tell({ op: 'finish', task: handler.task, ...result });
   }
 
+  /** Ends a handler that has ignored its cancellation. */
+  release({ task }: Handler): void {
+    this.#worker?.driver.tell({ op: 'finish', task, outcome: 'fail', reason: 'too late' });
+  }
+
   /** Lets all running and later handlers return. */
   finishAll(): void {
     this.rule = () => DONE;
@@ -193,7 +198,7 @@ export class Handlers {
   }
 
   /** Tells the worker to stop, or runs `cause`. Then expects that it ends, with `code` if given. */
-  async endWorker(end?: { readonly cause: () => Promise<unknown>; readonly code: string }): Promise<void> {
+  async endWorker(end?: { readonly cause: () => Promise<unknown>; readonly code: string }): Promise<Answer> {
     const worker = this.#worker;
     if (worker === undefined) throw new Error('the scenario has started no worker');
     worker.mayEnd = true;
@@ -202,16 +207,21 @@ export class Handlers {
     const answer = await this.#trial.answer('work', worker.call);
     if (end === undefined) expectOk('the worker', answer);
     else expectError('the worker', answer, end.code);
+    return answer;
   }
 
-  /** Lets the worker handle all that is left, stops it, and lets the history checker decide. */
-  async complete(): Promise<void> {
-    this.finishAll();
+  async untilSettled(): Promise<void> {
     const { cluster, topic } = this.#trial;
     await this.#trial.until('the worker to settle all messages', async () => {
       const { partitions } = await cluster.admin.subscriptions.get(topic, SUBSCRIPTION);
       return partitions.every(({ code, unsettled }) => code === '' && unsettled === 0);
     });
+  }
+
+  /** Lets the worker handle all that is left, stops it, and lets the history checker decide. */
+  async complete(): Promise<void> {
+    this.finishAll();
+    await this.untilSettled();
     await this.endWorker();
     const stored = new Map<string, string[]>();
     for (const { group, value } of await this.#trial.stored()) {

@@ -4,7 +4,7 @@ import type { Trial } from './trial.ts';
 
 /** A scenario that leaves the nodes alone. It throws the reason why the client fails it. */
 export interface PlainScenario {
-  /** The family, `producer` or `worker`, then a slash and a name. */
+  /** The family, such as `producer` or `worker`, then a slash and a name. */
   readonly name: string;
   play(trial: Trial): Promise<void>;
 }

@@ -1,12 +1,17 @@
 import type { ChildProcess } from 'node:child_process';
+import { renameSync, writeFileSync } from 'node:fs';
 import { type BrokerTransport, Cluster } from '@seriatim/client';
 import { grpcTransport } from '../../../packages/client/src/connection/grpc-transport.ts';
 import { freePorts } from '../../support/free-ports.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { TestSecurity } from '../../support/test-security.ts';
 import type { Connect } from '../driver-protocol.ts';
+import { Gateway } from './gateway.ts';
 import { startHaproxy } from './haproxy.ts';
 import { Network } from './network.ts';
+
+/** It is a little below the default, so only a node can refuse a message between the two. */
+export const NODE_MESSAGE_BYTES_MAX = 1_000_000;
 
 const address = (port: number): string => `127.0.0.1:${port}`;
 
@@ -20,6 +25,7 @@ export class Testbed {
   /** The runner's own client. It bypasses the network, so that no scenario disturbs it. */
   readonly cluster: Cluster;
   readonly #security: TestSecurity;
+  #gateways = 0;
   #haproxy: { readonly port: number; readonly process: ChildProcess } | undefined;
 
   private constructor(nodes: ProcessCluster, network: Network, security: TestSecurity) {
@@ -43,7 +49,11 @@ export class Testbed {
     const nodes = await ProcessCluster.start({
       advertised,
       // Many drivers share the machine. A node that waits for a core must not lose its partitions.
-      settings: { raft: { electionTimeoutMilliseconds: 4_000 } },
+      settings: {
+        raft: { electionTimeoutMilliseconds: 4_000 },
+        limits: { messageBytesMax: NODE_MESSAGE_BYTES_MAX },
+        retentionCheckMilliseconds: 1_000,
+      },
       ports: (client) => {
         listening = client;
       },
@@ -70,6 +80,27 @@ export class Testbed {
     if (!proxy) return { op: 'connect', token, endpoints: this.#advertised.map(address) };
     const endpoints = [address(this.#haproxy?.port ?? 0)];
     return { op: 'connect', token, endpoints, caFile: this.#security.tls.authorityFile };
+  }
+
+  /** A new address of a node, with TLS. The caller closes it. */
+  openGateway(): Promise<Gateway> {
+    const [authority = '', certificate = '', key = ''] = ['authority.pem', 'node-1.pem', 'node-1.key'].map(
+      (name) => this.#security.read(name),
+    );
+    return Gateway.open(this.#advertised[this.#gateways++ % this.#advertised.length] ?? 0, {
+      authority,
+      certificate,
+      key,
+    });
+  }
+
+  /** Writes a file that lasts as long as the testbed, and gives its path. */
+  writeFile(name: string, text: string): string {
+    const path = this.#security.file(name);
+    // A client must never read half of it.
+    writeFileSync(`${path}.new`, text);
+    renameSync(`${path}.new`, path);
+    return path;
   }
 
   async destroy(): Promise<void> {

@@ -1,8 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster, OrderedProducer, StoredMessage } from '@seriatim/client';
-import type { Answer, Connect, Question } from '../driver-protocol.ts';
+import type { Answer, Connect, Question, Success } from '../driver-protocol.ts';
 import { type Call, Driver } from './driver.ts';
+import type { Gateway } from './gateway.ts';
 import type { Wire } from './network.ts';
 import type { Testbed } from './testbed.ts';
 
@@ -32,6 +33,9 @@ export class Trial {
   /** The drivers that must stay alive. */
   readonly #drivers = new Set<Driver>();
   readonly #reusable = new Set<Driver>();
+  /** The reusable drivers whose clients have settings of this trial. */
+  readonly #changed = new Set<Driver>();
+  readonly #cleanups: (() => unknown)[] = [];
   readonly #wires = new Map<string, Wire>();
   #failure: string | undefined;
 
@@ -45,17 +49,57 @@ export class Trial {
   }
 
   /** A connected driver. With `settings`, it is a new process that no later trial uses. */
-  async driver(settings?: Pick<Connect, 'token' | 'sendTimeoutMs'>): Promise<Driver> {
+  async driver(
+    settings?: Pick<Connect, 'token' | 'sendTimeoutMs'>,
+    variables?: NodeJS.ProcessEnv,
+  ): Promise<Driver> {
     const idle = settings === undefined ? this.#idle.pop() : undefined;
-    const driver = idle ?? new Driver(this.#candidate.command);
+    const driver = idle ?? new Driver(this.#candidate.command, variables);
     this.#drivers.add(driver);
     if (settings === undefined) this.#reusable.add(driver);
-    if (idle !== undefined) return driver;
-    const connect = this.#testbed.connectCommand(this.#candidate.proxy);
-    // The runner gives up before the client does.
-    const sendTimeoutMs = 2_000 * this.#candidate.patienceSeconds;
-    await this.succeed(driver, { ...connect, sendTimeoutMs, ...settings });
+    if (idle === undefined) await this.#connect(driver, settings);
     return driver;
+  }
+
+  /** Gives a driver a new client with these settings. That costs less than a new process. */
+  async client(settings: Partial<Connect>, given?: Driver): Promise<Driver> {
+    const driver = given ?? (await this.driver());
+    this.#changed.add(driver);
+    await this.#connect(driver, settings);
+    return driver;
+  }
+
+  async #connect(driver: Driver, settings: Partial<Connect> = {}): Promise<void> {
+    const { token, ...connect } = this.#testbed.connectCommand(this.#candidate.proxy);
+    const credentials = settings.tokenFile === undefined && token !== undefined ? { token } : {};
+    await this.succeed(driver, {
+      ...connect,
+      ...credentials,
+      sendTimeoutMs: this.longMilliseconds,
+      ...settings,
+    });
+  }
+
+  /** A time limit for the client. The runner gives up before it. */
+  get longMilliseconds(): number {
+    return 2_000 * this.#candidate.patienceSeconds;
+  }
+
+  /** Opens an address of a node for this trial, and gives the settings that lead a client there. */
+  async gateway(): Promise<[Gateway, Pick<Required<Connect>, 'endpoints' | 'caFile'>]> {
+    const gateway = await this.#testbed.openGateway();
+    this.onEnd(() => gateway.close());
+    return [gateway, { endpoints: [gateway.address], caFile: this.writeFile('ca', gateway.authority) }];
+  }
+
+  /** Creates or replaces a file of this trial, and gives its path. */
+  writeFile(name: 'ca' | 'token', text: string): string {
+    return this.#testbed.writeFile(`${this.topic}.${name}`, text);
+  }
+
+  /** `cleanup` runs when the trial's topic is deleted, whether the trial has passed or not. */
+  onEnd(cleanup: () => unknown): void {
+    this.#cleanups.push(cleanup);
   }
 
   kill(driver: Driver): void {
@@ -110,8 +154,15 @@ export class Trial {
     return this.until(`the answer to ${what}`, () => call.answer);
   }
 
-  async succeed(driver: Driver, question: Question): Promise<void> {
-    expectOk(question.op, await this.answer(question.op, driver.ask(question)));
+  async succeed(driver: Driver, question: Question): Promise<Success> {
+    const answer = await this.answer(question.op, driver.ask(question));
+    expectOk(question.op, answer);
+    return answer;
+  }
+
+  /** Expects that the command fails; see {@link expectError}. */
+  async refuse(driver: Driver, question: Question, ...expected: readonly string[]): Promise<void> {
+    expectError(question.op, await this.answer(question.op, driver.ask(question)), ...expected);
   }
 
   /** Makes the current or next wait throw. It is for mistakes that an event shows. */
@@ -149,12 +200,16 @@ export class Trial {
       this.#testbed.network.forget(marker);
       wire.release();
     }
+    for (const driver of passed ? this.#changed : []) {
+      await this.#connect(driver).catch(() => this.#reusable.delete(driver));
+    }
     for (const driver of this.#drivers) {
       if (passed && this.#reusable.has(driver)) this.#idle.push(driver);
       else driver.kill();
     }
     // Fewer partitions make the later faults quicker. Some trials never create their topic.
     await this.cluster.admin.topics.delete(this.topic).catch(() => {});
+    await Promise.allSettled(this.#cleanups.map(async (cleanup) => cleanup()));
   }
 }
 
@@ -163,7 +218,7 @@ export function expectEqual(what: string, actual: unknown, expected: unknown): v
   if (is !== should) throw new Error(`${what} should be ${should}, but is ${is}`);
 }
 
-export function expectOk(what: string, answer: Answer): asserts answer is Extract<Answer, { ok: true }> {
+export function expectOk(what: string, answer: Answer): asserts answer is Success {
   if (!answer.ok)
     throw new Error(`${what} failed with ${answer.code} (${answer.outcome}): ${answer.message}`);
 }

@@ -1,7 +1,15 @@
 import type { Scenario } from '../runner/scenario.ts';
+import { ADMIN_SCENARIOS } from './admin.ts';
+import { CALL_SCENARIOS } from './calls.ts';
+import { CODEC_SCENARIOS } from './codecs.ts';
+import { CONNECTION_SCENARIOS } from './connection.ts';
+import { CREDENTIAL_SCENARIOS } from './credentials.ts';
 import { ENCODING_SCENARIOS } from './encodings.ts';
 import { FAULT_SCENARIOS } from './faults.ts';
+import { HANDLER_SCENARIOS } from './handlers.ts';
 import { PRODUCER_SCENARIOS } from './producer.ts';
+import { READING_SCENARIOS } from './reading.ts';
+import { SENDING_SCENARIOS } from './sending.ts';
 import { STEP_SCENARIOS } from './steps.ts';
 import { TIMER_SCENARIOS } from './timers.ts';
 import { WORKER_SCENARIOS } from './worker.ts';
@@ -9,6 +17,14 @@ import { WORKER_SCENARIOS } from './worker.ts';
 /** The worker's scenarios wait longest, so they begin first. */
 export const SCENARIOS: readonly Scenario[] = [
   ...WORKER_SCENARIOS,
+  ...HANDLER_SCENARIOS,
+  ...READING_SCENARIOS,
+  ...CONNECTION_SCENARIOS,
+  ...SENDING_SCENARIOS,
+  ...CREDENTIAL_SCENARIOS,
+  ...CALL_SCENARIOS,
+  ...CODEC_SCENARIOS,
+  ...ADMIN_SCENARIOS,
   ...ENCODING_SCENARIOS,
   ...STEP_SCENARIOS,
   ...PRODUCER_SCENARIOS,

@@ -25,11 +25,11 @@ async function begin(trial: Trial, rule: Rule, maxDeliveries = 1_000): Promise<H
   return handlers;
 }
 
-async function stateOf({ cluster, topic }: Trial, group: string): Promise<string | undefined> {
+export async function stateOf({ cluster, topic }: Trial, group: string): Promise<string | undefined> {
   return (await cluster.admin.subscriptions.state(topic, SUBSCRIPTION, group))?.toString();
 }
 
-const untilState = (trial: Trial, group: string, state: string | undefined) =>
+export const untilState = (trial: Trial, group: string, state: string | undefined) =>
   trial.until(`the state of ${group} to be ${state}`, async () => (await stateOf(trial, group)) === state);
 
 const untilEmitted = (trial: Trial, count: number) =>

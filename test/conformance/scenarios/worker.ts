@@ -40,7 +40,7 @@ async function untilCancelled(trial: Trial, handler: Handler, why: string): Prom
   await trial.until(`the handler to be cancelled ${why}`, () => handler.state === 'cancelled');
 }
 
-function expectReason(why: string, reason: string): void {
+export function expectReason(why: string, reason: string): void {
   if (!why.includes(reason))
     throw new Error(`the group's reason should contain "${reason}", but is "${why}"`);
 }

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Receipt } from '@seriatim/testkit';
 import { SeriatimError } from 'seriatim';
 import type { InitProducerResponse, OrderedProduceResponse } from 'seriatim/protocol';
 import type { Connect, Send } from '../driver-protocol.ts';
-import type { DrivenClient } from '../serve-driver.ts';
 import type { Flaw } from './flaws.ts';
 import { dial } from './services.ts';
 
@@ -17,10 +17,7 @@ interface Group {
 }
 
 /** A producer with one request for each send. It is just correct enough for its scenarios. */
-export function flawedProducer(
-  settings: Connect,
-  flaw: Flaw,
-): (send: Send) => ReturnType<DrivenClient['run']> {
+export function flawedProducer(settings: Connect, flaw: Flaw): (send: Send) => Promise<readonly Receipt[]> {
   const { client, metadata } = dial('Broker', settings);
   const groups = new Map<string, Group>();
   let identity: Promise<InitProducerResponse> | undefined;
