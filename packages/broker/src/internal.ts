@@ -17,6 +17,8 @@ export { type Links, statusFor } from './node/peers.ts';
 export { RECORDS, serveRecords } from './node/replica-links.ts';
 export { restoreBackup } from './node/restore-backup.ts';
 export { stopServing } from './node/stop-serving.ts';
+export { NO_LINKS } from './node/testing/no-links.ts';
+export { delaysOf, groupName, waitingGroup, waitingSend } from './node/testing/waiting-group.ts';
 export { type NodeOptions, type OpenNode, openNode } from './node/wiring.ts';
 export {
   defaultPartitionConfig,
@@ -25,14 +27,10 @@ export {
 } from './partition/index.ts';
 export { defaultSubscriptionLimits } from './partition/leader/dispatch/limits.ts';
 export type { SubscriptionDispatcher } from './partition/leader/dispatch/subscription-dispatcher.ts';
-export { explain as explainGroup } from './partition/leader/operator/group-explanation.ts';
-export { subscriptionLag } from './partition/leader/operator/subscription-lag.ts';
 export type { TermPorts } from './partition/leader/term/term.ts';
 export { ReplicaDispatch } from './partition/replica-dispatch.ts';
-export { type GroupKey, keyOfGroup, UNGROUPED_KEY } from './partition/state/group-key.ts';
 export { PartitionState } from './partition/state/partition-state.ts';
 export { lastingPartsIn, nameIn } from './partition/state/sleep-record.ts';
-export { FLAG_POSTPONED } from './partition/state/subscription-rows.ts';
 export { isPending } from './partition/state/timers/timer-list.ts';
 export { callPeer } from './peer/call.ts';
 export { FRAME_BEACON, FRAME_DETOUR } from './peer/path-frames.ts';

@@ -61,7 +61,7 @@ const OPTIONAL = new Set([
 const root = new protobuf.Root();
 root.resolvePath = (_origin, path) => join(protoRoot, path);
 root.loadSync(
-  ['broker', 'subscription', 'access', 'desk', 'nodes', 'backup', 'work', 'errors'].map(
+  ['broker', 'subscription', 'access', 'desk', 'nodes', 'backup', 'work', 'errors', 'testing'].map(
     (name) => `seriatim/v1/${name}.proto`,
   ),
   {
@@ -72,7 +72,9 @@ root.resolveAll();
 
 /** @type {ReadonlyArray<protobuf.ReflectionObject>} */
 const definitions = /** @type {protobuf.Namespace} */ (root.lookup(PACKAGE)).nestedArray;
-const services = definitions.filter((one) => one instanceof protobuf.Service);
+const allServices = definitions.filter((one) => one instanceof protobuf.Service);
+/** The services of every node. Only a test node has Testing, so no table or reflection lists it. */
+const services = allServices.filter(({ name }) => name !== 'Testing');
 /** These travel as text, so they get a table instead of constants. */
 const errorCodes = root.lookupEnum('ErrorCode');
 const enums = definitions.filter((one) => one instanceof protobuf.Enum && one !== errorCodes);
@@ -380,7 +382,7 @@ import type { Buffer } from 'node:buffer';
 import type { MethodDefinition, ServiceDefinition } from '@grpc/grpc-js';
 import { bytesAnsweredMethod, opaqueMethod, smallMethod } from '../method-definition.ts';
 `,
-  ...services.map((service) => serviceOf(/** @type {protobuf.Service} */ (service))),
+  ...allServices.map((service) => serviceOf(/** @type {protobuf.Service} */ (service))),
   methodTable(),
   smallCalls(),
   ...enums.map((list) => constants(/** @type {protobuf.Enum} */ (list))),
@@ -422,7 +424,9 @@ export const DESCRIPTOR: INamespace = JSON.parse(
 
 const health = createRequire(join(here, '..', '..', 'broker', 'package.json'))('grpc-health-check');
 const reflected = [
-  ...root.files.map((path) => fileDescriptor(relative(protoRoot, path).replaceAll('\\', '/'), path)),
+  ...root.files
+    .filter((path) => !path.endsWith('testing.proto'))
+    .map((path) => fileDescriptor(relative(protoRoot, path).replaceAll('\\', '/'), path)),
   fileDescriptor('grpc/health/v1/health.proto', health.protoPath),
 ];
 const files = `${HEAD}

@@ -15,20 +15,6 @@ const MEBIBYTE = 1024 * 1024;
  */
 const COLLECTING_MILLISECONDS_MAX = 10;
 
-/** The node has no peers. */
-const NO_LINKS: broker.Links = {
-  send: () => false,
-  onFrame: () => {},
-  onPeerState: () => {},
-  drain: (drained) => drained(),
-  formed: () => {},
-  addPeer: () => {},
-  removePeer: () => {},
-  reset: () => {},
-  peerState: () => 'down',
-  status: async () => ({ type: 'none', reason: 'silent' }),
-};
-
 /** A real node without sockets, from its start until it is killed. */
 export interface MemoryNode extends Pick<broker.OpenNode, 'api' | 'caller'> {
   /** Aborts when the node is killed. */
@@ -68,7 +54,7 @@ export async function startMemoryNode(
   const storage = new broker.NodeStorage(DIRECTORY, opened, files);
   // Nobody runs this list: without timers, a node does nothing and holds no resources.
   const stops = new broker.StopList(() => {});
-  const machine = { storage, links: NO_LINKS, random, token: () => `${random()}` };
+  const machine = { storage, links: broker.NO_LINKS, random, token: () => `${random()}` };
   const { api, caller, meta, partitions, state } = await broker.openNode(options, stops, machine);
   while (!meta.ready) await new Promise<void>((resolve) => clock.after(1, resolve));
   const firstDue = (dueIn: (state: broker.PartitionState) => number): number => {

@@ -1,12 +1,18 @@
 // Tests may replace the global timers and clocks with fake ones. These imports stay real.
 import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { OpenPartition, SubscriptionDispatcher } from '@seriatim/broker/internal';
+import {
+  delaysOf,
+  groupName,
+  type OpenPartition,
+  type SubscriptionDispatcher,
+  waitingGroup,
+  waitingSend,
+} from '@seriatim/broker/internal';
 import { SeriatimError } from '@seriatim/client';
 import { invalid } from './faults.ts';
 import type { MemoryNode } from './memory-node.ts';
 import type { VirtualClock } from './virtual-clock.ts';
-import { delaysOf, groupName, waitingGroup, waitingSend } from './waiting-group.ts';
 
 /** A timer may be late by this fraction of the time since the last delivery. */
 const LATE_FRACTION = 0.05;

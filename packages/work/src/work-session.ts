@@ -106,6 +106,11 @@ export class WorkSession {
     }
   }
 
+  /** What the worker has asked for. Null unless it is accepted, and takes tasks. */
+  get opened(): WorkOpen | null {
+    return this.#state === 'open' ? (this.#accepted?.open ?? null) : null;
+  }
+
   /** The connection takes more responses again. */
   drained(): void {
     this.#isFull = false;

@@ -1,5 +1,5 @@
 import type { ClientClock } from '@seriatim/client/internal';
-import { RefusalError } from '@seriatim/protocol';
+import { RefusalError, type WorkOpen } from '@seriatim/protocol';
 import type { NodeClock, WorkerStream, WorkHost, WorkWire } from './ports.ts';
 import { TaskMemory } from './task-memory.ts';
 import { WorkSession } from './work-session.ts';
@@ -44,6 +44,11 @@ export class WorkStreams {
     });
     this.#sessions.add(session);
     return session;
+  }
+
+  /** What each worker that takes tasks has asked for. */
+  opened(): WorkOpen[] {
+    return [...this.#sessions].flatMap(({ opened }) => opened ?? []);
   }
 
   /** Ends a worker's earlier streams. It has not crashed, so their tasks count no failure. */

@@ -10,6 +10,8 @@ export const SKEW_MILLISECONDS_MAX = 10_000;
 export interface NodeTime extends Clock {
   /** False while a stamp could be too old. */
   readonly canStamp: boolean;
+  /** Only a test node has this. A test moves its wall time, but never its monotonic time. */
+  readonly isTestClock?: true;
   /** See {@link timeAgo}. */
   ago(milliseconds: number): number;
   /** The time that most clocks have reached, milliseconds since 1970. Null: no majority agrees. */
@@ -47,6 +49,20 @@ export function timerStart(clock: Time | NodeTime): number | null {
   const own = clock.wallTime();
   const time = 'majorityTime' in clock ? clock.majorityTime() : own;
   return time === null || own > time + SKEW_MILLISECONDS_MAX ? null : Math.max(time, own);
+}
+
+/** The time in which back-offs and postponements count. It is monotonic, or a test moves it. */
+export function delayTime(clock: Time | NodeTime): number {
+  return isTestClock(clock) ? clock.wallTime() : clock.now();
+}
+
+/** Turns a time of {@link delayTime} into one of the monotonic clock. */
+export function monotonicOf(clock: Time | NodeTime, time: number): number {
+  return isTestClock(clock) ? time - clock.wallTime() + clock.now() : time;
+}
+
+export function isTestClock(clock: Time | NodeTime): boolean {
+  return 'isTestClock' in clock;
 }
 
 /** True if only a wrong clock can have made this stamp. */

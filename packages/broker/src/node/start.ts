@@ -27,6 +27,12 @@ export interface RunningNode {
   stop(): Promise<void>;
 }
 
+/** What a test node has in place of the usual parts. No setting leads here. */
+export interface TestParts extends Pick<Machine, 'links' | 'openClock'> {
+  /** Takes over the gRPC server, which opens no port. Returns the function that closes it. */
+  readonly serve: (grpc: GrpcServer, node: OpenNode) => () => void;
+}
+
 /** Name of the file with the process id, in the data directory. */
 export const PID_FILE = 'node.pid';
 const INDEX_DIRECTORY = 'group-index';
@@ -37,13 +43,13 @@ const READY_LOOK_MILLISECONDS = 20;
  * Starts a node; resolves when it takes requests. Rejects, with everything stopped again, when it
  * can't.
  */
-export async function startNode(options: NodeOptions): Promise<RunningNode> {
+export async function startNode(options: NodeOptions, test?: TestParts): Promise<RunningNode> {
   const stops = new StopList((part, error) => options.log.warn({ part, err: error }, 'stopping failed'));
   try {
     const security = await openSecurity(options, stops);
     const page = await openPage(options, stops, security);
-    const node = await openNode(options, stops, await openMachine(options, stops, page, security));
-    await serve(options, stops, page, security, node);
+    const node = await openNode(options, stops, await openMachine(options, stops, page, security, test));
+    await serve(options, stops, page, security, node, test);
     return { stop: () => stops.stop() };
   } catch (error) {
     await stops.stop();
@@ -56,6 +62,7 @@ async function openMachine(
   stops: StopList,
   page: Page,
   security: Security,
+  test: TestParts | undefined,
 ): Promise<Machine> {
   const { clock, config, log } = options;
   await releaseReserve(nodeFileSystem(), config.dataDirectory);
@@ -83,12 +90,16 @@ async function openMachine(
   await writeFile(pidFile, `${process.pid}\n`);
   stops.add('pid file', () => rm(pidFile, { force: true }));
 
-  const links = await openPeerLinks(config, storage, log, security);
-  stops.add('peer links', () => links.close());
+  const openLinks = async (): Promise<Machine['links']> => {
+    const links = await openPeerLinks(config, storage, log, security);
+    stops.add('peer links', () => links.close());
+    return links;
+  };
   return {
     storage,
     indexStore,
-    links,
+    links: test?.links ?? (await openLinks()),
+    openClock: test?.openClock,
     random: Math.random,
     token: randomUUID,
     tls: security.tls,
@@ -108,6 +119,7 @@ async function serve(
   page: Page,
   security: Security,
   node: OpenNode,
+  test: TestParts | undefined,
 ): Promise<void> {
   const { config, clock, log } = options;
   const { api, clusterId, context, isNew, meta, state, storage } = node;
@@ -126,8 +138,8 @@ async function serve(
   const http = new HttpApi({ api, clock, messageBytesMax, unsent: grpc.unsent });
   page.api = http;
   page.metrics = new NodeMetrics({ ...node, security, grpc }, clock);
-  await grpc.listen();
-  stops.add('grpc', () => grpc.close());
+  if (test === undefined) await grpc.listen();
+  stops.add('grpc', test?.serve(grpc, node) ?? (() => grpc.close()));
   stops.add('clients', async () => {
     grpc.serve(false);
     page.notReady = 'the node is shutting down';

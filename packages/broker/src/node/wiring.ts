@@ -23,7 +23,7 @@ import { PeerPaths } from '../peer/peer-paths.ts';
 import type { Logger } from '../runtime/log.ts';
 import { RepeatLog } from '../runtime/repeat-log.ts';
 import type { StopList } from '../runtime/stop-list.ts';
-import { NodeClock } from './clock/node-clock.ts';
+import { NodeClock, type NodeClockOptions } from './clock/node-clock.ts';
 import { timeStore } from './clock/time-store.ts';
 import { type NodeConfig, splitAddress } from './config/config.ts';
 import { FullDiskWatch } from './disk/full-disk.ts';
@@ -70,6 +70,8 @@ export interface Machine extends PartitionPorts {
   readonly olderLevel?: number | undefined;
   /** Without it, the caller of a relayed stream has all rights. */
   readonly admitRelayed?: AdmitRelayed;
+  /** A test node makes its own clock. */
+  readonly openClock?: ((options: NodeClockOptions) => NodeClock) | undefined;
   /** Gets the node's clock, before the node waits for its peers. */
   readonly onClock?: (clock: Clock) => void;
   /** Milliseconds for which the event loop has worked since the start. */
@@ -172,7 +174,8 @@ function openBase(options: NodeOptions, stops: StopList, machine: Machine): Base
   const paths = openPaths(options, machine, members);
   stops.add('paths', () => paths.stop());
   const isTrusted = config.trustClock === true;
-  const clock = new NodeClock({ node, links: paths, clock: options.clock, log, members, isTrusted });
+  const { openClock = (given: NodeClockOptions) => new NodeClock(given) } = machine;
+  const clock = openClock({ node, links: paths, clock: options.clock, log, members, isTrusted });
   const framed = new FramedPeerCalls(paths, clock, defaultPeerCallLimits);
   stops.add('peer calls', () => framed.close());
   const fitness = new Fitness(clock);

@@ -11,6 +11,7 @@ import type {
   WriterOpening,
   WriterPosition,
 } from '../contracts/cluster.ts';
+import { delayTime } from '../contracts/node-time.ts';
 import type {
   GroupStatus,
   Partition,
@@ -111,7 +112,7 @@ class LocalPartition implements OpenPartition {
 
   constructor(options: PartitionOptions) {
     const { clock, config, source } = options;
-    const state = new PartitionState({ tailBytesMax: config.tailBytesMax, now: () => clock.now() });
+    const state = new PartitionState({ tailBytesMax: config.tailBytesMax, now: () => delayTime(clock) });
     this.topic = options.topic;
     this.partition = options.partition;
     this.state = state;

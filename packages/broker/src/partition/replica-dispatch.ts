@@ -55,6 +55,11 @@ export class ReplicaDispatch implements PartitionDispatch {
     return this.#listeners.add(listener);
   }
 
+  /** For a test node. Null unless its term is confirmed. */
+  get leader(): Leader | null {
+    return this.#leader;
+  }
+
   /** For the test broker and tests. See PartitionSubscriptions.dispatcher. */
   dispatcher(id: SubscriptionId): SubscriptionDispatcher | undefined {
     return this.#leader?.subscriptions.dispatcher(id);

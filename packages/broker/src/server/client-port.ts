@@ -177,9 +177,19 @@ export class ClientPort {
   /** Rejects when the address is taken. Resolves with the port. */
   async listen(address: HostPort): Promise<number> {
     const port = await listenAt(this.#listener, address);
+    this.start();
+    return port;
+  }
+
+  /** Begins to watch the connections. {@link listen} does this too. */
+  start(): void {
     this.#arriving.start();
     this.#signs.start();
-    return port;
+  }
+
+  /** Serves a connection that another listener has accepted. */
+  take(socket: Socket): void {
+    this.#listener.emit('connection', socket);
   }
 
   /** Takes no more connections; those that are there stay. */

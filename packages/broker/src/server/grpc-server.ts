@@ -1,9 +1,11 @@
+import type { Socket } from 'node:net';
 import {
   type Metadata,
   Server,
   type ServerDuplexStream,
   type ServerUnaryCall,
   type ServerWritableStream,
+  type ServiceDefinition,
   type UntypedServiceImplementation,
 } from '@grpc/grpc-js';
 import { ReflectionService } from '@grpc/reflection';
@@ -149,6 +151,17 @@ export class GrpcServer {
     return this.#port.listen(this.#options.listen);
   }
 
+  /** For a test node, in place of {@link listen}. Pass each of its connections to {@link take}. */
+  serveTesting(service: ServiceDefinition, handlers: UntypedServiceImplementation): void {
+    this.#server.addService(service, handlers);
+    this.#port.start();
+  }
+
+  /** See {@link ClientPort.take}. */
+  take(socket: Socket): void {
+    this.#port.take(socket);
+  }
+
   /** Sets what health checks answer. */
   serve(serving: boolean): void {
     for (const name of HEALTH_NAMES) this.#health.setStatus(name, serving ? 'SERVING' : 'NOT_SERVING');
@@ -188,15 +201,20 @@ export class GrpcServer {
     }
   }
 
-  /** Closes all connections: normally at first, by force after {@link STREAM_END_MILLISECONDS}. */
-  async close(): Promise<void> {
+  /**
+   * Closes all connections: normally at first, by force after {@link STREAM_END_MILLISECONDS}. That
+   * time begins when `answered` resolves.
+   */
+  async close(answered?: Promise<unknown>): Promise<void> {
     this.#port.close();
+    const closed = new Promise<unknown>((resolve) => this.#server.tryShutdown(resolve));
+    await answered;
     await new Promise<void>((resolve) => {
       const force = setTimeout(() => {
         this.#server.forceShutdown();
         resolve();
       }, STREAM_END_MILLISECONDS);
-      this.#server.tryShutdown(() => {
+      void closed.then(() => {
         clearTimeout(force);
         resolve();
       });

@@ -32,11 +32,14 @@ export function addClusterCommands(line: CommandLine): void {
     )
     .option(
       '--port <port>',
-      'port for clients; the ports for nodes and for HTTP are 100 and 200 higher',
+      'port for clients; the ports for nodes and for HTTP are 100 and 200 higher (default: 7101)',
       wholeNumber(1, 65_335),
-      7101,
     )
     .option('--data <directory>', 'keep the data in this directory')
+    .option(
+      '--test-clock',
+      'for tests: let clients advance the clock, use a free port, print the address, end when stdin closes',
+    )
     .action(run(() => import('../commands/dev-command.ts'), 'runDevelopmentNode'));
 }
 

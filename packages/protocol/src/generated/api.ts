@@ -659,6 +659,38 @@ export const workersService: WorkersService = {
   Work: opaqueMethod(WORKERS_SERVICE_NAME, 'Work'),
 };
 
+/** Fully qualified name of the service, as health checks ask for it. */
+export const TESTING_SERVICE_NAME = 'seriatim.v1.Testing';
+
+/**
+ * For the tests of applications. Only `seriatim dev --test-clock` has this service. Every other
+ * node answers UNIMPLEMENTED.
+ */
+export interface TestingService extends ServiceDefinition {
+  /**
+   * Moves the node's clock forward. The clock stops at each timer and each retry that becomes due,
+   * and waits as Drain does. So handlers see the same events as in real time.
+   */
+  readonly AdvanceClock: MethodDefinition<AdvanceClockRequest, AdvanceClockResponse>;
+  /**
+   * Answers when the connected workers have handled all that they can get, and their emits are
+   * stored. DEADLINE_EXCEEDED: DEADLINE, whose text says what is still open.
+   */
+  readonly Drain: MethodDefinition<DrainRequest, DrainResponse>;
+  /** Stops the node and starts it again, with the same data, clock and address. */
+  readonly Restart: MethodDefinition<RestartRequest, RestartResponse>;
+}
+
+/** Any RPC of Testing. */
+export type TestingMethod = 'AdvanceClock' | 'Drain' | 'Restart';
+
+/** For clients, and for `server.addService`. */
+export const testingService: TestingService = {
+  AdvanceClock: smallMethod(TESTING_SERVICE_NAME, 'AdvanceClock'),
+  Drain: smallMethod(TESTING_SERVICE_NAME, 'Drain'),
+  Restart: smallMethod(TESTING_SERVICE_NAME, 'Restart'),
+};
+
 /** The definition of every RPC, by its name. */
 export type Methods = Pick<BrokerService, BrokerMethod> & Pick<SubscriptionsService, SubscriptionsMethod> & Pick<AccessService, AccessMethod> & Pick<DeskService, DeskMethod> & Pick<NodesService, NodesMethod> & Pick<BackupService, BackupMethod> & Pick<WorkersService, WorkersMethod>;
 export type MethodName = keyof Methods;
@@ -3621,3 +3653,21 @@ export interface TaskResult {
    */
   readonly effects: Effects | null;
 }
+
+export interface AdvanceClockRequest {
+  /** 0 only asks for the time. */
+  readonly byMs: number;
+}
+
+export interface AdvanceClockResponse {
+  /** The node's time afterwards, milliseconds since 1970-01-01 UTC. */
+  readonly nowMs: number;
+}
+
+export type DrainRequest = Record<never, never>;
+
+export type DrainResponse = Record<never, never>;
+
+export type RestartRequest = Record<never, never>;
+
+export type RestartResponse = Record<never, never>;

@@ -13,6 +13,7 @@ import { ConfigError } from '../config/config-error.ts';
 import { machineNodes } from '../config/machine-nodes.ts';
 import { NodeRemoved } from '../known-members.ts';
 import { type RunningNode, startNode } from '../start.ts';
+import type { NodeOptions } from '../wiring.ts';
 import { dump } from './dump.ts';
 import { failureReason } from './failure-reason.ts';
 import { BUG_EVENT, type NodeOutput, programOutput } from './output.ts';
@@ -74,7 +75,19 @@ export async function serveNode(flags: readonly string[], output: NodeOutput): P
   else supervise(nodes);
 }
 
-async function run(config: NodeConfig, output: NodeOutput): Promise<void> {
+/** What differs for a test node. */
+interface RunOptions {
+  readonly start?: (options: NodeOptions) => Promise<RunningNode>;
+  /** Stops the node, as SIGTERM does. */
+  readonly ended?: AbortSignal;
+}
+
+/** Runs one node in this process, and resolves when it serves. The node's end ends the process. */
+export async function run(
+  config: NodeConfig,
+  output: NodeOutput,
+  { start = startNode, ended }: RunOptions = {},
+): Promise<void> {
   const log = output.openLog(config);
   log.info({ config, version: VERSION, pid: process.pid }, 'starting');
   let running: RunningNode | null = null;
@@ -104,8 +117,9 @@ async function run(config: NodeConfig, output: NodeOutput): Promise<void> {
   };
   process.on('SIGTERM', stop);
   process.on('SIGINT', stop);
+  ended?.addEventListener('abort', () => stop('the test has ended'));
   try {
-    running = await startNode({
+    running = await start({
       config,
       log,
       clock: new RealClock(),

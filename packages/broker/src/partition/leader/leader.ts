@@ -6,6 +6,7 @@ import type {
   WriterOpening,
   WriterPosition,
 } from '../../contracts/cluster.ts';
+import { delayTime } from '../../contracts/node-time.ts';
 import type { LogReader } from '../read/log-reader.ts';
 import type { RecordSource } from '../read/record-source.ts';
 import type { DamagedCommands } from '../sleep/damaged-commands.ts';
@@ -73,6 +74,10 @@ export class Leader {
   readonly #cleaner: StepCleaner;
   readonly #movedIds: MovedIdExpiry;
   readonly #timerCleaner: FiredTimerCleaner;
+  readonly #firing: TimerFiring;
+  readonly #wakes: ScheduledWakes;
+  readonly #idExpiry: IdExpiry;
+  readonly #expiry: GroupExpiry;
 
   constructor(options: LeaderOptions) {
     const { remover, term } = options;
@@ -122,6 +127,10 @@ export class Leader {
     this.idleGroups = idleGroups;
     this.#options = options;
     this.#sleep = sleep;
+    this.#firing = firing;
+    this.#wakes = wakes;
+    this.#idExpiry = idExpiry;
+    this.#expiry = expiry;
     term.onConfirmed(() => {
       const parts = [outboxes, appender, subscriptions, clearedTimers, firing, idleGroups, expiry, wakes];
       for (const part of parts) part.start();
@@ -144,21 +153,47 @@ export class Leader {
     return this.#sleep.whileAwake(names, () => this.#opener.open(opening, deadline), 'present');
   }
 
+  /** For a test node. See IdExpiry.nextTime. */
+  get nextIdReview(): number {
+    return this.#idExpiry.nextTime;
+  }
+
+  /** For a test node whose clock has jumped: begins what has become due. */
+  async followJump(): Promise<void> {
+    const { clock, state } = this.#options;
+    for (const { id } of state.subscriptions.all())
+      this.subscriptions.dispatcher(id)?.endDelays(delayTime(clock));
+    this.#firing.wake();
+    await Promise.all([this.#wakes.wakeForTimers(), this.#idExpiry.review()]);
+  }
+
+  /** For a test node: ends unused groups now, and lets idle ones sleep. */
+  async expireGroups(): Promise<void> {
+    await this.#wakes.reviewMoved();
+    await this.#expiry.runRound();
+    await this.#options.remover.remove([]);
+  }
+
+  /** Removes what is no longer needed. It runs regularly, and when a test's clock has jumped. */
+  keepUp(): Promise<unknown> {
+    const rounds = [
+      this.retention.run(),
+      this.#cleaner.round(),
+      this.#replyExpirer.round(),
+      this.#timerCleaner.round(),
+      this.#movedIds.round(),
+    ];
+    // The disk might have space again.
+    this.subscriptions.wakeSteps();
+    return Promise.all(rounds);
+  }
+
   /** The rhythm counts from the opening of the replica, so that short terms do not put it off. */
   #startUpkeep(): void {
     const { acrossTerms, clock, config } = this.#options;
     const interval = config.retentionIntervalMilliseconds;
     const first = interval - ((clock.now() - acrossTerms.openedAt) % interval);
-    const upkeep = (): void => {
-      void this.retention.run();
-      void this.#cleaner.round();
-      void this.#replyExpirer.round();
-      void this.#timerCleaner.round();
-      void this.#movedIds.round();
-      // The disk might have space again.
-      this.subscriptions.wakeSteps();
-    };
-    this.term.every(interval, upkeep, first);
+    this.term.every(interval, () => void this.keepUp(), first);
   }
 }
 

@@ -1,5 +1,5 @@
 import type { ConsumerEvent, LeaseLossReason, ResumedLease } from '../../../contracts/consume.ts';
-import { SKEW_MILLISECONDS_MAX, timeAgo } from '../../../contracts/node-time.ts';
+import { delayTime, SKEW_MILLISECONDS_MAX, timeAgo } from '../../../contracts/node-time.ts';
 import { groupAt } from '../../state/former-groups.ts';
 import { type GroupKey, groupOfKey, keyOfGroup, NO_KEY, UNGROUPED_KEY } from '../../state/group-key.ts';
 import {
@@ -243,14 +243,15 @@ export class LeaseRecovery {
     const { groups, clock, progress } = this.#options;
     const { rows } = progress;
     if ((rows.flags(row) & FLAG_BEHIND) === 0) return;
-    const end = (rows.delayedAt.get(key) ?? clock.now()) + rows.delay(row);
+    const now = delayTime(clock);
+    const end = (rows.delayedAt.get(key) ?? now) + rows.delay(row);
     if ((rows.flags(row) & FLAG_POSTPONED) !== 0) {
       // After a restart, `end` is a whole delay away. The stored time might show an earlier end.
       const since = rows.details.get(key)?.time ?? Number.POSITIVE_INFINITY;
       const left = since + SKEW_MILLISECONDS_MAX - timeAgo(clock, rows.delay(row));
-      const first = Math.min(end, clock.now() + left);
-      if (first > clock.now()) groups.delays.set(key, first);
-    } else if ((rows.flags(row) & FLAGS_BLOCKING) === 0 && end > clock.now()) groups.delays.set(key, end);
+      const first = Math.min(end, now + left);
+      if (first > now) groups.delays.set(key, first);
+    } else if ((rows.flags(row) & FLAGS_BLOCKING) === 0 && end > now) groups.delays.set(key, end);
     this.#heldBack.add(key);
   }
 

@@ -10,6 +10,7 @@ import {
   SETTLEMENT_KIND_REJECT,
   SETTLEMENT_KIND_RELEASE,
 } from '@seriatim/protocol';
+import { delayTime } from '../../../contracts/node-time.ts';
 import type { CheckedStep } from '../../../contracts/steps.ts';
 import { type GroupKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import {
@@ -123,7 +124,7 @@ export class Settlements {
       return;
     }
     rows.setFailures(row, failures, delay);
-    if (delay > 0) groups.delays.set(key, clock.now() + delay);
+    if (delay > 0) groups.delays.set(key, delayTime(clock) + delay);
     else groups.wake(key);
   }
 
@@ -302,7 +303,7 @@ export class Settlements {
     rows.setFailures(row, isUnhandled ? rows.failures(row) : 0, milliseconds);
     rows.details.set(key, { reason: cutText(reason, limits.reasonBytesMax), time: clock.wallTime() });
     progress.touch(key);
-    groups.delays.set(key, clock.now() + milliseconds);
+    groups.delays.set(key, delayTime(clock) + milliseconds);
     return null;
   }
 

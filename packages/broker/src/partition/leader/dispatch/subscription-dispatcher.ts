@@ -6,6 +6,7 @@ import type {
   Departure,
   ResumedLease,
 } from '../../../contracts/consume.ts';
+import { isTestClock, monotonicOf } from '../../../contracts/node-time.ts';
 import type { SubscriptionView } from '../../../contracts/subscription.ts';
 import type { Time } from '../../../runtime/time.ts';
 import type { LogReader } from '../../read/log-reader.ts';
@@ -282,6 +283,14 @@ export class SubscriptionDispatcher {
     });
   }
 
+  /** Ends the delays up to this time of `delayTime`, and sets the timer for the next one. */
+  endDelays(time: number): void {
+    const { groups } = this;
+    for (let key = groups.delays.takeDue(time); key >= 0; key = groups.delays.takeDue(time)) groups.wake(key);
+    this.wake();
+    this.#arm();
+  }
+
   /** Call it when the term or generation ends. The caller must inform the returned consumers. */
   end(): readonly ConsumerAttachment[] {
     this.#term.end();
@@ -455,7 +464,8 @@ export class SubscriptionDispatcher {
   /** Sets the dispatcher's only timer to the next end of a lease or of a delay. */
   #arm(): void {
     if (this.isSealed()) return;
-    const next = Math.min(this.groups.deadlines.nextDeadline, this.groups.delays.nextTime);
+    const { deadlines, delays } = this.groups;
+    const next = Math.min(deadlines.nextDeadline, monotonicOf(this.clock, delays.nextTime));
     if (next >= this.#timerAt) return;
     this.#cancelTimer();
     this.#timerAt = next;
@@ -475,9 +485,7 @@ export class SubscriptionDispatcher {
     const due = groups.deadlines.takeDue(now);
     for (const { holder } of due) noteInHand(holder);
     for (const lease of due) this.#expire(lease);
-    for (let key = groups.delays.takeDue(now); key >= 0; key = groups.delays.takeDue(now)) groups.wake(key);
-    this.wake();
-    this.#arm();
+    this.endDelays(isTestClock(this.clock) ? this.clock.wallTime() : now);
   }
 
   #expire(lease: Lease): void {

@@ -60,6 +60,8 @@ export interface GroupExpiryOptions extends Pick<LeaderContext, Shared | Routing
  */
 export class GroupExpiry {
   readonly #options: GroupExpiryOptions;
+  /** The round that is under way. */
+  #running: Promise<void> | null = null;
 
   constructor(options: GroupExpiryOptions) {
     this.#options = options;
@@ -80,8 +82,19 @@ export class GroupExpiry {
     term.after(Math.min(Math.max(left(), 1), LOOK_MILLISECONDS_MAX), () => {
       idleGroups.check();
       const isDue = this.#excess > 0 || left() <= 0;
-      void (isDue ? this.#round() : Promise.resolve()).then(() => this.#runLater());
+      void (isDue ? this.runRound() : Promise.resolve()).then(() => this.#runLater());
     });
+  }
+
+  /** Runs a round now, after the one that is under way. */
+  async runRound(): Promise<void> {
+    while (this.#running !== null) await this.#running;
+    this.#running = this.#round();
+    try {
+      await this.#running;
+    } finally {
+      this.#running = null;
+    }
   }
 
   async #round(): Promise<void> {

@@ -43,14 +43,26 @@ export class IdExpiry {
     this.#isWatching = false;
   }
 
-  /** Milliseconds until the next look, given that nothing is due. */
-  #idleTime(): number {
-    const { clock, settings, state } = this.#options;
+  /** Commits what is due now, without waiting for the next look. */
+  async review(): Promise<void> {
+    while (await this.#commitDue());
+  }
+
+  /** The wall time of the next check or end. Infinity: there is no id. */
+  get nextTime(): number {
+    const { settings, state } = this.#options;
     const window = idWindowOf(settings());
     const end = Math.min(...state.ids.firstStamps()) * 1_000 + window;
     const half =
       checkTimes(this.#options) === null ? end : state.ids.firstUncheckedStamp() * 1_000 + window / 2;
-    const left = Math.min(end, half) - clock.wallTime();
+    return Math.min(end, half);
+  }
+
+  /** Milliseconds until the next look, given that nothing is due. */
+  #idleTime(): number {
+    const { clock, settings } = this.#options;
+    const window = idWindowOf(settings());
+    const left = this.nextTime - clock.wallTime();
     // An id that arrives meanwhile needs its check after half a window.
     return Math.min(left > 0 ? left : RETRY_MILLISECONDS, window / 2, LOOK_MILLISECONDS_MAX);
   }

@@ -12,6 +12,7 @@ import {
   GROUP_STATE_WAITING_FOR_HOLDER,
 } from '@seriatim/protocol';
 import { count } from '@seriatim/protocol/words';
+import { delayTime, monotonicOf } from '../../../contracts/node-time.ts';
 import type { GroupExplanation } from '../../../contracts/subscription.ts';
 import { type GroupKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import { FLAG_POSTPONED, FLAG_REPLACED, FLAGS_WAITING, type Row } from '../../state/subscription-rows.ts';
@@ -116,7 +117,7 @@ export function untilOf(dispatcher: SubscriptionDispatcher, key: GroupKey, state
     case GROUP_STATE_WAITING_FOR_HOLDER:
       return wall(dispatcher.groups.active.get(key)?.lease?.deadline ?? dispatcher.recovery.waitsUntil(key));
     case GROUP_STATE_DELAYED:
-      return wall(dispatcher.groups.delays.get(key) ?? clock.now());
+      return wall(monotonicOf(clock, dispatcher.groups.delays.get(key) ?? delayTime(clock)));
     default:
       return 0;
   }

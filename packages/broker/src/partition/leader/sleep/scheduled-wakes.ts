@@ -79,15 +79,16 @@ export class ScheduledWakes {
         await round();
       }
     };
-    void repeat(LOOK_MILLISECONDS, () => this.#wakeForTimers());
+    void repeat(LOOK_MILLISECONDS, () => this.wakeForTimers());
     void repeat(config.retentionIntervalMilliseconds, () => this.#dropCleared());
     void repeat(config.retentionIntervalMilliseconds, async () => {
-      await this.#reviewMoved();
+      await this.reviewMoved();
       await this.#mergeSmall();
     });
   }
 
-  async #wakeForTimers(): Promise<void> {
+  /** Wakes the groups whose timers are near. */
+  async wakeForTimers(): Promise<void> {
     const { clock, state, term } = this.#options;
     const now = agreedTime(clock);
     if (now === null || !this.#canFire || state.sleep.lasting.sums.timers === 0) return;
@@ -134,7 +135,8 @@ export class ScheduledWakes {
     }
   }
 
-  async #reviewMoved(): Promise<void> {
+  /** Wakes the moved groups that may end. */
+  async reviewMoved(): Promise<void> {
     const { clock, clockTrusted, diskHasReserve, idleGroups, review, settings, sleep, state } = this.#options;
     const end = clock.wallTime() - reviewAge(settings());
     if (!clockTrusted()) return;

@@ -133,6 +133,15 @@ export class Outboxes {
     return this.#forwarders.get(subscription)?.unsent ?? 0;
   }
 
+  /** The targets that lack sends, each with the code of its last refusal. Empty: there was none. */
+  openTargets(): Pick<UnsentToGroup, 'code' | 'group'>[] {
+    return [...this.#forwarders.values()].flatMap(({ outbox, readFailure, unsent }) => {
+      const open = [...outbox.queues.all()].filter(({ sends }) => sends.length > 0);
+      // Sends that are not loaded yet have no queue.
+      return open.length === 0 && unsent > 0 ? [{ group: '', code: readFailure?.code ?? '' }] : open;
+    });
+  }
+
   /** The unsent emits of all outboxes to other topics. */
   get unsentToOthers(): number {
     return [...this.#forwarders.values()].reduce(

@@ -52,6 +52,11 @@ export class TimerFiring {
     this.#check();
   }
 
+  /** Looks for due timers now. */
+  wake(): void {
+    this.#waiters.wake();
+  }
+
   #check(): void {
     if (!this.#isRunning && this.#hasWork) void this.#run();
     else if (this.#options.state.timers.firstDue < this.#awaited) this.#waiters.wake();

@@ -1,27 +1,29 @@
-import {
-  explainGroup,
-  FLAG_POSTPONED,
-  type GroupKey,
-  keyOfGroup,
-  type OpenPartition,
-  type SubscriptionDispatcher,
-  subscriptionLag,
-  UNGROUPED_KEY,
-} from '@seriatim/broker/internal';
+/** Finds what `drain` waits for, in the test broker and in a test node. */
 import {
   GROUP_STATE_DRAINED,
   GROUP_STATE_MOVING,
   GROUP_STATE_PARKED,
   GROUP_STATE_PAUSED,
 } from '@seriatim/protocol';
+import type { SubscriptionDispatcher } from '../../partition/leader/dispatch/subscription-dispatcher.ts';
+import { explain as explainGroup } from '../../partition/leader/operator/group-explanation.ts';
+import { subscriptionLag } from '../../partition/leader/operator/subscription-lag.ts';
+import type { OpenPartition } from '../../partition/open-partition.ts';
+import { type GroupKey, keyOfGroup, UNGROUPED_KEY } from '../../partition/state/group-key.ts';
+import { FLAG_POSTPONED } from '../../partition/state/subscription-rows.ts';
 
 /** Time alone does not change these states. */
 const RESTING: readonly number[] = [GROUP_STATE_DRAINED, GROUP_STATE_PARKED, GROUP_STATE_PAUSED];
 
-/** Names a group with messages that is not postponed and needs no operator, if there is one. */
+/**
+ * Names a group with messages that is not postponed and needs no operator, if there is one. It also
+ * leaves out the groups in the `ignored` states.
+ */
 export async function waitingGroup(
   dispatchers: readonly SubscriptionDispatcher[],
+  ignored: readonly number[] = [],
 ): Promise<string | undefined> {
+  const rests = (state: number): boolean => RESTING.includes(state) || ignored.includes(state);
   const groups: { readonly name: string; readonly state: number }[] = [];
   for (const dispatcher of dispatchers) {
     if (dispatcher.totals.unsettled === 0) continue;
@@ -37,9 +39,9 @@ export async function waitingGroup(
       });
   }
   // A group that has moved waits for its earlier partition, so that one decides.
-  const resting = new Set(groups.filter(({ state }) => RESTING.includes(state)).map(({ name }) => name));
+  const resting = new Set(groups.filter(({ state }) => rests(state)).map(({ name }) => name));
   const waits = ({ name, state }: (typeof groups)[number]): boolean =>
-    state === GROUP_STATE_MOVING ? !resting.has(name) : !RESTING.includes(state);
+    state === GROUP_STATE_MOVING ? !resting.has(name) : !rests(state);
   return groups.find(waits)?.name;
 }
 
