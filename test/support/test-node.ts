@@ -42,11 +42,19 @@ export class TestingClient {
   }
 
   #call<Response>(name: string, request: object, timeout = CALL_MILLISECONDS): Promise<Response> {
-    const { path, requestSerialize, responseDeserialize } = service[name] as MethodDefinition<object, Response>;
+    const { path, requestSerialize, responseDeserialize } = service[name] as MethodDefinition<
+      object,
+      Response
+    >;
     const options = { deadline: Date.now() + timeout };
     return new Promise((resolve, reject) => {
-      this.#client.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, options, (error, answer) =>
-        error === null ? resolve(answer as Response) : reject(error),
+      this.#client.makeUnaryRequest(
+        path,
+        requestSerialize,
+        responseDeserialize,
+        request,
+        options,
+        (error, answer) => (error === null ? resolve(answer as Response) : reject(error)),
       );
     });
   }

@@ -24,7 +24,10 @@ function start(...given: Parameters<typeof startDev>): DevProcess {
 }
 
 function connect(address: string): { cluster: Cluster; testing: TestingClient } {
-  const clients = { cluster: new Cluster({ endpoints: [address], quiet: true }), testing: new TestingClient(address) };
+  const clients = {
+    cluster: new Cluster({ endpoints: [address], quiet: true }),
+    testing: new TestingClient(address),
+  };
   onTestFinished(() => {
     clients.cluster.close();
     clients.testing.close();
@@ -37,7 +40,10 @@ it.each([undefined, 'SIGINT', 'SIGTERM'] as const)(
   async (signal) => {
     const temporary = newDirectory();
     // The variables of a real node must not count.
-    const node = start(['--test-clock'], { TMPDIR: temporary, SERIATIM_CONFIG: join(temporary, 'missing.json') });
+    const node = start(['--test-clock'], {
+      TMPDIR: temporary,
+      SERIATIM_CONFIG: join(temporary, 'missing.json'),
+    });
     const address = await node.address();
     expect(address).toMatch(/^127\.0\.0\.1:[1-9]\d+$/);
     await connect(address).cluster.admin.topics.create({ name: 'orders' });
@@ -68,14 +74,17 @@ it('keeps the messages and the clock in --data', async () => {
   const second = start(['--test-clock', '--data', data]);
   const after = connect(await second.address());
   expect(await after.testing.advance(0)).toBeGreaterThanOrEqual(time);
-  expect(await after.cluster.producer().send('orders', { group: 'a', value: '2' })).toMatchObject({ sequence: 2 });
+  expect(await after.cluster.producer().send('orders', { group: 'a', value: '2' })).toMatchObject({
+    sequence: 2,
+  });
   expect(await second.end()).toMatchObject({ code: 0, stderr: '' });
 });
 
 it('is the only node with Testing, and refuses the data of another node', async () => {
   const [data, port] = [newDirectory(), await freePortRange(201)];
   const real = start(['--data', data, '--port', `${port}`], { SERIATIM_TEST_CLOCK: 'true' });
-  const isReady = async () => (await fetch(`http://127.0.0.1:${port + 200}/readyz`).catch(() => null))?.ok === true;
+  const isReady = async () =>
+    (await fetch(`http://127.0.0.1:${port + 200}/readyz`).catch(() => null))?.ok === true;
   await until('the node is ready', 60_000, isReady);
   const { testing } = connect(`127.0.0.1:${port}`);
   for (const call of [() => testing.advance(DAY), () => testing.drain(), () => testing.restart()])
@@ -90,6 +99,10 @@ it('is the only node with Testing, and refuses the data of another node', async 
 
   const files = readdirSync(data);
   const refused = await start(['--test-clock', '--data', data]).ended;
-  expect(refused).toMatchObject({ code: 2, stdout: '', stderr: expect.stringContaining('new or empty directory') });
+  expect(refused).toMatchObject({
+    code: 2,
+    stdout: '',
+    stderr: expect.stringContaining('new or empty directory'),
+  });
   expect(readdirSync(data)).toEqual(files);
 });

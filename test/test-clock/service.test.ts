@@ -2,6 +2,7 @@
 import { status } from '@grpc/grpc-js';
 import { Cluster, type Consumer } from '@seriatim/client';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { z } from 'zod';
 import { Customer, type Message, openShop, Reply } from '../../examples/checkout/shop.mjs';
 import { openWork, type PlainTask, type PlainWorkStream } from '../support/plain-worker.ts';
 import { type DevProcess, startDev, TestingClient } from '../support/test-node.ts';
@@ -39,6 +40,8 @@ beforeEach(() => {
 });
 afterEach(async () => {
   await Promise.all(cluster.consumers.map((consumer) => consumer.close()));
+  for (const { topic, name } of await cluster.admin.subscriptions.list())
+    await cluster.admin.subscriptions.delete(topic, name);
   for (const { name } of await cluster.admin.topics.list())
     await cluster.admin.topics.delete(name, { discardEmits: true });
   cluster.close();
@@ -58,7 +61,8 @@ const send = (group: string, value = 'v', id?: string) =>
 
 async function stored(topic = 'jobs'): Promise<string[]> {
   const values = [];
-  for await (const { value } of cluster.reader().read({ topic, untilEnd: true })) values.push(value.toString());
+  for await (const { value } of cluster.reader().read({ topic, untilEnd: true }))
+    values.push(value.toString());
   return values;
 }
 
@@ -124,7 +128,10 @@ describe('the shop of examples/checkout', () => {
     expect(await statuses()).toEqual(['placed']);
     await testing.advance(MINUTE);
     expect(await statuses()).toEqual(['placed', 'expired']);
-    expect(await call('key-2', { type: 'pay', number: 1 })).toEqual({ ok: false, why: 'Order 1 is not open.' });
+    expect(await call('key-2', { type: 'pay', number: 1 })).toEqual({
+      ok: false,
+      why: 'Order 1 is not open.',
+    });
     expect(await state()).toEqual({ open: [], spentCents: 0 });
   });
 
@@ -168,7 +175,11 @@ describe('AdvanceClock', () => {
     const seen: [group: string, time: number][] = [];
     await work(({ group, timestampsMs: [time = 0] }) => {
       seen.push([group, time]);
-      const timer = { name: 'next', atMs: time + (periods[group] ?? 0), message: { value: Buffer.from('v') } };
+      const timer = {
+        name: 'next',
+        atMs: time + (periods[group] ?? 0),
+        message: { value: Buffer.from('v') },
+      };
       return { effects: { timers: [timer] } };
     });
     await send('a');
@@ -183,7 +194,7 @@ describe('AdvanceClock', () => {
   it('stands still while a handler runs, so that relative timers do not drift', async () => {
     await create({ steps: true });
     const times: number[] = [];
-    void cluster.consumer({ topic: 'jobs', subscription: 'run' }).run(({ timestamp }, step) => {
+    void cluster.consumer({ topic: 'jobs', subscription: 'run', steps: true }).run(({ timestamp }, step) => {
       times.push(timestamp);
       step.setTimer('next', { after: '1h', value: 'v' });
     });
@@ -195,7 +206,7 @@ describe('AdvanceClock', () => {
   });
 
   it('ends postponements and back-offs at their time, which Drain does not wait for', async () => {
-    await create({ backoff: '10m', backoffMax: '10m', maxAttempts: 3 });
+    await create({ backoff: '10m', backoffMax: '10m', maxDeliveries: 3 });
     const tasks: string[] = [];
     await work(({ group }) => {
       tasks.push(group);
@@ -253,7 +264,9 @@ describe('AdvanceClock', () => {
     const events: unknown[] = [];
     stream.on('status', (end) => events.push(end));
     stream.on('data', ({ lostTasks }: { lostTasks: number[] }) => events.push(...lostTasks));
-    const reply = cluster.topic('jobs').call('late', { group: 'a', value: 'v' }, { id: 'waits', timeout: '30s' });
+    const reply = cluster
+      .topic('jobs', { schema: z.string() })
+      .call('late', { group: 'a', value: 'v' }, { id: 'waits', timeout: '30s' });
     await expect.poll(() => attempts).toHaveLength(1);
     await cluster.producer().schedule('jobs', { group: 'a', name: 'day', after: '1d', value: 'v' });
     await testing.advance(30 * DAY);
@@ -285,7 +298,7 @@ describe('Drain', () => {
     let handled = 0;
     await work(({ group }) => {
       handled++;
-      const message = { group: `${group}x`, value: Buffer.from('v') };
+      const message = { messageGroup: `${group}x`, value: Buffer.from('v') };
       return group.length < 4 ? { effects: { emits: [{ topic: 'jobs', message }] } } : {};
     });
     for (let round = 1; round <= 5; round++) {
@@ -312,7 +325,7 @@ describe('Drain', () => {
     await cluster.admin.topics.create({ name: 'full', groupsMax: 1 });
     await cluster.producer().send('full', { group: 'first', value: 'first' });
     await create({ steps: true, emitsTo: ['full'] });
-    const emit = { topic: 'full', message: { group: 'second', value: Buffer.from('second') } };
+    const emit = { topic: 'full', message: { messageGroup: 'second', value: Buffer.from('second') } };
     await work(() => ({ effects: { emits: [emit] } }));
     await send('a');
     await testing.advance(2 * DAY);
