@@ -4,6 +4,7 @@ import type { ClientClock } from '../contracts/ports.ts';
 import { isPostpone } from '../contracts/postpone.ts';
 import { isError, reasonOf } from '../contracts/reason.ts';
 import { type ProcessStart, tracingChannel } from '../contracts/tracing.ts';
+import { Ahead } from './ahead.ts';
 import type { FailedEvent } from './consumer-events.ts';
 import type { DeliveredMessage, DeliveredRun, Delivery } from './delivery.ts';
 import { type HandlerPace, smoothed, WAITING_MILLISECONDS_MAX } from './demand.ts';
@@ -11,7 +12,7 @@ import type { HandlerWatch } from './handler-watch.ts';
 import type { Intake } from './intake.ts';
 import { OpenStep } from './steps/open-step.ts';
 import type { SuspectGate } from './suspect-gate.ts';
-import { callsAfter, fillTask, type Task } from './task.ts';
+import { fillTask, type Task } from './task.ts';
 
 /** A handler throws this if a message can never be handled, however often it is tried. */
 export class RejectMessage extends Error {
@@ -103,6 +104,7 @@ export class HandlerPool {
   readonly #groups = new Map<string, PooledGroup>();
   readonly #pace: HandlerPace;
   readonly #ramp: StartRamp;
+  readonly #ahead = new Ahead();
   /** Suspects and quiet groups. They get the next free handler, and end the turns of others. */
   readonly #first: PooledGroup[] = [];
   readonly #ready: PooledGroup[] = [];
@@ -174,7 +176,7 @@ export class HandlerPool {
         turnAt: 0,
         begunAt: 0,
         milliseconds: -1,
-        calls: 1,
+        calls: this.#ahead.first(key),
         busy: false,
         step: null,
       };
@@ -357,7 +359,7 @@ export class HandlerPool {
     const taskMilliseconds = Math.max(0, this.#intake.touch() - group.begunAt - trip);
     const calls = Math.ceil(task.length / this.#pace.taskMessages);
     const milliseconds = taskMilliseconds / calls;
-    if (this.#intake.givesAhead) group.calls = callsAfter(group.calls, calls, taskMilliseconds);
+    if (this.#intake.givesAhead) group.calls = this.#ahead.next(group.calls, calls, taskMilliseconds);
     const { lease, messageBytes } = group.run as DeliveredRun;
     this.#pace.ended(milliseconds);
     // A pause of all handlers says nothing about this group.
@@ -400,7 +402,10 @@ export class HandlerPool {
     const lease = group.run?.lease;
     if (this.#intake.over || lease?.shed === true) lease?.release();
     if (group.runs.length > 0) this.#ready.push(group);
-    else this.#groups.delete(group.key);
+    else {
+      this.#groups.delete(group.key);
+      this.#ahead.left(group.key, group.calls);
+    }
     this.#pump();
   }
 }

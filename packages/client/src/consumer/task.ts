@@ -8,18 +8,6 @@ export type Task = [DeliveredMessage, ...DeliveredMessage[]];
 
 /** Messages for later calls of a remote handler fill a task only up to this size. */
 const AHEAD_BYTES_MAX: number = 64 * 1024;
-/** A group's next task has twice as many calls after a task that took less than this time. */
-const AHEAD_MILLISECONDS = 5;
-
-/**
- * For how many calls of a remote handler the group's next task has messages. The number begins at 1
- * and doubles. So if a message kills workers, each crash at least halves the distance to it. The
- * last task had `calls` of the `allowed` ones, and took `milliseconds`.
- */
-export function callsAfter(allowed: number, calls: number, milliseconds: number): number {
-  if (milliseconds < AHEAD_MILLISECONDS) return Math.max(allowed, 2 * calls);
-  return Math.max(1, Math.min(calls, Math.floor((2 * AHEAD_MILLISECONDS * calls) / milliseconds)));
-}
 
 /**
  * Moves waiting messages of `lease` from `runs` into a task that has its first message. A message

@@ -1,0 +1,33 @@
+/** A group's next task has twice as many calls after a task that took less than this time. */
+const FAST_MILLISECONDS = 5;
+/** The groups that are remembered while they wait for their next delivery. */
+const REMEMBERED_GROUPS_MAX = 4_096;
+/** A group with fewer calls is not worth remembering. Each group of one message has 2. */
+const REMEMBERED_CALLS_MIN = 3;
+
+/**
+ * Decides for how many calls of a remote handler a group's task has messages. The number begins at
+ * 1 and doubles. So if a message kills workers, each crash at least halves the distance to it.
+ */
+export class Ahead {
+  readonly #remembered = new Map<string, number>();
+
+  /** The calls for the first task of a group that enters the pool. */
+  first(key: string): number {
+    if (this.#remembered.size === 0) return 1;
+    return this.#remembered.get(key) ?? 1;
+  }
+
+  /** The calls for the next task. The last one had `calls` of the `allowed` ones. */
+  next(allowed: number, calls: number, milliseconds: number): number {
+    if (milliseconds < FAST_MILLISECONDS) return Math.max(allowed, 2 * calls);
+    return Math.max(1, Math.min(calls, Math.floor((2 * FAST_MILLISECONDS * calls) / milliseconds)));
+  }
+
+  /** The group leaves the pool, because it has no more messages here. */
+  left(key: string, calls: number): void {
+    if (this.#remembered.size >= REMEMBERED_GROUPS_MAX) this.#remembered.clear();
+    if (calls >= REMEMBERED_CALLS_MIN) this.#remembered.set(key, calls);
+    else if (this.#remembered.size > 0) this.#remembered.delete(key);
+  }
+}
