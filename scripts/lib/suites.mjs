@@ -56,6 +56,7 @@ const ALWAYS = {
     'security/secured-cluster',
     'sqs/dead-letters',
     'sqs/sending',
+    'test-clock/service',
   ],
   languages: [
     'languages/benchmark-programs',
@@ -83,7 +84,7 @@ const LONG_PROOFS = {
   limits: ['integration/limits'],
   integration: ['integration/', 'sdk/'],
   kubernetes: ['kubernetes/'],
-  ledger: ['calls/', 'steps/', 'timers/'],
+  ledger: ['calls/', 'steps/', 'test-clock/', 'timers/'],
   packaging: ['programs/packaging'],
   programs: ['programs/', 'languages/', 'recipes/'],
   rolling: ['nodes/rolling-upgrade'],
