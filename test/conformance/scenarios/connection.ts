@@ -11,8 +11,8 @@ const OUTAGE = { sends: 100, pauseMilliseconds: 30 };
 /** The most connections, and the most log lines, in each second of an outage that has begun. */
 const PER_SECOND_MAX = 10;
 const ENDPOINTS = 4;
-/** A correct client chooses the same endpoint this often in one of four million runs. */
-const WORKERS_MAX = 12;
+/** A correct client stays in one half of the endpoints this often in one of two million runs. */
+const WORKERS_MAX = 22;
 
 export const CONNECTION_SCENARIOS: readonly PlainScenario[] = [
   { name: 'connection/outage', play: outage },
@@ -85,17 +85,15 @@ async function spread(trial: Trial): Promise<void> {
     });
   }
   const driver = await trial.driver();
-  const carriers = new Set<string>();
+  const halves = new Set<boolean>();
   for (const group of numbered('worker', WORKERS_MAX)) {
     await trial.client({ ...opened[0]?.[1], endpoints }, driver);
     await handlers.send([group]);
     handlers.work(driver);
     await handlers.untilHandled([group]);
-    carriers.add(carrier);
+    halves.add(endpoints.indexOf(carrier) < ENDPOINTS / 2);
     await handlers.complete();
-    if (carriers.size > 1) return;
+    if (halves.size > 1) return;
   }
-  throw new Error(
-    `${WORKERS_MAX} workers all used endpoint ${endpoints.indexOf(carrier) + 1} of ${ENDPOINTS}`,
-  );
+  throw new Error(`${WORKERS_MAX} workers all used the same half of the ${ENDPOINTS} endpoints`);
 }

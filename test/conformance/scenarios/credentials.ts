@@ -75,15 +75,16 @@ async function tokenSupplier(trial: Trial): Promise<void> {
 
 async function tokenRotation(trial: Trial): Promise<void> {
   const [handlers, { tokenFile, revoke }] = await Promise.all([Handlers.create(trial), supply(trial, 'old')]);
-  const driver = await trial.client({ tokenFile });
+  // With one address, both tokens travel on the same connection.
+  const [, settings] = await trial.gateway();
+  const driver = await trial.client({ ...settings, tokenFile });
   const sender = new Sender(trial, driver);
   await sender.succeed([sender.send('a', ['old'])]);
   handlers.work(driver);
   await handlers.untilState('a', 'drained');
   await supply(trial, 'new');
   // A node keeps a connection that has shown the new token, and ends only the old token's streams.
-  for (let call = 0; call < 3; call++)
-    await trial.succeed(driver, { op: 'describeTopic', topic: trial.topic });
+  await trial.succeed(driver, { op: 'describeTopic', topic: trial.topic });
   await revoke();
   // The nodes end these streams within a second.
   const end = performance.now() + 1_500;

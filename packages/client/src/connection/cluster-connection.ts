@@ -151,6 +151,11 @@ export class ClusterConnection {
   readonly #stopDiscovery: () => void;
   readonly #closeListeners = new Set<() => void>();
   #turn = 0;
+  /**
+   * True until the first answer. The endpoints keep their order until then, because the first one
+   * decides which cluster this is. A simulation's transport keeps the order for good.
+   */
+  #owesRotation: boolean;
   /** The last node that could not reach the cluster. */
   #unfit = { address: '', until: 0 };
   #refreshing: Promise<void> | null = null;
@@ -164,6 +169,7 @@ export class ClusterConnection {
     this.clock = options.clock ?? systemClock;
     this.backoff = options.backoff ?? DEFAULT_BACKOFF;
     this.#transport = options.transport ?? grpcTransport(options);
+    this.#owesRotation = options.transport === undefined;
     this.#owesNotice = options.quiet !== true;
     this.view = new ClusterView(options.endpoints);
     this.identity = new ClusterIdentity(this, () => {
@@ -229,6 +235,8 @@ export class ClusterConnection {
   /** Applies a node's description of the cluster, and closes the links to removed nodes. */
   learn(description: DescribeClusterResponse): void {
     this.view.learn(description);
+    if (this.#owesRotation) this.view.rotateBootstrap(this.clock.random());
+    this.#owesRotation = false;
     for (const [address, link] of this.#links) {
       if (this.view.knows(address)) continue;
       this.#links.delete(address);

@@ -36,6 +36,17 @@ export class ClusterView {
     return this.#candidates;
   }
 
+  /**
+   * Changes which bootstrap address comes first among the candidates, so that clients which can't
+   * reach the advertised addresses spread over their endpoints. `random` is from 0 to below 1.
+   */
+  rotateBootstrap(random: number): void {
+    const advertised = this.#candidates.filter((address) => this.#advertised.has(address));
+    const others = this.#candidates.filter((address) => !this.#advertised.has(address));
+    const first = Math.floor(random * others.length);
+    this.#candidates = [...advertised, ...others.slice(first), ...others.slice(0, first)];
+  }
+
   /** Forgets everything but the bootstrap addresses. */
   clear(): void {
     for (const known of [this.#addresses, this.#leaders, this.#partitions, this.#advertised]) known.clear();

@@ -25,6 +25,14 @@ const description = (leader: number, term: number): DescribeClusterResponse => (
 });
 
 describe('ClusterView', () => {
+  it('rotates only the endpoints that no node advertises, and keeps that order', () => {
+    const view = new ClusterView(['b:1', 'n:2', 'b:2', 'b:3']);
+    view.learn(description(1, 1));
+    view.rotateBootstrap(0.7);
+    view.learn(description(1, 1));
+    expect(view.candidates).toEqual(['n:1', 'n:2', 'b:3', 'b:1', 'b:2']);
+  });
+
   it('names a sole leader only if it knows that one node leads every partition', () => {
     const view = new ClusterView(['b:1']);
     expect(view.soleLeader('t')).toBeUndefined();
