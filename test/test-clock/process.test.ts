@@ -35,7 +35,7 @@ function connect(address: string): { cluster: Cluster; testing: TestingClient } 
   return clients;
 }
 
-it.each([undefined, 'SIGINT', 'SIGTERM'] as const)(
+it.each([undefined, 'SIGINT', 'SIGTERM', 'SIGHUP'] as const)(
   'prints only its address, and deletes its data at the end (signal: %s)',
   async (signal) => {
     const temporary = newDirectory();

@@ -163,6 +163,12 @@ describe('AdvanceClock', () => {
     expect(await stamped).toBeGreaterThanOrEqual(after + 50);
   });
 
+  it('leaves the node healthy', async () => {
+    await create();
+    await testing.advance(30 * DAY);
+    expect((await cluster.admin.cluster.overview()).findings).toEqual([]);
+  });
+
   it('refuses to pass the year 2099', async () => {
     const before = await testing.advance(0);
     await expect(testing.advance(100 * 365 * DAY)).rejects.toMatchObject({ code: status.INVALID_ARGUMENT });

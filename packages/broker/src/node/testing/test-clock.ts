@@ -1,3 +1,4 @@
+import type { ClockHealth } from '../../contracts/node-time.ts';
 import { RealClock } from '../../runtime/real-clock.ts';
 import { NodeClock, type NodeClockOptions } from '../clock/node-clock.ts';
 
@@ -69,5 +70,10 @@ export class TestNodeClock extends NodeClock {
 
   override majorityTime(): number {
     return this.wallTime();
+  }
+
+  /** A test's jump is no fault of the clock. */
+  override health(): ClockHealth {
+    return { offset: 0, isDisputed: false, spread: 0, jump: 0 };
   }
 }
