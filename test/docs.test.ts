@@ -92,7 +92,7 @@ describe('the reference', () => {
     const services = page('docs/reference/protocol.md').split('### Service ').slice(1);
     const documented = services.flatMap((text) =>
       tableRows(text)
-        .filter((cells) => /^\d+(?:, \d+)*$/.test(cells[1] ?? '') && /^`[A-Z]/.test(cells[0] ?? ''))
+        .filter((cells) => /^(?:none|\d+(?:, \d+)*)$/.test(cells[1] ?? '') && /^`[A-Z]/.test(cells[0] ?? ''))
         .flatMap(([calls = '']) => names(calls).map((call) => `${names(text)[0]}.${call}`)),
     );
     expect(documented.sort()).toEqual(actual.sort());

@@ -66,7 +66,7 @@ async function stored(topic = 'jobs'): Promise<string[]> {
   return values;
 }
 
-/** A plain worker. Resolves when the node has accepted it. `handle` gives the fields of a result. */
+/** Resolves when the node has accepted a plain worker. `handle` gives the fields of a result. */
 async function work(handle: (task: Task) => object | undefined, open: object = {}): Promise<PlainWorkStream> {
   const stream = openWork(address, { topic: 'jobs', subscription: 'run', concurrency: 8, ...open });
   onTestFinished(() => stream.cancel());

@@ -45,7 +45,7 @@ export class NodeActivity {
     return stored + this.#node.api.consumed.delivered;
   }
 
-  /** For each subscription with workers, how many there are. One may not know all partitions yet. */
+  /** Counts the workers of each subscription that has any, also if they miss partitions. */
   workers(): Map<SubscriptionId, number> {
     const { state, workers } = this.#node;
     const counts = new Map<SubscriptionId, number>();
