@@ -95,7 +95,7 @@ export type {
   SlowEvent,
 } from './consumer/consumer-events.ts';
 export { type FakeMessage, fakeMessage } from './consumer/fake-message.ts';
-export { type MessageHandler, RejectMessage, type TaskHandler } from './consumer/handler-pool.ts';
+export type { MessageHandler, TaskHandler } from './consumer/handler-pool.ts';
 export type { ConsumedBatch } from './consumer/message-iterator.ts';
 export type { ConsumerStatus } from './consumer/status-watch.ts';
 export type { ReplyingStep, ReplyTarget, RunsSteps, Step } from './consumer/steps/step.ts';
@@ -111,6 +111,7 @@ export type { HoldLostEvent, HoldToken } from './contracts/legacy.ts';
 export type { OrderedMessage, Receipt, TimerReceipt } from './contracts/message.ts';
 export { Postpone } from './contracts/postpone.ts';
 export type { StoredMessage } from './contracts/record.ts';
+export { RejectMessage } from './contracts/reject-message.ts';
 export type { SendId } from './contracts/send-id.ts';
 export type { FiredTimer, ScheduledMessage, Timer, TimerKey, Timers, WithTimers } from './contracts/timer.ts';
 export type {

@@ -23,7 +23,7 @@ import { ConsumerStreams } from './consumer-streams.ts';
 import type { Delivery } from './delivery.ts';
 import { Demand } from './demand.ts';
 import { EventReporter } from './event-reporter.ts';
-import { HandlerPool, isPromise, type MessageHandler, type TaskHandler } from './handler-pool.ts';
+import { HandlerPool, type MessageHandler, type TaskHandler } from './handler-pool.ts';
 import { HandlerWatch } from './handler-watch.ts';
 import { Intake } from './intake.ts';
 import type { Lease } from './lease.ts';
@@ -35,7 +35,6 @@ import { endsLease, kindName, type SentRow, settles } from './settlement-ledger.
 import type { ConsumerStatus } from './status-watch.ts';
 import type { ReplyingStep, RunsSteps } from './steps/step.ts';
 import { SuspectGate } from './suspect-gate.ts';
-import { throwUnwrapped } from './wrapped-signals.ts';
 
 const DEFAULT_CONCURRENCY = 16;
 const DEFAULT_CLOSE_MILLISECONDS = 10_000;
@@ -248,12 +247,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
       handler: (task, step) => {
         // The handler gets a copy of the task, because it may change its array.
         const given = messagesPerTask === undefined ? task[0] : [...task];
-        try {
-          const result = step === null ? call(given) : call(given, step);
-          return isPromise(result) ? Promise.resolve(result).catch(throwUnwrapped) : undefined;
-        } catch (error) {
-          return throwUnwrapped(error);
-        }
+        return step === null ? call(given) : call(given, step);
       },
       messagesPerTask: messagesPerTask ?? 1,
       concurrency,

@@ -3,6 +3,7 @@ import type { ConsumedMessage } from '../contracts/consumed-message.ts';
 import type { ClientClock } from '../contracts/ports.ts';
 import { isPostpone } from '../contracts/postpone.ts';
 import { isError, reasonOf } from '../contracts/reason.ts';
+import { RejectMessage } from '../contracts/reject-message.ts';
 import { type ProcessStart, tracingChannel } from '../contracts/tracing.ts';
 import { Ahead } from './ahead.ts';
 import type { FailedEvent } from './consumer-events.ts';
@@ -13,14 +14,7 @@ import type { Intake } from './intake.ts';
 import { OpenStep } from './steps/open-step.ts';
 import type { SuspectGate } from './suspect-gate.ts';
 import { fillTask, type Task } from './task.ts';
-
-/** A handler throws this if a message can never be handled, however often it is tried. */
-export class RejectMessage extends Error {
-  constructor(reason: string, options: { readonly cause?: unknown } = {}) {
-    super(reason, options);
-    this.name = 'RejectMessage';
-  }
-}
+import { signalIn, unwrapped } from './wrapped-signals.ts';
 
 /**
  * Handles one message. If it returns, the message is acknowledged; if it throws, the message
@@ -299,7 +293,7 @@ export class HandlerPool {
     };
     const succeed = (): void => processEndChannel.publish({ start, failed: false, error: undefined });
     const fail = (error: unknown): never => {
-      if (isPostpone(error)) succeed();
+      if (isPostpone(signalIn(error))) succeed();
       else processEndChannel.publish({ start, failed: true, error });
       throw error;
     };
@@ -331,7 +325,8 @@ export class HandlerPool {
     if (step?.effects?.replies?.length) lease.stream?.hurry();
   }
 
-  #failed(group: PooledGroup, task: Task, error: unknown): void {
+  #failed(group: PooledGroup, task: Task, thrown: unknown): void {
+    const error = unwrapped(thrown);
     group.step?.end();
     this.#measure(group, task);
     const { ackTo } = (group.run as DeliveredRun).lease;

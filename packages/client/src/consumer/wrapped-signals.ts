@@ -1,19 +1,19 @@
 /** Finds a {@link RejectMessage} or a {@link Postpone} inside the errors that wrap it. */
 import { isPostpone, Postpone } from '../contracts/postpone.ts';
 import { isError, reasonOf } from '../contracts/reason.ts';
-import { RejectMessage } from './handler-pool.ts';
+import { RejectMessage } from '../contracts/reject-message.ts';
 
 type Signal = RejectMessage | Postpone;
 
 /** The search looks at this many errors at most, because causes can form a circle. */
 const ERRORS_MAX = 1_024;
 
-/** Throws the signal that `error` wraps, with the text of `error`. Without one, throws `error`. */
-export function throwUnwrapped(error: unknown): never {
+/** Gives the signal that `error` wraps, with the text of `error`. Without one, gives `error`. */
+export function unwrapped(error: unknown): unknown {
   const signal = signalIn(error);
-  if (signal === undefined || signal === error) throw error;
-  if (isPostpone(signal)) throw new Postpone(signal.delayMilliseconds, error, { cause: error });
-  throw new RejectMessage(reasonOf(error), { cause: error });
+  if (signal === undefined || signal === error) return error;
+  if (isPostpone(signal)) return new Postpone(signal.delayMilliseconds, error, { cause: error });
+  return new RejectMessage(reasonOf(error), { cause: error });
 }
 
 /**

@@ -8,12 +8,13 @@ import {
 } from '../consumer/consumer-config.ts';
 import type { ConsumerEvents } from '../consumer/consumer-events.ts';
 import type { DeliveredMessage } from '../consumer/delivery.ts';
-import { isPromise, RejectMessage, type TaskHandler } from '../consumer/handler-pool.ts';
+import { isPromise, type TaskHandler } from '../consumer/handler-pool.ts';
 import type { ConsumerStatus } from '../consumer/status-watch.ts';
 import type { OpenStep } from '../consumer/steps/open-step.ts';
 import type { RunsSteps } from '../consumer/steps/step.ts';
 import { callback } from '../contracts/arguments.ts';
 import type { ConsumedMessage } from '../contracts/consumed-message.ts';
+import { RejectMessage } from '../contracts/reject-message.ts';
 import { describeIssues, readValue } from './json-value.ts';
 import type { SchemaResult, StandardSchema } from './standard-schema.ts';
 import { StateWarnings } from './state/state-warnings.ts';

@@ -1,7 +1,7 @@
 import { SETTLEMENT_KIND_ACK, SETTLEMENT_KIND_EXTEND } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
-import { RejectMessage } from '../../src/consumer/handler-pool.ts';
 import type { ConsumedMessage } from '../../src/contracts/consumed-message.ts';
+import { RejectMessage } from '../../src/contracts/reject-message.ts';
 import { losses, setUp, take } from './consumer-setup.ts';
 
 const INVALID: Error = expect.objectContaining({ code: 'INVALID_ARGUMENT' });

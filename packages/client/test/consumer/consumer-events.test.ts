@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { RejectMessage } from '../../src/consumer/handler-pool.ts';
+import { RejectMessage } from '../../src/contracts/reject-message.ts';
 import { setUp } from './consumer-setup.ts';
 
 describe('the events of a consumer', () => {

@@ -1,8 +1,8 @@
 import { runInNewContext } from 'node:vm';
 import { SETTLEMENT_KIND_EXTEND, SETTLEMENT_KIND_NACK } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
-import { RejectMessage } from '../../src/consumer/handler-pool.ts';
 import type { ConsumedMessage } from '../../src/contracts/consumed-message.ts';
+import { RejectMessage } from '../../src/contracts/reject-message.ts';
 import { failure } from '../producer/producer-setup.ts';
 import { setUp } from './consumer-setup.ts';
 

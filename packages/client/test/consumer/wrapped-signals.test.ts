@@ -1,8 +1,8 @@
 import { SETTLEMENT_KIND_NACK, SETTLEMENT_KIND_POSTPONE, SETTLEMENT_KIND_REJECT } from '@seriatim/protocol';
 import { expect, it } from 'vitest';
-import { RejectMessage } from '../../src/consumer/handler-pool.ts';
 import { signalIn } from '../../src/consumer/wrapped-signals.ts';
 import { Postpone } from '../../src/contracts/postpone.ts';
+import { RejectMessage } from '../../src/contracts/reject-message.ts';
 import { setUp } from './consumer-setup.ts';
 
 const reject = new RejectMessage('no way');

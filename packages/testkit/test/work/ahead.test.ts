@@ -53,7 +53,6 @@ describe('a worker that takes messages ahead', () => {
   it.each<[string, number, Partial<TaskResult>, number]>([
     ['a failure of the first call', 1, { outcome: TASK_OUTCOME_FAILED }, 2],
     ['a failure of a later call', 1, { outcome: TASK_OUTCOME_FAILED, doneMessages: 5 }, 2],
-    ['the end of its turn', 1, { outcome: TASK_OUTCOME_NOT_STARTED, doneMessages: 5 }, 1],
     ['a failure inside a call', 2, { outcome: TASK_OUTCOME_FAILED, doneMessages: 5 }, 2],
     ['a failure of a whole call', 2, { outcome: TASK_OUTCOME_FAILED, doneMessages: 4 }, 1],
   ])('goes on with the next message after %s', (_name, messagesPerTask, result, attempt) =>
@@ -66,6 +65,17 @@ describe('a worker that takes messages ahead', () => {
       expect(worker.tasks.at(-1)).toMatchObject({ values: [task.values[result.doneMessages ?? 0]], attempt });
     }),
   );
+
+  it('gets the rest again, without a failure, after the end of its turn', () =>
+    withWorkScene({}, async (scene) => {
+      await scene.send(values);
+      const worker = takingAhead(scene);
+      const task = await untilLargeTask(scene, worker);
+      await scene.sleep(100);
+      worker.answer(task, { outcome: TASK_OUTCOME_NOT_STARTED, doneMessages: 5 });
+      await scene.until(() => worker.tasks.at(-1) !== task);
+      expect(worker.tasks.at(-1)).toMatchObject({ values: [task.values[5]], attempt: 1 });
+    }));
 
   it('keeps its task after a report of progress, and a crash repeats only the rest', () =>
     withWorkScene({}, async (scene) => {

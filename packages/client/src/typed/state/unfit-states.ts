@@ -1,8 +1,8 @@
 import type { DeliveredMessage } from '../../consumer/delivery.ts';
-import { RejectMessage } from '../../consumer/handler-pool.ts';
 import { signalIn } from '../../consumer/wrapped-signals.ts';
 import { isPostpone } from '../../contracts/postpone.ts';
 import { reasonOf } from '../../contracts/reason.ts';
+import { RejectMessage } from '../../contracts/reject-message.ts';
 import { describeIssues } from '../json-value.ts';
 import type { SchemaIssue } from '../standard-schema.ts';
 
