@@ -2,20 +2,51 @@
 
 import asyncio
 import contextlib
+import inspect
 import itertools
 import json
 import sys
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import AsyncIterator, Callable, Iterable, Iterator
 from concurrent.futures import Future
+from dataclasses import dataclass
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
 from typing import Any
 
-from seriatim import Client, Postpone, Producer, Reject, SeriatimError, Task, Worker
-from seriatim.v1.message_pb2 import Header, Message, TimerChange
+import grpc
+
+from seriatim import (
+    AsyncClient,
+    CallError,
+    CancelTimer,
+    Client,
+    JsonCodec,
+    Position,
+    Postpone,
+    Producer,
+    Receipt,
+    Record,
+    Reject,
+    SendsLostError,
+    SeriatimError,
+    Step,
+    Timer,
+    Worker,
+)
+from seriatim.admin import GroupResolution
 
 Command = dict[str, Any]
+AnyStep = Step[Any, Any, Any]
 ASYNCIO = "--asyncio" in sys.argv[1:]
+EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
+MILLISECOND = timedelta(milliseconds=1)
 output = threading.RLock()
+
+
+@dataclass
+class Counted:
+    n: int
 
 
 def write(**line: object) -> None:
@@ -23,167 +54,392 @@ def write(**line: object) -> None:
         print(json.dumps(line), flush=True)
 
 
-def answer(command: Command, result: Callable[[], Any]) -> None:
+def answer(command: Command, result: Callable[[], Any], fields_of: Callable[[Any], Command]) -> None:
     try:
-        value = result()
+        fields = fields_of(result())
     except SeriatimError as error:
-        write(id=command["id"], ok=False, code=error.code, outcome=error.outcome, message=error.text)
+        fields = {"receipt": receipt_fields(error.receipt)} if isinstance(error, CallError) else {}
+        write(id=command["id"], ok=False, code=error.code, outcome=error.outcome, message=error.text, **fields)
     else:
-        fields = {"receipts": [one._asdict() for one in value]} if command["op"] == "send" else {}
         write(id=command["id"], ok=True, **fields)
 
 
-def in_thread(command: Command, call: Callable[[], object]) -> None:
-    threading.Thread(target=answer, args=(command, call), daemon=True).start()
+def nothing(_: object) -> Command:
+    return {}
 
 
-def timer_of(change: Command) -> TimerChange:
+def receipt_fields(receipt: Receipt) -> Command:
+    return receipt._asdict() | {"group": receipt.group, "routeEpoch": receipt.route_epoch}
+
+
+def receipts_fields(receipts: list[Receipt]) -> Command:
+    return {"receipts": [one._asdict() | {"duplicate": one.duplicate} for one in receipts]}
+
+
+def value_of(text: str, is_json: bool) -> Any:
+    return Counted(**json.loads(text)) if is_json else text.encode()
+
+
+def text_of(value: Counted | bytes) -> str:
+    return json.dumps(vars(value), separators=(",", ":")) if isinstance(value, Counted) else value.decode()
+
+
+def timer_of(change: Command) -> Timer[bytes] | CancelTimer:
     if change.get("cancel"):
-        return TimerChange(name=change["name"], cancel=True)
-    headers = [Header(name=name, value=text.encode()) for name, text in change.get("headers", {}).items()]
-    message = Message(value=change["value"].encode(), headers=headers)
-    after, at = change.get("afterMs", 0), change.get("atMs", 0)
-    return TimerChange(name=change["name"], after_ms=after, at_ms=at, message=message)
+        return CancelTimer(change["name"])
+    after = change["afterMs"] * MILLISECOND if "afterMs" in change else None
+    at = EPOCH + change["atMs"] * MILLISECOND if "atMs" in change else None
+    return Timer(change["name"], change["value"].encode(), after=after, at=at, headers=change.get("headers"))
 
 
-def fired_timer(headers: dict[str, str]) -> Command | None:
-    name = headers.get("seriatim-timer")
-    return {"name": name, "dueMs": int(headers["seriatim-timer-due"])} if name else None
+def message_fields(record: Record[Any]) -> Command:
+    timer = record.timer and {"name": record.timer.name, "dueMs": (record.timer.due - EPOCH) // MILLISECOND}
+    return {"value": text_of(record.value), "sequence": record.sequence, "headers": record.headers, "timer": timer}
+
+
+def collect(items: Iterable[Any] | AsyncIterator[Any], limit: int | None = None, each: Any = None) -> Any:
+    """Gives a list of the items. For an asynchronous iterator, it gives a coroutine for that."""
+    found: list[Any] = []
+
+    def is_enough(item: object) -> bool:
+        found.append(each(item) if each else item)
+        return len(found) == limit
+
+    async def from_async(source: AsyncIterator[Any]) -> list[Any]:
+        async for item in source:
+            if is_enough(item):
+                break
+        return found
+
+    if isinstance(items, AsyncIterator):
+        return from_async(items)
+    any(map(is_enough, items))
+    return found
+
+
+class Handlers:
+    """Announces tasks, and ends them as the runner says."""
+
+    def __init__(self) -> None:
+        self.finishes: dict[int, Future[Command]] = {}
+        self._numbers = itertools.count(1)
+
+    def make(self, client: Any, work: Command) -> Callable[[AnyStep], object]:
+        def handle(step: AnyStep) -> None:
+            with self._announce(client, work, step) as (number, finish):
+                finished = threading.Event()
+                finish.add_done_callback(lambda _: finished.set())
+                while not finished.wait(0.02):
+                    if step.cancelled.is_set():
+                        self._cancelled(work, number)
+                        finished.wait()
+
+        async def handle_async(step: AnyStep) -> None:
+            with self._announce(client, work, step) as (number, finish):
+                try:
+                    await asyncio.wrap_future(finish)
+                except asyncio.CancelledError:
+                    self._cancelled(work, number)
+                    await asyncio.wrap_future(finish)
+
+        return handle_async if ASYNCIO else handle
+
+    @staticmethod
+    def make_fast(handled: list[Command]) -> Callable[[AnyStep], object]:
+        def handle(step: AnyStep) -> None:
+            value = text_of(step.value)
+            handled.append(
+                {"group": step.group, "value": value, "sequence": step.message.sequence, "attempt": step.attempt}
+            )
+            if value.startswith("fail") and step.attempt == 1:
+                raise RuntimeError(value)
+
+        async def handle_async(step: AnyStep) -> None:
+            handle(step)
+
+        return handle_async if ASYNCIO else handle
+
+    @staticmethod
+    def _cancelled(work: Command, number: int) -> None:
+        write(event="cancelled", task=number)
+        if not work.get("ignoresCancel"):
+            raise asyncio.CancelledError
+
+    @contextlib.contextmanager
+    def _announce(self, client: Any, work: Command, step: AnyStep) -> Iterator[tuple[int, Future[Command]]]:
+        number, finish = next(self._numbers), Future[Command]()
+        finish.set_running_or_notify_cancel()
+        self.finishes[number] = finish
+        fields = {"group": step.group, "attempt": step.attempt, "token": step.token}
+        if step.state is not None or not work.get("json"):
+            fields["state"] = text_of(step.state or b"")
+        write(event="task", task=number, messages=list(map(message_fields, step.messages)), **fields)
+        yield number, finish
+        record_effects(client, step, finish.result(), "json" in work)
+        end_as(finish.result())
+
+
+def record_effects(client: Any, step: AnyStep, finish: Command, is_json: bool) -> None:
+    if "callAddress" in finish:
+        with grpc.insecure_channel(finish["callAddress"]) as channel, contextlib.suppress(grpc.RpcError):
+            check: Any = channel.unary_unary("/grpc.health.v1.Health/Check")
+            check(b"", 10)
+    step.mark_done(finish.get("doneMessages", 0))
+    if "state" in finish:
+        step.set_state(value_of(finish["state"], is_json) if finish["state"] else None)
+    if "reply" in finish:
+        step.reply(value_of(finish["reply"], is_json))
+    for emit in finish.get("emits", []):
+        step.emit(client.topic(emit["topic"]), emit["group"], emit["value"].encode())
+    for timer in map(timer_of, finish.get("timers", [])):
+        if isinstance(timer, CancelTimer):
+            step.cancel_timer(timer.name)
+        else:
+            step.set_timer(timer.name, timer.value, after=timer.after, at=timer.at, headers=timer.headers)
+
+
+def end_as(finish: Command) -> None:
+    outcome, reason = finish["outcome"], finish.get("reason", "")
+    if outcome == "done":
+        return
+    error: Exception = Reject(reason) if outcome == "reject" else RuntimeError(reason)
+    if outcome == "postpone":
+        error = Postpone(finish["postponeMs"] * MILLISECOND, reason)
+    if finish.get("wrapped"):
+        inner = RuntimeError("a wrapper")
+        inner.__cause__ = error
+        raise ExceptionGroup("another wrapper", [inner])
+    raise error
 
 
 class Driver:
     def __init__(self) -> None:
-        self.numbers = itertools.count(1)
-        self.finishes: dict[int, Future[Command]] = {}
-        self.client: Client | None = None
+        self.client: Any = None  # A Client or an AsyncClient.
         self.worker: Worker | None = None
+        self.handlers = Handlers()
+        self.tasks: set[asyncio.Task[Any]] = set()
 
-    def start(self, command: Command) -> None:
-        if command["op"] == "connect":
-            answer(command, lambda: self.connect(command))
-            return
-        client, topic = self.client, command.get("topic", "")
-        assert client, "the first command must be connect"
+    def start(self, command: Command) -> Any:
+        """Gives what the caller must await before the next line, if anything."""
         match command["op"]:
-            case "createTopic":
-                partitions = command["partitions"]
-                in_thread(command, lambda: client.create_topic(topic, partitions=partitions))
-            case "createSubscription":
-                name = command["subscription"]
-                in_thread(command, lambda: client.create_subscription(topic, name))
+            case "connect":
+                answer(command, lambda: self.connect(command), nothing)
             case "send":
-                self.send(command)
+                return self.send_waiting(command) if command.get("wait") and ASYNCIO else self.send(command)
             case "resumeGroup":
-                answer(command, lambda: self.producer.resume_group(topic, command["group"]))
+                answer(command, lambda: self.producer.resume_group(command["topic"], command["group"]), nothing)
             case "work":
-                self.work(client, command)
+                self.work(command)
             case "finish":
-                if finish := self.finishes.pop(command["task"], None):
+                if finish := self.handlers.finishes.pop(command["task"], None):
                     finish.set_result(command)
             case "stop":
                 if self.worker:
                     self.worker.stop()
+            case "status":
+                assert self.worker
+                status = self.worker.status
+                write(id=command["id"], ok=True, state=status.state, missingPartitions=status.missing_partitions)
+            case "close":
+                self.ask(command, self.close_producer, lambda lost: {"lost": lost})
+            case _:
+                self.ask(command, *self.question(command))
+        return None
+
+    def ask(self, command: Command, call: Callable[[], Any], fields_of: Callable[[Any], Command]) -> None:
+        """Makes the call in the background."""
+
+        async def awaited() -> Any:
+            return await call()
+
+        if ASYNCIO:
+            task = asyncio.create_task(awaited())
+            self.tasks.add(task)
+            task.add_done_callback(self.tasks.discard)
+            task.add_done_callback(lambda _: None if task.cancelled() else answer(command, task.result, fields_of))
+        else:
+            threading.Thread(target=answer, args=(command, call, fields_of), daemon=True).start()
 
     def connect(self, command: Command) -> None:
-        token, tls = command.get("token"), command.get("caFile")
-        self.client = Client(command["endpoints"], token=token, tls=tls)
-        timeout = command.get("sendTimeoutMs", 30_000) / 1000
-        self.producer = Producer(self.client, send_timeout=timeout)
+        token = Path(command["tokenFile"]).read_text if "tokenFile" in command else command.get("token")
+        self.client = (AsyncClient if ASYNCIO else Client)(command["endpoints"], token=token, tls=command.get("caFile"))
+        self.producer = Producer(
+            self.client,
+            name=command.get("producerName"),
+            send_timeout=command.get("sendTimeoutMs", 30_000) * MILLISECOND,
+            buffer_bytes_max=command.get("bufferBytes", 64 << 20),
+        )
+
+    def close_producer(self) -> Any:
+        async def close_async() -> bool:
+            try:
+                await self.producer.close_async()
+            except SendsLostError:
+                return True
+            return False
+
+        if ASYNCIO:
+            return close_async()
+        try:
+            self.producer.close()
+        except SendsLostError:
+            return True
+        return False
 
     def send(self, command: Command) -> None:
-        headers = command.get("headers", {})
-        if "traceparent" in command:
-            headers["traceparent"] = command["traceparent"]
-        send = self.producer.send_async if ASYNCIO else self.producer.submit
+        timers, form = command.get("timers", []), self.producer.send_async if ASYNCIO else self.producer.submit
+        fields_of: Callable[[Any], Command] = receipts_fields
+        future: Any
         # The lock keeps the answers in the order in which the producer gives them.
-        with output:
+        with contextlib.nullcontext() if command.get("wait") else output:
             try:
-                future = send(
-                    command["topic"],
-                    command["group"],
-                    *command["values"],
-                    headers=headers,
-                    expected_sequence=command.get("expectedSequence"),
-                    timers=[timer_of(change) for change in command.get("timers", [])],
-                )
+                if not command["values"] and timers[0].get("cancel") and "sendId" not in command:
+                    fields_of = lambda cancelled: {"cancelled": cancelled}  # noqa: E731
+                    future = self.producer.submit_cancel(command["topic"], command["group"], timers[0]["name"])
+                else:
+                    future = self.call_send(self.producer.enqueue if command.get("wait") else form, command)
             except SeriatimError as error:
                 future = Future()
                 future.set_exception(error)
-            future.add_done_callback(lambda _: answer(command, future.result))
+            future.add_done_callback(lambda _: answer(command, future.result, fields_of))
             write(event="queued", id=command["id"])
 
-    def work(self, client: Client, command: Command) -> None:
-        self.worker = Worker(
-            client,
+    async def send_waiting(self, command: Command) -> None:
+        try:
+            future = await self.call_send(self.producer.enqueue_async, command)
+        except SeriatimError as error:
+            future = Future()
+            future.set_exception(error)
+        future.add_done_callback(lambda _: answer(command, future.result, receipts_fields))
+        write(event="queued", id=command["id"])
+
+    @staticmethod
+    def call_send(form: Callable[..., Any], command: Command) -> Any:
+        headers, values = command.get("headers", {}), command["values"]
+        if "traceparent" in command:
+            headers["traceparent"] = command["traceparent"]
+        if command.get("json"):
+            values = [JsonCodec(Counted).encode(value_of(text, True)) for text in values]
+        return form(
             command["topic"],
-            command["subscription"],
-            self.handle_async if ASYNCIO else self.handle,
+            command["group"],
+            *values,
+            headers=headers,
+            id=command.get("sendId"),
+            expected_sequence=command.get("expectedSequence"),
+            timers=list(map(timer_of, command.get("timers", []))),
+        )
+
+    def work(self, command: Command) -> None:
+        handled: list[Command] = []
+        handler = Handlers.make_fast(handled) if command.get("fast") else self.handlers.make(self.client, command)
+        worker = self.worker = self.subscription(command).worker(
+            handler,
             concurrency=command["concurrency"],
             messages_per_task=command["messagesPerTask"],
-            task_timeout=command.get("taskTimeoutMs", 0) / 1000,
+            task_timeout=command.get("taskTimeoutMs", 0) * MILLISECOND,
         )
-        if ASYNCIO:
-            self.running = asyncio.create_task(self.worker.run_async(signals=False))
-            self.running.add_done_callback(lambda task: None if task.cancelled() else answer(command, task.result))
-        else:
-            in_thread(command, self.worker.run)
+        run = worker.run_async if ASYNCIO else worker.run
+        self.ask(command, lambda: run(signals=False), lambda _: {"handled": handled})
 
-    @contextlib.contextmanager
-    def announce(self, task: Task) -> Iterator["Future[Command]"]:
-        number, finish = next(self.numbers), Future[Command]()
-        finish.set_running_or_notify_cancel()
-        self.finishes[number] = finish
-        messages = [
-            {"value": one.value.decode(), "sequence": one.sequence, "headers": one.headers}
-            | {name: text for name, text in one.headers.items() if name == "traceparent"}
-            | {"timer": fired_timer(one.headers)}
-            for one in task.messages
-        ]
-        fields = {"group": task.group, "attempt": task.attempt, "token": task.token, "state": task.state.decode()}
-        write(event="task", task=number, messages=messages, **fields)
-        try:
-            yield finish
-        except asyncio.CancelledError:
-            write(event="cancelled", task=number)
-            raise
-        command = finish.result()
-        task.done_messages = command.get("doneMessages", 0)
-        if "state" in command:
-            task.effects.state, task.effects.clears_state = command["state"].encode(), not command["state"]
-        for emit in command.get("emits", []):
-            message = Message(message_group=emit["group"], value=emit["value"].encode())
-            task.effects.emits.add(topic=emit["topic"], message=message)
-        task.effects.timers.extend(map(timer_of, command.get("timers", [])))
-        if command["outcome"] == "postpone":
-            raise Postpone(command["postponeMs"] / 1000, command.get("reason", ""))
-        if command["outcome"] != "done":
-            raise (Reject if command["outcome"] == "reject" else RuntimeError)(command.get("reason", ""))
+    def subscription(self, command: Command) -> Any:
+        kind = Counted if command.get("json") else None
+        topic = self.client.topic(command["topic"], kind or bytes, producer=self.producer)
+        return topic.subscription(command["subscription"], state=kind, reply=kind)
 
-    def handle(self, task: Task) -> None:
-        with self.announce(task) as finish:
-            finished = threading.Event()
-            finish.add_done_callback(lambda _: finished.set())
-            while not finished.wait(0.02):
-                if task.cancelled.is_set():
-                    raise asyncio.CancelledError
+    def read(self, command: Command) -> Any:
+        def announce(record: Record[bytes]) -> None:
+            place = {"group": record.group, "sequence": record.sequence, "routeEpoch": record.route_epoch}
+            write(event="message", id=command["id"], value=record.value.decode(), **place)
 
-    async def handle_async(self, task: Task) -> None:
-        with self.announce(task) as finish:
-            await asyncio.wrap_future(finish)
+        topic, after = self.client.topic(command["topic"]), command.get("after")
+        reader = (topic.follow if "follow" in command else topic.read)(
+            command.get("group"),
+            after=after and Position(after["routeEpoch"], after["sequence"]),
+            since=EPOCH + command["fromMs"] * MILLISECOND if "fromMs" in command else None,
+            last=0 if command.get("from") == "latest" else command.get("last"),
+        )
+        return collect(reader, command.get("follow"), announce)
+
+    def question(self, command: Command) -> tuple[Callable[[], Any], Callable[[Any], Command]]:
+        """Gives the call for a command, and what makes the answer's fields from its result."""
+        producer, admin, group = self.producer, self.client.admin, command.get("group", "")
+        topic = self.client.topic(command.get("topic", ""))
+        subscription: Any = self.subscription(command) if "subscription" in command else None
+        timeout = command.get("timeoutMs", 0) * MILLISECOND
+        positions = producer.positions_async if ASYNCIO else producer.positions
+
+        def reply() -> Any:
+            given = command["receipt"]
+            place = (given["partition"], given["offset"], given["sequence"])
+            receipt = Receipt(*place, group=given["group"], route_epoch=given["routeEpoch"])
+            return subscription.wait_for_reply(receipt, timeout=timeout)
+
+        def names(items: Iterable[Any], field: str = "name") -> Command:
+            return {"names": [getattr(item, field) for item in items]}
+
+        questions: dict[str, tuple[Callable[[], Any], Callable[[Any], Command]]] = {
+            "flush": (producer.flush_async if ASYNCIO else producer.flush, nothing),
+            "position": (
+                lambda: positions(topic.name, [group]),
+                lambda found: {"count": found[0].last_producer_sequence},
+            ),
+            "call": (
+                lambda: subscription.call(group, command["value"].encode(), id=command.get("sendId"), timeout=timeout),
+                lambda value: {"reply": text_of(value)},
+            ),
+            "reply": (reply, lambda value: {"reply": text_of(value)}),
+            "read": (lambda: self.read(command), nothing),
+            "createTopic": (lambda: topic.create(partitions=command["partitions"]), nothing),
+            "listTopics": (admin.list_topics, lambda found: names(found.topics)),
+            "describeTopic": (topic.describe, lambda found: {"count": found.partitions}),
+            "deleteTopic": (topic.delete, nothing),
+            "createSubscription": (lambda: subscription.create(), nothing),
+            "listSubscriptions": (
+                lambda: admin.list_subscriptions(topic.name),
+                lambda found: names(found.subscriptions),
+            ),
+            "deleteSubscription": (lambda: subscription.delete(), nothing),
+            "listParked": (
+                lambda: collect(admin.list_parked_groups(topic.name, subscription.name)),
+                lambda pages: names((one for page in pages for one in page.groups), "group"),
+            ),
+            "explain": (
+                lambda: subscription.explain(group),
+                lambda one: {"state": one.state.name.lower(), "why": one.why},
+            ),
+            "resolve": (lambda: subscription.resolve(group, GroupResolution[command["resolution"].upper()]), nothing),
+            "rewind": (lambda: subscription.rewind(group, command["sequence"]), lambda count: {"count": count}),
+            "deleteGroup": (lambda: topic.delete_group(group), nothing),
+            "state": (lambda: subscription.state(group), lambda state: {"state": text_of(state or b"")}),
+            "listStates": (
+                lambda: collect(subscription.states(prefix=command["prefix"])),
+                lambda states: {"states": [{"group": name, "state": text_of(state)} for name, state in states]},
+            ),
+        }
+        return questions[command["op"]]
 
 
 async def main_async(driver: Driver) -> None:
-    while line := await asyncio.to_thread(sys.stdin.buffer.readline):
-        driver.start(json.loads(line))
-    if driver.client:
-        await asyncio.to_thread(driver.client.close)
+    while True:
+        line = await asyncio.to_thread(sys.stdin.buffer.readline)
+        command = json.loads(line) if line else None
+        if driver.client and (command is None or command["op"] == "connect"):
+            with contextlib.suppress(SendsLostError):
+                await driver.client.close()
+        if command is None:
+            return
+        if inspect.isawaitable(accepted := driver.start(command)):
+            await accepted
 
 
 def main(driver: Driver) -> None:
-    for line in sys.stdin.buffer:
-        driver.start(json.loads(line))
-    if driver.client:
-        driver.client.close()
+    for command in itertools.chain(map(json.loads, sys.stdin.buffer), [None]):
+        if driver.client and (command is None or command["op"] == "connect"):
+            with contextlib.suppress(SendsLostError):
+                driver.client.close()
+        if command is not None:
+            driver.start(command)
 
 
 if __name__ == "__main__":

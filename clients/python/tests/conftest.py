@@ -14,7 +14,17 @@ import grpc
 import pytest
 
 from seriatim import Client
-from seriatim.v1 import broker_pb2 as api, broker_pb2_grpc, message_pb2, work_pb2, work_pb2_grpc
+from seriatim._transport import link
+from seriatim._working import session
+from seriatim.v1 import (
+    broker_pb2 as api,
+    broker_pb2_grpc,
+    message_pb2,
+    subscription_pb2,
+    subscription_pb2_grpc,
+    work_pb2,
+    work_pb2_grpc,
+)
 
 WAIT = 30  # This limit only detects a hang.
 
@@ -23,6 +33,30 @@ def refuse(context, code, outcome="not-applied", **more):
     more = {f"seriatim-{name.replace('_', '-')}": text for name, text in more.items()}
     context.set_trailing_metadata(tuple({"seriatim-code": code, "seriatim-outcome": outcome, **more}.items()))
     context.abort(grpc.StatusCode.UNAVAILABLE, "refused")
+
+
+def lose(context):
+    context.abort(grpc.StatusCode.UNAVAILABLE, "a proxy lost the answer")
+
+
+def failure(future):
+    error = future.exception(WAIT)
+    return error.code, error.outcome
+
+
+class Held:
+    """A handler that runs until the test releases it, even if it is cancelled."""
+
+    def __init__(self):
+        self.calls = queue.Queue()
+
+    def __call__(self, task):
+        release = threading.Event()
+        self.calls.put((task, release))
+        assert release.wait(WAIT)
+
+    def next(self):
+        return self.calls.get(timeout=WAIT)
 
 
 class Stream:
@@ -38,11 +72,11 @@ class Stream:
                 self.requests.put(request)
         self.responses.put(None)
 
-    def give(self, number, group, *values):
+    def give(self, number, group, *values, **fields):
         places = range(1, len(values) + 1)
         headers = [message_pb2.Header(name="traceparent", value=b"\xff")]
         messages = [message_pb2.Message(value=value, headers=headers) for value in values]
-        task = work_pb2.Task(id=number, group=group, messages=messages, attempt=1, token={"counter": number})
+        task = work_pb2.Task(id=number, group=group, messages=messages, attempt=1, token={"counter": number}, **fields)
         for column in (task.sequences, task.offsets, task.timestamps_ms):
             column.extend(places)
         self.responses.put(work_pb2.WorkResponse(tasks=[task]))
@@ -59,11 +93,16 @@ class Stream:
         self.responses.put(work_pb2.WorkResponse())
         assert self.next() == work_pb2.WorkRequest()
 
+    def status(self, *missing):
+        """Sends a heartbeat of a node that knows slots. Gives the worker's answer."""
+        self.responses.put(work_pb2.WorkResponse(status={"missing_partitions": missing}))
+        return self.next()
+
     def end(self, code=None):
         self.responses.put(code)
 
 
-class Node(broker_pb2_grpc.BrokerServicer, work_pb2_grpc.WorkersServicer):
+class Node(broker_pb2_grpc.BrokerServicer, work_pb2_grpc.WorkersServicer, subscription_pb2_grpc.SubscriptionsServicer):
     def __init__(self):
         self.stored, self.runs, self.last = defaultdict(list), {}, defaultdict(int)
         self.requests, self.peers, self.metadata, self.streams = [], [], {}, queue.Queue()
@@ -73,9 +112,13 @@ class Node(broker_pb2_grpc.BrokerServicer, work_pb2_grpc.WorkersServicer):
         self.before, self.after, self.refused = [], [], {}
         self.connections_max, self.connections = 1_000, set()
         self.greeting = {}  # The metadata of the last GetCapabilities.
+        self.feature_level, self.first_of_id = 8, {}
+        # For the next Fetch and AwaitReplies calls: lists of responses, and codes that refuse.
+        self.scripts, self.asked, self.reply_check = queue.Queue(), queue.Queue(), None
         self.server = grpc.server(ThreadPoolExecutor(16), options=[("grpc.max_receive_message_length", -1)])
         broker_pb2_grpc.add_BrokerServicer_to_server(self, self.server)
         work_pb2_grpc.add_WorkersServicer_to_server(self, self.server)
+        subscription_pb2_grpc.add_SubscriptionsServicer_to_server(self, self.server)
         self.address = f"127.0.0.1:{self.server.add_insecure_port('127.0.0.1:0')}"
         self.server.start()
 
@@ -96,7 +139,7 @@ class Node(broker_pb2_grpc.BrokerServicer, work_pb2_grpc.WorkersServicer):
         if len(self.connections | {context.peer()}) > self.connections_max:
             refuse(context, "LIMIT_EXCEEDED")
         self.connections.add(context.peer())
-        limits = {"request_bytes_max": 4 << 20, "request_messages_max": 100}
+        limits = {"request_bytes_max": 4 << 20, "request_messages_max": 100, "feature_level": self.feature_level}
         return api.GetCapabilitiesResponse(message_bytes_max=self.message_bytes_max, **limits)
 
     def ListTopics(self, request, context):
@@ -107,7 +150,48 @@ class Node(broker_pb2_grpc.BrokerServicer, work_pb2_grpc.WorkersServicer):
         return api.CreateTopicResponse(topic={"name": request.name, "partitions": request.partitions})
 
     def InitProducer(self, request, context):
-        return api.InitProducerResponse(producer_id=next(self.ids), epoch=1)
+        return api.InitProducerResponse(
+            producer_id=next(self.ids), epoch=1, feature_level=9 * (self.feature_level >= 9)
+        )
+
+    def OpenWriter(self, request, context):
+        self.asked.put(request)
+        response = api.OpenWriterResponse(producer_id=77, epoch=5, opened=request.previous_epoch == 5)
+        for at, group in enumerate(request.groups):
+            response.last_producer_sequences.append(self.last[77, group])
+            response.last_group_sequences.append(len(self.stored[group]))
+            if group == "evicted":
+                response.partition_errors.add(code="WRITER_UNKNOWN", message_indexes=[at])
+        return response
+
+    def DeleteTopic(self, request, context):
+        self.before.pop(0)(context)
+        return api.DeleteTopicResponse(unsent_emits=3)
+
+    def Fetch(self, request, context):
+        yield from self._play(request, context)
+
+    def AwaitReplies(self, request, context):
+        if request.receipts:
+            yield from self._play(request, context)
+        elif self.reply_check:
+            refuse(context, self.reply_check)
+
+    def ListStates(self, request, context):
+        state = {"group": request.cursor or "first", "state": b"1"}
+        return subscription_pb2.ListStatesResponse(states=[state], next_cursor="" if request.cursor else "second")
+
+    def _play(self, request, context):
+        self.asked.put(request)
+        for step in self.scripts.get(timeout=WAIT):
+            if isinstance(step, str):
+                refuse(context, step)
+            if step is None:  # The stream stays open.
+                ended = threading.Event()
+                context.add_callback(ended.set)
+                ended.wait(WAIT)
+                return
+            yield step
 
     def OrderedProduce(self, request, context):
         self.requests.append(request)
@@ -119,10 +203,15 @@ class Node(broker_pb2_grpc.BrokerServicer, work_pb2_grpc.WorkersServicer):
             refuse(context, "INVALID_MESSAGE")
         response, start = api.OrderedProduceResponse(), 0
         columns = (request.run_lengths, request.run_sequences, request.run_expected_sequences)
-        for length, sequence, expected in zip(*columns, strict=True):
+        ids = request.run_ids or [""] * len(request.run_lengths)
+        for length, sequence, expected, run_id in zip(*columns, ids, strict=True):
             run = request.messages[start : start + length]
             with self.lock:
-                first = self._store(request.producer_id, sequence, expected, run)
+                repeated = self.first_of_id.get(run_id)
+                first = repeated or self._store(request.producer_id, sequence, expected, run)
+                if run_id and isinstance(first, int):
+                    self.first_of_id[run_id] = first
+            response.statuses.extend([api.MESSAGE_STATUS_REPEAT if repeated else api.MESSAGE_STATUS_STORED] * length)
             if isinstance(first, str):
                 error = response.partition_errors.add(code=first, not_applied=True, message_indexes=[start])
                 error.current_sequence, first = len(self.stored[run[0].message_group]), 0
@@ -162,6 +251,13 @@ class Node(broker_pb2_grpc.BrokerServicer, work_pb2_grpc.WorkersServicer):
             yield response
 
 
+@pytest.fixture(autouse=True)
+def _predictable(monkeypatch):
+    """Clients begin at their first endpoint. The fake node sends a heartbeat only when asked to."""
+    monkeypatch.setattr(link, "first_endpoint", lambda _: 0)
+    monkeypatch.setattr(session, "SILENCE_SECONDS_MAX", WAIT)
+
+
 @pytest.fixture
 def node():
     node = Node()
@@ -176,12 +272,20 @@ def client(node):
 
 
 @pytest.fixture
+def start(client):
+    """Runs a worker in a thread, and gives the future of its end."""
+    with ThreadPoolExecutor() as threads:
+        yield lambda run, *args: threads.submit(run, *args)
+        client.close()
+
+
+@pytest.fixture
 def program(node):
     children = []
 
     def run(text):
         head = f"import asyncio, sys, seriatim; from seriatim import *; client = Client({node.address!r})\n"
-        head += f"seriatim._worker.SILENCE_SECONDS_MAX = {WAIT}\n"
+        head += f"seriatim._working.session.SILENCE_SECONDS_MAX = {WAIT}\n"
         # A test runner in the background inherits an ignored SIGINT.
         head += "import signal; signal.signal(signal.SIGINT, signal.default_int_handler)\n"
         environment = {**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)}

@@ -6,25 +6,18 @@ import time
 
 import grpc
 import pytest
-from conftest import WAIT, Node, refuse
+from conftest import WAIT, Node, failure, lose, refuse
 
-from seriatim import Client, Producer, SeriatimError, _client, _groups, _producer
-from seriatim.v1.message_pb2 import TimerChange
+from seriatim import Client, Producer, SendsLostError, SeriatimError, _closing
+from seriatim._sending import exchange, groups
+from seriatim._transport import link
+from seriatim.v1.message_pb2 import Message, TimerChange
 
 CANCEL = TimerChange(name="x", cancel=True)
 
 
-def lose(context):
-    context.abort(grpc.StatusCode.UNAVAILABLE, "a proxy lost the answer")
-
-
-def failure(future):
-    error = future.exception(WAIT)
-    return error.code, error.outcome
-
-
 def block_until_failed(producer):
-    while producer._groups.pending:
+    while producer._pipeline._groups.pending:
         time.sleep(0.01)
 
 
@@ -102,7 +95,7 @@ def test_a_run_that_timed_out_stays_ahead_of_later_sends(node, client):
     first = producer.submit("t", "g", "a")
     assert arrived.wait(WAIT)
     assert failure(first) == ("DEADLINE", "unknown")
-    producer._timeout = WAIT
+    producer._pipeline.timeout = WAIT
     later = producer.submit("t", "g", "b")
     release.set()
     assert later.result(WAIT)[0].sequence == 2
@@ -136,21 +129,23 @@ def test_takes_a_new_id_when_a_group_has_forgotten_it(node, client):
 
 
 def test_forgets_idle_groups_without_reusing_a_sequence(node, client, monkeypatch):
-    monkeypatch.setattr(_groups, "GROUPS_MAX", 4)
+    monkeypatch.setattr(groups, "GROUPS_MAX", 4)
     producer = Producer(client)
     for value in "ab":
         for group in range(20):
             producer.send("t", str(group), value)
     assert list(node.stored.values()) == [[b"a", b"b"]] * 20
-    assert len(producer._groups._groups) < 10
+    assert len(producer._pipeline._groups._groups) < 10
 
 
 def test_a_bad_message_fails_no_earlier_send_and_no_other_group(node, client):
     producer = Producer(client)
-    with producer._lock:  # All sends get into one request.
+    with producer._pipeline._lock:  # All sends get into one request.
         sends = [("g", "a"), ("g", "bad"), ("g", "c"), ("h", "d")]
         futures = [producer.submit("t", group, value) for group, value in sends]
-    producer.close()
+    with pytest.raises(SendsLostError) as caught:
+        producer.close()
+    assert caught.value.counts == {"INVALID_MESSAGE": 1, "EARLIER_FAILED": 1}
     assert len(node.requests[0].messages) == 4
     assert [failure(one)[0] for one in futures[1:3]] == ["INVALID_MESSAGE", "EARLIER_FAILED"]
     assert node.stored == {"g": [b"a"], "h": [b"d"]}
@@ -169,7 +164,7 @@ def test_a_bad_message_fails_no_earlier_send_and_no_other_group(node, client):
         ("g", [bytes(1 << 20)], {}, "MESSAGE_TOO_LARGE"),
         ("g", [bytes(1 << 19)] * 8, {}, "BATCH_TOO_LARGE"),
         ("g", [bytes(5000)], {}, "BUFFER_FULL"),
-        ("g", [], {"timers": [TimerChange(message={"value": bytes(5000)})]}, "BUFFER_FULL"),
+        ("g", [], {"timers": [TimerChange(message=Message(value=bytes(5000)))]}, "BUFFER_FULL"),
     ],
     ids=range(11),
 )
@@ -224,7 +219,7 @@ def test_no_send_passes_a_failure_that_the_loop_has_not_seen(node, client):
 def test_a_cancelled_wait_lets_no_send_pass_the_other_failures(node, client):
     async def main():
         producer = Producer(client)
-        with producer._lock:
+        with producer._pipeline._lock:
             first = producer.send_async("t", "g", "a", expected_sequence=5)
             second = producer.send_async("t", "g", "b")
         first.cancel()
@@ -266,9 +261,9 @@ def test_a_short_limit_fails_no_send_behind_a_run_that_timed_out(node, client):
     node.before.append(lambda context: refuse(context, "LIMIT_EXCEEDED", retry_after_ms="10"))
     first = producer.submit("t", "g", "a")
     assert arrived.wait(WAIT)
-    with producer._lock:
-        next(iter(producer._groups.pending)).deadline = 0
-        producer._reportable.notify()
+    with producer._pipeline._lock:
+        next(iter(producer._pipeline._groups.pending)).deadline = 0
+        producer._pipeline._reportable.notify()
     assert failure(first) == ("DEADLINE", "unknown")
     later = producer.submit("t", "g", "b")
     release.set()
@@ -285,7 +280,7 @@ def test_only_a_timeout_gives_the_next_attempt_more_time(node, client, monkeypat
         return original(method, request, timeout, *rest)
 
     monkeypatch.setattr(grpc._channel._UnaryUnaryMultiCallable, "__call__", record)
-    for module in (_client, _producer):
+    for module in (link, exchange):
         monkeypatch.setattr(module, "ATTEMPT_SECONDS_MIN", 20)
     node.before += [lose, lambda context: context.abort(grpc.StatusCode.DEADLINE_EXCEEDED, "slow"), lose, id]
     if call == "send":
@@ -307,7 +302,7 @@ def test_a_conflict_after_a_lost_attempt_is_certain_if_the_group_has_passed(node
 def test_a_send_with_timers_has_its_own_run_and_a_retry_repeats_it(node, client):
     producer = Producer(client)
     node.after += [id, lose]
-    with producer._lock:
+    with producer._pipeline._lock:
         producer.submit("t", "g", "a")
         producer.submit("t", "g", "b", timers=[change := TimerChange(name="y", after_ms=1), CANCEL])
         change.after_ms = 2
@@ -325,7 +320,7 @@ def test_a_send_with_timers_has_its_own_run_and_a_retry_repeats_it(node, client)
 def test_a_refused_request_with_timers_fails_no_other_group(node, client, code):
     producer = Producer(client)
     node.before.append(lambda context: refuse(context, code))
-    with producer._lock:
+    with producer._pipeline._lock:
         producer.submit("t", "g", timers=[CANCEL])
         other = producer.submit("t", "h", "a")
     assert other.result(WAIT)[0].sequence == 1
@@ -361,7 +356,7 @@ def test_goes_on_after_a_callback_that_exits(node, client, caplog):
 
 @pytest.mark.parametrize("what", ["client", "producer"])
 def test_a_callback_can_close_and_the_pending_sends_go_on(node, client, monkeypatch, what):
-    monkeypatch.setattr(_client, "CLOSE_SECONDS_MAX", 0.1)
+    monkeypatch.setattr(_closing, "CLOSE_SECONDS_MAX", 0.1)
     producer, (arrived, release), returned = Producer(client), node.hold(), threading.Event()
     close = client.close if what == "client" else producer.close
     producer.submit("t", "g", "a").add_done_callback(lambda _: (close(), returned.set()))
@@ -371,14 +366,14 @@ def test_a_callback_can_close_and_the_pending_sends_go_on(node, client, monkeypa
     assert returned.wait(WAIT)
     release_later.set()
     assert later.result(WAIT)[0].sequence == 2
-    producer._reporter.join(WAIT)
-    assert not producer._reporter.is_alive()
+    producer._pipeline._reporter.join(WAIT)
+    assert not producer._pipeline._reporter.is_alive()
 
 
 # The signal comes at a place where the main thread holds a lock.
 INTERRUPTED = """
 import threading
-seriatim._client.CLOSE_SECONDS_MAX = 0.1
+seriatim._closing.CLOSE_SECONDS_MAX = 0.1
 signal.signal(signal.SIGTERM, lambda *_: (client.close(), sys.exit(0)))
 producer = Producer(client)
 future = producer.submit("t", "g", "a")
@@ -398,9 +393,9 @@ setattr(owner, name, interrupted)
 @pytest.mark.parametrize(
     ("place", "call"),
     [
-        ("producer._groups, 'add'", "producer.submit('t', 'g', 'b')"),
+        ("producer._pipeline._groups, 'add'", "producer.submit('t', 'g', 'b')"),
         ("future._condition, 'wait'", "future.result()"),
-        ("seriatim._client, 'require'", "client.create_topic('t')"),
+        ("seriatim._transport.link, 'require'", "client.create_topic('t')"),
     ],
 )
 def test_a_signal_handler_can_close_and_the_exit_waits(node, program, place, call):

@@ -6,8 +6,10 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from conftest import WAIT
 
-from seriatim import Client, Producer, Worker, _worker
-from seriatim._silence import SilenceCheck
+from seriatim import Client, Producer, Worker
+from seriatim._transport import link
+from seriatim._transport.silence import SilenceCheck
+from seriatim._working import session
 from seriatim.v1 import work_pb2, work_pb2_grpc
 
 
@@ -19,14 +21,14 @@ def frozen():
 
 
 def test_a_send_leaves_a_silent_node_before_its_deadline(node, frozen, monkeypatch):
-    monkeypatch.setattr(Client._greet, "__defaults__", (2 * WAIT,))
+    monkeypatch.setattr(link, "GREETING_SECONDS", 2 * WAIT)
     with Client([frozen, node.address]) as client:
         Producer(client, send_timeout=10).send("t", "g", b"a")
     assert node.stored["g"] == [b"a"]
 
 
 def test_a_worker_leaves_a_silent_node_unless_a_heartbeat_comes_during_the_check(node, monkeypatch):
-    monkeypatch.setattr(_worker, "SILENCE_SECONDS_MAX", 2 * WAIT)
+    monkeypatch.setattr(session, "SILENCE_SECONDS_MAX", 2 * WAIT)
     checks = queue.Queue()
 
     def compare(_self, _suspect, _other):
@@ -54,7 +56,7 @@ def test_a_worker_leaves_a_silent_node_unless_a_heartbeat_comes_during_the_check
 def test_only_a_node_that_alone_gives_no_answer_is_silent(node, frozen):
     with socket.create_server(("127.0.0.1", 0)) as listener:
         closed = f"127.0.0.1:{listener.getsockname()[1]}"
-    check = Client([frozen, node.address, closed])._silence
+    check = Client([frozen, node.address, closed])._link.silence
     assert not check.compare(node.address, node.address)
     assert not check.compare(closed, node.address)
     assert not check.compare(frozen, frozen)
@@ -63,12 +65,12 @@ def test_only_a_node_that_alone_gives_no_answer_is_silent(node, frozen):
 
 def test_a_probe_shows_the_token_and_takes_a_refusal_as_an_answer(node, frozen):
     node.connections_max = 0
-    assert Client([frozen, node.address], token="secret")._silence.compare(frozen, node.address)
+    assert Client([frozen, node.address], token="secret")._link.silence.compare(frozen, node.address)
     assert node.greeting["authorization"] == "Bearer secret"
 
 
 def test_an_answer_ends_a_verdict_and_no_check_follows_soon(node, frozen, monkeypatch):
-    check, checked = Client([frozen, node.address])._silence, threading.Event()
+    check, checked = Client([frozen, node.address])._link.silence, threading.Event()
     check.check(frozen)
     assert check.is_silent(frozen)
     check.heard(frozen)
@@ -79,7 +81,7 @@ def test_an_answer_ends_a_verdict_and_no_check_follows_soon(node, frozen, monkey
 
 
 def test_a_verdict_ends_a_late_call_but_no_stream_of_the_program(node, monkeypatch):
-    monkeypatch.setattr("seriatim._producer.ATTEMPT_SECONDS_MIN", 2 * WAIT)
+    monkeypatch.setattr("seriatim._sending.exchange.ATTEMPT_SECONDS_MIN", 2 * WAIT)
     requests = queue.Queue()
     requests.put(work_pb2.WorkRequest(open={}))
     with Client([node.address, node.address.replace("127.0.0.1", "localhost")]) as client, client.connect() as lent:

@@ -1,5 +1,4 @@
 import asyncio
-import queue
 import signal
 import threading
 import time
@@ -9,40 +8,13 @@ from types import SimpleNamespace
 
 import grpc
 import pytest
-from conftest import WAIT
+from conftest import WAIT, Held
 
-from seriatim import Postpone, Producer, Reject, SeriatimError, Worker, _client, _worker
+from seriatim import Postpone, Producer, Reject, SeriatimError, Worker
+from seriatim._transport import link
+from seriatim._working import session
 from seriatim.v1.message_pb2 import Effects
 from seriatim.v1.work_pb2 import TASK_OUTCOME_DONE, TASK_OUTCOME_FAILED, TASK_OUTCOME_REJECTED, WorkResponse
-
-
-@pytest.fixture(autouse=True)
-def _patient(monkeypatch):
-    """The fake node sends a heartbeat only when a test asks for one."""
-    monkeypatch.setattr(_worker, "SILENCE_SECONDS_MAX", WAIT)
-
-
-@pytest.fixture
-def start(client):
-    """Runs a worker in a thread, and gives the future of its end."""
-    with ThreadPoolExecutor() as threads:
-        yield lambda run, *args: threads.submit(run, *args)
-        client.close()
-
-
-class Held:
-    """A handler that runs until the test releases it, even if it is cancelled."""
-
-    def __init__(self):
-        self.calls = queue.Queue()
-
-    def __call__(self, task):
-        release = threading.Event()
-        self.calls.put((task, release))
-        assert release.wait(WAIT)
-
-    def next(self):
-        return self.calls.get(timeout=WAIT)
 
 
 def test_reports_how_each_handler_ended(node, client, start):
@@ -128,7 +100,7 @@ def test_a_handler_of_an_ended_stream_keeps_its_slot_and_group(node, client, sta
     stream.give(1, group, b"new")
     stream.heartbeat()
     assert old.cancelled.is_set()
-    assert [job.task for job in worker._running.values()] == [old]
+    assert [job._task for job in worker._session._dispatcher.running.values()] == [old]
     release.set()
     _, release = held.next()
     stream.heartbeat()  # The old handler's result does not come on this stream.
@@ -150,13 +122,13 @@ def test_numbers_its_streams(node, client, start):
 def test_leaves_a_silent_node_on_a_new_connection(node, client, start, monkeypatch):
     start(Worker(client, "t", "s", print).run)
     first = node.stream()
-    monkeypatch.setattr(_worker, "SILENCE_SECONDS_MAX", 0.5)
+    monkeypatch.setattr(session, "SILENCE_SECONDS_MAX", 0.5)
     assert node.stream().peer != first.peer
 
 
 @pytest.mark.parametrize(("connections_max", "wanted"), [(9, [1, 2, 2]), (1, [5])])
 def test_spreads_many_workers_over_the_connections_it_gets(node, client, monkeypatch, connections_max, wanted):
-    monkeypatch.setattr(_client, "IDENTITY_CONNECTION_WORKERS_MAX", 2)
+    monkeypatch.setattr(link, "IDENTITY_CONNECTION_STREAMS_MAX", 2)
     node.connections_max = connections_max
     workers = [Worker(client, "t", "s", print, stop_timeout=0) for _ in range(5)]
     with ThreadPoolExecutor(len(workers)) as threads:
@@ -167,20 +139,20 @@ def test_spreads_many_workers_over_the_connections_it_gets(node, client, monkeyp
             for worker in workers:
                 worker.stop()
     assert [end.result() for end in ends] == [None] * len(workers)
-    assert (client._current.workers, client._current.added) == (0, [])
+    assert (client._link._current.streams, client._link._current.added) == (0, [])
 
 
 def test_a_pause_of_the_process_is_not_silence_of_the_node(node, client, start, monkeypatch):
     worker, ticks, pause = Worker(client, "t", "s", held := Held()), threading.Semaphore(0), [0]
-    original = worker._next
+    original = worker._session._tick
 
     def tick(stream):
         if pause[0]:
             ticks.release()
         return original(stream)
 
-    monkeypatch.setattr(worker, "_next", tick)
-    monkeypatch.setattr(_worker, "time", SimpleNamespace(monotonic=lambda: time.monotonic() + pause[0]))
+    monkeypatch.setattr(worker._session, "_tick", tick)
+    monkeypatch.setattr(session, "time", SimpleNamespace(monotonic=lambda: time.monotonic() + pause[0]))
     start(worker.run)
     stream = node.stream()
     stream.give(1, "g", b"a")

@@ -1,9 +1,58 @@
-"""A client for Seriatim, a message broker with strict order per group. Begin with `Client`."""
+"""A client for Seriatim, a message broker with strict order per group.
 
+Begin with `Client` or `AsyncClient`, and their method `topic`.
+"""
+
+from ._async_client import AsyncClient
+from ._async_subscription import AsyncSubscription
+from ._async_topic import AsyncTopic
 from ._client import Client
-from ._errors import Postpone, Reject, SeriatimError
-from ._groups import Receipt
+from ._codecs import Codec, JsonCodec, PydanticCodec
+from ._error_codes import ErrorCode
+from ._errors import CallError, Postpone, Reject, SendsLostError, SeriatimError
 from ._producer import Producer
-from ._worker import Message, Task, Worker
+from ._reader import AsyncReader, Reader
+from ._receipt import GroupPosition, Receipt
+from ._record import Position, Record
+from ._step import Delivery, Step
+from ._subscription import Subscription
+from ._task import Message, Task
+from ._timers import CancelTimer, FiredTimer, Timer
+from ._topic import Topic
+from ._worker import Worker
+from ._worker_status import WorkerState, WorkerStatus
 
-__all__ = ["Client", "Message", "Postpone", "Producer", "Receipt", "Reject", "SeriatimError", "Task", "Worker"]
+__all__ = [
+    "AsyncClient",
+    "AsyncReader",
+    "AsyncSubscription",
+    "AsyncTopic",
+    "CallError",
+    "CancelTimer",
+    "Client",
+    "Codec",
+    "Delivery",
+    "ErrorCode",
+    "FiredTimer",
+    "GroupPosition",
+    "JsonCodec",
+    "Message",
+    "Position",
+    "Postpone",
+    "Producer",
+    "PydanticCodec",
+    "Reader",
+    "Receipt",
+    "Record",
+    "Reject",
+    "SendsLostError",
+    "SeriatimError",
+    "Step",
+    "Subscription",
+    "Task",
+    "Timer",
+    "Topic",
+    "Worker",
+    "WorkerState",
+    "WorkerStatus",
+]

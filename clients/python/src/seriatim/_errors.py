@@ -1,56 +1,108 @@
+"""The errors of the package, and the signals that a handler raises."""
+
 import logging
+from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Any, Literal
+from datetime import timedelta
+from typing import Literal
+
+from ._error_codes import RETRYABLE
+from ._receipt import Receipt
 
 log = logging.getLogger("seriatim")
-RETRYABLE = {"NOT_READY", "TOPIC_NOT_READY", "SUBSCRIPTION_NOT_READY", "SHUTTING_DOWN", "STALE_ROUTE", "DEADLINE"}
-RETRYABLE |= {"NOT_LEADER", "NO_LEADER", "NO_META_LEADER", "NOT_COMMITTED", "PEER_UNREACHABLE", "LIMIT_EXCEEDED"}
-RETRYABLE |= {"WRONG_CLUSTER", "NEW_CLUSTER", "OVERLOADED", "DISK_FULL", "TOO_MANY_CONSUMERS"}
 
 
 @dataclass(eq=False)
 class SeriatimError(Exception):
-    """A call failed. Check `code`, because the text can change."""
+    """A call failed. Compare `code` with an `ErrorCode`, because the text can change."""
 
     code: str
     text: str
-    unknown: bool = False  # The call might have taken effect.
-    retry_after_seconds: float = 0  # With LIMIT_EXCEEDED.
-    current_sequence: int = 0  # With SEQUENCE_CONFLICT: the group's last sequence.
+    unknown: bool = False
+    """The call might have taken effect."""
+    retry_after_seconds: float = 0
+    """With LIMIT_EXCEEDED: how long to wait."""
+    current_sequence: int = 0
+    """With SEQUENCE_CONFLICT: the group's last sequence."""
+
+    # A later release can have retryable codes that this client does not know.
+    _is_marked_retryable = False
+    # The index of the run that has made a node refuse a whole request; -1: none.
+    _refused_run = -1
 
     def __str__(self) -> str:
         return f"{self.code}: {self.text}"
 
     @property
     def outcome(self) -> Literal["not-applied", "unknown"]:
+        """`not-applied` if the call has certainly changed nothing."""
         return "unknown" if self.unknown else "not-applied"
+
+    @property
+    def retryable(self) -> bool:
+        """True if the same request may succeed after a pause."""
+        return self._is_marked_retryable or self.code in RETRYABLE
+
+
+class CallError(SeriatimError):
+    """The message of a call is stored, but the caller has no reply.
+
+    Don't send the message again under another id. Repeat the call with the same id, or give
+    `receipt` to `wait_for_reply`.
+    """
+
+    def __init__(self, code: str, text: str, receipt: Receipt):
+        super().__init__(code, f"message {receipt.sequence} of group {receipt.group!r} is stored: {text}", True)
+        self.receipt = receipt
+        self.args = (code, text, receipt)
+
+
+class SendsLostError(SeriatimError):
+    """`flush` or `close` has found failed sends. The code and the text are those of the first."""
+
+    def __init__(self, first: SeriatimError, counts: Mapping[str, int], unknown: bool):
+        self.first = first
+        self.counts = dict(counts)
+        """The number of failed sends, by their codes."""
+        self.lost = sum(counts.values())
+        """The number of failed sends. With `unknown`, some of them might be stored."""
+        super().__init__(first.code, f"{self.lost} of the sends failed; the first: {first.text}", unknown)
+        self.args = (first, self.counts, unknown)
 
 
 class Reject(Exception):
     """A handler raises this if no further attempt can help. The poison policy applies at once."""
 
 
-@dataclass(eq=False)
+class Park(Reject):
+    """The message is not to blame, but its group can't go on."""
+
+
+@dataclass(eq=False, init=False)
 class Postpone(Exception):
     """A handler raises this to delay its group, by at most a day. No failure counts."""
 
     seconds: float
     reason: str = ""
 
-
-def is_refusal(call: Any) -> bool:
-    """True if a node has ended the call, and not gRPC or a proxy."""
-    return "seriatim-code" in dict(call.trailing_metadata() or ())
-
-
-def error_of(call: Any, endpoint: str) -> SeriatimError:
-    trailers = dict(call.trailing_metadata() or ())
-    text = call.details() if "seriatim-code" in trailers else f"{endpoint}: {call.details()}"
-    unknown, wait_ms = trailers.get("seriatim-outcome") != "not-applied", trailers.get("seriatim-retry-after-ms")
-    code = trailers.get("seriatim-code", "DEADLINE" if call.code().name == "DEADLINE_EXCEEDED" else "PEER_UNREACHABLE")
-    return SeriatimError(code, text, unknown, int(wait_ms or 0) / 1000)
+    def __init__(self, seconds: float | timedelta, reason: str = ""):
+        self.seconds = seconds.total_seconds() if isinstance(seconds, timedelta) else seconds
+        self.reason = reason
 
 
 def require(condition: object, text: str, code: str = "INVALID_ARGUMENT") -> None:
     if not condition:
         raise SeriatimError(code, text)
+
+
+def marked(error: SeriatimError, *, retryable: bool) -> SeriatimError:
+    """Notes that an error is retryable whatever its code is."""
+    error._is_marked_retryable = retryable
+    return error
+
+
+def copy_of(error: SeriatimError, *, unknown: bool) -> SeriatimError:
+    """Each caller needs an error of its own, because raising one changes its traceback."""
+    copy = SeriatimError(error.code, error.text, unknown, error.retry_after_seconds, error.current_sequence)
+    copy.__cause__ = error.__cause__
+    return marked(copy, retryable=error.retryable)

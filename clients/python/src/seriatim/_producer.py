@@ -1,173 +1,266 @@
+"""Sends bytes to the groups of any topics."""
+
 import asyncio
 import atexit
-import math
-import threading
-import time
-from collections.abc import Iterator
+import functools
+from collections.abc import Sequence
 from concurrent.futures import Future
-from itertools import accumulate, pairwise
-from typing import Unpack
+from typing import TYPE_CHECKING, Any, Self, Unpack
 
-from ._client import ATTEMPT_SECONDS_MIN, Client, Connection, close_without_deadlock, start_thread
-from ._errors import SeriatimError, log, require
-from ._groups import SEQUENCE_MAX, Awaited, Group, Groups, Options, Receipt, Receipts, Result, Send, Value
-from .v1 import broker_pb2 as api
-from .v1.broker_pb2_grpc import BrokerStub
+from ._awaiting import in_thread
+from ._closing import close_without_deadlock, keeping
+from ._connection import Connection
+from ._errors import SendsLostError, SeriatimError, log, require
+from ._receipt import GroupPosition
+from ._sending.futures import LoopFuture, SendFuture, ThreadFuture
+from ._sending.pipeline import DEFAULT_LIMITS, Pipeline
+from ._sending.producer_name import ProducerName
+from ._sending.send import Options, Receipts, Send
+from ._time import Duration, seconds_of
+from ._timers import CancelTimer
+from ._wire import Value, check_group, is_name
 
-Request = api.OrderedProduceRequest
-REQUESTS_IN_FLIGHT_MAX, ATTEMPT_SECONDS_MAX, GROUP_LIFE_MS_MIN = 4, 30, 600_000
-_LIMITS = api.GetCapabilitiesResponse(message_bytes_max=2**20, request_bytes_max=2**22, request_messages_max=2**16)
+if TYPE_CHECKING:
+    from ._async_client import AsyncClient
+    from ._client import Client
+
+POSITIONS_PER_REQUEST = 1000
+# A loop of `enqueue_async` lets the other tasks run after so many sends.
+SENDS_PER_TURN = 256
 
 
 class Producer:
-    """Stores each message once, in the order of the calls. `send_timeout` is in seconds."""
+    """Stores each message once, in the order of the calls. Threads and event loops can share it.
 
-    def __init__(self, client: Client, *, send_timeout: float = 30, buffer_bytes_max: int = 64 << 20):
-        require(0 < send_timeout <= 86_400, "`send_timeout` must be above 0, and at most a day")
-        self._client, self._timeout, self._closed = client, send_timeout, client._closed
-        self._groups, self._lock = Groups(buffer_bytes_max), threading.RLock()
-        self._sendable, self._reportable = threading.Condition(self._lock), threading.Condition(self._lock)
-        self._reporter: threading.Thread | None = None
-        client._producers.add(self)
-        atexit.register(self.close)
+    A `Topic` sends through its client's own producer. Make another one to give it a name or other
+    limits, or to send bytes to topics that you know only at run time.
+
+    Args:
+        client: The client, whose `close` also closes this producer.
+        name: With a name, the producer continues where the last one of that name has stopped, see
+            `positions`. That one then fails with PRODUCER_FENCED.
+        send_timeout: The time until a send fails with DEADLINE.
+        buffer_bytes_max: The memory for pending sends.
+    """
+
+    def __init__(
+        self,
+        client: "Client | AsyncClient",
+        *,
+        name: str | None = None,
+        send_timeout: Duration = 30,
+        buffer_bytes_max: int = 64 << 20,
+    ):
+        timeout = seconds_of(send_timeout)
+        require(0 < timeout <= 86_400, "`send_timeout` must be above 0, and at most a day")
+        require(name is None or is_name(name), "`name` must be 1 to 256 bytes of UTF-8", "INVALID_PRODUCER_NAME")
+        self._client = client._blocking
+        self._link = self._client._link
+        self._name = ProducerName(self._link, name) if name else None
+        self._pipeline = Pipeline(self._link, self._name, timeout, buffer_bytes_max)
+        self._client._producers.add(self)
+        atexit.register(self._close_at_exit)
 
     def send(self, topic: str, group: str, *values: Value, **options: Unpack[Options]) -> Receipts:
         """Stores all values or none, and returns their receipts. Raises SeriatimError."""
-        require(threading.current_thread() is not self._reporter, "use `submit` in a callback")
-        return self.submit(topic, group, *values, **options).result()
+        receipts: Receipts = self._add_blocking(topic, group, values, options).result()
+        return receipts
+
+    def enqueue(self, topic: str, group: str, *values: Value, **options: Unpack[Options]) -> Future[Receipts]:
+        """Like `send`, but waits only while the buffer is full. Use it in a loop, then `flush`.
+
+        In a future's callback it can't wait, and raises BUFFER_FULL as `submit` does.
+        """
+        future = ThreadFuture()
+        may_wait = not self._pipeline.is_in_callback()
+        send = self._add(topic, group, values, options, future, waits=may_wait)
+        if may_wait and (space := self._pipeline.space_for(send)):
+            space.result()
+        return future
 
     def submit(self, topic: str, group: str, *values: Value, **options: Unpack[Options]) -> Future[Receipts]:
-        """Like `send`, but returns at once. Raises if the client itself refuses the send."""
-        future: Future[Receipts] = Future()
-        future.set_running_or_notify_cancel()
-        self._add(topic, group, Send(group, values, options, future))
+        """Like `enqueue`, but never waits. Raises BUFFER_FULL if the buffer is full."""
+        future = ThreadFuture()
+        self._add(topic, group, values, options, future, waits=False)
         return future
 
-    def send_async(self, topic: str, group: str, *values: Value, **options: Unpack[Options]) -> Awaited:
-        """Like `submit`, for asyncio. The call fixes the order. Cancelling ends only the wait."""
-        future: Awaited = asyncio.get_running_loop().create_future()
-        self._add(topic, group, Send(group, values, options, future))
+    def submit_cancel(self, topic: str, group: str, name: str) -> Future[bool | None]:
+        """Cancels a timer, in order with the sends.
+
+        The future says whether the timer was pending. None: the node does not know.
+        """
+        future = ThreadFuture()
+        self._add(topic, group, (), {"timers": [CancelTimer(name)]}, future, waits=False, gives_cancel_result=True)
         return future
+
+    def send_async(
+        self, topic: str, group: str, *values: Value, **options: Unpack[Options]
+    ) -> asyncio.Future[Receipts]:
+        """Like `submit`, for asyncio. The call fixes the order. Cancelling ends only the wait."""
+        future = LoopFuture(loop=asyncio.get_running_loop())
+        self._add(topic, group, values, options, future, waits=False)
+        return future
+
+    async def enqueue_async(
+        self, topic: str, group: str, *values: Value, **options: Unpack[Options]
+    ) -> asyncio.Future[Receipts]:
+        """Like `enqueue`, for asyncio. Cancelling ends only the wait."""
+        future = LoopFuture(loop=asyncio.get_running_loop())
+        send = self._add(topic, group, values, options, future, waits=True)
+        if space := self._pipeline.space_for(send):
+            await asyncio.wrap_future(space)
+        elif send.number % SENDS_PER_TURN == 0:
+            await asyncio.sleep(0)
+        return future
+
+    def positions(self, topic: str, groups: Sequence[str]) -> list[GroupPosition]:
+        """Says how far this producer's name has come in each group. It also takes the name over."""
+        name = self._name
+        if name is None:
+            raise SeriatimError("INVALID_ARGUMENT", "only a producer with a `name` has positions")
+        require(not isinstance(groups, str), "`groups` must be a list of groups")
+        for group in groups:
+            check_group(group)
+        found: list[GroupPosition] = []
+        for start in range(0, max(1, len(groups)), POSITIONS_PER_REQUEST):
+            ask = functools.partial(_positions, name, topic, groups[start : start + POSITIONS_PER_REQUEST])
+            found += self._link.retry(ask, self._pipeline.timeout)
+        return found
+
+    async def positions_async(self, topic: str, groups: Sequence[str]) -> list[GroupPosition]:
+        """Like `positions`, for asyncio."""
+        return await in_thread(self._link.pool, lambda: self.positions(topic, groups))
 
     def resume_group(self, topic: str, group: str) -> None:
         """Lets a halted group take sends again."""
-        with self._lock:
-            self._groups.halted.pop((topic, group), None)
+        self._pipeline.resume((topic, group))
+
+    def flush(self) -> None:
+        """Waits until each earlier send is stored or has failed.
+
+        Raises:
+            SendsLostError: A send that it has waited for has failed. Or a send has failed earlier,
+                and the program has not looked at its future.
+        """
+        require(not self._pipeline.is_in_callback(), "a callback can't wait for other sends")
+        flushed = self._pipeline.flush()
+        try:
+            flushed.result()
+        finally:
+            self._pipeline.give_up(flushed)
+
+    async def flush_async(self) -> None:
+        """Like `flush`, for asyncio."""
+        await self._await_flush(self._pipeline.flush())
 
     def close(self) -> None:
-        """Waits until each pending send is stored or has failed. The program's exit calls it."""
+        """Takes no more sends, and flushes. The program's exit calls it, and logs lost sends."""
         close_without_deadlock(self._close)
 
-    def _close(self) -> None:
-        with self._lock:
-            self._closed = True
-            self._reportable.notify()
-        if self._reporter:
-            self._reporter.join()
-        atexit.unregister(self.close)
+    async def close_async(self) -> None:
+        """Like `close`, for asyncio."""
+        await self._await_flush(self._pipeline.flush(closes=True))
+        atexit.unregister(self._close_at_exit)
 
-    def _add(self, topic: str, group: str, send: Send) -> None:
-        valid = isinstance(topic, str) and topic.isascii() and 0 < len(topic) <= 128
-        require(valid, "a topic's name has 1 to 128 of [A-Za-z0-9._-]", "INVALID_TOPIC_NAME")
-        if self._client._limits is None and send.size > _LIMITS.message_bytes_max:  # The node might allow more.
-            self._client.call(lambda channel: BrokerStub(channel).GetCapabilities, api.GetCapabilitiesRequest())
-        send.check(self._client._limits or _LIMITS)
-        with self._lock:
-            require(not self._closed, "the producer is closed", "CLOSED")
-            if self._reporter is None:
-                for _ in range(REQUESTS_IN_FLIGHT_MAX):
-                    start_thread(self._send_batches)
-                self._reporter = start_thread(self._report)
-            require(self._reporter.is_alive(), "make a new client after a fork", "CLOSED")
-            send.deadline = time.monotonic() + self._timeout
-            self._sendable.notify()  # First, because a signal handler might raise at any point.
-            self._groups.add((topic, group), send)
-            if len(self._groups.pending) == 1:
-                self._reportable.notify()
+    def __enter__(self) -> Self:
+        return self
 
-    def _report(self) -> None:
-        """Resolves the futures in order. Their callbacks run without the lock."""
-        while True:
-            with self._lock:
-                wait = self._groups.expire()
-                results, self._groups.results = self._groups.results, []
-                if not results and self._closed and wait is None:
-                    self._sendable.notify_all()
-                    return
-                if not results:
-                    self._reportable.wait(wait)
-            for send, result in results:
-                try:
-                    send.report(result)
-                except BaseException:  # A future catches only Exception, and so not SystemExit.
-                    log.exception("a callback failed")
+    def __exit__(self, _type: object, raised: object, _traceback: object) -> None:
+        with keeping(raised):
+            self.close()
 
-    def _send_batches(self) -> None:
-        groups = self._groups
-        while True:
-            with self._lock:
-                if self._closed and not groups.pending:
-                    return
-                if not (batch := groups.take(self._client._limits or _LIMITS)):
-                    self._sendable.wait(groups.delayed[0][0] - time.monotonic() if groups.delayed else None)
-                    continue
-                self._sendable.notify()
-            results = self._attempt(batch)
-            with self._lock:
-                groups.settle(batch, results)
-                self._reportable.notify()
+    async def __aenter__(self) -> Self:
+        return self
 
-    def _attempt(self, batch: list[Group]) -> list[Result]:
-        timeout, sent = min(ATTEMPT_SECONDS_MIN + max(one.timeouts for one in batch), ATTEMPT_SECONDS_MAX), False
+    async def __aexit__(self, _type: object, raised: object, _traceback: object) -> None:
+        with keeping(raised):
+            await self.close_async()
+
+    async def _await_flush(self, flushed: Future[None]) -> None:
         try:
-            with self._client.connect() as node:
-                request, sent = self._request(node, batch, timeout), True
-                response = self._client._ask(node, node.broker.OrderedProduce, request, timeout)
-                results = list(_results(request, response))
-                if not response.successful_messages and isinstance(results[0], SeriatimError):
-                    self._client._leave(node, results[0])
-                return results
-        except Exception as cause:
-            error = cause if isinstance(cause, SeriatimError) else SeriatimError("INTERNAL", repr(cause), True)
-            error.unknown &= sent
-            return [error] * len(batch)
+            await asyncio.wrap_future(flushed)
+        finally:
+            self._pipeline.give_up(flushed)
 
-    def _request(self, node: Connection, batch: list[Group], timeout: float) -> Request:
-        if (identity := batch[0].identity) is None:
-            fresh = self._client._ask(node, node.broker.InitProducer, api.InitProducerRequest(), timeout)
-            with self._lock:
-                identity = self._groups.identity = self._groups.identity or (fresh.producer_id, fresh.epoch)
-        request = Request(topic=batch[0].key[0], producer_id=identity[0], producer_epoch=identity[1])
-        for group, is_late in zip(batch, _late_retries(self._client, node, batch, timeout), strict=True):
-            group.identity, expected = identity, group.sends[0].expected
-            request.messages.extend(run := [one for send in group.sends[: group.run] for one in send.messages])
-            request.timers.extend(group.sends[0].timers)
-            request.run_lengths.append(len(run))
-            request.run_sequences.append(group.sequence)
-            # The highest sequence stores nothing, but gets the receipt of a stored run.
-            request.run_expected_sequences.append(SEQUENCE_MAX if is_late else 0 if expected is None else expected + 1)
-        return request
+    def _close(self) -> None:
+        closed = self._pipeline.flush(closes=True)
+        try:
+            closed.result()
+        finally:
+            self._pipeline.give_up(closed)
+            if closed.done():
+                atexit.unregister(self._close_at_exit)
+
+    def _close_at_exit(self) -> None:
+        try:
+            self.close()
+        except SendsLostError as error:
+            log.error("%s", error)
+
+    def _add_blocking(
+        self, topic: str, group: str, values: Sequence[Value], options: Options, **kind: Any
+    ) -> Future[Any]:
+        """For a caller that waits for the result, and so needs no wait for space."""
+        require(not self._pipeline.is_in_callback(), "use `submit` in a callback")
+        future = ThreadFuture()
+        future._see()
+        self._add(topic, group, values, options, future, waits=True, **kind)
+        return future
+
+    def _add_awaited(
+        self, topic: str, group: str, values: Sequence[Value], options: Options, **kind: Any
+    ) -> asyncio.Future[Any]:
+        future = LoopFuture(loop=asyncio.get_running_loop())
+        self._add(topic, group, values, options, future, waits=True, **kind)
+        return future
+
+    def _add(
+        self,
+        topic: str,
+        group: str,
+        values: Sequence[Value],
+        options: Options,
+        future: SendFuture,
+        *,
+        waits: bool,
+        subscription: str = "",
+        gives_cancel_result: bool = False,
+    ) -> Send:
+        end_span = None
+        if values and (tracing := self._client._tracing):
+            headers, end_span = tracing.start_send(topic, group, len(values), options.get("headers") or {})
+            options = {**options, "headers": headers}
+        try:
+            send = Send(topic, group, values, options, future)
+            send.end_span = end_span
+            send.gives_cancel_result = gives_cancel_result
+            if subscription:
+                send.subscription = subscription
+                send.halts = False
+            self._check_size(send, may_block=not (waits and isinstance(future, LoopFuture)))
+            self._pipeline.add(send, may_overfill=waits)
+        except Exception as error:
+            if end_span:
+                end_span(error)
+            raise
+        return send
+
+    def _check_size(self, send: Send, may_block: bool) -> None:
+        if self._link.limits is None and send.size > DEFAULT_LIMITS.message_bytes_max:  # The node might allow more.
+            if not may_block:
+                send.own_run = True
+                send.halts = False  # The node refuses it in place of this check.
+                return
+            self._link.retry(self._link.capabilities)
+        send.check(self._link.limits or DEFAULT_LIMITS)
 
 
-def _late_retries(client: Client, node: Connection, batch: list[Group], timeout: float) -> Iterator[bool]:
-    """A group that has ended would store the retry of a run with sequence 1 again."""
-    firsts = [group.unknown_since if group.sequence == 1 else None for group in batch]
-    topics = client._ask(node, node.broker.ListTopics, api.ListTopicsRequest(), timeout).topics if any(firsts) else ()
-    topic = next((one for one in topics if one.name == batch[0].key[0]), None)
-    idle_ms = min(topic.group_ttl_ms, GROUP_LIFE_MS_MIN) if topic else 0
-    kept_ms = (topic.retention_ms or math.inf) if topic and not topic.retention_bytes else 0
-    for at, group in zip(firsts, batch, strict=True):
-        life_ms = idle_ms if group.sends[0].timers_only else max(idle_ms, kept_ms)  # Retention keeps no placeholder.
-        yield at is not None and time.monotonic() - at >= life_ms / 2000
-
-
-def _results(request: Request, response: api.OrderedProduceResponse) -> Iterator[Result]:
-    errors = {at: error for error in response.partition_errors for at in error.message_indexes}
-    receipts = list(map(Receipt, response.partitions, response.offsets, response.sequences))
-    for run, (start, end) in enumerate(pairwise(accumulate(request.run_lengths, initial=0))):
-        if (no := errors.get(start)) is None:
-            yield [receipts[at] for at in range(start, end)]
-        elif request.run_expected_sequences[run] == SEQUENCE_MAX and no.code == "SEQUENCE_CONFLICT":
-            yield SeriatimError("WRITER_UNKNOWN", "the group might have ended since", True)
-        else:
-            yield SeriatimError(no.code, no.message, not no.not_applied, 0, no.current_sequence)
+def _positions(
+    name: ProducerName, topic: str, groups: Sequence[str], node: Connection, timeout: float
+) -> list[GroupPosition]:
+    positions = []
+    for position in name.positions(node, topic, groups, timeout):
+        if isinstance(position, SeriatimError):
+            raise position
+        positions.append(position)
+    return positions

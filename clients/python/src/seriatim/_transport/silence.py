@@ -1,5 +1,8 @@
+"""Finds a node that gives no answer, sooner than a time limit would."""
+
 import contextlib
 import contextvars
+import functools
 import math
 import queue
 import threading
@@ -9,7 +12,9 @@ from typing import TypeVar
 
 import grpc
 
-from ._errors import is_refusal
+from .._errors import SeriatimError
+from .._threads import ThreadPool
+from .status import is_refusal
 
 Out = TypeVar("Out")
 # An answer is late after these times. A node sends a heartbeat every second.
@@ -37,19 +42,22 @@ class SilenceCheck:
     other answer counts like that to a probe. `probe` makes one call on a new connection.
     """
 
-    def __init__(self, endpoints: Sequence[str], probe: Callable[[str], object]):
-        self._endpoints, self._probe = list(dict.fromkeys(endpoints)), probe
+    def __init__(self, endpoints: Sequence[str], probe: Callable[[str], object], pool: ThreadPool):
+        self._endpoints = list(dict.fromkeys(endpoints))
+        self._probe = probe
+        self._pool = pool
         self._lock = threading.RLock()  # A signal handler can call the client.
         self._answers = dict.fromkeys(endpoints, 0)
         self._next_check = dict.fromkeys(endpoints, -math.inf)
         self._silent_until = dict.fromkeys(endpoints, -math.inf)
         self._rest_until = -math.inf
 
-    def watch(self, endpoint: str, call: Callable[[], Out]) -> Out:
+    def watch(self, endpoint: str, call: Callable[[], Out], wait_seconds: float = 0) -> Out:
         """Gives the result of a blocking call, or raises SilentNodeError.
 
         Only the end of its channel can end such a call, and others may still need that channel. So
-        the call runs in a thread of its own, which the caller can leave behind.
+        the call runs in another thread, which the caller can leave behind. The node may wait for
+        `wait_seconds` before its answer is due.
         """
         ends: queue.SimpleQueue[tuple[Out] | Exception] = queue.SimpleQueue()
 
@@ -59,9 +67,9 @@ class SilenceCheck:
             except Exception as error:
                 ends.put(error)
 
-        if len(self._endpoints) < 2 or not _start(run):
+        if len(self._endpoints) < 2 or not self._start(run):
             return call()
-        wait = CALL_LATE_SECONDS
+        wait = wait_seconds + CALL_LATE_SECONDS
         while True:
             with contextlib.suppress(queue.Empty):
                 end = ends.get(timeout=wait)
@@ -85,7 +93,7 @@ class SilenceCheck:
             now = time.monotonic()
             if len(self._endpoints) > 1 and now >= max(self._next_check[endpoint], self._rest_until):
                 self._next_check[endpoint] = math.inf
-                _start(lambda: self.check(endpoint))
+                self._start(lambda: self.check(endpoint))
             return now < self._silent_until[endpoint]
 
     def check(self, endpoint: str) -> None:
@@ -119,11 +127,11 @@ class SilenceCheck:
         ended = threading.Event()
 
         def run() -> None:
-            with contextlib.suppress(grpc.RpcError):
+            with contextlib.suppress(grpc.RpcError, SeriatimError):
                 self._listen(endpoint, lambda: self._probe(endpoint))
             ended.set()
 
-        if not _start(run):
+        if not self._start(run):
             ended.set()
         return ended
 
@@ -137,10 +145,9 @@ class SilenceCheck:
         self.heard(endpoint)
         return response
 
-
-def _start(function: Callable[[], None]) -> bool:
-    try:
-        threading.Thread(target=contextvars.copy_context().run, args=(function,), name="seriatim", daemon=True).start()
-    except RuntimeError:  # Python 3.12 starts no thread at exit.
-        return False
-    return True
+    def _start(self, function: Callable[[], None]) -> bool:
+        try:
+            self._pool.submit(functools.partial(contextvars.copy_context().run, function))
+        except RuntimeError:  # Python 3.12 starts no thread at exit.
+            return False
+        return True

@@ -1,0 +1,104 @@
+"""The asyncio twin of `Topic`."""
+
+import asyncio
+from collections.abc import Sequence
+from typing import Any, Generic, TypeVar, Unpack, overload
+
+from ._async_subscription import AsyncSubscription
+from ._awaiting import awaitable
+from ._codecs import Codec
+from ._reader import AsyncReader
+from ._receipt import Receipt
+from ._record import Record
+from ._sending.send import Options
+from ._timers import CancelTimer, Timer
+from ._topic import ReadStart, SendOptions, Topic
+from .admin._invoker import streaming
+
+V = TypeVar("V")
+S = TypeVar("S")
+R = TypeVar("R")
+
+
+class AsyncTopic(Generic[V]):
+    """A `Topic` whose calls are awaited. `AsyncClient.topic` makes it.
+
+    A send takes its place in its group when it begins to run. Cancelling it ends only the wait.
+    """
+
+    def __init__(self, blocking: Topic[V]):
+        self.name = blocking.name
+        self.codec = blocking.codec
+        self._blocking = blocking
+        self._producer = blocking._producer
+        self._pool = blocking._client._link.pool
+
+    def __repr__(self) -> str:
+        return f"AsyncTopic({self.name!r})"
+
+    create = awaitable(Topic.create)
+    describe = awaitable(Topic.describe)
+    alter = awaitable(Topic.alter)
+    delete = awaitable(Topic.delete)
+    timers = awaitable(Topic.timers)
+    delete_group = awaitable(Topic.delete_group)
+    groups = streaming(Topic.groups)
+
+    async def send(self, group: str, value: V, **options: Unpack[SendOptions[V]]) -> Receipt:
+        """Stores a message, and returns when a majority of the replicas has it."""
+        return (await self.send_batch(group, [value], **options))[0]
+
+    async def send_batch(self, group: str, values: Sequence[V], **options: Unpack[SendOptions[V]]) -> list[Receipt]:
+        """Stores all values or none."""
+        encoded, settings = self._blocking._encode(values), self._blocking._options(options)
+        receipts: list[Receipt] = await self._producer._add_awaited(self.name, group, encoded, settings)
+        return receipts
+
+    async def enqueue(self, group: str, *values: V, **options: Unpack[SendOptions[V]]) -> asyncio.Future[list[Receipt]]:
+        """Like `send_batch`, but waits only while the buffer is full. Call `flush` at the end."""
+        encoded, settings = self._blocking._encode(values), self._blocking._options(options)
+        return await self._producer.enqueue_async(self.name, group, *encoded, **settings)
+
+    async def flush(self) -> None:
+        """Waits for all earlier sends of the topic's producer. Raises SendsLostError."""
+        await self._producer.flush_async()
+
+    def resume_group(self, group: str) -> None:
+        """Lets a group take sends again after a refusal has halted it."""
+        self._blocking.resume_group(group)
+
+    async def set_timer(self, group: str, timer: Timer[V]) -> None:
+        """Sets or replaces a timer without a message, in order with the sends."""
+        await self.send_batch(group, [], timers=[timer])
+
+    async def cancel_timer(self, group: str, name: str) -> bool | None:
+        """Says whether the timer was pending. None: the node does not know."""
+        options: Options = {"timers": [CancelTimer(name)]}
+        cancelled: bool | None = await self._producer._add_awaited(
+            self.name, group, (), options, gives_cancel_result=True
+        )
+        return cancelled
+
+    def read(self, group: str | None = None, **start: Unpack[ReadStart]) -> AsyncReader[Record[V]]:
+        """Gives the stored messages of a group, or of all partitions, up to the present end."""
+        return self._blocking.read(group, **start)._for_asyncio()
+
+    def follow(self, group: str | None = None, **start: Unpack[ReadStart]) -> AsyncReader[Record[V]]:
+        """Like `read`, but waits for new messages until you close it. It outlasts any outage."""
+        return self._blocking.follow(group, **start)._for_asyncio()
+
+    @overload
+    def subscription(
+        self, name: str, *, state: type[S] | Codec[S], reply: type[R] | Codec[R]
+    ) -> AsyncSubscription[V, S, R]: ...
+    @overload
+    def subscription(
+        self, name: str, *, state: type[S] | Codec[S], reply: object = None
+    ) -> AsyncSubscription[V, S, Any]: ...
+    @overload
+    def subscription(
+        self, name: str, *, state: object = None, reply: object = None
+    ) -> AsyncSubscription[V, Any, Any]: ...
+    def subscription(self, name: str, *, state: object = None, reply: object = None) -> AsyncSubscription[V, Any, Any]:
+        """Names a subscription. For steps, give the types or codecs of its state and replies."""
+        return AsyncSubscription(self._blocking.subscription(name, state=state, reply=reply))

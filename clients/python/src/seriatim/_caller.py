@@ -1,0 +1,129 @@
+"""A call: a send with an id through the producer, and then a wait for the reply."""
+
+import asyncio
+import contextlib
+import threading
+import time
+import uuid
+from collections.abc import Iterator, Mapping
+from typing import Any, Literal, TypedDict
+
+from ._client import Client
+from ._errors import CallError, SeriatimError, require
+from ._producer import Producer
+from ._receipt import Receipt
+from ._replies import ReplyWaits, Wait
+from ._sending.send import Options
+from ._step import Codecs
+from ._time import Duration, seconds_of
+from ._wire import Value, is_name
+
+# The node explains a timeout, and its answer needs a moment.
+EXPLANATION_SECONDS = 0.25
+
+
+class CallOptions(TypedDict, total=False):
+    """The keywords of a call."""
+
+    id: str | None
+    """A repeat with the same id takes effect once, and gets the first reply."""
+    timeout: Duration | None
+    """For the send and the reply together. The default is the producer's `send_timeout`."""
+    key: Value | None
+    headers: Mapping[str, str] | None
+
+
+class Caller:
+    def __init__(self, client: Client, producer: Producer, topic: str, subscription: str, codecs: Codecs):
+        self._client = client
+        self._producer = producer
+        self._topic = topic
+        self._subscription = subscription
+        self._codecs = codecs
+        waits = ReplyWaits(client._link, topic, subscription)
+        self._waits = client._reply_waits.setdefault((topic, subscription), waits)
+
+    def call(self, group: str, value: object, options: CallOptions) -> Any:
+        deadline = self._deadline(options.get("timeout"))
+        with self._span("call"):
+            stored = self._producer._add_blocking(*self._send(group, value, options), subscription=self._subscription)
+            try:
+                [receipt] = stored.result(deadline - time.monotonic())
+            except TimeoutError:
+                raise _unconfirmed() from None
+            return self._reply(receipt, deadline)
+
+    async def call_async(self, group: str, value: object, options: CallOptions) -> Any:
+        deadline = self._deadline(options.get("timeout"))
+        with self._span("call"):
+            stored = self._producer._add_awaited(*self._send(group, value, options), subscription=self._subscription)
+            try:
+                async with asyncio.timeout(deadline - time.monotonic()):
+                    [receipt] = await stored
+            except TimeoutError:
+                raise _unconfirmed() from None
+            return await self._reply_async(receipt, deadline)
+
+    def wait(self, receipt: Receipt, timeout: Duration | None) -> Any:
+        with self._span("reply"):
+            return self._reply(receipt, self._deadline(timeout))
+
+    async def wait_async(self, receipt: Receipt, limit: Duration | None) -> Any:
+        with self._span("reply"):
+            return await self._reply_async(receipt, self._deadline(limit))
+
+    def _deadline(self, timeout: Duration | None) -> float:
+        seconds = self._producer._pipeline.timeout if timeout is None else seconds_of(timeout)
+        require(seconds > 0, "the timeout is over; nothing was sent", "DEADLINE")
+        return time.monotonic() + min(seconds, threading.TIMEOUT_MAX / 2)
+
+    def _span(self, name: Literal["call", "reply"]) -> contextlib.AbstractContextManager[object]:
+        tracing = self._client._tracing
+        return tracing.calling(name, self._topic, self._subscription) if tracing else contextlib.nullcontext()
+
+    def _send(self, group: str, value: object, given: CallOptions) -> tuple[str, str, list[bytes], Options]:
+        require(given.keys() <= CallOptions.__optional_keys__, f"unknown option in {list(given)}")
+        call_id = uuid.uuid4().hex if given.get("id") is None else given["id"]
+        options: Options = {"id": call_id, "key": given.get("key"), "headers": given.get("headers")}
+        return self._topic, group, [self._codecs.message.encode(value)], options
+
+    def _reply(self, receipt: Receipt, deadline: float) -> Any:
+        with self._waiting(receipt, deadline) as wait:
+            data = wait.reply.result(deadline + EXPLANATION_SECONDS - time.monotonic())
+        return self._decode(data, receipt)
+
+    async def _reply_async(self, receipt: Receipt, deadline: float) -> Any:
+        with self._waiting(receipt, deadline) as wait:
+            async with asyncio.timeout(deadline + EXPLANATION_SECONDS - time.monotonic()):
+                data = await asyncio.wrap_future(wait.reply)
+        return self._decode(data, receipt)
+
+    @contextlib.contextmanager
+    def _waiting(self, receipt: Receipt, deadline: float) -> Iterator[Wait]:
+        # A wrong receipt must not spoil the request that it would share with other waits.
+        require(isinstance(receipt, Receipt) and is_name(receipt.group), "give a Receipt that has its group")
+        numbers = (receipt.offset, receipt.sequence - 1, receipt.route_epoch)
+        is_valid = all(type(one) is int and 0 <= one < 2**53 - 1 for one in (receipt.partition, *numbers))
+        require(is_valid and receipt.partition < 2**32, f"{receipt} names no message")
+        wait = Wait(receipt, deadline)
+        self._waits.add([wait])
+        try:
+            yield wait
+        except TimeoutError:
+            raise wait.timed_out() from None
+        except CallError as error:
+            if error.code not in ("DEADLINE", "GROUP_BLOCKED", "NO_REPLY"):
+                self._producer._pipeline.exchange.reply_checks.forget(self._topic, self._subscription)
+            raise
+        finally:
+            wait.reply.cancel()
+
+    def _decode(self, data: bytes, receipt: Receipt) -> Any:
+        try:
+            return self._codecs.reply.decode(data)
+        except Exception as error:
+            raise CallError("INVALID_MESSAGE", f"its reply can't be decoded: {error}", receipt) from error
+
+
+def _unconfirmed() -> SeriatimError:
+    return SeriatimError("DEADLINE", "no node has confirmed the message in time; repeat the call with its id", True)

@@ -1,0 +1,101 @@
+"""Turns values into bytes and back."""
+
+import dataclasses
+import json
+from typing import Any, Generic, Protocol, TypeVar, overload, runtime_checkable
+
+from ._json_types import is_pydantic_model, parser_of, plain_of
+from ._wire import bytes_of
+
+V = TypeVar("V")
+
+
+@runtime_checkable
+class Codec(Protocol[V]):
+    """Any object with these two methods is a codec. They raise if a value does not fit."""
+
+    def encode(self, value: V, /) -> bytes:
+        """Gives the bytes of a value."""
+
+    def decode(self, data: bytes, /) -> V:
+        """Gives the value of bytes."""
+
+
+class JsonCodec(Generic[V]):
+    """JSON, checked against a type in both directions. Without a type, it takes any JSON.
+
+    The type can have dataclasses, Pydantic models, TypedDicts, unions, literals, enums, lists,
+    tuples, sets, dicts with text keys, datetime, date, UUID and Decimal. Decoding ignores unknown
+    fields, and takes the first member of a union that fits.
+    """
+
+    @overload
+    def __init__(self, kind: type[V]) -> None: ...
+    @overload
+    def __init__(self: "JsonCodec[Any]", kind: object = ...) -> None: ...
+    def __init__(self, kind: object = Any) -> None:
+        self._parse = parser_of(kind)
+
+    def encode(self, value: V, /) -> bytes:
+        """Raises TypeError or ValueError if the value does not fit the type."""
+        plain = plain_of(value)
+        parsed = self._parse(plain)
+        if dataclasses.is_dataclass(parsed) and not isinstance(value, type(parsed)):
+            names = f"{type(value).__name__} would be read as {type(parsed).__name__}"
+            raise TypeError(f"a {names}; in a union, give each class a field with its own Literal")
+        return json.dumps(plain, ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode()
+
+    def decode(self, data: bytes, /) -> V:
+        """Raises ValueError if the bytes do not fit the type."""
+        value: V = self._parse(json.loads(data))
+        return value
+
+
+class PydanticCodec(Generic[V]):
+    """JSON, for any type that Pydantic 2 can validate. It needs the extra `seriatim[pydantic]`."""
+
+    @overload
+    def __init__(self, kind: type[V]) -> None: ...
+    @overload
+    def __init__(self: "PydanticCodec[Any]", kind: object) -> None: ...
+    def __init__(self, kind: Any) -> None:
+        from pydantic import TypeAdapter
+
+        self._adapter: TypeAdapter[V] = TypeAdapter(kind)
+
+    def encode(self, value: V, /) -> bytes:
+        """Raises ValueError if the value does not fit the type."""
+        return self._adapter.dump_json(value, by_alias=True, round_trip=True, warnings="error")
+
+    def decode(self, data: bytes, /) -> V:
+        """Raises Pydantic's ValidationError if the bytes do not fit the type."""
+        return self._adapter.validate_json(data)
+
+
+class _BytesCodec:
+    def encode(self, value: bytes, /) -> bytes:
+        return bytes_of(value)
+
+    def decode(self, data: bytes, /) -> bytes:
+        return data
+
+
+class _TextCodec:
+    def encode(self, value: str, /) -> bytes:
+        return str.encode(value)
+
+    def decode(self, data: bytes, /) -> str:
+        return data.decode()
+
+
+def codec_for(kind: object) -> Codec[Any]:
+    """Takes a codec as it is, and chooses one for a type."""
+    if kind is bytes or kind is None:
+        return _BytesCodec()
+    if kind is str:
+        return _TextCodec()
+    if is_pydantic_model(kind):
+        return PydanticCodec(kind)
+    if isinstance(kind, Codec) and not isinstance(kind, type):
+        return kind
+    return JsonCodec(kind)

@@ -1,0 +1,176 @@
+"""Converts between annotated Python types and what the module `json` reads and writes."""
+
+import dataclasses
+import json
+import sys
+import types
+import typing
+from collections.abc import Callable, Mapping, Sequence
+from datetime import date, datetime
+from decimal import Decimal
+from enum import Enum
+from typing import Annotated, Any, Literal
+from uuid import UUID
+
+Parser = Callable[[Any], Any]
+_FROM_TEXT: dict[object, Parser] = {
+    datetime: datetime.fromisoformat,
+    date: date.fromisoformat,
+    UUID: UUID,
+    Decimal: Decimal,
+}
+_COLLECTIONS: dict[object, Parser] = {list: list, Sequence: list, set: set, frozenset: frozenset, tuple: tuple}
+
+
+def is_pydantic_model(kind: object) -> bool:
+    """It does not import Pydantic: a program that has a model has done that."""
+    pydantic = sys.modules.get("pydantic")
+    return pydantic is not None and isinstance(kind, type) and issubclass(kind, pydantic.BaseModel)
+
+
+def plain_of(value: Any) -> Any:
+    """Gives the value as dicts, lists, texts, numbers, booleans and None."""
+    if isinstance(value, Enum):
+        return plain_of(value.value)
+    if value is None or isinstance(value, str | int | float):
+        return value
+    if dataclasses.is_dataclass(value) and not isinstance(value, type):
+        return {field.name: plain_of(getattr(value, field.name)) for field in dataclasses.fields(value)}
+    if isinstance(value, Mapping):
+        if not all(isinstance(key, str) for key in value):
+            raise TypeError("the keys of a JSON object must be texts")
+        return {key: plain_of(item) for key, item in value.items()}
+    if isinstance(value, list | tuple | set | frozenset):
+        return [plain_of(item) for item in value]
+    if isinstance(value, date):
+        return value.isoformat()
+    if isinstance(value, UUID | Decimal):
+        return str(value)
+    if is_pydantic_model(type(value)):
+        return value.model_dump(mode="json", by_alias=True, round_trip=True)
+    raise TypeError(f"JSON can't hold a value of type {type(value).__name__}")
+
+
+def parser_of(kind: Any) -> Parser:
+    """Gives a function that makes a value of the type from plain JSON, or raises ValueError.
+
+    Its errors name fields and types, but no values, because they reach logs and operators.
+    """
+    return _Parsers().of(kind)
+
+
+class _Parsers:
+    def __init__(self) -> None:
+        self._records: dict[type, Parser] = {}  # A class can refer to itself.
+
+    def of(self, kind: Any) -> Parser:
+        origin, arguments = typing.get_origin(kind) or kind, typing.get_args(kind)
+        if kind is Any or kind is object:
+            return lambda data: data
+        if origin is Annotated:
+            return self.of(arguments[0])
+        if hasattr(kind, "__supertype__") or type(kind).__name__ == "TypeAliasType":
+            return self.of(getattr(kind, "__supertype__", None) or kind.__value__)
+        if kind in (None, types.NoneType, bool, int, float, str):
+            return _scalar(kind or types.NoneType)
+        if origin is Literal:
+            return _literal(arguments)
+        if origin in (typing.Union, types.UnionType):
+            return _union([self.of(member) for member in arguments])
+        if origin is tuple and arguments and arguments[-1] is not ...:
+            return _tuple([self.of(item) for item in arguments])
+        if origin in _COLLECTIONS:
+            item = self.of(arguments[0] if arguments else Any)
+            return lambda data: _COLLECTIONS[origin](map(item, _expect(data, list)))
+        if origin in (dict, Mapping) and arguments[:1] in ((), (str,)):
+            item = self.of(arguments[1] if arguments else Any)
+            return lambda data: {key: item(value) for key, value in _expect(data, dict).items()}
+        return self._of_class(kind)
+
+    def _of_class(self, kind: Any) -> Parser:
+        if kind in _FROM_TEXT:
+            return _made(kind, lambda data: _FROM_TEXT[kind](_expect(data, str)))
+        if isinstance(kind, type) and issubclass(kind, Enum):
+            return _made(kind, kind)
+        if is_pydantic_model(kind):
+            return lambda data: kind.model_validate_json(json.dumps(data))
+        if isinstance(kind, type) and (dataclasses.is_dataclass(kind) or typing.is_typeddict(kind)):
+            return self._records.get(kind) or self._record(kind)
+        raise TypeError(f"JsonCodec does not know the type {kind!r}; use PydanticCodec, or a codec of your own")
+
+    def _record(self, kind: Any) -> Parser:
+        hints = typing.get_type_hints(kind)
+        if dataclasses.is_dataclass(kind):
+            given = [field for field in dataclasses.fields(kind) if field.init]
+            hints = {field.name: hints[field.name] for field in given}
+            required = {one.name for one in given if one.default is one.default_factory is dataclasses.MISSING}
+        else:
+            required = kind.__required_keys__
+        fields: dict[str, Parser] = {}
+
+        def parse(data: Any) -> Any:
+            if missing := required - _expect(data, dict).keys():
+                raise ValueError(f"{kind.__name__} lacks {', '.join(sorted(missing))}")
+            values = {}
+            for name, parse_field in fields.items():
+                try:
+                    if name in data:
+                        values[name] = parse_field(data[name])
+                except ValueError as error:
+                    raise ValueError(f"{kind.__name__}.{name}: {error}") from None
+            return kind(**values)
+
+        self._records[kind] = parse
+        fields.update({name: self.of(hint) for name, hint in hints.items()})
+        return parse
+
+
+def _expect(data: Any, kind: type) -> Any:
+    if not isinstance(data, kind) or (kind is int and isinstance(data, bool)):
+        raise ValueError(f"expected {kind.__name__}, not {type(data).__name__}")
+    return data
+
+
+def _scalar(kind: type) -> Parser:
+    if kind is float:
+        return lambda data: data if type(data) is int else _expect(data, float)
+    return lambda data: _expect(data, kind)
+
+
+def _literal(choices: Sequence[Any]) -> Parser:
+    plains = [plain_of(choice) for choice in choices]
+
+    def parse(data: Any) -> Any:
+        for choice, plain in zip(choices, plains, strict=True):
+            if type(data) is type(plain) and data == plain:
+                return choice
+        raise ValueError(f"expected one of {plains}")
+
+    return parse
+
+
+def _union(members: Sequence[Parser]) -> Parser:
+    def parse(data: Any) -> Any:
+        problems = []
+        for member in members:
+            try:
+                return member(data)
+            except ValueError as error:
+                problems.append(str(error))
+        raise ValueError(f"no member of the union fits ({'; '.join(problems)})")
+
+    return parse
+
+
+def _tuple(items: Sequence[Parser]) -> Parser:
+    return lambda data: tuple(item(value) for item, value in zip(items, _expect(data, list), strict=True))
+
+
+def _made(kind: type, make: Parser) -> Parser:
+    def parse(data: Any) -> Any:
+        try:
+            return make(data)
+        except (ValueError, ArithmeticError):
+            raise ValueError(f"expected a valid {kind.__name__}") from None
+
+    return parse

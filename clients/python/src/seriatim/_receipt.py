@@ -1,0 +1,50 @@
+"""What a producer learns of stored messages."""
+
+from dataclasses import dataclass
+from typing import NamedTuple, Self
+
+
+class _Place(NamedTuple):
+    partition: int
+    offset: int
+    sequence: int
+
+
+class Receipt(_Place):
+    """Where a message is stored. As a tuple, it has `partition`, `offset` and `sequence`.
+
+    The sequence is the message's position in its group, from 1.
+    """
+
+    group: str = ""
+    route_epoch: int = 0
+    """It rises when the group moves or begins again. 0: the cluster is below feature level 9."""
+    duplicate: bool = False
+    """An earlier send with the same id has stored the message."""
+
+    def __new__(
+        cls,
+        partition: int,
+        offset: int,
+        sequence: int,
+        *,
+        group: str = "",
+        route_epoch: int = 0,
+        duplicate: bool = False,
+    ) -> Self:
+        receipt = tuple.__new__(cls, (partition, offset, sequence))
+        receipt.group = group
+        receipt.route_epoch = route_epoch
+        receipt.duplicate = duplicate
+        return receipt
+
+
+@dataclass(frozen=True)
+class GroupPosition:
+    """How far a named producer has come in a group."""
+
+    group: str
+    last_producer_sequence: int
+    """The number of this producer's messages in the group. A send of only timers counts as one."""
+    last_group_sequence: int
+    """The group's last sequence, whoever has sent that message."""

@@ -1,0 +1,63 @@
+"""A stored message with its decoded value."""
+
+from dataclasses import dataclass, field
+from datetime import datetime
+from typing import Generic, NamedTuple, Self, TypeVar
+
+from ._errors import SeriatimError
+from ._time import datetime_of
+from ._timers import FiredTimer, fired_timer_of
+
+V = TypeVar("V")
+
+
+class Position(NamedTuple):
+    """A place in a group. A group that has ended begins at sequence 1 again, in a higher epoch."""
+
+    route_epoch: int
+    sequence: int
+
+    def __str__(self) -> str:
+        return f"{self.route_epoch}:{self.sequence}"
+
+    @classmethod
+    def parse(cls, text: str) -> Self:
+        """Reads what `str` gives, for example from the header Last-Event-ID."""
+        parts = text.split(":")
+        if len(parts) != 2 or not all(part.isdecimal() and len(part) < 16 for part in parts):
+            raise SeriatimError("INVALID_ARGUMENT", f"a position looks like 1:17, not {text!r}")
+        return cls(int(parts[0]), int(parts[1]))
+
+
+@dataclass(slots=True)
+class Record(Generic[V]):
+    """A message that a handler or a reader gets."""
+
+    value: V
+    group: str
+    sequence: int
+    """The position in the group, from 1."""
+    key: bytes = b""
+    headers: dict[str, str] = field(default_factory=dict)
+    partition: int = 0
+    offset: int = 0
+    route_epoch: int = 0
+    timestamp_ms: int = 0
+    """The broker's time, since 1970-01-01 UTC."""
+    removed_before: int = 0
+    """In a read of one group: how many messages just before this one are not stored any more."""
+
+    @property
+    def timestamp(self) -> datetime:
+        """When the broker has stored the message. Count deadlines from it."""
+        return datetime_of(self.timestamp_ms)
+
+    @property
+    def timer(self) -> FiredTimer | None:
+        """The timer that has sent the message, if one has."""
+        return fired_timer_of(self.headers)
+
+    @property
+    def position(self) -> Position:
+        """Give it as `after` to continue a read behind this message."""
+        return Position(self.route_epoch, self.sequence)

@@ -1,0 +1,166 @@
+"""One attempt to store the runs of a batch."""
+
+import functools
+import itertools
+import time
+from collections.abc import Callable
+
+from .._connection import Connection
+from .._errors import SeriatimError, marked
+from .._receipt import Receipt
+from .._transport.link import ATTEMPT_SECONDS_MIN, Link
+from ..v1 import broker_pb2 as api
+from ..v1.message_pb2 import Message
+from .group import Group, Identity, Refused, Result, Stored
+from .late_retry import late_retries
+from .producer_name import ProducerName
+from .reply_checks import ReplyChecks
+from .send import SEQUENCE_MAX
+
+ATTEMPT_SECONDS_MAX = 30
+_CANCEL_RESULTS = {api.CANCEL_RESULT_CANCELLED: True, api.CANCEL_RESULT_NOT_PENDING: False}
+
+
+class Exchange:
+    """It runs without the pipeline's lock. Only it changes the identity of a group in flight."""
+
+    def __init__(self, link: Link, name: ProducerName | None, adopt: Callable[[Identity], Identity]):
+        self.reply_checks = ReplyChecks(link)
+        self._link = link
+        self._name = name
+        self._adopt = adopt
+
+    def attempt(self, batch: list[Group]) -> list[Result]:
+        timeout = min(ATTEMPT_SECONDS_MIN + max(group.timeouts for group in batch), ATTEMPT_SECONDS_MAX)
+        results: dict[Group, Result] = {}
+        sent: list[Group] = []
+        try:
+            with self._link.connect() as node:
+                if batch[0].identity is None:
+                    results.update(self._identify(node, batch, timeout))
+                results.update(self._check_ids(node, [group for group in batch if group not in results], timeout))
+                if runs := [group for group in batch if group not in results]:
+                    request = self._request(node, runs, timeout)
+                    sent = runs
+                    results.update(zip(runs, self._send(node, runs, request, timeout), strict=True))
+        except Exception as cause:
+            error = cause if isinstance(cause, SeriatimError) else SeriatimError("INTERNAL", repr(cause), True)
+            error.unknown &= bool(sent)
+            if 0 <= error._refused_run < len(sent) and not error.unknown:
+                results[sent[error._refused_run]] = Refused(error)
+            else:
+                return [results.get(group, Refused(error, len(batch) > 1)) for group in batch]
+        return [results.get(group) for group in batch]
+
+    def _identify(self, node: Connection, batch: list[Group], timeout: float) -> dict[Group, Result]:
+        """Gives the groups an identity. Returns the refusals of those that got none."""
+        if self._name is None:
+            fresh = self._link.ask(node, node.broker.InitProducer, api.InitProducerRequest(), timeout)
+            identity = self._adopt(Identity(fresh.producer_id, fresh.epoch, fresh.feature_level))
+            for group in batch:
+                group.identity = identity
+            return {}
+        topic = batch[0].key[0]
+        identity = self._name.identity(node, topic, timeout)
+        positions = self._name.positions(node, topic, [group.key[1] for group in batch], timeout)
+        refusals: dict[Group, Result] = {}
+        for group, position in zip(batch, positions, strict=True):
+            if isinstance(position, SeriatimError):
+                refusals[group] = Refused(position)
+            else:
+                group.identity = identity
+                group.sequence = position.last_producer_sequence + 1
+        if len(refusals) == len(batch) and isinstance(positions[0], SeriatimError):
+            self._link.leave(node, positions[0])
+        return refusals
+
+    def _check_ids(self, node: Connection, batch: list[Group], timeout: float) -> dict[Group, Result]:
+        """Refuses the ids that the cluster does not know, and the calls that can get no reply."""
+        with_ids = [group for group in batch if group.sends[0].id and group.unknown_since is None]
+        if not with_ids:
+            return {}
+        known_level = self._link.limits.feature_level if self._link.limits else 0
+        if known_level < 9 and self._link.capabilities(node, timeout).feature_level < 9:
+            error = SeriatimError("UNSUPPORTED", "ids and calls need feature level 9; upgrade the cluster")
+            return dict.fromkeys(with_ids, Refused(error))
+        problem_of = functools.cache(lambda name: self.reply_checks.problem(node, batch[0].key[0], name, timeout))
+        calls = (group for group in with_ids if group.sends[0].subscription)
+        return {group: Refused(problem) for group in calls if (problem := problem_of(group.sends[0].subscription))}
+
+    def _request(self, node: Connection, runs: list[Group], timeout: float) -> api.OrderedProduceRequest:
+        identity = runs[0].identity
+        assert identity
+        request = api.OrderedProduceRequest(
+            topic=runs[0].key[0], producer_id=identity.producer_id, producer_epoch=identity.epoch
+        )
+        late = set() if identity.feature_level >= 9 else late_retries(self._link, node, runs, timeout)
+        messages: list[Message] = []
+        lengths, expectations = [], []
+        for group in runs:
+            start, first = len(messages), group.sends[0]
+            for send in group.sends[: group.run]:
+                messages += send.messages
+            lengths.append(len(messages) - start)
+            if group in late:
+                expectations.append(SEQUENCE_MAX)  # It stores nothing, but gets a stored receipt.
+            else:
+                expectations.append(0 if first.expected is None else first.expected + 1)
+            if first.timers:
+                request.timers.extend(first.timers)
+        request.messages.extend(messages)
+        request.run_lengths.extend(lengths)
+        request.run_sequences.extend([group.sequence for group in runs])
+        request.run_expected_sequences.extend(expectations)
+        if any(group.sends[0].id for group in runs):
+            request.run_ids.extend([group.sends[0].id for group in runs])
+        if identity.feature_level >= 9 and any(group.unknown_since for group in runs):
+            request.run_ages_ms.extend(map(_age_ms, runs))
+        return request
+
+    def _send(
+        self, node: Connection, runs: list[Group], request: api.OrderedProduceRequest, timeout: float
+    ) -> list[Result]:
+        response = self._link.ask(node, node.broker.OrderedProduce, request, timeout)
+        results = _results(runs, request, response)
+        if not any(isinstance(result, Stored) for result in results) and isinstance(results[0], Refused):
+            self._link.leave(node, results[0].error)
+        return results
+
+
+def _age_ms(group: Group) -> int:
+    return max(1, round((time.monotonic() - group.unknown_since) * 1000)) if group.unknown_since else 0
+
+
+def _results(
+    runs: list[Group], request: api.OrderedProduceRequest, response: api.OrderedProduceResponse
+) -> list[Result]:
+    refusals = {at: refusal for refusal in response.partition_errors for at in refusal.message_indexes}
+    epochs = response.route_epochs or itertools.repeat(0)
+    places = list(zip(response.partitions, response.offsets, response.sequences, epochs, strict=False))
+    statuses = list(response.statuses)
+    results: list[Result] = []
+    end = timers_end = 0
+    for group, length, expected in zip(runs, request.run_lengths, request.run_expected_sequences, strict=True):
+        start, end, first = end, end + length, group.sends[0]
+        timers_end += len(first.timers)
+        if start in refusals:
+            results.append(Refused(_error_of(refusals[start], is_late=expected == SEQUENCE_MAX)))
+            continue
+        if first.gives_cancel_result and response.cancel_results:
+            first.cancel_result = _CANCEL_RESULTS.get(response.cancel_results[timers_end - 1])
+        is_repeat = bool(first.id) and statuses[start] == api.MESSAGE_STATUS_REPEAT
+        receipts = [
+            Receipt(partition, offset, sequence, group=group.key[1], route_epoch=epoch, duplicate=is_repeat)
+            for partition, offset, sequence, epoch in places[start:end]
+        ]
+        if len(receipts) < length:
+            raise SeriatimError("INTERNAL", "the node's answer lacks receipts", True)
+        results.append(Stored(receipts, is_repeat))
+    return results
+
+
+def _error_of(refusal: api.PartitionError, is_late: bool) -> SeriatimError:
+    if is_late and refusal.code == "SEQUENCE_CONFLICT":
+        return SeriatimError("WRITER_UNKNOWN", "the group might have ended since", True)
+    error = SeriatimError(refusal.code, refusal.message, not refusal.not_applied, 0, refusal.current_sequence)
+    return marked(error, retryable=refusal.retryable)

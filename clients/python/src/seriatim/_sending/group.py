@@ -1,0 +1,73 @@
+"""What a producer knows of one group, and what an attempt can do to its run."""
+
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+from .._errors import SeriatimError
+from .send import Receipts, Send
+
+
+class Identity(NamedTuple):
+    producer_id: int
+    epoch: int
+    feature_level: int  # 0: below 9.
+
+
+class Stored(NamedTuple):
+    receipts: Receipts
+    is_repeat: bool  # Another send with the run's id has stored it, so it used no sequence.
+
+
+class Refused(NamedTuple):
+    error: SeriatimError
+    is_shared: bool = False  # Another run of the request might be the cause.
+
+
+Result = Stored | Refused | None
+"""None: another run has spoiled the request, and this one can go again at once."""
+
+
+@dataclass(eq=False, slots=True)
+class Group:
+    key: tuple[str, str]  # The topic and the group's name.
+    sends: list[Send] = field(default_factory=list)
+    identity: Identity | None = None
+    sequence: int = 1  # The producer sequence of the next run.
+    run: int = 0  # The first so many sends form the run. After an unknown attempt it never changes.
+    unknown_since: float | None = None
+    sent_at: float | None = None  # Set while the run is in flight.
+    scheduled: bool = False  # Ready, delayed or in flight.
+    alone: bool = False  # Each send gets its own request.
+    is_renewed: bool = False  # The run has been refused under an earlier identity.
+    failures: int = 0
+    timeouts: int = 0  # Each gives the later attempts a second more.
+    error: SeriatimError | None = None
+    failed: list[tuple[Send, SeriatimError]] = field(default_factory=list)  # Until reported.
+
+    def form_run(self, space: int, count: int) -> tuple[int, int]:
+        """Takes the sends that fit, at least one. Gives the run's bytes and messages."""
+        if self.unknown_since is not None:
+            run = self.sends[: self.run]
+            return sum(send.size for send in run), sum(len(send.messages) for send in run)
+        first = self.sends[0]
+        size, length, self.run = first.size, len(first.messages), 1
+        while self.run < len(self.sends) and not first.own_run:
+            send = self.sends[self.run]
+            if send.own_run or size + send.size > space or length + len(send.messages) > count:
+                break
+            size += send.size
+            length += len(send.messages)
+            self.run += 1
+        return size, length
+
+    def unreported(self) -> SeriatimError | None:
+        """A send must not pass a failure that the application can't know yet."""
+        while self.failed and self.failed[-1][0].is_reported():
+            self.failed.pop()
+        return self.failed[-1][1] if self.failed else None
+
+    def forget_run(self) -> None:
+        self.run = self.failures = self.timeouts = 0
+        self.unknown_since = self.error = None
+        self.is_renewed = False
+        self.alone &= bool(self.sends)

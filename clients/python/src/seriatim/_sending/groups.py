@@ -1,0 +1,216 @@
+"""The producer's state: which sends wait, which go next, and what a result means for them."""
+
+import heapq
+import math
+import re
+import time
+from collections import OrderedDict, deque
+
+from .._errors import SeriatimError, copy_of, require
+from .._time import pause_seconds
+from ..v1.broker_pb2 import GetCapabilitiesResponse
+from .group import Group, Identity, Refused, Result, Stored
+from .losses import FailureLog
+from .send import REQUEST_FRAME_BYTES, Receipts, Send
+
+# With this many groups, the producer forgets the idle ones. It also limits the halted groups.
+GROUPS_MAX = 100_000
+REQUEST_BYTES_TARGET = 1 << 20
+REQUEST_GROUPS_MAX = 2048
+# A node refuses a whole request with these codes, although one message might be the cause.
+_ABOUT_ONE_MESSAGE = re.compile("INVALID_(MESSAGE|GROUP|REQUEST|TIMER)|.*_TOO_LARGE|UNSUPPORTED")
+# The broker's record of this producer in the group is missing or different.
+_IDENTITY_LOST = {"WRITER_UNKNOWN", "SEQUENCE_GAP"}
+# These concern only the send that has the condition or the id, so they halt no group.
+_CONDITION_FAILED = {"SEQUENCE_CONFLICT", "ID_REUSED", "TOO_MANY_IDS"}
+
+
+class Groups:
+    """It does no I/O, and the pipeline's lock guards it."""
+
+    def __init__(self, buffer_bytes_max: int, is_named: bool):
+        self.pending: OrderedDict[Send, Group] = OrderedDict()  # In the order of their deadlines.
+        self.results: list[tuple[Send, Receipts | SeriatimError]] = []
+        self.halted: dict[tuple[str, str], SeriatimError] = {}
+        self.delayed: list[tuple[float, int, Group]] = []
+        self.identity: Identity | None = None  # For groups that have none. Not used with a name.
+        self.free_bytes = buffer_bytes_max  # Negative while sends wait for space.
+        self._is_named = is_named
+        self._fence: SeriatimError | None = None
+        self._groups: dict[tuple[str, str], Group] = {}
+        self._groups_max = GROUPS_MAX
+        self._ready: deque[Group] = deque()
+        self._log = FailureLog()
+
+    def obstacle(self, key: tuple[str, str]) -> SeriatimError | None:
+        """Gives the error for a new send, if the group takes none."""
+        if self._fence:
+            return copy_of(self._fence, unknown=False)
+        group = self._groups.get(key)
+        cause = self.halted.get(key) or (group.unreported() if group else None)
+        return SeriatimError("EARLIER_FAILED", str(cause)) if cause else None
+
+    def add(self, send: Send) -> Group:
+        group = self._groups.get(send.key) or self._new_group(send.key)
+        # In this order, an exception from a signal handler leaves no send that is never sent.
+        if not group.scheduled:
+            group.scheduled = True
+            self._ready.append(group)
+        self.free_bytes -= send.memory
+        self.pending[send] = group
+        group.sends.append(send)
+        return group
+
+    def take(self, limits: GetCapabilitiesResponse) -> list[Group]:
+        """Forms the runs of one request. They have the same topic and identity."""
+        now = time.monotonic()
+        while self.delayed and self.delayed[0][0] <= now:
+            self._ready.append(heapq.heappop(self.delayed)[2])
+        batch: list[Group] = []
+        others: list[Group] = []
+        space = limits.request_bytes_max - REQUEST_FRAME_BYTES
+        count = limits.request_messages_max
+        while self._ready and space > 0 and len(batch) + len(others) < REQUEST_GROUPS_MAX:
+            group = self._ready.popleft()
+            if not group.sends:
+                group.scheduled = False
+                continue
+            group.identity = group.identity or self.identity
+            if batch and (group.alone or group.key[0] != batch[0].key[0] or group.identity != batch[0].identity):
+                others.append(group)
+                continue
+            if not batch:
+                # A slow link or a proxy might cause failures, so retries shrink.
+                space = 0 if group.alone else min(space, REQUEST_BYTES_TARGET) >> min(group.failures, 6)
+            size, length = group.form_run(space, count)
+            if batch and (size > space or length > count):
+                others.append(group)
+                continue
+            space -= size
+            count -= length
+            group.sent_at = now
+            batch.append(group)
+        self._ready.extendleft(reversed(others))
+        return batch
+
+    def settle(self, batch: list[Group], results: list[Result]) -> None:
+        """Applies the results of one attempt, and schedules the groups again."""
+        retry_at = time.monotonic() + pause_seconds(batch[0].failures)
+        for group, result in zip(batch, results, strict=True):
+            sent_at, group.sent_at = group.sent_at, None
+            if isinstance(result, Stored):
+                self._stored(group, result)
+            elif result is not None:
+                group.unknown_since = group.unknown_since or (sent_at if result.error.unknown else None)
+                self._refused(group, result)
+            elif group.unknown_since is None and group.sends[0] not in self.pending:
+                self._remove(group, 0, group.run)  # It timed out in flight, and is not stored.
+            if not group.sends:
+                group.scheduled = False
+            elif group.error and result is not None:
+                heapq.heappush(self.delayed, (retry_at + group.error.retry_after_seconds, id(group), group))
+            else:
+                self._ready.append(group)
+
+    def expire(self) -> float | None:
+        """Fails the sends whose time is over. Returns the seconds until the next deadline."""
+        while self.pending:
+            send, group = next(iter(self.pending.items()))
+            if (left := send.deadline - time.monotonic()) > 0:
+                return left
+            last = str(group.error or "PEER_UNREACHABLE: no answer")
+            self._fail(group, SeriatimError("DEADLINE", last), keep_run=True)
+        return None
+
+    def _new_group(self, key: tuple[str, str]) -> Group:
+        require(len(self.halted) < GROUPS_MAX, "resume the halted groups", "BUFFER_FULL")
+        if len(self._groups) >= self._groups_max:
+            self._groups = {key: one for key, one in self._groups.items() if one.scheduled or one.unreported()}
+            self._groups_max = max(GROUPS_MAX, 2 * len(self._groups))
+            # A forgotten group begins at sequence 1 again, and so needs a new producer id.
+            self.identity = None
+        group = self._groups[key] = Group(key)
+        return group
+
+    def _stored(self, group: Group, stored: Stored) -> None:
+        if not stored.is_repeat:
+            group.sequence += len(stored.receipts)
+        start = 0
+        for send in group.sends[: group.run]:
+            end = start + len(send.messages)
+            self._report(send, [] if send.timers_only else stored.receipts[start:end])
+            start = end
+        self._remove(group, 0, group.run)
+
+    def _refused(self, group: Group, refused: Refused) -> None:
+        error, first = refused.error, group.sends[0]
+        if error.code == "SEQUENCE_CONFLICT" and error.current_sequence > (first.expected or 0):
+            # A stored run would be a duplicate, and a delayed attempt would conflict too.
+            group.unknown_since = None
+        is_certain = group.unknown_since is None
+        group.error = error
+        group.failures += 1
+        group.timeouts += error.code == "DEADLINE"
+        has_other_suspects = refused.is_shared or (is_certain and group.run > 1)
+        # A name keeps its producer id, so asking the group for its sequence helps at most once.
+        may_renew = is_certain and not (self._is_named and group.is_renewed)
+        if is_certain and first not in self.pending:
+            self._remove(group, 0, group.run)  # It timed out in flight, and is not stored.
+        elif has_other_suspects and _ABOUT_ONE_MESSAGE.fullmatch(error.code):
+            group.alone = True
+        elif error.code in _IDENTITY_LOST and may_renew:
+            self._renew(group)
+            group.is_renewed = True
+        elif not error.retryable:
+            self._give_up(group, error, is_certain)
+        elif error.retry_after_seconds > self._seconds_left(group):
+            self._fail(group, error, keep_run=True)
+
+    def _seconds_left(self, group: Group) -> float:
+        deadline = next((send.deadline for send in group.sends if send in self.pending), math.inf)
+        return max(0, deadline - time.monotonic())
+
+    def _give_up(self, group: Group, error: SeriatimError, is_certain: bool) -> None:
+        first = group.sends[0]
+        lacks_ids = error.code == "UNSUPPORTED" and first.id and is_certain
+        if first.halts and error.code not in _CONDITION_FAILED and not lacks_ids:
+            self.halted[group.key] = error
+        if error.code == "PRODUCER_FENCED":
+            self._fence = error
+        if not is_certain:
+            self._renew(group)
+        self._fail(group, error, keep_run=False)
+
+    def _fail(self, group: Group, error: SeriatimError, keep_run: bool) -> None:
+        """Fails all sends of the group. With `keep_run`, a run that might be stored goes on."""
+        uncertain = group.run if group.sent_at or group.unknown_since else 0
+        waiting = [(at, send) for at, send in enumerate(group.sends) if send in self.pending]
+        for at, send in waiting:
+            is_cause = at == 0 or at < uncertain or (keep_run and send is waiting[0][1])
+            if is_cause:
+                self._report(send, copy_of(error, unknown=at < uncertain))
+            else:
+                self._report(send, SeriatimError("EARLIER_FAILED", str(error)))
+            group.failed.append((send, error))
+        if error.code not in _CONDITION_FAILED:
+            self._log.note(group.key[1], error)
+        self._remove(group, uncertain if keep_run else 0, len(group.sends))
+
+    def _report(self, send: Send, result: Receipts | SeriatimError) -> None:
+        if self.pending.pop(send, None):
+            self.results.append((send, result))
+
+    def _remove(self, group: Group, start: int, end: int) -> None:
+        for send in group.sends[start:end]:
+            self.free_bytes += send.memory
+            send.messages, send.timers = [], ()  # `Group.failed` can keep the send for long.
+        del group.sends[start:end]
+        if start == 0:
+            group.forget_run()
+
+    def _renew(self, group: Group) -> None:
+        """Lets the group begin again: with a new producer id, or by asking for its sequence."""
+        if group.identity == self.identity:
+            self.identity = None
+        group.identity = None
+        group.sequence = 1

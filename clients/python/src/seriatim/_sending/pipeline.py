@@ -1,0 +1,235 @@
+"""The threads of a producer: four send the requests, and one resolves the futures in order."""
+
+import asyncio
+import contextlib
+import os
+import threading
+import time
+from collections.abc import Callable
+from concurrent.futures import Future
+
+from .._awaiting import running_future
+from .._errors import SeriatimError, log, require
+from .._threads import start_thread
+from .._transport.link import Link
+from ..v1.broker_pb2 import GetCapabilitiesResponse
+from .exchange import Exchange
+from .futures import LoopFuture
+from .group import Identity
+from .groups import Groups
+from .losses import Flush, Losses
+from .producer_name import ProducerName
+from .send import Receipts, Send
+
+REQUESTS_IN_FLIGHT_MAX = 4
+# A send with an id, a condition or timers takes a round trip of its own. A full buffer of such
+# sends to one group would not be stored in time, so their callers wait sooner.
+GROUP_RUNS_MAX = 256
+DEFAULT_LIMITS = GetCapabilitiesResponse(message_bytes_max=2**20, request_bytes_max=2**22, request_messages_max=2**16)
+
+Reports = list[tuple[Send, Receipts | SeriatimError]]
+
+
+class Pipeline:
+    """A send that waits for space has its place in its group already. Only its caller waits.
+
+    So waiting keeps the order of the callers, and no send is too large for the buffer.
+    """
+
+    def __init__(self, link: Link, name: ProducerName | None, timeout: float, buffer_bytes_max: int):
+        self.timeout = timeout
+        self.exchange = Exchange(link, name, self._adopt)
+        self._link = link
+        self._groups = Groups(buffer_bytes_max, name is not None)
+        self._lock = threading.RLock()
+        self._sendable = threading.Condition(self._lock)
+        self._reportable = threading.Condition(self._lock)
+        self._reporter: threading.Thread | None = None
+        self._is_closed = link.is_closed
+        self._has_ended = False  # The reporter takes no further flush.
+        self._process = os.getpid()
+        self._sends = 0  # It numbers them.
+        self._unseen = Losses()  # Failures since the last flush that the program has not looked at.
+        self._flushes: list[Flush] = []
+        self._waits: list[tuple[Send, Callable[[], bool], Future[None]]] = []
+
+    def is_in_callback(self) -> bool:
+        return threading.current_thread() is self._reporter
+
+    def add(self, send: Send, *, may_overfill: bool) -> None:
+        groups = self._groups
+        with self._lock:
+            require(not self._is_closed, "the producer is closed", "CLOSED")
+            if self._reporter is None:
+                self._start()
+            require(self._process == os.getpid(), "make a new client after a fork", "CLOSED")
+            if error := groups.obstacle(send.key):
+                self._unseen.add_unless_seen(error, send.future, self._lock)
+                _end_span(send, error)
+                send.report(error)
+                return
+            if send.memory > groups.free_bytes and not may_overfill:
+                raise SeriatimError("BUFFER_FULL", "wait for earlier sends, or use `enqueue`")
+            self._sends = send.number = self._sends + 1
+            send.deadline = time.monotonic() + self.timeout
+            self._sendable.notify()  # First, because a signal handler might raise at any point.
+            groups.add(send)
+            if len(groups.pending) == 1:
+                self._reportable.notify()
+
+    def space_for(self, send: Send) -> Future[None] | None:
+        """Gives what the caller of an added send has to wait for, if anything."""
+        groups = self._groups
+        if groups.free_bytes >= 0 and not send.own_run:
+            return None
+        with self._lock:
+            if (group := groups.pending.get(send)) is None:
+                return None
+
+            def has_space() -> bool:
+                return groups.free_bytes >= 0 and not (send.own_run and len(group.sends) > GROUP_RUNS_MAX)
+
+            if has_space():
+                return None
+            space: Future[None] = running_future()
+            self._waits.append((send, has_space, space))
+            return space
+
+    def resume(self, key: tuple[str, str]) -> None:
+        with self._lock:
+            self._groups.halted.pop(key, None)
+
+    def flush(self, *, closes: bool = False) -> Future[None]:
+        """The future ends after those of all earlier sends, with SendsLostError if some failed."""
+        with self._lock:
+            self._is_closed |= closes
+            flush = Flush(self._sends, len(self._groups.pending) + len(self._groups.results), self._unseen)
+            self._unseen = Losses()
+            return self._begin(flush)
+
+    def settled(self) -> Future[None]:
+        """Like `flush`, but it leaves the failures for a later one to report."""
+        with self._lock:
+            flush = Flush(self._sends, len(self._groups.pending) + len(self._groups.results), None)
+            return self._begin(flush)
+
+    def give_up(self, ended: Future[None]) -> None:
+        """The caller of a flush has stopped waiting, so the next flush reports the losses."""
+        with self._lock:
+            for flush in self._flushes:
+                if flush.ended is ended and flush.losses:
+                    self._flushes.remove(flush)
+                    self._unseen.absorb(flush.losses)
+                    return
+
+    def _begin(self, flush: Flush) -> Future[None]:
+        if self._reporter and self._reporter.is_alive() and not self._has_ended:
+            self._flushes.append(flush)
+            self._reportable.notify()
+        else:
+            flush.end()
+        return flush.ended
+
+    def _start(self) -> None:
+        self._process = os.getpid()
+        for _ in range(REQUESTS_IN_FLIGHT_MAX):
+            start_thread(self._send_batches)
+        self._reporter = start_thread(self._report)
+
+    def _adopt(self, fresh: Identity) -> Identity:
+        with self._lock:
+            self._groups.identity = self._groups.identity or fresh
+            return self._groups.identity
+
+    def _send_batches(self) -> None:
+        groups = self._groups
+        while True:
+            # During the back-off, a run that is not in flight can still fail as "not applied".
+            if pause := self._link.outage.seconds_left():
+                time.sleep(pause)
+            with self._lock:
+                if self._is_closed and not groups.pending:
+                    return
+                if not (batch := groups.take(self._link.limits or DEFAULT_LIMITS)):
+                    self._sendable.wait(groups.delayed[0][0] - time.monotonic() if groups.delayed else None)
+                    continue
+                self._sendable.notify()
+            results = self.exchange.attempt(batch)
+            with self._lock:
+                groups.settle(batch, results)
+                self._reportable.notify()
+
+    def _report(self) -> None:
+        """The callbacks of the futures run without the lock."""
+        while True:
+            with self._lock:
+                seconds_left = self._groups.expire()
+                reports, self._groups.results = self._groups.results, []
+                flushes = self._account(reports)
+                spaces = self._end_waits()
+                if not (reports or flushes or spaces):
+                    if self._is_closed and seconds_left is None:
+                        self._has_ended = True
+                        self._sendable.notify_all()
+                        return
+                    self._reportable.wait(seconds_left)
+            _deliver(reports)
+            for space in spaces:
+                space.set_result(None)
+            for flush in flushes:
+                flush.end()
+
+    def _account(self, reports: Reports) -> list[Flush]:
+        """Counts the failures. Returns the flushes that these reports complete."""
+        for send, result in reports:
+            flushes = [flush for flush in self._flushes if send.number <= flush.last_send] if self._flushes else ()
+            for flush in flushes:
+                flush.open_sends -= 1
+            if isinstance(result, SeriatimError):
+                reporting = [flush.losses for flush in flushes if flush.losses]
+                for losses in reporting:
+                    losses.add(result)
+                if not reporting:
+                    self._unseen.add_unless_seen(result, send.future, self._lock)
+        complete = [flush for flush in self._flushes if flush.open_sends <= 0]
+        self._flushes = [flush for flush in self._flushes if flush.open_sends > 0]
+        return complete
+
+    def _end_waits(self) -> list[Future[None]]:
+        waits, self._waits, ended = self._waits, [], []
+        for send, has_space, space in waits:
+            if send not in self._groups.pending or has_space():
+                ended.append(space)
+            else:
+                self._waits.append((send, has_space, space))
+        return ended
+
+
+def _deliver(reports: Reports) -> None:
+    """Wakes each event loop once for all its futures."""
+    by_loop: dict[asyncio.AbstractEventLoop, Reports] = {}
+    for send, result in reports:
+        try:
+            _end_span(send, result)
+            if isinstance(send.future, LoopFuture):
+                by_loop.setdefault(send.future.get_loop(), []).append((send, result))
+            else:
+                send.report(result)
+        except BaseException:  # A future catches only Exception, and so not SystemExit.
+            log.exception("a callback failed")
+    for loop, its_reports in by_loop.items():
+        with contextlib.suppress(RuntimeError):  # The loop is closed.
+            loop.call_soon_threadsafe(_report_all, its_reports)
+
+
+def _report_all(reports: Reports) -> None:
+    for send, result in reports:
+        send.report(result)
+
+
+def _end_span(send: Send, result: Receipts | SeriatimError) -> None:
+    if send.end_span:
+        try:
+            send.end_span(result)
+        except Exception:
+            log.exception("the tracer failed")

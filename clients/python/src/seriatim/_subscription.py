@@ -1,0 +1,250 @@
+"""A subscription with the types of its messages, states and replies."""
+
+import itertools
+from collections.abc import Callable, Iterator, Mapping
+from concurrent.futures import Executor
+from typing import Any, Generic, TypedDict, TypeVar, Unpack
+
+from ._caller import Caller, CallOptions
+from ._client import Client
+from ._errors import SeriatimError
+from ._producer import Producer
+from ._receipt import Receipt
+from ._step import Codecs, Step
+from ._task import Task
+from ._time import Duration
+from ._wire import group_or_all
+from ._worker import Worker, is_coroutine_function
+from .admin import (
+    CreateSubscriptionRequest,
+    DescribeSubscriptionResponse,
+    ExplainGroupResponse,
+    GroupResolution,
+    Header,
+    Message,
+    ResolveGroupResponse,
+    StateChoice,
+    SubscriptionInfo,
+    SubscriptionSettings,
+    SubscriptionStart,
+    WaitingGroup,
+    WaitKind,
+)
+from .admin._conversion import present, wire_fields
+from .v1 import subscription_pb2
+
+V = TypeVar("V")
+S = TypeVar("S")
+R = TypeVar("R")
+PAGE_GROUPS = 1000
+
+
+class WorkerOptions(TypedDict, total=False):
+    """The keywords of `worker`. `Worker` describes them."""
+
+    concurrency: int
+    messages_per_task: int
+    task_timeout: Duration
+    stop_timeout: Duration
+    executor: Executor | None
+
+
+class Audit(TypedDict, total=False):
+    """Who asks, and why. The broker stores both with the action."""
+
+    who: str
+    why: str
+
+
+class Subscription(Generic[V, S, R]):
+    """Consumes, calls and manages one subscription. `Topic.subscription` makes it."""
+
+    def __init__(self, client: Client, producer: Producer, topic: str, name: str, codecs: Codecs, has_steps: bool):
+        self.topic = topic
+        self.name = name
+        self._client = client
+        self._admin = client.admin
+        self._codecs = codecs
+        self._has_steps = has_steps
+        self._caller = Caller(client, producer, topic, name, codecs)
+
+    def __repr__(self) -> str:
+        return f"Subscription({self.topic!r}, {self.name!r})"
+
+    def create(self, **settings: Unpack[SubscriptionSettings]) -> SubscriptionInfo:
+        """Creates the subscription unless it exists. With a state or a reply type, it has steps."""
+        _wire_names(settings)
+        settings.setdefault("steps", self._has_steps)
+        if settings.get("start_time"):
+            settings.setdefault("start", SubscriptionStart.TIME)
+        elif settings.get("start_offset"):
+            settings.setdefault("start", SubscriptionStart.OFFSET)
+        return present(self._admin.create_subscription(self.topic, self.name, **settings).subscription)
+
+    def describe(self, *, top_groups: int = 0) -> DescribeSubscriptionResponse:
+        """Gives the settings, the lag of each partition, and the groups that lag most."""
+        return self._admin.describe_subscription(self.topic, self.name, top_groups=top_groups)
+
+    def alter(self, **settings: Unpack[SubscriptionSettings]) -> SubscriptionInfo:
+        """Changes the given settings. The start and `steps` can't be changed."""
+        changed = _wire_names(settings)
+        values = CreateSubscriptionRequest(topic=self.topic, name=self.name, **settings)
+        return present(self._admin.alter_subscription(subscription=values, changed=changed).subscription)
+
+    def delete(self) -> None:
+        """Deletes the subscription with its progress and its states."""
+        self._admin.delete_subscription(self.topic, self.name)
+
+    def worker(self, handler: Callable[[Step[V, S, R]], object], **options: Unpack[WorkerOptions]) -> Worker:
+        """Makes a worker, which you then run. Without steps, the handler can take a `Delivery`.
+
+        The worker rejects a message that it can't decode, and parks a group whose state it can't
+        decode.
+        """
+        if not callable(handler):
+            raise SeriatimError("INVALID_ARGUMENT", f"`handler` must be a function, not {handler!r}")
+        codecs = self._codecs
+
+        def handle(task: Task) -> Any:
+            return handler(Step(task, codecs))
+
+        async def handle_async(task: Task) -> object:
+            return await handle(task)
+
+        wrapper = handle_async if is_coroutine_function(handler) else handle
+        return Worker(self._client, self.topic, self.name, wrapper, **options)
+
+    def call(self, group: str, value: V, **options: Unpack[CallOptions]) -> R:
+        """Sends a message, and returns the reply of its step.
+
+        Raises:
+            CallError: The message is stored, but there is no reply.
+            SeriatimError: The send has failed. If its outcome is unknown, repeat it with its id.
+        """
+        reply: R = self._caller.call(group, value, options)
+        return reply
+
+    def wait_for_reply(self, receipt: Receipt, *, timeout: Duration | None = None) -> R:
+        """Waits for the reply to a stored message, and sends nothing. Raises CallError."""
+        reply: R = self._caller.wait(receipt, timeout)
+        return reply
+
+    def state(self, group: str) -> S | None:
+        """Gives the committed state of a group, or None."""
+        data = self._admin.get_state(self.topic, self.name, group).state
+        return self._decode_state(group, data) if data else None
+
+    def states(self, *, prefix: str = "") -> Iterator[tuple[str, S]]:
+        """Gives each group that has a state, with that state. The list is no snapshot."""
+        for group, data, code in itertools.chain.from_iterable(self._state_pages(prefix)):
+            yield group, self._decode_state(group, data, code)
+
+    def set_state(self, group: str, state: S | None, *, head_sequence: int = 0, **audit: Unpack[Audit]) -> None:
+        """Corrects or removes a state. With `head_sequence`, it overwrites no later step."""
+        data = b"" if state is None else self._codecs.state.encode(state)
+        self._admin.set_state(self.topic, self.name, group, state=data, head_sequence=head_sequence, **audit)
+
+    def waiting_groups(self, *, kind: WaitKind = WaitKind.UNSPECIFIED, prefix: str = "") -> Iterator[WaitingGroup]:
+        """Lists the groups that are parked, paused, postponed or blocked, sorted by name."""
+        return itertools.chain.from_iterable(self._waiting_pages(kind, prefix))
+
+    def explain(self, group: str) -> ExplainGroupResponse:
+        """Says where a group stands, why it waits, and what happens next."""
+        return self._admin.explain_group(self.topic, self.name, group)
+
+    def resolve(
+        self,
+        group: str,
+        resolution: GroupResolution,
+        *,
+        head_sequence: int = 0,
+        any_waiting: bool = False,
+        **audit: Unpack[Audit],
+    ) -> ResolveGroupResponse:
+        """Lets a parked group go on: with RETRY, SKIP or DISCARD.
+
+        Args:
+            head_sequence: The message that you have looked at. Another head gives HEAD_CHANGED.
+            any_waiting: The group may also be paused, postponed or blocked.
+        """
+        return self._admin.resolve_group(
+            self.topic,
+            self.name,
+            group,
+            resolution=resolution,
+            head_sequence=head_sequence,
+            any_waiting=any_waiting,
+            **audit,
+        )
+
+    def replace(
+        self,
+        group: str,
+        value: V,
+        *,
+        headers: Mapping[str, str] | None = None,
+        head_sequence: int = 0,
+        **audit: Unpack[Audit],
+    ) -> ResolveGroupResponse:
+        """Lets a parked group go on with `value` in place of its failed message."""
+        pairs = [Header(name=name, value=text.encode()) for name, text in (headers or {}).items()]
+        return self._admin.resolve_group(
+            self.topic,
+            self.name,
+            group,
+            resolution=GroupResolution.REPLACE,
+            replacement=Message(value=self._codecs.message.encode(value), headers=pairs),
+            head_sequence=head_sequence,
+            **audit,
+        )
+
+    def rewind(
+        self, group: str, sequence: int, *, state: StateChoice = StateChoice.UNSPECIFIED, **audit: Unpack[Audit]
+    ) -> int:
+        """Delivers a group again from `sequence` on, and says how many messages come again.
+
+        With steps, `state` must be KEEP or CLEAR.
+        """
+        found = self._admin.rewind_group(self.topic, self.name, group, sequence=sequence, state=state, **audit)
+        return found.repeated_messages
+
+    def pause(self, group: str | None = None, **audit: Unpack[Audit]) -> None:
+        """Stops the delivery of a group, or of the whole subscription."""
+        self._admin.pause_subscription(self.topic, self.name, group_or_all(group), **audit)
+
+    def resume(self, group: str | None = None, **audit: Unpack[Audit]) -> None:
+        """Ends the pause of a group, or of the whole subscription."""
+        self._admin.resume_subscription(self.topic, self.name, group_or_all(group), **audit)
+
+    def _decode_state(self, group: str, data: bytes, code: str = "") -> S:
+        if code:
+            raise SeriatimError(code, f"no replica can read the state of group {group!r}")
+        try:
+            state: S = self._codecs.state.decode(data)
+        except Exception as error:
+            raise SeriatimError("INVALID_MESSAGE", f"the state of {group!r} can't be decoded: {error}") from error
+        return state
+
+    def _state_pages(self, prefix: str) -> Iterator[list[tuple[str, bytes, str]]]:
+        cursor = ""
+        while True:
+            page = self._admin.list_states(self.topic, self.name, prefix=prefix, cursor=cursor)
+            yield [(one.group, one.state, one.code) for one in page.states]
+            if not (cursor := page.next_cursor):
+                return
+
+    def _waiting_pages(self, kind: WaitKind, prefix: str) -> Iterator[list[WaitingGroup]]:
+        after = ""
+        while True:
+            page = self._admin.list_waiting_groups(
+                self.topic, self.name, kind=kind, prefix=prefix, after=after, limit=PAGE_GROUPS
+            )
+            yield list(page.groups)
+            if sum(one.group != "" for one in page.groups) < PAGE_GROUPS:
+                return
+            after = page.groups[-1].group
+
+
+def _wire_names(settings: SubscriptionSettings) -> list[str]:
+    """It also checks the settings."""
+    return list(wire_fields(subscription_pb2.CreateSubscriptionRequest.DESCRIPTOR, settings))

@@ -1,0 +1,69 @@
+"""What the handler of a `Worker` gets."""
+
+import threading
+from dataclasses import dataclass, field
+from datetime import datetime
+from typing import TYPE_CHECKING
+
+from ._time import datetime_of
+from ._timers import FiredTimer, fired_timer_of
+from .v1 import message_pb2
+
+# Few handlers use these fields, and making them takes longer than the rest of a task.
+_MADE_AT_FIRST_USE = {"cancelled": threading.Event, "effects": message_pb2.Effects}
+
+
+@dataclass(frozen=True)
+class Message:
+    """A message of a task, as bytes."""
+
+    value: bytes
+    sequence: int
+    """The position in the group, from 1."""
+    key: bytes = b""
+    headers: dict[str, str] = field(default_factory=dict)
+    offset: int = 0
+    timestamp_ms: int = 0
+    """The broker's time, since 1970-01-01 UTC."""
+
+    @property
+    def timestamp(self) -> datetime:
+        """When the broker has stored the message."""
+        return datetime_of(self.timestamp_ms)
+
+    @property
+    def timer(self) -> FiredTimer | None:
+        """The timer that has sent the message, if one has."""
+        return fired_timer_of(self.headers)
+
+
+@dataclass(eq=False)
+class Task:
+    """The next messages of one group, in order."""
+
+    group: str
+    messages: list[Message]
+    attempt: int = 1
+    token: tuple[int, ...] = ()
+    """The fencing token. A newer lease compares as higher."""
+    partition: int = 0
+    cancelled: threading.Event = field(default_factory=threading.Event)
+    """It is set when another worker might have the group."""
+    done_messages: int = 0
+    """If the handler raises, so many messages at the start count as done."""
+    state: bytes = b""
+    """With steps: the group's state before this task. Empty: none."""
+    effects: message_pb2.Effects = field(default_factory=message_pb2.Effects)
+    """With steps: what the broker commits together with the acknowledgement."""
+
+    @property
+    def route_epoch(self) -> int:
+        """It rises when the group moves or begins again."""
+        return self.token[1] if len(self.token) > 1 else 0
+
+    if not TYPE_CHECKING:
+
+        def __getattr__(self, name):
+            if name not in _MADE_AT_FIRST_USE:
+                raise AttributeError(f"'Task' object has no attribute {name!r}", name=name, obj=self)
+            return vars(self).setdefault(name, _MADE_AT_FIRST_USE[name]())

@@ -1,0 +1,207 @@
+"""A topic with the type of its messages."""
+
+import dataclasses
+import functools
+from collections.abc import Mapping, Sequence
+from concurrent.futures import Future
+from datetime import datetime
+from typing import Any, Generic, TypedDict, TypeVar, Unpack, cast, overload
+
+from ._client import Client
+from ._codecs import Codec, codec_for
+from ._errors import SeriatimError, require
+from ._producer import Producer
+from ._reader import Reader
+from ._reading.feed import Feed
+from ._reading.fetch import Fetch, Read, topic_source
+from ._receipt import Receipt
+from ._record import Position, Record
+from ._sending.send import Options
+from ._step import Codecs
+from ._subscription import Subscription
+from ._time import timestamp_ms_of
+from ._timers import CancelTimer, Timer, change_of
+from ._wire import Value, group_or_all
+from .admin import DeleteGroupResponse, ListTimersResponse, Route, TopicInfo, TopicSetting, TopicSettings
+from .admin._conversion import from_wire, present, wire_fields
+from .v1.broker_pb2 import CreateTopicRequest
+
+V = TypeVar("V")
+S = TypeVar("S")
+R = TypeVar("R")
+
+
+class SendOptions(TypedDict, Generic[V], total=False):
+    """The keywords of a topic's sends."""
+
+    key: Value | None
+    headers: Mapping[str, str] | None
+    id: str | None
+    """A repeat with the same id stores nothing, and gets the first receipt. Needs level 9."""
+    expected_sequence: int | None
+    """The number of messages that the group must have before, or else SEQUENCE_CONFLICT."""
+    timers: Sequence[Timer[V] | CancelTimer] | None
+    """The broker stores these changes together with the messages."""
+
+
+class ReadStart(TypedDict, total=False):
+    """Where a read begins. Give at most one. Without any, it begins at the first stored message."""
+
+    after: Position | int | Mapping[int, int] | None
+    """In a group: after this position or sequence. In a topic: after these partitions' offsets."""
+    since: datetime | None
+    """At the first message that was stored at this time or later."""
+    last: int | None
+    """With a group's newest messages, at most this many. 0 means at the end, also in a topic."""
+
+
+class Topic(Generic[V]):
+    """Sends, reads and manages one topic. `Client.topic` makes it, and asks no node for that."""
+
+    def __init__(self, client: Client, name: str, codec: Codec[V], producer: Producer):
+        self.name = name
+        self.codec = codec
+        self._client = client
+        self._producer = producer
+
+    def __repr__(self) -> str:
+        return f"Topic({self.name!r})"
+
+    def create(self, **settings: Unpack[TopicSettings]) -> TopicInfo:
+        """Creates the topic unless it exists. One that exists stays as it is."""
+        _check_settings(settings)
+        return present(self._client.admin.create_topic(self.name, **settings).topic)
+
+    def describe(self) -> TopicInfo:
+        """Gives the topic's settings."""
+        return present(self._client.admin.describe_topic(self.name).topic)
+
+    def alter(self, **settings: Unpack[TopicSettings]) -> TopicInfo:
+        """Changes the given settings, and adds partitions. `replicas` can't be changed."""
+        fields = _check_settings(settings)
+        partitions = fields.pop("partitions", 0)
+        changes = [TopicSetting(name=name, value=value) for name, value in fields.items()]
+        return present(self._client.admin.alter_topic(self.name, settings=changes, partitions=partitions).topic)
+
+    def delete(self) -> None:
+        """Deletes the topic with its messages and subscriptions."""
+        self._client.admin.delete_topic(self.name)
+
+    def send(self, group: str, value: V, **options: Unpack[SendOptions[V]]) -> Receipt:
+        """Stores a message, and returns when a majority of the replicas has it."""
+        return self.send_batch(group, [value], **options)[0]
+
+    def send_batch(self, group: str, values: Sequence[V], **options: Unpack[SendOptions[V]]) -> list[Receipt]:
+        """Stores all values or none."""
+        return self._producer.send(self.name, group, *self._encode(values), **self._options(options))
+
+    def enqueue(self, group: str, *values: V, **options: Unpack[SendOptions[V]]) -> Future[list[Receipt]]:
+        """Like `send_batch`, but waits only while the buffer is full. Call `flush` at the end."""
+        return self._producer.enqueue(self.name, group, *self._encode(values), **self._options(options))
+
+    def flush(self) -> None:
+        """Waits for all earlier sends of the topic's producer. Raises SendsLostError."""
+        self._producer.flush()
+
+    def resume_group(self, group: str) -> None:
+        """Lets a group take sends again after a refusal has halted it."""
+        self._producer.resume_group(self.name, group)
+
+    def set_timer(self, group: str, timer: Timer[V]) -> None:
+        """Sets or replaces a timer without a message, in order with the sends."""
+        self.send_batch(group, [], timers=[timer])
+
+    def cancel_timer(self, group: str, name: str) -> bool | None:
+        """Says whether the timer was pending. None: the node does not know."""
+        options: Options = {"timers": [CancelTimer(name)]}
+        cancelled: bool | None = self._producer._add_blocking(
+            self.name, group, (), options, gives_cancel_result=True
+        ).result()
+        return cancelled
+
+    def timers(self, group: str | None = None, *, limit: int = 256) -> ListTimersResponse:
+        """Gives the earliest pending timers of a group or of the topic, and the number of all."""
+        return self._client.admin.list_timers(self.name, group_or_all(group), limit=limit)
+
+    def read(self, group: str | None = None, **start: Unpack[ReadStart]) -> Reader[Record[V]]:
+        """Gives the stored messages of a group, or of all partitions, up to the present end.
+
+        A message that can't be decoded raises INVALID_MESSAGE, and the reader can go on after it.
+        """
+        return self._reader(_read_of(self.name, group, start, follows=False))
+
+    def follow(self, group: str | None = None, **start: Unpack[ReadStart]) -> Reader[Record[V]]:
+        """Like `read`, but waits for new messages until you close it. It outlasts any outage."""
+        return self._reader(_read_of(self.name, group, start, follows=True))
+
+    def groups(self, *, prefix: str = "") -> Reader[Route]:
+        """Lists the groups, in no particular order."""
+        fields = {"topic": self.name, "any_partition": True, "prefix": prefix}
+        feed = self._client.admin._invoker.feed("Broker", "ListRoutes", fields, 30, lambda page: list(page.routes))
+        return Reader(feed, functools.partial(from_wire, Route))
+
+    def delete_group(self, group: str, *, who: str = "", why: str = "") -> DeleteGroupResponse:
+        """Makes a group's messages, states and timers unreadable, in all subscriptions."""
+        return self._client.admin.delete_group(self.name, group, who=who, why=why)
+
+    @overload
+    def subscription(
+        self, name: str, *, state: type[S] | Codec[S], reply: type[R] | Codec[R]
+    ) -> Subscription[V, S, R]: ...
+    @overload
+    def subscription(
+        self, name: str, *, state: type[S] | Codec[S], reply: object = None
+    ) -> Subscription[V, S, Any]: ...
+    @overload
+    def subscription(self, name: str, *, state: object = None, reply: object = None) -> Subscription[V, Any, Any]: ...
+    def subscription(self, name: str, *, state: object = None, reply: object = None) -> Subscription[V, Any, Any]:
+        """Names a subscription. For steps, give the types or codecs of its state and replies."""
+        codecs = Codecs(self.codec, codec_for(state), codec_for(reply))
+        has_steps = state is not None or reply is not None
+        return Subscription(self._client, self._producer, self.name, name, codecs, has_steps)
+
+    def _encode(self, values: Sequence[V]) -> list[bytes]:
+        require(not isinstance(values, str | bytes), "`values` must be a list of values")
+        return [self.codec.encode(value) for value in values]
+
+    def _options(self, options: SendOptions[V]) -> Options:
+        encoded: Any = options
+        if timers := options.get("timers"):
+            encoded = {**options, "timers": [change_of(timer, self.codec.encode) for timer in timers]}
+        return cast(Options, encoded)
+
+    def _reader(self, read: Read) -> Reader[Record[V]]:
+        feed: Feed[Record[Any]] = Feed(self._client._link, self._client._watch)
+        feed.add(Fetch(feed, read).batches() if read.group else topic_source(feed, read))
+        return Reader(feed, self._decoded)
+
+    def _decoded(self, record: Record[Any]) -> Record[V]:
+        try:
+            record.value = self.codec.decode(record.value)
+        except Exception as error:
+            text = f"message {record.sequence} of group {record.group!r} can't be decoded: {error}"
+            raise SeriatimError("INVALID_MESSAGE", text) from error
+        return record
+
+
+def _check_settings(settings: TopicSettings) -> dict[str, Any]:
+    return wire_fields(CreateTopicRequest.DESCRIPTOR, settings)
+
+
+def _read_of(topic: str, group: str | None, start: ReadStart, *, follows: bool) -> Read:
+    require(start.keys() <= ReadStart.__optional_keys__, f"unknown option in {list(start)}")
+    require(sum(value is not None for value in start.values()) <= 1, "give only one of `after`, `since` and `last`")
+    read = Read(topic, group_or_all(group), follows)
+    after, since, last = start.get("after"), start.get("since"), start.get("last")
+    if since is not None:
+        return dataclasses.replace(read, since_ms=timestamp_ms_of(since, "since"))
+    if last is not None:
+        require(last == 0 or (group and last > 0), "`last` must be a number of messages, and needs a group")
+        return dataclasses.replace(read, last=last)
+    if after is None:
+        return read
+    if isinstance(after, Mapping):
+        require(not group, "in a group, `after` must be a Position or a sequence")
+        return dataclasses.replace(read, after_offsets=dict(after))
+    require(group, "in a topic, `after` must be a dict of offsets by partition")
+    return dataclasses.replace(read, after=Position(0, after) if isinstance(after, int) else Position(*after))

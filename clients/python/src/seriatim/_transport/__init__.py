@@ -1,0 +1,1 @@
+"""Reaches the nodes: credentials, connections, retries and fail-over."""

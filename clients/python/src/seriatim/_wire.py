@@ -1,0 +1,57 @@
+"""Converts between the program's values and the protocol's messages."""
+
+from collections.abc import Mapping
+
+from ._errors import SeriatimError
+from .v1.message_pb2 import Message
+
+Value = bytes | bytearray | memoryview | str
+"""Bytes, or a text that travels as UTF-8."""
+
+HEADERS_MAX = 64
+NAME_BYTES_MAX = 256
+
+
+def bytes_of(value: Value) -> bytes:
+    if type(value) is bytes:
+        return value
+    return value.encode(errors="surrogateescape") if isinstance(value, str) else bytes(memoryview(value))
+
+
+def is_name(name: object) -> bool:
+    """True for 1 to 256 bytes of UTF-8."""
+    try:
+        return isinstance(name, str) and 0 < len(name.encode()) <= NAME_BYTES_MAX
+    except UnicodeEncodeError:
+        return False
+
+
+def check_group(group: object) -> None:
+    if not is_name(group):
+        raise SeriatimError("INVALID_GROUP", "a group must be 1 to 256 bytes of UTF-8")
+
+
+def message_of(group: str, value: bytes, key: Value | None, headers: Mapping[str, str] | None) -> Message:
+    message = Message(message_group=group, value=value)
+    if key is not None:
+        message.key = bytes_of(key)
+    if headers:
+        if len(headers) > HEADERS_MAX or not all(map(is_name, headers)):
+            raise SeriatimError("INVALID_MESSAGE", "at most 64 headers, with names of 1 to 256 bytes")
+        for name, text in headers.items():
+            message.headers.add(name=name, value=bytes_of(text))
+    return message
+
+
+def headers_of(message: Message) -> dict[str, str]:
+    """If a name repeats, its last value counts."""
+    pairs = message.headers
+    return {pair.name: pair.value.decode(errors="surrogateescape") for pair in pairs} if pairs else {}
+
+
+def group_or_all(group: str | None) -> str:
+    """On the wire, an empty group means all groups. A program has to say that with None."""
+    if group is None:
+        return ""
+    check_group(group)
+    return group

@@ -1,0 +1,28 @@
+"""Whether a worker can get tasks."""
+
+from dataclasses import dataclass
+from enum import StrEnum
+
+from ._errors import SeriatimError
+
+
+class WorkerState(StrEnum):
+    """How much of its subscription a worker reaches."""
+
+    CONNECTED = "connected"
+    """Tasks can come from all partitions."""
+    PARTIAL = "partial"
+    """Some partitions are missing."""
+    DISCONNECTED = "disconnected"
+    """The worker has no stream: it has not started, it reconnects, or it has ended."""
+
+
+@dataclass(frozen=True)
+class WorkerStatus:
+    """What `Worker.status` gives, for example to a health check."""
+
+    state: WorkerState
+    missing_partitions: tuple[int, ...] = ()
+    """With PARTIAL: the partitions from which no task can come at the moment."""
+    error: SeriatimError | None = None
+    """With DISCONNECTED: why the last stream has ended."""

@@ -1,0 +1,175 @@
+"""Decides when the jobs of a worker run, and answers the node."""
+
+import functools
+import threading
+import time
+from collections.abc import Callable
+from concurrent.futures import Executor, Future
+
+from .._threads import ThreadPool
+from ..v1 import work_pb2 as api
+from .job import Answer, Job, Setup
+from .stream import Stream
+
+
+class Dispatcher:
+    """At most `concurrency` jobs run, and one for each group, also across streams.
+
+    An *orphan* is a running job whose task is not open any more. It still takes a slot.
+    """
+
+    def __init__(self, setup: Setup, concurrency: int, executor: Executor | None, on_end: Callable[[object], None]):
+        self.running: dict[str | int, Job] = {}
+        self._setup = setup
+        self._concurrency = concurrency
+        self._executor = executor
+        self._pool = ThreadPool(concurrency)
+        self._on_end = on_end  # It gets a fatal error, or None when the last job of a stop has ended.
+        self._lock = threading.Lock()
+        self._stream: Stream | None = None
+        self._waiting: list[Job] = []
+        self._orphans: set[Job] = set()
+
+    def free_slots(self) -> int:
+        return self._concurrency - len(self._orphans)
+
+    def attach(self, stream: Stream) -> None:
+        self._stream = stream
+
+    def detach(self) -> None:
+        """Cancels the jobs of the stream, because other workers can get their groups."""
+        with self._lock:
+            self._stream = None
+            self._waiting.clear()
+            self._orphans.update(self.running.values())
+            for job in self._orphans:
+                job.claim()
+                job.cancel()
+
+    def close(self) -> None:
+        self._pool.close()
+
+    def receive(self, stream: Stream, response: api.WorkResponse) -> None:
+        now, setup = time.monotonic(), self._setup
+        jobs = [Job(task, now, stream.has_status, setup, self) for task in response.tasks]
+        with self._lock:
+            if stream is not self._stream:
+                return
+            if not jobs and not response.lost_tasks:
+                self._answer_heartbeat(stream, response)
+            for job in jobs:
+                stream.jobs[job.id] = job
+            self._waiting += jobs
+            for lost in stream.jobs.keys() & response.lost_tasks:
+                stream.jobs[lost].cancel()
+                self._give_back(stream, stream.jobs[lost])
+            admitted = self._admit()
+        self._start(admitted)
+
+    def give_back_before(self, stream: Stream, received_at: float) -> None:
+        """Lets other workers have the tasks that could not start for a while."""
+        with self._lock:
+            if stream.has_status:
+                for job in [job for job in stream.jobs.values() if job.received_at < received_at]:
+                    self._give_back(stream, job)
+
+    def end(self, job: Job, answer: Answer | None) -> None:
+        with self._lock:
+            del self.running[job.key]
+            stream = self._stream
+            if job in self._orphans:
+                self._orphans.remove(job)
+                self._tell_slots(stream)
+            elif stream and answer is not None:
+                del stream.jobs[job.id]
+                stream.put(answer)
+            admitted = self._admit() if self._waiting else None
+        if admitted:
+            self._start(admitted)
+        elif self._setup.is_stopping and not self.running:
+            self._on_end(None)
+
+    def abort(self, job: Job, error: BaseException) -> None:
+        """Ends the worker, and gives the job's task no result."""
+        job.claim()
+        self._on_end(error)
+        self.end(job, None)
+
+    def resume(self, job: Job) -> None:
+        self._start_in_threads([job], lambda job: job.resume)
+
+    def _answer_heartbeat(self, stream: Stream, response: api.WorkResponse) -> None:
+        request = api.WorkRequest()
+        if response.HasField("status") and not stream.has_status:
+            stream.has_status = request.takes_ahead = True
+        for job in stream.jobs.values():
+            if done := job.done:
+                request.progress.add(task=job.id, done_messages=done)
+        stream.put(request)
+        self._tell_slots(stream)
+
+    def _tell_slots(self, stream: Stream | None) -> None:
+        if stream and stream.has_status and stream.slots != self.free_slots():
+            stream.slots = self.free_slots()
+            stream.put(api.WorkRequest(slots=api.WorkSlots(slots=stream.slots)))
+
+    def _give_back(self, stream: Stream, job: Job) -> None:
+        if not job.claim():
+            return
+        if self.running.get(job.key) is job:  # It waits in an executor or a busy event loop.
+            self._orphans.add(job)
+            self._tell_slots(stream)
+        else:
+            self._waiting.remove(job)
+        del stream.jobs[job.id]
+        outcome = api.TASK_OUTCOME_NOT_STARTED if stream.has_status else api.TASK_OUTCOME_FAILED
+        stream.put(api.TaskResult(task=job.id, outcome=outcome))
+
+    def _admit(self) -> list[Job]:
+        """A job waits while older handlers have its slot or its group."""
+        admitted, waiting, running = [], [], self.running
+        for job in self._waiting:
+            if len(running) < self._concurrency and job.key not in running:
+                running[job.key] = job
+                admitted.append(job)
+            else:
+                waiting.append(job)
+        self._waiting = waiting
+        return admitted
+
+    def _start(self, jobs: list[Job]) -> None:
+        if not jobs:
+            return
+        if not (self._setup.loop and self._setup.runs_on_loop):
+            self._start_in_threads(jobs, lambda job: job.run)
+            return
+        try:
+            self._setup.loop.call_soon_threadsafe(_run_on_loop, jobs)
+        except RuntimeError as error:  # The loop is closed.
+            for job in jobs:
+                self.abort(job, error)
+
+    def _start_in_threads(self, jobs: list[Job], work_of: Callable[[Job], Callable[[], None]]) -> None:
+        if self._executor is None:
+            try:
+                self._pool.submit_all(map(work_of, jobs))
+            except RuntimeError as error:
+                self._on_end(error)
+            return
+        for job in jobs:
+            try:
+                self._executor.submit(work_of(job)).add_done_callback(functools.partial(self._check_run, job))
+            except Exception as error:  # For example, the executor is shut down.
+                self.abort(job, error)
+
+    def _check_run(self, job: Job, future: Future[None]) -> None:
+        """An executor drops its queue when it is shut down or broken."""
+        if future.cancelled():
+            self.abort(job, RuntimeError("the executor has cancelled a handler"))
+        elif error := future.exception():
+            self.abort(job, error)
+
+
+def _run_on_loop(jobs: list[Job]) -> None:
+    for job in jobs:
+        job.run_on_loop()

@@ -1,0 +1,234 @@
+"""Runs the handler for one task of the node."""
+
+import asyncio
+import contextlib
+import contextvars
+import inspect
+import time
+from collections.abc import Callable, Coroutine
+from concurrent.futures import Future
+from dataclasses import dataclass
+from logging import DEBUG, ERROR
+from typing import Any, Protocol
+
+from .._errors import SeriatimError, log
+from .._task import Message, Task
+from .._wire import headers_of
+from ..v1 import work_pb2 as api
+from .outcomes import describe_failure, is_only_postponed, result_with
+
+# A task with messages ahead starts no further call after this time.
+AHEAD_SECONDS_MAX = 0.1
+
+Answer = int | api.TaskResult
+"""A task's id alone means that the task is done, and has no effects."""
+
+
+@dataclass(eq=False, slots=True)
+class Setup:
+    """What all jobs of a worker share."""
+
+    handler: Callable[[Task], object]
+    messages_per_task: int
+    loop: asyncio.AbstractEventLoop | None
+    context: contextvars.Context  # Each call gets a copy.
+    start_span: Callable[[Task], Callable[[BaseException | None], None]] | None
+    runs_on_loop: bool
+    is_stopping: bool = False
+
+
+class Job:
+    """Calls the handler once, or several times if the node has sent messages ahead.
+
+    If a call returns a future or an awaitable, the job waits for it.
+    """
+
+    # Most jobs keep these values.
+    done = 0  # The messages whose calls have returned.
+    is_cancelled = False
+    _task: Task | None = None
+    _future: asyncio.Future[None] | None = None
+    _end_span: Callable[[BaseException | None], None] | None = None
+    _began_at = 0.0  # Set only if the task has messages ahead.
+
+    def __init__(self, source: api.Task, received_at: float, may_be_ahead: bool, setup: Setup, owner: "Owner"):
+        self.id = source.id
+        self.key = source.group or source.partition  # Messages without a group are one group.
+        self.received_at = received_at
+        self._source = source
+        self._may_be_ahead = may_be_ahead
+        self._setup = setup
+        self._owner = owner
+        self._claims = [True]
+
+    def claim(self) -> bool:
+        """True for one caller: the one that starts the job, or the one that gives it back."""
+        try:
+            return self._claims.pop()
+        except IndexError:
+            return False
+
+    def run(self) -> None:
+        """Starts the job in this thread."""
+        if self.claim():
+            self.resume()
+        else:
+            self._owner.end(self, None)
+
+    def run_on_loop(self) -> None:
+        """Starts the job in the event loop's thread."""
+        if self.claim():
+            self._spawn(self._call_on_loop(), self._setup.context.copy())
+        else:
+            self._owner.end(self, None)
+
+    def resume(self) -> None:
+        """Makes the job's next calls in this thread."""
+        while True:
+            context, failure = self._setup.context.copy(), None
+            try:
+                value = context.run(self._call)
+                if value is not None and self._hands_over(value, context):
+                    return
+            except BaseException as error:
+                failure = error
+            if not self._end_call(failure):
+                return
+
+    def cancel(self) -> None:
+        if self.is_cancelled:
+            return
+        self.is_cancelled = True
+        if self._task:
+            self._task.cancelled.set()
+        if self._setup.loop:
+            with contextlib.suppress(RuntimeError):  # The loop is closed.
+                self._setup.loop.call_soon_threadsafe(lambda: self._future and self._future.cancel())
+
+    def _call(self) -> object:
+        task = self._task = self._next_task()
+        if self.is_cancelled:
+            task.cancelled.set()
+        if self._setup.start_span:
+            self._end_span = self._setup.start_span(task)
+        return self._setup.handler(task)
+
+    def _next_task(self) -> Task:
+        source, start = self._source, self.done
+        if start == 0:
+            token = source.token
+            self._token = (token.generation, token.route_epoch, token.epoch, token.counter)
+            self._columns = (source.messages, source.sequences, source.offsets, source.timestamps_ms)
+            self._length = len(self._columns[0])
+            if self._may_be_ahead and self._length > self._setup.messages_per_task:
+                self._began_at = time.monotonic()
+        stored, sequences, offsets, timestamps = self._columns
+        self._call_end = min(start + self._setup.messages_per_task, self._length) if self._began_at else self._length
+        messages = []
+        for at in range(start, self._call_end):
+            one = stored[at]
+            messages.append(Message(one.value, sequences[at], one.key, headers_of(one), offsets[at], timestamps[at]))
+        task = Task.__new__(Task)  # It makes `cancelled` and `effects` at their first use.
+        task.group = source.group
+        task.messages = messages
+        task.attempt = source.attempt
+        task.token = self._token
+        task.partition = source.partition
+        task.state = source.state
+        return task
+
+    def _hands_over(self, value: object, context: contextvars.Context) -> bool:
+        """Waits for a returned future. True if the call does not end in this thread."""
+        while isinstance(value, Future):
+            value = value.result()
+        if self._setup.loop and inspect.isawaitable(value):
+            self._setup.loop.call_soon_threadsafe(lambda: self._spawn(_settled(value), context.copy()))
+            return True
+        if inspect.isawaitable(value) or inspect.isgenerator(value) or inspect.isasyncgen(value):
+            text = "the handler has not run: it yields, or it needs `run_async`"
+            self._owner.abort(self, SeriatimError("INVALID_ARGUMENT", text))
+            return True
+        return False
+
+    async def _call_on_loop(self) -> None:
+        value = await self._call()  # type: ignore[misc]
+        if value is not None:
+            await _settled(value)
+
+    def _spawn(self, call: Coroutine[Any, Any, None], context: contextvars.Context) -> None:
+        assert self._setup.loop
+        self._future = self._setup.loop.create_task(call, context=context)
+        self._future.add_done_callback(self._end_on_loop)
+        if self.is_cancelled:
+            self._future.cancel()
+
+    def _end_on_loop(self, future: asyncio.Future[None]) -> None:
+        self._future = None
+        if not self._end_call(asyncio.CancelledError() if future.cancelled() else future.exception()):
+            return
+        if self._setup.runs_on_loop:
+            self._spawn(self._call_on_loop(), self._setup.context.copy())
+        else:
+            self._owner.resume(self)
+
+    def _end_call(self, error: BaseException | None) -> bool:
+        """Returns True if another call follows. Otherwise it ends the job."""
+        task, self._task = self._task, None
+        answer: Answer = self.id
+        if self._end_span:  # First, because the tracer adds headers to the effects.
+            self._finish_span(error)
+        if error is None and task and "effects" in task.__dict__:
+            try:
+                answer = self._with_effects(task)
+            except Exception as invalid:
+                error = invalid
+        if error is not None:
+            answer = self._failed(task, error)
+        elif self._call_end < self._length:
+            self.done = self._call_end
+            is_late = time.monotonic() > self._began_at + AHEAD_SECONDS_MAX
+            if not (is_late or self.is_cancelled or self._setup.is_stopping):
+                return True
+            answer = api.TaskResult(task=self.id, outcome=api.TASK_OUTCOME_NOT_STARTED, done_messages=self.done)
+        self._owner.end(self, answer)
+        return False
+
+    def _with_effects(self, task: Task) -> Answer:
+        if not task.effects.ByteSize():
+            return self.id
+        if self._began_at:  # A node sends nothing ahead to a step.
+            raise SeriatimError("INVALID_ARGUMENT", "effects need a subscription with steps")
+        return result_with(self.id, task.effects, self._source.can_reply)
+
+    def _failed(self, task: Task | None, error: BaseException) -> api.TaskResult:
+        result = api.TaskResult(task=self.id, done_messages=self.done)
+        describe_failure(result, error, self._source.can_park)
+        if task:
+            with contextlib.suppress(Exception):  # The application's values must not lose the result.
+                result.done_messages += max(0, min(task.done_messages, self._call_end - self.done - 1))
+        is_expected = self.is_cancelled or (result.postpone_ms and is_only_postponed(error))
+        log.log(DEBUG if is_expected else ERROR, "group %r failed", self._source.group, exc_info=error)
+        return result
+
+    def _finish_span(self, error: BaseException | None) -> None:
+        end, self._end_span = self._end_span, None
+        try:
+            if end:
+                end(error)
+        except Exception:
+            log.exception("the tracer failed")
+
+
+class Owner(Protocol):
+    """What a job needs of its dispatcher."""
+
+    def end(self, job: Job, answer: Answer | None) -> None: ...
+
+    def abort(self, job: Job, error: BaseException) -> None: ...
+
+    def resume(self, job: Job) -> None: ...
+
+
+async def _settled(value: object) -> None:
+    while isinstance(value, Future) or inspect.isawaitable(value):
+        value = await (asyncio.wrap_future(value) if isinstance(value, Future) else value)

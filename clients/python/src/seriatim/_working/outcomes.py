@@ -1,0 +1,62 @@
+"""Turns the end of a handler into a task's result."""
+
+import contextlib
+from collections.abc import Iterator
+
+from .._errors import Park, Postpone, Reject, require
+from ..v1 import work_pb2 as api
+from ..v1.message_pb2 import Effects
+
+POSTPONE_SECONDS_MAX = 86_400
+
+
+def describe_failure(result: api.TaskResult, error: BaseException, can_park: bool) -> None:
+    """Fills in the outcome and the reason."""
+    signal = signal_in(error)
+    result.outcome = api.TASK_OUTCOME_FAILED
+    if isinstance(signal, Reject):
+        result.outcome = api.TASK_OUTCOME_PARKED if isinstance(signal, Park) and can_park else api.TASK_OUTCOME_REJECTED
+    with contextlib.suppress(Exception):  # The application's values must not lose the result.
+        result.reason = repr(signal or error)[:1024].encode(errors="replace").decode()
+    with contextlib.suppress(Exception):
+        if isinstance(signal, Postpone):
+            result.postpone_ms = max(1, round(min(signal.seconds, POSTPONE_SECONDS_MAX) * 1000))
+            result.outcome = api.TASK_OUTCOME_POSTPONED
+
+
+def signal_in(error: BaseException) -> Reject | Postpone | None:
+    """Finds a signal in the error's causes and groups. Beside a postponement, a rejection wins."""
+    signals = [one for one in _meanings(error, set()) if isinstance(one, Reject | Postpone)]
+    return next((one for one in signals if isinstance(one, Reject)), signals[0] if signals else None)
+
+
+def is_only_postponed(error: BaseException) -> bool:
+    """False if a postponement would hide another error of its exception group."""
+    return all(isinstance(one, Postpone) for one in _meanings(error, set()))
+
+
+def _meanings(error: BaseException, seen: set[int]) -> Iterator[BaseException]:
+    """Gives the outermost signal of each chain of causes, or else the chain's last error."""
+    if id(error) in seen:
+        return
+    seen.add(id(error))
+    if isinstance(error, BaseExceptionGroup):
+        for member in error.exceptions:
+            yield from _meanings(member, seen)
+    elif isinstance(error, Reject | Postpone) or error.__cause__ is None:
+        yield error
+    else:
+        yield from _meanings(error.__cause__, seen)
+
+
+def result_with(task_id: int, effects: Effects, can_reply: bool) -> api.TaskResult:
+    """Refuses the effects that would end the stream. The node checks the rest."""
+    fits = effects.ByteSize() <= 4 << 20 and len(effects.emits) + len(effects.timers) <= 1024
+    require(fits, "the effects exceed 2 MiB, or 1,024 emits and timers")
+    require(all(max(one.after_ms, one.at_ms) < 2**53 for one in effects.timers), "a timer's time is out of range")
+    is_valid = len(effects.replies) <= 1024 and all(reply.sequence < 2**53 for reply in effects.replies)
+    require(is_valid, "a step has at most one reply for each of its messages")
+    result = api.TaskResult(task=task_id, outcome=api.TASK_OUTCOME_DONE, effects=effects)
+    if not can_reply:
+        del result.effects.replies[:]
+    return result

@@ -1,0 +1,191 @@
+"""The life of a worker: it opens one stream after the other, watches each, and stops."""
+
+import contextlib
+import itertools
+import math
+import queue
+import threading
+import time
+import uuid
+from concurrent.futures import Executor
+
+import grpc
+
+from .._connection import Connection
+from .._errors import SeriatimError, log, require
+from .._threads import start_thread
+from .._time import pause_seconds
+from .._transport.link import Link
+from .._transport.silence import HEARTBEAT_LATE_SECONDS
+from .._transport.status import is_refusal
+from .._worker_status import WorkerState, WorkerStatus
+from ..v1 import work_pb2 as api
+from .dispatcher import Dispatcher
+from .job import Setup
+from .stream import Stream
+
+SILENCE_SECONDS_MAX = 5
+TICK_SECONDS = 0.1
+CLEANUP_SECONDS_MAX = 2  # For cancelled handlers, after the time limit of a stop.
+UNSTARTED_SECONDS_MAX = 1
+
+
+class Session:
+    """One thread runs `serve`. Tasks and results do not pass through that thread."""
+
+    def __init__(self, link: Link):
+        self.status = WorkerStatus(WorkerState.DISCONNECTED)
+        self.streams = 0  # Those that a node has accepted.
+        self.has_ended = False
+        self.changed = threading.Condition()  # It guards and announces the three above.
+        self._link = link
+        self._id = uuid.uuid4()
+        self._stream_numbers = itertools.count(1)
+        # It has streams that have ended, and fatal errors. None only wakes the thread.
+        self._events: queue.SimpleQueue[object] = queue.SimpleQueue()
+        self._stream: Stream | None = None
+        self._setup: Setup | None = None
+        self._stop_by = math.inf
+        self._failures = 0
+
+    def stop(self, timeout: float) -> None:
+        """It takes no lock, so a signal handler can call it. A later call can only hurry."""
+        self._stop_by = min(self._stop_by, time.monotonic() + min(timeout, threading.TIMEOUT_MAX))
+        if self._setup:
+            self._setup.is_stopping = True
+        self._events.put(None)
+
+    def serve(self, opening: api.WorkOpen, setup: Setup, executor: Executor | None, stop_timeout: float) -> None:
+        self._opening, self._setup = opening, setup
+        self._name = f"the worker of {opening.topic}/{opening.subscription}"
+        self._dispatcher = Dispatcher(setup, opening.concurrency, executor, self._events.put)
+        try:
+            while self._stop_by == math.inf:
+                until = time.monotonic() + self._connect()
+                while self._stop_by == math.inf and time.monotonic() < until:
+                    self._tick(None)
+        except KeyboardInterrupt:
+            self._stop_by = -math.inf
+            raise
+        except Exception as error:
+            log.error("%s has ended: %s", self._name, error)
+            raise
+        finally:
+            self._finish(stop_timeout)
+
+    def _finish(self, stop_timeout: float) -> None:
+        """Waits for the handlers that still run."""
+        if self._stop_by == math.inf:
+            self.stop(stop_timeout)
+        until = max(self._stop_by, time.monotonic() + CLEANUP_SECONDS_MAX)
+        try:
+            while self._dispatcher.running and self._stop_by > -math.inf and time.monotonic() < until:
+                with contextlib.suppress(queue.Empty):
+                    self._events.get(timeout=TICK_SECONDS)
+                until = min(until, max(self._stop_by, time.monotonic() + CLEANUP_SECONDS_MAX))
+        finally:
+            self._dispatcher.close()
+            with self.changed:
+                self.has_ended = True
+                self.changed.notify_all()
+
+    def _connect(self) -> float:
+        """Works on one stream until it ends. Returns the pause before the next stream."""
+        streams = self.streams
+        try:
+            with self._link.connect(may_lack_method=True) as node, self._link.place_stream(node) as place:
+                name = f"{self._id}/{next(self._stream_numbers)}"
+                stream = self._stream = Stream(place, self._opening, name, self._dispatcher.free_slots())
+                try:
+                    self._dispatcher.attach(stream)
+                    start_thread(self._read, stream)
+                    self._watch(node, stream)
+                finally:
+                    stream.close()
+                    self._dispatcher.detach()
+                    self._disconnect(None)
+        except SeriatimError as error:
+            self._disconnect(error)
+            # A node ends the stream of a revoked token. The supplier may have a new one.
+            is_revoked = error.code == "UNAUTHENTICATED" and self.streams > streams
+            if not (
+                error.retryable or error.code == "INTERNAL" or (is_revoked and self._link.credentials.has_supplier)
+            ):
+                raise
+            if self._failures == 0:
+                log.warning("%s has no stream: %s", self._name, error)
+            self._failures += 1
+            return error.retry_after_seconds + pause_seconds(self._failures)
+        return pause_seconds(0)
+
+    def _watch(self, node: Connection, stream: Stream) -> None:
+        """Returns when the stream has ended in order, or the time limit of a stop is over."""
+        patience = min(UNSTARTED_SECONDS_MAX, self._opening.task_timeout_ms / 2000 or math.inf)
+        silent_seconds, responses, is_stop_sent, now = 0.0, 0, False, time.monotonic()
+        while self._tick(stream):
+            require(not self._link.is_closed, "the client is closed", "CLOSED")
+            before, now = now, time.monotonic()
+            if self._stop_by < math.inf and not is_stop_sent:
+                is_stop_sent = True
+                stream.put(api.WorkRequest(stop=True))
+            if now > self._stop_by:
+                log.warning("the stop timed out, so the worker cancels %d tasks", len(stream.jobs))
+                return
+            # A longer tick means that a handler has held the GIL, or that the process was paused.
+            silent_seconds += min(now - before, TICK_SECONDS)
+            if stream.responses != responses:
+                responses, silent_seconds = stream.responses, -stream.extra_wait_seconds
+            self._check_silence(node, silent_seconds)
+            self._dispatcher.give_back_before(stream, now - patience + min(TICK_SECONDS, patience / 2))
+        if is_refusal(stream.call):
+            self._link.silence.heard(node.endpoint)
+        if isinstance(stream.call, grpc.RpcError) and stream.call.code() != grpc.StatusCode.OK:
+            raise stream.call
+
+    def _check_silence(self, node: Connection, silent_seconds: float) -> None:
+        is_late = silent_seconds > HEARTBEAT_LATE_SECONDS
+        if silent_seconds > SILENCE_SECONDS_MAX or (is_late and self._link.silence.is_silent(node.endpoint)):
+            error = SeriatimError("PEER_UNREACHABLE", f"{node.endpoint} is silent", True)
+            self._link.leave(node, error)
+            raise error
+
+    def _tick(self, stream: Stream | None) -> bool:
+        """Waits for an event, at most for a tick. Returns False when `stream` has ended."""
+        try:
+            event = self._events.get(timeout=TICK_SECONDS)
+        except queue.Empty:
+            return True
+        if isinstance(event, BaseException):
+            raise event
+        return stream is None or event is not stream
+
+    def _read(self, stream: Stream) -> None:
+        try:
+            for response in stream.call:
+                stream.extra_wait_seconds = response.extra_wait_ms / 1000
+                stream.responses += 1
+                self._link.silence.heard(stream.endpoint)
+                if stream.responses == 1 or response.HasField("status"):
+                    self._note_status(stream, tuple(response.status.missing_partitions))
+                self._dispatcher.receive(stream, response)
+        except grpc.RpcError:
+            pass  # The watching thread asks the call for its status.
+        except Exception as error:
+            self._events.put(error)
+        self._events.put(stream)
+
+    def _note_status(self, stream: Stream, missing: tuple[int, ...]) -> None:
+        with self.changed:
+            if stream is not self._stream:
+                return
+            self.status = WorkerStatus(WorkerState.PARTIAL if missing else WorkerState.CONNECTED, missing)
+            self.streams += stream.responses == 1
+            self.changed.notify_all()
+        failures, self._failures = self._failures, 0
+        if failures:
+            log.info("%s has a stream again", self._name)
+
+    def _disconnect(self, error: SeriatimError | None) -> None:
+        with self.changed:
+            self._stream = None
+            self.status = WorkerStatus(WorkerState.DISCONNECTED, error=error)

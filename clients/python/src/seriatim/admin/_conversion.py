@@ -1,0 +1,99 @@
+"""Converts between the admin types and protobuf's messages, by the names of their fields."""
+
+import dataclasses
+import functools
+import typing
+from collections.abc import Mapping
+from datetime import datetime, timedelta
+from enum import IntEnum
+from types import NoneType
+from typing import Any, Self, TypeVar
+
+from google.protobuf.descriptor import Descriptor, FieldDescriptor
+
+from .._errors import SeriatimError, require
+from .._time import datetime_of, milliseconds_of, timestamp_ms_of
+
+Out = TypeVar("Out")
+
+
+class OpenEnum(IntEnum):
+    """It also takes the values of later releases."""
+
+    @classmethod
+    def _missing_(cls, value: Any) -> Self:
+        unknown = int.__new__(cls, value)
+        unknown._name_ = f"UNKNOWN_{value}"
+        unknown._value_ = value
+        return unknown
+
+
+def wire_fields(descriptor: Descriptor, values: Mapping[str, object]) -> dict[str, Any]:
+    """Gives the keywords for a protobuf message. None leaves a field out."""
+    fields = {}
+    for name, value in values.items():
+        field = _field(descriptor, name)
+        if value is not None:
+            fields[field.name] = _wire_value(field, name, value)
+    return fields
+
+
+def from_wire(kind: type[Out], message: Any) -> Out:
+    values: dict[str, object] = {}
+    for name, item_kind, is_repeated in _layout(typing.cast(type, kind)):
+        field = _field(message.DESCRIPTOR, name)
+        value = getattr(message, field.name)
+        if is_repeated:
+            values[name] = [_python_value(item_kind, item) for item in value]
+        elif field.message_type is None or message.HasField(field.name):
+            values[name] = _python_value(item_kind, value)
+    return kind(**values)
+
+
+def present(part: Out | None) -> Out:
+    """For a part that each answer has."""
+    if part is None:
+        raise SeriatimError("INTERNAL", "the node's answer is incomplete", True)
+    return part
+
+
+def _field(descriptor: Descriptor, name: str) -> FieldDescriptor:
+    field = descriptor.fields_by_name.get(name) or descriptor.fields_by_name.get(f"{name}_ms")
+    if field is None or name.endswith("_ms"):
+        raise SeriatimError("INVALID_ARGUMENT", f"there is no setting `{name}`")
+    return field
+
+
+def _wire_value(field: FieldDescriptor, name: str, value: Any) -> object:
+    if field.name != name:
+        if isinstance(value, datetime):
+            return timestamp_ms_of(value, name)
+        # A bare number might be meant as days, and a retention of seconds would remove messages.
+        require(isinstance(value, timedelta), f"`{name}` must be a timedelta or a datetime, not {value!r}")
+        require(value >= timedelta(0), f"`{name}` must not be negative")
+        return milliseconds_of(value)
+    if field.message_type is not None:
+        if dataclasses.is_dataclass(value):
+            return wire_fields(field.message_type, vars(value))
+        return [wire_fields(field.message_type, vars(item)) for item in value]
+    return int(value) if isinstance(value, bool) and field.type != FieldDescriptor.TYPE_BOOL else value
+
+
+def _python_value(kind: Any, value: Any) -> object:
+    if kind is timedelta:
+        return timedelta(milliseconds=value) if value else None
+    if kind is datetime:
+        return datetime_of(value) if value else None
+    if issubclass(kind, OpenEnum):
+        return kind(value)
+    return from_wire(kind, value) if isinstance(kind, type) and dataclasses.is_dataclass(kind) else value
+
+
+@functools.cache
+def _layout(kind: type) -> list[tuple[str, type, bool]]:
+    """Gives each field's name, the type of its items, and whether it is a list."""
+    layout = []
+    for name, hint in typing.get_type_hints(kind).items():
+        arguments = typing.get_args(hint)
+        layout.append((name, arguments[0] if arguments else hint, bool(arguments) and NoneType not in arguments))
+    return layout

@@ -1,0 +1,60 @@
+import asyncio
+from datetime import timedelta
+
+import pytest
+from conftest import lose, refuse
+
+from seriatim import AsyncClient, SeriatimError
+from seriatim.admin import ExplainGroupResponse, TopicInfo
+from seriatim.admin._conversion import from_wire
+from seriatim.testing import TestBroker
+from seriatim.v1 import subscription_pb2
+
+
+def test_gives_python_types(node, client):
+    node.topic.retention_ms = 1500
+    assert client.admin.list_topics().topics == [TopicInfo(name="t", retention=timedelta(seconds=1.5))]
+    found = from_wire(ExplainGroupResponse, subscription_pb2.ExplainGroupResponse.FromString(b"\x20\x63\x28\x01"))
+    assert (found.state.name, found.until, found.steps) == ("UNKNOWN_99", None, None)
+    assert str(found.since) == "1970-01-01 00:00:00.001000+00:00"
+
+
+@pytest.mark.parametrize("settings", [{"retention": 7}, {"retention": timedelta(-1)}, {"retention_ms": 7}, {"typo": 1}])
+def test_refuses_a_setting_without_a_unit_or_a_meaning(client, settings):
+    with pytest.raises(SeriatimError, match="INVALID_ARGUMENT"):
+        client.topic("t").create(**settings)
+
+
+def test_repeats_a_change_only_if_it_was_not_applied(node, client):
+    node.before += [lambda context: refuse(context, "NO_META_LEADER"), id, lose, id]
+    assert client.admin.delete_topic("t").unsent_emits == 3
+    with pytest.raises(SeriatimError, match="PEER_UNREACHABLE") as caught:
+        client.admin.delete_topic("t")
+    assert (caught.value.outcome, len(node.before)) == ("unknown", 1)
+
+
+def test_a_call_that_the_node_lacks_is_unsupported(client):
+    with pytest.raises(SeriatimError, match="UNSUPPORTED"):
+        client.admin.list_nodes()
+    with pytest.raises(SeriatimError, match="UNSUPPORTED"):
+        next(client.admin.watch_overview())
+
+
+def test_lists_all_pages_of_states(node, client):
+    async def main():
+        async with AsyncClient(node.address) as awaited:
+            return [pair async for pair in awaited.topic("t").subscription("s", state=int).states()]
+
+    expected = [("first", 1), ("second", 1)]
+    assert list(client.topic("t").subscription("s", state=int).states()) == asyncio.run(main()) == expected
+
+
+def test_the_test_broker_says_what_is_wrong_with_its_program(tmp_path, monkeypatch):
+    program = tmp_path / "seriatim"
+    monkeypatch.setenv("SERIATIM_BIN", str(program))
+    with pytest.raises(FileNotFoundError, match="SERIATIM_BIN"):
+        TestBroker()
+    program.write_text("#!/bin/sh\necho no such option >&2\n")
+    program.chmod(0o700)
+    with pytest.raises(RuntimeError, match="no such option"):
+        TestBroker()

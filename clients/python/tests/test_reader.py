@@ -1,0 +1,97 @@
+import asyncio
+from datetime import UTC, datetime
+
+import pytest
+from conftest import WAIT
+
+from seriatim import AsyncClient, Position, SeriatimError
+from seriatim.v1 import broker_pb2 as api
+
+
+def response(sequence, *values, partition=3, timestamp_ms=1000):
+    return api.FetchResponse(
+        partition=partition,
+        route_epoch=2,
+        run_lengths=[len(values)],
+        run_sequences=[sequence],
+        run_offsets=[10 * sequence],
+        run_route_epochs=[2],
+        run_timestamps_ms=[timestamp_ms],
+        messages=[{"message_group": "g", "value": value} for value in values],
+    )
+
+
+def test_continues_after_the_last_message_and_counts_what_was_removed(node, client):
+    node.scripts.put([response(1, b"a", b"b"), "NOT_LEADER"])
+    node.scripts.put([response(6, b"f")])
+    records = list(client.topic("t", str).read("g", last=5))
+    assert [(one.value, one.position, one.removed_before) for one in records] == [
+        ("a", (2, 1), 0),
+        ("b", (2, 2), 0),
+        ("f", (2, 6), 3),
+    ]
+    first, second = node.asked.queue
+    assert (first.last_messages, getattr(second, "from"), second.last_messages) == (5, api.FETCH_FROM_OFFSET, 0)
+    assert (second.partition, second.route_epoch, second.offset) == (3, 2, 12)
+
+
+def test_a_follower_from_the_end_keeps_its_place_without_a_message(node, client):
+    node.scripts.put([api.FetchResponse(partition=1, base_offset=40, route_epoch=2), "SHUTTING_DOWN"])
+    node.scripts.put([response(4, b"d"), None])
+    with client.topic("t").follow("g", last=0) as reader:
+        assert reader.get(WAIT).value == b"d"
+        with pytest.raises(TimeoutError):
+            reader.get(0)
+    assert list(reader) == []
+    assert node.asked.queue[1].offset == 40
+
+
+def test_goes_on_after_a_message_that_it_cannot_decode(node, client):
+    node.scripts.put([response(1, b"x", b"2"), "PERMISSION_DENIED"])
+    reader = client.topic("t", int).read("g")
+    with pytest.raises(SeriatimError, match="INVALID_MESSAGE: message 1"):
+        next(reader)
+    assert next(reader).value == 2
+    with pytest.raises(SeriatimError, match="PERMISSION_DENIED"):
+        next(reader)
+
+
+def test_an_old_node_can_start_at_a_time_but_not_after_a_position(node, client):
+    for script in (["INVALID_REQUEST"], [response(1, b"a"), response(2, b"b", timestamp_ms=2000)], ["INVALID_REQUEST"]):
+        node.scripts.put(script)
+    assert [one.value for one in client.topic("t").read("g", since=datetime.fromtimestamp(2, UTC))] == [b"b"]
+    with pytest.raises(SeriatimError, match="UNSUPPORTED"):
+        next(client.topic("t").read("g", after=Position.parse("2:1")))
+
+
+def test_a_follower_ends_when_its_client_closes(node, client):
+    node.scripts.put([api.FetchResponse(), None])
+    with client.topic("t").follow("g") as reader:
+        client.close()
+        with pytest.raises(SeriatimError, match="CLOSED"):
+            reader.get(WAIT)
+
+
+def test_leaving_an_async_loop_ends_the_stream_and_keeps_the_connection(node):
+    node.scripts.put([response(1, b"a"), None])
+
+    async def main():
+        async with AsyncClient(node.address) as client:
+            reader = client.topic("t").follow("g")
+            assert (await anext(reader)).value == b"a"
+            feed, connection = reader._feed, client._blocking._link._current
+            del reader
+            assert feed.closed.is_set()
+            await client.topic("t").send("g", b"b")
+            assert client._blocking._link._current is connection
+
+    asyncio.run(main())
+
+
+@pytest.mark.parametrize(
+    ("group", "start"),
+    [("", {}), (None, {"last": 3}), (None, {"after": 3}), ("g", {"last": 1, "after": 1}), ("g", {"x": 1})],
+)
+def test_refuses_a_start_that_makes_no_sense(client, group, start):
+    with pytest.raises(SeriatimError, match="INVALID_"):
+        client.topic("t").read(group, **start)

@@ -1,0 +1,62 @@
+from dataclasses import dataclass
+from datetime import UTC, datetime
+
+import pytest
+
+from seriatim import Step
+from seriatim.v1 import work_pb2 as api
+from seriatim.v1.message_pb2 import Effects
+
+
+@dataclass
+class Account:
+    cents: int
+
+
+@pytest.fixture
+def stream(node, client, start):
+    def book(step: Step[int, Account, str]) -> None:
+        account = step.state or Account(0)
+        account.cents += step.value
+        step.set_state(account if account.cents else None)
+        account.cents = -1  # The effects are copies.
+        step.emit(client.topic("mails", str), "ann", step.message.timestamp.isoformat())
+        step.set_timer("fee", -1, at=datetime(2030, 1, 1, tzinfo=UTC))
+        step.cancel_timer("old")
+        step.reply("booked")
+
+    ledger = client.topic("t", int).subscription("s", state=Account, reply=str)
+    start(ledger.worker(book).run)
+    return node.stream()
+
+
+@pytest.mark.parametrize("can_reply", [True, False])
+def test_encodes_the_effects(stream, can_reply):
+    stream.give(1, "g", b"5", state=b'{"cents":2}', can_reply=can_reply)
+    assert stream.result().effects == Effects(
+        state=b'{"cents":7}',
+        emits=[{"topic": "mails", "message": {"message_group": "ann", "value": b"1970-01-01T00:00:00.001000+00:00"}}],
+        timers=[{"name": "fee", "at_ms": 1893456000000, "message": {"value": b"-1"}}, {"name": "old", "cancel": True}],
+        replies=[{"sequence": 1, "value": b"booked"}] * can_reply,
+    )
+
+
+def test_none_removes_the_state(stream):
+    stream.give(1, "g", b"-2", state=b'{"cents":2}')
+    effects = stream.result().effects
+    assert (effects.state, effects.clears_state) == (b"", True)
+
+
+@pytest.mark.parametrize(
+    ("value", "state", "can_park", "outcome", "reason"),
+    [
+        (b'"5"', b"", True, api.TASK_OUTCOME_REJECTED, "message 1"),
+        (b"5", b"{}", True, api.TASK_OUTCOME_PARKED, "Account lacks cents"),
+        (b"5", b"{}", False, api.TASK_OUTCOME_REJECTED, "Account lacks cents"),
+    ],
+)
+def test_what_cannot_be_decoded_reaches_no_handler(stream, value, state, can_park, outcome, reason):
+    stream.give(1, "g", value, state=state, can_park=can_park)
+    result = stream.result()
+    assert (result.outcome, result.effects) == (outcome, Effects())
+    assert reason in result.reason
