@@ -87,7 +87,7 @@ func TestACallThatTheNodeLacksIsUnsupported(t *testing.T) {
 }
 
 func TestAProxyWithoutARouteIsNotTakenForAnOldNode(t *testing.T) {
-	equal(t, statusError(status.Error(codes.Unimplemented, "404"), nil).retryable(), true)
+	equal(t, statusError(status.Error(codes.Unimplemented, "404"), nil).Retryable(), true)
 }
 
 func TestANameThatIsNotUTF8IsRefused(t *testing.T) {

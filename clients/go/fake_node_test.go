@@ -61,6 +61,7 @@ func (n *fakeNode) client(before ...string) *Client {
 	config := Config{Endpoints: append(before, n.address), Token: "secret", Logger: slog.New(slog.NewTextHandler(n.log, nil))}
 	client, err := NewClient(config)
 	must(n.t, err)
+	client.current = 0 // In place of a random one.
 	n.t.Cleanup(client.Close)
 	return client
 }
@@ -165,6 +166,7 @@ type workStream struct {
 	open     *pb.WorkOpen
 	requests chan *pb.WorkRequest
 	end      chan error
+	results  []*pb.TaskResult // Received, but not yet taken by the test.
 }
 
 func (n *fakeNode) Work(stream pb.Workers_WorkServer) error {
@@ -172,7 +174,7 @@ func (n *fakeNode) Work(stream pb.Workers_WorkServer) error {
 	if err != nil {
 		return err
 	}
-	s := &workStream{stream, n.t, first.Open, make(chan *pb.WorkRequest, 100), make(chan error, 1)}
+	s := &workStream{stream, n.t, first.Open, make(chan *pb.WorkRequest, 100), make(chan error, 1), nil}
 	go func() {
 		for request, err := stream.Recv(); err == nil; request, err = stream.Recv() {
 			s.requests <- request
@@ -201,9 +203,13 @@ func (s *workStream) give(id uint64, group string, values ...string) {
 
 func (s *workStream) result() *pb.TaskResult {
 	s.t.Helper()
-	results := receive(s.t, s.requests).Results
-	equal(s.t, len(results), 1)
-	return results[0]
+	if len(s.results) == 0 {
+		s.results = receive(s.t, s.requests).Results
+	}
+	equal(s.t, len(s.results) > 0, true)
+	first := s.results[0]
+	s.results = s.results[1:]
+	return first
 }
 
 // heartbeat returns when the worker has read all earlier responses, and has sent nothing else.

@@ -29,7 +29,15 @@ const (
 	verdictInterval = 30 * time.Second
 )
 
-var errSilent = errors.New("the node is silent, and another one answers")
+// silenceMax is how long a stream waits for a sign of life if no other endpoint can be compared.
+const silenceMax = 5 * time.Second
+
+var (
+	errSilent   = errors.New("the node is silent, and another one answers")
+	errNoAnswer = errors.New("the node is silent")
+)
+
+func isSilence(err error) bool { return errors.Is(err, errSilent) || errors.Is(err, errNoAnswer) }
 
 // expectation says from when on an answer is late.
 type expectation struct{ lateAt atomic.Pointer[time.Time] }
@@ -56,7 +64,12 @@ type silenceCheck struct {
 }
 
 func newSilenceCheck(endpoints []string, probe func(string)) *silenceCheck {
-	s := &silenceCheck{probe: probe, answers: map[string]uint64{}, nextCheck: map[string]time.Time{}, silentUntil: map[string]time.Time{}}
+	s := &silenceCheck{
+		probe:       probe,
+		answers:     map[string]uint64{},
+		nextCheck:   map[string]time.Time{},
+		silentUntil: map[string]time.Time{},
+	}
 	for _, endpoint := range endpoints {
 		if !slices.Contains(s.endpoints, endpoint) {
 			s.endpoints = append(s.endpoints, endpoint)
@@ -66,19 +79,24 @@ func newSilenceCheck(endpoints []string, probe func(string)) *silenceCheck {
 }
 
 // watch gives a context that ends with errSilent if the answer is late and the node is silent.
-func (s *silenceCheck) watch(ctx context.Context, endpoint string, answer *expectation) (context.Context, func()) {
-	if len(s.endpoints) < 2 {
+func (s *silenceCheck) watch(
+	ctx context.Context, endpoint string, answer *expectation,
+) (context.Context, func()) {
+	if len(s.endpoints) < 2 || answer == nil {
 		return ctx, func() {}
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
-	go func() {
-		for await(ctx, time.After(lookInterval)) {
+	looks := time.AfterFunc(lookInterval, func() { // Most calls end before it needs a goroutine.
+		for open := true; open; open = sleep(ctx, lookInterval) {
 			if answer.isLate() && s.isSilent(endpoint) {
 				cancel(errSilent)
 			}
 		}
-	}()
-	return ctx, func() { cancel(nil) }
+	})
+	return ctx, func() {
+		looks.Stop()
+		cancel(nil)
+	}
 }
 
 // heard notes an answer on any call or stream. It ends a verdict.
@@ -124,7 +142,10 @@ func (s *silenceCheck) check(endpoint string) {
 func (s *silenceCheck) compare(suspect, other string) bool {
 	suspectAnswers, otherAnswers := s.answersOf(suspect), s.answersOf(other)
 	var hasEnded atomic.Bool
-	go func() { s.probe(suspect); hasEnded.Store(true) }()
+	go func() {
+		s.probe(suspect)
+		hasEnded.Store(true)
+	}()
 	go s.probe(other)
 	for looks, otherLooks := 1, 0; looks <= looksMax; looks++ {
 		time.Sleep(lookInterval)

@@ -16,7 +16,9 @@ import (
 func startWorkers(n *fakeNode, token string, count int) []int {
 	n.createTopic = func(context.Context) error { return nil }
 	client, workers := n.client(), map[string]int{}
-	client.config.Token = token
+	if token == "" {
+		client.security.tokenSource = nil
+	}
 	must(n.t, client.CreateTopic(n.t.Context(), &pb.CreateTopicRequest{}))
 	for range count {
 		go client.Work(n.t.Context(), WorkerConfig{}, func(context.Context, *Task) error { return nil })

@@ -1,0 +1,101 @@
+package seriatim
+
+import (
+	"encoding/json"
+	"errors"
+	"reflect"
+
+	"google.golang.org/protobuf/proto"
+)
+
+// Codec turns values, states or replies into bytes and back. Many goroutines use it at once.
+type Codec[T any] interface {
+	Encode(value T) ([]byte, error)
+	Decode(data []byte) (T, error)
+}
+
+// JSON gives the codec of [encoding/json]. If T or *T has a method `Validate() error`, the codec
+// calls it before it encodes a value, and after it has decoded one.
+func JSON[T any]() Codec[T] { return jsonCodec[T]{} }
+
+// Text gives the codec that stores a string as it is.
+func Text() Codec[string] { return textCodec{} }
+
+// Bytes gives the codec that stores bytes as they are.
+func Bytes() Codec[[]byte] { return bytesCodec{} }
+
+// Protobuf gives the codec for a generated message type, such as Protobuf[*shoppb.Order]().
+func Protobuf[T proto.Message]() Codec[T] { return protobufCodec[T]{} }
+
+type jsonCodec[T any] struct{}
+
+func (jsonCodec[T]) Encode(value T) ([]byte, error) {
+	if err := validate(&value); err != nil {
+		return nil, err
+	}
+	return json.Marshal(&value)
+}
+
+func (jsonCodec[T]) Decode(data []byte) (T, error) {
+	var value T
+	if err := json.Unmarshal(data, &value); err != nil {
+		return value, err
+	}
+	return value, validate(&value)
+}
+
+func validate[T any](value *T) error {
+	type validator interface{ Validate() error }
+	if v, ok := any(value).(validator); ok {
+		return v.Validate()
+	}
+	v, ok := any(*value).(validator) // T is a pointer or an interface.
+	if !ok {
+		return nil
+	}
+	if pointer := reflect.ValueOf(v); pointer.Kind() == reflect.Pointer && pointer.IsNil() {
+		return errors.New("the value is null")
+	}
+	return v.Validate()
+}
+
+type textCodec struct{}
+
+func (textCodec) Encode(value string) ([]byte, error) { return []byte(value), nil }
+func (textCodec) Decode(data []byte) (string, error)  { return string(data), nil }
+
+type bytesCodec struct{}
+
+func (bytesCodec) Encode(value []byte) ([]byte, error) { return value, nil }
+func (bytesCodec) Decode(data []byte) ([]byte, error)  { return data, nil }
+
+type protobufCodec[T proto.Message] struct{}
+
+// Encode is deterministic, because the repeat of a send with an id must have the same bytes.
+func (protobufCodec[T]) Encode(value T) ([]byte, error) {
+	return proto.MarshalOptions{Deterministic: true}.Marshal(value)
+}
+
+func (protobufCodec[T]) Decode(data []byte) (T, error) {
+	var sample T
+	value := sample.ProtoReflect().New().Interface().(T)
+	return value, proto.Unmarshal(data, value)
+}
+
+// encode and decode name the thing in the error of a codec.
+func encode[T any](codec Codec[T], what string, value T) ([]byte, error) {
+	data, err := codec.Encode(value)
+	if err != nil {
+		return nil, refusal(ErrInvalidMessage, "the %s can't be encoded: %w", what, err)
+	}
+	return data, nil
+}
+
+func decode[T any](codec Codec[T], what string, data []byte) (T, error) {
+	value, err := codec.Decode(data)
+	if err != nil {
+		var zero T
+		return zero, refusal(ErrInvalidMessage, "the %s can't be decoded: %w", what, err)
+	}
+	return value, nil
+}

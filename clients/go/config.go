@@ -1,0 +1,56 @@
+package seriatim
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"log/slog"
+)
+
+// Config says how to reach a cluster. Its text form and its log value leave out the token.
+type Config struct {
+	Endpoints       []string     // The host:port of nodes or proxies. The client dials no others.
+	TLS             *tls.Config  // Nil: no encryption. An empty value trusts the system's roots.
+	Token           string       // From `seriatim token create`.
+	AllowPlainToken bool         // Lets the token travel without TLS to other hosts.
+	Logger          *slog.Logger // Gets outages and unseen failures. Default: slog.Default().
+}
+
+// String describes the configuration without its credentials.
+func (c Config) String() string {
+	return fmt.Sprintf("{Endpoints:%v TLS:%t Token:%t}", c.Endpoints, c.TLS != nil, c.Token != "")
+}
+
+// GoString keeps the credentials out of the format %#v.
+func (c Config) GoString() string { return "seriatim.Config" + c.String() }
+
+// LogValue keeps the credentials out of structured logs.
+func (c Config) LogValue() slog.Value { return slog.StringValue(c.String()) }
+
+// ClientOption is an option of [Open].
+type ClientOption func(*clientOptions)
+
+type clientOptions struct {
+	tokenSource func(context.Context) (string, error)
+	tlsFiles    *TLSFiles
+	tracer      Tracer
+}
+
+// WithTokenSource takes the token from a function, in place of Config.Token. The client asks it for
+// each call and each stream, from many goroutines, so it should cache. After an error of the source,
+// the client retries until the call's time is over.
+func WithTokenSource(source func(ctx context.Context) (string, error)) ClientOption {
+	return func(o *clientOptions) { o.tokenSource = source }
+}
+
+// WithTLSFiles turns TLS on, and reads the files again for each new connection. While a file is
+// missing or invalid, the client keeps the last good ones. Other settings come from Config.TLS.
+func WithTLSFiles(files TLSFiles) ClientOption {
+	return func(o *clientOptions) { o.tlsFiles = &files }
+}
+
+// WithTracer reports sends, calls and handlers to a tracer, such as that of the module
+// seriatimotel.
+func WithTracer(tracer Tracer) ClientOption {
+	return func(o *clientOptions) { o.tracer = tracer }
+}

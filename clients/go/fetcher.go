@@ -1,0 +1,179 @@
+package seriatim
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	pb "seriatim.invalid/seriatim/seriatimpb"
+)
+
+const (
+	// A new leader may refuse a valid offset until its first commit.
+	leaderBehindMax = 5 * time.Second
+
+	// A proxy can pass the pings to another node than the stream. So a stream is opened again when it
+	// has been quiet for this long. The time doubles while nothing comes, for a slow link.
+	quietTime, quietTimeMax = 30 * time.Second, 4 * time.Minute
+)
+
+// fetched is a message with its place.
+type fetched struct {
+	*pb.Message
+	partition                            uint32
+	offset, sequence, routeEpoch, missed uint64
+	timestampMs                          int64
+}
+
+// fetcher reads one partition, or follows one group over the partitions. After each break it
+// continues after the last message.
+type fetcher struct {
+	transport    *transport
+	topic, group string
+	follows      bool
+	from         Start
+
+	hasPlace     bool // A response has said where the stream is, so from does not count any more.
+	partition    uint32
+	routeEpoch   uint64
+	nextOffset   uint64
+	lastSequence uint64 // 0 before the first message.
+	hasYielded   bool
+	missed       uint64 // Removed messages that no record has reported yet.
+	filtersTime  bool   // The node does not know a start at a time.
+}
+
+// run gives nil at the end of the read, or when yield returns false.
+func (f *fetcher) run(ctx context.Context, yield func([]fetched) bool) error {
+	retry := streamRetry{security: f.transport.security, endless: f.follows}
+	patience := quietTime
+	for {
+		wasQuiet := false
+		err := f.transport.useQuiet(ctx, func(ctx context.Context, l *link) error {
+			ctx, cancel := context.WithCancel(ctx)
+			defer cancel()
+			quiet := time.AfterFunc(patience, cancel)
+			defer quiet.Stop()
+			const method = pb.Broker_Fetch_FullMethodName
+			err := l.receiveAll(ctx, method, f.request(), &pb.FetchResponse{}, func(m proto.Message) bool {
+				quiet.Stop() // The application may take its time.
+				patience = quietTime
+				defer quiet.Reset(patience)
+				retry.progressed()
+				f.transport.outage.succeeded()
+				batch := f.advance(m.(*pb.FetchResponse))
+				return len(batch) == 0 || yield(batch)
+			})
+			if wasQuiet = err != nil && !quiet.Stop(); wasQuiet {
+				return nil
+			}
+			return err
+		})
+		switch {
+		case wasQuiet:
+			patience = min(2*patience, quietTimeMax)
+			continue
+		case err == nil:
+			return nil
+		case hasEnded(ctx):
+			return contextError(ctx, NotApplied, "the context has ended")
+		}
+		if err := retry.pause(ctx, f.interpret(err, retry.failingSince)); err != nil {
+			return err
+		}
+	}
+}
+
+func (f *fetcher) request() *pb.FetchRequest {
+	request := &pb.FetchRequest{
+		Topic:       f.topic,
+		Partition:   f.partition,
+		Group:       f.group,
+		FollowGroup: f.group != "",
+		UntilEnd:    !f.follows,
+	}
+	switch {
+	case f.hasPlace:
+		request.Offset, request.RouteEpoch = f.nextOffset, f.routeEpoch
+	case f.filtersTime:
+		FromStart().applyToFetch(request)
+	default:
+		f.from.applyToFetch(request)
+	}
+	return request
+}
+
+// interpret makes an error retryable if the next request can avoid it.
+func (f *fetcher) interpret(err *Error, failingSince time.Time) *Error {
+	err, kind := err.with(NotApplied), f.from.kind
+	switch {
+	case err.Code == ErrOffsetOutOfRange:
+		if !f.hasYielded && (kind == startEarliest || kind == startTime) {
+			f.hasPlace = false // Retention has moved the start.
+		} else if !f.hasPlace {
+			return err
+		}
+		err.transient = failingSince.IsZero() || time.Since(failingSince) < leaderBehindMax
+	case err.Code != ErrInvalidRequest || f.hasPlace:
+	case kind == startTime && !f.filtersTime:
+		f.filtersTime, err.transient = true, true
+	case kind == startAfter || kind == startLast:
+		return refusal(ErrUnsupported, "the node does not know After and Last; upgrade it (%s)", err.Message)
+	}
+	return err
+}
+
+// advance notes the place after a response, and gives the messages for the application.
+func (f *fetcher) advance(response *pb.FetchResponse) []fetched {
+	batch := messagesOfResponse(response)
+	f.hasPlace, f.partition, f.routeEpoch = true, response.Partition, response.RouteEpoch
+	f.missed += response.RemovedMessages
+	if len(batch) == 0 {
+		f.nextOffset = response.BaseOffset
+		return nil
+	}
+	first, last := &batch[0], batch[len(batch)-1]
+	first.missed = f.missed
+	// A new stream does not know the last message of the broken one.
+	if f.group != "" && f.lastSequence > 0 && first.sequence > f.lastSequence {
+		first.missed = first.sequence - f.lastSequence - 1
+	}
+	f.nextOffset, f.lastSequence, f.missed = last.offset+1, last.sequence, 0
+	// A node gives earlier messages too if the time is in the future, or if the node is old.
+	if f.from.kind == startTime && !f.hasYielded {
+		at := slices.IndexFunc(batch, func(m fetched) bool { return m.timestampMs >= f.from.time.UnixMilli() })
+		if at < 0 {
+			return nil
+		}
+		batch = batch[at:]
+	}
+	f.hasYielded = true
+	return batch
+}
+
+func messagesOfResponse(response *pb.FetchResponse) []fetched {
+	batch := make([]fetched, 0, len(response.Messages))
+	offset := response.BaseOffset
+	for run, length := range response.RunLengths {
+		if run < len(response.RunOffsets) {
+			offset = response.RunOffsets[run]
+		}
+		sequence := valueAt(response.RunSequences, run)
+		for range min(int(length), len(response.Messages)-len(batch)) {
+			batch = append(batch, fetched{
+				Message:     response.Messages[len(batch)],
+				partition:   response.Partition,
+				offset:      offset,
+				sequence:    sequence,
+				routeEpoch:  valueAt(response.RunRouteEpochs, run),
+				timestampMs: valueAt(response.RunTimestampsMs, run),
+			})
+			offset++
+			if sequence > 0 { // Messages without a group have none.
+				sequence++
+			}
+		}
+	}
+	return batch
+}

@@ -1,0 +1,214 @@
+package seriatim
+
+import (
+	"context"
+	"slices"
+	"time"
+)
+
+type groupKey struct{ topic, name string }
+
+type groupPhase int
+
+const (
+	idle   groupPhase = iota // The group has no messages.
+	queued                   // It is ready, or pauses before its next attempt.
+	flying                   // It is in a request.
+)
+
+// identity is a producer id with its epoch. A group numbers its messages for each identity.
+type identity struct {
+	id           uint64
+	epoch        uint32
+	featureLevel uint32
+}
+
+// group is what a producer knows of one group. At most one run of it is in flight.
+type group struct {
+	groupKey
+	run
+	phase    groupPhase
+	bucket   uint32 // Its partition modulo partitionBuckets.
+	identity *identity
+	stored   uint64 // Messages that are stored with this identity.
+	queue    []entry
+}
+
+// run describes the start of a group's queue. Its messages do not change between attempts.
+type run struct {
+	length, bytes int
+	timeouts      int     // Each makes the deadline of the next attempt longer.
+	head          *Future // The send of its first message.
+	runsMax       int     // After a refused request, this limit helps to find the bad run. 0: none.
+	began         time.Time
+	unknown       bool // An attempt might have stored it.
+	renewed       bool // The group has asked for its identity again because of this run.
+	lastError     *Error
+}
+
+// entry is a queued message.
+type entry struct {
+	wire   []byte  // As a field of a request.
+	future *Future // Nil after the message has got its result.
+	index  int     // In its send.
+	size   int     // For the first message, it includes the timers of its send.
+}
+
+// formRun takes one send with an id, timers or an expected sequence, or as many other messages as
+// fit.
+func (g *group) formRun(messagesMax, bytesMax int) {
+	for at, e := range g.queue {
+		head := g.queue[0].future
+		bytes := g.bytes + e.size + framingBytes
+		inseparable := at == 0 || head.ownRun() && e.future == head
+		fits := !head.ownRun() && !e.future.ownRun() && at < messagesMax && bytes <= bytesMax
+		if !inseparable && !fits {
+			return
+		}
+		g.length, g.bytes, g.head = at+1, bytes, head
+	}
+}
+
+// schedule makes a group ready for a request, or idle if it has no messages.
+func (p *Producer) schedule(g *group) {
+	if len(g.queue) == 0 {
+		g.phase, g.run, g.queue = idle, run{}, nil
+		return
+	}
+	g.phase = queued
+	p.ready = append(p.ready, g)
+	p.wake.Signal()
+}
+
+// remove takes a range of messages out of a group's queue and the buffer.
+func (p *Producer) remove(g *group, from, to int) {
+	for _, e := range g.queue[from:to] {
+		p.bufferBytes -= e.size + overheadBytes
+	}
+	g.queue = slices.Delete(g.queue, from, to)
+	if from == 0 {
+		g.run = run{}
+	}
+}
+
+// resolve gives a queued message its result. The last result of a send ends its future.
+func (p *Producer) resolve(g *group, at int, receipt Receipt) {
+	e := &g.queue[at]
+	f := e.future
+	if f == nil {
+		return
+	}
+	e.future = nil
+	f.receipts[e.index] = receipt
+	if receipt.Err != nil {
+		p.unreported[g.groupKey]++
+		f.failed = append(f.failed, g)
+		if len(f.failed) == 1 && f.waiters.Load() == 0 {
+			p.logFailure(g.groupKey, receipt.Err)
+		}
+	}
+	f.open--
+	if f.open == 0 {
+		p.finish(f)
+	}
+}
+
+func (p *Producer) finish(f *Future) {
+	for _, g := range f.failed {
+		p.unreported[g.groupKey]--
+		if p.unreported[g.groupKey] == 0 {
+			delete(p.unreported, g.groupKey)
+		}
+	}
+	if len(f.failed) > 0 {
+		f.err = f.failure()
+		p.unseen.add(f)
+	}
+	if f.traced != nil {
+		f.traced <- slices.Clone(f.receipts)
+	}
+	p.pending.Remove(f.place)
+	close(f.done)
+	p.unfinished.Done()
+}
+
+// logFailure logs in another goroutine, because a logger may be slow or use the producer.
+func (p *Producer) logFailure(key groupKey, err error) {
+	if !p.failureLog.allow(time.Now()) {
+		p.unlogged++
+		return
+	}
+	facts := []any{"topic", key.topic, "group", key.name, "error", err}
+	if p.unlogged > 0 {
+		facts = append(facts, "unloggedFailures", p.unlogged)
+		p.unlogged = 0
+	}
+	p.unfinished.Go(func() { p.client.log.Warn("seriatim: a send failed", facts...) })
+}
+
+// fail gives the error to the first send that waits, and EARLIER_FAILED to the sends behind it. A
+// run that might be stored stays in the queue, so that no later send overtakes it.
+func (p *Producer) fail(g *group, err *Error) {
+	kept := 0
+	if g.unknown || g.phase == flying && g.identity != nil {
+		kept = g.length
+	}
+	var first *Future
+	for at, e := range g.queue {
+		if first == nil {
+			first = e.future
+		}
+		switch {
+		case e.future == nil:
+		case at < kept:
+			p.resolve(g, at, Receipt{Err: err.with(Unknown)})
+		case e.future == first:
+			p.resolve(g, at, Receipt{Err: err.with(NotApplied)})
+		default:
+			p.resolve(g, at, Receipt{Err: earlierFailed(err)})
+		}
+	}
+	p.remove(g, kept, len(g.queue))
+	if p.line.groups[g.groupKey] > 0 {
+		p.dismissFollowers(0, map[groupKey]bool{g.groupKey: true}, err)
+	}
+}
+
+// failAll fails every send that waits for space or for its result.
+func (p *Producer) failAll(err *Error) {
+	p.dismissAll(err.with(NotApplied))
+	for _, g := range p.groups {
+		p.fail(g, err)
+	}
+}
+
+func earlierFailed(cause *Error) *Error {
+	return refusal(ErrEarlierFailed, "an earlier send got %v", cause)
+}
+
+// expireSends is the one timer of all sends. When the context ends, it fails those that are left.
+func (p *Producer) expireSends(ctx context.Context) {
+	interval := max(p.config.SendTimeout/30, 10*time.Millisecond)
+	for sleep(ctx, interval) {
+		p.expire(time.Now())
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.failAll(errClosed)
+	p.wake.Broadcast()
+}
+
+func (p *Producer) expire(now time.Time) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if oldest := p.pending.Front(); oldest == nil || oldest.Value.(*Future).deadline.After(now) {
+		return
+	}
+	expired := func(e entry) bool { return e.future != nil && !e.future.deadline.After(now) }
+	for _, g := range p.groups {
+		if slices.ContainsFunc(g.queue, expired) {
+			p.fail(g, refusal(ErrDeadline, "the send timed out; its last error: %v", g.lastError))
+		}
+	}
+	p.admitWaiting()
+}

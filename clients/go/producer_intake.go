@@ -1,0 +1,258 @@
+package seriatim
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	pb "seriatim.invalid/seriatim/seriatimpb"
+)
+
+const (
+	overheadBytes = 256       // Of the buffer, for a message or a halted group.
+	framingBytes  = 24        // Of a request, for a message or a timer change.
+	idleGroupsMax = 250_000   // Beyond it, the producer forgets them.
+	neverSequence = 1<<53 - 1 // A run that expects it stores nothing.
+)
+
+// submission is a checked and encoded send that is not queued yet.
+type submission struct {
+	*Future
+	entries  []entry
+	bytes    int             // Of the entries.
+	endTrace func([]Receipt) // Nil without a tracer.
+	admitted chan error      // While it waits for space: gets nil when it is queued, or the error.
+}
+
+func (s *submission) bufferBytes() int { return s.bytes + len(s.entries)*overheadBytes }
+
+func (s *submission) groupKey(index int) groupKey { return groupKey{s.topic, s.details[index].group} }
+
+// submit is the common part of all sends.
+func (p *Producer) submit(
+	ctx context.Context, waits bool, topic string, messages []Message, options []SendOption,
+) (*Future, error) {
+	s := &submission{Future: &Future{producer: p, topic: topic, done: make(chan struct{})}}
+	for _, option := range options {
+		option(s.Future)
+	}
+	messages = s.decorate(messages)
+	if p.client.tracer != nil && len(messages) > 0 {
+		messages = s.startTrace(ctx, p.client.tracer, messages)
+	}
+	err := s.encode(messages, int(p.limits.MessageBytesMax))
+	if err == nil {
+		err = p.admit(ctx, s, waits)
+	}
+	if err == nil {
+		return s.Future, nil
+	}
+	if s.endTrace != nil {
+		s.endTrace(slices.Repeat([]Receipt{{Err: err}}, len(messages)))
+	}
+	return nil, err
+}
+
+// startTrace gives the messages with the tracer's headers. The messages of timers get them too.
+func (s *submission) startTrace(ctx context.Context, tracer Tracer, messages []Message) []Message {
+	traced := slices.Clone(messages)
+	for i := range traced {
+		traced[i].Headers = mergeHeaders(traced[i].Headers, nil)
+	}
+	s.endTrace = tracer.StartSend(ctx, s.topic, traced)
+	added := mergeHeaders(traced[0].Headers, nil)
+	for name := range messages[0].Headers {
+		delete(added, name)
+	}
+	for i, change := range s.timers {
+		if change.GetMessage() != nil {
+			s.timers[i] = proto.CloneOf(change)
+			addMissingHeaders(s.timers[i].Message, added, timerHeadersMax)
+		}
+	}
+	if s.timersOnly || len(s.timers) > 0 && s.timers[0].GetTimersOnly() {
+		return messages // A placeholder must have no headers.
+	}
+	for i := range traced {
+		if len(traced[i].Headers) > headersMax { // A trace must not make a send fail.
+			traced[i] = messages[i]
+		}
+	}
+	return traced
+}
+
+// addMissingHeaders adds all headers, unless the message has one of them or would get too many.
+func addMissingHeaders(m *pb.Message, headers map[string]string, limit int) {
+	has := func(h *pb.Header) bool {
+		_, ok := headers[h.GetName()]
+		return ok
+	}
+	if len(m.Headers)+len(headers) <= limit && !slices.ContainsFunc(m.Headers, has) {
+		m.Headers = append(slices.Clip(m.Headers), encodeHeaders(headers)...)
+	}
+}
+
+// encode checks the send, and copies its messages and timers.
+func (s *submission) encode(messages []Message, messageBytesMax int) error {
+	if err := s.checkOptions(messages); err != nil {
+		return err
+	}
+	s.entries = make([]entry, len(messages))
+	s.details = make([]receiptDetail, len(messages))
+	oneGroup := s.expected > 1 || s.timers != nil || s.id != ""
+	wireBytes := 0
+	for i := range messages {
+		m := &messages[i]
+		if err := m.check(); err != nil {
+			return err
+		}
+		size := m.size()
+		if size > messageBytesMax {
+			return refusal(ErrMessageTooLarge, "a message has %d bytes, the limit is %d", size, messageBytesMax)
+		}
+		if oneGroup && m.Group != messages[0].Group {
+			return refusal(ErrInvalidArgument,
+				"with an id, timers or an expected sequence above 0, send to only one group")
+		}
+		s.entries[i] = entry{future: s.Future, index: i, size: size}
+		s.details[i].group = m.Group
+		s.bytes += size
+		wireBytes += fieldSize(size)
+	}
+	wire := make([]byte, 0, wireBytes)
+	for i := range messages {
+		start := len(wire)
+		wire = messages[i].appendTo(wire, s.entries[i].size)
+		s.entries[i].wire = wire[start:]
+	}
+	s.copyTimers(messages[0].Group)
+	s.receipts, s.open = make([]Receipt, len(messages)), len(messages)
+	return nil
+}
+
+func (s *submission) checkOptions(messages []Message) error {
+	switch {
+	case s.invalid != nil:
+		return s.invalid
+	case len(messages) == 0 || !validName(s.topic):
+		return refusal(ErrInvalidArgument, "a send needs a topic and messages")
+	case s.expected >= neverSequence:
+		return refusal(ErrInvalidArgument, "an expected sequence must be below 2^53 - 2")
+	case s.timersOnly && (s.timers == nil || slices.ContainsFunc(messages, hasContent)):
+		return refusal(ErrInvalidArgument, "TimersOnly needs timers, and a message that has only its group")
+	}
+	return nil
+}
+
+func hasContent(m Message) bool { return len(m.Key)+len(m.Value)+len(m.Headers) > 0 }
+
+// copyTimers counts the bytes of the timer changes as a part of the first message.
+func (s *submission) copyTimers(group string) {
+	for i, given := range s.timers {
+		change := &pb.TimerChange{}
+		proto.Merge(change, given)
+		change.Group = group
+		change.TimersOnly = change.TimersOnly || s.timersOnly
+		clampDelay(change)
+		s.timers[i] = change
+		size := proto.Size(change) + framingBytes
+		s.entries[0].size += size
+		s.bytes += size
+	}
+}
+
+// admit queues a send, after a wait for space if the caller wants that.
+func (p *Producer) admit(ctx context.Context, s *submission, waits bool) error {
+	p.mu.Lock()
+	err := p.objection(s)
+	if err == nil && (len(p.line.sends) > 0 || !p.hasSpace(s)) {
+		if waits && p.bufferBytes > 0 { // Otherwise halted groups fill the buffer, and they stay.
+			p.line.join(s)
+			p.mu.Unlock()
+			return p.awaitSpace(ctx, s)
+		}
+		err = p.bufferFull()
+	}
+	defer p.mu.Unlock()
+	if err != nil {
+		return err
+	}
+	p.accept(s)
+	return nil
+}
+
+// objection gives the reason to refuse a send, apart from a full buffer.
+func (p *Producer) objection(s *submission) *Error {
+	if p.client.ctx.Err() != nil {
+		return errClosed
+	}
+	if p.refusal != nil {
+		return p.refusal
+	}
+	for i := range s.details {
+		key := s.groupKey(i)
+		if reason := p.halted[key]; reason != nil {
+			return earlierFailed(reason)
+		}
+		if p.unreported[key] > 0 {
+			return refusal(ErrEarlierFailed, "an earlier send has failed in this group, and is not done yet")
+		}
+	}
+	fitsRequest := len(s.entries) <= int(p.limits.RequestMessagesMax) && s.bytes <= int(p.limits.RequestBytesMax)
+	if s.bufferBytes() > p.config.BufferBytesMax || s.ownRun() && !fitsRequest {
+		return refusal(ErrBatchTooLarge, "split this send of %d messages and %d bytes", len(s.entries), s.bytes)
+	}
+	return nil
+}
+
+func (p *Producer) hasSpace(s *submission) bool {
+	return p.bufferBytes+len(p.halted)*overheadBytes+s.bufferBytes() <= p.config.BufferBytesMax
+}
+
+func (p *Producer) bufferFull() *Error {
+	return refusal(ErrBufferFull, "the buffer of %d bytes is full", p.config.BufferBytesMax)
+}
+
+// accept puts the messages into the queues of their groups.
+func (p *Producer) accept(s *submission) {
+	f := s.Future
+	p.unfinished.Add(1)
+	f.deadline = time.Now().Add(p.config.SendTimeout)
+	f.place = p.pending.PushBack(f)
+	p.bufferBytes += s.bufferBytes()
+	p.forgetIdleGroups()
+	var g *group
+	for i, e := range s.entries {
+		if key := s.groupKey(i); g == nil || g.groupKey != key {
+			g = p.groupOf(key)
+		}
+		g.queue = append(g.queue, e)
+		if g.phase == idle {
+			p.schedule(g)
+		}
+	}
+	if end := s.endTrace; end != nil {
+		f.traced = make(chan []Receipt, 1)
+		p.unfinished.Go(func() { end(<-f.traced) })
+	}
+}
+
+func (p *Producer) groupOf(key groupKey) *group {
+	g := p.groups[key]
+	if g == nil {
+		g = &group{groupKey: key}
+		p.groups[key] = g
+	}
+	return g
+}
+
+// forgetIdleGroups bounds the memory. With a new id, the forgotten groups can begin at 1 again. A
+// named producer asks for their sequences.
+func (p *Producer) forgetIdleGroups() {
+	if len(p.groups) >= p.keptGroups+idleGroupsMax {
+		maps.DeleteFunc(p.groups, func(_ groupKey, g *group) bool { return g.phase == idle })
+		p.identity, p.keptGroups = nil, len(p.groups)
+	}
+}

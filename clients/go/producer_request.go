@@ -1,0 +1,195 @@
+package seriatim
+
+import (
+	"bytes"
+	"context"
+	"slices"
+	"time"
+
+	pb "seriatim.invalid/seriatim/seriatimpb"
+)
+
+// From this feature level on, a cluster knows ids, calls and the ages of runs.
+const featureLevelOfIDs = 9
+
+// request has one run of each of its groups. If they have no identity, it asks for one instead.
+// Its attempt runs without the producer's lock, so it reads no group.
+type request struct {
+	producer *Producer
+	topic    string
+	identity *identity // Nil: the request asks for one.
+	runs     []sentRun
+	messages [][]byte
+	timeout  time.Duration
+
+	// The answer.
+	newIdentity *identity
+	opened      *pb.OpenWriterResponse
+	reply       *pb.OrderedProduceResponse
+	failures    map[int]*Error // By the index of the message, or of the group that was opened.
+}
+
+// sentRun is a group's run at the moment of a request.
+type sentRun struct {
+	group        *group
+	head         *Future
+	firstMessage int // In the request.
+	firstTimer   int
+	length       int
+	sequence     uint64
+	began        time.Time
+	unknown      bool
+	onlyAsks     bool // It expects neverSequence, so it can get a receipt but stores nothing.
+}
+
+func (p *Producer) newRequest(groups []*group) *request {
+	r := &request{producer: p, topic: groups[0].topic, identity: groups[0].identity}
+	r.runs = make([]sentRun, len(groups))
+	r.messages = make([][]byte, 0, len(groups))
+	now, timers, timeouts := time.Now(), 0, 0
+	for i, g := range groups {
+		g.phase = flying
+		if g.began.IsZero() {
+			g.began = now
+		}
+		r.runs[i] = sentRun{
+			group:        g,
+			head:         g.head,
+			firstMessage: len(r.messages),
+			firstTimer:   timers,
+			length:       g.length,
+			sequence:     g.stored + 1,
+			began:        g.began,
+			unknown:      g.unknown,
+		}
+		for _, e := range g.queue[:g.length] {
+			r.messages = append(r.messages, e.wire)
+		}
+		timers += len(g.head.timers)
+		timeouts = max(timeouts, g.timeouts)
+	}
+	r.timeout = min(attemptTimeout+time.Duration(timeouts)*2*time.Second, attemptTimeoutMax)
+	return r
+}
+
+func (r *request) attempt(ctx context.Context, l *link) error {
+	broker := pb.NewBrokerClient(l)
+	switch {
+	case r.identity != nil:
+		return r.produce(ctx, broker)
+	case r.producer.name != nil:
+		return r.openGroups(ctx, broker)
+	}
+	reply, err := broker.InitProducer(ctx, &pb.InitProducerRequest{})
+	if err == nil {
+		r.newIdentity = &identity{id: reply.ProducerId, epoch: reply.Epoch, featureLevel: reply.FeatureLevel}
+	}
+	return err
+}
+
+// openGroups asks where a named producer continues in each group.
+func (r *request) openGroups(ctx context.Context, broker pb.BrokerClient) error {
+	names := make([]string, len(r.runs))
+	for i, run := range r.runs {
+		names[i] = run.group.name
+	}
+	var err error
+	r.newIdentity, r.opened, err = r.producer.name.ask(ctx, broker, r.topic, names)
+	r.failures = partitionErrors(r.opened.GetPartitionErrors())
+	return err
+}
+
+// produce sends the runs. If that stores nothing, a partition's error can cause a fail-over too.
+func (r *request) produce(ctx context.Context, broker pb.BrokerClient) error {
+	if err := r.requireIDs(ctx, broker); err != nil {
+		return err
+	}
+	if r.identity.featureLevel < featureLevelOfIDs {
+		if err := r.disarmLateRuns(ctx, broker); err != nil {
+			return err
+		}
+	}
+	reply, err := broker.OrderedProduce(ctx, r.encode())
+	if err != nil {
+		return err
+	}
+	if min(len(reply.Partitions), len(reply.Offsets), len(reply.Sequences)) < len(r.messages) {
+		return &Error{Code: ErrInternal, Outcome: Unknown, Message: "the response lacks receipts"}
+	}
+	r.reply, r.failures = reply, partitionErrors(reply.PartitionErrors)
+	if reply.SuccessfulMessages == 0 {
+		for _, failure := range r.failures {
+			if failure.Retryable() {
+				return failure
+			}
+		}
+	}
+	return nil
+}
+
+// requireIDs refuses the first run with an id if the cluster can't take it. A node of an earlier
+// release would only say that it can't read the request.
+func (r *request) requireIDs(ctx context.Context, broker pb.BrokerClient) error {
+	at := slices.IndexFunc(r.runs, func(run sentRun) bool { return run.head.id != "" })
+	if at < 0 || r.producer.featureLevel.Load() >= featureLevelOfIDs {
+		return nil
+	}
+	capabilities, err := broker.GetCapabilities(ctx, &pb.GetCapabilitiesRequest{})
+	if err != nil {
+		return asError(err).with(NotApplied)
+	}
+	if capabilities.FeatureLevel >= featureLevelOfIDs {
+		r.producer.featureLevel.Store(capabilities.FeatureLevel)
+		return nil
+	}
+	failure := refusal(ErrUnsupported, "an id needs feature level %d; upgrade the cluster", featureLevelOfIDs)
+	failure.refusedRun = at + 1
+	return failure
+}
+
+func (r *request) encode() *pb.OrderedProduceRequest {
+	count := len(r.runs)
+	out := &pb.OrderedProduceRequest{
+		Topic:                r.topic,
+		ProducerId:           r.identity.id,
+		ProducerEpoch:        r.identity.epoch,
+		RunLengths:           make([]uint32, count),
+		RunSequences:         make([]uint64, count),
+		RunExpectedSequences: make([]uint64, count),
+	}
+	for i, run := range r.runs {
+		out.RunLengths[i] = uint32(run.length)
+		out.RunSequences[i] = run.sequence
+		out.RunExpectedSequences[i] = run.head.expected
+		if run.onlyAsks {
+			out.RunExpectedSequences[i] = neverSequence
+		}
+		if run.head.id != "" {
+			setColumn(&out.RunIds, count, i, run.head.id)
+		}
+		if run.unknown && r.identity.featureLevel >= featureLevelOfIDs {
+			setColumn(&out.RunAgesMs, count, i, uint64(max(1, time.Since(run.began).Milliseconds())))
+		}
+		out.Timers = append(out.Timers, run.head.timers...)
+	}
+	// The messages are encoded already. Protobuf writes unknown fields as they are.
+	out.ProtoReflect().SetUnknown(bytes.Join(r.messages, nil))
+	return out
+}
+
+// setColumn sets one value of a column that a request leaves out while all its values are zero.
+func setColumn[T any](column *[]T, length, at int, value T) {
+	if *column == nil {
+		*column = make([]T, length)
+	}
+	(*column)[at] = value
+}
+
+// valueAt gives zero for a column that a response has left out.
+func valueAt[T any](column []T, at int) T {
+	if at >= len(column) {
+		var zero T
+		return zero
+	}
+	return column[at]
+}

@@ -1,0 +1,176 @@
+package seriatim
+
+import (
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	pb "seriatim.invalid/seriatim/seriatimpb"
+)
+
+// settle applies the answer to each group of the request.
+func (p *Producer) settle(r *request, callErr *Error) {
+	if p.identity == nil && p.name == nil {
+		p.identity = r.newIdentity
+	}
+	var again []*group
+	var pause time.Duration
+	for i, run := range r.runs {
+		g := run.group
+		g.phase = queued
+		if r.blamesOtherRun(i, callErr) {
+			p.schedule(g)
+			continue
+		}
+		err := r.errorOf(i, callErr)
+		r.noteAttempt(g, err)
+		switch {
+		case err == nil && r.identity == nil:
+			r.beginGroup(i)
+		case err == nil:
+			p.confirm(r, run)
+		case err.Retryable():
+			again = append(again, g)
+			pause = max(pause, backoff(time.Since(g.began), err))
+			continue
+		case len(r.runs) > 1 && err.refusedRun == 0 && mayBeOfOneRun(err):
+			g.runsMax = len(r.runs) / 2
+		case len(g.queue) > 0:
+			p.refuse(g, err)
+		}
+		p.schedule(g)
+	}
+	if len(again) > 0 {
+		p.retryLater(again, pause, pause == 0 || callErr != nil && callErr.RetryAfter > 0)
+	}
+	p.noteFencing(r, callErr)
+}
+
+// blamesOtherRun tells whether the request was refused, certainly without effect, for another run.
+func (r *request) blamesOtherRun(index int, err *Error) bool {
+	if err == nil || err.Outcome != NotApplied || err.refusedRun == 0 || err.refusedRun > len(r.runs) {
+		return false
+	}
+	return err.refusedRun != index+1
+}
+
+// errorOf gives the error of one run, or nil.
+func (r *request) errorOf(index int, callErr *Error) *Error {
+	run, err := r.runs[index], callErr
+	if r.reply != nil {
+		err = r.failures[run.firstMessage]
+	} else if r.opened != nil {
+		err = r.failures[index]
+	}
+	if err != nil && err.Code == ErrSequenceConflict && run.onlyAsks {
+		return refusal(ErrWriterUnknown, "the group might have ended, and forgotten these messages")
+	}
+	return err
+}
+
+func (r *request) noteAttempt(g *group, err *Error) {
+	g.lastError = err
+	if err == nil {
+		return
+	}
+	if err.Outcome == Unknown && r.identity != nil {
+		g.unknown = true
+	}
+	if err.Code == ErrDeadline && r.reply == nil {
+		g.timeouts++
+	}
+}
+
+// beginGroup tells a group of a named producer where to continue. Other groups take the producer's
+// identity when they are ready.
+func (r *request) beginGroup(index int) {
+	if r.opened != nil {
+		g := r.runs[index].group
+		g.identity, g.stored = r.newIdentity, valueAt(r.opened.LastProducerSequences, index)
+	}
+}
+
+// mayBeOfOneRun tells whether one bad run might have made a node refuse the whole request.
+func mayBeOfOneRun(err *Error) bool {
+	isBadInput := status.Code(err) == codes.InvalidArgument || err.Code == ErrInvalidArgument
+	return isBadInput || err.Code == ErrUnsupported
+}
+
+// confirm gives a stored run its receipts.
+func (p *Producer) confirm(r *request, run sentRun) {
+	g, reply := run.group, r.reply
+	isRepeat := valueAt(reply.Statuses, run.firstMessage) == pb.MessageStatus_MESSAGE_STATUS_REPEAT
+	if g.queue[0].future != nil {
+		for i := range run.head.timers {
+			result := CancelResult(valueAt(reply.CancelResults, run.firstTimer+i))
+			run.head.cancels = append(run.head.cancels, result)
+		}
+	}
+	for i, e := range g.queue[:run.length] {
+		if e.future == nil {
+			continue
+		}
+		at := run.firstMessage + i
+		detail := &e.future.details[e.index]
+		detail.routeEpoch, detail.duplicate = valueAt(reply.RouteEpochs, at), isRepeat
+		p.resolve(g, i, Receipt{
+			Partition: reply.Partitions[at],
+			Offset:    reply.Offsets[at],
+			Sequence:  reply.Sequences[at],
+		})
+	}
+	if !isRepeat { // A repeat uses none of the producer's sequences.
+		g.stored += uint64(run.length)
+	}
+	g.bucket = reply.Partitions[run.firstMessage] % partitionBuckets
+	p.remove(g, 0, run.length)
+}
+
+// refuse fails the group's sends, unless a new identity can safely repeat its run.
+func (p *Producer) refuse(g *group, err *Error) {
+	hasID := g.head != nil && g.head.id != ""
+	isConflict := err.Code == ErrSequenceConflict
+	isAboutID := err.Code == ErrIDReused || err.Code == ErrTooManyIDs
+	isForgotten := err.Code == ErrWriterUnknown || err.Code == ErrSequenceGap
+	if isConflict && err.CurrentSequence >= g.head.expected {
+		g.unknown = false // The group has passed the run, and a stored run would get its receipt.
+	}
+	// After a refused id the group does not have the run. With the same identity and sequence, the
+	// broker stores either a delayed attempt or the next run, so neither overtakes the other.
+	if isForgotten || g.unknown && !isAboutID {
+		if p.identity == g.identity {
+			p.identity = nil
+		}
+		g.identity, g.stored = nil, 0
+	}
+	// A name keeps its id, so asking again can help only once.
+	if isForgotten && !g.unknown && (p.name == nil || !g.renewed) {
+		g.renewed = true
+		return
+	}
+	lacksIDs := err.Code == ErrUnsupported && hasID && !g.unknown
+	if !isConflict && !isAboutID && !lacksIDs { // These concern only their own send.
+		p.halted[g.groupKey] = err
+	}
+	if g.queue[0].future == nil { // The run's own send has timed out.
+		err = earlierFailed(err)
+	}
+	p.fail(g, err)
+	p.remove(g, 0, len(g.queue))
+}
+
+// noteFencing ends the producer if a newer one has taken its name.
+func (p *Producer) noteFencing(r *request, callErr *Error) {
+	if p.name == nil {
+		return
+	}
+	for i := range r.runs {
+		if err := r.errorOf(i, callErr); err != nil && err.Code == ErrProducerFenced {
+			if p.refusal == nil {
+				p.refusal = err.with(NotApplied)
+			}
+			p.failAll(err)
+			return
+		}
+	}
+}

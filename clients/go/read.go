@@ -1,0 +1,181 @@
+package seriatim
+
+import (
+	"context"
+	"iter"
+	"slices"
+	"sync"
+	"time"
+
+	"seriatim.invalid/seriatim/seriatimadmin"
+)
+
+// A follower of a whole topic looks for new partitions this often.
+const partitionLookInterval = 5 * time.Second
+
+// ReadOptions says what to read. Its zero value means the whole topic from its start.
+type ReadOptions struct {
+	// Group limits the read to one group. Its messages come in their order, also after moves.
+	Group string
+
+	// Partitions limits the read of all groups to these partitions. Default: all.
+	Partitions []uint32
+
+	// From is where the read begins. [After] and [Last] need a Group.
+	From Start
+}
+
+// Read gives the stored messages up to the present end. It needs no subscription, and settles
+// nothing. Without a Group, only the messages of one partition come in their order.
+//
+// After a broken stream the read goes on, without a gap or a repeat. It gives up when the context
+// ends, or after 30 s of failures if the context has no deadline.
+//
+// A message that can't be decoded comes with [ErrInvalidMessage] and without its value, and the loop
+// can go on. After any other error the read ends.
+func (t *Topic[T]) Read(ctx context.Context, options ReadOptions) iter.Seq2[Record[T], error] {
+	return t.read(ctx, options, false)
+}
+
+// Follow is like [Topic.Read], but then waits for new messages. It waits for an unavailable cluster
+// too. Leave the loop to end it. If the context ends, the loop gets that error last.
+func (t *Topic[T]) Follow(ctx context.Context, options ReadOptions) iter.Seq2[Record[T], error] {
+	return t.read(ctx, options, true)
+}
+
+func (t *Topic[T]) read(ctx context.Context, options ReadOptions, follows bool) iter.Seq2[Record[T], error] {
+	return func(yield func(Record[T], error) bool) {
+		read := topicRead{client: t.client, topic: t.name, ReadOptions: options, follows: follows}
+		err := read.run(ctx, func(batch []fetched) bool {
+			for _, m := range batch {
+				record := Record[T]{
+					Partition:  m.partition,
+					Offset:     m.offset,
+					Sequence:   m.sequence,
+					RouteEpoch: m.routeEpoch,
+					Timestamp:  time.UnixMilli(m.timestampMs),
+					Missed:     m.missed,
+				}
+				err := record.fill(t.codec, m.Message)
+				if !yield(record, err) {
+					return false
+				}
+			}
+			return true
+		})
+		if err != nil {
+			yield(Record[T]{}, err)
+		}
+	}
+}
+
+// topicRead is one read, of a group or of several partitions.
+type topicRead struct {
+	ReadOptions
+	client  *Client
+	topic   string
+	follows bool
+}
+
+// run gives nil at the end of the read, or when yield returns false.
+func (r topicRead) run(ctx context.Context, yield func([]fetched) bool) error {
+	kind := r.From.kind
+	switch {
+	case r.Group != "" && len(r.Partitions) > 0:
+		return refusal(ErrInvalidArgument, "read a group or partitions, not both")
+	case r.Group == "" && (kind == startAfter || kind == startLast):
+		return refusal(ErrInvalidArgument, "After and Last need a group")
+	case kind == startOffset && len(r.Partitions) == 0:
+		return refusal(ErrInvalidArgument, "FromOffset needs partitions")
+	case r.Group != "":
+		return r.fetcher(0, r.From).run(ctx, yield)
+	}
+	return r.mergePartitions(ctx, yield)
+}
+
+func (r topicRead) fetcher(partition uint32, from Start) *fetcher {
+	return &fetcher{
+		transport: r.client.transport,
+		topic:     r.topic,
+		group:     r.Group,
+		follows:   r.follows,
+		from:      from,
+		partition: partition,
+	}
+}
+
+// mergePartitions reads each partition in a goroutine, and calls yield in the caller's.
+func (r topicRead) mergePartitions(caller context.Context, yield func([]fetched) bool) error {
+	ctx, cancel := context.WithCancel(caller)
+	defer cancel()
+	batches, failure := make(chan []fetched), make(chan error, 1)
+	var readers sync.WaitGroup
+	report := func(err error) {
+		if err == nil {
+			return
+		}
+		select {
+		case failure <- err:
+			cancel()
+		default:
+		}
+	}
+	pass := func(batch []fetched) bool {
+		select {
+		case batches <- batch:
+			return true
+		case <-ctx.Done():
+			report(contextError(ctx, NotApplied, "the context ended before the read"))
+			return false
+		}
+	}
+	go func() {
+		report(r.findPartitions(ctx, func(partition uint32, from Start) {
+			readers.Go(func() { report(r.fetcher(partition, from).run(ctx, pass)) })
+		}))
+		readers.Wait()
+		close(batches)
+	}()
+	for batch := range batches {
+		if !yield(batch) {
+			return nil
+		}
+	}
+	select {
+	case err := <-failure:
+		return err
+	default:
+		return nil
+	}
+}
+
+// findPartitions calls begin for each partition. A follower also gets those that are added later.
+func (r topicRead) findPartitions(ctx context.Context, begin func(partition uint32, from Start)) error {
+	if len(r.Partitions) > 0 {
+		for _, partition := range slices.Compact(slices.Sorted(slices.Values(r.Partitions))) {
+			begin(partition, r.From)
+		}
+		return nil
+	}
+	known, from := uint32(0), r.From
+	for {
+		description, err := r.client.admin.DescribeTopic(ctx, seriatimadmin.DescribeTopicRequest{Name: r.topic})
+		if err != nil && (!r.follows || !asError(err).Retryable()) {
+			return err
+		}
+		if err == nil {
+			for ; known < uint32(len(description.Partitions)); known++ {
+				begin(known, from)
+			}
+			if from.kind == startLatest {
+				from = FromStart() // All messages of a new partition are new.
+			}
+		}
+		if !r.follows {
+			return nil
+		}
+		if !sleep(ctx, partitionLookInterval) {
+			return contextError(ctx, NotApplied, "the context has ended")
+		}
+	}
+}

@@ -1,0 +1,102 @@
+package seriatim
+
+import (
+	"maps"
+	"slices"
+
+	pb "seriatim.invalid/seriatim/seriatimpb"
+)
+
+// SendOption changes one send.
+type SendOption func(*Future)
+
+// sendOptions is what the options of one send have chosen.
+type sendOptions struct {
+	expected   uint64 // The sequence that the first message must get. 0: any.
+	id         string
+	key        []byte
+	headers    map[string]string
+	timers     []*pb.TimerChange
+	timersOnly bool
+	invalid    error // Why an option can't be used.
+}
+
+// ownRun tells whether the send's messages must not share a run with other sends.
+func (o *sendOptions) ownRun() bool { return o.expected != 0 || o.timers != nil || o.id != "" }
+
+// ExpectSequence stores all messages of a send if their group has exactly n before them, else none.
+// Only 0 also works for messages of several groups. Each group then succeeds or fails alone.
+func ExpectSequence(n uint64) SendOption {
+	return func(f *Future) { f.expected = min(n, neverSequence) + 1 }
+}
+
+// WithID names a send to one group, with 1 to 256 bytes of UTF-8. For the topic's IDWindow, a repeat
+// from any process stores nothing, and gets the first result with Duplicate set. Other values under
+// that id fail with [ErrIDReused].
+func WithID(id string) SendOption {
+	return func(f *Future) {
+		if !validName(id) {
+			f.invalid = refusal(ErrInvalidArgument, "the id %.300q is not 1 to 256 bytes of UTF-8", id)
+		}
+		f.id = id
+	}
+}
+
+// WithKey gives a key to each message of the send that has none. The key is for the application,
+// and affects neither the order nor the partition.
+func WithKey(key []byte) SendOption {
+	return func(f *Future) { f.key = key }
+}
+
+// WithHeaders adds headers to each message of the send. A message's own headers take precedence.
+func WithHeaders(headers map[string]string) SendOption {
+	return func(f *Future) { f.headers = mergeHeaders(f.headers, headers) }
+}
+
+// WithTimerCancel cancels a timer of the group, in one commit with the send. [Topic.WithTimer] sets
+// one.
+func WithTimerCancel(name string) SendOption {
+	return func(f *Future) {
+		if err := checkTimerName(name); err != nil {
+			f.invalid = err
+		}
+		f.timers = append(f.timers, &pb.TimerChange{Name: name, Cancel: true})
+	}
+}
+
+// TimersOnly lets a send of a [Producer] change timers without storing a message. Give it one
+// message that has only its group. [Topic.Schedule] and [Topic.CancelTimer] do this for you.
+func TimersOnly() SendOption {
+	return func(f *Future) { f.timersOnly = true }
+}
+
+// Timers changes timers in one commit with the messages of a send, which must be of one group.
+//
+// Deprecated: Use [Topic.WithTimer] and [WithTimerCancel], which need no protobuf types.
+func Timers(changes ...*pb.TimerChange) SendOption {
+	return func(f *Future) { f.timers = append(f.timers, changes...) }
+}
+
+// decorate gives the messages with the key and the headers of the options.
+func (o *sendOptions) decorate(messages []Message) []Message {
+	if o.key == nil && o.headers == nil {
+		return messages
+	}
+	messages = slices.Clone(messages)
+	for i := range messages {
+		m := &messages[i]
+		if len(m.Key) == 0 {
+			m.Key = o.key
+		}
+		m.Headers = mergeHeaders(o.headers, m.Headers)
+	}
+	return messages
+}
+
+// mergeHeaders gives a new map, in which the second one takes precedence.
+func mergeHeaders(first, second map[string]string) map[string]string {
+	merged := make(map[string]string, len(first)+len(second))
+	maps.Copy(merged, first)
+	maps.Copy(merged, second)
+	return merged
+}

@@ -1,0 +1,67 @@
+package seriatimadmin
+
+import (
+	"fmt"
+	"math"
+	"time"
+)
+
+// encoder keeps the reason why a request can't be encoded.
+type encoder struct {
+	err error
+}
+
+type milliseconds interface{ uint32 | uint64 | int64 }
+
+// encodeDuration rounds up, because 0 means a default or "for ever".
+func encodeDuration[N milliseconds](e *encoder, field string, d time.Duration) N {
+	count := d.Milliseconds()
+	if d%time.Millisecond > 0 {
+		count++
+	}
+	if d < 0 || int64(N(count)) != count {
+		e.err = fmt.Errorf("the field %s is out of range: %v", field, d)
+	}
+	return N(count)
+}
+
+func encodeTime[N milliseconds](e *encoder, field string, t time.Time) N {
+	if t.IsZero() {
+		return 0
+	}
+	count := N(t.UnixMilli())
+	if t.UnixMilli() < 0 && count > 0 {
+		e.err = fmt.Errorf("the field %s is before 1970: %v", field, t)
+	}
+	return count
+}
+
+func decodeDuration[N milliseconds](count N) time.Duration {
+	if uint64(count) > math.MaxInt64/uint64(time.Millisecond) {
+		return math.MaxInt64
+	}
+	return time.Duration(count) * time.Millisecond
+}
+
+func decodeTime[N milliseconds](count N) time.Time {
+	if count == 0 {
+		return time.Time{}
+	}
+	return time.UnixMilli(int64(count))
+}
+
+func encodeAll[In, Out any](e *encoder, values []In, encode func(*In, *encoder) *Out) []*Out {
+	var encoded []*Out
+	for i := range values {
+		encoded = append(encoded, encode(&values[i], e))
+	}
+	return encoded
+}
+
+func decodeAll[In, Out any](values []*In, decode func(*In) *Out) []Out {
+	var decoded []Out
+	for _, value := range values {
+		decoded = append(decoded, *decode(value))
+	}
+	return decoded
+}

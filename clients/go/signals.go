@@ -1,0 +1,42 @@
+package seriatim
+
+import (
+	"cmp"
+	"errors"
+	"time"
+)
+
+type rejection struct{ error }
+
+func (r rejection) Unwrap() error { return r.error }
+
+type parking struct{ error }
+
+func (p parking) Unwrap() error { return p.error }
+
+// Reject marks a handler's error as permanent: the subscription's poison policy applies at once.
+// The result may be wrapped or joined with other errors.
+func Reject(reason error) error { return rejection{cmp.Or(reason, errors.New("rejected"))} }
+
+// Park is the error of a step whose group can't go on, though its message is not to blame. The
+// group waits for an operator, whatever the poison policy is. Without steps, or with a node of an
+// earlier release, it acts as [Reject].
+func Park(reason error) error { return parking{cmp.Or(reason, errors.New("parked"))} }
+
+// Postpone is a handler's error that delays the group, by at most a day, and counts no failure. It
+// may be wrapped or joined with other errors.
+type Postpone time.Duration
+
+// Error names the delay.
+func (p Postpone) Error() string { return "postponed for " + time.Duration(p).String() }
+
+// postponement finds a Postpone in an error. A pointer to one is an error too.
+func postponement(err error) (time.Duration, bool) {
+	if delay, ok := errors.AsType[Postpone](err); ok {
+		return time.Duration(delay), true
+	}
+	if delay, ok := errors.AsType[*Postpone](err); ok {
+		return time.Duration(*delay), true
+	}
+	return 0, false
+}

@@ -1,0 +1,90 @@
+package seriatim
+
+import (
+	"time"
+
+	"seriatim.invalid/seriatim/seriatimadmin"
+	pb "seriatim.invalid/seriatim/seriatimpb"
+)
+
+// Start says where a read or a subscription begins. Its zero value is [FromStart].
+type Start struct {
+	kind     startKind
+	time     time.Time
+	position Position
+	number   uint64 // An offset, or a number of messages.
+}
+
+type startKind int
+
+const (
+	startEarliest startKind = iota
+	startLatest
+	startTime
+	startOffset
+	startAfter
+	startLast
+)
+
+// FromStart begins at the first message that is still stored.
+func FromStart() Start { return Start{} }
+
+// FromEnd begins after the last stored message.
+func FromEnd() Start { return Start{kind: startLatest} }
+
+// FromTime begins at the first message that was stored at or after this time.
+func FromTime(t time.Time) Start {
+	if t.UnixMilli() <= 0 {
+		return FromStart()
+	}
+	return Start{kind: startTime, time: t.Truncate(time.Millisecond)}
+}
+
+// FromOffset begins at this offset of each partition. A read must name its partitions.
+func FromOffset(offset uint64) Start { return Start{kind: startOffset, number: offset} }
+
+// After begins after a message of the group that is read. If the group has ended and begun again
+// since then, the read begins at its first message.
+func After(position Position) Start { return Start{kind: startAfter, position: position} }
+
+// Last begins with the newest messages of the group that is read, at most count.
+func Last(count int) Start {
+	if count <= 0 {
+		return FromEnd()
+	}
+	return Start{kind: startLast, number: min(uint64(count), neverSequence)}
+}
+
+func (s Start) applyToFetch(request *pb.FetchRequest) {
+	switch s.kind {
+	case startEarliest:
+		request.From = pb.FetchFrom_FETCH_FROM_EARLIEST
+	case startLatest:
+		request.From = pb.FetchFrom_FETCH_FROM_LATEST
+	case startTime:
+		request.From, request.TimeMs = pb.FetchFrom_FETCH_FROM_TIME, uint64(s.time.UnixMilli())
+	case startOffset:
+		request.From, request.Offset = pb.FetchFrom_FETCH_FROM_OFFSET, s.number
+	case startAfter:
+		request.From = pb.FetchFrom_FETCH_FROM_AFTER_SEQUENCE
+		request.RouteEpoch, request.AfterSequence = s.position.RouteEpoch, s.position.Sequence
+	case startLast:
+		request.From, request.LastMessages = pb.FetchFrom_FETCH_FROM_LAST_MESSAGES, s.number
+	}
+}
+
+func (s Start) applyToSubscription(request *seriatimadmin.CreateSubscriptionRequest) error {
+	switch s.kind {
+	case startEarliest:
+		request.Start = seriatimadmin.SubscriptionStartEarliest
+	case startLatest:
+		request.Start = seriatimadmin.SubscriptionStartLatest
+	case startTime:
+		request.Start, request.StartTime = seriatimadmin.SubscriptionStartTime, s.time
+	case startOffset:
+		request.Start, request.StartOffset = seriatimadmin.SubscriptionStartOffset, s.number
+	case startAfter, startLast:
+		return refusal(ErrInvalidArgument, "After and Last are only for the read of one group")
+	}
+	return nil
+}

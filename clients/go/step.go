@@ -1,0 +1,124 @@
+package seriatim
+
+import (
+	"slices"
+
+	pb "seriatim.invalid/seriatim/seriatimpb"
+)
+
+// Step collects what one call of a handler does. Each method copies its arguments. If one of them is
+// invalid or can't be encoded, the step fails when the handler returns.
+//
+// A step is valid only during its handler, and only for one goroutine at a time.
+type Step[T, S, R any] struct {
+	steps    *Steps[T, S, R]
+	state    S
+	hasState bool
+	effects  pb.Effects
+	err      error // The first one.
+}
+
+// Emitter is any [*Step]. See [Topic.Emit].
+type Emitter interface {
+	emit(topic string, message Message, err error)
+}
+
+func (s *Steps[T, S, R]) newStep(in *invocation) (*Step[T, S, R], error) {
+	step := &Step[T, S, R]{steps: s, hasState: len(in.task.State) > 0}
+	var err error
+	if step.hasState {
+		step.state, err = decode(s.states, "state", in.task.State)
+	}
+	return step, err
+}
+
+// State gives the group's state. If it has none, the state is the zero value and ok is false. A
+// change counts only after [Step.SetState].
+func (s *Step[T, S, R]) State() (state S, ok bool) { return s.state, s.hasState }
+
+// SetState sets the group's state, up to 64 KiB. A state whose encoding is empty counts as none.
+func (s *Step[T, S, R]) SetState(state S) {
+	data, err := encode(s.steps.states, "state", state)
+	if !s.accepts(err) {
+		return
+	}
+	s.state, s.hasState = state, len(data) > 0
+	s.effects.State, s.effects.ClearsState = slices.Clone(data), len(data) == 0
+}
+
+// ClearState removes the group's state.
+func (s *Step[T, S, R]) ClearState() {
+	var none S
+	s.state, s.hasState = none, false
+	s.effects.State, s.effects.ClearsState = nil, true
+}
+
+// SetTimer sets or replaces a timer of the group. Count its At from the message's Timestamp, so that
+// a backlog gives the same result as live messages.
+func (s *Step[T, S, R]) SetTimer(name string, timer Timer[T]) {
+	if change, err := timer.change(s.steps.topic.codec, name); s.accepts(err) {
+		s.effects.Timers = append(s.effects.Timers, change)
+	}
+}
+
+// CancelTimer cancels a timer of the group, if there is one.
+func (s *Step[T, S, R]) CancelTimer(name string) {
+	if s.accepts(checkTimerName(name)) {
+		s.effects.Timers = append(s.effects.Timers, &pb.TimerChange{Name: name, Cancel: true})
+	}
+}
+
+// Reply answers the caller of the step's last message, with up to 64 KiB. A message has at most one
+// reply. If nobody has called, the reply does no harm.
+func (s *Step[T, S, R]) Reply(reply R) { s.ReplyTo(0, reply) }
+
+// ReplyTo is [Step.Reply] for the message of a batch that has this sequence.
+func (s *Step[T, S, R]) ReplyTo(sequence uint64, reply R) {
+	if data, err := encode(s.steps.replies, "reply", reply); s.accepts(err) {
+		s.effects.Replies = append(s.effects.Replies, &pb.Reply{Sequence: sequence, Value: slices.Clone(data)})
+	}
+}
+
+// Emit adds a message for this topic to a step. The broker stores it once, if the step takes effect.
+// The step's subscription must have the topic in EmitsTo. The options are [WithKey] and
+// [WithHeaders].
+func (t *Topic[T]) Emit(step Emitter, group string, value T, options ...SendOption) {
+	var chosen Future
+	for _, option := range options {
+		option(&chosen)
+	}
+	data, err := encode(t.codec, "emitted value", value)
+	if chosen.ownRun() || chosen.timersOnly || chosen.invalid != nil {
+		err = refusal(ErrInvalidArgument, "an emit takes only the options WithKey and WithHeaders")
+	}
+	step.emit(t.name, Message{Group: group, Key: chosen.key, Value: data, Headers: chosen.headers}, err)
+}
+
+func (s *Step[T, S, R]) emit(topic string, m Message, err error) {
+	if !s.accepts(err) || !s.accepts(m.check()) {
+		return
+	}
+	s.effects.Emits = append(s.effects.Emits, &pb.Emit{Topic: topic, Message: &pb.Message{
+		MessageGroup: m.Group,
+		Key:          slices.Clone(m.Key),
+		Value:        slices.Clone(m.Value),
+		Headers:      encodeHeaders(m.Headers),
+	}})
+}
+
+// accepts keeps the first error, and tells whether this is none.
+func (s *Step[T, S, R]) accepts(err error) bool {
+	if s.err == nil {
+		s.err = err
+	}
+	return err == nil
+}
+
+// end gives the error of the handler's call.
+func (s *Step[T, S, R]) end(in *invocation, handlerErr error) error {
+	if handlerErr != nil {
+		return handlerErr
+	}
+	in.effects = &s.effects
+	return s.err
+}

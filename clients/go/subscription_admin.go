@@ -1,0 +1,194 @@
+package seriatim
+
+import (
+	"context"
+	"iter"
+	"time"
+
+	"seriatim.invalid/seriatim/seriatimadmin"
+)
+
+// SubscriptionConfig has the settings of a new subscription. Zero means the default.
+type SubscriptionConfig struct {
+	// From is [FromStart], [FromEnd], [FromTime] or [FromOffset]. Default: the start.
+	From Start
+
+	// MaxDeliveries is the number of failures after which a message is poison. Default: 5.
+	MaxDeliveries int
+
+	// DeadLetterTopic gets the poison messages, and their groups go on. Without it, such a group is
+	// parked until you resolve it.
+	DeadLetterTopic string
+
+	// Backoff is the pause after the first failure. It doubles up to BackoffMax. Default: 1 and 30 s.
+	Backoff, BackoffMax time.Duration
+
+	// Lease is how long a silent worker keeps its groups. Default: 30 s.
+	Lease time.Duration
+
+	// RetainUnread lets retention keep the messages that the subscription has not settled.
+	RetainUnread bool
+
+	// EmitsTo is only for steps. It lists the topics to which handlers can emit.
+	EmitsTo []string
+
+	// TimersInOrder is only for steps. A handler then gets its timer before each message that was
+	// stored after the due time, also in a backlog.
+	TimersInOrder bool
+}
+
+// Resolution says what to do with the first unsettled message of a group, its head.
+type Resolution[T any] struct {
+	Action      ResolveAction
+	Replacement T // Only for ResolveReplace.
+
+	// HeadSequence is the head that you have seen. If the group has another one, the call fails
+	// with [ErrHeadChanged]. With 0, the group must be parked.
+	HeadSequence uint64
+
+	// AnyWaiting also allows a group that is paused, postponed or blocked.
+	AnyWaiting bool
+
+	Audit Audit
+}
+
+// ResolveAction is the action of a [Resolution].
+type ResolveAction = seriatimadmin.GroupResolution
+
+// The actions of a resolution.
+const (
+	ResolveRetry   = seriatimadmin.GroupResolutionRetry   // Deliver the head again.
+	ResolveSkip    = seriatimadmin.GroupResolutionSkip    // Continue after the head.
+	ResolveReplace = seriatimadmin.GroupResolutionReplace // Deliver another value in its place.
+	ResolveDiscard = seriatimadmin.GroupResolutionDiscard // Skip all stored messages of the group.
+)
+
+func (s *subscription[T]) admin() *seriatimadmin.Client { return s.topic.client.admin }
+
+func (s *subscription[T]) create(ctx context.Context, config SubscriptionConfig, steps bool) error {
+	request := seriatimadmin.CreateSubscriptionRequest{
+		Topic:           s.topic.name,
+		Name:            s.name,
+		MaxDeliveries:   toCount(config.MaxDeliveries),
+		DeadLetterTopic: config.DeadLetterTopic,
+		Lease:           config.Lease,
+		RetainUnread:    config.RetainUnread,
+		Backoff:         config.Backoff,
+		BackoffMax:      config.BackoffMax,
+		Steps:           steps,
+		EmitsTo:         config.EmitsTo,
+		TimersInOrder:   config.TimersInOrder,
+	}
+	if config.DeadLetterTopic != "" {
+		request.PoisonPolicy = seriatimadmin.PoisonPolicySkip
+	}
+	if err := config.From.applyToSubscription(&request); err != nil {
+		return err
+	}
+	response, err := s.admin().CreateSubscription(ctx, request)
+	if err == nil && response.Hint != "" {
+		s.topic.client.log.Warn("seriatim: the subscription exists with other settings",
+			"topic", s.topic.name, "subscription", s.name, "hint", response.Hint)
+	}
+	return err
+}
+
+// Describe gives the subscription's settings, and the lag of each partition.
+func (s *subscription[T]) Describe(ctx context.Context) (*SubscriptionDescription, error) {
+	request := seriatimadmin.DescribeSubscriptionRequest{Topic: s.topic.name, Name: s.name}
+	return s.admin().DescribeSubscription(ctx, request)
+}
+
+// Delete deletes the subscription with its progress and states. Its workers end with an error.
+func (s *subscription[T]) Delete(ctx context.Context) error {
+	request := seriatimadmin.DeleteSubscriptionRequest{Topic: s.topic.name, Name: s.name}
+	_, err := s.admin().DeleteSubscription(ctx, request)
+	return err
+}
+
+// Explain says what a group waits for, and what happens next.
+func (s *subscription[T]) Explain(ctx context.Context, group string) (*GroupExplanation, error) {
+	request := seriatimadmin.ExplainGroupRequest{Topic: s.topic.name, Name: s.name, Group: group}
+	return s.admin().ExplainGroup(ctx, request)
+}
+
+// ParkedGroups lists the groups that wait for an operator, in no particular order. The list ends
+// after an error.
+func (s *subscription[T]) ParkedGroups(ctx context.Context) iter.Seq2[ParkedGroup, error] {
+	request := seriatimadmin.ListParkedGroupsRequest{Topic: s.topic.name, Name: s.name}
+	pages := s.admin().ListParkedGroups(ctx, request)
+	return itemsOf(pages, func(page *seriatimadmin.ListParkedGroupsResponse) []ParkedGroup { return page.Groups })
+}
+
+// WaitingGroups lists the groups that are parked, paused, postponed or blocked, by name. The list
+// ends after an error.
+func (s *subscription[T]) WaitingGroups(ctx context.Context) iter.Seq2[WaitingGroup, error] {
+	return func(yield func(WaitingGroup, error) bool) {
+		request := seriatimadmin.ListWaitingGroupsRequest{Topic: s.topic.name, Name: s.name, Limit: pageSize}
+		for {
+			page, err := s.admin().ListWaitingGroups(ctx, request)
+			if err != nil {
+				yield(WaitingGroup{}, err)
+				return
+			}
+			named := 0 // The groups with the empty name do not count for the size of a page.
+			for _, group := range page.Groups {
+				if !yield(group, nil) {
+					return
+				}
+				if group.Group != "" {
+					named++
+					request.After = group.Group
+				}
+			}
+			if named < pageSize {
+				return
+			}
+		}
+	}
+}
+
+// Resolve lets a parked group go on.
+func (s *subscription[T]) Resolve(ctx context.Context, group string, how Resolution[T]) (*GroupResolved, error) {
+	request := seriatimadmin.ResolveGroupRequest{
+		Topic:        s.topic.name,
+		Name:         s.name,
+		Group:        group,
+		Resolution:   how.Action,
+		HeadSequence: how.HeadSequence,
+		AnyWaiting:   how.AnyWaiting,
+		Who:          how.Audit.Who,
+		Why:          how.Audit.Why,
+	}
+	if how.Action == ResolveReplace {
+		value, err := encode(s.topic.codec, "replacement", how.Replacement)
+		if err != nil {
+			return nil, err
+		}
+		request.Replacement = &seriatimadmin.Message{Value: value}
+	}
+	return s.admin().ResolveGroup(ctx, request)
+}
+
+// Rewind delivers a group's messages again from this sequence on, and gives their number.
+func (s *Subscription[T]) Rewind(ctx context.Context, group string, sequence uint64, audit Audit) (uint64, error) {
+	return s.rewind(ctx, group, sequence, seriatimadmin.StateChoiceUnspecified, audit)
+}
+
+func (s *subscription[T]) rewind(
+	ctx context.Context, group string, sequence uint64, state StateChoice, audit Audit,
+) (uint64, error) {
+	response, err := s.admin().RewindGroup(ctx, seriatimadmin.RewindGroupRequest{
+		Topic:    s.topic.name,
+		Name:     s.name,
+		Group:    group,
+		Sequence: sequence,
+		State:    state,
+		Who:      audit.Who,
+		Why:      audit.Why,
+	})
+	if err != nil {
+		return 0, err
+	}
+	return response.RepeatedMessages, nil
+}

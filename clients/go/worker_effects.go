@@ -1,0 +1,97 @@
+package seriatim
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"google.golang.org/protobuf/proto"
+	pb "seriatim.invalid/seriatim/seriatimpb"
+)
+
+// A node allows 2 MiB, and says exactly what is wrong. Far more would end the stream.
+const effectsBytesMax, effectsCountMax = 4 << 20, 1024
+
+const fieldEffects = 6 // Of TaskResult.
+
+func hasEffects(e *pb.Effects) bool {
+	return e != nil && (e.ClearsState || len(e.State)+len(e.Emits)+len(e.Timers)+len(e.Replies) > 0)
+}
+
+// attachEffects encodes the effects into the job's result. It refuses what would end the stream,
+// and the node checks the rest.
+func (j *job) attachEffects(ctx context.Context, in *invocation, tracer Tracer) error {
+	effects := in.effects
+	if in.to-in.from < len(j.task.Messages) { // Only a subscription without steps sends ahead.
+		return errors.New("the handler has effects, but the subscription has no steps")
+	}
+	if !j.task.CanReply {
+		effects.Replies = nil
+	}
+	if err := checkEffects(effects); err != nil {
+		return err
+	}
+	if tracer != nil {
+		effects = withTrace(ctx, effects, tracer)
+	}
+	wire, err := proto.Marshal(effects)
+	if err != nil {
+		return fmt.Errorf("the effects can't be encoded: %w", err)
+	}
+	if len(wire) > effectsBytesMax {
+		return fmt.Errorf("the effects have %d bytes, the limit is 2 MiB", len(wire))
+	}
+	// Protobuf writes an unknown field as it is, so the effects are encoded only once.
+	j.result.ProtoReflect().SetUnknown(appendField(nil, fieldEffects, wire))
+	j.effectsBytes = len(wire)
+	return nil
+}
+
+func checkEffects(effects *pb.Effects) error {
+	if len(effects.Emits)+len(effects.Timers) > effectsCountMax || len(effects.Replies) > effectsCountMax {
+		return fmt.Errorf("a step has at most %d emits and timers, and as many replies", effectsCountMax)
+	}
+	for _, change := range effects.Timers {
+		clampDelay(change)
+		if change.GetAfterMs() > neverSequence || change.GetAtMs() > neverSequence {
+			return fmt.Errorf("the time of the timer %q is out of range", change.Name)
+		}
+	}
+	for _, reply := range effects.Replies {
+		if reply.GetSequence() > neverSequence {
+			return fmt.Errorf("a reply names the sequence %d, which is not in the step", reply.Sequence)
+		}
+	}
+	for _, m := range messagesOf(effects) {
+		if len(m.Headers) > headersMax {
+			return fmt.Errorf("an emit or a timer has %d headers, the limit is %d", len(m.Headers), headersMax)
+		}
+	}
+	return nil
+}
+
+// withTrace gives a copy, since a handler might use one message in many steps.
+func withTrace(ctx context.Context, effects *pb.Effects, tracer Tracer) *pb.Effects {
+	headers := map[string]string{}
+	tracer.Inject(ctx, headers)
+	effects = proto.CloneOf(effects)
+	for _, m := range messagesOf(effects) {
+		addMissingHeaders(m, headers, timerHeadersMax-1) // An earlier release adds one header.
+	}
+	return effects
+}
+
+func messagesOf(effects *pb.Effects) []*pb.Message {
+	var messages []*pb.Message
+	for _, emit := range effects.Emits {
+		if m := emit.GetMessage(); m != nil {
+			messages = append(messages, m)
+		}
+	}
+	for _, change := range effects.Timers {
+		if m := change.GetMessage(); m != nil {
+			messages = append(messages, m)
+		}
+	}
+	return messages
+}

@@ -1,0 +1,144 @@
+package seriatim
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"runtime/debug"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	pb "seriatim.invalid/seriatim/seriatimpb"
+)
+
+const (
+	// A task with messages ahead starts no further call after this time, so other groups get a turn.
+	aheadTimeMax = 100 * time.Millisecond
+
+	postponeMax = 24 * time.Hour
+	reasonLost  = "the task was lost, or its handler did not return"
+)
+
+var errNoReturn = errors.New(reasonLost)
+
+// taskKey names what only one handler may have. Each partition has its own group with the empty
+// name, but other groups can move.
+type taskKey struct {
+	group     string
+	partition uint32
+}
+
+// job is a task in a worker.
+type job struct {
+	task         *pb.Task
+	stream       *taskStream
+	key          taskKey
+	ctx          context.Context // For the handler. It never derives from the stream's context.
+	cancel       context.CancelFunc
+	doneMessages atomic.Uint32 // Before the handler's present call.
+	result       pb.TaskResult
+	effectsBytes int
+
+	// Guarded by the pool's lock.
+	waiting   bool
+	waitLimit *time.Timer // Only for a job that could not start at once.
+}
+
+func newJob(values context.Context, s *taskStream, task *pb.Task) *job {
+	j := &job{task: task, stream: s, key: taskKey{group: task.Group}, waiting: true}
+	if task.Group == "" {
+		j.key.partition = task.Partition
+	}
+	j.ctx, j.cancel = context.WithCancel(values)
+	j.result.Task = task.Id
+	return j
+}
+
+func (j *job) endWait() {
+	j.waiting = false
+	if j.waitLimit != nil {
+		j.waitLimit.Stop()
+	}
+}
+
+func (j *job) resultBytes() int { return len(j.result.Reason) + j.effectsBytes }
+
+// runJob calls the handler for the task's messages, at most MessagesPerTask at a time.
+func (w *Worker) runJob(j *job) {
+	defer j.cancel()
+	count, perCall := len(j.task.Messages), int(max(w.config.MessagesPerTask, 1))
+	if count <= perCall {
+		w.callHandler(j, &invocation{task: j.task, to: count})
+		return
+	}
+	began, in := time.Now(), &invocation{}
+	for from := 0; from < count; from += perCall {
+		j.doneMessages.Store(uint32(from))
+		if from > 0 && (j.ctx.Err() != nil || w.isStopping() || time.Since(began) >= aheadTimeMax) {
+			j.result.Outcome, j.result.DoneMessages = pb.TaskOutcome_TASK_OUTCOME_NOT_STARTED, uint32(from)
+			return
+		}
+		*in = invocation{task: j.task, from: from, to: min(from+perCall, count)}
+		if w.callHandler(j, in); j.result.Outcome != pb.TaskOutcome_TASK_OUTCOME_DONE {
+			return
+		}
+	}
+}
+
+// callHandler makes one call, and puts its end into the job's result. It also does that if the
+// handler panics or ends its goroutine.
+func (w *Worker) callHandler(j *job, in *invocation) {
+	ctx, err := j.ctx, errNoReturn
+	var endTrace func(error)
+	defer func() {
+		if value := recover(); value != nil {
+			err = fmt.Errorf("panic: %v\n%s", value, debug.Stack())
+			j.fail(in, err)
+		} else if err == errNoReturn {
+			j.fail(in, err)
+		}
+		outcome := j.result.Outcome
+		if outcome != pb.TaskOutcome_TASK_OUTCOME_DONE && outcome != pb.TaskOutcome_TASK_OUTCOME_POSTPONED {
+			w.client.log.Warn("seriatim: a task failed", "topic", w.config.Topic, "group", j.task.Group,
+				"error", err.Error())
+		}
+		if endTrace != nil {
+			endTrace(err)
+		}
+	}()
+	tracer := w.client.tracer
+	if tracer != nil {
+		ctx, endTrace = tracer.StartProcess(ctx, w.config.Topic, w.config.Subscription, in.bytesTask())
+	}
+	err = w.invoke(ctx, in)
+	if err == nil && hasEffects(in.effects) {
+		err = j.attachEffects(ctx, in, tracer)
+	}
+	if err != nil {
+		j.fail(in, err) // The error's methods can panic too.
+		return
+	}
+	j.result.Outcome = pb.TaskOutcome_TASK_OUTCOME_DONE
+}
+
+// fail makes the result of a call that has ended with an error.
+func (j *job) fail(in *invocation, err error) {
+	result := &j.result
+	result.Reason = strings.ToValidUTF8(fmt.Sprintf("%.1024s", err.Error()), "?")
+	result.DoneMessages = uint32(in.from + max(0, min(in.done, in.to-in.from-1)))
+	_, isParked := errors.AsType[parking](err)
+	_, isRejected := errors.AsType[rejection](err)
+	delay, isPostponed := postponement(err)
+	switch {
+	case isParked && j.task.CanPark:
+		result.Outcome = pb.TaskOutcome_TASK_OUTCOME_PARKED
+	case isParked || isRejected:
+		result.Outcome = pb.TaskOutcome_TASK_OUTCOME_REJECTED
+	case isPostponed:
+		result.Outcome = pb.TaskOutcome_TASK_OUTCOME_POSTPONED
+		result.PostponeMs = uint32(max(1, min(delay, postponeMax).Milliseconds()))
+	default:
+		result.Outcome = pb.TaskOutcome_TASK_OUTCOME_FAILED
+	}
+}

@@ -1,0 +1,203 @@
+package seriatim
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	pb "seriatim.invalid/seriatim/seriatimpb"
+)
+
+// A task that can't start for this long goes back to the node.
+const startWaitMax = time.Second
+
+// handlerPool runs the tasks of a worker's streams. It starts a task only if a slot is free, and
+// its group has no handler. Both can be taken by a handler whose stream has ended.
+//
+// A runner goroutine handles tasks until none is ready. Before each one it starts a further runner
+// if more are ready, and none is starting. So a blocked handler delays no other task, and quick
+// handlers need few goroutines.
+type handlerPool struct {
+	concurrency int
+	run         func(*job) // Fills the job's result.
+	runners     sync.WaitGroup
+
+	mu        sync.Mutex
+	stream    *taskStream          // Nil between two streams.
+	claims    map[taskKey]struct{} // The groups of the ready and the running jobs.
+	ready     []*job               // They need only a slot.
+	blocked   []*job               // Another job has their group.
+	running   int
+	inherited int  // Running jobs of earlier streams.
+	starting  bool // A runner has been started, and has not taken the lock yet.
+}
+
+// attach begins a stream, and gives its slots.
+func (p *handlerPool) attach(s *taskStream) int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.stream, s.sentSlots = s, p.slots()
+	return s.sentSlots
+}
+
+// detach ends a stream. Its handlers go on, but their results are not sent.
+func (p *handlerPool) detach(s *taskStream) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, j := range p.ready {
+		delete(p.claims, j.key)
+	}
+	for _, j := range s.jobs {
+		j.cancel()
+		j.endWait()
+	}
+	p.stream, p.ready, p.blocked, p.inherited = nil, nil, nil, p.running
+	s.jobs, s.results = nil, nil
+}
+
+func (p *handlerPool) slots() int { return p.concurrency - p.inherited }
+
+// wait tells whether all handlers have returned before the context ended. No stream may be attached.
+func (p *handlerPool) wait(ctx context.Context) bool {
+	ended := make(chan struct{})
+	go func() {
+		p.runners.Wait()
+		close(ended)
+	}()
+	await(ctx, ended)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.running == 0
+}
+
+// add queues a job. The caller has the lock, as for all methods below except work.
+func (p *handlerPool) add(j *job) {
+	s := j.stream
+	s.jobs[j.task.Id] = j
+	_, isBlocked := p.claims[j.key]
+	if s.hasStatus && (isBlocked || p.running+len(p.ready) >= p.concurrency) {
+		p.limitWait(j)
+	}
+	if isBlocked {
+		p.blocked = append(p.blocked, j)
+		return
+	}
+	p.claims[j.key] = struct{}{}
+	p.ready = append(p.ready, j)
+}
+
+func (p *handlerPool) limitWait(j *job) {
+	wait := startWaitMax
+	if timeout := j.stream.worker.config.TaskTimeout; timeout > 0 {
+		wait = min(wait, timeout/2)
+	}
+	j.waitLimit = time.AfterFunc(wait, func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.giveBack(j)
+	})
+}
+
+// lose stops the work on a task whose lease or time has ended.
+func (p *handlerPool) lose(j *job) {
+	j.cancel()
+	p.giveBack(j)
+}
+
+// giveBack answers a task without a handler, if it still waits for one.
+func (p *handlerPool) giveBack(j *job) {
+	if !j.waiting {
+		return
+	}
+	j.endWait()
+	j.cancel()
+	if at := slices.Index(p.blocked, j); at >= 0 {
+		p.blocked = slices.Delete(p.blocked, at, at+1)
+	} else {
+		p.ready = slices.DeleteFunc(p.ready, func(other *job) bool { return other == j })
+		p.freeGroup(j.key)
+	}
+	j.result.Outcome, j.result.Reason = pb.TaskOutcome_TASK_OUTCOME_NOT_STARTED, "no handler was free"
+	if !j.stream.hasStatus {
+		j.result.Outcome, j.result.Reason = pb.TaskOutcome_TASK_OUTCOME_FAILED, reasonLost
+	}
+	p.answer(j)
+	p.wakeRunner()
+}
+
+// freeGroup passes a group on to the first job that waits for it.
+func (p *handlerPool) freeGroup(key taskKey) {
+	at := slices.IndexFunc(p.blocked, func(j *job) bool { return j.key == key })
+	if at < 0 {
+		delete(p.claims, key)
+		return
+	}
+	p.ready = append(p.ready, p.blocked[at])
+	p.blocked = slices.Delete(p.blocked, at, at+1)
+}
+
+func (p *handlerPool) answer(j *job) {
+	s := j.stream
+	delete(s.jobs, j.task.Id)
+	s.results = append(s.results, j)
+	if len(s.results) == 1 {
+		s.notify()
+	}
+}
+
+func (p *handlerPool) canStart() bool { return len(p.ready) > 0 && p.running < p.concurrency }
+
+func (p *handlerPool) wakeRunner() {
+	if !p.starting && p.canStart() {
+		p.starting = true
+		p.runners.Go(p.work)
+	}
+}
+
+// work is the body of a runner.
+func (p *handlerPool) work() {
+	var current *job
+	defer func() {
+		if current != nil { // The handler has ended this goroutine, for example with t.Fatal.
+			p.mu.Lock()
+			p.finish(current)
+			p.wakeRunner()
+			p.mu.Unlock()
+		}
+	}()
+	p.mu.Lock()
+	p.starting = false
+	for p.canStart() {
+		current = p.take()
+		p.wakeRunner()
+		p.mu.Unlock()
+		p.run(current)
+		p.mu.Lock()
+		p.finish(current)
+		current = nil
+	}
+	p.mu.Unlock()
+}
+
+func (p *handlerPool) take() *job {
+	j := p.ready[0]
+	p.ready[0] = nil
+	p.ready = p.ready[1:]
+	j.endWait()
+	p.running++
+	return j
+}
+
+func (p *handlerPool) finish(j *job) {
+	p.running--
+	p.freeGroup(j.key)
+	if j.stream == p.stream {
+		p.answer(j)
+		return
+	}
+	p.inherited--
+	if p.stream != nil {
+		p.stream.notify() // It has one more slot.
+	}
+}

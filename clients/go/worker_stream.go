@@ -1,0 +1,200 @@
+package seriatim
+
+import (
+	"context"
+	"io"
+	"runtime"
+	"strconv"
+	"time"
+
+	"google.golang.org/grpc/metadata"
+	pb "seriatim.invalid/seriatim/seriatimpb"
+)
+
+// A node takes 8 MiB and about a million fields in one request. This many bytes have fewer fields.
+const resultBytesTarget = 2 << 20
+
+// taskStream is one Work stream of a worker. One goroutine reads it, and another one writes it.
+type taskStream struct {
+	worker   *Worker
+	name     string // With it, the nodes end this worker's earlier streams, and free their groups.
+	endpoint string
+	accepted bool          // A response has come.
+	wake     chan struct{} // Tells the writer that there is something to send.
+
+	// Guarded by the pool's lock.
+	jobs      map[uint64]*job // Tasks without a result, by their id.
+	results   []*job          // Tasks whose result is not sent yet.
+	hasStatus bool            // The node knows slots, progress, and tasks that have not started.
+	mustReply bool            // A heartbeat has no answer yet.
+	sentSlots int
+	sentAhead bool
+	sentStop  bool
+}
+
+func newTaskStream(w *Worker, name string) *taskStream {
+	return &taskStream{worker: w, name: name, wake: make(chan struct{}, 1), jobs: map[uint64]*job{}}
+}
+
+// serve runs the stream until it ends. It returns nil after a graceful stop.
+func (s *taskStream) serve() *Error {
+	w := s.worker
+	ctx, cancel := context.WithCancelCause(w.values)
+	defer cancel(nil)
+	defer context.AfterFunc(w.aborting, func() { cancel(nil) })()
+	silence := time.AfterFunc(silenceMax, func() { cancel(errNoAnswer) })
+	defer silence.Stop()
+	heartbeat := expectIn(heartbeatLate)
+	return w.client.use(ctx, heartbeat, func(ctx context.Context, shared *link) error {
+		l := w.client.placeStream(ctx, shared)
+		defer w.client.unplaceStream(shared, l)
+		s.endpoint = l.endpoint
+		return s.exchange(ctx, l, func(extraWait time.Duration) {
+			silence.Reset(silenceMax + extraWait)
+			heartbeat.renew(heartbeatLate + extraWait)
+		})
+	})
+}
+
+// exchange opens the stream, and reads it.
+func (s *taskStream) exchange(ctx context.Context, l *link, heard func(extraWait time.Duration)) error {
+	w := s.worker
+	slots := w.pool.attach(s)
+	defer w.pool.detach(s)
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	ctx = metadata.AppendToOutgoingContext(ctx,
+		"seriatim-worker-stream", s.name, "seriatim-worker-slots", strconv.Itoa(slots))
+	stream, err := pb.NewWorkersClient(l).Work(ctx)
+	if err != nil {
+		return statusError(err, nil)
+	}
+	_ = stream.Send(&pb.WorkRequest{Open: w.config.open()}) // If a send fails, Recv gives the reason.
+	go s.write(ctx, stream)
+	for {
+		response, err := stream.Recv()
+		if err == io.EOF && w.isStopping() {
+			return nil
+		}
+		if err != nil {
+			return l.failure(err, stream.Trailer())
+		}
+		heard(time.Duration(response.ExtraWaitMs) * time.Millisecond)
+		l.heard()
+		s.receive(response)
+	}
+}
+
+func (c WorkerConfig) open() *pb.WorkOpen {
+	return &pb.WorkOpen{
+		Topic:             c.Topic,
+		Subscription:      c.Subscription,
+		Worker:            c.Name,
+		Concurrency:       c.Concurrency,
+		MessagesPerTask:   c.MessagesPerTask,
+		TaskTimeoutMs:     uint32(wholeMilliseconds(c.TaskTimeout)),
+		AnswersHeartbeats: true,
+	}
+}
+
+func (s *taskStream) receive(response *pb.WorkResponse) {
+	w := s.worker
+	if !s.accepted {
+		w.client.outage.succeeded()
+	}
+	if !s.accepted || response.Status != nil {
+		w.status.setConnected(response.Status.GetMissingPartitions())
+	}
+	s.accepted = true
+	jobs := make([]*job, len(response.Tasks))
+	for i, task := range response.Tasks {
+		jobs[i] = newJob(w.values, s, task)
+	}
+	w.pool.mu.Lock()
+	defer w.pool.mu.Unlock()
+	s.hasStatus = s.hasStatus || response.Status != nil
+	if len(response.Tasks)+len(response.LostTasks) == 0 {
+		s.mustReply = true
+		s.notify()
+	}
+	for _, j := range jobs {
+		w.pool.add(j)
+	}
+	for _, id := range response.LostTasks {
+		if j := s.jobs[id]; j != nil {
+			w.pool.lose(j)
+		}
+	}
+	w.pool.wakeRunner()
+}
+
+func (s *taskStream) notify() {
+	select {
+	case s.wake <- struct{}{}:
+	default:
+	}
+}
+
+// write sends all that has gathered while it sent the last request.
+func (s *taskStream) write(ctx context.Context, stream pb.Workers_WorkClient) {
+	defer context.AfterFunc(s.worker.stopping, s.notify)()
+	for await(ctx, s.wake) {
+		runtime.Gosched() // Handlers that are about to return add their results.
+		if request := s.nextRequest(); request != nil && stream.Send(request) != nil {
+			return
+		}
+	}
+}
+
+// nextRequest gives nil if there is nothing to say.
+func (s *taskStream) nextRequest() *pb.WorkRequest {
+	pool := &s.worker.pool
+	pool.mu.Lock()
+	defer pool.mu.Unlock()
+	request := &pb.WorkRequest{Results: s.takeResults()}
+	if !s.sentStop && s.worker.stopping.Err() != nil {
+		request.Stop, s.sentStop = true, true
+	}
+	if s.hasStatus {
+		request.TakesAhead, s.sentAhead = !s.sentAhead, true
+		if slots := pool.slots(); slots != s.sentSlots {
+			request.Slots, s.sentSlots = &pb.WorkSlots{Slots: uint32(slots)}, slots
+		}
+		if s.mustReply {
+			request.Progress = s.progress()
+		}
+	}
+	hasNews := len(request.Results) > 0 || request.Stop || request.TakesAhead || request.Slots != nil
+	if !hasNews && !s.mustReply {
+		return nil
+	}
+	s.mustReply = false
+	return request
+}
+
+func (s *taskStream) takeResults() []*pb.TaskResult {
+	results := make([]*pb.TaskResult, 0, len(s.results))
+	bytes := 0
+	for _, j := range s.results {
+		bytes += j.resultBytes()
+		if bytes > resultBytesTarget && len(results) > 0 {
+			s.notify()
+			break
+		}
+		results = append(results, &j.result)
+	}
+	left := copy(s.results, s.results[len(results):])
+	clear(s.results[left:])
+	s.results = s.results[:left]
+	return results
+}
+
+func (s *taskStream) progress() []*pb.TaskProgress {
+	var progress []*pb.TaskProgress
+	for id, j := range s.jobs {
+		if done := j.doneMessages.Load(); done > 0 {
+			progress = append(progress, &pb.TaskProgress{Task: id, DoneMessages: done})
+		}
+	}
+	return progress
+}
