@@ -26,6 +26,7 @@ const hangTime = time.Minute
 type fakeNode struct {
 	pb.UnimplementedBrokerServer
 	pb.UnimplementedWorkersServer
+	pb.UnimplementedSubscriptionsServer
 	t           *testing.T
 	address     string
 	messagesMax uint32
@@ -37,21 +38,30 @@ type fakeNode struct {
 	streams     chan *workStream
 	createTopic func(context.Context) error
 	server      []grpc.ServerOption
+	level       uint32 // The feature level.
+	others      chan *otherCall
 }
 
 func startNode(t *testing.T, options ...func(*fakeNode)) *fakeNode {
 	t.Parallel()
+	return serveNode(t, options...)
+}
+
+// serveNode starts a further node for a test.
+func serveNode(t *testing.T, options ...func(*fakeNode)) *fakeNode {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
 	n := &fakeNode{t: t, address: listener.Addr().String(), messagesMax: 65_536, bytesMax: 1 << 20}
 	n.topic, n.log = &pb.TopicInfo{Name: "t", GroupTtlMs: 86_400_000}, make(logLines, 100)
 	n.calls, n.streams = make(chan *produceCall), make(chan *workStream)
+	n.others = make(chan *otherCall)
 	for _, option := range options {
 		option(n)
 	}
 	server := grpc.NewServer(n.server...)
 	pb.RegisterBrokerServer(server, n)
 	pb.RegisterWorkersServer(server, n)
+	pb.RegisterSubscriptionsServer(server, n)
 	go server.Serve(listener)
 	t.Cleanup(server.Stop)
 	return n
@@ -77,11 +87,13 @@ func (n *fakeNode) DescribeCluster(context.Context, *pb.DescribeClusterRequest) 
 }
 
 func (n *fakeNode) GetCapabilities(context.Context, *pb.GetCapabilitiesRequest) (*pb.GetCapabilitiesResponse, error) {
-	return &pb.GetCapabilitiesResponse{MessageBytesMax: n.bytesMax, RequestBytesMax: 4 << 20, RequestMessagesMax: n.messagesMax}, nil
+	return &pb.GetCapabilitiesResponse{
+		MessageBytesMax: n.bytesMax, RequestBytesMax: 4 << 20, RequestMessagesMax: n.messagesMax, FeatureLevel: n.level,
+	}, nil
 }
 
 func (n *fakeNode) InitProducer(context.Context, *pb.InitProducerRequest) (*pb.InitProducerResponse, error) {
-	return &pb.InitProducerResponse{ProducerId: n.producers.Add(1), Epoch: 1}, nil
+	return &pb.InitProducerResponse{ProducerId: n.producers.Add(1), Epoch: 1, FeatureLevel: n.level}, nil
 }
 
 func (n *fakeNode) ListTopics(context.Context, *pb.ListTopicsRequest) (*pb.ListTopicsResponse, error) {

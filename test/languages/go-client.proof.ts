@@ -2,16 +2,21 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ERRORS } from '@seriatim/protocol';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { GO_MODULE, runWithGo } from '../conformance/drivers/go.ts';
 import { ProcessCluster } from '../support/process-cluster.ts';
+import { repository } from '../support/source-files.ts';
 
 /** A new machine compiles the standard library, gRPC and the linter first. */
 const BUILD_MILLISECONDS_MAX = 900_000;
 
 const read = (...path: string[]): string => readFileSync(join(...path), 'utf8');
 const go = (words: string, cwd?: string): Promise<string> => runWithGo(['go', ...words.split(' ')], cwd);
+
+function blocksOf(markdown: string, language: string): string[] {
+  const [_before, ...parts] = markdown.split(`\`\`\`${language}\n`);
+  return parts.map((part) => part.split('```')[0] ?? '');
+}
 
 function emptyDirectory(): string {
   const directory = mkdtempSync(join(tmpdir(), 'seriatim-go-'));
@@ -28,7 +33,7 @@ describe('the Go client', { timeout: BUILD_MILLISECONDS_MAX }, () => {
   });
 
   it('passes its own tests, with the race detector', async () => {
-    expect(await go('test -race -count=1 .')).toMatch(/^ok /);
+    expect(await go('test -race -count=1 . ./seriatimtest')).toMatch(/^ok /);
   });
 
   it('has the generated code of the current .proto files', async () => {
@@ -39,15 +44,25 @@ describe('the Go client', { timeout: BUILD_MILLISECONDS_MAX }, () => {
     expect(files(GO_MODULE), 'run clients/go/generate.sh').toEqual(files(fresh));
   });
 
-  it('retries exactly the retryable codes', () => {
-    const listed = /retryableCodes = strings.Fields\(`([^`]+)`/.exec(read(GO_MODULE, 'client.go'))?.[1];
-    const retryable = Object.entries(ERRORS).flatMap(([code, row]) => (row.retryable ? code : []));
-    expect(listed?.split(/\s+/).sort()).toEqual(retryable.sort());
+  it('has the admin calls and error codes of the current .proto files', async () => {
+    const generator = join(repository, 'scripts', 'generate-clients.mjs');
+    expect(await runWithGo([process.execPath, generator, '--check', 'go'])).toBe('');
+  });
+
+  it('compiles each snippet of its README and of the guides as an example', () => {
+    const flat = (code: string): string => code.replace(/^\t+/gm, '');
+    const examples = flat(read(GO_MODULE, 'example_test.go'));
+    const [_program, ...snippets] = blocksOf(read(GO_MODULE, 'README.md'), 'go');
+    const guides = ['steps', 'timers'].flatMap((name) =>
+      blocksOf(read(repository, 'docs', 'guides', `${name}-in-other-languages.md`), 'go'),
+    );
+    expect(snippets).not.toEqual([]);
+    expect([...snippets, ...guides].filter((snippet) => !examples.includes(flat(snippet)))).toEqual([]);
   });
 
   it('installs into an empty module, where the program of its README runs', async () => {
     const readme = read(GO_MODULE, 'README.md');
-    const block = (language: string): string => readme.split(`\`\`\`${language}\n`)[1]?.split('```')[0] ?? '';
+    const block = (language: string): string => blocksOf(readme, language)[0] ?? '';
     const project = emptyDirectory();
     writeFileSync(join(project, 'main.go'), block('go'));
     const cluster = await ProcessCluster.start();

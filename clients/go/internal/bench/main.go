@@ -14,10 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/credentials/insecure"
 	"seriatim.invalid/seriatim"
-	"seriatim.invalid/seriatim/seriatimpb"
 )
 
 var (
@@ -48,11 +45,11 @@ func run(ctx context.Context) error {
 	}
 	defer client.Close()
 	l := &load{topic: fmt.Sprintf("bench-go-%d", time.Now().UnixMilli()), counts: make([]uint32, *groups)}
-	topic := &seriatimpb.CreateTopicRequest{Name: l.topic, Partitions: uint32(*partitions), Replicas: uint32(*replicas)}
-	if err := client.CreateTopic(ctx, topic); err != nil {
+	topic := seriatim.NewTopic(client, l.topic, seriatim.Bytes())
+	if err := topic.Create(ctx, seriatim.TopicConfig{Partitions: int(*partitions), Replicas: int(*replicas)}); err != nil {
 		return err
 	}
-	defer deleteTopic(ctx, l.topic)
+	defer deleteTopic(ctx, topic)
 	l.producer, err = client.NewProducer(ctx, seriatim.ProducerConfig{})
 	if err != nil {
 		return err
@@ -82,15 +79,9 @@ func run(ctx context.Context) error {
 	return nil
 }
 
-func deleteTopic(ctx context.Context, name string) {
-	endpoint, _, _ := strings.Cut(*endpoints, ",")
-	conn, err := grpc.NewClient(endpoint, grpc.WithTransportCredentials(insecure.NewCredentials()))
-	if err == nil {
-		defer conn.Close()
-		_, err = seriatimpb.NewBrokerClient(conn).DeleteTopic(ctx, &seriatimpb.DeleteTopicRequest{Name: name})
-	}
-	if err != nil {
-		log.Printf("the topic %s is not deleted: %v", name, err)
+func deleteTopic(ctx context.Context, topic *seriatim.Topic[[]byte]) {
+	if err := topic.Delete(ctx); err != nil {
+		log.Printf("the topic %s is not deleted: %v", topic.Name(), err)
 	}
 }
 

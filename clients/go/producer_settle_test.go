@@ -1,0 +1,139 @@
+package seriatim
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
+	pb "seriatim.invalid/seriatim/seriatimpb"
+)
+
+func sendWith(t *testing.T, p *Producer, value string, options ...SendOption) *Future {
+	t.Helper()
+	f, err := p.Send("t", messages(value), options...)
+	must(t, err)
+	return f
+}
+
+func TestARepeatUsesNoProducerSequenceAndAReusedIDHaltsNothing(t *testing.T) {
+	n := startNode(t, atLevel9)
+	p := n.producer(ProducerConfig{})
+	repeat := sendWith(t, p, "a1", WithID("one"))
+	reused := sendWith(t, p, "a2", WithID("two"))
+	call := n.expect("a1")
+	equal(t, call.RunIds, []string{"one"})
+	call.reply.Statuses, call.reply.RouteEpochs = []pb.MessageStatus{pb.MessageStatus_MESSAGE_STATUS_REPEAT}, []uint64{7}
+	call.store()
+	results, err := repeat.Results(t.Context())
+	must(t, err)
+	equal(t, results, []SendResult{{"a", 2, 40, 1, 7, true}})
+	call = n.expect("a2")
+	equal(t, call.RunSequences, []uint64{1})
+	call.refuse(codes.AlreadyExists, ErrIDReused)
+	failsWith(t, errorOf(t, reused), ErrIDReused, NotApplied)
+	send(t, p, "a3")
+	equal(t, n.expect("a3").RunIds, nil)
+}
+
+func TestAnIDIsUnsupportedBelowLevel9AndFailsOnlyItsSend(t *testing.T) {
+	n := startNode(t)
+	p := n.producer(ProducerConfig{})
+	failsWith(t, errorOf(t, sendWith(t, p, "a1", WithID("one"))), ErrUnsupported, NotApplied)
+	send(t, p, "a2")
+	n.expect("a2")
+}
+
+func TestARetryAtLevel9OnlyGivesItsAge(t *testing.T) {
+	n := startNode(t, atLevel9, func(n *fakeNode) { n.topic.GroupTtlMs, n.topic.RetentionMs = 2, 2 })
+	p := n.producer(ProducerConfig{})
+	send(t, p, "a1")
+	lost := n.expect("a1")
+	equal(t, lost.RunAgesMs, nil)
+	backdate(p, time.Hour)
+	lost.end <- errProxy
+	retry := n.expect("a1")
+	equal(t, retry.RunAgesMs[0] >= 3_600_000 && retry.RunExpectedSequences[0] == 0, true)
+}
+
+func TestOnlyTheRunThatTheNodeNamesFails(t *testing.T) {
+	n := startNode(t)
+	f := send(t, n.producer(ProducerConfig{}), "a", "b", "c")
+	call := n.expect("a", "b", "c")
+	must(t, grpc.SetTrailer(call.ctx, metadata.Pairs("seriatim-run", "1")))
+	call.refuse(codes.InvalidArgument, ErrInvalidTimer)
+	n.expect("a", "c").store()
+	receipts, _ := f.Wait(t.Context())
+	failsWith(t, receipts[1].Err, ErrInvalidTimer, NotApplied)
+	equal(t, []error{receipts[0].Err, receipts[2].Err}, []error{nil, nil})
+}
+
+func TestTypedTimersAndCancelResults(t *testing.T) {
+	n := startNode(t, atLevel9)
+	topic := NewTopic(n.client(), "t", JSON[int]())
+	for _, bad := range []Timer[int]{{After: time.Second, At: time.Now()}, {After: 1<<63 - 1}} {
+		failsWith(t, topic.Schedule(t.Context(), "a", "x", bad), ErrInvalidTimer, NotApplied)
+	}
+	_, err := topic.Enqueue(t.Context(), "a", 1, WithKey([]byte("k")),
+		topic.WithTimer("soon", Timer[int]{After: time.Microsecond, Value: 2}),
+		topic.WithTimer("past", Timer[int]{At: time.Unix(5, 0)}))
+	must(t, err)
+	call := n.expect("1")
+	soon, past := call.Timers[0], call.Timers[1]
+	equal(t, string(call.Messages[0].Key)+string(soon.Message.Value)+soon.Group, "k2a")
+	equal(t, []uint64{soon.AfterMs, past.AtMs}, []uint64{1, 1e12})
+	call.store()
+
+	cancelled := inBackground(func() (CancelResult, error) { return topic.CancelTimer(t.Context(), "a", "soon") })
+	call = n.expect("")
+	equal(t, call.Timers[0].Cancel && call.Timers[0].TimersOnly, true)
+	call.reply.CancelResults = []pb.CancelResult{pb.CancelResult_CANCEL_RESULT_NOT_PENDING}
+	call.store()
+	equal(t, receive(t, cancelled), outcome[CancelResult]{value: CancelNotPending})
+}
+
+// startNamed gives a named producer whose first request, with the value "a1", is in flight.
+func startNamed(t *testing.T) (*fakeNode, *Producer, *Future, *produceCall) {
+	n := startNode(t, atLevel9)
+	p, err := n.client().NewNamedProducer(t.Context(), "import", ProducerConfig{})
+	must(t, err)
+	f := send(t, p, "a1")
+	first, call := next[*pb.OpenWriterRequest](n)
+	call.responses <- &pb.OpenWriterResponse{Epoch: 4}
+	second, call := next[*pb.OpenWriterRequest](n)
+	equal(t, second.PreviousEpoch == 4 && second.Instance == first.Instance, true)
+	call.responses <- &pb.OpenWriterResponse{ProducerId: 9, Epoch: 5, Opened: true}
+	question, call := next[*pb.OpenWriterRequest](n)
+	equal(t, question.Groups, []string{"a"})
+	call.responses <- &pb.OpenWriterResponse{LastProducerSequences: []uint64{20}}
+	return n, p, f, n.expect("a1")
+}
+
+func TestANamedProducerContinuesItsSequenceUntilItIsFenced(t *testing.T) {
+	n, p, f, call := startNamed(t)
+	equal(t, []uint64{call.ProducerId, uint64(call.ProducerEpoch), call.RunSequences[0]}, []uint64{9, 5, 21})
+
+	progress := inBackground(func() ([]GroupProgress, error) { return p.Progress(t.Context(), "other", "b") })
+	fence, other := next[*pb.OpenWriterRequest](n)
+	equal(t, fence.Topic == "other" && len(fence.Groups) == 0, true)
+	other.responses <- &pb.OpenWriterResponse{}
+	_, other = next[*pb.OpenWriterRequest](n)
+	other.responses <- &pb.OpenWriterResponse{LastProducerSequences: []uint64{2}, LastGroupSequences: []uint64{3}}
+	equal(t, receive(t, progress).value, []GroupProgress{{Group: "b", Sent: 2, LastSequence: 3}})
+
+	call.refuse(codes.FailedPrecondition, ErrProducerFenced)
+	failsWith(t, errorOf(t, f), ErrProducerFenced, NotApplied)
+	_, err := p.Send("t", messages("b1"))
+	failsWith(t, err, ErrProducerFenced, NotApplied)
+}
+
+func TestAGroupThatHasForgottenANameFailsAfterOneMoreQuestion(t *testing.T) {
+	n, _, f, call := startNamed(t)
+	call.refuse(codes.FailedPrecondition, ErrWriterUnknown)
+	question, other := next[*pb.OpenWriterRequest](n)
+	equal(t, slices.Equal(question.Groups, []string{"a"}), true)
+	other.responses <- &pb.OpenWriterResponse{PartitionErrors: []*pb.PartitionError{refusedAt("WRITER_UNKNOWN", 0)}}
+	failsWith(t, errorOf(t, f), ErrWriterUnknown, NotApplied)
+}
