@@ -30,9 +30,11 @@ func (e *CallError) Unwrap() error { return e.Err }
 // Call sends a message, and waits for the reply of its step. It takes at most 30 s if the context
 // has no deadline. The message keeps its order with the topic's other sends.
 //
-// Give it [WithID], so that you can repeat a call whose outcome is unknown. A repeat stores nothing,
-// and gets the first reply. If the message is stored, the error is a [*CallError].
-func (s *Steps[T, S, R]) Call(ctx context.Context, group string, value T, options ...SendOption) (reply R, err error) {
+// Give it [WithID], so that you can repeat a call whose outcome is unknown. A repeat stores
+// nothing, and gets the first reply. If the message is stored, the error is a [*CallError].
+func (s *Steps[T, S, R]) Call(
+	ctx context.Context, group string, value T, options ...SendOption,
+) (reply R, err error) {
 	ctx, cancel := withDefaultTimeout(ctx)
 	defer cancel()
 	ctx, end := s.trace(ctx, "call")
@@ -51,7 +53,9 @@ func (s *Steps[T, S, R]) Call(ctx context.Context, group string, value T, option
 // EnqueueCall is the first half of [Steps.Call], for many calls in a certain order. It checks that
 // the subscription can reply, and enqueues the message. Pass the future's result to
 // [Steps.AwaitReply].
-func (s *Steps[T, S, R]) EnqueueCall(ctx context.Context, group string, value T, options ...SendOption) (*Future, error) {
+func (s *Steps[T, S, R]) EnqueueCall(
+	ctx context.Context, group string, value T, options ...SendOption,
+) (*Future, error) {
 	if err := s.replyWaits().check(ctx); err != nil {
 		return nil, err
 	}

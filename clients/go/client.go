@@ -99,7 +99,8 @@ func (c *Client) CreateTopic(ctx context.Context, topic *pb.CreateTopicRequest) 
 //
 // Deprecated: Use [Subscription.Create], which needs no protobuf types.
 func (c *Client) CreateSubscription(ctx context.Context, s *pb.CreateSubscriptionRequest) error {
-	return c.invoke(ctx, pb.Subscriptions_CreateSubscription_FullMethodName, s, &pb.CreateSubscriptionResponse{})
+	return c.invoke(ctx, pb.Subscriptions_CreateSubscription_FullMethodName, s,
+		&pb.CreateSubscriptionResponse{})
 }
 
 // sharedProducer creates the producer of the topics at its first use.

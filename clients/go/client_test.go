@@ -26,7 +26,9 @@ func TestNewClientChecksTheConfiguration(t *testing.T) {
 	}
 	for _, config := range []Config{
 		{Endpoints: []string{"localhost:1", "127.0.0.1:1", "[::1]:1"}, Token: "t\n"}, {Endpoints: remote},
-		{Endpoints: remote, Token: "t", TLS: &tls.Config{}}, {Endpoints: remote, Token: "t", AllowPlainToken: true},
+		{Endpoints: remote, Token: "t", TLS: &tls.Config{}}, {
+			Endpoints: remote, Token: "t", AllowPlainToken: true,
+		},
 	} {
 		_, err := NewClient(config)
 		must(t, err)
@@ -94,7 +96,10 @@ func TestANameThatIsNotUTF8IsRefused(t *testing.T) {
 	client := startNode(t).client()
 	ctx, cancel := context.WithTimeout(t.Context(), hangTime)
 	defer cancel()
-	failsWith(t, client.CreateTopic(ctx, &pb.CreateTopicRequest{Name: "\xff"}), "INVALID_ARGUMENT", NotApplied)
-	err := client.Work(ctx, WorkerConfig{Subscription: "\xff"}, func(context.Context, *Task) error { return nil })
+	failsWith(t, client.CreateTopic(ctx, &pb.CreateTopicRequest{Name: "\xff"}), "INVALID_ARGUMENT",
+		NotApplied)
+	err := client.Work(ctx, WorkerConfig{Subscription: "\xff"}, func(context.Context, *Task) error {
+		return nil
+	})
 	failsWith(t, err, "INVALID_ARGUMENT", NotApplied)
 }

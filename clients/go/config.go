@@ -37,8 +37,8 @@ type clientOptions struct {
 }
 
 // WithTokenSource takes the token from a function, in place of Config.Token. The client asks it for
-// each call and each stream, from many goroutines, so it should cache. After an error of the source,
-// the client retries until the call's time is over.
+// each call and each stream, from many goroutines, so it should cache. After an error of the
+// source, the client retries until the call's time is over.
 func WithTokenSource(source func(ctx context.Context) (string, error)) ClientOption {
 	return func(o *clientOptions) { o.tokenSource = source }
 }

@@ -135,7 +135,8 @@ func ExampleStep() {
 	mails := seriatim.NewTopic(client, "mails", seriatim.Text())
 	events := seriatim.NewTopic(client, "events", seriatim.Text())
 	shop := seriatim.NewSteps(events, "shop", seriatim.Text(), seriatim.Bytes())
-	handle := func(_ context.Context, m *seriatim.Delivery[string], step *seriatim.Step[string, string, []byte]) error {
+	type shopStep = seriatim.Step[string, string, []byte]
+	handle := func(_ context.Context, m *seriatim.Delivery[string], step *shopStep) error {
 		if _, isOpen := step.State(); !isOpen {
 			step.SetState("open")
 			mails.Emit(step, m.Group, "please pay")
@@ -150,7 +151,8 @@ func ExampleStep() {
 }
 
 func ExampleSteps_Call() {
-	total, err := totals.Call(ctx, "order-17", Order{Status: "paid", Cents: 900}, seriatim.WithID("pay-17"))
+	payment := Order{Status: "paid", Cents: 900}
+	total, err := totals.Call(ctx, "order-17", payment, seriatim.WithID("pay-17"))
 	if failure, ok := errors.AsType[*seriatim.CallError](err); ok {
 		// The message is stored, so only wait again.
 		total, err = totals.AwaitReply(ctx, failure.Stored)
@@ -159,7 +161,8 @@ func ExampleSteps_Call() {
 }
 
 func ExampleTopic_Follow() {
-	for record, err := range orders.Follow(ctx, seriatim.ReadOptions{Group: "order-17", From: seriatim.Last(10)}) {
+	options := seriatim.ReadOptions{Group: "order-17", From: seriatim.Last(10)}
+	for record, err := range orders.Follow(ctx, options) {
 		if err != nil {
 			log.Fatal(err)
 		}
@@ -172,7 +175,7 @@ func ExampleSubscription_Resolve() {
 		if err != nil {
 			log.Fatal(err)
 		}
-		retry := seriatim.Resolution[Order]{Action: seriatim.ResolveRetry, HeadSequence: parked.HeadSequence}
+		retry := seriatim.Resolution[Order]{Action: seriatim.ResolveRetry}
 		if _, err := billing.Resolve(ctx, parked.Group, retry); err != nil {
 			log.Fatal(err)
 		}
@@ -180,7 +183,7 @@ func ExampleSubscription_Resolve() {
 }
 
 func ExampleClient_Admin() {
-	request := seriatimadmin.PauseSubscriptionRequest{Topic: "orders", Name: "billing", Why: "maintenance"}
+	request := seriatimadmin.PauseSubscriptionRequest{Topic: "orders", Name: "billing"}
 	if _, err := client.Admin().PauseSubscription(ctx, request); err != nil {
 		log.Fatal(err)
 	}
@@ -188,7 +191,8 @@ func ExampleClient_Admin() {
 
 func ExampleError() {
 	_, err := orders.Send(ctx, "order-17", Order{Status: "created"}, seriatim.ExpectSequence(0))
-	if failure, ok := errors.AsType[*seriatim.Error](err); ok && failure.Code == seriatim.ErrSequenceConflict {
+	var failure *seriatim.Error
+	if errors.Is(err, seriatim.ErrSequenceConflict) && errors.As(err, &failure) {
 		fmt.Println("the group has", failure.CurrentSequence, "messages")
 	}
 }

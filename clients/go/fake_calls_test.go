@@ -15,7 +15,8 @@ func atLevel9(n *fakeNode) { n.level = 9 }
 
 // open gives a client with options, and without a token.
 func (n *fakeNode) open(options ...ClientOption) *Client {
-	client, err := Open(Config{Endpoints: []string{n.address}, Logger: slog.New(slog.NewTextHandler(n.log, nil))}, options...)
+	client, err := Open(Config{Endpoints: []string{n.address},
+		Logger: slog.New(slog.NewTextHandler(n.log, nil))}, options...)
 	must(n.t, err)
 	n.t.Cleanup(client.Close)
 	return client
@@ -39,7 +40,9 @@ func next[R proto.Message](n *fakeNode) (R, *otherCall) {
 }
 
 // relay passes a call to the test, and each response to respond until that returns an error.
-func (n *fakeNode) relay(ctx context.Context, request proto.Message, respond func(proto.Message) error) error {
+func (n *fakeNode) relay(
+	ctx context.Context, request proto.Message, respond func(proto.Message) error,
+) error {
 	call := &otherCall{request, ctx, make(chan proto.Message), make(chan error)}
 	for others := n.others; ; {
 		select {
@@ -57,7 +60,9 @@ func (n *fakeNode) relay(ctx context.Context, request proto.Message, respond fun
 	}
 }
 
-func relayUnary[R proto.Message](ctx context.Context, n *fakeNode, request proto.Message) (response R, err error) {
+func relayUnary[R proto.Message](
+	ctx context.Context, n *fakeNode, request proto.Message,
+) (response R, err error) {
 	err = n.relay(ctx, request, func(m proto.Message) error {
 		response = m.(R)
 		return io.EOF
@@ -76,11 +81,15 @@ func (n *fakeNode) OpenWriter(ctx context.Context, r *pb.OpenWriterRequest) (*pb
 	return relayUnary[*pb.OpenWriterResponse](ctx, n, r)
 }
 
-func (n *fakeNode) DescribeTopic(ctx context.Context, r *pb.DescribeTopicRequest) (*pb.DescribeTopicResponse, error) {
+func (n *fakeNode) DescribeTopic(
+	ctx context.Context, r *pb.DescribeTopicRequest,
+) (*pb.DescribeTopicResponse, error) {
 	return relayUnary[*pb.DescribeTopicResponse](ctx, n, r)
 }
 
-func (n *fakeNode) DeleteTopic(ctx context.Context, r *pb.DeleteTopicRequest) (*pb.DeleteTopicResponse, error) {
+func (n *fakeNode) DeleteTopic(
+	ctx context.Context, r *pb.DeleteTopicRequest,
+) (*pb.DeleteTopicResponse, error) {
 	return relayUnary[*pb.DeleteTopicResponse](ctx, n, r)
 }
 

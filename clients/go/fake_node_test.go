@@ -68,7 +68,9 @@ func serveNode(t *testing.T, options ...func(*fakeNode)) *fakeNode {
 }
 
 func (n *fakeNode) client(before ...string) *Client {
-	config := Config{Endpoints: append(before, n.address), Token: "secret", Logger: slog.New(slog.NewTextHandler(n.log, nil))}
+	config := Config{
+		Endpoints: append(before, n.address), Token: "secret", Logger: slog.New(slog.NewTextHandler(n.log, nil)),
+	}
 	client, err := NewClient(config)
 	must(n.t, err)
 	client.current = 0 // In place of a random one.
@@ -82,11 +84,15 @@ func (n *fakeNode) producer(config ProducerConfig) *Producer {
 	return p
 }
 
-func (n *fakeNode) DescribeCluster(context.Context, *pb.DescribeClusterRequest) (*pb.DescribeClusterResponse, error) {
+func (n *fakeNode) DescribeCluster(
+	context.Context, *pb.DescribeClusterRequest,
+) (*pb.DescribeClusterResponse, error) {
 	return &pb.DescribeClusterResponse{ClusterId: "ours"}, nil
 }
 
-func (n *fakeNode) GetCapabilities(context.Context, *pb.GetCapabilitiesRequest) (*pb.GetCapabilitiesResponse, error) {
+func (n *fakeNode) GetCapabilities(
+	context.Context, *pb.GetCapabilitiesRequest,
+) (*pb.GetCapabilitiesResponse, error) {
 	return &pb.GetCapabilitiesResponse{
 		MessageBytesMax: n.bytesMax, RequestBytesMax: 4 << 20, RequestMessagesMax: n.messagesMax, FeatureLevel: n.level,
 	}, nil
@@ -100,7 +106,9 @@ func (n *fakeNode) ListTopics(context.Context, *pb.ListTopicsRequest) (*pb.ListT
 	return &pb.ListTopicsResponse{Topics: []*pb.TopicInfo{n.topic}}, nil
 }
 
-func (n *fakeNode) CreateTopic(ctx context.Context, _ *pb.CreateTopicRequest) (*pb.CreateTopicResponse, error) {
+func (n *fakeNode) CreateTopic(
+	ctx context.Context, _ *pb.CreateTopicRequest,
+) (*pb.CreateTopicResponse, error) {
 	return &pb.CreateTopicResponse{}, n.createTopic(ctx)
 }
 
@@ -119,7 +127,9 @@ type produceCall struct {
 	end   chan error
 }
 
-func (n *fakeNode) OrderedProduce(ctx context.Context, r *pb.OrderedProduceRequest) (*pb.OrderedProduceResponse, error) {
+func (n *fakeNode) OrderedProduce(
+	ctx context.Context, r *pb.OrderedProduceRequest,
+) (*pb.OrderedProduceResponse, error) {
 	call := &produceCall{r, ctx, &pb.OrderedProduceResponse{}, make(chan error, 1)}
 	select {
 	case n.calls <- call:
@@ -204,10 +214,14 @@ func (n *fakeNode) Work(stream pb.Workers_WorkServer) error {
 }
 
 func (s *workStream) give(id uint64, group string, values ...string) {
-	task := &pb.Task{Id: id, Group: group, Attempt: 1, Token: &pb.FencingToken{Generation: 1, RouteEpoch: 2, Epoch: 3, Counter: 4}}
+	task := &pb.Task{
+		Id: id, Group: group, Attempt: 1, Token: &pb.FencingToken{Generation: 1, RouteEpoch: 2, Epoch: 3, Counter: 4},
+	}
 	for at, value := range values {
 		headers := []*pb.Header{{Name: "traceparent", Value: []byte("00-1")}}
-		task.Messages = append(task.Messages, &pb.Message{MessageGroup: group, Value: []byte(value), Headers: headers})
+		task.Messages = append(task.Messages, &pb.Message{
+			MessageGroup: group, Value: []byte(value), Headers: headers,
+		})
 		task.Sequences = append(task.Sequences, uint64(at+1))
 	}
 	must(s.t, s.Send(&pb.WorkResponse{Tasks: []*pb.Task{task}}))

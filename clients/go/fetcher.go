@@ -13,8 +13,8 @@ const (
 	// A new leader may refuse a valid offset until its first commit.
 	leaderBehindMax = 5 * time.Second
 
-	// A proxy can pass the pings to another node than the stream. So a stream is opened again when it
-	// has been quiet for this long. The time doubles while nothing comes, for a slow link.
+	// A proxy can pass the pings to another node than the stream. So a stream is opened again when
+	// it has been quiet for this long. The time doubles while nothing comes, for a slow link.
 	quietTime, quietTimeMax = 30 * time.Second, 4 * time.Minute
 )
 
@@ -142,7 +142,9 @@ func (f *fetcher) advance(response *pb.FetchResponse) []fetched {
 	f.nextOffset, f.lastSequence, f.missed = last.offset+1, last.sequence, 0
 	// A node gives earlier messages too if the time is in the future, or if the node is old.
 	if f.from.kind == startTime && !f.hasYielded {
-		at := slices.IndexFunc(batch, func(m fetched) bool { return m.timestampMs >= f.from.time.UnixMilli() })
+		at := slices.IndexFunc(batch, func(m fetched) bool {
+			return m.timestampMs >= f.from.time.UnixMilli()
+		})
 		if at < 0 {
 			return nil
 		}

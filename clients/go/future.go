@@ -96,8 +96,8 @@ func (f *Future) Results(ctx context.Context) ([]SendResult, error) {
 	return results, nil
 }
 
-// CancelResults waits as [Future.Wait] does, and gives one result for each timer option of the send.
-// Only a cancel in a send with [TimersOnly] can have another result than [CancelUnknown].
+// CancelResults waits as [Future.Wait] does, and gives one result for each timer option of the
+// send. Only a cancel in a send with [TimersOnly] can have another result than [CancelUnknown].
 func (f *Future) CancelResults(ctx context.Context) ([]CancelResult, error) {
 	if _, err := f.Wait(ctx); err != nil {
 		return nil, err

@@ -36,11 +36,13 @@ func (m *Message) check() error {
 
 func checkHeaders(headers map[string]string) error {
 	if len(headers) > headersMax {
-		return refusal(ErrInvalidMessage, "a message has %d headers, the limit is %d", len(headers), headersMax)
+		return refusal(ErrInvalidMessage, "a message has %d headers, the limit is %d", len(headers),
+			headersMax)
 	}
 	for name := range headers {
 		if !validName(name) {
-			return refusal(ErrInvalidMessage, "the header %.300q is not named by 1 to 256 bytes of UTF-8", name)
+			return refusal(ErrInvalidMessage, "the header %.300q is not named by 1 to 256 bytes of UTF-8",
+				name)
 		}
 	}
 	return nil

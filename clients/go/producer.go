@@ -61,7 +61,9 @@ func (c *Client) NewProducer(ctx context.Context, config ProducerConfig) (*Produ
 // NewNamedProducer starts a producer that continues where an earlier process with that name has
 // stopped: see [Producer.Progress]. At its first use it takes the name over, and the earlier
 // producer fails with [ErrProducerFenced]. A cluster never forgets a name, so use few of them.
-func (c *Client) NewNamedProducer(ctx context.Context, name string, config ProducerConfig) (*Producer, error) {
+func (c *Client) NewNamedProducer(
+	ctx context.Context, name string, config ProducerConfig,
+) (*Producer, error) {
 	if !validName(name) {
 		return nil, refusal(ErrInvalidProducerName, "the name %.300q is not 1 to 256 bytes of UTF-8", name)
 	}
@@ -73,7 +75,9 @@ func (c *Client) NewNamedProducer(ctx context.Context, name string, config Produ
 	})
 }
 
-func (c *Client) newProducer(ctx context.Context, config ProducerConfig, name *producerName) (*Producer, error) {
+func (c *Client) newProducer(
+	ctx context.Context, config ProducerConfig, name *producerName,
+) (*Producer, error) {
 	config.SendTimeout = cmp.Or(config.SendTimeout, defaultTimeout)
 	config.BufferBytesMax = cmp.Or(config.BufferBytesMax, defaultBufferBytes)
 	p := &Producer{

@@ -58,8 +58,8 @@ func (p *Producer) Flush(ctx context.Context) error {
 	return p.reportLoss(pending)
 }
 
-// Shutdown refuses new sends, waits for the pending ones, and reports lost sends as [Producer.Flush]
-// does. When the context ends, the sends that are left fail with [ErrClosed].
+// Shutdown refuses new sends, waits for the pending ones, and reports lost sends as
+// [Producer.Flush] does. When the context ends, the sends that are left fail with [ErrClosed].
 func (p *Producer) Shutdown(ctx context.Context) error {
 	defer p.cancel()
 	pending := p.refuseSends()

@@ -110,7 +110,8 @@ func (s *submission) encode(messages []Message, messageBytesMax int) error {
 		}
 		size := m.size()
 		if size > messageBytesMax {
-			return refusal(ErrMessageTooLarge, "a message has %d bytes, the limit is %d", size, messageBytesMax)
+			return refusal(ErrMessageTooLarge, "a message has %d bytes, the limit is %d", size,
+				messageBytesMax)
 		}
 		if oneGroup && m.Group != messages[0].Group {
 			return refusal(ErrInvalidArgument,
@@ -200,9 +201,11 @@ func (p *Producer) objection(s *submission) *Error {
 			return refusal(ErrEarlierFailed, "an earlier send has failed in this group, and is not done yet")
 		}
 	}
-	fitsRequest := len(s.entries) <= int(p.limits.RequestMessagesMax) && s.bytes <= int(p.limits.RequestBytesMax)
+	fitsRequest := len(s.entries) <= int(p.limits.RequestMessagesMax) &&
+		s.bytes <= int(p.limits.RequestBytesMax)
 	if s.bufferBytes() > p.config.BufferBytesMax || s.ownRun() && !fitsRequest {
-		return refusal(ErrBatchTooLarge, "split this send of %d messages and %d bytes", len(s.entries), s.bytes)
+		return refusal(ErrBatchTooLarge, "split this send of %d messages and %d bytes", len(s.entries),
+			s.bytes)
 	}
 	return nil
 }

@@ -86,7 +86,9 @@ func TestTypedTimersAndCancelResults(t *testing.T) {
 	equal(t, []uint64{soon.AfterMs, past.AtMs}, []uint64{1, 1e12})
 	call.store()
 
-	cancelled := inBackground(func() (CancelResult, error) { return topic.CancelTimer(t.Context(), "a", "soon") })
+	cancelled := inBackground(func() (CancelResult, error) {
+		return topic.CancelTimer(t.Context(), "a", "soon")
+	})
 	call = n.expect("")
 	equal(t, call.Timers[0].Cancel && call.Timers[0].TimersOnly, true)
 	call.reply.CancelResults = []pb.CancelResult{pb.CancelResult_CANCEL_RESULT_NOT_PENDING}
@@ -120,7 +122,9 @@ func TestANamedProducerContinuesItsSequenceUntilItIsFenced(t *testing.T) {
 	equal(t, fence.Topic == "other" && len(fence.Groups) == 0, true)
 	other.responses <- &pb.OpenWriterResponse{}
 	_, other = next[*pb.OpenWriterRequest](n)
-	other.responses <- &pb.OpenWriterResponse{LastProducerSequences: []uint64{2}, LastGroupSequences: []uint64{3}}
+	other.responses <- &pb.OpenWriterResponse{
+		LastProducerSequences: []uint64{2}, LastGroupSequences: []uint64{3},
+	}
 	equal(t, receive(t, progress).value, []GroupProgress{{Group: "b", Sent: 2, LastSequence: 3}})
 
 	call.refuse(codes.FailedPrecondition, ErrProducerFenced)
@@ -134,6 +138,8 @@ func TestAGroupThatHasForgottenANameFailsAfterOneMoreQuestion(t *testing.T) {
 	call.refuse(codes.FailedPrecondition, ErrWriterUnknown)
 	question, other := next[*pb.OpenWriterRequest](n)
 	equal(t, slices.Equal(question.Groups, []string{"a"}), true)
-	other.responses <- &pb.OpenWriterResponse{PartitionErrors: []*pb.PartitionError{refusedAt("WRITER_UNKNOWN", 0)}}
+	other.responses <- &pb.OpenWriterResponse{
+		PartitionErrors: []*pb.PartitionError{refusedAt("WRITER_UNKNOWN", 0)},
+	}
 	failsWith(t, errorOf(t, f), ErrWriterUnknown, NotApplied)
 }

@@ -158,7 +158,9 @@ func TestAConflictFailsTheSendsBehindItAndDoesNotHalt(t *testing.T) {
 	n.expect("a2", "a3").end <- errProxy
 	call := n.expect("a2", "a3")
 	equal(t, call.RunExpectedSequences, []uint64{2})
-	call.store(&pb.PartitionError{Code: "SEQUENCE_CONFLICT", NotApplied: true, MessageIndexes: []uint32{0, 1}, CurrentSequence: 5})
+	call.store(&pb.PartitionError{
+		Code: "SEQUENCE_CONFLICT", NotApplied: true, MessageIndexes: []uint32{0, 1}, CurrentSequence: 5,
+	})
 	equal(t, failsWith(t, errorOf(t, conditional), ErrSequenceConflict, NotApplied).CurrentSequence, 5)
 	failsWith(t, errorOf(t, behind), ErrEarlierFailed, NotApplied)
 	send(t, p, "a5")
@@ -172,7 +174,9 @@ func TestEachGroupOfASendThatExpectsSequenceZeroSucceedsOrFailsAlone(t *testing.
 	must(t, err)
 	call := n.expect("a1", "a2", "b1")
 	equal(t, call.RunExpectedSequences, []uint64{1, 1})
-	call.store(&pb.PartitionError{Code: "SEQUENCE_CONFLICT", NotApplied: true, MessageIndexes: []uint32{2}, CurrentSequence: 5})
+	call.store(&pb.PartitionError{
+		Code: "SEQUENCE_CONFLICT", NotApplied: true, MessageIndexes: []uint32{2}, CurrentSequence: 5,
+	})
 	receipts, err := f.Wait(t.Context())
 	failsWith(t, err, ErrSequenceConflict, Unknown)
 	failsWith(t, receipts[1].Err, ErrSequenceConflict, NotApplied)

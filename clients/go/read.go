@@ -31,8 +31,8 @@ type ReadOptions struct {
 // After a broken stream the read goes on, without a gap or a repeat. It gives up when the context
 // ends, or after 30 s of failures if the context has no deadline.
 //
-// A message that can't be decoded comes with [ErrInvalidMessage] and without its value, and the loop
-// can go on. After any other error the read ends.
+// A message that can't be decoded comes with [ErrInvalidMessage] and without its value, and the
+// loop can go on. After any other error the read ends.
 func (t *Topic[T]) Read(ctx context.Context, options ReadOptions) iter.Seq2[Record[T], error] {
 	return t.read(ctx, options, false)
 }
@@ -159,7 +159,8 @@ func (r topicRead) findPartitions(ctx context.Context, begin func(partition uint
 	}
 	known, from := uint32(0), r.From
 	for {
-		description, err := r.client.admin.DescribeTopic(ctx, seriatimadmin.DescribeTopicRequest{Name: r.topic})
+		description, err := r.client.admin.DescribeTopic(ctx,
+			seriatimadmin.DescribeTopicRequest{Name: r.topic})
 		if err != nil && (!r.follows || !asError(err).Retryable()) {
 			return err
 		}

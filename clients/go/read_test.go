@@ -58,7 +58,9 @@ func TestAFollowerContinuesAfterItsLastMessage(t *testing.T) {
 	_, call := next[*pb.FetchRequest](n)
 	call.responses <- &pb.FetchResponse{Partition: 1, RouteEpoch: 1, BaseOffset: 50}
 	call.end <- errProxy
-	place := func(r *pb.FetchRequest) string { return fmt.Sprint(r.From, r.Partition, r.RouteEpoch, r.Offset) }
+	place := func(r *pb.FetchRequest) string {
+		return fmt.Sprint(r.From, r.Partition, r.RouteEpoch, r.Offset)
+	}
 	request, call := next[*pb.FetchRequest](n)
 	equal(t, place(request), "FETCH_FROM_OFFSET 1 1 50")
 	call.responses <- oneRun(10, 5, "bad", "6")
@@ -81,7 +83,8 @@ func TestAFollowerLeavesANodeThatFallsSilent(t *testing.T) {
 	}
 	first := startNode(t, func(n *fakeNode) { n.server = []grpc.ServerOption{grpc.UnaryInterceptor(freeze)} })
 	second := serveNode(t)
-	got := lines(NewTopic(second.client(first.address), "t", JSON[int]()).Follow(t.Context(), ReadOptions{Group: "a"}))
+	got := lines(NewTopic(second.client(first.address), "t", JSON[int]()).Follow(t.Context(),
+		ReadOptions{Group: "a"}))
 	_, call := next[*pb.FetchRequest](first)
 	call.responses <- oneRun(10, 1, "1")
 	expectLines(t, got, "1 1 0")

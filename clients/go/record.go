@@ -30,7 +30,8 @@ type Record[T any] struct {
 // Position gives the message's place in its group, for [After].
 func (r Record[T]) Position() Position { return Position{r.RouteEpoch, r.Sequence} }
 
-// fill sets the fields that come from the message itself. After an error, only the value is missing.
+// fill sets the fields that come from the message itself. After an error, only the value is
+// missing.
 func (r *Record[T]) fill(codec Codec[T], m *pb.Message) error {
 	r.Group, r.Key = m.MessageGroup, m.Key
 	if len(m.Headers) > 0 {

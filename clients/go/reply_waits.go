@@ -53,7 +53,9 @@ func (c *Client) replyWaits(key subscriptionKey) *replyWaits {
 	c.partsMu.Lock()
 	defer c.partsMu.Unlock()
 	if c.replies[key] == nil {
-		c.replies[key] = &replyWaits{subscriptionKey: key, transport: c.transport, checkTurn: make(chan struct{}, 1)}
+		c.replies[key] = &replyWaits{
+			subscriptionKey: key, transport: c.transport, checkTurn: make(chan struct{}, 1),
+		}
 	}
 	return c.replies[key]
 }

@@ -48,7 +48,8 @@ func newSecurity(config Config, options clientOptions, log *slog.Logger) (*secur
 	if s.tokenSource != nil && !s.encrypted && !config.AllowPlainToken {
 		for _, endpoint := range config.Endpoints {
 			if !isLoopback(endpoint) {
-				return nil, refusal(ErrInvalidArgument, "a token for %s needs TLS or AllowPlainToken", endpoint)
+				return nil, refusal(ErrInvalidArgument, "a token for %s needs TLS or AllowPlainToken",
+					endpoint)
 			}
 		}
 	}

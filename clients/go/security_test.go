@@ -42,7 +42,9 @@ func TestOnlyEncryptedTrafficToAnotherHostMayUseAProxy(t *testing.T) {
 		must(t, err)
 		return len(client.security.dialOptions(endpoint)) == 2
 	}
-	got := []bool{refusesProxy(nil, remote), refusesProxy(&tls.Config{}, local), refusesProxy(&tls.Config{}, remote)}
+	got := []bool{
+		refusesProxy(nil, remote), refusesProxy(&tls.Config{}, local), refusesProxy(&tls.Config{}, remote),
+	}
 	equal(t, got, []bool{true, true, false})
 
 	source := WithTokenSource(func(context.Context) (string, error) { return "t", nil })

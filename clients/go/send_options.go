@@ -30,9 +30,9 @@ func ExpectSequence(n uint64) SendOption {
 	return func(f *Future) { f.expected = min(n, neverSequence) + 1 }
 }
 
-// WithID names a send to one group, with 1 to 256 bytes of UTF-8. For the topic's IDWindow, a repeat
-// from any process stores nothing, and gets the first result with Duplicate set. Other values under
-// that id fail with [ErrIDReused].
+// WithID names a send to one group, with 1 to 256 bytes of UTF-8. For the topic's IDWindow, a
+// repeat from any process stores nothing, and gets the first result with Duplicate set. Other
+// values under that id fail with [ErrIDReused].
 func WithID(id string) SendOption {
 	return func(f *Future) {
 		if !validName(id) {

@@ -26,7 +26,8 @@ func TestAnAttemptAtASilentNodeEndsWithoutADeadline(t *testing.T) {
 	n.createTopic = func(context.Context) error { return nil }
 	client := n.client(frozenEndpoint(t))
 	create := func(ctx context.Context, l *link) error {
-		return l.Invoke(ctx, pb.Broker_CreateTopic_FullMethodName, &pb.CreateTopicRequest{}, &pb.CreateTopicResponse{})
+		return l.Invoke(ctx, pb.Broker_CreateTopic_FullMethodName, &pb.CreateTopicRequest{},
+			&pb.CreateTopicResponse{})
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), hangTime)
 	defer cancel()
@@ -37,7 +38,9 @@ func TestAnAttemptAtASilentNodeEndsWithoutADeadline(t *testing.T) {
 
 func TestAWorkerLeavesASilentNode(t *testing.T) {
 	n := startNode(t)
-	go n.client(frozenEndpoint(t)).Work(t.Context(), WorkerConfig{}, func(context.Context, *Task) error { return nil })
+	go n.client(frozenEndpoint(t)).Work(t.Context(), WorkerConfig{}, func(context.Context, *Task) error {
+		return nil
+	})
 	receive(t, n.streams)
 	n.logged(errSilent.Error())
 }

@@ -6,8 +6,8 @@ import (
 	pb "seriatim.invalid/seriatim/seriatimpb"
 )
 
-// Step collects what one call of a handler does. Each method copies its arguments. If one of them is
-// invalid or can't be encoded, the step fails when the handler returns.
+// Step collects what one call of a handler does. Each method copies its arguments. If one of them
+// is invalid or can't be encoded, the step fails when the handler returns.
 //
 // A step is valid only during its handler, and only for one goroutine at a time.
 type Step[T, S, R any] struct {
@@ -53,8 +53,8 @@ func (s *Step[T, S, R]) ClearState() {
 	s.effects.State, s.effects.ClearsState = nil, true
 }
 
-// SetTimer sets or replaces a timer of the group. Count its At from the message's Timestamp, so that
-// a backlog gives the same result as live messages.
+// SetTimer sets or replaces a timer of the group. Count its At from the message's Timestamp, so
+// that a backlog gives the same result as live messages.
 func (s *Step[T, S, R]) SetTimer(name string, timer Timer[T]) {
 	if change, err := timer.change(s.steps.topic.codec, name); s.accepts(err) {
 		s.effects.Timers = append(s.effects.Timers, change)
@@ -75,12 +75,14 @@ func (s *Step[T, S, R]) Reply(reply R) { s.ReplyTo(0, reply) }
 // ReplyTo is [Step.Reply] for the message of a batch that has this sequence.
 func (s *Step[T, S, R]) ReplyTo(sequence uint64, reply R) {
 	if data, err := encode(s.steps.replies, "reply", reply); s.accepts(err) {
-		s.effects.Replies = append(s.effects.Replies, &pb.Reply{Sequence: sequence, Value: slices.Clone(data)})
+		s.effects.Replies = append(s.effects.Replies, &pb.Reply{
+			Sequence: sequence, Value: slices.Clone(data),
+		})
 	}
 }
 
-// Emit adds a message for this topic to a step. The broker stores it once, if the step takes effect.
-// The step's subscription must have the topic in EmitsTo. The options are [WithKey] and
+// Emit adds a message for this topic to a step. The broker stores it once, if the step takes
+// effect. The step's subscription must have the topic in EmitsTo. The options are [WithKey] and
 // [WithHeaders].
 func (t *Topic[T]) Emit(step Emitter, group string, value T, options ...SendOption) {
 	var chosen Future

@@ -49,7 +49,8 @@ func (s *Steps[T, S, R]) Worker(
 // BatchWorker is like [Steps.Worker], but one step has up to size messages of a group. It takes
 // effect as a whole, so the batch's field Done has no meaning.
 func (s *Steps[T, S, R]) BatchWorker(
-	size int, options WorkerOptions, handler func(ctx context.Context, batch *Batch[T], step *Step[T, S, R]) error,
+	size int, options WorkerOptions,
+	handler func(ctx context.Context, batch *Batch[T], step *Step[T, S, R]) error,
 ) *Worker {
 	return s.newWorker(options, size, handler != nil, func(ctx context.Context, in *invocation) error {
 		step, err := s.newStep(in)
@@ -128,7 +129,9 @@ type StateCorrection[S any] struct {
 }
 
 // CorrectState changes the state of a group from outside a step. A parked group stays parked.
-func (s *Steps[T, S, R]) CorrectState(ctx context.Context, group string, correction StateCorrection[S]) error {
+func (s *Steps[T, S, R]) CorrectState(
+	ctx context.Context, group string, correction StateCorrection[S],
+) error {
 	request := seriatimadmin.SetStateRequest{
 		Topic:        s.topic.name,
 		Name:         s.name,

@@ -20,14 +20,15 @@ func newCounter(n *fakeNode) *Steps[int, int, float64] {
 func TestAStepBecomesEffectsOrTheRightFailure(t *testing.T) {
 	n := startNode(t)
 	steps := newCounter(n)
-	must(t, steps.Worker(WorkerOptions{}, func(_ context.Context, m *Delivery[int], step *Step[int, int, float64]) error {
+	handle := func(_ context.Context, m *Delivery[int], step *Step[int, int, float64]) error {
 		sum, _ := step.State()
 		step.SetState(sum + m.Value)
 		steps.topic.Emit(step, "b", 7)
 		step.SetTimer("x", Timer[int]{At: m.Timestamp.Add(time.Second), Value: 8})
 		step.Reply(math.Sqrt(float64(m.Value))) // JSON has no NaN.
 		return nil
-	}).Start(t.Context()))
+	}
+	must(t, steps.Worker(WorkerOptions{}, handle).Start(t.Context()))
 	s := receive(t, n.streams)
 	give := func(value, state string, isNew bool) {
 		must(t, s.Send(&pb.WorkResponse{Tasks: []*pb.Task{{
@@ -81,7 +82,9 @@ func TestACallOutlastsBrokenWaitsAndItsErrorLetsYouWaitAgain(t *testing.T) {
 	equal(t, blocked.Stored, SendResult{Group: "a", Partition: 2, Offset: 40, Sequence: 1})
 
 	for reply, want := range map[string]string{"2.5": "2.5 false", "bad": "0 true"} {
-		waited := inBackground(func() (float64, error) { return steps.AwaitReply(t.Context(), blocked.Stored) })
+		waited := inBackground(func() (float64, error) {
+			return steps.AwaitReply(t.Context(), blocked.Stored)
+		})
 		request, call := next[*pb.AwaitRepliesRequest](n)
 		equal(t, request.Receipts[0].Offset, 40)
 		answerFirst(call, &pb.CallAnswer{Reply: []byte(reply)})
@@ -93,7 +96,9 @@ func TestACallOutlastsBrokenWaitsAndItsErrorLetsYouWaitAgain(t *testing.T) {
 func TestAWaitThatEndsGivesTheNodesLastReason(t *testing.T) {
 	n := startNode(t, atLevel9)
 	ctx, cancel := context.WithCancel(t.Context())
-	waited := inBackground(func() (float64, error) { return newCounter(n).AwaitReply(ctx, SendResult{Group: "a"}) })
+	waited := inBackground(func() (float64, error) {
+		return newCounter(n).AwaitReply(ctx, SendResult{Group: "a"})
+	})
 	_, call := next[*pb.AwaitRepliesRequest](n)
 	answerFirst(call, &pb.CallAnswer{Code: "DEADLINE", Message: "no worker"})
 	next[*pb.AwaitRepliesRequest](n)

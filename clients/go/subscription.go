@@ -54,8 +54,8 @@ func (s *Subscription[T]) Create(ctx context.Context, config SubscriptionConfig)
 // [Worker.Run] or [Worker.Start].
 //
 // When the handler returns nil, the message is done. After an error or a panic it comes again; see
-// [Reject] and [Postpone] for other ends. A message that can't be decoded is rejected. The handler's
-// context ends when the worker has lost the group.
+// [Reject] and [Postpone] for other ends. A message that can't be decoded is rejected. The
+// handler's context ends when the worker has lost the group.
 func (s *Subscription[T]) Worker(
 	options WorkerOptions, handler func(ctx context.Context, message *Delivery[T]) error,
 ) *Worker {
@@ -89,7 +89,9 @@ func (s *Subscription[T]) BatchWorker(
 	})
 }
 
-func (s *subscription[T]) newWorker(options WorkerOptions, size int, hasHandler bool, invoke invoker) *Worker {
+func (s *subscription[T]) newWorker(
+	options WorkerOptions, size int, hasHandler bool, invoke invoker,
+) *Worker {
 	w := s.topic.client.newWorker(WorkerConfig{
 		Topic:           s.topic.name,
 		Subscription:    s.name,

@@ -20,7 +20,8 @@ type SubscriptionConfig struct {
 	// parked until you resolve it.
 	DeadLetterTopic string
 
-	// Backoff is the pause after the first failure. It doubles up to BackoffMax. Default: 1 and 30 s.
+	// Backoff is the pause after the first failure. It doubles up to BackoffMax. Default: 1 and 30
+	// s.
 	Backoff, BackoffMax time.Duration
 
 	// Lease is how long a silent worker keeps its groups. Default: 30 s.
@@ -117,7 +118,9 @@ func (s *subscription[T]) Explain(ctx context.Context, group string) (*GroupExpl
 func (s *subscription[T]) ParkedGroups(ctx context.Context) iter.Seq2[ParkedGroup, error] {
 	request := seriatimadmin.ListParkedGroupsRequest{Topic: s.topic.name, Name: s.name}
 	pages := s.admin().ListParkedGroups(ctx, request)
-	return itemsOf(pages, func(page *seriatimadmin.ListParkedGroupsResponse) []ParkedGroup { return page.Groups })
+	return itemsOf(pages, func(page *seriatimadmin.ListParkedGroupsResponse) []ParkedGroup {
+		return page.Groups
+	})
 }
 
 // WaitingGroups lists the groups that are parked, paused, postponed or blocked, by name. The list
@@ -149,7 +152,9 @@ func (s *subscription[T]) WaitingGroups(ctx context.Context) iter.Seq2[WaitingGr
 }
 
 // Resolve lets a parked group go on.
-func (s *subscription[T]) Resolve(ctx context.Context, group string, how Resolution[T]) (*GroupResolved, error) {
+func (s *subscription[T]) Resolve(
+	ctx context.Context, group string, how Resolution[T],
+) (*GroupResolved, error) {
 	request := seriatimadmin.ResolveGroupRequest{
 		Topic:        s.topic.name,
 		Name:         s.name,
@@ -171,7 +176,9 @@ func (s *subscription[T]) Resolve(ctx context.Context, group string, how Resolut
 }
 
 // Rewind delivers a group's messages again from this sequence on, and gives their number.
-func (s *Subscription[T]) Rewind(ctx context.Context, group string, sequence uint64, audit Audit) (uint64, error) {
+func (s *Subscription[T]) Rewind(
+	ctx context.Context, group string, sequence uint64, audit Audit,
+) (uint64, error) {
 	return s.rewind(ctx, group, sequence, seriatimadmin.StateChoiceUnspecified, audit)
 }
 

@@ -86,7 +86,9 @@ func (in *invocation) bytesTask() *Task {
 		task.Messages = make([]Message, 0, count)
 	}
 	for _, m := range in.task.Messages[in.from:in.to] {
-		task.Messages = append(task.Messages, Message{m.MessageGroup, m.Key, m.Value, decodeHeaders(m.Headers)})
+		task.Messages = append(task.Messages, Message{
+			m.MessageGroup, m.Key, m.Value, decodeHeaders(m.Headers),
+		})
 	}
 	return task
 }

@@ -73,7 +73,9 @@ func (t Timer[T]) change(codec Codec[T], name string) (*pb.TimerChange, error) {
 	if err != nil {
 		return nil, err
 	}
-	message := &pb.Message{Key: slices.Clone(t.Key), Value: slices.Clone(value), Headers: encodeHeaders(t.Headers)}
+	message := &pb.Message{
+		Key: slices.Clone(t.Key), Value: slices.Clone(value), Headers: encodeHeaders(t.Headers),
+	}
 	if size := proto.Size(message); size > timerMessageBytesMax {
 		return nil, refusal(ErrMessageTooLarge, "the timer %q has %d bytes, the limit is 16 KiB", name, size)
 	}

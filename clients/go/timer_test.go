@@ -18,7 +18,8 @@ func TestASendWithTimersHasItsOwnRunAndARetryRepeatsIt(t *testing.T) {
 	first := n.expect("a1")
 	send(t, p, "a2")
 	_, err := p.Send("t", messages("a3", "a4"), Timers(
-		&pb.TimerChange{Name: "x", AfterMs: 1, Message: &pb.Message{Value: value}}, &pb.TimerChange{Name: "y", Cancel: true}))
+		&pb.TimerChange{Name: "x", AfterMs: 1,
+			Message: &pb.Message{Value: value}}, &pb.TimerChange{Name: "y", Cancel: true}))
 	must(t, err)
 	_, err = p.Send("t", []Message{{Group: "a"}}, cancelOnly)
 	must(t, err)
@@ -28,7 +29,9 @@ func TestASendWithTimersHasItsOwnRunAndARetryRepeatsIt(t *testing.T) {
 	n.expect("a2").store()
 	lost := n.expect("a3", "a4")
 	set := lost.Timers[0]
-	equal(t, []any{set.AfterMs, string(set.Message.Value), set.TimersOnly, lost.Timers[1].Cancel}, []any{uint64(1), "late", false, true})
+	equal(t, []any{set.AfterMs, string(set.Message.Value), set.TimersOnly, lost.Timers[1].Cancel}, []any{
+		uint64(1), "late", false, true,
+	})
 	lost.end <- errProxy
 	retry := n.expect("a3", "a4")
 	equal(t, retry.String(), lost.String())
@@ -49,7 +52,8 @@ func TestASendWithTimersHasOneGroupAndCountsTheirBytes(t *testing.T) {
 	p := startNode(t).producer(ProducerConfig{BufferBytesMax: 1000})
 	_, err := p.Send("t", messages("a", "b"), cancelOnly)
 	failsWith(t, err, "INVALID_ARGUMENT", NotApplied)
-	_, err = p.Send("t", messages("a"), Timers(&pb.TimerChange{Message: &pb.Message{Value: make([]byte, 1000)}}))
+	_, err = p.Send("t", messages("a"),
+		Timers(&pb.TimerChange{Message: &pb.Message{Value: make([]byte, 1000)}}))
 	failsWith(t, err, "BATCH_TOO_LARGE", NotApplied)
 }
 

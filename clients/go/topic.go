@@ -30,7 +30,9 @@ func (t *Topic[T]) Via(producer *Producer) *Topic[T] {
 
 // Send stores one message, and waits until it is stored. If the context ends first, the error's
 // outcome says whether the send goes on.
-func (t *Topic[T]) Send(ctx context.Context, group string, value T, options ...SendOption) (SendResult, error) {
+func (t *Topic[T]) Send(
+	ctx context.Context, group string, value T, options ...SendOption,
+) (SendResult, error) {
 	results, err := t.SendBatch(ctx, group, []T{value}, options...)
 	if err != nil {
 		return SendResult{}, err
@@ -52,7 +54,9 @@ func (t *Topic[T]) SendBatch(
 // Enqueue gives a message its place in its group, and does not wait until it is stored. It waits
 // only while the buffer is full: see [Producer.Enqueue]. You may drop the future, because
 // [Client.Flush] and [Client.Shutdown] report the sends that have failed.
-func (t *Topic[T]) Enqueue(ctx context.Context, group string, value T, options ...SendOption) (*Future, error) {
+func (t *Topic[T]) Enqueue(
+	ctx context.Context, group string, value T, options ...SendOption,
+) (*Future, error) {
 	return t.EnqueueBatch(ctx, group, []T{value}, options...)
 }
 
@@ -85,13 +89,17 @@ func (t *Topic[T]) WithTimer(name string, timer Timer[T]) SendOption {
 }
 
 // Schedule sets or replaces a timer without sending a message. It keeps its order with the sends.
-func (t *Topic[T]) Schedule(ctx context.Context, group, name string, timer Timer[T], options ...SendOption) error {
+func (t *Topic[T]) Schedule(
+	ctx context.Context, group, name string, timer Timer[T], options ...SendOption,
+) error {
 	_, err := t.changeTimer(ctx, group, t.WithTimer(name, timer), options)
 	return err
 }
 
 // CancelTimer cancels a timer without sending a message. It keeps its order with the sends.
-func (t *Topic[T]) CancelTimer(ctx context.Context, group, name string, options ...SendOption) (CancelResult, error) {
+func (t *Topic[T]) CancelTimer(
+	ctx context.Context, group, name string, options ...SendOption,
+) (CancelResult, error) {
 	return t.changeTimer(ctx, group, WithTimerCancel(name), options)
 }
 

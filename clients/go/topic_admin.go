@@ -83,7 +83,8 @@ func (t *Topic[T]) Create(ctx context.Context, config TopicConfig) error {
 	}
 	response, err := t.client.admin.CreateTopic(ctx, request)
 	if err == nil && response.Hint != "" {
-		t.client.log.Warn("seriatim: the topic exists with other settings", "topic", t.name, "hint", response.Hint)
+		t.client.log.Warn("seriatim: the topic exists with other settings", "topic", t.name, "hint",
+			response.Hint)
 	}
 	return err
 }
@@ -104,7 +105,8 @@ func (t *Topic[T]) Subscriptions(ctx context.Context) ([]SubscriptionInfo, error
 	if t.name == "" { // The node would list those of all topics.
 		return nil, refusal(ErrInvalidTopicName, "the topic has no name")
 	}
-	response, err := t.client.admin.ListSubscriptions(ctx, seriatimadmin.ListSubscriptionsRequest{Topic: t.name})
+	response, err := t.client.admin.ListSubscriptions(ctx,
+		seriatimadmin.ListSubscriptionsRequest{Topic: t.name})
 	if err != nil {
 		return nil, err
 	}

@@ -69,7 +69,9 @@ func TestTheNodeOrTheTableMakesACodeRetryable(t *testing.T) {
 	equal(t, retryable("seriatim-code", "OF_A_LATER_RELEASE", "seriatim-retry", "yes"), true)
 	equal(t, retryable("seriatim-code", "OF_A_LATER_RELEASE"), false)
 	equal(t, retryable("seriatim-code", "NO_LEADER"), true)
-	failures := partitionErrors([]*pb.PartitionError{{Code: "LATER", Retryable: true, MessageIndexes: []uint32{3}}})
+	failures := partitionErrors([]*pb.PartitionError{
+		{Code: "LATER", Retryable: true, MessageIndexes: []uint32{3}},
+	})
 	equal(t, failures[3].Retryable(), true)
 }
 
@@ -91,15 +93,20 @@ func TestACallThatIsNotRepeatableIsRetriedOnlyIfItWasNotApplied(t *testing.T) {
 func TestAdminCallsUseDurationsAndRefuseThoseOutOfRange(t *testing.T) {
 	n := startNode(t)
 	topic := NewTopic(n.client(), "t", Text())
-	failsWith(t, topic.Create(t.Context(), TopicConfig{Retention: -time.Hour}), ErrInvalidArgument, NotApplied)
+	failsWith(t, topic.Create(t.Context(), TopicConfig{Retention: -time.Hour}), ErrInvalidArgument,
+		NotApplied)
 	err := topic.Subscription("s").Create(t.Context(), SubscriptionConfig{Lease: 1 << 32 * time.Millisecond})
 	failsWith(t, err, ErrInvalidArgument, NotApplied)
 
 	described := inBackground(func() (*TopicDescription, error) { return topic.Describe(t.Context()) })
 	_, call := next[*pb.DescribeTopicRequest](n)
-	call.responses <- &pb.DescribeTopicResponse{Topic: &pb.TopicInfo{GroupTtlMs: 1500, RetentionMs: 1<<53 - 1}}
+	call.responses <- &pb.DescribeTopicResponse{
+		Topic: &pb.TopicInfo{GroupTtlMs: 1500, RetentionMs: 1<<53 - 1},
+	}
 	info := receive(t, described).value.Topic
-	equal(t, []time.Duration{info.GroupTTL, info.Retention}, []time.Duration{1500 * time.Millisecond, 1<<63 - 1})
+	equal(t, []time.Duration{info.GroupTTL, info.Retention}, []time.Duration{
+		1500 * time.Millisecond, 1<<63 - 1,
+	})
 }
 
 func TestAListIsRetriedOnlyBeforeItsFirstPage(t *testing.T) {

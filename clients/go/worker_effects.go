@@ -64,7 +64,8 @@ func checkEffects(effects *pb.Effects) error {
 	}
 	for _, m := range messagesOf(effects) {
 		if len(m.Headers) > headersMax {
-			return fmt.Errorf("an emit or a timer has %d headers, the limit is %d", len(m.Headers), headersMax)
+			return fmt.Errorf("an emit or a timer has %d headers, the limit is %d", len(m.Headers),
+				headersMax)
 		}
 	}
 	return nil

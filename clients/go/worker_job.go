@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	// A task with messages ahead starts no further call after this time, so other groups get a turn.
+	// A task with messages ahead starts no further call after this time, so other groups get a
+	// turn.
 	aheadTimeMax = 100 * time.Millisecond
 
 	postponeMax = 24 * time.Hour

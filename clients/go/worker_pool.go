@@ -58,7 +58,8 @@ func (p *handlerPool) detach(s *taskStream) {
 
 func (p *handlerPool) slots() int { return p.concurrency - p.inherited }
 
-// wait tells whether all handlers have returned before the context ended. No stream may be attached.
+// wait tells whether all handlers have returned before the context ended. No stream may be
+// attached.
 func (p *handlerPool) wait(ctx context.Context) bool {
 	ended := make(chan struct{})
 	go func() {

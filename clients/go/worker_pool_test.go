@@ -52,7 +52,9 @@ func TestBlockedHandlersDelayNoOtherTask(t *testing.T) {
 	w, s := startWorker(startNode(t), WorkerConfig{Concurrency: 10})
 	response := &pb.WorkResponse{}
 	for id := range uint64(10) {
-		response.Tasks = append(response.Tasks, &pb.Task{Id: id, Group: fmt.Sprint(id), Messages: []*pb.Message{{}}})
+		response.Tasks = append(response.Tasks, &pb.Task{
+			Id: id, Group: fmt.Sprint(id), Messages: []*pb.Message{{}},
+		})
 	}
 	must(t, s.Send(response))
 	var last handlerCall

@@ -69,7 +69,8 @@ func TestAHandlersEndBecomesTheResult(t *testing.T) {
 		call.Done = c.done
 		call.end <- c.end
 		r := s.result()
-		equal(t, r.PostponeMs >= 1 && r.PostponeMs <= 86_400_000, r.Outcome == pb.TaskOutcome_TASK_OUTCOME_POSTPONED)
+		equal(t, r.PostponeMs >= 1 && r.PostponeMs <= 86_400_000,
+			r.Outcome == pb.TaskOutcome_TASK_OUTCOME_POSTPONED)
 		got := fmt.Sprintf("%d %v %d %s", r.Task, r.Outcome, r.DoneMessages, r.Reason)
 		if !strings.HasPrefix(got, fmt.Sprintf("%d TASK_OUTCOME_%s", id+1, c.want)) {
 			t.Fatalf("got %q, want %q", got, c.want)
@@ -192,7 +193,9 @@ func TestAGroupOrAPartitionsMessagesWithoutAGroupHaveOneHandler(t *testing.T) {
 	n := startNode(t)
 	w, s := startWorker(n, WorkerConfig{Concurrency: 8})
 	give := func(id uint64, group string, partition uint32) {
-		task := &pb.Task{Id: id, Group: group, Partition: partition, Messages: []*pb.Message{{}}, Offsets: []uint64{id}}
+		task := &pb.Task{
+			Id: id, Group: group, Partition: partition, Messages: []*pb.Message{{}}, Offsets: []uint64{id},
+		}
 		must(t, s.Send(&pb.WorkResponse{Tasks: []*pb.Task{task}}))
 	}
 	give(1, "", 4)

@@ -169,7 +169,9 @@ function encoded(field) {
 /** @param {Message} message */
 function decoderCode({ name, fields }) {
   const lines = fields.map((field) => `\tout.${goName(field.name)} = ${decoded(field)}\n`);
-  return `func decode${name}(in *pb.${name}) *${name} {
+  return `func decode${name}(
+\tin *pb.${name},
+) *${name} {
 \tif in == nil {
 \t\treturn nil
 \t}

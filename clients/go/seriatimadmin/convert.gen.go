@@ -672,7 +672,9 @@ func (in *RecoverClusterRequest) encode(e *encoder) *pb.RecoverClusterRequest {
 	return out
 }
 
-func decodeIdentityLimits(in *pb.IdentityLimits) *IdentityLimits {
+func decodeIdentityLimits(
+	in *pb.IdentityLimits,
+) *IdentityLimits {
 	if in == nil {
 		return nil
 	}
@@ -686,7 +688,9 @@ func decodeIdentityLimits(in *pb.IdentityLimits) *IdentityLimits {
 	return out
 }
 
-func decodeCreateIdentityResponse(in *pb.CreateIdentityResponse) *CreateIdentityResponse {
+func decodeCreateIdentityResponse(
+	in *pb.CreateIdentityResponse,
+) *CreateIdentityResponse {
 	if in == nil {
 		return nil
 	}
@@ -694,7 +698,9 @@ func decodeCreateIdentityResponse(in *pb.CreateIdentityResponse) *CreateIdentity
 	return out
 }
 
-func decodeIdentityInfo(in *pb.IdentityInfo) *IdentityInfo {
+func decodeIdentityInfo(
+	in *pb.IdentityInfo,
+) *IdentityInfo {
 	if in == nil {
 		return nil
 	}
@@ -707,7 +713,9 @@ func decodeIdentityInfo(in *pb.IdentityInfo) *IdentityInfo {
 	return out
 }
 
-func decodeListIdentitiesResponse(in *pb.ListIdentitiesResponse) *ListIdentitiesResponse {
+func decodeListIdentitiesResponse(
+	in *pb.ListIdentitiesResponse,
+) *ListIdentitiesResponse {
 	if in == nil {
 		return nil
 	}
@@ -716,7 +724,9 @@ func decodeListIdentitiesResponse(in *pb.ListIdentitiesResponse) *ListIdentities
 	return out
 }
 
-func decodeRevokeIdentityResponse(in *pb.RevokeIdentityResponse) *RevokeIdentityResponse {
+func decodeRevokeIdentityResponse(
+	in *pb.RevokeIdentityResponse,
+) *RevokeIdentityResponse {
 	if in == nil {
 		return nil
 	}
@@ -724,7 +734,9 @@ func decodeRevokeIdentityResponse(in *pb.RevokeIdentityResponse) *RevokeIdentity
 	return out
 }
 
-func decodeDescribeCallerResponse(in *pb.DescribeCallerResponse) *DescribeCallerResponse {
+func decodeDescribeCallerResponse(
+	in *pb.DescribeCallerResponse,
+) *DescribeCallerResponse {
 	if in == nil {
 		return nil
 	}
@@ -734,7 +746,9 @@ func decodeDescribeCallerResponse(in *pb.DescribeCallerResponse) *DescribeCaller
 	return out
 }
 
-func decodeListAuditEventsResponse(in *pb.ListAuditEventsResponse) *ListAuditEventsResponse {
+func decodeListAuditEventsResponse(
+	in *pb.ListAuditEventsResponse,
+) *ListAuditEventsResponse {
 	if in == nil {
 		return nil
 	}
@@ -743,7 +757,9 @@ func decodeListAuditEventsResponse(in *pb.ListAuditEventsResponse) *ListAuditEve
 	return out
 }
 
-func decodeAuditEvent(in *pb.AuditEvent) *AuditEvent {
+func decodeAuditEvent(
+	in *pb.AuditEvent,
+) *AuditEvent {
 	if in == nil {
 		return nil
 	}
@@ -760,7 +776,9 @@ func decodeAuditEvent(in *pb.AuditEvent) *AuditEvent {
 	return out
 }
 
-func decodeGetCapabilitiesResponse(in *pb.GetCapabilitiesResponse) *GetCapabilitiesResponse {
+func decodeGetCapabilitiesResponse(
+	in *pb.GetCapabilitiesResponse,
+) *GetCapabilitiesResponse {
 	if in == nil {
 		return nil
 	}
@@ -775,7 +793,9 @@ func decodeGetCapabilitiesResponse(in *pb.GetCapabilitiesResponse) *GetCapabilit
 	return out
 }
 
-func decodeDescribeClusterResponse(in *pb.DescribeClusterResponse) *DescribeClusterResponse {
+func decodeDescribeClusterResponse(
+	in *pb.DescribeClusterResponse,
+) *DescribeClusterResponse {
 	if in == nil {
 		return nil
 	}
@@ -788,7 +808,9 @@ func decodeDescribeClusterResponse(in *pb.DescribeClusterResponse) *DescribeClus
 	return out
 }
 
-func decodeNodeInfo(in *pb.NodeInfo) *NodeInfo {
+func decodeNodeInfo(
+	in *pb.NodeInfo,
+) *NodeInfo {
 	if in == nil {
 		return nil
 	}
@@ -800,7 +822,9 @@ func decodeNodeInfo(in *pb.NodeInfo) *NodeInfo {
 	return out
 }
 
-func decodeMetaInfo(in *pb.MetaInfo) *MetaInfo {
+func decodeMetaInfo(
+	in *pb.MetaInfo,
+) *MetaInfo {
 	if in == nil {
 		return nil
 	}
@@ -810,7 +834,9 @@ func decodeMetaInfo(in *pb.MetaInfo) *MetaInfo {
 	return out
 }
 
-func decodePartitionInfo(in *pb.PartitionInfo) *PartitionInfo {
+func decodePartitionInfo(
+	in *pb.PartitionInfo,
+) *PartitionInfo {
 	if in == nil {
 		return nil
 	}
@@ -829,7 +855,9 @@ func decodePartitionInfo(in *pb.PartitionInfo) *PartitionInfo {
 	return out
 }
 
-func decodeReplicaInfo(in *pb.ReplicaInfo) *ReplicaInfo {
+func decodeReplicaInfo(
+	in *pb.ReplicaInfo,
+) *ReplicaInfo {
 	if in == nil {
 		return nil
 	}
@@ -840,7 +868,9 @@ func decodeReplicaInfo(in *pb.ReplicaInfo) *ReplicaInfo {
 	return out
 }
 
-func decodeCreateTopicResponse(in *pb.CreateTopicResponse) *CreateTopicResponse {
+func decodeCreateTopicResponse(
+	in *pb.CreateTopicResponse,
+) *CreateTopicResponse {
 	if in == nil {
 		return nil
 	}
@@ -850,7 +880,9 @@ func decodeCreateTopicResponse(in *pb.CreateTopicResponse) *CreateTopicResponse 
 	return out
 }
 
-func decodeTopicInfo(in *pb.TopicInfo) *TopicInfo {
+func decodeTopicInfo(
+	in *pb.TopicInfo,
+) *TopicInfo {
 	if in == nil {
 		return nil
 	}
@@ -870,7 +902,9 @@ func decodeTopicInfo(in *pb.TopicInfo) *TopicInfo {
 	return out
 }
 
-func decodeListTopicsResponse(in *pb.ListTopicsResponse) *ListTopicsResponse {
+func decodeListTopicsResponse(
+	in *pb.ListTopicsResponse,
+) *ListTopicsResponse {
 	if in == nil {
 		return nil
 	}
@@ -879,7 +913,9 @@ func decodeListTopicsResponse(in *pb.ListTopicsResponse) *ListTopicsResponse {
 	return out
 }
 
-func decodeDescribeTopicResponse(in *pb.DescribeTopicResponse) *DescribeTopicResponse {
+func decodeDescribeTopicResponse(
+	in *pb.DescribeTopicResponse,
+) *DescribeTopicResponse {
 	if in == nil {
 		return nil
 	}
@@ -889,7 +925,9 @@ func decodeDescribeTopicResponse(in *pb.DescribeTopicResponse) *DescribeTopicRes
 	return out
 }
 
-func decodeAlterTopicResponse(in *pb.AlterTopicResponse) *AlterTopicResponse {
+func decodeAlterTopicResponse(
+	in *pb.AlterTopicResponse,
+) *AlterTopicResponse {
 	if in == nil {
 		return nil
 	}
@@ -898,7 +936,9 @@ func decodeAlterTopicResponse(in *pb.AlterTopicResponse) *AlterTopicResponse {
 	return out
 }
 
-func decodeDeleteTopicResponse(in *pb.DeleteTopicResponse) *DeleteTopicResponse {
+func decodeDeleteTopicResponse(
+	in *pb.DeleteTopicResponse,
+) *DeleteTopicResponse {
 	if in == nil {
 		return nil
 	}
@@ -908,7 +948,9 @@ func decodeDeleteTopicResponse(in *pb.DeleteTopicResponse) *DeleteTopicResponse 
 	return out
 }
 
-func decodeDiscardEmitsResponse(in *pb.DiscardEmitsResponse) *DiscardEmitsResponse {
+func decodeDiscardEmitsResponse(
+	in *pb.DiscardEmitsResponse,
+) *DiscardEmitsResponse {
 	if in == nil {
 		return nil
 	}
@@ -916,7 +958,9 @@ func decodeDiscardEmitsResponse(in *pb.DiscardEmitsResponse) *DiscardEmitsRespon
 	return out
 }
 
-func decodeDiscardDamagedGroupsResponse(in *pb.DiscardDamagedGroupsResponse) *DiscardDamagedGroupsResponse {
+func decodeDiscardDamagedGroupsResponse(
+	in *pb.DiscardDamagedGroupsResponse,
+) *DiscardDamagedGroupsResponse {
 	if in == nil {
 		return nil
 	}
@@ -926,7 +970,9 @@ func decodeDiscardDamagedGroupsResponse(in *pb.DiscardDamagedGroupsResponse) *Di
 	return out
 }
 
-func decodeListTimersResponse(in *pb.ListTimersResponse) *ListTimersResponse {
+func decodeListTimersResponse(
+	in *pb.ListTimersResponse,
+) *ListTimersResponse {
 	if in == nil {
 		return nil
 	}
@@ -937,7 +983,9 @@ func decodeListTimersResponse(in *pb.ListTimersResponse) *ListTimersResponse {
 	return out
 }
 
-func decodeDeleteGroupResponse(in *pb.DeleteGroupResponse) *DeleteGroupResponse {
+func decodeDeleteGroupResponse(
+	in *pb.DeleteGroupResponse,
+) *DeleteGroupResponse {
 	if in == nil {
 		return nil
 	}
@@ -947,7 +995,9 @@ func decodeDeleteGroupResponse(in *pb.DeleteGroupResponse) *DeleteGroupResponse 
 	return out
 }
 
-func decodeCancelTimerResponse(in *pb.CancelTimerResponse) *CancelTimerResponse {
+func decodeCancelTimerResponse(
+	in *pb.CancelTimerResponse,
+) *CancelTimerResponse {
 	if in == nil {
 		return nil
 	}
@@ -956,7 +1006,9 @@ func decodeCancelTimerResponse(in *pb.CancelTimerResponse) *CancelTimerResponse 
 	return out
 }
 
-func decodeGetRouteResponse(in *pb.GetRouteResponse) *GetRouteResponse {
+func decodeGetRouteResponse(
+	in *pb.GetRouteResponse,
+) *GetRouteResponse {
 	if in == nil {
 		return nil
 	}
@@ -965,7 +1017,9 @@ func decodeGetRouteResponse(in *pb.GetRouteResponse) *GetRouteResponse {
 	return out
 }
 
-func decodeRoute(in *pb.Route) *Route {
+func decodeRoute(
+	in *pb.Route,
+) *Route {
 	if in == nil {
 		return nil
 	}
@@ -983,7 +1037,9 @@ func decodeRoute(in *pb.Route) *Route {
 	return out
 }
 
-func decodePinGroupResponse(in *pb.PinGroupResponse) *PinGroupResponse {
+func decodePinGroupResponse(
+	in *pb.PinGroupResponse,
+) *PinGroupResponse {
 	if in == nil {
 		return nil
 	}
@@ -991,7 +1047,9 @@ func decodePinGroupResponse(in *pb.PinGroupResponse) *PinGroupResponse {
 	return out
 }
 
-func decodeMoveGroupsResponse(in *pb.MoveGroupsResponse) *MoveGroupsResponse {
+func decodeMoveGroupsResponse(
+	in *pb.MoveGroupsResponse,
+) *MoveGroupsResponse {
 	if in == nil {
 		return nil
 	}
@@ -1000,7 +1058,9 @@ func decodeMoveGroupsResponse(in *pb.MoveGroupsResponse) *MoveGroupsResponse {
 	return out
 }
 
-func decodeDescribeTrafficResponse(in *pb.DescribeTrafficResponse) *DescribeTrafficResponse {
+func decodeDescribeTrafficResponse(
+	in *pb.DescribeTrafficResponse,
+) *DescribeTrafficResponse {
 	if in == nil {
 		return nil
 	}
@@ -1011,7 +1071,9 @@ func decodeDescribeTrafficResponse(in *pb.DescribeTrafficResponse) *DescribeTraf
 	return out
 }
 
-func decodePartitionTraffic(in *pb.PartitionTraffic) *PartitionTraffic {
+func decodePartitionTraffic(
+	in *pb.PartitionTraffic,
+) *PartitionTraffic {
 	if in == nil {
 		return nil
 	}
@@ -1024,7 +1086,9 @@ func decodePartitionTraffic(in *pb.PartitionTraffic) *PartitionTraffic {
 	return out
 }
 
-func decodeGroupTraffic(in *pb.GroupTraffic) *GroupTraffic {
+func decodeGroupTraffic(
+	in *pb.GroupTraffic,
+) *GroupTraffic {
 	if in == nil {
 		return nil
 	}
@@ -1036,7 +1100,9 @@ func decodeGroupTraffic(in *pb.GroupTraffic) *GroupTraffic {
 	return out
 }
 
-func decodePlannedMove(in *pb.PlannedMove) *PlannedMove {
+func decodePlannedMove(
+	in *pb.PlannedMove,
+) *PlannedMove {
 	if in == nil {
 		return nil
 	}
@@ -1047,7 +1113,9 @@ func decodePlannedMove(in *pb.PlannedMove) *PlannedMove {
 	return out
 }
 
-func decodeListOperationsResponse(in *pb.ListOperationsResponse) *ListOperationsResponse {
+func decodeListOperationsResponse(
+	in *pb.ListOperationsResponse,
+) *ListOperationsResponse {
 	if in == nil {
 		return nil
 	}
@@ -1056,7 +1124,9 @@ func decodeListOperationsResponse(in *pb.ListOperationsResponse) *ListOperations
 	return out
 }
 
-func decodeOperationInfo(in *pb.OperationInfo) *OperationInfo {
+func decodeOperationInfo(
+	in *pb.OperationInfo,
+) *OperationInfo {
 	if in == nil {
 		return nil
 	}
@@ -1072,7 +1142,9 @@ func decodeOperationInfo(in *pb.OperationInfo) *OperationInfo {
 	return out
 }
 
-func decodeListRoutesResponse(in *pb.ListRoutesResponse) *ListRoutesResponse {
+func decodeListRoutesResponse(
+	in *pb.ListRoutesResponse,
+) *ListRoutesResponse {
 	if in == nil {
 		return nil
 	}
@@ -1081,7 +1153,9 @@ func decodeListRoutesResponse(in *pb.ListRoutesResponse) *ListRoutesResponse {
 	return out
 }
 
-func decodePendingTimer(in *pb.PendingTimer) *PendingTimer {
+func decodePendingTimer(
+	in *pb.PendingTimer,
+) *PendingTimer {
 	if in == nil {
 		return nil
 	}
@@ -1094,7 +1168,9 @@ func decodePendingTimer(in *pb.PendingTimer) *PendingTimer {
 	return out
 }
 
-func decodeGetOverviewResponse(in *pb.GetOverviewResponse) *GetOverviewResponse {
+func decodeGetOverviewResponse(
+	in *pb.GetOverviewResponse,
+) *GetOverviewResponse {
 	if in == nil {
 		return nil
 	}
@@ -1103,7 +1179,9 @@ func decodeGetOverviewResponse(in *pb.GetOverviewResponse) *GetOverviewResponse 
 	return out
 }
 
-func decodeWatchOverviewResponse(in *pb.WatchOverviewResponse) *WatchOverviewResponse {
+func decodeWatchOverviewResponse(
+	in *pb.WatchOverviewResponse,
+) *WatchOverviewResponse {
 	if in == nil {
 		return nil
 	}
@@ -1112,7 +1190,9 @@ func decodeWatchOverviewResponse(in *pb.WatchOverviewResponse) *WatchOverviewRes
 	return out
 }
 
-func decodeOverview(in *pb.Overview) *Overview {
+func decodeOverview(
+	in *pb.Overview,
+) *Overview {
 	if in == nil {
 		return nil
 	}
@@ -1128,7 +1208,9 @@ func decodeOverview(in *pb.Overview) *Overview {
 	return out
 }
 
-func decodeFinding(in *pb.Finding) *Finding {
+func decodeFinding(
+	in *pb.Finding,
+) *Finding {
 	if in == nil {
 		return nil
 	}
@@ -1141,7 +1223,9 @@ func decodeFinding(in *pb.Finding) *Finding {
 	return out
 }
 
-func decodeNodeSummary(in *pb.NodeSummary) *NodeSummary {
+func decodeNodeSummary(
+	in *pb.NodeSummary,
+) *NodeSummary {
 	if in == nil {
 		return nil
 	}
@@ -1158,7 +1242,9 @@ func decodeNodeSummary(in *pb.NodeSummary) *NodeSummary {
 	return out
 }
 
-func decodeTopicSummary(in *pb.TopicSummary) *TopicSummary {
+func decodeTopicSummary(
+	in *pb.TopicSummary,
+) *TopicSummary {
 	if in == nil {
 		return nil
 	}
@@ -1172,7 +1258,9 @@ func decodeTopicSummary(in *pb.TopicSummary) *TopicSummary {
 	return out
 }
 
-func decodeSubscriptionSummary(in *pb.SubscriptionSummary) *SubscriptionSummary {
+func decodeSubscriptionSummary(
+	in *pb.SubscriptionSummary,
+) *SubscriptionSummary {
 	if in == nil {
 		return nil
 	}
@@ -1193,7 +1281,9 @@ func decodeSubscriptionSummary(in *pb.SubscriptionSummary) *SubscriptionSummary 
 	return out
 }
 
-func decodeCause(in *pb.Cause) *Cause {
+func decodeCause(
+	in *pb.Cause,
+) *Cause {
 	if in == nil {
 		return nil
 	}
@@ -1210,7 +1300,9 @@ func decodeCause(in *pb.Cause) *Cause {
 	return out
 }
 
-func decodeStartRepairResponse(in *pb.StartRepairResponse) *StartRepairResponse {
+func decodeStartRepairResponse(
+	in *pb.StartRepairResponse,
+) *StartRepairResponse {
 	if in == nil {
 		return nil
 	}
@@ -1219,7 +1311,9 @@ func decodeStartRepairResponse(in *pb.StartRepairResponse) *StartRepairResponse 
 	return out
 }
 
-func decodeControlRepairResponse(in *pb.ControlRepairResponse) *ControlRepairResponse {
+func decodeControlRepairResponse(
+	in *pb.ControlRepairResponse,
+) *ControlRepairResponse {
 	if in == nil {
 		return nil
 	}
@@ -1227,7 +1321,9 @@ func decodeControlRepairResponse(in *pb.ControlRepairResponse) *ControlRepairRes
 	return out
 }
 
-func decodeListRepairsResponse(in *pb.ListRepairsResponse) *ListRepairsResponse {
+func decodeListRepairsResponse(
+	in *pb.ListRepairsResponse,
+) *ListRepairsResponse {
 	if in == nil {
 		return nil
 	}
@@ -1236,7 +1332,9 @@ func decodeListRepairsResponse(in *pb.ListRepairsResponse) *ListRepairsResponse 
 	return out
 }
 
-func decodeRepairInfo(in *pb.RepairInfo) *RepairInfo {
+func decodeRepairInfo(
+	in *pb.RepairInfo,
+) *RepairInfo {
 	if in == nil {
 		return nil
 	}
@@ -1261,7 +1359,9 @@ func decodeRepairInfo(in *pb.RepairInfo) *RepairInfo {
 	return out
 }
 
-func decodeFindOffsetResponse(in *pb.FindOffsetResponse) *FindOffsetResponse {
+func decodeFindOffsetResponse(
+	in *pb.FindOffsetResponse,
+) *FindOffsetResponse {
 	if in == nil {
 		return nil
 	}
@@ -1270,7 +1370,9 @@ func decodeFindOffsetResponse(in *pb.FindOffsetResponse) *FindOffsetResponse {
 	return out
 }
 
-func decodePreviewRetentionResponse(in *pb.PreviewRetentionResponse) *PreviewRetentionResponse {
+func decodePreviewRetentionResponse(
+	in *pb.PreviewRetentionResponse,
+) *PreviewRetentionResponse {
 	if in == nil {
 		return nil
 	}
@@ -1280,7 +1382,9 @@ func decodePreviewRetentionResponse(in *pb.PreviewRetentionResponse) *PreviewRet
 	return out
 }
 
-func decodeUnsettledMessages(in *pb.UnsettledMessages) *UnsettledMessages {
+func decodeUnsettledMessages(
+	in *pb.UnsettledMessages,
+) *UnsettledMessages {
 	if in == nil {
 		return nil
 	}
@@ -1290,7 +1394,9 @@ func decodeUnsettledMessages(in *pb.UnsettledMessages) *UnsettledMessages {
 	return out
 }
 
-func decodeCreateSubscriptionResponse(in *pb.CreateSubscriptionResponse) *CreateSubscriptionResponse {
+func decodeCreateSubscriptionResponse(
+	in *pb.CreateSubscriptionResponse,
+) *CreateSubscriptionResponse {
 	if in == nil {
 		return nil
 	}
@@ -1300,7 +1406,9 @@ func decodeCreateSubscriptionResponse(in *pb.CreateSubscriptionResponse) *Create
 	return out
 }
 
-func decodeAlterSubscriptionResponse(in *pb.AlterSubscriptionResponse) *AlterSubscriptionResponse {
+func decodeAlterSubscriptionResponse(
+	in *pb.AlterSubscriptionResponse,
+) *AlterSubscriptionResponse {
 	if in == nil {
 		return nil
 	}
@@ -1309,7 +1417,9 @@ func decodeAlterSubscriptionResponse(in *pb.AlterSubscriptionResponse) *AlterSub
 	return out
 }
 
-func decodeSubscriptionInfo(in *pb.SubscriptionInfo) *SubscriptionInfo {
+func decodeSubscriptionInfo(
+	in *pb.SubscriptionInfo,
+) *SubscriptionInfo {
 	if in == nil {
 		return nil
 	}
@@ -1336,7 +1446,9 @@ func decodeSubscriptionInfo(in *pb.SubscriptionInfo) *SubscriptionInfo {
 	return out
 }
 
-func decodeListSubscriptionsResponse(in *pb.ListSubscriptionsResponse) *ListSubscriptionsResponse {
+func decodeListSubscriptionsResponse(
+	in *pb.ListSubscriptionsResponse,
+) *ListSubscriptionsResponse {
 	if in == nil {
 		return nil
 	}
@@ -1345,7 +1457,9 @@ func decodeListSubscriptionsResponse(in *pb.ListSubscriptionsResponse) *ListSubs
 	return out
 }
 
-func decodeDescribeSubscriptionResponse(in *pb.DescribeSubscriptionResponse) *DescribeSubscriptionResponse {
+func decodeDescribeSubscriptionResponse(
+	in *pb.DescribeSubscriptionResponse,
+) *DescribeSubscriptionResponse {
 	if in == nil {
 		return nil
 	}
@@ -1356,7 +1470,9 @@ func decodeDescribeSubscriptionResponse(in *pb.DescribeSubscriptionResponse) *De
 	return out
 }
 
-func decodePartitionLag(in *pb.PartitionLag) *PartitionLag {
+func decodePartitionLag(
+	in *pb.PartitionLag,
+) *PartitionLag {
 	if in == nil {
 		return nil
 	}
@@ -1378,7 +1494,9 @@ func decodePartitionLag(in *pb.PartitionLag) *PartitionLag {
 	return out
 }
 
-func decodeGroupLag(in *pb.GroupLag) *GroupLag {
+func decodeGroupLag(
+	in *pb.GroupLag,
+) *GroupLag {
 	if in == nil {
 		return nil
 	}
@@ -1390,7 +1508,9 @@ func decodeGroupLag(in *pb.GroupLag) *GroupLag {
 	return out
 }
 
-func decodeDeleteSubscriptionResponse(in *pb.DeleteSubscriptionResponse) *DeleteSubscriptionResponse {
+func decodeDeleteSubscriptionResponse(
+	in *pb.DeleteSubscriptionResponse,
+) *DeleteSubscriptionResponse {
 	if in == nil {
 		return nil
 	}
@@ -1398,7 +1518,9 @@ func decodeDeleteSubscriptionResponse(in *pb.DeleteSubscriptionResponse) *Delete
 	return out
 }
 
-func decodeResetSubscriptionResponse(in *pb.ResetSubscriptionResponse) *ResetSubscriptionResponse {
+func decodeResetSubscriptionResponse(
+	in *pb.ResetSubscriptionResponse,
+) *ResetSubscriptionResponse {
 	if in == nil {
 		return nil
 	}
@@ -1408,7 +1530,9 @@ func decodeResetSubscriptionResponse(in *pb.ResetSubscriptionResponse) *ResetSub
 	return out
 }
 
-func decodePartitionReset(in *pb.PartitionReset) *PartitionReset {
+func decodePartitionReset(
+	in *pb.PartitionReset,
+) *PartitionReset {
 	if in == nil {
 		return nil
 	}
@@ -1421,7 +1545,9 @@ func decodePartitionReset(in *pb.PartitionReset) *PartitionReset {
 	return out
 }
 
-func decodePauseSubscriptionResponse(in *pb.PauseSubscriptionResponse) *PauseSubscriptionResponse {
+func decodePauseSubscriptionResponse(
+	in *pb.PauseSubscriptionResponse,
+) *PauseSubscriptionResponse {
 	if in == nil {
 		return nil
 	}
@@ -1430,7 +1556,9 @@ func decodePauseSubscriptionResponse(in *pb.PauseSubscriptionResponse) *PauseSub
 	return out
 }
 
-func decodeResumeSubscriptionResponse(in *pb.ResumeSubscriptionResponse) *ResumeSubscriptionResponse {
+func decodeResumeSubscriptionResponse(
+	in *pb.ResumeSubscriptionResponse,
+) *ResumeSubscriptionResponse {
 	if in == nil {
 		return nil
 	}
@@ -1438,7 +1566,9 @@ func decodeResumeSubscriptionResponse(in *pb.ResumeSubscriptionResponse) *Resume
 	return out
 }
 
-func decodeRewindGroupResponse(in *pb.RewindGroupResponse) *RewindGroupResponse {
+func decodeRewindGroupResponse(
+	in *pb.RewindGroupResponse,
+) *RewindGroupResponse {
 	if in == nil {
 		return nil
 	}
@@ -1447,7 +1577,9 @@ func decodeRewindGroupResponse(in *pb.RewindGroupResponse) *RewindGroupResponse 
 	return out
 }
 
-func decodeExplainGroupResponse(in *pb.ExplainGroupResponse) *ExplainGroupResponse {
+func decodeExplainGroupResponse(
+	in *pb.ExplainGroupResponse,
+) *ExplainGroupResponse {
 	if in == nil {
 		return nil
 	}
@@ -1478,7 +1610,9 @@ func decodeExplainGroupResponse(in *pb.ExplainGroupResponse) *ExplainGroupRespon
 	return out
 }
 
-func decodeGroupMemory(in *pb.GroupMemory) *GroupMemory {
+func decodeGroupMemory(
+	in *pb.GroupMemory,
+) *GroupMemory {
 	if in == nil {
 		return nil
 	}
@@ -1488,7 +1622,9 @@ func decodeGroupMemory(in *pb.GroupMemory) *GroupMemory {
 	return out
 }
 
-func decodeListParkedGroupsResponse(in *pb.ListParkedGroupsResponse) *ListParkedGroupsResponse {
+func decodeListParkedGroupsResponse(
+	in *pb.ListParkedGroupsResponse,
+) *ListParkedGroupsResponse {
 	if in == nil {
 		return nil
 	}
@@ -1498,7 +1634,9 @@ func decodeListParkedGroupsResponse(in *pb.ListParkedGroupsResponse) *ListParked
 	return out
 }
 
-func decodeParkedGroup(in *pb.ParkedGroup) *ParkedGroup {
+func decodeParkedGroup(
+	in *pb.ParkedGroup,
+) *ParkedGroup {
 	if in == nil {
 		return nil
 	}
@@ -1515,7 +1653,9 @@ func decodeParkedGroup(in *pb.ParkedGroup) *ParkedGroup {
 	return out
 }
 
-func decodeListWaitingGroupsResponse(in *pb.ListWaitingGroupsResponse) *ListWaitingGroupsResponse {
+func decodeListWaitingGroupsResponse(
+	in *pb.ListWaitingGroupsResponse,
+) *ListWaitingGroupsResponse {
 	if in == nil {
 		return nil
 	}
@@ -1524,7 +1664,9 @@ func decodeListWaitingGroupsResponse(in *pb.ListWaitingGroupsResponse) *ListWait
 	return out
 }
 
-func decodeWaitingGroup(in *pb.WaitingGroup) *WaitingGroup {
+func decodeWaitingGroup(
+	in *pb.WaitingGroup,
+) *WaitingGroup {
 	if in == nil {
 		return nil
 	}
@@ -1542,7 +1684,9 @@ func decodeWaitingGroup(in *pb.WaitingGroup) *WaitingGroup {
 	return out
 }
 
-func decodeDiscardSendsResponse(in *pb.DiscardSendsResponse) *DiscardSendsResponse {
+func decodeDiscardSendsResponse(
+	in *pb.DiscardSendsResponse,
+) *DiscardSendsResponse {
 	if in == nil {
 		return nil
 	}
@@ -1551,7 +1695,9 @@ func decodeDiscardSendsResponse(in *pb.DiscardSendsResponse) *DiscardSendsRespon
 	return out
 }
 
-func decodeResolveGroupResponse(in *pb.ResolveGroupResponse) *ResolveGroupResponse {
+func decodeResolveGroupResponse(
+	in *pb.ResolveGroupResponse,
+) *ResolveGroupResponse {
 	if in == nil {
 		return nil
 	}
@@ -1561,7 +1707,9 @@ func decodeResolveGroupResponse(in *pb.ResolveGroupResponse) *ResolveGroupRespon
 	return out
 }
 
-func decodeListSubscriptionActionsResponse(in *pb.ListSubscriptionActionsResponse) *ListSubscriptionActionsResponse {
+func decodeListSubscriptionActionsResponse(
+	in *pb.ListSubscriptionActionsResponse,
+) *ListSubscriptionActionsResponse {
 	if in == nil {
 		return nil
 	}
@@ -1570,7 +1718,9 @@ func decodeListSubscriptionActionsResponse(in *pb.ListSubscriptionActionsRespons
 	return out
 }
 
-func decodeSubscriptionAction(in *pb.SubscriptionAction) *SubscriptionAction {
+func decodeSubscriptionAction(
+	in *pb.SubscriptionAction,
+) *SubscriptionAction {
 	if in == nil {
 		return nil
 	}
@@ -1584,7 +1734,9 @@ func decodeSubscriptionAction(in *pb.SubscriptionAction) *SubscriptionAction {
 	return out
 }
 
-func decodeUnsentMessages(in *pb.UnsentMessages) *UnsentMessages {
+func decodeUnsentMessages(
+	in *pb.UnsentMessages,
+) *UnsentMessages {
 	if in == nil {
 		return nil
 	}
@@ -1596,7 +1748,9 @@ func decodeUnsentMessages(in *pb.UnsentMessages) *UnsentMessages {
 	return out
 }
 
-func decodeGroupSteps(in *pb.GroupSteps) *GroupSteps {
+func decodeGroupSteps(
+	in *pb.GroupSteps,
+) *GroupSteps {
 	if in == nil {
 		return nil
 	}
@@ -1609,7 +1763,9 @@ func decodeGroupSteps(in *pb.GroupSteps) *GroupSteps {
 	return out
 }
 
-func decodeGetStateResponse(in *pb.GetStateResponse) *GetStateResponse {
+func decodeGetStateResponse(
+	in *pb.GetStateResponse,
+) *GetStateResponse {
 	if in == nil {
 		return nil
 	}
@@ -1618,7 +1774,9 @@ func decodeGetStateResponse(in *pb.GetStateResponse) *GetStateResponse {
 	return out
 }
 
-func decodeListStatesResponse(in *pb.ListStatesResponse) *ListStatesResponse {
+func decodeListStatesResponse(
+	in *pb.ListStatesResponse,
+) *ListStatesResponse {
 	if in == nil {
 		return nil
 	}
@@ -1628,7 +1786,9 @@ func decodeListStatesResponse(in *pb.ListStatesResponse) *ListStatesResponse {
 	return out
 }
 
-func decodeListedState(in *pb.ListedState) *ListedState {
+func decodeListedState(
+	in *pb.ListedState,
+) *ListedState {
 	if in == nil {
 		return nil
 	}
@@ -1639,7 +1799,9 @@ func decodeListedState(in *pb.ListedState) *ListedState {
 	return out
 }
 
-func decodeSetStateResponse(in *pb.SetStateResponse) *SetStateResponse {
+func decodeSetStateResponse(
+	in *pb.SetStateResponse,
+) *SetStateResponse {
 	if in == nil {
 		return nil
 	}
@@ -1647,7 +1809,9 @@ func decodeSetStateResponse(in *pb.SetStateResponse) *SetStateResponse {
 	return out
 }
 
-func decodeListNodesResponse(in *pb.ListNodesResponse) *ListNodesResponse {
+func decodeListNodesResponse(
+	in *pb.ListNodesResponse,
+) *ListNodesResponse {
 	if in == nil {
 		return nil
 	}
@@ -1658,7 +1822,9 @@ func decodeListNodesResponse(in *pb.ListNodesResponse) *ListNodesResponse {
 	return out
 }
 
-func decodeNodeDetails(in *pb.NodeDetails) *NodeDetails {
+func decodeNodeDetails(
+	in *pb.NodeDetails,
+) *NodeDetails {
 	if in == nil {
 		return nil
 	}
@@ -1681,7 +1847,9 @@ func decodeNodeDetails(in *pb.NodeDetails) *NodeDetails {
 	return out
 }
 
-func decodeAddNodeResponse(in *pb.AddNodeResponse) *AddNodeResponse {
+func decodeAddNodeResponse(
+	in *pb.AddNodeResponse,
+) *AddNodeResponse {
 	if in == nil {
 		return nil
 	}
@@ -1689,7 +1857,9 @@ func decodeAddNodeResponse(in *pb.AddNodeResponse) *AddNodeResponse {
 	return out
 }
 
-func decodeDrainNodeResponse(in *pb.DrainNodeResponse) *DrainNodeResponse {
+func decodeDrainNodeResponse(
+	in *pb.DrainNodeResponse,
+) *DrainNodeResponse {
 	if in == nil {
 		return nil
 	}
@@ -1697,7 +1867,9 @@ func decodeDrainNodeResponse(in *pb.DrainNodeResponse) *DrainNodeResponse {
 	return out
 }
 
-func decodeRemoveNodeResponse(in *pb.RemoveNodeResponse) *RemoveNodeResponse {
+func decodeRemoveNodeResponse(
+	in *pb.RemoveNodeResponse,
+) *RemoveNodeResponse {
 	if in == nil {
 		return nil
 	}
@@ -1705,7 +1877,9 @@ func decodeRemoveNodeResponse(in *pb.RemoveNodeResponse) *RemoveNodeResponse {
 	return out
 }
 
-func decodeFinishUpgradeResponse(in *pb.FinishUpgradeResponse) *FinishUpgradeResponse {
+func decodeFinishUpgradeResponse(
+	in *pb.FinishUpgradeResponse,
+) *FinishUpgradeResponse {
 	if in == nil {
 		return nil
 	}
@@ -1714,7 +1888,9 @@ func decodeFinishUpgradeResponse(in *pb.FinishUpgradeResponse) *FinishUpgradeRes
 	return out
 }
 
-func decodeRecoverClusterResponse(in *pb.RecoverClusterResponse) *RecoverClusterResponse {
+func decodeRecoverClusterResponse(
+	in *pb.RecoverClusterResponse,
+) *RecoverClusterResponse {
 	if in == nil {
 		return nil
 	}
@@ -1723,7 +1899,9 @@ func decodeRecoverClusterResponse(in *pb.RecoverClusterResponse) *RecoverCluster
 	return out
 }
 
-func decodeRecoveredShardInfo(in *pb.RecoveredShardInfo) *RecoveredShardInfo {
+func decodeRecoveredShardInfo(
+	in *pb.RecoveredShardInfo,
+) *RecoveredShardInfo {
 	if in == nil {
 		return nil
 	}

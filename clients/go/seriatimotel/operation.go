@@ -23,7 +23,9 @@ const (
 	keyAttempt   attribute.Key = "messaging.seriatim.message.attempt"
 )
 
-var operationTypes = map[string]string{"send": "send", "call": "send", "reply": "receive", "process": "process"}
+var operationTypes = map[string]string{
+	"send": "send", "call": "send", "reply": "receive", "process": "process",
+}
 
 func partitionAttribute(partition uint32) attribute.KeyValue {
 	return attribute.String("messaging.destination.partition.id", fmt.Sprint(partition))
@@ -60,9 +62,11 @@ func (t *tracer) start(
 		attribute.String("messaging.destination.name", topic),
 	}}
 	if subscription != "" {
-		op.attributes = append(op.attributes, attribute.String("messaging.destination.subscription.name", subscription))
+		op.attributes = append(op.attributes,
+			attribute.String("messaging.destination.subscription.name", subscription))
 	}
-	ctx, op.span = t.spans.Start(ctx, name+" "+topic, append(options, trace.WithAttributes(op.attributes...))...)
+	ctx, op.span = t.spans.Start(ctx, name+" "+topic,
+		append(options, trace.WithAttributes(op.attributes...))...)
 	return ctx, op
 }
 
@@ -92,7 +96,8 @@ type instruments struct {
 // newInstruments passes errors to OpenTelemetry's handler. A meter still gives an instrument then.
 func newInstruments(meter metric.Meter) instruments {
 	counter := func(name, description string) metric.Int64Counter {
-		made, err := meter.Int64Counter(name, metric.WithDescription(description), metric.WithUnit("{message}"))
+		made, err := meter.Int64Counter(name, metric.WithDescription(description),
+			metric.WithUnit("{message}"))
 		if err != nil {
 			otel.Handle(err)
 		}
@@ -101,14 +106,16 @@ func newInstruments(meter metric.Meter) instruments {
 	buckets := metric.WithExplicitBucketBoundaries(
 		0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 0.75, 1, 2.5, 5, 7.5, 10)
 	histogram := func(name, description string) metric.Float64Histogram {
-		made, err := meter.Float64Histogram(name, metric.WithDescription(description), metric.WithUnit("s"), buckets)
+		made, err := meter.Float64Histogram(name, metric.WithDescription(description), metric.WithUnit("s"),
+			buckets)
 		if err != nil {
 			otel.Handle(err)
 		}
 		return made
 	}
 	return instruments{
-		sent:              counter("messaging.client.sent.messages", "Messages that the application tried to send"),
+		sent: counter("messaging.client.sent.messages",
+			"Messages that the application tried to send"),
 		consumed:          counter("messaging.client.consumed.messages", "Messages that the application got"),
 		operationDuration: histogram("messaging.client.operation.duration", "Time of a send or a call"),
 		processDuration:   histogram("messaging.process.duration", "Time of a handler"),

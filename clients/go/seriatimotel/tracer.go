@@ -1,5 +1,5 @@
-// Package seriatimotel records OpenTelemetry spans and metrics for a Seriatim client, and passes the
-// trace context in the headers of its messages. Names and attributes follow the messaging
+// Package seriatimotel records OpenTelemetry spans and metrics for a Seriatim client, and passes
+// the trace context in the headers of its messages. Names and attributes follow the messaging
 // conventions, as those of the TypeScript SDK do.
 package seriatimotel
 
@@ -57,7 +57,9 @@ type tracer struct {
 }
 
 // StartSend makes its span the creation context of each message that has none.
-func (t *tracer) StartSend(ctx context.Context, topic string, messages []seriatim.Message) func([]seriatim.Receipt) {
+func (t *tracer) StartSend(
+	ctx context.Context, topic string, messages []seriatim.Message,
+) func([]seriatim.Receipt) {
 	var links []trace.Link
 	var untraced []seriatim.Message
 	for _, m := range messages {
@@ -95,23 +97,28 @@ func (t *tracer) endSend(ctx context.Context, op *operation, receipts []seriatim
 	if len(stored) > 0 {
 		t.sent.Add(ctx, int64(len(stored)), op.measured(nil))
 		first := stored[0]
-		if !slices.ContainsFunc(stored, func(r seriatim.Receipt) bool { return r.Partition != first.Partition }) {
+		isElsewhere := func(r seriatim.Receipt) bool { return r.Partition != first.Partition }
+		if !slices.ContainsFunc(stored, isElsewhere) {
 			op.span.SetAttributes(partitionAttribute(first.Partition))
 		}
 		if len(receipts) == 1 && first.Sequence > 0 { // A placeholder has no place.
-			op.span.SetAttributes(idAttribute(first.Partition, first.Offset), keySequence.Int64(int64(first.Sequence)))
+			op.span.SetAttributes(idAttribute(first.Partition, first.Offset),
+				keySequence.Int64(int64(first.Sequence)))
 		}
 	}
 	op.end(ctx, t.operationDuration, firstErr)
 }
 
-func (t *tracer) StartCall(ctx context.Context, name, topic, subscription string) (context.Context, func(error)) {
+func (t *tracer) StartCall(
+	ctx context.Context, name, topic, subscription string,
+) (context.Context, func(error)) {
 	ctx, op := t.start(ctx, name, topic, subscription, trace.WithSpanKind(trace.SpanKindClient))
 	return ctx, func(err error) { op.end(ctx, t.operationDuration, err) }
 }
 
 // StartProcess never takes the parent from the worker's context, which would join all messages into
-// one endless trace. The messages of a batch belong to different traces, so its span has only links.
+// one endless trace. The messages of a batch belong to different traces, so its span has only
+// links.
 func (t *tracer) StartProcess(
 	ctx context.Context, topic, subscription string, task *seriatim.Task,
 ) (context.Context, func(error)) {
@@ -136,7 +143,8 @@ func (t *tracer) Inject(ctx context.Context, headers map[string]string) {
 }
 
 func (t *tracer) creationOf(headers map[string]string) trace.SpanContext {
-	return trace.SpanContextFromContext(t.propagator.Extract(context.Background(), propagation.MapCarrier(headers)))
+	ctx := t.propagator.Extract(context.Background(), propagation.MapCarrier(headers))
+	return trace.SpanContextFromContext(ctx)
 }
 
 func sendAttributes(messages []seriatim.Message) []attribute.KeyValue {

@@ -59,7 +59,8 @@ func TestOneTraceFollowsACallThroughItsStepEmitAndTimer(t *testing.T) {
 	for _, span := range recorder.Ended() {
 		attributes := attribute.NewSet(span.Attributes()...)
 		group, _ := attributes.Value("messaging.seriatim.message.group")
-		got = append(got, span.Name()+"/"+span.SpanKind().String()+"/"+group.AsString()+" < "+byID[span.Parent().SpanID()])
+		got = append(got,
+			span.Name()+"/"+span.SpanKind().String()+"/"+group.AsString()+" < "+byID[span.Parent().SpanID()])
 	}
 	slices.Sort(got)
 	want := []string{

@@ -1,7 +1,7 @@
 // Package seriatimtest runs a real Seriatim node for a test, with a clock that the test advances.
 //
-// It starts the program that the variable SERIATIM_BIN names, or else `seriatim` from the PATH. Each
-// broker has its own process, data and ports, so tests can run in parallel.
+// It starts the program that the variable SERIATIM_BIN names, or else `seriatim` from the PATH.
+// Each broker has its own process, data and ports, so tests can run in parallel.
 package seriatimtest
 
 import (
@@ -55,7 +55,8 @@ func Start(t testing.TB, options ...seriatim.ClientOption) *Broker {
 	output := &testOutput{t: t}
 	t.Cleanup(output.close)
 	logger := slog.New(slog.NewTextHandler(output, nil))
-	b.Client, err = seriatim.Open(seriatim.Config{Endpoints: []string{b.Endpoint}, Logger: logger}, options...)
+	b.Client, err = seriatim.Open(seriatim.Config{Endpoints: []string{b.Endpoint}, Logger: logger},
+		options...)
 	b.check("connect", err)
 	t.Cleanup(b.Client.Close)
 	return b
@@ -103,8 +104,8 @@ func (b *Broker) Now() time.Time {
 	return b.advance(0)
 }
 
-// Restart stops the node, and starts it again with the same data, clock and address. It returns when
-// the workers of [Broker.StartWorker] are connected again.
+// Restart stops the node, and starts it again with the same data, clock and address. It returns
+// when the workers of [Broker.StartWorker] are connected again.
 func (b *Broker) Restart() {
 	b.t.Helper()
 	ctx, cancel := b.context()

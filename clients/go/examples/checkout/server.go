@@ -127,7 +127,8 @@ func failStored(w http.ResponseWriter, err *seriatim.CallError) {
 	slog.Error("a request has no reply", "error", err)
 	switch err.Err.Code {
 	case seriatim.ErrInvalidMessage:
-		explain(w, http.StatusInternalServerError, "We have handled your request, but cannot show the answer.")
+		explain(w, http.StatusInternalServerError,
+			"We have handled your request, but cannot show the answer.")
 	case seriatim.ErrNoReply, seriatim.ErrUnknownSubscription, seriatim.ErrUnknownTopic:
 		explain(w, http.StatusFailedDependency, "Your request will get no answer. Please check your orders.")
 	default:

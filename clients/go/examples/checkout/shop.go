@@ -116,7 +116,9 @@ func (s *Shop) place(m *seriatim.Delivery[Event], step *checkoutStep) {
 		step.Reply(Reply{Why: fmt.Sprintf("You have %d open orders. Pay one first.", openOrdersMax)})
 		return
 	}
-	order := Order{Number: m.Sequence, Item: m.Value.Item, Note: m.Value.Note, Cents: priceCents[m.Value.Item]}
+	order := Order{
+		Number: m.Sequence, Item: m.Value.Item, Note: m.Value.Note, Cents: priceCents[m.Value.Item],
+	}
 	customer.Open = append(customer.Open, order)
 	step.SetTimer(timerOf(order), seriatim.Timer[Event]{
 		At:    m.Timestamp.Add(s.paymentTime),
@@ -148,7 +150,9 @@ func (s *Shop) settle(m *seriatim.Delivery[Event], step *checkoutStep) {
 // update saves the customer, and tells the page.
 func (s *Shop) update(step *checkoutStep, group string, customer Customer, order Order, status string) {
 	step.SetState(customer)
-	s.Customers.Emit(step, group, Event{Type: "update", Order: order, Status: status, SpentCents: customer.SpentCents})
+	s.Customers.Emit(step, group, Event{
+		Type: "update", Order: order, Status: status, SpentCents: customer.SpentCents,
+	})
 }
 
 func timerOf(order Order) string { return fmt.Sprintf("order-%d", order.Number) }

@@ -46,7 +46,8 @@ func run(ctx context.Context) error {
 	defer client.Close()
 	l := &load{topic: fmt.Sprintf("bench-go-%d", time.Now().UnixMilli()), counts: make([]uint32, *groups)}
 	topic := seriatim.NewTopic(client, l.topic, seriatim.Bytes())
-	if err := topic.Create(ctx, seriatim.TopicConfig{Partitions: int(*partitions), Replicas: int(*replicas)}); err != nil {
+	config := seriatim.TopicConfig{Partitions: int(*partitions), Replicas: int(*replicas)}
+	if err := topic.Create(ctx, config); err != nil {
 		return err
 	}
 	defer deleteTopic(ctx, topic)
@@ -75,7 +76,8 @@ func run(ctx context.Context) error {
 		}
 		rates = append(rates, int(float64(count)/time.Since(began).Seconds()))
 	}
-	fmt.Printf("produce: %d messages a second (rounds: %v)\n", slices.Sorted(slices.Values(rates))[*rounds/2], rates)
+	fmt.Printf("produce: %d messages a second (rounds: %v)\n",
+		slices.Sorted(slices.Values(rates))[*rounds/2], rates)
 	return nil
 }
 

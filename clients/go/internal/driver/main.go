@@ -93,7 +93,8 @@ func (d *driver) connect(c command) error {
 	}
 	var err error
 	d.settings = c
-	if d.client, err = seriatim.Open(seriatim.Config{Endpoints: c.Endpoints, Token: c.Token}, options...); err != nil {
+	d.client, err = seriatim.Open(seriatim.Config{Endpoints: c.Endpoints, Token: c.Token}, options...)
+	if err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), connectWait)

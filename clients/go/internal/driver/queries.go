@@ -77,7 +77,9 @@ func (d *driver) administer(ctx context.Context, c command) (object, error) {
 	return administerSubscription(ctx, c, topic.Subscription(c.Subscription))
 }
 
-func administerSubscription(ctx context.Context, c command, s *seriatim.Subscription[string]) (object, error) {
+func administerSubscription(
+	ctx context.Context, c command, s *seriatim.Subscription[string],
+) (object, error) {
 	switch c.Op {
 	case "createSubscription":
 		return nil, s.Create(ctx, seriatim.SubscriptionConfig{})
@@ -99,7 +101,9 @@ func administerSubscription(ctx context.Context, c command, s *seriatim.Subscrip
 		}
 		return object{"state": explanation.State.String(), "why": explanation.Why}, nil
 	case "resolve":
-		actions := map[string]seriatim.ResolveAction{"retry": seriatim.ResolveRetry, "skip": seriatim.ResolveSkip}
+		actions := map[string]seriatim.ResolveAction{
+			"retry": seriatim.ResolveRetry, "skip": seriatim.ResolveSkip,
+		}
 		_, err := s.Resolve(ctx, c.Group, seriatim.Resolution[string]{Action: actions[c.Resolution]})
 		return nil, err
 	case "rewind":

@@ -16,7 +16,9 @@ type send struct {
 
 func (d *driver) startProducer(ctx context.Context) (err error) {
 	c := d.settings
-	config := seriatim.ProducerConfig{SendTimeout: milliseconds(c.SendTimeoutMs), BufferBytesMax: c.BufferBytes}
+	config := seriatim.ProducerConfig{
+		SendTimeout: milliseconds(c.SendTimeoutMs), BufferBytesMax: c.BufferBytes,
+	}
 	switch {
 	case d.producer != nil:
 	case c.ProducerName != "":

@@ -26,13 +26,11 @@ func (d *driver) work(c command) {
 	case c.Fast:
 		d.worker = subscription.Worker(options, fast.handle)
 	case c.Steps:
-		d.worker = d.steps(c).BatchWorker(c.MessagesPerTask, options, func(ctx context.Context, b *batch, s *step) error {
-			return d.handle(ctx, c, b, s)
-		})
+		handle := func(ctx context.Context, b *batch, s *step) error { return d.handle(ctx, c, b, s) }
+		d.worker = d.steps(c).BatchWorker(c.MessagesPerTask, options, handle)
 	default:
-		d.worker = subscription.BatchWorker(c.MessagesPerTask, options, func(ctx context.Context, b *batch) error {
-			return d.handle(ctx, c, b, nil)
-		})
+		handle := func(ctx context.Context, b *batch) error { return d.handle(ctx, c, b, nil) }
+		d.worker = subscription.BatchWorker(c.MessagesPerTask, options, handle)
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	worker := d.worker
@@ -51,7 +49,9 @@ type fastHandler struct {
 func (h *fastHandler) handle(_ context.Context, m *seriatim.Delivery[string]) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.handled = append(h.handled, object{"group": m.Group, "value": m.Value, "sequence": m.Sequence, "attempt": m.Attempt})
+	h.handled = append(h.handled, object{
+		"group": m.Group, "value": m.Value, "sequence": m.Sequence, "attempt": m.Attempt,
+	})
 	if strings.HasPrefix(m.Value, "fail") && m.Attempt == 1 {
 		return errors.New("the first attempt fails")
 	}
