@@ -69,7 +69,9 @@ func serveNode(t *testing.T, options ...func(*fakeNode)) *fakeNode {
 
 func (n *fakeNode) client(before ...string) *Client {
 	config := Config{
-		Endpoints: append(before, n.address), Token: "secret", Logger: slog.New(slog.NewTextHandler(n.log, nil)),
+		Endpoints: append(before, n.address),
+		Token:     "secret",
+		Logger:    slog.New(slog.NewTextHandler(n.log, nil)),
 	}
 	client, err := NewClient(config)
 	must(n.t, err)
@@ -94,7 +96,10 @@ func (n *fakeNode) GetCapabilities(
 	context.Context, *pb.GetCapabilitiesRequest,
 ) (*pb.GetCapabilitiesResponse, error) {
 	return &pb.GetCapabilitiesResponse{
-		MessageBytesMax: n.bytesMax, RequestBytesMax: 4 << 20, RequestMessagesMax: n.messagesMax, FeatureLevel: n.level,
+		MessageBytesMax:    n.bytesMax,
+		RequestBytesMax:    4 << 20,
+		RequestMessagesMax: n.messagesMax,
+		FeatureLevel:       n.level,
 	}, nil
 }
 
@@ -215,7 +220,8 @@ func (n *fakeNode) Work(stream pb.Workers_WorkServer) error {
 
 func (s *workStream) give(id uint64, group string, values ...string) {
 	task := &pb.Task{
-		Id: id, Group: group, Attempt: 1, Token: &pb.FencingToken{Generation: 1, RouteEpoch: 2, Epoch: 3, Counter: 4},
+		Id: id, Group: group, Attempt: 1,
+		Token: &pb.FencingToken{Generation: 1, RouteEpoch: 2, Epoch: 3, Counter: 4},
 	}
 	for at, value := range values {
 		headers := []*pb.Header{{Name: "traceparent", Value: []byte("00-1")}}

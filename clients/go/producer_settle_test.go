@@ -25,7 +25,8 @@ func TestARepeatUsesNoProducerSequenceAndAReusedIDHaltsNothing(t *testing.T) {
 	reused := sendWith(t, p, "a2", WithID("two"))
 	call := n.expect("a1")
 	equal(t, call.RunIds, []string{"one"})
-	call.reply.Statuses, call.reply.RouteEpochs = []pb.MessageStatus{pb.MessageStatus_MESSAGE_STATUS_REPEAT}, []uint64{7}
+	call.reply.Statuses = []pb.MessageStatus{pb.MessageStatus_MESSAGE_STATUS_REPEAT}
+	call.reply.RouteEpochs = []uint64{7}
 	call.store()
 	results, err := repeat.Results(t.Context())
 	must(t, err)

@@ -75,7 +75,9 @@ func TestAFollowerContinuesAfterItsLastMessage(t *testing.T) {
 
 func TestAFollowerLeavesANodeThatFallsSilent(t *testing.T) {
 	var frozen atomic.Bool
-	freeze := func(ctx context.Context, in any, _ *grpc.UnaryServerInfo, answer grpc.UnaryHandler) (any, error) {
+	freeze := func(
+		ctx context.Context, in any, _ *grpc.UnaryServerInfo, answer grpc.UnaryHandler,
+	) (any, error) {
 		if frozen.Load() {
 			<-ctx.Done()
 		}
@@ -128,7 +130,9 @@ func TestAnErrorInOnePartitionEndsTheReadOfATopic(t *testing.T) {
 
 func TestAReadRefusesAStartThatDoesNotFit(t *testing.T) {
 	topic := numbers(startNode(t))
-	for _, options := range []ReadOptions{{From: Last(1)}, {From: FromOffset(1)}, {Group: "a", Partitions: []uint32{0}}} {
+	for _, options := range []ReadOptions{
+		{From: Last(1)}, {From: FromOffset(1)}, {Group: "a", Partitions: []uint32{0}},
+	} {
 		expectLines(t, lines(topic.Read(t.Context(), options)), "INVALID_ARGUMENT", "end")
 	}
 }

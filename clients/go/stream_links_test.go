@@ -43,7 +43,9 @@ func TestWorkersOfAnIdentityLeaveItsConnectionsToOthers(t *testing.T) {
 
 func TestWorkersShareOneConnectionIfTheyGetNoOther(t *testing.T) {
 	var first atomic.Value
-	admit := func(ctx context.Context, in any, _ *grpc.UnaryServerInfo, answer grpc.UnaryHandler) (any, error) {
+	admit := func(
+		ctx context.Context, in any, _ *grpc.UnaryServerInfo, answer grpc.UnaryHandler,
+	) (any, error) {
 		if first.CompareAndSwap(nil, connectionOf(ctx)); first.Load() != connectionOf(ctx) {
 			return nil, refuse(ctx, codes.ResourceExhausted, "LIMIT_EXCEEDED")
 		}

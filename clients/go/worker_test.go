@@ -179,7 +179,9 @@ func TestAWorkerEndsOnlyAtAnErrorThatANewStreamCannotFix(t *testing.T) {
 func TestAHandlersFailureIsLogged(t *testing.T) {
 	n := startNode(t)
 	w, s := startWorker(n, WorkerConfig{})
-	for id, end := range []func() error{done, func() error { return errors.New("no stock") }, func() error { panic("oh") }} {
+	for id, end := range []func() error{
+		done, func() error { return errors.New("no stock") }, func() error { panic("oh") },
+	} {
 		s.give(uint64(id+1), "a", "1")
 		receive(t, w.calls).end <- end
 		s.result()

@@ -101,7 +101,7 @@ function structCode({ name, comment: text, fields }) {
 }
 
 /**
- * Uses the Go names of the neighbours, and drops the unit of an instant.
+ * Uses the Go names of the neighbours, and drops the unit of a time where no number needs it.
  * @param {Field} field @param {Field[]} fields
  */
 function fieldComment({ kind, comment: text }, fields) {
@@ -109,6 +109,8 @@ function fieldComment({ kind, comment: text }, fields) {
     const neighbour = fields.find(({ protoName }) => protoName === name);
     return neighbour ? goName(neighbour.name) : quoted;
   });
+  if (kind === 'duration')
+    return renamed.replace(/^Milliseconds; /, '').replace(/^Milliseconds (?=[a-z])/, 'The time ');
   if (kind !== 'instant') return renamed;
   return renamed
     .replace(/^Milliseconds since 1970-01-01 UTC[.;]? ?/, '')

@@ -491,7 +491,7 @@ type CreateTopicRequest struct {
 	// the cluster has fewer nodes. A message is acknowledged when a majority of them has it.
 	Replicas uint32
 
-	// Milliseconds after which records are removed; 0: never.
+	// The time after which records are removed; 0: never.
 	Retention time.Duration
 
 	// Bytes kept per partition. Above this size the oldest segments are removed; 0: no limit.
@@ -503,14 +503,14 @@ type CreateTopicRequest struct {
 	// minutes, they wait at least 10 minutes, or GroupTTL if that is shorter.
 	GroupsMax uint64
 
-	// Milliseconds without a new message after which a group leaves memory, unless a subscription
-	// needs it; 0: 24 hours. - While any of its messages is stored, the group sleeps. Its next
-	// message wakes it and continues its sequence, in the same partition and route epoch. - When
-	// retention has removed its messages, the group ends. Its next message starts again at sequence
-	// 1, in a higher route epoch.
+	// The time without a new message after which a group leaves memory, unless a subscription needs
+	// it; 0: 24 hours. - While any of its messages is stored, the group sleeps. Its next message
+	// wakes it and continues its sequence, in the same partition and route epoch. - When retention
+	// has removed its messages, the group ends. Its next message starts again at sequence 1, in a
+	// higher route epoch.
 	GroupTTL time.Duration
 
-	// Milliseconds between two searches for such groups; 0: 30 minutes.
+	// The time between two searches for such groups; 0: 30 minutes.
 	CleanupInterval time.Duration
 
 	// 1: hot groups move by themselves, and new groups go to the partitions with the least traffic.
@@ -520,7 +520,7 @@ type CreateTopicRequest struct {
 	// 1: timers do not fire. They can still be set and cancelled. 0: they fire when they are due.
 	HoldTimers uint64
 
-	// Milliseconds for which the topic remembers the id of a send, and the reply to a call; 0: 10
+	// The time for which the topic remembers the id of a send, and the reply to a call; 0: 10
 	// minutes.
 	IDWindow time.Duration
 }
@@ -545,7 +545,7 @@ type TopicInfo struct {
 
 	Replicas uint32
 
-	// Milliseconds; 0: for ever.
+	// 0: for ever.
 	Retention time.Duration
 
 	// Bytes per partition; 0: no limit.
@@ -554,10 +554,10 @@ type TopicInfo struct {
 	// Maximum number of message groups that are awake.
 	GroupsMax uint64
 
-	// Milliseconds without a new message after which a group may go to sleep or end.
+	// The time without a new message after which a group may go to sleep or end.
 	GroupTTL time.Duration
 
-	// Milliseconds between two searches for such groups.
+	// The time between two searches for such groups.
 	CleanupInterval time.Duration
 
 	// 1: groups move by themselves to balance the load.
@@ -566,7 +566,7 @@ type TopicInfo struct {
 	// 1: timers do not fire.
 	HoldTimers uint64
 
-	// Milliseconds for which the topic remembers ids and replies. 0: below feature level 9.
+	// The time for which the topic remembers ids and replies. 0: below feature level 9.
 	IDWindow time.Duration
 }
 

@@ -18,6 +18,8 @@ import (
 	"seriatim.invalid/seriatim/seriatimtest"
 )
 
+type textStep = seriatim.Step[string, string, string]
+
 func ExampleNewTracer() {
 	config := seriatim.Config{Endpoints: []string{"127.0.0.1:7101"}}
 	client, err := seriatim.Open(config, seriatim.WithTracer(seriatimotel.NewTracer()))
@@ -37,7 +39,7 @@ func TestOneTraceFollowsACallThroughItsStepEmitAndTimer(t *testing.T) {
 	must(t, orders.Create(ctx, seriatim.TopicConfig{Partitions: 1}))
 	must(t, steps.Create(ctx, seriatim.SubscriptionConfig{EmitsTo: []string{"orders"}}))
 	broker.StartWorker(steps.Worker(seriatim.WorkerOptions{},
-		func(_ context.Context, m *seriatim.Delivery[string], step *seriatim.Step[string, string, string]) error {
+		func(_ context.Context, m *seriatim.Delivery[string], step *textStep) error {
 			if m.Value == "place" {
 				orders.Emit(step, "b", "emitted")
 				step.SetTimer("late", seriatim.Timer[string]{After: time.Minute, Value: "fired"})
