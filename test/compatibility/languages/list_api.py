@@ -23,7 +23,8 @@ def call_lines(path: str, function: Callable[..., object]) -> Iterator[str]:
         if one.kind is Parameter.VAR_POSITIONAL:
             yield f"{path}({position}...)"
         elif one.kind is Parameter.VAR_KEYWORD and typing.get_origin(one.annotation) is typing.Unpack:
-            yield from (f"{path}({name}=)" for name in typing.get_type_hints(*typing.get_args(one.annotation)))
+            [options] = typing.get_args(one.annotation)
+            yield from (f"{path}({name}=)" for name in typing.get_type_hints(typing.get_origin(options) or options))
         elif one.kind is Parameter.VAR_KEYWORD:
             yield f"{path}(**)"
         else:
