@@ -122,6 +122,14 @@ export function requireIds(state: MetaView, findRun?: FindRun): void {
   requireLevel(state, IDS_LEVEL, 'ids', findRun);
 }
 
+/** Like {@link requireTimers}, for `run_ages_ms`. */
+export function requireRunAges(state: MetaView, ages: readonly number[]): void {
+  requireLevel(state, IDS_LEVEL, 'run ages', () => {
+    const run = ages.findIndex((age) => age > 0);
+    return run < 0 ? undefined : run;
+  });
+}
+
 /** Throws UNSUPPORTED until the upgrade is finished, and NOT_READY while a new cluster forms. */
 export function requireTimers(state: MetaView, findRun?: FindRun): void {
   requireLevel(state, TIMERS_LEVEL, 'timers', findRun);
@@ -130,7 +138,7 @@ export function requireTimers(state: MetaView, findRun?: FindRun): void {
 function requireLevel(
   { featureLevel }: MetaView,
   level: number,
-  what: 'ids' | 'timers',
+  what: 'ids' | 'run ages' | 'timers',
   findRun?: FindRun,
 ): void {
   if (featureLevel >= level) return;

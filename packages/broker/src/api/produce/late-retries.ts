@@ -11,6 +11,7 @@ import type { Clock } from '@seriatim/multiraft';
 import {
   groupLifeOf,
   idWindowOf,
+  messageLifeOf,
   PROBE_SEQUENCE,
   type RefusalError,
   type WalkedOrderedProduce,
@@ -79,22 +80,34 @@ export function withProbes(runs: RequestRuns, probes: ReadonlyMap<number, ProbeM
 
 /**
  * Null if the group can't have forgotten the run. A retry may use half of the group's memory. The
- * other half is for its way to the partition, and for clocks that differ.
+ * other half is a margin for its way to the partition, and for clocks that differ. The leader does
+ * not check the age again: an append's deadline counts from its arrival there.
  */
 function refusalForAge(retry: Retry, timersOnly: boolean, topic: TopicView, clock: Clock): ProbeMiss | null {
   const age = Math.round(clock.now() - retry.firstAttemptAt);
-  const memory = memoryOf(retry, topic, timersOnly);
-  if (age >= memory / 2) return tooLate(age, memory);
-  if (topic.formerMemory === undefined) return null;
-  // The group may have forgotten the run before an operator lengthened the settings.
-  const sinceChange = Math.max(0, clock.wallTime() - topic.formerMemory.untilMs - CHANGE_MILLISECONDS);
-  const former = memoryOf(retry, topic.formerMemory, timersOnly);
-  return age - sinceChange >= former / 2 ? tooLate(age, former) : null;
+  const { formerMemory } = topic;
+  const sinceChange = clock.wallTime() - (formerMemory?.untilMs ?? 0) - CHANGE_MILLISECONDS;
+  const ageAtChange = age - Math.max(0, sinceChange);
+  // Each life counts by itself. A longer setting does not bring back what the former one has ended.
+  const lives = livesOf(retry, timersOnly).map((lifeOf) => {
+    const former = lifeOf(formerMemory ?? topic);
+    return ageAtChange < former / 2 ? lifeOf(topic) : Math.min(former, lifeOf(topic));
+  });
+  const memory = Math.max(...lives);
+  return age >= memory / 2 ? tooLate(age, memory) : null;
 }
 
-/** For how many milliseconds a group certainly recognises a run that it has stored. */
-function memoryOf({ hasProducer, hasId }: Retry, topic: MemorySettings, timersOnly: boolean): number {
-  return Math.max(hasProducer ? groupLifeOf(topic, timersOnly) : 0, hasId ? idWindowOf(topic) : 0);
+/** Gives a time in milliseconds. */
+type Life = (settings: MemorySettings) => number;
+
+const idleLifeOf: Life = (settings) => groupLifeOf(settings, true);
+
+/** A group certainly recognises a run that it has stored while one of these lasts. */
+function livesOf({ hasProducer, hasId }: Retry, timersOnly: boolean): Life[] {
+  const lives: Life[] = hasId ? [idWindowOf] : [];
+  if (hasProducer) lives.push(idleLifeOf);
+  if (hasProducer && !timersOnly) lives.push(messageLifeOf);
+  return lives;
 }
 
 const tooLate = (age: number, memory: number): ProbeMiss => ({

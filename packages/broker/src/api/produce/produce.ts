@@ -21,6 +21,7 @@ import {
   requireIds,
   requirePartition,
   requireProducer,
+  requireRunAges,
   requireTimers,
   withoutRoute,
 } from '../look-up.ts';
@@ -84,6 +85,8 @@ export class ProduceHandler {
   ): Promise<Buffer> {
     const walked = this.#walker.orderedProduce(bytes);
     admit(walked.topic, Math.max(walked.count, walked.timers?.length ?? 0));
+    // Check this before forwarding, because the other node may be of an earlier release.
+    if (walked.runAgesMs !== undefined) requireRunAges(this.#context.state, walked.runAgesMs);
     // Only a producer's sequences keep a later request from overtaking a forwarded one.
     const target = walked.producerId === 0 ? undefined : forwardingTarget(this.#context);
     if (target !== undefined && origin !== undefined) {

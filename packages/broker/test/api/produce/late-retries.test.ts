@@ -16,12 +16,12 @@ const ONLY_ID = { producerId: 0, runSequences: [], runIds: ['', 'id'] };
 const PLACEHOLDER = { timers: [{ group: 'b', name: 't', cancel: true, timersOnly: true }] };
 
 /** Sends a first attempt to group a and a retry to group b. The partition has neither. */
-function sceneOf(settings: Partial<TopicSettings> = {}) {
+function sceneOf(settings: Partial<TopicSettings> = {}, featureLevel = 9) {
   const cluster = new FakeCluster(1, 1);
   cluster.topic = { ...cluster.topic, ...SETTINGS, ...settings };
   for (const group of ['a', 'b']) cluster.addRoute(group, 0);
   const context = cluster.client.context;
-  const client = apiClient({ ...context, state: Object.assign(context.state, { featureLevel: 9 }) });
+  const client = apiClient({ ...context, state: Object.assign(context.state, { featureLevel }) });
   for (const partition of cluster.partitions) {
     partition.answer = ({ expectedSequence = [] }) => {
       const conflicts = (expectedSequence[1] ?? 0) > 1;
@@ -67,6 +67,33 @@ test.each<[string, number, object, Partial<TopicSettings>]>([
 
 test('a retry is stored at any age in a topic that keeps its messages for ever', async () => {
   expect(await sceneOf({ retentionMs: 0 }).errorsAt(Number.MAX_SAFE_INTEGER)).toEqual([]);
+});
+
+test.each<[string, Partial<TopicSettings>, Partial<TopicSettings>, object]>([
+  ['retention', { retentionMs: 60_000 }, { retentionMs: 604_800_000 }, {}],
+  ['retention without a limit of bytes', { retentionBytes: 1 }, { retentionMs: 604_800_000 }, {}],
+  ['id window', { retentionMs: 60_000, idWindowMs: 60_000 }, { retentionMs: 60_000 }, { runIds: ['', 'id'] }],
+])('a longer %s does not count if the former one may have ended', async (_what, former, settings, head) => {
+  const { cluster, errorsAt } = sceneOf({ groupTtlMs: 600_000, ...settings });
+  const changedAgo = (milliseconds: number): void => {
+    const untilMs = cluster.client.context.clock.wallTime() - milliseconds;
+    cluster.topic = {
+      ...cluster.topic,
+      formerMemory: { ...SETTINGS, groupTtlMs: 600_000, ...former, untilMs },
+    };
+  };
+  changedAgo(600_000);
+  expect(await errorsAt(720_000, head)).toMatchObject([{ code: 'WRITER_UNKNOWN' }]);
+  expect(await errorsAt(580_000, head)).toEqual([]);
+  // The idle time alone still protects a younger retry.
+  changedAgo(100_000);
+  expect(await errorsAt(220_000, head)).toEqual([]);
+});
+
+test.each([null, 'stalled-disk'] as const)('ages need feature level 9 (trouble: %s)', async (trouble) => {
+  const { cluster, errorsAt } = sceneOf({}, 8);
+  if (trouble !== null) cluster.client.context.fitness.update({ trouble });
+  await expect(errorsAt(1)).rejects.toMatchObject({ code: 'UNSUPPORTED', refusedRun: 1 });
 });
 
 test('a young retry and a probe of the caller keep their conflicts', async () => {
