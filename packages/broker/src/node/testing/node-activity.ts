@@ -1,4 +1,5 @@
 import { GROUP_STATE_DELAYED, idWindowOf } from '@seriatim/protocol';
+import type { UnsentToGroup } from '../../contracts/steps.ts';
 import type { SubscriptionId } from '../../contracts/subscription.ts';
 import type { TopicRecord } from '../../meta/model.ts';
 import type { SubscriptionDispatcher } from '../../partition/leader/dispatch/subscription-dispatcher.ts';
@@ -6,7 +7,7 @@ import type { Leader } from '../../partition/leader/leader.ts';
 import type { OpenPartition } from '../../partition/open-partition.ts';
 import { ReplicaDispatch } from '../../partition/replica-dispatch.ts';
 import type { OpenNode } from '../wiring.ts';
-import { groupName, waitingGroup } from './waiting-group.ts';
+import { groupName, type StoppedGroups, waitingGroup } from './waiting-group.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 /** An id ends within this many windows after its message is settled. */
@@ -65,11 +66,13 @@ export class NodeActivity {
   /** Something that must end before the node is at rest, if there is anything. */
   async openWork(): Promise<OpenWork | undefined> {
     const before = this.#entries();
+    // The search leaves out the groups that this send stops, also if it ends meanwhile.
+    const refusedBefore = this.#refusedSend();
     const text = this.#openNow() ?? (await this.#waitingGroup()) ?? this.#openNow();
     if (text !== undefined) return { text };
     // During the search, a message can have arrived in a partition that was searched already.
     if (this.#entries() !== before) return { text: 'messages still arrive' };
-    const [refused] = this.leaders.flatMap(({ outboxes }) => outboxes.openTargets());
+    const refused = refusedBefore ?? this.#refusedSend();
     if (refused === undefined) return undefined;
     return { text: `group "${refused.group}" refuses a step's send with ${refused.code}`, isRefused: true };
   }
@@ -128,8 +131,20 @@ export class NodeActivity {
   }
 
   async #waitingGroup(): Promise<string | undefined> {
-    const group = await waitingGroup(this.#served(), [GROUP_STATE_DELAYED]);
+    const group = await waitingGroup(this.#served(), [GROUP_STATE_DELAYED], (one) => this.#stoppedIn(one));
     return group && `no worker has taken ${group}`;
+  }
+
+  #refusedSend(): Pick<UnsentToGroup, 'code' | 'group'> | undefined {
+    const [target] = this.leaders.flatMap(({ outboxes }) => outboxes.openTargets());
+    return target && { code: target.code, group: target.group };
+  }
+
+  #stoppedIn(dispatcher: SubscriptionDispatcher): StoppedGroups {
+    const { id } = dispatcher.settings();
+    const outboxes = this.leaders.find((one) => one.subscriptions.dispatcher(id) === dispatcher)?.outboxes;
+    if (outboxes === undefined || outboxes.unsent(id) === 0) return [];
+    return outboxes.isBlocked(id) ? 'all' : outboxes.stuckGroups(id);
   }
 
   #nextTimer(): number {

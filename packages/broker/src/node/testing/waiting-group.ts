@@ -15,27 +15,35 @@ import { FLAG_POSTPONED } from '../../partition/state/subscription-rows.ts';
 /** Time alone does not change these states. */
 const RESTING: readonly number[] = [GROUP_STATE_DRAINED, GROUP_STATE_PARKED, GROUP_STATE_PAUSED];
 
+/** The keys of the groups that get no messages because of refused sends. */
+export type StoppedGroups = readonly GroupKey[] | 'all';
+
 /**
  * Names a group with messages that is not postponed and needs no operator, if there is one. It also
- * leaves out the groups in the `ignored` states.
+ * leaves out the groups in the `ignored` states, and the stopped ones.
  */
 export async function waitingGroup(
   dispatchers: readonly SubscriptionDispatcher[],
   ignored: readonly number[] = [],
+  stoppedIn: (dispatcher: SubscriptionDispatcher) => StoppedGroups = () => [],
 ): Promise<string | undefined> {
   const rests = (state: number): boolean => RESTING.includes(state) || ignored.includes(state);
   const groups: { readonly name: string; readonly state: number }[] = [];
   for (const dispatcher of dispatchers) {
     if (dispatcher.totals.unsettled === 0) continue;
-    // Each parked or paused group has a row. Ask for one group more than there are rows. Then the
-    // result includes a waiting group, if there is one.
-    const { top } = await subscriptionLag(dispatcher, dispatcher.progress.rows.count + 1);
+    const stopped = stoppedIn(dispatcher);
+    const stoppedMax = stopped === 'all' ? dispatcher.totals.unsettled : stopped.length;
+    // Each parked or paused group has a row. Ask for one group more than there are rows and stopped
+    // groups. Then the result includes a waiting group, if there is one.
+    const { top } = await subscriptionLag(dispatcher, dispatcher.progress.rows.count + stoppedMax + 1);
     const ungrouped = { group: '', state: (await explainGroup(dispatcher, UNGROUPED_KEY)).state };
-    const postponed = new Set(delaysOf(dispatcher, 'postponed').map(([key]) => dispatcher.state.nameOf(key)));
+    const postponed = delaysOf(dispatcher, 'postponed').map(([key]) => key);
+    const keys = stopped === 'all' ? [] : [...postponed, ...stopped];
+    const leftOut = new Set(keys.map((key) => dispatcher.state.nameOf(key)));
     for (const { group, state } of [...top, ungrouped])
       groups.push({
         name: groupName(dispatcher, group),
-        state: postponed.has(group) ? GROUP_STATE_PAUSED : state,
+        state: stopped === 'all' || leftOut.has(group) ? GROUP_STATE_PAUSED : state,
       });
   }
   // A group that has moved waits for its earlier partition, so that one decides.
