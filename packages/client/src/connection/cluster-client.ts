@@ -17,6 +17,7 @@ import {
   CLUSTER_CHECKS,
   ClusterConnection,
   type ClusterOptions,
+  type ConnectOptions,
   sharedCluster,
 } from './cluster-connection.ts';
 import { RequestSender } from './request-sender.ts';
@@ -82,10 +83,13 @@ export abstract class ClusterClient {
   protected readonly cluster: ClusterConnection;
   readonly #ownsCluster: boolean;
 
-  constructor(options: ClusterOptions | { readonly cluster: ClusterConnection }) {
+  constructor(options: ConnectOptions);
+  // `ConstructorParameters` gives the last signature, and programs read its token as a string.
+  constructor(options: ClusterOptions | { readonly cluster: ClusterConnection });
+  constructor(options: ConnectOptions | { readonly cluster: ClusterConnection }) {
     this.#ownsCluster = object(options, 'options')['cluster'] === undefined;
     this.cluster = this.#ownsCluster
-      ? new ClusterConnection(options as ClusterOptions)
+      ? new ClusterConnection(options as ConnectOptions)
       : SHARED(options, 'options').cluster;
   }
 

@@ -5,6 +5,7 @@
 import type { Buffer } from 'node:buffer';
 import type { ClientDuplexStream } from '@grpc/grpc-js';
 import { decodeProduceReply, encodeProduceCall, RefusalError } from '@seriatim/protocol';
+import { SupplierError } from './token-supplier.ts';
 
 /** How often to look for calls that got no answer in time, milliseconds. */
 const SWEEP_MILLISECONDS = 100;
@@ -129,10 +130,12 @@ export class ProduceStream {
 
 /**
  * Gives the error for a call whose stream has ended. The outcome is unknown, because an answer
- * might have been lost. The exception is a stream that the node refused to open.
+ * might have been lost. The exception is a stream that never opened, because the node refused it
+ * or the token supplier failed.
  */
 function forCall(error: RefusalError): RefusalError {
-  if (error.outcome === 'unknown' || NEVER_OPENED.has(error.code)) return error;
+  if (error.outcome === 'unknown' || error instanceof SupplierError || NEVER_OPENED.has(error.code))
+    return error;
   const { code, message, leaderAddress } = error;
   return new RefusalError(code, message, { outcome: 'unknown', leaderAddress, cause: error });
 }

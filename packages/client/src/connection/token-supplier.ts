@@ -7,6 +7,9 @@ import { reasonOf } from '../contracts/reason.ts';
 /** Gives the token for one call or stream. It is asked often, so it should cache the token. */
 export type TokenSupplier = () => string | Promise<string>;
 
+/** The supplier gave no token, so the call or stream has sent nothing. */
+export class SupplierError extends UnreachableError {}
+
 /** gRPC passes on only the text of a supplier's error. */
 const FAILED = 'the token supplier failed: ';
 
@@ -50,5 +53,5 @@ export function supplierTrouble(error: ServiceError): UnreachableError | undefin
   if (error.code === status.UNAUTHENTICATED && lateErrors.has(error))
     return new UnreachableError('PEER_UNREACHABLE', error.details, { outcome: 'unknown', cause: error });
   const at = error.code === status.UNKNOWN ? error.details.indexOf(FAILED) : -1;
-  return at < 0 ? undefined : new UnreachableError('PEER_UNREACHABLE', error.details.slice(at));
+  return at < 0 ? undefined : new SupplierError('PEER_UNREACHABLE', error.details.slice(at));
 }

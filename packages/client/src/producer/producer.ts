@@ -3,7 +3,11 @@ import type { EventEmitter } from 'node:events';
 import type { MessageContent } from '@seriatim/protocol';
 import type { AwaitedReceipt } from '../calls/call-error.ts';
 import type { MessageCallOptions, ReplyOptions } from '../calls/call-options.ts';
-import { ClusterConnection, type ClusterOptions } from '../connection/cluster-connection.ts';
+import {
+  ClusterConnection,
+  type ClusterOptions,
+  type ConnectOptions,
+} from '../connection/cluster-connection.ts';
 import type { LegacyContent, LegacyMessage } from '../contracts/legacy.ts';
 import type { OrderedMessage, Receipt, TimerReceipt } from '../contracts/message.ts';
 import type { ScheduledMessage, TimerKey, WithTimers } from '../contracts/timer.ts';
@@ -41,8 +45,11 @@ export class OrderedProducer {
   /** Events of this producer; see {@link ProducerEvents}. */
   readonly events: EventEmitter<ProducerEvents>;
 
+  /** Opens its own connection. The token can be a supplier. Throws INVALID_ARGUMENT. */
+  constructor(options: ConnectOptions & ProducerSettings);
   /** `cluster.producer()` calls this. Throws INVALID_ARGUMENT. */
-  constructor(options: ProducerOptions) {
+  constructor(options: ProducerOptions);
+  constructor(options: ProducerOptions | (ConnectOptions & ProducerSettings)) {
     const { config, cluster, connection } = producerOptionsOf(options);
     this.#core = new ProducerCore(
       cluster ?? new ClusterConnection(connection),

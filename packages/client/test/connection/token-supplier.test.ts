@@ -1,10 +1,15 @@
+import { Buffer } from 'node:buffer';
 import { once } from 'node:events';
 import { createServer, type ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { inspect } from 'node:util';
-import { afterEach, expect, it } from 'vitest';
+import { afterEach, expect, expectTypeOf, it } from 'vitest';
 import { grpcTransport } from '../../src/connection/grpc-transport.ts';
 import type { TokenSupplier } from '../../src/connection/token-supplier.ts';
+import { type ClusterOptions, OrderedProducer, type ProducerOptions, Reader } from '../../src/index.ts';
+import { FakeBroker } from '../support/fake-broker.ts';
+import { FakeTransport } from '../support/fake-transport.ts';
+import { TestClock } from '../support/test-clock.ts';
 
 const GRPC = { ':status': 200, 'content-type': 'application/grpc' };
 const REVOKED = {
@@ -44,6 +49,7 @@ async function connect(token: string | TokenSupplier, answer = refuse) {
   return {
     seen,
     call: () => errorOf(connection.call('ListTopics', {}, 60_000)),
+    produce: () => errorOf(connection.orderedProduce(Buffer.alloc(1), 60_000)),
     read: () =>
       errorOf(
         connection
@@ -69,15 +75,25 @@ it.each([
   ['gives no string', () => undefined as never, 'its result is no string'],
   ['gives an invalid token', () => 'secret words', 'token: it has spaces or characters outside ASCII'],
 ])('sends nothing, and allows a retry, if the supplier %s', async (_how, supplier, reason) => {
-  const { seen, call } = await connect(supplier);
-  const error = await call();
-  expect(error).toMatchObject({
-    code: 'PEER_UNREACHABLE',
-    outcome: 'not-applied',
-    message: `the token supplier failed: ${reason}`,
-  });
-  expect(inspect(error, { depth: 9 })).not.toContain('secret');
+  const { seen, call, produce } = await connect(supplier);
+  for (const error of [await call(), await produce()]) {
+    expect(error).toMatchObject({
+      code: 'PEER_UNREACHABLE',
+      outcome: 'not-applied',
+      message: `the token supplier failed: ${reason}`,
+    });
+    expect(inspect(error, { depth: 9 })).not.toContain('secret');
+  }
   expect(seen).toEqual([]);
+});
+
+it('lets each client take a supplier, while the types of its options keep a string', async () => {
+  const transport = new FakeTransport(new FakeBroker(['n:1']), new TestClock(1));
+  const options = { endpoints: ['n:1'], transport, token: () => 't' };
+  new Reader(options).close();
+  await expect(new OrderedProducer(options).close()).resolves.toBeUndefined();
+  expectTypeOf<ClusterOptions['token']>().toEqualTypeOf<string | undefined>();
+  expectTypeOf<ConstructorParameters<typeof OrderedProducer>[0]>().toEqualTypeOf<ProducerOptions>();
 });
 
 it.each([
