@@ -13,7 +13,10 @@ import { isCommandType, type MetaCommand, type MetaResult } from './execute.ts';
 import { fromLegacyCommand, LEGACY_COMMAND_VERSION } from './legacy.ts';
 import type { GroupColumns } from './model.ts';
 
-/** Rises when a known command gets another meaning or further fields. */
+/**
+ * Rises when a known command gets another meaning or further fields, unless a feature level keeps
+ * them from older nodes. For example, `alterTopic` has its `time` only from level 9.
+ */
 const VERSION = 2;
 const ANSWER_VERSION = 1;
 const FORM_JSON = 1;

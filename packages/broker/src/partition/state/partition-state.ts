@@ -29,8 +29,8 @@ export interface PartitionStateOptions {
   readonly seed?: number;
   readonly tailBytesMax: number;
   /**
-   * Monotonic milliseconds, for values that are not part of the replicated state. Default: always
-   * 0.
+   * Milliseconds of `delayTime`, for values that are not part of the replicated state. Default:
+   * always 0.
    */
   readonly now?: () => number;
 }

@@ -110,9 +110,9 @@ export class SubscriptionRows {
   /** Messages without tag and length that are delivered in place of the head, by key. */
   replacements: PagedMap<Uint8Array, GroupKey> = new PagedMap();
   /**
-   * When this replica applied a group's delay, by key, monotonic milliseconds. This is not part of
-   * the replicated state. After a restart it is unknown, and a failed group waits for the whole
-   * delay again.
+   * When this replica applied a group's delay, by key, in milliseconds of `delayTime`. This is not
+   * part of the replicated state. After a restart it is unknown, and a failed group waits for the
+   * whole delay again.
    */
   delayedAt: PagedMap<number, GroupKey> = new PagedMap();
   /**

@@ -191,7 +191,7 @@ export class SubscriptionsState {
     return true;
   }
 
-  /** `now` is in monotonic milliseconds, see {@link SubscriptionRows.delayedAt}. */
+  /** `now` is in milliseconds of `delayTime`, see {@link SubscriptionRows.delayedAt}. */
   applyStanding(standing: Standing, now: number, hasGroup: (group: GroupNumber) => boolean): void {
     const { head, action, totals, rows: reader } = standing;
     const subscription = this.#subscriptions.get(head.subscription);
