@@ -70,6 +70,8 @@ export function wrongAt(
 ): fc.Arbitrary<unknown> {
   const kind = kindOf(valueAt(given, path));
   const right = [kind, ...(ALSO_RIGHT[kind] ?? []), ...alsoRight];
+  // A function supplies a token.
+  if (path.at(-1) === 'token') right.push('function');
   const wrong = Object.entries(VALUES).filter(([name]) => !right.includes(name as Kind));
   // A flag may be 0 or 1, and in some calls a whole number stands for a name or an id.
   const isRight = (value: unknown): boolean =>
