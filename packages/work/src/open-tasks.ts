@@ -1,7 +1,7 @@
 import type { ClientClock, DeliveredMessage, OpenStep } from '@seriatim/client/internal';
 import {
-  bytesField,
   encodeWorkResponse,
+  lengthTag,
   messageField,
   RefusalError,
   TASK_OUTCOME_DONE,
@@ -18,6 +18,8 @@ import { applyEffects } from './task-effects.ts';
 
 /** The tasks of one turn of the event loop share a response, up to this size. */
 const RESPONSE_BYTES_MAX: number = 256 * 1024;
+/** About the size of a task without its messages and its state. */
+const TASK_FIELDS_BYTES = 128;
 /** Field numbers of `WorkResponse.tasks` and `Task.messages`. */
 const TASKS_FIELD = 1;
 const MESSAGES_FIELD = 3;
@@ -27,8 +29,6 @@ interface OpenTask {
   readonly messages: readonly DeliveredMessage[];
   readonly first: DeliveredMessage;
   readonly last: DeliveredMessage;
-  /** The messages as their producers sent them. Each is a view of a whole delivery. */
-  readonly encoded: readonly Buffer[];
   readonly step: OpenStep | null;
   /** Ends the consumer's handler, which frees its place. */
   readonly resolve: () => void;
@@ -49,10 +49,12 @@ export class OpenTasks {
   readonly #clock: ClientClock;
   readonly #write: (response: Buffer) => void;
   readonly #sent = new Map<number, OpenTask>();
-  /** How many of their messages each delivery has. */
+  /** How often they use each delivery. */
   readonly #uses = new Map<ArrayBufferLike, number>();
   #unsent: OpenTask[] = [];
-  #unsentBytes = 0;
+  /** The response with the unsent tasks. */
+  #response = new WireWriter(0);
+  #lastResponseBytes = 0;
   #lastId = 0;
 
   /** `all` counts the bytes of all streams of the node. */
@@ -76,28 +78,19 @@ export class OpenTasks {
 
   /** Sends a task in the next turn. Resolves when its result has come. */
   add(messages: readonly DeliveredMessage[], step: OpenStep | null): Promise<void> {
-    const encoded = messages.map((message) => message.encoded);
-    const bytes = encoded.reduce((sum, { length }) => sum + length, step?.sharedState.length ?? 0);
-    if (this.#unsentBytes + bytes > RESPONSE_BYTES_MAX) this.#send();
-    if (this.#unsent.length === 0) this.#clock.soon(() => this.#send());
-    this.#count(encoded, 1);
-    this.#unsentBytes += bytes;
+    let bytes = step?.sharedState.length ?? 0;
+    for (const message of messages) bytes += message.bytes;
+    if (this.#response.length + bytes > RESPONSE_BYTES_MAX) this.#send();
+    if (this.#unsent.length === 0) this.#begin(bytes);
+    this.#count(messages, 1);
     const first = messages[0] as DeliveredMessage;
     const last = messages.at(-1) ?? first;
     const id = ++this.#lastId;
     return new Promise((resolve) => {
-      this.#unsent.push({
-        id,
-        messages,
-        first,
-        last,
-        encoded,
-        step,
-        resolve,
-        sentAt: 0,
-        doneMessages: 0,
-        toldLost: false,
-      });
+      const task = { id, messages, first, last, step, resolve, sentAt: 0, doneMessages: 0, toldLost: false };
+      this.#unsent.push(task);
+      // The task is encoded now, while its objects are in the processor's cache.
+      messageField(this.#response, TASKS_FIELD, task, writeOpenTask);
     });
   }
 
@@ -142,6 +135,7 @@ export class OpenTasks {
 
   /** Gives back the tasks that were not sent yet. */
   withdraw(): void {
+    this.#response = new WireWriter(0);
     for (const task of this.#unsent.splice(0)) {
       task.first.giveBack();
       this.#close(task);
@@ -200,12 +194,15 @@ export class OpenTasks {
 
   #close(task: OpenTask): void {
     this.#sent.delete(task.id);
-    this.#count(task.encoded, -1);
+    this.#count(task.messages, -1);
     task.resolve();
   }
 
-  #count(messages: readonly Buffer[], change: 1 | -1): void {
-    for (const { buffer } of messages) {
+  #count(messages: readonly DeliveredMessage[], change: 1 | -1): void {
+    let previous: ArrayBufferLike | null = null;
+    for (const { memory: buffer } of messages) {
+      if (buffer === previous) continue;
+      previous = buffer;
       const before = this.#uses.get(buffer) ?? 0;
       const uses = before + change;
       if (before === 0 || uses === 0) this.countBytes(change * buffer.byteLength);
@@ -214,18 +211,24 @@ export class OpenTasks {
     }
   }
 
+  /** Begins a response whose first task has about so many bytes. */
+  #begin(bytes: number): void {
+    this.#response = new WireWriter(Math.max(bytes + TASK_FIELDS_BYTES, this.#lastResponseBytes));
+    this.#clock.soon(() => this.#send());
+  }
+
   #send(): void {
     if (this.#unsent.length === 0) return;
-    const writer = new WireWriter(this.#unsentBytes + 128 * this.#unsent.length);
     const now = this.#clock.now();
     for (const task of this.#unsent) {
       task.sentAt = now;
       this.#sent.set(task.id, task);
-      messageField(writer, TASKS_FIELD, task, writeOpenTask);
     }
     this.#unsent = [];
-    this.#unsentBytes = 0;
-    this.#write(writer.take());
+    const response = this.#response.take();
+    this.#response = new WireWriter(0);
+    this.#lastResponseBytes = Math.min(response.length + TASK_FIELDS_BYTES, RESPONSE_BYTES_MAX);
+    this.#write(response);
   }
 }
 
@@ -241,11 +244,17 @@ function acknowledge(task: OpenTask, doneMessages: number): void {
   messages[doneMessages - 1]?.ack();
 }
 
-function writeOpenTask(writer: WireWriter, { id, messages, first, encoded, step }: OpenTask): void {
+function writeOpenTask(writer: WireWriter, { id, messages, first, step }: OpenTask): void {
   const { group, partition, attempt, token } = first;
-  const sequences = messages.map(({ sequence }) => sequence);
-  const offsets = messages.map(({ offset }) => offset);
-  const timestampsMs = messages.map(({ timestamp }) => timestamp);
+  const sequences = [first.sequence];
+  const offsets = [first.offset];
+  const timestampsMs = [first.timestamp];
+  for (let at = 1; at < messages.length; at++) {
+    const message = messages[at] as DeliveredMessage;
+    sequences.push(message.sequence);
+    offsets.push(message.offset);
+    timestampsMs.push(message.timestamp);
+  }
   writeTask(writer, {
     id,
     group,
@@ -259,7 +268,10 @@ function writeOpenTask(writer: WireWriter, { id, messages, first, encoded, step 
     canPark: step !== null,
     canReply: step?.canReply,
   });
-  for (const message of encoded) bytesField(writer, MESSAGES_FIELD, message);
+  for (const message of messages) {
+    writer.varint(lengthTag(MESSAGES_FIELD));
+    message.writeTo(writer);
+  }
 }
 
 const invalidResult = (what: string): RefusalError =>

@@ -91,11 +91,12 @@ export class WorkSession {
   take(bytes: Buffer): void {
     if (this.#state === 'leaving' || this.#state === 'over') return;
     try {
-      const { open, results, stop, progress = [], ...wishes } = decodeWorkRequest(bytes);
+      const request = decodeWorkRequest(bytes);
+      const { open, results, stop, progress = [] } = request;
       if ((this.#state === 'new') !== (open !== null))
         throw new RefusalError('INVALID_REQUEST', 'WorkRequest: the first request, and no other, needs open');
       this.#owesAnswer = false;
-      this.#steer(wishes);
+      this.#steer(request);
       for (const one of progress) this.#tasks.advance(one);
       for (const result of results) this.#tasks.settle(result);
       if (open !== null) this.#serve(open).catch((error: unknown) => this.#end(refusalOf(error)));
@@ -162,7 +163,7 @@ export class WorkSession {
     return this.#stream?.worker === later.worker && this.#stream.number < later.number;
   }
 
-  #steer({ slots, takesAhead }: Pick<WorkRequest, 'slots' | 'takesAhead'>): void {
+  #steer({ slots, takesAhead }: WorkRequest): void {
     if (!slots && !takesAhead) return;
     if (this.#accepted === null)
       throw new RefusalError('INVALID_REQUEST', 'WorkRequest: send slots and takes_ahead after a status');
@@ -204,14 +205,14 @@ export class WorkSession {
       else this.#regulate();
     });
     if (slots !== null) embedded.setSlots(slots);
-    const traits = { readsStatus: slots !== null, canGiveAhead: !steps && open.taskTimeoutMs === 0 };
     this.#accepted = {
       open,
       cluster,
       consumer,
       leaders,
       embedded,
-      ...traits,
+      readsStatus: slots !== null,
+      canGiveAhead: !steps && open.taskTimeoutMs === 0,
       leaseMilliseconds,
       isCutOffFrom,
     };

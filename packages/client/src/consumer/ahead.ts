@@ -1,5 +1,7 @@
 /** A group's next task has twice as many calls after a task that took less than this time. */
 const FAST_MILLISECONDS = 5;
+/** With this limit, a task ends well within the 100 ms after which a worker gives it back. */
+const TRIP_MILLISECONDS_MAX = 30;
 /** The groups that are remembered while they wait for their next delivery. */
 const REMEMBERED_GROUPS_MAX = 4_096;
 /** A group with fewer calls is not worth remembering. Each group of one message has 2. */
@@ -18,8 +20,12 @@ export class Ahead {
     return this.#remembered.get(key) ?? 1;
   }
 
-  /** The calls for the next task. The last one had `calls` of the `allowed` ones. */
-  next(allowed: number, calls: number, milliseconds: number): number {
+  /**
+   * The calls for the next task. The last one had `calls` of the `allowed` ones. It took `elapsed`
+   * milliseconds, of which `trip` may have been the way to the worker and back.
+   */
+  next(allowed: number, calls: number, elapsed: number, trip: number): number {
+    const milliseconds = elapsed - Math.min(trip, TRIP_MILLISECONDS_MAX);
     if (milliseconds < FAST_MILLISECONDS) return Math.max(allowed, 2 * calls);
     return Math.max(1, Math.min(calls, Math.floor((2 * FAST_MILLISECONDS * calls) / milliseconds)));
   }

@@ -17,6 +17,7 @@ import {
   SETTLEMENT_KIND_REJECT,
   varintSize,
   WireReader,
+  type WireWriter,
 } from '@seriatim/protocol';
 import { type Duration, invalidArgument } from '../contracts/arguments.ts';
 import type { ConsumedMessage, LeaseToken, NackOptions } from '../contracts/consumed-message.ts';
@@ -246,11 +247,18 @@ export class DeliveredMessage implements ConsumedMessage {
     return bytesOf(this.#run.response, this.#run.row + this.#step, 1);
   }
 
-  /** The Message as its producer sent it. Not for applications. */
-  get encoded(): Buffer {
+  /** The memory of the whole delivery, which the message keeps alive. Not for applications. */
+  get memory(): ArrayBufferLike {
+    return this.#run.response.bytes.buffer;
+  }
+
+  /** Writes the Message as its producer sent it, after its length. Not for applications. */
+  writeTo(writer: WireWriter): void {
     const { bytes, messageStarts, messageEnds } = this.#run.response;
     const row = this.#run.row + this.#step;
-    return bytes.subarray(messageStarts[row], messageEnds[row]);
+    const start = messageStarts[row] as number;
+    const end = messageEnds[row] as number;
+    writer.varint(end - start).raw(bytes, start, end);
   }
 
   get key(): Buffer {

@@ -5,6 +5,7 @@ import { isPostpone } from '../contracts/postpone.ts';
 import { isError, reasonOf } from '../contracts/reason.ts';
 import { RejectMessage } from '../contracts/reject-message.ts';
 import { type ProcessStart, tracingChannel } from '../contracts/tracing.ts';
+import { Fifo } from '../runtime/fifo.ts';
 import { Ahead } from './ahead.ts';
 import type { FailedEvent } from './consumer-events.ts';
 import type { DeliveredMessage, DeliveredRun, Delivery } from './delivery.ts';
@@ -101,7 +102,7 @@ export class HandlerPool {
   readonly #ahead = new Ahead();
   /** Suspects and quiet groups. They get the next free handler, and end the turns of others. */
   readonly #first: PooledGroup[] = [];
-  readonly #ready: PooledGroup[] = [];
+  readonly #ready = new Fifo<PooledGroup>();
   #working = 0;
   #pumping = false;
   #resolve: () => void = () => {};
@@ -349,13 +350,15 @@ export class HandlerPool {
 
   /** A handler has ended. Its time decides how many messages the broker gives at a time. */
   #measure(group: PooledGroup, task: Task): void {
-    this.#intake.demand.finished(task.length);
-    const trip = this.#intake.isRemote ? TRIP_MILLISECONDS + this.#working * TRIP_MILLISECONDS_PER_TASK : 0;
-    const taskMilliseconds = Math.max(0, this.#intake.touch() - group.begunAt - trip);
-    const calls = Math.ceil(task.length / this.#pace.taskMessages);
-    const milliseconds = taskMilliseconds / calls;
-    if (this.#intake.givesAhead) group.calls = this.#ahead.next(group.calls, calls, taskMilliseconds);
     const { lease, messageBytes } = group.run as DeliveredRun;
+    const ran = this.#intake.givesAhead && lease.ended ? begunOf(task, lease.ackTo) : task.length;
+    this.#intake.demand.finished(ran);
+    const trip = this.#intake.isRemote ? TRIP_MILLISECONDS + this.#working * TRIP_MILLISECONDS_PER_TASK : 0;
+    const elapsed = this.#intake.touch() - group.begunAt;
+    const calls = Math.ceil(ran / this.#pace.taskMessages);
+    const milliseconds = Math.max(0, elapsed - trip) / calls;
+    if (this.#intake.givesAhead)
+      group.calls = lease.ended ? 1 : this.#ahead.next(group.calls, calls, elapsed, trip);
     this.#pace.ended(milliseconds);
     // A pause of all handlers says nothing about this group.
     if (group.begunAt > this.#pace.pausedAt || lease.shed) {
@@ -428,6 +431,10 @@ function dropAll(runs: DeliveredRun[], now: number): void {
     run.take(now);
   }
 }
+
+/** How many messages of a task that ended early a handler has seen, at most. */
+const begunOf = (task: Task, ackTo: number): number =>
+  Math.min(task.length, 1 + task.filter(({ sequence }) => sequence <= ackTo).length);
 
 const lastOf = (task: Task): DeliveredMessage => task[task.length - 1] as DeliveredMessage;
 

@@ -35,6 +35,7 @@ const INTERNAL = [
   'interrupt',
   'giveBack',
   'splitTask',
+  'writeTo',
   'park',
   'handled',
 ];
