@@ -74,12 +74,14 @@ func TestOnlyTheRunThatTheNodeNamesFails(t *testing.T) {
 func TestTypedTimersAndCancelResults(t *testing.T) {
 	n := startNode(t, atLevel9)
 	topic := NewTopic(n.client(), "t", JSON[int]())
-	for _, bad := range []Timer[int]{{After: time.Second, At: time.Now()}, {After: 1<<63 - 1}} {
+	for _, bad := range []Timer[int]{
+		{After: time.Second, At: time.Now()}, {After: 1<<63 - 1}, {At: time.UnixMilli(2e9)},
+	} {
 		failsWith(t, topic.Schedule(t.Context(), "a", "x", bad), ErrInvalidTimer, NotApplied)
 	}
 	_, err := topic.Enqueue(t.Context(), "a", 1, WithKey([]byte("k")),
 		topic.WithTimer("soon", Timer[int]{After: time.Microsecond, Value: 2}),
-		topic.WithTimer("past", Timer[int]{At: time.Unix(5, 0)}))
+		topic.WithTimer("past", Timer[int]{At: time.Unix(1e9, 0)}))
 	must(t, err)
 	call := n.expect("1")
 	soon, past := call.Timers[0], call.Timers[1]

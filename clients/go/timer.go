@@ -14,7 +14,7 @@ const (
 	timerNameBytesMax, timerHeadersMax, timerMessageBytesMax = 128, 62, 16 << 10
 	timerDelayMax                                            = 3660 * 24 * time.Hour
 
-	// A node takes a lower due time for seconds. Both mean "in the past".
+	// A lower due time was probably meant as seconds.
 	timerDueMillisecondsMin = 1e12
 )
 
@@ -22,8 +22,8 @@ const (
 // the past fires at once.
 type Timer[T any] struct {
 	After   time.Duration // From when the broker accepts the timer; up to 3,660 days.
-	At      time.Time
-	Value   T // The message has up to 16 KiB; in a step, up to 2 KiB.
+	At      time.Time     // A time before September 2001 is refused as a mistake.
+	Value   T             // The message has up to 16 KiB; in a step, up to 2 KiB.
 	Key     []byte
 	Headers map[string]string
 }
@@ -81,7 +81,10 @@ func (t Timer[T]) change(codec Codec[T], name string) (*pb.TimerChange, error) {
 	}
 	change := &pb.TimerChange{Name: name, AfterMs: wholeMilliseconds(t.After), Message: message}
 	if !t.At.IsZero() {
-		change.AtMs = uint64(max(t.At.UnixMilli(), timerDueMillisecondsMin))
+		if t.At.UnixMilli() < timerDueMillisecondsMin {
+			return nil, refusal(ErrInvalidTimer, "the timer %q is due at %v; is the unit wrong?", name, t.At)
+		}
+		change.AtMs = uint64(t.At.UnixMilli())
 	}
 	return change, nil
 }
