@@ -187,21 +187,23 @@ async function refusedRun(trial: Trial): Promise<void> {
   const good = groups.map((group) => sender.send(group, [value]));
   good.push(...groups.slice(0, 4).map((group) => sender.send(group, ['before'])));
   const bad = sender.send('bad', ['too-large'.padEnd(NODE_MESSAGE_BYTES_MAX + 1)]);
+  // A client that has asked for the node's limit refuses the call itself, so nothing is behind it.
+  let isRefusedAtOnce = false;
+  bad.onAnswer = () => {
+    isRefusedAtOnce = !bad.queued;
+  };
   const behind = sender.send('bad', ['behind']);
   good.push(...groups.map((group) => sender.send(group, ['after'])));
   await sender.untilQueued();
   wire.release();
   expectError(
-    'a message that only the node refuses',
+    "a message above the node's limit",
     await sender.answer(bad),
     'MESSAGE_TOO_LARGE (not-applied)',
   );
-  expectError(
-    'a send behind it',
-    await sender.answer(behind),
-    'EARLIER_FAILED (not-applied)',
-    'MESSAGE_TOO_LARGE (not-applied)',
-  );
+  const next = await sender.answer(behind);
+  if (!(isRefusedAtOnce && next.ok))
+    expectError('a send behind it', next, 'EARLIER_FAILED (not-applied)', 'MESSAGE_TOO_LARGE (not-applied)');
   await sender.succeed(good);
   await sender.check();
 }

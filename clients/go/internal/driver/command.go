@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"math"
 	"time"
 
 	"seriatim.invalid/seriatim"
@@ -97,7 +98,10 @@ func (c command) codec() seriatim.Codec[string] {
 	return seriatim.Text()
 }
 
-func milliseconds(count int64) time.Duration { return time.Duration(count) * time.Millisecond }
+// milliseconds gives the longest duration for a count that does not fit.
+func milliseconds(count int64) time.Duration {
+	return time.Duration(min(count, math.MaxInt64/int64(time.Millisecond))) * time.Millisecond
+}
 
 type number struct {
 	N int64 `json:"n"`
