@@ -218,7 +218,10 @@ function typeOf({ kind, type, repeated }, prefix) {
   return repeated ? `Sequence[${one}]` : one;
 }
 
-/** A field with its type and its default. @param {Field} field @param {Enum[]} enums @param {string} prefix */
+/**
+ * A field with its type and its default.
+ * @param {Field} field @param {Enum[]} enums @param {string} prefix
+ */
 function declared(field, enums, prefix) {
   const { name, kind, repeated } = field;
   const type = typeOf(field, prefix);
@@ -275,7 +278,10 @@ function docstring(text, depth, parameters = []) {
   return lines.length === 1 ? [`${lines[0]}"""`] : [...lines, `${indent}"""`];
 }
 
-/** It leaves space for the closing quotes. @param {string} text @param {string} first @param {string} rest */
+/**
+ * It leaves space for the closing quotes.
+ * @param {string} text @param {string} first @param {string} rest
+ */
 function wrapped(text, first, rest) {
   /** @type {string[]} */
   const lines = [];

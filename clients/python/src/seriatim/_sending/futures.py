@@ -5,6 +5,8 @@ from collections.abc import Callable, Generator
 from concurrent.futures import Future
 from typing import Any
 
+from .._errors import SeriatimError
+
 
 class Observed:
     """A failure that the program has seen is not a loss for `flush` and `close` to report."""
@@ -30,8 +32,11 @@ class ThreadFuture(Observed, Future[Any]):
         self.set_running_or_notify_cancel()
 
     def result(self, timeout: float | None = None) -> Any:
-        self.exception(timeout)
-        return Future.result(self)
+        try:
+            return Future.result(self, timeout)
+        except SeriatimError:
+            self._see()
+            raise
 
     def exception(self, timeout: float | None = None) -> BaseException | None:
         error = Future.exception(self, timeout)

@@ -60,10 +60,16 @@ class Send:
             self._read(options)
         require(values or self.timers, "a send needs at least one value or timer")
         key, headers = options.get("key"), options.get("headers")
+        if len(values) == 1 and not self.own_run:  # A short way for most sends.
+            self.messages = [message_of(group, bytes_of(values[0]), key, headers)]
+            self.largest = self.messages[0].ByteSize()
+            self.size = self.largest + MESSAGE_FRAME_BYTES
+            self.memory = self.size + MESSAGE_OBJECT_BYTES
+            return
         self.messages = [message_of(group, bytes_of(value), key, headers) for value in values or [b""]]
         sizes = [part.ByteSize() for part in (*self.messages, *self.timers)]
         self.largest = max(sizes)
-        self.size = sum(sizes) + MESSAGE_FRAME_BYTES * len(sizes) + (len(self.id.encode()) if self.id else 0)
+        self.size = sum(sizes) + MESSAGE_FRAME_BYTES * len(sizes) + len(self.id.encode())
         self.memory = self.size + MESSAGE_OBJECT_BYTES * len(sizes)
 
     def check(self, limits: GetCapabilitiesResponse) -> None:

@@ -154,17 +154,25 @@ class Job:
         value = await self._call()  # type: ignore[misc]
         if value is not None:
             await _settled(value)
+        # Ending here saves a turn of the loop. The callback remains for all other ends.
+        if self._future:  # An eager task can come here before `_spawn` knows it.
+            self._future.remove_done_callback(self._end_on_loop)
+            self._go_on(None)
 
     def _spawn(self, call: Coroutine[Any, Any, None], context: contextvars.Context) -> None:
         assert self._setup.loop
-        self._future = self._setup.loop.create_task(call, context=context)
-        self._future.add_done_callback(self._end_on_loop)
+        future = self._setup.loop.create_task(call, context=context)
+        future.add_done_callback(self._end_on_loop, context=context)
+        self._future = future
         if self.is_cancelled:
-            self._future.cancel()
+            future.cancel()
 
     def _end_on_loop(self, future: asyncio.Future[None]) -> None:
+        self._go_on(asyncio.CancelledError() if future.cancelled() else future.exception())
+
+    def _go_on(self, error: BaseException | None) -> None:
         self._future = None
-        if not self._end_call(asyncio.CancelledError() if future.cancelled() else future.exception()):
+        if not self._end_call(error):
             return
         if self._setup.runs_on_loop:
             self._spawn(self._call_on_loop(), self._setup.context.copy())

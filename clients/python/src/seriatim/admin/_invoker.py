@@ -1,6 +1,7 @@
 """Makes the generated admin calls on the client's connection."""
 
 import functools
+import re
 import time
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any, Concatenate, ParamSpec, TypeVar
@@ -19,6 +20,8 @@ from ._conversion import from_wire, wire_fields
 Out = TypeVar("Out")
 Arguments = ParamSpec("Arguments")
 Fields = Mapping[str, object]
+# How a node of an earlier release refuses what it does not know.
+_UNKNOWN_ARGUMENT = re.compile('unknown field|has no setting "id_window_ms"')
 
 
 class Invoker:
@@ -43,7 +46,7 @@ class Invoker:
             limits = self.link.limits
             if (
                 error.code == "INVALID_REQUEST"
-                and "unknown field" in error.text
+                and _UNKNOWN_ARGUMENT.search(error.text)
                 and limits
                 and limits.feature_level < 9
             ):
