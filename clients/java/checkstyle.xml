@@ -5,7 +5,18 @@
   <module name="FileTabCharacter"/>
   <module name="NewlineAtEndOfFile"/>
   <module name="LineLength"><property name="max" value="120"/></module>
+  <!-- In this folder, google-java-format decides the indentation. -->
+  <module name="SuppressionSingleFilter">
+    <property name="files" value="[\\/]src[\\/](main|test)[\\/]java[\\/]"/>
+    <property name="checks" value="Indentation"/>
+  </module>
+  <!-- The programs of the benchmarks and of the releases keep their own style. -->
+  <module name="SuppressionSingleFilter">
+    <property name="files" value="[\\/]test[\\/](peers|compatibility)[\\/]"/>
+    <property name="checks" value="AvoidStarImport|MultipleVariableDeclarations|NeedBraces"/>
+  </module>
   <module name="TreeWalker">
+    <module name="AvoidStarImport"/>
     <module name="ConstantName"/>
     <module name="EmptyCatchBlock"/>
     <module name="EmptyStatement"/>
@@ -21,6 +32,8 @@
     <module name="MissingOverride"/>
     <module name="MissingSwitchDefault"/>
     <module name="ModifierOrder"/>
+    <module name="MultipleVariableDeclarations"/>
+    <module name="NeedBraces"/>
     <module name="OneTopLevelClass"/>
     <module name="ParameterName"/>
     <module name="RedundantImport"/>

@@ -6,7 +6,7 @@
   <artifactId>seriatim-client</artifactId>
   <version>0.1.0</version>
   <name>Seriatim client</name>
-  <description>A producer and a worker for the message broker Seriatim</description>
+  <description>The client of the message broker Seriatim</description>
   <licenses>
     <license><name>Apache-2.0</name></license>
   </licenses>
@@ -17,6 +17,8 @@
     <grpc.version>1.76.0</grpc.version>
     <!-- The version that grpc-protobuf depends on. -->
     <protobuf.version>3.25.8</protobuf.version>
+    <junit.version>5.13.4</junit.version>
+    <opentelemetry.version>1.58.0</opentelemetry.version>
   </properties>
 
   <dependencies>
@@ -36,10 +38,43 @@
       <version>${grpc.version}</version>
       <scope>runtime</scope>
     </dependency>
+    <!-- For JsonSerde. -->
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
+      <version>2.21.4</version>
+      <optional>true</optional>
+    </dependency>
+    <!-- For OpenTelemetrySupport. -->
+    <dependency>
+      <groupId>io.opentelemetry</groupId>
+      <artifactId>opentelemetry-api</artifactId>
+      <version>${opentelemetry.version}</version>
+      <optional>true</optional>
+    </dependency>
+    <!-- For SeriatimExtension. -->
+    <dependency>
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter-api</artifactId>
+      <version>${junit.version}</version>
+      <optional>true</optional>
+    </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
-      <version>5.13.4</version>
+      <version>${junit.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.opentelemetry</groupId>
+      <artifactId>opentelemetry-sdk</artifactId>
+      <version>${opentelemetry.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.opentelemetry</groupId>
+      <artifactId>opentelemetry-sdk-testing</artifactId>
+      <version>${opentelemetry.version}</version>
       <scope>test</scope>
     </dependency>
     <!-- For the conformance driver. -->
@@ -155,6 +190,37 @@
   </build>
 
   <profiles>
+    <!-- With -Dquick, the build leaves out the jars with the sources and the Javadoc. -->
+    <profile>
+      <id>documentation</id>
+      <activation>
+        <property><name>!quick</name></property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-source-plugin</artifactId>
+            <version>3.3.1</version>
+            <executions>
+              <execution><goals><goal>jar-no-fork</goal></goals></execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <version>3.11.2</version>
+            <configuration>
+              <excludePackageNames>seriatim.proto.v1:seriatim.client.internal</excludePackageNames>
+              <doclint>all,-missing</doclint>
+              <detectOfflineLinks>false</detectOfflineLinks>
+              <quiet>true</quiet>
+            </configuration>
+            <executions>
+              <execution><goals><goal>jar</goal></goals></execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <!-- Not the default, because a warning of a newer JDK must not stop a user's install. -->
     <profile>
       <id>lint</id>
@@ -166,10 +232,28 @@
               <compilerArgs>
                 <arg>-Xlint:all</arg>
                 <arg>-Xdoclint:all,-missing</arg>
-                <arg>-Xdoclint/package:seriatim.client</arg>
+                <arg>-Xdoclint/package:seriatim.client,seriatim.client.*</arg>
                 <arg>-Werror</arg>
               </compilerArgs>
             </configuration>
+          </plugin>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <version>3.5.0</version>
+            <configuration>
+              <java>
+                <includes>
+                  <include>src/**/*.java</include>
+                  <include>examples/*/src/**/*.java</include>
+                </includes>
+                <!-- The last version that runs on Java 17. -->
+                <googleJavaFormat><version>1.28.0</version></googleJavaFormat>
+              </java>
+            </configuration>
+            <executions>
+              <execution><goals><goal>check</goal></goals></execution>
+            </executions>
           </plugin>
           <plugin>
             <artifactId>maven-checkstyle-plugin</artifactId>
@@ -178,6 +262,7 @@
               <configLocation>checkstyle.xml</configLocation>
               <sourceDirectories>
                 <directory>src</directory>
+                <directory>examples/checkout/src</directory>
                 <!-- The Kafka client of the benchmark "peers", which has no build of its own. -->
                 <directory>../../test/peers</directory>
                 <!-- The programs that were written for the releases. -->

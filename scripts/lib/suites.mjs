@@ -83,6 +83,7 @@ const LONG_PROOFS = {
   installers: ['programs/install'],
   limits: ['integration/limits'],
   integration: ['integration/', 'sdk/'],
+  java: ['languages/java-checkout', 'languages/java-project'],
   kubernetes: ['kubernetes/'],
   ledger: ['calls/', 'steps/', 'test-clock/', 'timers/'],
   packaging: ['programs/packaging'],

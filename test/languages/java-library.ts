@@ -11,6 +11,11 @@ export const JAVA_CLIENT: string = join(repository, 'clients', 'java');
 /** For a JVM that runs only briefly, beside other processes. */
 export const JVM_FLAGS: readonly string[] = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
 
+/** Lets `TestBroker` find the program of this clone. */
+export const TEST_BROKER_VARIABLES: Readonly<Record<string, string>> = {
+  SERIATIM_BIN: join(repository, 'packages/cli/bin/seriatim.js'),
+};
+
 /** With a repository of its own, Maven neither finds nor replaces the user's installed copy. */
 const MAVEN_FLAGS = ['--batch-mode', '--quiet', `-Dmaven.repo.local=${join(JAVA_CLIENT, '.repository')}`];
 const MAVEN_VARIABLES = { MAVEN_OPTS: JVM_FLAGS.join(' ') };
@@ -35,6 +40,7 @@ export async function installJavaClient(): Promise<void> {
     findProgram('mvn'),
     ...MAVEN_FLAGS,
     '-Plint',
+    '-Dquick',
     '-DskipTests',
     '-Dcheckstyle.skip',
     'install',

@@ -1,139 +1,226 @@
 package seriatim.client;
 
-import io.grpc.*;
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
+import io.grpc.Context;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
-import java.util.*;
-import java.util.concurrent.*;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
-import seriatim.proto.v1.*;
+import java.util.function.Supplier;
+import seriatim.proto.v1.BrokerGrpc;
+import seriatim.proto.v1.DescribeClusterRequest;
+import seriatim.proto.v1.GetCapabilitiesRequest;
 
 /** Connects to one endpoint at a time, pins the cluster, and fails over to the next endpoint. */
 final class Connections {
-  static final System.Logger LOG = System.getLogger("seriatim.client");
-  static final long TIMEOUT_MS = 30_000;
   private static final int RESPONSE_BYTES_MAX = 256 << 20;
   private static final long ATTEMPT_STEP_MS = 3_000;
-  private static final long PAUSE_MS_MAX = 1_000;
+  private static final long ATTEMPT_MS_MAX = 30_000;
+
   /** A probe outlives its check: with TLS, a node distrusts an address that hangs up early. */
   private static final long PROBE_LIFE_MS = 20_000;
 
-  /** The producers that still need these connections. */
-  final Set<SendQueues> producers = ConcurrentHashMap.newKeySet();
+  final Endpoints endpoints;
   final SilenceCheck silence;
-  private final List<String> endpoints;
-  private final ChannelCredentials credentials;
-  private final String token;
-  /** Each channel, with its endpoint. */
-  private final Map<ManagedChannel, String> channels = new HashMap<>();
+  private final Credentials credentials;
+  private final Set<ManagedChannel> channels = new HashSet<>();
   private final AtomicReference<String> clusterId = new AtomicReference<>("");
-  private ManagedChannel shared;
-  private int sharedIndex = -1;
+  private final int firstIndex;
+  private Link shared;
   private boolean closed;
 
-  Connections(List<String> endpoints, ChannelCredentials credentials, String token) {
-    this.endpoints = endpoints;
+  Connections(List<String> addresses, int firstIndex, Credentials credentials) {
+    this.endpoints = new Endpoints(addresses, firstIndex);
+    this.silence = new SilenceCheck(addresses, this::probe);
     this.credentials = credentials;
-    this.token = token;
-    silence = new SilenceCheck(endpoints, this::probe);
+    this.firstIndex = firstIndex;
   }
 
   /** Makes a new connection, which a balancer might lead to another node than the last one. */
-  synchronized ManagedChannel open(int index) {
-    SeriatimException.require(!closed, "CLOSED", "the client is closed");
-    return dial(endpoints.get(Math.floorMod(index, endpoints.size())));
+  synchronized Link open(int wantedIndex) {
+    Checks.require(!closed, ErrorCode.CLOSED, "the client is closed");
+    int index = endpoints.choose(wantedIndex);
+    return dial(endpoints.address(index), index);
   }
 
-  /** Gives any endpoint for a channel that has ended, because its calls fail at once. */
-  synchronized String endpointOf(ManagedChannel channel) { return channels.getOrDefault(channel, endpoints.get(0)); }
-
-  private ManagedChannel dial(String endpoint) {
-    channels.keySet().removeIf(ManagedChannel::isTerminated);
-    String target = "dns:///" + endpoint.replace("[", "%5B").replace("]", "%5D");
-    ManagedChannel channel = Grpc.newChannelBuilder(target, credentials).intercept(silence.listenerOf(endpoint))
-        .disableRetry().maxInboundMessageSize(RESPONSE_BYTES_MAX).build();
-    channels.put(channel, endpoint);
-    return channel;
-  }
-
-  /** Makes the cheapest call on a new connection, which closes at the end of that call. */
-  private synchronized Future<?> probe(String endpoint) {
-    if (closed) return CompletableFuture.completedFuture(null);
-    ManagedChannel channel = dial(endpoint);
-    var headers = tokenHeaders();
-    if (!clusterId.get().isEmpty()) headers.put(key("seriatim-cluster"), clusterId.get());
-    var call = BrokerGrpc.newFutureStub(channel).withDeadlineAfter(PROBE_LIFE_MS, TimeUnit.MILLISECONDS)
-        .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
-        .getCapabilities(GetCapabilitiesRequest.getDefaultInstance());
-    call.addListener(channel::shutdownNow, Runnable::run);
-    return call;
-  }
-
-  private Metadata tokenHeaders() {
-    var headers = new Metadata();
-    if (!token.isEmpty()) headers.put(key("authorization"), "Bearer " + token);
-    return headers;
-  }
-
-  synchronized ManagedChannel shared() {
-    if (shared == null || shared.isShutdown()) shared = open(++sharedIndex);
+  /** Returns the connection for short calls. */
+  synchronized Link shared() {
+    if (shared == null) {
+      shared = open(firstIndex);
+    } else if (shared.channel.isShutdown()) {
+      shared = open(shared.index + 1);
+    }
     return shared;
   }
 
   synchronized void close() {
     closed = true;
-    channels.keySet().forEach(ManagedChannel::shutdownNow);
+    channels.forEach(ManagedChannel::shutdownNow);
   }
 
-  /** Gives a stub that sends the token and the cluster's id. The first use asks for that id. */
-  BrokerGrpc.BrokerBlockingStub stub(Channel channel, long timeoutMs) {
-    var headers = tokenHeaders();
-    var stub = BrokerGrpc.newBlockingStub(channel).withDeadlineAfter(timeoutMs, TimeUnit.MILLISECONDS)
-        .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
-    var request = DescribeClusterRequest.newBuilder().setNodesOnly(true).build();
-    if (clusterId.get().isEmpty()) clusterId.compareAndSet("", stub.describeCluster(request).getClusterId());
-    SeriatimException.require(!clusterId.get().isEmpty(), "NOT_READY", "the node does not know its cluster yet");
-    headers.put(key("seriatim-cluster"), clusterId.get());
-    return stub;
+  /** Makes a call on the shared connection, and retries it until the timeout. */
+  <T> T call(boolean repeatable, long timeoutMs, Function<Channel, T> call) {
+    long endMs = Timing.nowMs() + timeoutMs;
+    boolean unknown = false;
+    int timeouts = 0;
+    for (int failures = 0; !Thread.currentThread().isInterrupted(); failures++) {
+      long leftMs = endMs - Timing.nowMs();
+      try {
+        // A call that can't be repeated must not give up on a slow answer.
+        return attemptShared(
+            shared(), repeatable ? Math.min(leftMs, attemptMs(timeouts)) : leftMs, call);
+      } catch (SeriatimException error) {
+        unknown |= error.unknown;
+        if (error.is(ErrorCode.DEADLINE)) {
+          timeouts++;
+        }
+        long pauseMs = Timing.pauseMs(failures, error);
+        boolean mayRetry = error.isRetryable() && (repeatable || !unknown);
+        if (!mayRetry || Timing.nowMs() + pauseMs >= endMs) {
+          throw error.withUnknown(unknown);
+        }
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(pauseMs));
+      }
+    }
+    throw WireErrors.interrupted(unknown);
   }
 
-  /** Makes one attempt. Each earlier attempt that ran out of time makes its deadline longer. */
-  <T> T attempt(ManagedChannel used, int timeouts, long limitMs, Function<BrokerGrpc.BrokerBlockingStub, T> call) {
+  /** Each earlier attempt that ran out of time makes the next one longer. */
+  static long attemptMs(int timeouts) {
+    return Math.min(ATTEMPT_MS_MAX, ATTEMPT_STEP_MS * (timeouts + 1));
+  }
+
+  /** Makes one attempt. After a failure, later calls may get another connection. */
+  <T> T attemptShared(Link link, long timeoutMs, Function<Channel, T> call) {
     try {
-      long timeoutMs = Math.min(limitMs, ATTEMPT_STEP_MS * (timeouts + 1));
-      return silence.watch(endpointOf(used), () -> call.apply(stub(used, timeoutMs)));
-    } catch (RuntimeException thrown) {
-      var error = SeriatimException.from(thrown);
-      if (error.isRetryable() && error.retryAfterMs == 0) used.shutdown(); // Its calls can finish.
+      return attempt(link, timeoutMs, call);
+    } catch (SeriatimException error) {
+      leaveAfter(link, error);
       throw error;
     }
   }
 
-  /** Retries an idempotent call until the timeout. */
-  <T> T call(Function<BrokerGrpc.BrokerBlockingStub, T> call) {
-    long endMs = nowMs() + TIMEOUT_MS;
-    boolean unknown = false;
-    for (int failures = 0, timeouts = 0; !Thread.currentThread().isInterrupted(); failures++) {
-      try {
-        return attempt(shared(), timeouts, endMs - nowMs(), call);
-      } catch (SeriatimException error) {
-        unknown |= error.unknown;
-        if (error.code.equals("DEADLINE")) timeouts++;
-        long pauseMs = pauseMs(failures, error);
-        if (!error.isRetryable() || nowMs() + pauseMs >= endMs) throw error.withUnknown(unknown);
-        LockSupport.parkNanos(pauseMs * 1_000_000);
-      }
+  /** The calls that still use the connection can finish. */
+  void leaveAfter(Link link, SeriatimException error) {
+    if (link.shouldLeaveAfter(error)) {
+      link.channel.shutdown();
     }
-    throw new SeriatimException("CANCELLED", "the thread was interrupted", unknown, null);
   }
 
-  static long pauseMs(int failures, SeriatimException error) {
-    long bound = Math.min(PAUSE_MS_MAX, 50L << Math.min(failures, 10));
-    return error.retryAfterMs + ThreadLocalRandom.current().nextLong(bound / 2, bound);
+  /** Makes one attempt, which ends early if the node is silent. */
+  <T> T attempt(Link link, long timeoutMs, Function<Channel, T> call) {
+    var attempt = new Attempt(timeoutMs);
+    return watch(
+        link,
+        attempt,
+        () -> call.apply(ClientInterceptors.intercept(authorize(link, timeoutMs), attempt)));
   }
 
-  static long nowMs() { return System.nanoTime() / 1_000_000; }
+  /** Returns a channel without a deadline, for one stream. */
+  Channel forStream(Link link, long timeoutMs) {
+    return watch(link, new Attempt(timeoutMs), () -> authorize(link, timeoutMs));
+  }
 
-  static Metadata.Key<String> key(String name) { return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER); }
+  /** Notes why a call or a stream has failed. Call it before you close the connection. */
+  void failed(Link link, SeriatimException error) {
+    if (!error.fromNode && error.is(ErrorCode.PEER_UNREACHABLE) && !link.channel.isShutdown()) {
+      endpoints.failed(link.endpoint, error);
+    }
+  }
+
+  private <T> T watch(Link link, Attempt attempt, Supplier<T> calls) {
+    // The caller may serve a gRPC call of its own, whose end must not look like a lost node.
+    Context outer = Context.ROOT.attach();
+    try {
+      return silence.watch(link.endpoint, calls);
+    } catch (RuntimeException thrown) {
+      if (Thread.currentThread().isInterrupted()) {
+        throw WireErrors.interrupted(true);
+      }
+      var error = SeriatimException.from(thrown);
+      failed(link, error);
+      throw attempt.mayBeSent() ? error : error.withUnknown(false);
+    } finally {
+      Context.ROOT.detach(outer);
+    }
+  }
+
+  /**
+   * Returns a channel that sends the token and the cluster's id. The first use asks for that id.
+   */
+  private Channel authorize(Link link, long timeoutMs) {
+    if (clusterId.get().isEmpty()) {
+      var request = DescribeClusterRequest.newBuilder().setNodesOnly(true).build();
+      String id =
+          BrokerGrpc.newBlockingStub(withHeaders(link))
+              .withDeadlineAfter(Math.min(timeoutMs, ATTEMPT_MS_MAX), TimeUnit.MILLISECONDS)
+              .describeCluster(request)
+              .getClusterId();
+      Checks.require(!id.isEmpty(), ErrorCode.NOT_READY, "the node does not know its cluster yet");
+      clusterId.compareAndSet("", id);
+    }
+    return withHeaders(link);
+  }
+
+  private Channel withHeaders(Link link) {
+    Metadata headers = credentials.newHeaders();
+    if (!clusterId.get().isEmpty()) {
+      headers.put(Headers.CLUSTER, clusterId.get());
+    }
+    return ClientInterceptors.intercept(
+        link.channel, MetadataUtils.newAttachHeadersInterceptor(headers));
+  }
+
+  private synchronized Link dial(String endpoint, int index) {
+    Checks.require(!closed, ErrorCode.CLOSED, "the client is closed");
+    channels.removeIf(ManagedChannel::isTerminated);
+    var heardMs = new AtomicLong(Timing.nowMs());
+    Runnable onAnswer =
+        () -> {
+          heardMs.set(Timing.nowMs());
+          silence.heard(endpoint);
+          endpoints.answered(endpoint);
+        };
+    try {
+      ManagedChannel channel =
+          credentials
+              .newChannel(endpoint)
+              .intercept(new AnswerListener(onAnswer))
+              .disableRetry()
+              .maxInboundMessageSize(RESPONSE_BYTES_MAX)
+              .build();
+      channels.add(channel);
+      return new Link(channel, endpoint, index, heardMs);
+    } catch (RuntimeException thrown) {
+      var error = WireErrors.ofCall(thrown).withUnknown(false);
+      endpoints.failed(endpoint, error);
+      throw error;
+    }
+  }
+
+  /** Makes the cheapest call on a new connection, which closes at the end of that call. */
+  private Future<?> probe(String endpoint) {
+    return CompletableFuture.runAsync(
+        () -> {
+          Link link = dial(endpoint, 0);
+          try {
+            BrokerGrpc.newBlockingStub(withHeaders(link))
+                .withDeadlineAfter(PROBE_LIFE_MS, TimeUnit.MILLISECONDS)
+                .getCapabilities(GetCapabilitiesRequest.getDefaultInstance());
+          } finally {
+            link.channel.shutdownNow();
+          }
+        },
+        Threads.POOL);
+  }
 }

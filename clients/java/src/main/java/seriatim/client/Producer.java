@@ -1,146 +1,282 @@
 package seriatim.client;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-import static seriatim.client.SeriatimException.require;
-import java.util.*;
+import java.time.Duration;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.locks.LockSupport;
-import java.util.stream.IntStream;
-import seriatim.client.SendQueues.Run;
-import seriatim.proto.v1.*;
+import java.util.function.Consumer;
+import seriatim.client.serde.Deserializer;
+import seriatim.proto.v1.TimerChange;
 
-/** Sends messages in batches. The order of the calls is the order in each group. */
+/**
+ * Sends messages in batches, and stores each of them once. The order of the calls is the order in
+ * each group. A producer is thread-safe.
+ *
+ * <p>A method throws if the producer itself refuses a send. The group is unchanged then. All later
+ * failures come through the future, and make the sends behind them fail with {@link
+ * ErrorCode#EARLIER_FAILED}.
+ *
+ * <p>The futures of a group complete in order, on one thread for all groups. Use the {@code Async}
+ * methods of the future for slow work. Cancelling a future does not take its send back.
+ */
 public final class Producer implements AutoCloseable {
-  /** No group has this sequence. So a run that expects it only asks for its receipt. */
-  static final long PROBE = (1L << 53) - 1;
-  private static final long GROUP_IDLE_MS_MIN = 600_000;
-  private static final int REQUESTS_IN_FLIGHT_MAX = 4;
-  private static final long TICK_NANOS = 25_000_000;
-
   final SendQueues queues;
+  private final SeriatimClient client;
+  private final SendEncoder encoder;
 
-  Producer(Connections connections, GetCapabilitiesResponse limits, long timeoutMs, long bufferBytesMax) {
-    queues = new SendQueues(bufferBytesMax, limits);
-    connections.producers.add(queues);
-    var senders = Completions.daemonPool();
-    for (int i = 0; i < REQUESTS_IN_FLIGHT_MAX; i++) senders.submit(() -> { while (true) attempt(connections); });
-    senders.execute(() -> {
-      while (queues.tick(Connections.nowMs(), timeoutMs)) LockSupport.parkNanos(TICK_NANOS);
-      senders.shutdownNow();
-      queues.completions.pool.shutdown();
-      connections.producers.remove(queues);
-      queues.drained.complete(null);
-    });
+  /** Null for a producer without a name. */
+  private final NamedWriter writer;
+
+  private final long sendTimeoutMs;
+
+  private Producer(Builder settings, SendLimits limits) {
+    client = settings.client;
+    sendTimeoutMs = settings.sendTimeoutMs;
+    encoder = new SendEncoder(limits);
+    writer = settings.name == null ? null : new NamedWriter(settings.name);
+    queues = new SendQueues(settings.bufferBytesMax, sendTimeoutMs, limits);
+    client.producers.add(queues);
+    new Sender(client.connections, queues, limits, writer)
+        .start(() -> client.producers.remove(queues));
   }
 
-  /** Stores messages of one group once, all or none. Throws if the producer itself refuses. */
+  /**
+   * Sends a request. While the buffer is full, this method blocks, at most for the send timeout.
+   * The send has its place in the group from the start, so later calls can't overtake it. An
+   * interrupt ends only the wait.
+   */
+  public CompletableFuture<SendResult> send(SendRequest request) {
+    var future = new CompletableFuture<SendResult>();
+    queues.buffer.awaitSpace(submit(request, true, future, future::complete), sendTimeoutMs);
+    return future;
+  }
+
+  /**
+   * Sends a request, and never waits for space in the buffer.
+   *
+   * @throws SeriatimException with {@link ErrorCode#BUFFER_FULL} if the buffer is full
+   */
+  public CompletableFuture<SendResult> trySend(SendRequest request) {
+    var future = new CompletableFuture<SendResult>();
+    submit(request, false, future, future::complete);
+    return future;
+  }
+
+  /**
+   * Sends messages of one group, and never waits for space in the buffer.
+   *
+   * @deprecated Use {@link #send(SendRequest)} or {@link #trySend}.
+   */
+  @Deprecated
   public CompletableFuture<List<Receipt>> send(String topic, String group, Message... messages) {
     return send(topic, group, OptionalLong.empty(), List.of(), messages);
   }
 
-  /** Sends only if the group has this many messages. Fails with SEQUENCE_CONFLICT otherwise. */
-  public CompletableFuture<List<Receipt>> send(String topic, String group, long expectedSequence, Message... messages) {
+  /**
+   * Sends only if the group has this many messages.
+   *
+   * @deprecated Use {@link SendRequest#withExpectedSequence}.
+   */
+  @Deprecated
+  public CompletableFuture<List<Receipt>> send(
+      String topic, String group, long expectedSequence, Message... messages) {
     return send(topic, group, OptionalLong.of(expectedSequence), List.of(), messages);
   }
 
-  /** Also changes the group's timers, in one commit with the messages. */
-  public CompletableFuture<List<Receipt>> send(String topic, String group, OptionalLong expectedSequence,
-      List<TimerChange> timers, Message... messages) {
-    long expected = expectedSequence.orElse(-1) + 1;
-    require(expectedSequence.isEmpty() || expected > 0 && expected < PROBE, "INVALID_ARGUMENT", "bad expectedSequence");
-    require(isName(topic, 128), "INVALID_TOPIC_NAME", "a topic's name has 1 to 128 characters");
-    require(isName(group, queues.limits.getGroupBytesMax()), "INVALID_GROUP", "a group is 1 to 256 bytes of UTF-8");
-    require(messages.length > 0, "INVALID_ARGUMENT", "a send needs at least one message");
-    var encoded = Arrays.stream(messages).map(message -> encode(group, message)).toList();
-    require(timers.stream().allMatch(t -> isName(t.getName(), 128)), "INVALID_TIMER", "a name is 1 to 128 UTF-8 bytes");
-    var changes = timers.stream()
-        .map(change -> change.toBuilder().setGroup(group).setAfterMs(Math.max(0, change.getAfterMs())).build())
-        .toList();
-    // The extra bytes cover the tag and length of each message, and the numbers of the run.
-    long bytes = 32 + encoded.stream().mapToLong(message -> message.getSerializedSize() + 6).sum();
-    for (TimerChange change : changes) bytes += change.getSerializedSize() + 6;
-    require(queues.fits(bytes, messages.length, Long.MAX_VALUE), "BATCH_TOO_LARGE", "a send must fit into %d bytes"
-        + " and %d messages", queues.limits.getRequestBytesMax(), queues.limits.getRequestMessagesMax());
-    var send = new SendQueues.Send(encoded, changes, bytes, expected, Connections.nowMs(), new CompletableFuture<>());
-    queues.add(new SendQueues.Key(topic, group), send);
-    return send.future();
+  /**
+   * Also changes the group's timers, in one commit with the messages.
+   *
+   * @deprecated Use {@link SendRequest#withTimer(String, Duration, Message)}.
+   */
+  @Deprecated
+  public CompletableFuture<List<Receipt>> send(
+      String topic,
+      String group,
+      OptionalLong expectedSequence,
+      List<TimerChange> timers,
+      Message... messages) {
+    Checks.requireArgument(messages.length > 0, "a send needs at least one message");
+    SendRequest request = SendRequest.of(topic, group, messages);
+    if (expectedSequence.isPresent()) {
+      request = request.withExpectedSequence(expectedSequence.getAsLong());
+    }
+    for (TimerChange change : timers) {
+      request = request.withChange(change);
+    }
+    var future = new CompletableFuture<List<Receipt>>();
+    submit(request, false, future, result -> future.complete(result.receipts()));
+    return future;
+  }
+
+  /** Makes a call whose timeout is the producer's send timeout. */
+  public <R> CompletableFuture<R> call(
+      SendRequest request, String subscription, Deserializer<R> replies) {
+    return call(request, subscription, replies, Duration.ofMillis(sendTimeoutMs));
+  }
+
+  /**
+   * Sends one message, and gives the reply of the step that handles it. A repeat with the same id
+   * gets the first reply. Without an id, the producer makes one up.
+   *
+   * <p>This method blocks as {@link #send(SendRequest)} does. The first call to a subscription also
+   * blocks until a node confirms that it can reply, so that no message is stored in vain.
+   *
+   * <p>The future fails with a {@link CallException} if the message is stored, but has no reply.
+   * After another error with an unknown outcome, repeat the call with the same id.
+   */
+  public <R> CompletableFuture<R> call(
+      SendRequest request, String subscription, Deserializer<R> replies, Duration timeout) {
+    Checks.requireArgument(request.messages().size() == 1, "a call has exactly one message");
+    var wait = new ReplyWait<>(subscription, replies, Checks.millis(timeout));
+    SendRequest identified =
+        request.id.isEmpty() ? request.withId(UUID.randomUUID().toString()) : request;
+    return client.telemetry.call(
+        "call",
+        request.topic(),
+        subscription,
+        () -> {
+          client.replyWaits.requireAnswerable(request.topic(), subscription, wait.leftMs());
+          PendingSend send =
+              submit(
+                  identified,
+                  true,
+                  wait.future,
+                  result -> client.replyWaits.add(wait, result.callReceipt()));
+          wait.startTimer();
+          queues.buffer.awaitSpace(send, wait.leftMs());
+          return wait.future;
+        });
+  }
+
+  /** Waits again for the reply to a stored message, and sends nothing. It never blocks. */
+  public <R> CompletableFuture<R> awaitReply(
+      CallReceipt receipt, String subscription, Deserializer<R> replies, Duration timeout) {
+    var wait = new ReplyWait<>(subscription, replies, Checks.millis(timeout));
+    return client.telemetry.call(
+        "reply",
+        receipt.topic(),
+        subscription,
+        () -> {
+          client.replyWaits.requireSpace();
+          client.replyWaits.add(wait, receipt);
+          wait.startTimer();
+          return wait.future;
+        });
+  }
+
+  /**
+   * Returns how many messages the producers of this name have stored in a group, so that a new
+   * process knows where to continue. A send that only changes timers counts as one message, and a
+   * duplicate as none. Ask before you send to the group, or after {@link #flush}.
+   *
+   * @throws IllegalStateException if the producer has no {@linkplain Builder#name name}
+   */
+  public long lastSequence(String topic, String group) {
+    if (writer == null) {
+      throw new IllegalStateException("only a producer with a name has a last sequence");
+    }
+    encoder.checkNames(topic, group);
+    return client.connections.call(
+        true, client.requestTimeoutMs, channel -> writer.lastSequence(channel, topic, group));
   }
 
   /** Lets a group take sends again after a failure has halted it. */
-  public void resumeGroup(String topic, String group) { queues.resume(new SendQueues.Key(topic, group)); }
-
-  /** Refuses new sends, and waits for the pending ones, at most for the send timeout. */
-  @Override public void close() { queues.close().join(); }
-
-  private seriatim.proto.v1.Message encode(String group, Message message) {
-    require(message.headers().size() <= 64 && message.headers().stream().allMatch(h -> isName(h.getName(), 256)),
-        "INVALID_MESSAGE", "a message has at most 64 headers, with names of 1 to 256 bytes");
-    var wire = seriatim.proto.v1.Message.newBuilder().setMessageGroup(group).setKey(message.key())
-        .setValue(message.value()).addAllHeaders(message.headers()).build();
-    require(wire.getSerializedSize() <= queues.limits.getMessageBytesMax(), "MESSAGE_TOO_LARGE",
-        "the message has %d bytes, the limit is %d", wire.getSerializedSize(), queues.limits.getMessageBytesMax());
-    return wire;
+  public void resumeGroup(String topic, String group) {
+    queues.resume(new GroupKey(topic, group));
   }
 
-  /** Refuses a lone surrogate, which would become "?" and so merge two groups. */
-  private static boolean isName(String text, int bytesMax) {
-    byte[] bytes = text.getBytes(UTF_8);
-    return bytes.length > 0 && bytes.length <= bytesMax && new String(bytes, UTF_8).equals(text);
-  }
-
-  /** Makes one attempt with runs of one topic and one producer id, and reports each result. */
-  private void attempt(Connections connections) throws InterruptedException {
-    List<Run> runs = queues.take();
-    int timeouts = runs.stream().mapToInt(run -> run.timeouts).max().orElse(0);
-    long id = runs.get(0).producerId;
+  /** Waits until all earlier sends are stored or have failed. Their futures tell which. */
+  public void flush() {
     try {
-      var used = connections.shared();
-      connections.attempt(used, timeouts, Connections.TIMEOUT_MS, broker -> {
-        if (id == 0) queues.identified(runs, broker.initProducer(InitProducerRequest.getDefaultInstance()));
-        else if (report(runs, broker.orderedProduce(request(broker, runs)))) used.shutdown();
-        return null;
-      });
-    } catch (RuntimeException thrown) {
-      var error = SeriatimException.from(thrown);
-      queues.refused(runs, id == 0 && error.unknown ? error.withUnknown(false) : error);
+      queues.flush().await();
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      throw WireErrors.interrupted(true);
     }
   }
 
-  private static OrderedProduceRequest request(BrokerGrpc.BrokerBlockingStub broker, List<Run> runs) {
-    var request = OrderedProduceRequest.newBuilder().setTopic(runs.get(0).group.key.topic()).setProducerEpoch(1);
-    // A group that has ended would store the retry of its first run again.
-    var risky = runs.stream().filter(run -> run.unknown && run.group.nextSequence == 1).toList();
-    var topic = risky.isEmpty() ? null : broker.listTopics(ListTopicsRequest.getDefaultInstance()).getTopicsList()
-        .stream().filter(each -> each.getName().equals(request.getTopic())).findAny().orElse(null);
-    risky.forEach(run -> run.late = topic == null || Connections.nowMs() - run.formedMs >= lifeMsMin(topic, run) / 2);
-    for (Run run : runs) {
-      request.addRunLengths(run.count).addRunSequences(run.group.nextSequence);
-      request.addRunExpectedSequences(run.late ? PROBE : run.sends.get(0).expected());
-      run.sends.forEach(send -> request.addAllMessages(send.messages()).addAllTimers(send.timers()));
-    }
-    return request.setProducerId(runs.get(0).producerId).build();
+  /**
+   * Refuses new sends, and waits for the pending ones, at most for the send timeout.
+   *
+   * @throws LostSendsException if sends that were pending have failed
+   */
+  @Override
+  public void close() {
+    queues.close();
+    queues.drained.join();
+    queues.lost.throwIfAny();
   }
 
-  /** Gives true if the node stores nothing, and so might be cut off from the others. */
-  private boolean report(List<Run> runs, OrderedProduceResponse reply) {
-    var errors = new HashMap<Integer, SeriatimException>();
-    for (PartitionError wire : reply.getPartitionErrorsList()) {
-      var error = new SeriatimException(wire.getCode(), wire.getMessage(), !wire.getNotApplied(), null);
-      error.currentSequence = wire.getCurrentSequence();
-      wire.getMessageIndexesList().forEach(index -> errors.put(index, error));
+  private PendingSend submit(
+      SendRequest request,
+      boolean waits,
+      CompletableFuture<?> future,
+      Consumer<SendResult> onStored) {
+    if (client.telemetry == Telemetry.NONE || request.changesOnlyTimers()) {
+      return queues.add(encoder.encode(request, future, onStored, null), waits);
     }
-    for (int i = 0, first = 0; i < runs.size(); first += runs.get(i++).count) {
-      if (errors.containsKey(first)) queues.refused(List.of(runs.get(i)), errors.get(first));
-      else queues.stored(runs.get(i), IntStream.range(first, first + runs.get(i).count).mapToObj(
-          at -> new Receipt(reply.getPartitions(at), reply.getOffsets(at), reply.getSequences(at))).toList());
+    Telemetry.SendObservation observation = client.telemetry.startSend(request);
+    try {
+      SendRequest observed = request.withMessages(observation.messages());
+      return queues.add(encoder.encode(observed, future, onStored, observation.onEnd()), waits);
+    } catch (SeriatimException refusal) {
+      observation.onEnd().accept(null, refusal);
+      throw refusal;
     }
-    return reply.getSuccessfulMessages() == 0 && errors.values().stream().anyMatch(SeriatimException::isRetryable);
   }
 
-  private static long lifeMsMin(TopicInfo topic, Run run) {
-    boolean kept = topic.getRetentionBytes() == 0
-        && run.sends.get(0).timers().stream().noneMatch(TimerChange::getTimersOnly); // No placeholder is stored.
-    long storedMs = topic.getRetentionMs() == 0 ? Long.MAX_VALUE : topic.getRetentionMs();
-    return Math.max(kept ? storedMs : 0, Math.min(topic.getGroupTtlMs(), GROUP_IDLE_MS_MIN));
+  /** The settings of a producer. */
+  public static final class Builder {
+    private final SeriatimClient client;
+    private long sendTimeoutMs = 30_000;
+    private long bufferBytesMax = 64 << 20;
+    private String name;
+
+    Builder(SeriatimClient client) {
+      this.client = client;
+    }
+
+    /**
+     * Sets the time after which a send fails with {@link ErrorCode#DEADLINE}. The default is 30 s.
+     */
+    public Builder sendTimeout(Duration timeout) {
+      sendTimeoutMs = Checks.millis(timeout);
+      return this;
+    }
+
+    /**
+     * Sets the memory for pending sends. The default is 64 MiB. Each message and each halted group
+     * counts 256 more bytes.
+     */
+    public Builder bufferBytesMax(long bytes) {
+      bufferBytesMax = bytes;
+      return this;
+    }
+
+    /**
+     * Lets the producer continue where an earlier one of this name stopped; see {@link
+     * Producer#lastSequence}. With its first use of a topic, it takes over: earlier producers then
+     * get {@link ErrorCode#PRODUCER_FENCED}. A cluster never forgets a name, so use few.
+     */
+    public Builder name(String value) {
+      Checks.require(
+          Checks.isName(value, 256),
+          ErrorCode.INVALID_PRODUCER_NAME,
+          "a producer's name is 1 to 256 bytes of UTF-8");
+      name = value;
+      return this;
+    }
+
+    /** Starts the producer. It needs no reachable node yet. */
+    public Producer build() {
+      return new Producer(this, new SendLimits(client.connections, client.requestTimeoutMs));
+    }
+
+    Producer buildConnected() {
+      var limits = new SendLimits(client.connections, client.requestTimeoutMs);
+      limits.await();
+      return new Producer(this, limits);
+    }
   }
 }

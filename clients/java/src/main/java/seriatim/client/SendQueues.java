@@ -1,233 +1,424 @@
 package seriatim.client;
 
-import static java.lang.System.Logger.Level.WARNING;
-import static seriatim.client.Connections.*;
-import java.util.*;
-import java.util.concurrent.*;
-import java.util.concurrent.atomic.AtomicLong;
-import seriatim.proto.v1.*;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.regex.Pattern;
 
-/** The producer's state: for each group, a queue of sends behind at most one run. */
+/** The state of a producer: what each group has to send, and what follows from each answer. */
 final class SendQueues {
   private static final int IDLE_GROUPS_MAX = 50_000;
+
   /** Below the 1 MiB at which many proxies drop a request. A larger send travels alone. */
   private static final int REQUEST_BYTES_TARGET = 512 << 10;
-  /** What counts for the objects of a message, for a halted group, and for a request's frame. */
-  private static final long OVERHEAD_BYTES = 256;
 
-  record Key(String topic, String group) {}
+  /** A named producer can ask for this many groups at once. */
+  private static final int UNIDENTIFIED_RUNS_MAX = 4_096;
 
-  /** The expected sequence has the form of the wire, where 0 means any. */
-  record Send(List<seriatim.proto.v1.Message> messages, List<TimerChange> timers, long bytes, long expected,
-      long startMs, CompletableFuture<List<Receipt>> future) {
-    boolean needsOwnRun() { return expected > 0 || !timers.isEmpty(); }
-  }
+  /** One run can make a node refuse a request with these codes. Older nodes don't say which. */
+  private static final Pattern CODES_OF_ONE_RUN =
+      Pattern.compile("INVALID_(MESSAGE|GROUP|REQUEST|TIMER)|.*_TOO_LARGE|UNSUPPORTED");
 
-  static final class Group {
-    final Key key;
-    final Queue<Send> waiting = new ArrayDeque<>(1);
-    Run run;
-    long producerId; // 0: the group takes the newest id, and begins at sequence 1.
-    long nextSequence = 1;
+  final SendBuffer buffer;
+  final LostSends lost = new LostSends();
 
-    Group(Key key) { this.key = key; }
-  }
-
-  /** Sends that travel together. They never change, so each retry is the same. */
-  static final class Run {
-    final List<Send> sends = new ArrayList<>(1);
-    final long formedMs = nowMs();
-    Group group;
-    int count, failures, timeouts;
-    long bytes, producerId;
-    long dueMs = formedMs; // The time of the next attempt. Long.MAX_VALUE: an attempt is in flight.
-    SeriatimException lastError;
-    boolean unknown; // An attempt might have stored the run.
-    boolean abandoned; // The sends have timed out. The run goes on, so that nothing overtakes it.
-    boolean alone; // The run shares no request, because it might be the reason of a refusal.
-    boolean late; // The attempt only asks for the receipt, because a retry might store twice.
-  }
-
-  final GetCapabilitiesResponse limits;
-  final Completions completions = new Completions();
-  private final AtomicLong freeBytes = new AtomicLong();
-  private final Map<Key, Group> groups = new HashMap<>();
-  private final Map<Key, SeriatimException> halted = new HashMap<>();
-  /** Until all futures of these sends are done, their callers can't know of the group's failure. */
-  private final Map<Key, List<Send>> failed = new HashMap<>();
-  /** The groups with sends or a run, and those of them that a sender can take now. */
-  private final Set<Group> active = new LinkedHashSet<>(), ready = new LinkedHashSet<>();
+  /** Completes after {@link #close}, when all futures are done. */
   final CompletableFuture<Void> drained = new CompletableFuture<>();
-  private long newestId; // 0: a new id is needed, because a group would use this one a second time.
+
+  private final long timeoutMs;
+  private final SendLimits limits;
+  private final Completions completions = new Completions();
+  private final Flushes flushes = new Flushes();
+  private final Log log = new Log();
+  private final Map<GroupKey, GroupQueue> groups = new HashMap<>();
+  private final Map<GroupKey, SeriatimException> halted = new HashMap<>();
+
+  /** Until all futures of these sends are done, their callers can't know of the group's failure. */
+  private final Map<GroupKey, List<PendingSend>> failed = new HashMap<>();
+
+  /** The groups with sends or a run. */
+  private final Set<GroupQueue> active = new HashSet<>();
+
+  /** The active groups that a sender can take now. */
+  private final Set<GroupQueue> ready = new LinkedHashSet<>();
+
+  private final Queue<Run> retries =
+      new PriorityQueue<>(Comparator.comparingLong(run -> run.retryAtMs));
+
+  /**
+   * For groups without an identity. Null if a group would use it a second time, and with a name.
+   */
+  private Identity newest;
+
+  /** No send times out earlier. */
+  private long nextExpiryMs = Long.MAX_VALUE;
+
   private boolean closed;
 
-  SendQueues(long bufferBytesMax, GetCapabilitiesResponse limits) {
-    freeBytes.set(bufferBytesMax);
+  SendQueues(long bufferBytesMax, long timeoutMs, SendLimits limits) {
+    this.buffer = new SendBuffer(bufferBytesMax);
+    this.timeoutMs = timeoutMs;
     this.limits = limits;
   }
 
-  synchronized void add(Key key, Send send) {
-    SeriatimException.require(!closed, "CLOSED", "the producer is closed");
-    long bytes = send.bytes + OVERHEAD_BYTES * send.messages.size();
-    SeriatimException.require(OVERHEAD_BYTES * halted.size() + bytes <= freeBytes.get(),
-        "BUFFER_FULL", "the buffer is full: wait for earlier sends, or raise bufferBytesMax");
-    if (halted.containsKey(key) || !allDone(failed.getOrDefault(key, List.of()))) {
-      send.future.completeExceptionally(earlierFailed(halted.get(key))); // The caller knows at once.
-      return;
+  /** Gives a send its place in its group, and returns it. */
+  synchronized PendingSend add(PendingSend send, boolean waits) {
+    Checks.require(!closed, ErrorCode.CLOSED, "the producer is closed");
+    buffer.requireSpace(send, waits);
+    if (halted.containsKey(send.key) || hasUnreportedFailure(send.key)) {
+      // The future has no callbacks yet, and the caller knows at once.
+      send.complete(null, earlierFailed(halted.get(send.key)));
+      return send;
     }
-    freeBytes.addAndGet(-bytes);
     if (groups.size() - active.size() > IDLE_GROUPS_MAX) {
       groups.values().retainAll(active);
-      newestId = 0;
+      newest = null;
     }
-    Group group = groups.computeIfAbsent(key, Group::new);
+    buffer.admit(send);
+    send.cohort = flushes.join();
+    nextExpiryMs = Math.min(nextExpiryMs, send.startMs + timeoutMs);
+    GroupQueue group = groups.computeIfAbsent(send.key, GroupQueue::new);
     group.waiting.add(send);
-    if (group.run == null && active.add(group)) advance(group);
-  }
-
-  synchronized void resume(Key key) { halted.remove(key); }
-
-  synchronized CompletableFuture<Void> close() { closed = true; return drained; }
-
-  boolean fits(long bytes, int count, long target) {
-    return bytes <= Math.min(target, limits.getRequestBytesMax() - OVERHEAD_BYTES)
-        && count <= limits.getRequestMessagesMax();
-  }
-
-  /** Waits for runs that can share a request. */
-  synchronized List<Run> take() throws InterruptedException {
-    while (ready.isEmpty()) wait();
-    var runs = new ArrayList<Run>();
-    int bytes = 0, count = 0;
-    for (Group group : ready) {
-      if (group.producerId == 0) group.producerId = newestId;
-      Group first = runs.isEmpty() ? group : runs.get(0).group;
-      if (group.producerId != first.producerId || !group.key.topic.equals(first.key.topic)) continue;
-      Run run = group.run == null ? form(group) : group.run;
-      bytes += (int) run.bytes;
-      count += run.count;
-      if (group != first && (first.run.alone || run.alone || !fits(bytes, count, REQUEST_BYTES_TARGET))) break;
-      run.producerId = group.producerId;
-      run.dueMs = Long.MAX_VALUE;
-      runs.add(run);
+    if (active.add(group)) {
+      offer(group);
     }
-    runs.forEach(run -> ready.remove(run.group));
-    if (!ready.isEmpty()) notify();
+    return send;
+  }
+
+  synchronized void resume(GroupKey key) {
+    if (halted.remove(key) != null) {
+      buffer.hold(-SendBuffer.OVERHEAD_BYTES);
+    }
+  }
+
+  synchronized CountDownLatch flush() {
+    var flushed = new CountDownLatch(1);
+    flushes.add(() -> completions.add(flushed::countDown));
+    return flushed;
+  }
+
+  synchronized void close() {
+    if (closed) {
+      return;
+    }
+    closed = true;
+    for (List<PendingSend> sends : failed.values()) {
+      sends.stream().filter(send -> !send.future.isDone()).forEach(send -> lost.add(send.error));
+    }
+  }
+
+  /** Waits for runs that can share a request: they have one topic and one identity. */
+  synchronized List<Run> take() throws InterruptedException {
+    while (ready.isEmpty()) {
+      wait();
+    }
+    var runs = new ArrayList<Run>();
+    long bytes = 0;
+    int messages = 0;
+    for (Iterator<GroupQueue> candidates = ready.iterator(); candidates.hasNext(); ) {
+      GroupQueue group = candidates.next();
+      if (group.identity == null) {
+        group.identity = newest;
+      }
+      Run first = runs.isEmpty() ? null : runs.get(0);
+      if (first != null && !canShareRequest(first.group, group)) {
+        continue;
+      }
+      Run run = group.run == null ? form(group) : group.run;
+      bytes += run.bytes;
+      messages += run.messages;
+      boolean isFull =
+          !fits(bytes, messages) || group.identity == null && runs.size() == UNIDENTIFIED_RUNS_MAX;
+      if (first != null && (isFull || first.alone || run.alone)) {
+        break;
+      }
+      run.identity = group.identity;
+      run.sequence = group.nextSequence;
+      run.inFlight = true;
+      runs.add(run);
+      candidates.remove();
+    }
+    if (!ready.isEmpty()) {
+      notify();
+    }
     return runs;
   }
 
-  private Run form(Group group) {
-    var run = new Run();
-    for (Send send = group.waiting.peek(); send != null; send = group.waiting.peek()) {
-      boolean fits = fits(run.bytes + send.bytes, run.count + send.messages.size(), REQUEST_BYTES_TARGET);
-      if (run.count > 0 && (!fits || send.needsOwnRun() || run.sends.get(0).needsOwnRun())) break;
-      run.sends.add(group.waiting.remove());
-      run.count += send.messages.size();
-      run.bytes += send.bytes;
+  /** Takes a new identity of a producer without a name. */
+  synchronized void identified(List<Run> runs, Identity identity) {
+    if (newest == null) {
+      newest = identity;
     }
-    run.group = group;
-    return group.run = run;
+    runs.forEach(this::sendAgainNow);
   }
 
-  synchronized void identified(List<Run> runs, InitProducerResponse identity) {
-    if (newestId == 0) newestId = identity.getProducerId();
-    runs.forEach(run -> run.dueMs = nowMs());
+  /** Takes the place at which a named producer continues in a group. */
+  synchronized void opened(Run run, Identity identity, long lastSequence) {
+    if (!run.isCurrent()) {
+      return;
+    }
+    run.group.identity = identity;
+    run.group.nextSequence = lastSequence + 1;
+    sendAgainNow(run);
   }
 
-  synchronized void stored(Run run, List<Receipt> receipts) {
-    var next = receipts.iterator();
-    for (Send send : unanswered(run)) complete(send, send.messages.stream().map(message -> next.next()).toList(), null);
-    run.group.nextSequence += run.count;
+  /** Takes one result for each send of the run. */
+  synchronized void stored(Run run, List<SendResult> results) {
+    List<PendingSend> sends = run.group.unansweredInRun();
+    for (int i = 0; i < sends.size(); i++) {
+      settle(sends.get(i), results.get(i), null);
+    }
+    // The repeat of an id uses no sequence.
+    if (!results.get(0).isDuplicate()) {
+      run.group.nextSequence += run.messages;
+    }
     endRun(run.group);
   }
 
-  synchronized void refused(List<Run> runs, SeriatimException answer) {
-    boolean tooLate = answer.code.equals("SEQUENCE_CONFLICT") && runs.get(0).late;
-    var error = tooLate ? new SeriatimException("WRITER_UNKNOWN", "it is too late to retry", true, null) : answer;
-    boolean forgotten = error.code.equals("WRITER_UNKNOWN") || error.code.equals("SEQUENCE_GAP");
-    boolean conflict = error.code.equals("SEQUENCE_CONFLICT");
-    boolean shared = runs.size() > 1
-        && error.code.matches("INVALID_(MESSAGE|GROUP|REQUEST|TIMER)|.*_TOO_LARGE|UNSUPPORTED");
-    for (Run run : runs) {
-      Group group = run.group;
-      if (group.run != run) continue; // It has timed out while it waited for a producer id.
-      // The retry of a stored run is no conflict, and no attempt fits a group that has passed it.
-      boolean passed = conflict && error.currentSequence >= run.sends.get(0).expected;
-      run.unknown = !passed && (run.unknown || error.unknown);
-      run.alone |= shared;
-      run.lastError = error;
-      run.dueMs = nowMs() + pauseMs(run.failures++, error);
-      if (error.code.equals("DEADLINE")) run.timeouts++;
-      boolean again = error.isRetryable() || shared || forgotten && !run.unknown;
-      if (forgotten || !again && run.unknown) {
-        if (newestId == group.producerId) newestId = 0;
-        group.producerId = 0;
-        group.nextSequence = 1;
-      }
-      if (run.abandoned && (conflict || !run.unknown)) endRun(group);
-      else if (!again) {
-        if (!conflict) halted.put(group.key, error);
-        failAll(group, run.abandoned ? earlierFailed(error) : error, run.unknown);
-        endRun(group);
+  /** Takes an error that concerns all these runs, or the one that it names. */
+  synchronized void refused(List<Run> runs, SeriatimException error) {
+    boolean namesRun =
+        !error.isRetryable()
+            && !error.unknown
+            && error.refusedRun >= 0
+            && error.refusedRun < runs.size();
+    boolean mustSplit =
+        !namesRun && runs.size() > 1 && CODES_OF_ONE_RUN.matcher(error.code).matches();
+    for (int i = 0; i < runs.size(); i++) {
+      Run run = runs.get(i);
+      if (mustSplit) {
+        run.alone = true;
+        run.unknown |= error.unknown;
+        sendAgainNow(run);
+      } else if (namesRun && i != error.refusedRun) {
+        sendAgainNow(run);
+      } else if (run.isCurrent()) {
+        refused(run, error);
       }
     }
   }
 
-  /** Starts due retries, and fails sends that have timed out. Gives false at the end. */
-  synchronized boolean tick(long now, long timeoutMs) {
-    boolean pending = !completions.tick();
-    failed.values().removeIf(SendQueues::allDone);
-    for (Group group : List.copyOf(active)) {
-      Run run = group.run;
-      if (run != null && run.dueMs <= now) advance(group);
-      Send oldest = unanswered(run).isEmpty() ? group.waiting.peek() : run.sends.get(0);
-      pending |= oldest != null;
-      if (oldest == null || now - oldest.startMs < timeoutMs) continue;
-      boolean unknown = run != null && (run.unknown || run.dueMs == Long.MAX_VALUE && run.producerId != 0);
-      var cause = run == null ? null : run.lastError;
-      failAll(group, new SeriatimException("DEADLINE", "no result in " + timeoutMs + " ms", false, cause), unknown);
-      if (unknown && !run.abandoned) freeBytes.addAndGet(-run.bytes);
-      if (unknown) run.abandoned = true;
-      else endRun(group);
+  /** Starts due retries, and fails sends that have timed out. Returns false at the end. */
+  synchronized boolean tick() {
+    long now = Timing.nowMs();
+    while (!retries.isEmpty() && retries.peek().retryAtMs <= now) {
+      sendAgainNow(retries.remove());
     }
-    return pending || !closed;
+    if (now >= nextExpiryMs) {
+      expire(now);
+    }
+    failed.values().removeIf(SendQueues::areDone);
+    boolean completed = completions.tick();
+    return !(closed && completed && flushes.areAllSettled());
+  }
+
+  private static boolean canShareRequest(GroupQueue one, GroupQueue other) {
+    return Objects.equals(one.identity, other.identity)
+        && one.key.topic().equals(other.key.topic());
+  }
+
+  private boolean fits(long bytes, int messages) {
+    return bytes <= REQUEST_BYTES_TARGET && limits.fitsRequest(bytes, messages);
+  }
+
+  private Run form(GroupQueue group) {
+    var run = new Run(group);
+    run.add(group.waiting.remove());
+    boolean takesMore = !run.first().needsOwnRun() && limits.areKnown();
+    while (takesMore && !group.waiting.isEmpty()) {
+      PendingSend next = group.waiting.element();
+      if (next.needsOwnRun()
+          || !fits(run.bytes + next.bytes, run.messages + next.messages.size())) {
+        break;
+      }
+      run.add(group.waiting.remove());
+    }
+    group.run = run;
+    return run;
+  }
+
+  private void refused(Run run, SeriatimException answer) {
+    GroupQueue group = run.group;
+    boolean lacksIds = lacksIds(run, answer);
+    SeriatimException error =
+        lacksIds ? WireErrors.unsupported("ids", answer) : LateRetries.explain(run, answer);
+    // The retry of a stored run is no conflict, and no attempt fits a group that has passed it.
+    boolean passed =
+        error.is(ErrorCode.SEQUENCE_CONFLICT) && error.currentSequence >= run.first().firstSequence;
+    run.unknown = !passed && (run.unknown || error.unknown);
+    run.inFlight = false;
+    run.lastError = error;
+
+    boolean forgotten =
+        run.identity != null
+            && (error.is(ErrorCode.WRITER_UNKNOWN) || error.is(ErrorCode.SEQUENCE_GAP));
+    boolean again = error.isRetryable() || forgotten && !run.unknown;
+    boolean concernsOnlySend = error.isRefusedCondition() || lacksIds && !run.unknown;
+    // After a refused id, the group keeps its sequence. So a delayed attempt can't follow the next
+    // run.
+    boolean keepsSequence = error.is(ErrorCode.ID_REUSED) || error.is(ErrorCode.TOO_MANY_IDS);
+    if (forgotten || !again && run.unknown && !keepsSequence) {
+      dropIdentity(group);
+    }
+
+    if (run.abandoned && (concernsOnlySend || !run.unknown)) {
+      endRun(group);
+    } else if (again) {
+      sendAgainLater(run, error);
+    } else {
+      if (!concernsOnlySend && halted.put(group.key, error) == null) {
+        buffer.hold(SendBuffer.OVERHEAD_BYTES);
+      }
+      failAll(group, run.abandoned ? earlierFailed(error) : error, run.unknown);
+      endRun(group);
+    }
+  }
+
+  private static boolean lacksIds(Run run, SeriatimException error) {
+    return !run.first().id.isEmpty()
+        && run.identity != null
+        && !run.identity.hasLevel9()
+        && (error.is(ErrorCode.UNSUPPORTED) || error.is(ErrorCode.INVALID_REQUEST));
+  }
+
+  private void dropIdentity(GroupQueue group) {
+    if (Objects.equals(newest, group.identity)) {
+      newest = null;
+    }
+    group.identity = null;
+    group.nextSequence = 1;
+  }
+
+  private void sendAgainNow(Run run) {
+    run.inFlight = false;
+    if (run.isCurrent()) {
+      offer(run.group);
+    }
+  }
+
+  private void sendAgainLater(Run run, SeriatimException error) {
+    if (error.is(ErrorCode.DEADLINE)) {
+      run.timeouts++;
+    }
+    run.retryAtMs = Timing.nowMs() + Timing.pauseMs(run.failures++, error);
+    retries.add(run);
+  }
+
+  private void expire(long now) {
+    nextExpiryMs = Long.MAX_VALUE;
+    for (GroupQueue group : List.copyOf(active)) {
+      PendingSend oldest = group.oldest();
+      if (oldest == null) {
+        continue;
+      }
+      if (now >= oldest.startMs + timeoutMs) {
+        timeOut(group);
+      } else {
+        nextExpiryMs = Math.min(nextExpiryMs, oldest.startMs + timeoutMs);
+      }
+    }
+  }
+
+  private void timeOut(GroupQueue group) {
+    Run run = group.run;
+    boolean unknown = run != null && run.mayBeStored();
+    SeriatimException cause = run == null ? null : run.lastError;
+    String text =
+        "no result in "
+            + timeoutMs
+            + " ms"
+            + (cause == null ? "" : ", after " + cause.getMessage());
+    failAll(group, new SeriatimException(ErrorCode.DEADLINE, text, false, cause), unknown);
+    if (!unknown) {
+      endRun(group);
+    } else if (!run.abandoned) {
+      run.abandoned = true;
+      buffer.hold(run.bytes);
+    }
   }
 
   /** Fails the group's sends in order. If the run's outcome is unknown, so is that of its sends. */
-  private void failAll(Group group, SeriatimException error, boolean unknown) {
-    var sends = new ArrayList<>(unanswered(group.run));
+  private void failAll(GroupQueue group, SeriatimException error, boolean unknown) {
+    var sends = new ArrayList<>(group.unansweredInRun());
     int doubtful = unknown ? sends.size() : 0;
-    while (!group.waiting.isEmpty()) sends.add(group.waiting.remove());
+    sends.addAll(group.waiting);
+    group.waiting.clear();
     for (int i = 0; i < sends.size(); i++) {
-      complete(sends.get(i), null, i == 0 || i < doubtful ? error.withUnknown(i < doubtful) : earlierFailed(error));
+      boolean mayBeStored = i < doubtful;
+      settle(
+          sends.get(i),
+          null,
+          i == 0 || mayBeStored ? error.withUnknown(mayBeStored) : earlierFailed(error));
     }
-    if (!sends.isEmpty()) failed.put(group.key, sends);
-    completions.add(CompletableFuture.allOf(), () -> LOG.log(WARNING, "A send to {0} failed: {1}", group.key, error));
+    if (!sends.isEmpty()) {
+      failed.put(group.key, sends);
+    }
+    GroupKey key = group.key;
+    completions.add(
+        () ->
+            log.warn(
+                () ->
+                    "A send to the topic %s, group %s, has failed: %s"
+                        .formatted(key.topic(), key.group(), error.getMessage())));
   }
 
-  private void complete(Send send, List<Receipt> receipts, SeriatimException error) {
-    completions.add(send.future, () -> {
-      freeBytes.addAndGet(send.bytes + OVERHEAD_BYTES * send.messages.size());
-      if (error == null) send.future.complete(receipts);
-      else send.future.completeExceptionally(error);
-    });
+  private void settle(PendingSend send, SendResult result, SeriatimException error) {
+    send.error = error;
+    if (closed && error != null) {
+      lost.add(error);
+    }
+    buffer.settled(send);
+    completions.add(
+        send.future,
+        () -> {
+          buffer.completed(send);
+          send.complete(result, error);
+        });
+    flushes.settled(send.cohort);
   }
 
-  private void endRun(Group group) {
-    if (group.run != null && group.run.abandoned) freeBytes.addAndGet(group.run.bytes);
+  private void endRun(GroupQueue group) {
+    if (group.run != null && group.run.abandoned) {
+      buffer.hold(-group.run.bytes);
+    }
     group.run = null;
-    if (!group.waiting.isEmpty()) advance(group);
-    else if (active.remove(group)) ready.remove(group);
+    if (group.waiting.isEmpty()) {
+      active.remove(group);
+      ready.remove(group);
+    } else {
+      offer(group);
+    }
   }
 
-  /** Offers an active group with nothing in flight to the senders. */
-  private void advance(Group group) { if (ready.add(group)) notify(); }
+  /** The sender that wakes up wakes the next one, if it leaves groups behind. */
+  private void offer(GroupQueue group) {
+    if (ready.add(group) && ready.size() == 1) {
+      notify();
+    }
+  }
 
-  private static boolean allDone(List<Send> sends) { return sends.stream().allMatch(send -> send.future.isDone()); }
+  private boolean hasUnreportedFailure(GroupKey key) {
+    List<PendingSend> sends = failed.get(key);
+    return sends != null && !areDone(sends);
+  }
 
-  private static List<Send> unanswered(Run run) { return run == null || run.abandoned ? List.of() : run.sends; }
+  private static boolean areDone(List<PendingSend> sends) {
+    return sends.stream().allMatch(send -> send.future.isDone());
+  }
 
   private static SeriatimException earlierFailed(SeriatimException cause) {
-    return new SeriatimException("EARLIER_FAILED", "an earlier send of the group has failed", false, cause);
+    return new SeriatimException(
+        ErrorCode.EARLIER_FAILED, "an earlier send of the group has failed", false, cause);
   }
 }

@@ -1,85 +1,257 @@
 package seriatim.client;
 
-import static seriatim.client.SeriatimException.require;
-import io.grpc.*;
+import io.grpc.ChannelCredentials;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.TlsChannelCredentials;
 import java.net.URI;
+import java.nio.file.Path;
 import java.time.Duration;
-import java.util.*;
-import seriatim.proto.v1.*;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Supplier;
+import seriatim.client.admin.Admin;
+import seriatim.client.internal.Transport;
+import seriatim.proto.v1.BrokerGrpc;
+import seriatim.proto.v1.CreateSubscriptionRequest;
+import seriatim.proto.v1.CreateTopicRequest;
+import seriatim.proto.v1.SubscriptionInfo;
+import seriatim.proto.v1.SubscriptionsGrpc;
+import seriatim.proto.v1.TopicInfo;
 
-/** The connection to a cluster. Threads can share it. Calls throw {@link SeriatimException}. */
+/**
+ * The connection to a cluster. Create one for your application, and share it between threads.
+ *
+ * <pre>{@code
+ * try (var client = SeriatimClient.builder("127.0.0.1:7101").build()) {
+ *   client.admin().createTopic("orders");
+ *   client.producer().send(SendRequest.of("orders", "order-17", Message.of("paid"))).join();
+ * }
+ * }</pre>
+ *
+ * <p>Methods throw {@link SeriatimException}. An interrupt ends a blocking call with {@link
+ * ErrorCode#CANCELLED}, and leaves the thread's flag set.
+ */
 public final class SeriatimClient implements AutoCloseable {
   final Connections connections;
+  final StreamLinks streamLinks;
+  final ReplyWaits replyWaits;
+  final Telemetry telemetry;
+  final long requestTimeoutMs;
 
-  private SeriatimClient(Connections connections) { this.connections = connections; }
+  /** The producers that still need the connections. */
+  final Set<SendQueues> producers = ConcurrentHashMap.newKeySet();
+
+  private final Transport transport;
+  private final Admin admin;
+
+  private SeriatimClient(Builder settings) {
+    var credentials =
+        new Credentials(settings.transport, settings.tokens == null ? () -> "" : settings.tokens);
+    connections = new Connections(settings.endpoints, settings.firstIndex, credentials);
+    streamLinks = new StreamLinks(connections, settings.firstIndex);
+    replyWaits = new ReplyWaits(streamLinks);
+    telemetry = settings.telemetry;
+    requestTimeoutMs = settings.requestTimeoutMs;
+    transport = new ClientTransport(streamLinks, requestTimeoutMs);
+    admin = new Admin(transport);
+  }
 
   /** Begins a client for these {@code host:port} addresses. One is enough, and no other is used. */
-  public static Builder builder(String... endpoints) { return new Builder(endpoints); }
-
-  /** Creates a topic, unless it exists. */
-  public TopicInfo createTopic(CreateTopicRequest.Builder request) {
-    return connections.call(broker -> broker.createTopic(request.build())).getTopic();
+  public static Builder builder(String... endpoints) {
+    return new Builder(endpoints);
   }
 
-  /** Creates a subscription, unless it exists. By default, it starts at the earliest message. */
-  public SubscriptionInfo createSubscription(CreateSubscriptionRequest.Builder request) {
-    return connections.call(broker -> SubscriptionsGrpc.newBlockingStub(broker.getChannel())
-        .withDeadline(broker.getCallOptions().getDeadline()).createSubscription(request.build())).getSubscription();
+  /** Returns the calls for topics, subscriptions, groups, states, timers and the cluster. */
+  public Admin admin() {
+    return admin;
   }
 
-  /** Starts a producer. Only the sends of one producer keep their order, so share it. */
-  public Producer producer() { return producer(Duration.ofMillis(Connections.TIMEOUT_MS), 64 << 20); }
+  /**
+   * Starts a producer with the default settings, and waits until a node answers. Only the sends of
+   * one producer keep their order, so share it.
+   */
+  public Producer producer() {
+    return producerBuilder().buildConnected();
+  }
 
-  /** Starts a producer with its own limits for a send's time and the pending sends' memory. */
+  /**
+   * Starts a producer with its own limits for a send's time and the pending sends' memory.
+   *
+   * @deprecated Use {@link #producerBuilder()}.
+   */
+  @Deprecated
   public Producer producer(Duration sendTimeout, long bufferBytesMax) {
-    var limits = connections.call(broker -> broker.getCapabilities(GetCapabilitiesRequest.getDefaultInstance()));
-    return new Producer(connections, limits, millis(sendTimeout), bufferBytesMax);
+    return producerBuilder()
+        .sendTimeout(sendTimeout)
+        .bufferBytesMax(bufferBytesMax)
+        .buildConnected();
+  }
+
+  /** Begins a producer with its own settings. */
+  public Producer.Builder producerBuilder() {
+    return new Producer.Builder(this);
   }
 
   /** Begins a worker for a subscription. */
-  public Worker.Builder worker(String topic, String name) { return new Worker.Builder(connections, topic, name); }
-
-  /** Waits for the pending sends, and closes all producers and connections. Close workers first. */
-  @Override public void close() {
-    connections.producers.stream().map(SendQueues::close).toList().forEach(drained -> drained.join());
-    connections.close();
+  public Worker.Builder worker(String topic, String subscription) {
+    return new Worker.Builder(this, topic, subscription);
   }
 
-  static int millis(Duration time) {
-    require(time.toDays() < 24 && time.toMillis() > 0, "INVALID_ARGUMENT", "%s is not 1 ms to 24 days", time);
-    return (int) time.toMillis();
+  /** Begins a reader for the stored messages of a topic, or of one of its groups. */
+  public MessageReader.Builder reader(String topic) {
+    return new MessageReader.Builder(this, topic);
+  }
+
+  /**
+   * Creates a topic, unless it exists.
+   *
+   * @deprecated Use {@link Admin#createTopic(String)}.
+   */
+  @Deprecated
+  public TopicInfo createTopic(CreateTopicRequest.Builder request) {
+    return transport.call(BrokerGrpc.getCreateTopicMethod(), request.build(), true).getTopic();
+  }
+
+  /**
+   * Creates a subscription, unless it exists.
+   *
+   * @deprecated Use {@link Admin#createSubscription(String, String)}.
+   */
+  @Deprecated
+  public SubscriptionInfo createSubscription(CreateSubscriptionRequest.Builder request) {
+    return transport
+        .call(SubscriptionsGrpc.getCreateSubscriptionMethod(), request.build(), true)
+        .getSubscription();
+  }
+
+  /**
+   * Waits for the pending sends, and closes all producers and connections. Close workers first.
+   *
+   * @throws LostSendsException if sends that were pending have failed
+   */
+  @Override
+  public void close() {
+    List<SendQueues> open = List.copyOf(producers);
+    open.forEach(SendQueues::close);
+    var lost = new LostSends();
+    for (SendQueues queues : open) {
+      queues.drained.join();
+      queues.lost.moveTo(lost);
+    }
+    connections.close();
+    lost.throwIfAny();
   }
 
   /** The settings of a client. */
   public static final class Builder {
     private final List<String> endpoints;
-    private ChannelCredentials credentials = InsecureChannelCredentials.create();
+    private Supplier<ChannelCredentials> transport = InsecureChannelCredentials::create;
+    private boolean encrypted;
     private boolean plaintextToken;
-    private String token = "";
+    private Supplier<String> tokens;
+    private Telemetry telemetry = Telemetry.NONE;
+    private long requestTimeoutMs = 30_000;
+    private int firstIndex = ThreadLocalRandom.current().nextInt(1 << 20);
 
-    private Builder(String[] endpoints) { this.endpoints = Arrays.stream(endpoints).map(String::strip).toList(); }
+    private Builder(String[] endpoints) {
+      this.endpoints = Arrays.stream(endpoints).map(String::strip).toList();
+    }
 
-    /** Uses TLS with these {@link TlsChannelCredentials}. */
-    public Builder tls(ChannelCredentials value) { credentials = value; return this; }
+    /** Uses TLS, and trusts the JVM's authorities. */
+    public Builder tls() {
+      return tls(TlsChannelCredentials.create());
+    }
+
+    /** Uses TLS with gRPC's {@link TlsChannelCredentials}, for example from a key store. */
+    public Builder tls(ChannelCredentials credentials) {
+      transport = () -> credentials;
+      encrypted = credentials instanceof TlsChannelCredentials;
+      return this;
+    }
+
+    /**
+     * Uses TLS, and trusts the authorities in this PEM file. Each new connection reads it again.
+     */
+    public Builder tlsFiles(Path authority) {
+      return tlsFiles(authority, null, null);
+    }
+
+    /**
+     * Uses TLS with a client certificate. Each new connection reads these PEM files again. While
+     * they are missing or don't fit together, the client keeps the last good ones.
+     *
+     * @param authority the authorities to trust, or null for those of the JVM
+     * @param certificate the client's certificate chain
+     * @param key the certificate's key, in the format PKCS #8
+     */
+    public Builder tlsFiles(Path authority, Path certificate, Path key) {
+      Checks.requireArgument(
+          (certificate == null) == (key == null), "give both a certificate and its key");
+      transport = new TlsFiles(authority, certificate, key);
+      encrypted = true;
+      return this;
+    }
 
     /** Sends this token with each call; null means none. It needs TLS, except on loopback. */
-    public Builder token(String value) { token = value == null ? "" : value.strip(); return this; }
+    public Builder token(String token) {
+      tokens = token == null || token.isBlank() ? null : () -> token;
+      return this;
+    }
+
+    /**
+     * Asks for the token before each call and stream, so that it can change. The supplier must be
+     * thread-safe, and should cache. If it throws, the client retries the call.
+     */
+    public Builder tokenSupplier(Supplier<String> supplier) {
+      tokens = Objects.requireNonNull(supplier);
+      return this;
+    }
 
     /** Lets the token travel to other hosts without TLS. */
-    public Builder allowPlaintextToken() { plaintextToken = true; return this; }
+    public Builder allowPlaintextToken() {
+      plaintextToken = true;
+      return this;
+    }
 
-    /** Creates the client. It connects at its first call. */
+    /** Sets how long admin calls and readers retry. The default is 30 s. */
+    public Builder requestTimeout(Duration timeout) {
+      requestTimeoutMs = Checks.millis(timeout);
+      return this;
+    }
+
+    /** Reports sends, calls and tasks, for example to OpenTelemetry. */
+    public Builder telemetry(Telemetry value) {
+      telemetry = Objects.requireNonNull(value);
+      return this;
+    }
+
+    /** Creates the client. It connects at its first call, and begins at a random endpoint. */
     public SeriatimClient build() {
-      require(!endpoints.isEmpty(), "INVALID_ARGUMENT", "give at least one endpoint");
-      for (String endpoint : endpoints) {
-        require(endpoint.matches("([\\w.-]+|\\[[\\w:.]+]):\\d+"), "INVALID_ARGUMENT", "%s is no host:port", endpoint);
-        require(URI.create("//" + endpoint).getHost() != null, "INVALID_ARGUMENT",
-            "gRPC refuses the host of %s: use a DNS name without underscores, or an IP address", endpoint);
-        boolean loopback = endpoint.matches("(?i)(localhost|127(\\.\\d{1,3}){3}|\\[::1]):\\d+");
-        require(token.isEmpty() || credentials instanceof TlsChannelCredentials || plaintextToken || loopback,
-            "INVALID_ARGUMENT", "the token would reach %s in plain text: call tls or allowPlaintextToken", endpoint);
-      }
-      return new SeriatimClient(new Connections(endpoints, credentials, token));
+      Checks.requireArgument(!endpoints.isEmpty(), "give at least one endpoint");
+      endpoints.forEach(this::check);
+      return new SeriatimClient(this);
+    }
+
+    Builder beginAtFirstEndpoint() {
+      firstIndex = 0;
+      return this;
+    }
+
+    private void check(String endpoint) {
+      Checks.requireArgument(
+          endpoint.matches("([\\w.-]+|\\[[\\w:.]+]):\\d+"), "%s is no host:port", endpoint);
+      Checks.requireArgument(
+          URI.create("//" + endpoint).getHost() != null,
+          "gRPC refuses the host of %s: use a DNS name without underscores, or an IP address",
+          endpoint);
+      Checks.requireArgument(
+          tokens == null || encrypted || plaintextToken || Credentials.isLoopback(endpoint),
+          "the token would reach %s in plain text: call tls or allowPlaintextToken",
+          endpoint);
     }
   }
 }

@@ -1,65 +1,108 @@
 package seriatim.client;
 
-import io.grpc.*;
-import java.util.*;
-
-/** A failure of a call. Switch on {@link #code()}, never on the text. */
-public final class SeriatimException extends RuntimeException {
+/** A failure of a call. Switch on {@link #errorCode()}, never on the text. */
+public class SeriatimException extends RuntimeException {
   private static final long serialVersionUID = 1L;
-  private static final Set<String> RETRYABLE = Set.of("TOPIC_NOT_READY", "NOT_LEADER", "NO_LEADER", "NO_META_LEADER",
-      "NOT_COMMITTED", "PEER_UNREACHABLE", "NOT_READY", "SHUTTING_DOWN", "STALE_ROUTE", "WRONG_CLUSTER", "NEW_CLUSTER",
-      "OVERLOADED", "DISK_FULL", "DEADLINE", "SUBSCRIPTION_NOT_READY", "TOO_MANY_CONSUMERS", "LIMIT_EXCEEDED");
 
-  /** Whether the failed call has certainly changed nothing, or might have taken effect. */
-  public enum Outcome { NOT_APPLIED, UNKNOWN }
+  /** Says whether a failed call might have changed something. */
+  public enum Outcome {
+    /** The call has certainly changed nothing. */
+    NOT_APPLIED,
+    /** The call might have taken effect. */
+    UNKNOWN
+  }
 
   final String code;
+  final String detail;
   final boolean unknown;
-  long currentSequence, retryAfterMs;
+
+  // Only the code that creates the exception sets these fields.
+  boolean retryable;
+  boolean fromNode;
+  long currentSequence;
+  long retryAfterMs;
+
+  /** The index of the run for which the node has refused a request, or -1. */
+  int refusedRun = -1;
+
+  /** Creates the error of a call that has changed nothing. */
+  public SeriatimException(ErrorCode code, String message) {
+    this(code.name(), message, false, null);
+  }
+
+  /** Creates the error of a call that has changed nothing, with its cause. */
+  public SeriatimException(ErrorCode code, String message, Throwable cause) {
+    this(code.name(), message, false, cause);
+  }
+
+  SeriatimException(ErrorCode code, String message, boolean unknown, Throwable cause) {
+    this(code.name(), message, unknown, cause);
+  }
 
   SeriatimException(String code, String message, boolean unknown, Throwable cause) {
     super(code + ": " + message, cause);
     this.code = code;
+    this.detail = message;
     this.unknown = unknown;
+    this.retryable = ErrorCode.of(code).isRetryable();
   }
 
-  /** Translates the error of a generated stub. */
+  /**
+   * Finds the client's error among the causes of an exception, such as the {@code
+   * CompletionException} of {@code join}. It also translates the error of a generated gRPC stub.
+   */
   public static SeriatimException from(Throwable error) {
-    if (error instanceof SeriatimException own) return own;
-    Status status = Status.fromThrowable(error);
-    Metadata trailers = Objects.requireNonNullElse(Status.trailersFromThrowable(error), new Metadata());
-    boolean fromGrpc = Objects.toString(trailers.get(Connections.key("content-type"))).startsWith("application/grpc");
-    var code = Objects.toString(trailers.get(Connections.key("seriatim-code")), switch (status.getCode()) {
-      case DEADLINE_EXCEEDED -> "DEADLINE";
-      case UNAUTHENTICATED, PERMISSION_DENIED -> status.getCode().name();
-      case UNIMPLEMENTED -> fromGrpc ? "UNSUPPORTED" : "PEER_UNREACHABLE"; // Or a proxy's 404.
-      default -> "PEER_UNREACHABLE";
-    });
-    boolean unknown = !"not-applied".equals(trailers.get(Connections.key("seriatim-outcome")));
-    String text = status.getDescription() + (status.getCause() == null ? "" : ": " + status.getCause());
-    var result = new SeriatimException(code, text, unknown, error);
-    result.retryAfterMs = Long.valueOf(Objects.toString(trailers.get(Connections.key("seriatim-retry-after-ms")), "0"));
-    return result;
+    return Causes.find(error, SeriatimException.class::isInstance)
+        .map(SeriatimException.class::cast)
+        .orElseGet(() -> WireErrors.ofCall(error));
   }
 
-  /** Gives a stable code of the broker or of this client, such as {@code UNKNOWN_TOPIC}. */
-  public String code() { return code; }
+  /** Returns the code, or {@link ErrorCode#UNRECOGNIZED} for a code of a later release. */
+  public ErrorCode errorCode() {
+    return ErrorCode.of(code);
+  }
+
+  /** Returns the code as text, such as {@code UNKNOWN_TOPIC}. */
+  public String code() {
+    return code;
+  }
 
   /** Tells whether any attempt of the call might have taken effect. */
-  public Outcome outcome() { return unknown ? Outcome.UNKNOWN : Outcome.NOT_APPLIED; }
-
-  /** Gives the number of messages in the group, if the code is {@code SEQUENCE_CONFLICT}. */
-  public long currentSequence() { return currentSequence; }
-
-  boolean isRetryable() { return RETRYABLE.contains(code); }
-
-  SeriatimException withUnknown(boolean value) {
-    var copy = new SeriatimException(code, getMessage().substring(code.length() + 2), value, getCause());
-    copy.currentSequence = currentSequence;
-    return copy;
+  public Outcome outcome() {
+    return unknown ? Outcome.UNKNOWN : Outcome.NOT_APPLIED;
   }
 
-  static void require(boolean condition, String code, String format, Object... values) {
-    if (!condition) throw new SeriatimException(code, format.formatted(values), false, null);
+  /** Returns the group's last sequence, if the code is {@link ErrorCode#SEQUENCE_CONFLICT}. */
+  public long currentSequence() {
+    return currentSequence;
+  }
+
+  /** Tells whether the same call may succeed later. Check {@link #outcome()} before a repeat. */
+  public boolean isRetryable() {
+    return retryable;
+  }
+
+  boolean is(ErrorCode other) {
+    return code.equals(other.name());
+  }
+
+  /** Tells whether the node was unreachable or gave no answer in time. */
+  boolean isConnectionFailure() {
+    return !fromNode && (is(ErrorCode.PEER_UNREACHABLE) || is(ErrorCode.DEADLINE));
+  }
+
+  /** Tells whether the node has refused only the expected sequence or the id of a send. */
+  boolean isRefusedCondition() {
+    return is(ErrorCode.SEQUENCE_CONFLICT) || is(ErrorCode.ID_REUSED) || is(ErrorCode.TOO_MANY_IDS);
+  }
+
+  SeriatimException withUnknown(boolean value) {
+    var copy = new SeriatimException(code, detail, value, getCause());
+    copy.retryable = retryable;
+    copy.fromNode = fromNode;
+    copy.currentSequence = currentSequence;
+    copy.retryAfterMs = retryAfterMs;
+    copy.refusedRun = refusedRun;
+    return copy;
   }
 }

@@ -1,56 +1,71 @@
 package seriatim.client;
 
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
-import static seriatim.client.Connections.nowMs;
-import com.google.common.util.concurrent.ThreadFactoryBuilder;
-import io.grpc.*;
-import java.util.*;
-import java.util.concurrent.*;
-import java.util.function.*;
+import io.grpc.Context;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Future;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Tells a silent node from a slow answer. It sends a probe to the node and one to the next
  * endpoint, and compares when they answer. Any other answer counts like that to a probe.
  */
 final class SilenceCheck {
-  /** An answer is late after these times. A node sends a heartbeat every second. */
-  static final long CALL_LATE_MS = 400, HEARTBEAT_LATE_MS = 1_100;
+  /** The answer to a call is late after this time. */
+  static final long CALL_LATE_MS = 400;
+
+  /** A node sends a heartbeat every second. */
+  static final long HEARTBEAT_LATE_MS = 1_100;
+
   /** A check counts looks and not time, so a pause of this process counts only once. */
   static final long LOOK_MS = 100;
+
   /** A node may pause for this long. */
   private static final int PAUSE_LOOKS = 10;
+
   private static final int LOOKS_MAX = 30;
+
   /** After a slow check, the endpoint's next one waits longer. That spares a slow link. */
-  private static final long CHECK_INTERVAL_FACTOR = 10, CHECK_INTERVAL_MS_MAX = 3_000;
+  private static final long CHECK_INTERVAL_FACTOR = 10;
+
+  private static final long CHECK_INTERVAL_MS_MAX = 3_000;
   private static final long VERDICT_LIFE_MS = 2_000;
+
   /** No check follows a verdict for this long. So a wrong one can't stop a transfer repeatedly. */
   private static final long VERDICT_INTERVAL_MS = 30_000;
 
   private final List<String> endpoints;
+
   /** Makes one call on a new connection. The result completes at the end of that call. */
   private final Function<String, Future<?>> probe;
-  private final ThreadFactory threads = new ThreadFactoryBuilder().setNameFormat("seriatim").setDaemon(true).build();
-  private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, threads);
-  private final Map<String, Long> nextCheckMs = new HashMap<>(), silentUntilMs = new HashMap<>();
+
+  private final Map<String, Long> nextCheckMs = new HashMap<>();
+  private final Map<String, Long> silentUntilMs = new HashMap<>();
   private final Map<String, Long> answers = new HashMap<>();
-  private long restUntilMs = Long.MIN_VALUE;
+  private long restUntilMs;
 
   SilenceCheck(List<String> endpoints, Function<String, Future<?>> probe) {
     this.endpoints = endpoints.stream().distinct().toList();
     this.probe = probe;
-    // The thread ends when no call waits, so the timer needs no shutdown.
-    timer.setRemoveOnCancelPolicy(true);
-    timer.setKeepAliveTime(1_000, MILLISECONDS);
-    timer.allowCoreThreadTimeOut(true);
   }
 
   /** Runs blocking calls, and cancels them if they are late and the node is silent. */
   <T> T watch(String endpoint, Supplier<T> calls) {
-    if (endpoints.size() < 2) return calls.get();
+    if (endpoints.size() < 2) {
+      return calls.get();
+    }
     try (var context = Context.current().withCancellation()) {
-      var looks = timer.scheduleWithFixedDelay(() -> {
-        if (isSilent(endpoint)) context.cancel(new IllegalStateException(endpoint + " is silent"));
-      }, CALL_LATE_MS, LOOK_MS, MILLISECONDS);
+      Future<?> looks =
+          Threads.repeat(
+              CALL_LATE_MS,
+              LOOK_MS,
+              () -> {
+                if (isSilent(endpoint)) {
+                  context.cancel(new IllegalStateException(endpoint + " is silent"));
+                }
+              });
       Context outer = context.attach();
       try {
         return calls.get();
@@ -67,73 +82,62 @@ final class SilenceCheck {
     silentUntilMs.remove(endpoint);
   }
 
-  /** Reports each response of the endpoint, and each refusal by a node. */
-  ClientInterceptor listenerOf(String endpoint) {
-    return new ClientInterceptor() {
-      @Override public <Q, R> ClientCall<Q, R> interceptCall(MethodDescriptor<Q, R> method, CallOptions options,
-          Channel next) {
-        return new ForwardingClientCall.SimpleForwardingClientCall<>(next.newCall(method, options)) {
-          @Override public void start(Listener<R> listener, Metadata headers) {
-            super.start(reporting(endpoint, listener), headers);
-          }
-        };
-      }
-    };
-  }
-
-  private <R> ClientCall.Listener<R> reporting(String endpoint, ClientCall.Listener<R> listener) {
-    return new ForwardingClientCallListener.SimpleForwardingClientCallListener<>(listener) {
-      @Override public void onMessage(R message) {
-        heard(endpoint);
-        super.onMessage(message);
-      }
-
-      @Override public void onClose(Status status, Metadata trailers) {
-        if (trailers.containsKey(Connections.key("seriatim-code"))) heard(endpoint);
-        super.onClose(status, trailers);
-      }
-    };
-  }
-
-  private synchronized long answersOf(String endpoint) { return answers.getOrDefault(endpoint, 0L); }
-
-  /** Gives the current verdict, and starts a check if one is due. Ask only if an answer is late. */
+  /** Returns the last verdict, and begins a check if one is due. Ask only if an answer is late. */
   synchronized boolean isSilent(String endpoint) {
-    long now = nowMs();
-    if (endpoints.size() > 1 && now >= restUntilMs && now >= nextCheckMs.getOrDefault(endpoint, now)) {
+    long now = Timing.nowMs();
+    if (endpoints.size() > 1
+        && now >= restUntilMs
+        && now >= nextCheckMs.getOrDefault(endpoint, now)) {
       nextCheckMs.put(endpoint, Long.MAX_VALUE);
       String other = endpoints.get((endpoints.indexOf(endpoint) + 1) % endpoints.size());
       long answersBefore = answersOf(endpoint);
-      threads.newThread(() -> conclude(endpoint, now, answersBefore, compare(endpoint, other))).start();
+      Threads.POOL.execute(() -> conclude(endpoint, now, answersBefore, compare(endpoint, other)));
     }
     return now < silentUntilMs.getOrDefault(endpoint, now);
   }
 
-  private synchronized void conclude(String endpoint, long beganMs, long answersBefore, boolean silent) {
-    nextCheckMs.put(endpoint, nowMs() + Math.min(CHECK_INTERVAL_FACTOR * (nowMs() - beganMs), CHECK_INTERVAL_MS_MAX));
-    if (!silent || answersOf(endpoint) != answersBefore) return;
-    silentUntilMs.put(endpoint, nowMs() + VERDICT_LIFE_MS);
-    restUntilMs = nowMs() + VERDICT_INTERVAL_MS;
-  }
-
   /**
-   * Gives true if the suspect has not answered in twice the other's time, plus a pause. A refused
+   * Returns true if the suspect has not answered in twice the other's time, plus a pause. A refused
    * connection is an answer: a node that stops in order still finishes its calls.
    */
   boolean compare(String suspect, String other) {
-    long suspectAnswers = answersOf(suspect), otherAnswers = answersOf(other);
+    long suspectAnswers = answersOf(suspect);
+    long otherAnswers = answersOf(other);
     Future<?> toSuspect = probe.apply(suspect);
     probe.apply(other);
+    int otherLooks = 0;
     try {
-      for (int looks = 1, otherLooks = 0; looks <= LOOKS_MAX; looks++) {
+      for (int looks = 1; looks <= LOOKS_MAX; looks++) {
         Thread.sleep(LOOK_MS);
-        if (toSuspect.isDone() || answersOf(suspect) != suspectAnswers) return false;
-        if (otherLooks == 0 && answersOf(other) != otherAnswers) otherLooks = looks;
-        if (otherLooks > 0 && looks >= 2 * otherLooks + PAUSE_LOOKS) return true;
+        if (toSuspect.isDone() || answersOf(suspect) != suspectAnswers) {
+          return false;
+        }
+        if (otherLooks == 0 && answersOf(other) != otherAnswers) {
+          otherLooks = looks;
+        }
+        if (otherLooks > 0 && looks >= 2 * otherLooks + PAUSE_LOOKS) {
+          return true;
+        }
       }
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     }
     return false;
+  }
+
+  private synchronized long answersOf(String endpoint) {
+    return answers.getOrDefault(endpoint, 0L);
+  }
+
+  private synchronized void conclude(
+      String endpoint, long beganMs, long answersBefore, boolean silent) {
+    long now = Timing.nowMs();
+    nextCheckMs.put(
+        endpoint, now + Math.min(CHECK_INTERVAL_FACTOR * (now - beganMs), CHECK_INTERVAL_MS_MAX));
+    if (!silent || answersOf(endpoint) != answersBefore) {
+      return;
+    }
+    silentUntilMs.put(endpoint, now + VERDICT_LIFE_MS);
+    restUntilMs = now + VERDICT_INTERVAL_MS;
   }
 }

@@ -1,74 +1,330 @@
 package seriatim.client;
 
-import static seriatim.client.SeriatimException.require;
-import java.util.*;
+import com.google.protobuf.ByteString;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import seriatim.client.internal.Values;
+import seriatim.client.serde.Deserializer;
+import seriatim.client.serde.Serializer;
 import seriatim.proto.v1.Effects;
+import seriatim.proto.v1.Emit;
+import seriatim.proto.v1.FencingToken;
+import seriatim.proto.v1.Reply;
+import seriatim.proto.v1.TimerChange;
 
-/** The next messages of one group, in order. */
+/**
+ * The next messages of one group, in order. Use a task from one thread at a time, and only until
+ * its handler returns.
+ *
+ * <p>In a subscription with steps, a task also has the group's state, and records <i>effects</i>: a
+ * new state, emits, timer changes and replies. The broker commits them together with the
+ * acknowledgement. If the handler throws, none of them takes effect.
+ */
 public final class Task {
-  final seriatim.proto.v1.Task wire;
-  private final List<Message> messages;
-  private final Effects.Builder effects = Effects.newBuilder();
-  volatile int doneMessages, postponeMs;
-  volatile String reason;
-  volatile boolean cancelled;
-  Thread thread; // The handler's thread while it runs. The worker's lock guards it.
+  private static final int EFFECTS_BYTES_MAX = 4 << 20;
+  private static final int SENDS_MAX = 1_024;
 
-  Task(seriatim.proto.v1.Task wire) {
-    this.wire = wire;
-    messages = wire.getMessagesList().stream()
-        .map(each -> new Message(each.getKey(), each.getValue(), each.getHeadersList())).toList();
+  final seriatim.proto.v1.Task wire;
+  volatile int doneMessages;
+  volatile PostponeException postponement;
+
+  private final Delivery delivery;
+  private final WorkerSettings settings;
+
+  /** The index of this task's first message in the delivery. */
+  private final int first;
+
+  private final List<Message> messages;
+
+  /** Null until the handler records an effect. */
+  private Effects.Builder effects;
+
+  Task(Delivery delivery, WorkerSettings settings, int first, int count) {
+    this.wire = delivery.wire;
+    this.delivery = delivery;
+    this.settings = settings;
+    this.first = first;
+    var all = new Message[count];
+    for (int i = 0; i < count; i++) {
+      all[i] = Message.fromWire(wire.getMessages(first + i));
+    }
+    this.messages = List.of(all);
   }
 
-  /** Gives the message group. It is empty for messages without a group. */
-  public String group() { return wire.getGroup(); }
+  /** Returns the name of the topic. */
+  public String topic() {
+    return settings.open().getTopic();
+  }
 
-  /** Gives at least one message. */
-  public List<Message> messages() { return messages; }
+  /** Returns the name of the subscription. */
+  public String subscription() {
+    return settings.open().getSubscription();
+  }
 
-  /** Gives the partition, offset and sequence of the message with this index. */
-  public Receipt receipt(int i) { return new Receipt(wire.getPartition(), wire.getOffsets(i), wire.getSequences(i)); }
+  /** Returns the message group. It is empty for messages without a group. */
+  public String group() {
+    return wire.getGroup();
+  }
 
-  /** Gives 1 for the first delivery, and a higher number after failures. */
-  public int attempt() { return wire.getAttempt(); }
+  /**
+   * Returns the task's only message, with its sequence and time stamp.
+   *
+   * @throws IllegalStateException if the worker has a {@code messagesPerTask} above 1
+   */
+  public StoredMessage message() {
+    requireSingleMessages();
+    return stored(0);
+  }
 
-  /** Gives the token of the group's lease. Refuse a write if you have seen a higher token. */
-  public seriatim.proto.v1.FencingToken token() { return wire.getToken(); }
+  /** Returns at least one message. */
+  public List<Message> messages() {
+    return messages;
+  }
 
-  /** With steps, gives the group's state before this task. It is empty if there is none. */
-  public com.google.protobuf.ByteString state() { return wire.getState(); }
+  /** Returns the messages with their sequences and time stamps. */
+  public List<StoredMessage> storedMessages() {
+    return IntStream.range(0, messages.size()).mapToObj(this::stored).toList();
+  }
 
-  /** With steps, fill this from one thread at a time. It takes effect if the task is done. */
-  public Effects.Builder effects() { return effects; }
+  /**
+   * Deserializes the task's only message.
+   *
+   * @throws RejectException if the deserializer fails
+   * @throws IllegalStateException if the worker has a {@code messagesPerTask} above 1
+   */
+  public <T> T value(Deserializer<T> deserializer) {
+    requireSingleMessages();
+    return decode(messages.get(0), deserializer);
+  }
 
-  /** Says that the first messages are done. If the handler then throws, the next one fails. */
-  public void markDone(int count) { doneMessages = Objects.checkIndex(count, messages.size() + 1); }
+  /**
+   * Deserializes all messages. Call it before {@link #markDone}: the messages of a failed task then
+   * come again one by one, and only the unreadable one is rejected.
+   *
+   * @throws RejectException if the deserializer fails
+   */
+  public <T> List<T> values(Deserializer<T> deserializer) {
+    return messages.stream().map(message -> decode(message, deserializer)).toList();
+  }
 
-  /** Delays the group by at most a day, and counts no failure. Return from the handler next. */
-  public void postpone(java.time.Duration delay, String why) {
-    reason = "%.1024s".formatted(why);
-    postponeMs = delay.toDays() > 0 ? 86_400_000 : (int) Math.max(1, delay.toMillis());
+  /** Returns the partition, offset and sequence of the message with this index. */
+  public Receipt receipt(int index) {
+    int at = inDelivery(index);
+    return new Receipt(wire.getPartition(), wire.getOffsets(at), wire.getSequences(at));
+  }
+
+  /** Returns 1 for the first delivery, and a higher number after failures. */
+  public int attempt() {
+    return wire.getAttempt();
+  }
+
+  /** Returns the token of the group's lease. */
+  public LeaseToken leaseToken() {
+    FencingToken token = wire.getToken();
+    return new LeaseToken(
+        token.getGeneration(), token.getRouteEpoch(), token.getEpoch(), token.getCounter());
   }
 
   /** Tells whether the task is lost. The worker then also interrupts the handler's thread. */
-  public boolean isCancelled() { return cancelled; }
-
-  /** Tasks with the same key never run at once. Each partition has an empty group of its own. */
-  Object orderKey() { return group().isEmpty() ? wire.getPartition() : group(); }
-
-  /** Refuses what would end the stream, or arrive changed. The node checks the rest. */
-  Effects checkedEffects() throws java.io.IOException {
-    for (var timer : effects.getTimersBuilderList()) timer.setAfterMs(Math.max(0, timer.getAfterMs()));
-    Effects all = effects.build();
-    require(all.getSerializedSize() <= 4 << 20 && all.getEmitsCount() + all.getTimersCount() <= 1_024
-        && all.getTimersList().stream().allMatch(t -> (t.getAfterMs() | t.getAtMs()) >> 53 == 0),
-        "INVALID_ARGUMENT", "the effects exceed 2 MiB or 1,024 emits and timers, or a time is out of range");
-    require(Effects.parseFrom(all.toByteString()).equals(all), "INVALID_MESSAGE", "the effects have a lone surrogate");
-    return all;
+  public boolean isCancelled() {
+    return delivery.isCancelled();
   }
 
-  void cancel() {
-    cancelled = true;
-    if (thread != null) thread.interrupt();
+  /** Says that the first messages are done. If the handler then throws, the next one fails. */
+  public void markDone(int count) {
+    doneMessages = Objects.checkIndex(count, messages.size() + 1);
+  }
+
+  /** Does what a {@link PostponeException} does, without throwing. Return from the handler next. */
+  public void postpone(Duration delay, String why) {
+    postponement = new PostponeException(delay, why);
+  }
+
+  /**
+   * Returns the group's state before this task, if it has one. If the deserializer fails, this
+   * method throws, and the worker parks the group.
+   */
+  public <S> Optional<S> state(Deserializer<S> deserializer) {
+    if (wire.getState().isEmpty()) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(Values.decode(deserializer, wire.getState().toByteArray()));
+    } catch (SeriatimException error) {
+      throw new UnreadableStateException(error);
+    }
+  }
+
+  /** Replaces the group's state with up to 64 KiB. No bytes mean no state. */
+  public <S> void setState(Serializer<? super S> serializer, S state) {
+    ByteString bytes = Values.encode(serializer, state);
+    recorded().setState(bytes).setClearsState(bytes.isEmpty());
+  }
+
+  /** Removes the group's state. */
+  public void clearState() {
+    recorded().clearState().setClearsState(true);
+  }
+
+  /** Sends a message once, to a topic that the subscription names in {@code emitsTo}. */
+  public void emit(String topic, String group, Message message) {
+    recorded()
+        .addEmits(
+            Emit.newBuilder()
+                .setTopic(topic)
+                .setMessage(settings.telemetry().emit(message).toWire(group)));
+  }
+
+  /** Sends a value once, to a topic that the subscription names in {@code emitsTo}. */
+  public <T> void emit(Topic<T> topic, String group, T value) {
+    emit(topic.name(), group, topic.message(value));
+  }
+
+  /** Sets or replaces a timer, which appends its message to this group after the delay. */
+  public void setTimer(String name, Duration delay, Message message) {
+    recorded().addTimers(TimerChanges.after(name, delay, settings.telemetry().emit(message)));
+  }
+
+  /**
+   * Sets or replaces a timer, which appends its message to this group at that time. Count the time
+   * from {@link StoredMessage#timestamp}, so that a backlog does not change the result.
+   */
+  public void setTimer(String name, Instant due, Message message) {
+    recorded().addTimers(TimerChanges.at(name, due, settings.telemetry().emit(message)));
+  }
+
+  /** Cancels a timer of this group, if it is pending. */
+  public void cancelTimer(String name) {
+    recorded().addTimers(TimerChanges.cancel(name));
+  }
+
+  /** Answers the caller of the task's last message, with up to 64 KiB. */
+  public <R> void reply(Serializer<? super R> serializer, R value) {
+    reply(messages.size() - 1, serializer, value);
+  }
+
+  /** Answers the caller of the message with this index. Each message can have one reply. */
+  public <R> void reply(int index, Serializer<? super R> serializer, R value) {
+    var reply =
+        Reply.newBuilder()
+            .setSequence(wire.getSequences(inDelivery(index)))
+            .setValue(Values.encode(serializer, value));
+    if (wire.getCanReply()) {
+      recorded().addReplies(reply);
+    }
+  }
+
+  /**
+   * Returns the token of the group's lease.
+   *
+   * @deprecated Use {@link #leaseToken}.
+   */
+  @Deprecated
+  public FencingToken token() {
+    return wire.getToken();
+  }
+
+  /**
+   * Returns the group's state before this task. It is empty if there is none.
+   *
+   * @deprecated Use {@link #state(Deserializer)}.
+   */
+  @Deprecated
+  public ByteString state() {
+    return wire.getState();
+  }
+
+  /**
+   * Returns the effects in the form of the protocol.
+   *
+   * @deprecated Use {@link #setState}, {@link #emit(String, String, Message)} and their like.
+   */
+  @Deprecated
+  public Effects.Builder effects() {
+    return recorded();
+  }
+
+  /** Returns null for none. It refuses what would end the stream, or arrive changed. */
+  Effects checkedEffects() throws IOException {
+    if (effects == null) {
+      return null;
+    }
+    if (!wire.getCanReply()) {
+      effects.clearReplies();
+    }
+    effects
+        .getTimersBuilderList()
+        .forEach(timer -> timer.setAfterMs(Math.max(0, timer.getAfterMs())));
+    Effects all = effects.build();
+    Checks.requireArgument(
+        all.getSerializedSize() <= EFFECTS_BYTES_MAX
+            && all.getEmitsCount() + all.getTimersCount() <= SENDS_MAX,
+        "the effects exceed 2 MiB, or 1,024 emits and timer changes");
+    Checks.requireArgument(
+        all.getRepliesCount() <= messages.size(), "a message can have only one reply");
+    for (TimerChange timer : all.getTimersList()) {
+      Checks.requireArgument(
+          timer.getAtMs() >= 0
+              && Math.max(timer.getAtMs(), timer.getAfterMs()) <= Checks.NUMBER_MAX,
+          "the time of a timer is out of range");
+      checkHeaders(timer.getMessage());
+    }
+    all.getEmitsList().forEach(emit -> checkHeaders(emit.getMessage()));
+    Checks.require(
+        Effects.parseFrom(all.toByteString()).equals(all),
+        ErrorCode.INVALID_MESSAGE,
+        "the effects have a lone surrogate");
+    return all.getSerializedSize() == 0 ? null : all;
+  }
+
+  private static void checkHeaders(seriatim.proto.v1.Message message) {
+    Checks.require(
+        message.getHeadersCount() <= SendEncoder.HEADERS_MAX,
+        ErrorCode.INVALID_MESSAGE,
+        "a message has at most 64 headers");
+  }
+
+  private Effects.Builder recorded() {
+    if (effects == null) {
+      effects = Effects.newBuilder();
+    }
+    return effects;
+  }
+
+  private int inDelivery(int index) {
+    return first + Objects.checkIndex(index, messages.size());
+  }
+
+  private StoredMessage stored(int index) {
+    int at = inDelivery(index);
+    return new StoredMessage(
+        group(),
+        wire.getPartition(),
+        wire.getOffsets(at),
+        wire.getSequences(at),
+        wire.getToken().getRouteEpoch(),
+        Instant.ofEpochMilli(wire.getTimestampsMs(at)),
+        messages.get(index));
+  }
+
+  /** It looks at the setting, so that the mistake shows with the first task, and not under load. */
+  private void requireSingleMessages() {
+    if (settings.messagesPerTask() > 1) {
+      throw new IllegalStateException(
+          "with messagesPerTask above 1, use storedMessages() or values()");
+    }
+  }
+
+  private static <T> T decode(Message message, Deserializer<T> deserializer) {
+    try {
+      return message.decode(deserializer);
+    } catch (SeriatimException error) {
+      throw new RejectException(error.detail, error.getCause());
+    }
   }
 }

@@ -1,34 +1,33 @@
 package seriatim.client;
 
-import static org.junit.jupiter.api.Assertions.*;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static seriatim.client.FakeNode.failure;
 
-import java.io.IOException;
 import java.time.Duration;
-import java.util.*;
-import java.util.concurrent.*;
-import java.util.logging.*;
-import org.junit.jupiter.api.*;
-import org.junit.jupiter.api.function.Executable;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutionException;
+import java.util.logging.Logger;
+import java.util.logging.SimpleFormatter;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 
-@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-class ProducerTest {
-  private FakeNode node;
-  private SeriatimClient client;
+/** It uses the methods of the first release, so it also shows that they still work. */
+@SuppressWarnings("deprecation")
+class ProducerTest extends WithFakeNode {
   private Producer producer;
 
   @BeforeEach
-  void start() throws IOException {
-    node = new FakeNode();
-    client = SeriatimClient.builder(node.endpoint()).build();
+  void start() {
     producer = client.producer();
-  }
-
-  @AfterEach
-  void stop() {
-    client.connections.close(); // The sends that a test leaves unanswered fail at once.
-    client.close();
-    node.close();
   }
 
   @Test
@@ -70,7 +69,8 @@ class ProducerTest {
     var request = node.nextProduce();
     assertEquals(List.of(5L), request.request().getRunExpectedSequencesList());
     request.conflict(7);
-    var error = (SeriatimException) assertThrows(ExecutionException.class, conditional::get).getCause();
+    var error =
+        (SeriatimException) assertThrows(ExecutionException.class, conditional::get).getCause();
     assertEquals(7, error.currentSequence());
     send("2");
     assertEquals(List.of("2"), node.nextProduce().values());
@@ -104,12 +104,16 @@ class ProducerTest {
   void haltsAGroupWhenTheRetryOfASendThatTimedOutIsTooLate() throws Exception {
     node.topic = node.topic.toBuilder().setRetentionMs(1).setGroupTtlMs(1).build();
     producer = client.producer(Duration.ofMillis(300), 1 << 20);
-    while (!failure(send("1")).equals("DEADLINE UNKNOWN")) Thread.yield();
+    while (!failure(send("1")).equals("DEADLINE UNKNOWN")) {
+      Thread.yield();
+    }
     node.nextProduce().loseAnswer();
     node.nextProduce().conflict(0);
     // On a busy machine, a send can time out before the conflict arrives.
     String next = failure(send("2"));
-    while (next.equals("DEADLINE NOT_APPLIED")) next = failure(send("2"));
+    while (next.equals("DEADLINE NOT_APPLIED")) {
+      next = failure(send("2"));
+    }
     assertEquals("EARLIER_FAILED NOT_APPLIED", next);
   }
 
@@ -129,11 +133,11 @@ class ProducerTest {
   void keepsTheConnectionThatHasReplacedTheOneOfAFailedRequest() throws Exception {
     send("1");
     var request = node.nextProduce();
-    client.connections.shared().shutdown();
+    client.connections.shared().channel.shutdown();
     var replacement = client.connections.shared();
     request.loseLeader();
     node.nextProduce();
-    assertFalse(replacement.isShutdown());
+    assertFalse(replacement.channel.isShutdown());
   }
 
   @Test
@@ -143,7 +147,9 @@ class ProducerTest {
     var last = send("2");
     var closing = new Thread(client::close);
     closing.start();
-    while (closing.isAlive() && closing.getState() != Thread.State.WAITING) Thread.yield();
+    while (closing.isAlive() && closing.getState() != Thread.State.WAITING) {
+      Thread.yield();
+    }
     assertEquals("CLOSED", refusal(() -> send("3")));
     first.store();
     node.nextProduce().store();
@@ -159,11 +165,14 @@ class ProducerTest {
     try {
       producer.send("typo", "order-17", Message.of(""));
       node.nextProduce().refuse("UNKNOWN_TOPIC");
+      producer.flush();
       producer.close();
     } finally {
       logger.setFilter(null);
     }
-    assertTrue(lines.stream().anyMatch(line -> line.matches(".*typo.*order-17.*UNKNOWN_TOPIC.*")), lines::toString);
+    assertTrue(
+        lines.stream().anyMatch(line -> line.matches(".*typo.*order-17.*UNKNOWN_TOPIC.*")),
+        lines::toString);
   }
 
   @Test
@@ -178,7 +187,9 @@ class ProducerTest {
     producer.close();
     producer = client.producer(Duration.ofMillis(300), 1 << 20);
     // On a busy machine, a send can time out before it leaves.
-    while (!failure(send("1")).equals("DEADLINE UNKNOWN")) Thread.yield();
+    while (!failure(send("1")).equals("DEADLINE UNKNOWN")) {
+      Thread.yield();
+    }
     var first = node.nextProduce();
     assertEquals("DEADLINE NOT_APPLIED", failure(send("2")));
     first.loseAnswer();
@@ -212,25 +223,40 @@ class ProducerTest {
     node.topic = node.topic.toBuilder().setGroupTtlMs(1).build();
     schedule("x");
     node.nextProduce().loseAnswer();
-    assertEquals(List.of(Producer.PROBE), node.nextProduce().request().getRunExpectedSequencesList());
+    assertEquals(
+        List.of(LateRetries.PROBE_SEQUENCE),
+        node.nextProduce().request().getRunExpectedSequencesList());
   }
 
   @Test
-  void refusesATimerNameWithALoneSurrogate() { assertEquals("INVALID_TIMER", refusal(() -> schedule("\ud800"))); }
+  void refusesATimerNameWithALoneSurrogate() {
+    assertEquals("INVALID_TIMER", refusal(() -> schedule("\ud800")));
+  }
 
   private CompletableFuture<List<Receipt>> schedule(String name) {
-    var change = seriatim.proto.v1.TimerChange.newBuilder().setName(name).setAfterMs(1).setTimersOnly(true).build();
+    var change =
+        seriatim.proto.v1.TimerChange.newBuilder()
+            .setName(name)
+            .setAfterMs(1)
+            .setTimersOnly(true)
+            .build();
     return producer.send("t", "g", OptionalLong.empty(), List.of(change), Message.of(""));
   }
 
   @Test
-  void failsOnlyTheGroupThatTheNodeRefuses() throws Exception { refuseOneOfTwoGroups("INVALID_MESSAGE"); }
+  void failsOnlyTheGroupThatTheNodeRefuses() throws Exception {
+    refuseOneOfTwoGroups("INVALID_MESSAGE");
+  }
 
   @Test
-  void failsOnlyTheGroupWithAnInvalidTimer() throws Exception { refuseOneOfTwoGroups("INVALID_TIMER"); }
+  void failsOnlyTheGroupWithAnInvalidTimer() throws Exception {
+    refuseOneOfTwoGroups("INVALID_TIMER");
+  }
 
   @Test
-  void failsOnlyTheGroupThatNeedsANewerNode() throws Exception { refuseOneOfTwoGroups("UNSUPPORTED"); }
+  void failsOnlyTheGroupThatNeedsANewerNode() throws Exception {
+    refuseOneOfTwoGroups("UNSUPPORTED");
+  }
 
   private void refuseOneOfTwoGroups(String code) throws Exception {
     // While all requests are in flight, the next two groups have to share one.
@@ -248,8 +274,11 @@ class ProducerTest {
     shared.refuse(code);
     for (int i = 0; i < 2; i++) {
       var alone = node.nextProduce();
-      if (alone.values().contains("bad")) alone.refuse(code);
-      else alone.store();
+      if (alone.values().contains("bad")) {
+        alone.refuse(code);
+      } else {
+        alone.store();
+      }
     }
     assertEquals(code + " NOT_APPLIED", failure(bad));
     assertEquals(1, good.get().size());
@@ -269,13 +298,19 @@ class ProducerTest {
     long firstId = 0;
     for (int round = 0; round < 6; round++) {
       var sends = new ArrayList<CompletableFuture<?>>();
-      for (int i = 0; i < 10_000; i++) sends.add(producer.send("t", round + "-" + i, Message.of("")));
+      for (int i = 0; i < 10_000; i++) {
+        sends.add(producer.send("t", round + "-" + i, Message.of("")));
+      }
       // A slow answer makes the producer repeat a request, so a count of messages ends early.
       var all = CompletableFuture.allOf(sends.toArray(CompletableFuture<?>[]::new));
       while (!all.isDone()) {
         var request = node.produces.poll(10, java.util.concurrent.TimeUnit.MILLISECONDS);
-        if (request == null) continue;
-        if (firstId == 0) firstId = request.request().getProducerId();
+        if (request == null) {
+          continue;
+        }
+        if (firstId == 0) {
+          firstId = request.request().getProducerId();
+        }
         request.store();
       }
       all.join();
@@ -292,7 +327,8 @@ class ProducerTest {
     assertEquals("MESSAGE_TOO_LARGE", refusal(() -> send("x".repeat(1_000))));
     assertEquals("INVALID_GROUP", refusal(() -> producer.send("t", "", message)));
     assertEquals("INVALID_GROUP", refusal(() -> producer.send("t", "\ud800", message)));
-    assertEquals("INVALID_MESSAGE", refusal(() -> producer.send("t", "g", message.withHeader("", ""))));
+    assertEquals(
+        "INVALID_MESSAGE", refusal(() -> producer.send("t", "g", message.withHeader("", ""))));
     assertEquals("INVALID_ARGUMENT", refusal(() -> producer.send("t", "g")));
     assertEquals("INVALID_ARGUMENT", refusal(() -> producer.send("t", "g", -1, message)));
     var many = Collections.nCopies(1_001, message).toArray(Message[]::new);
@@ -311,7 +347,7 @@ class ProducerTest {
     assertEquals(List.of("3"), node.nextProduce().values());
   }
 
-  private CompletableFuture<List<Receipt>> send(String value) { return producer.send("t", "g", Message.of(value)); }
-
-  private static String refusal(Executable call) { return assertThrows(SeriatimException.class, call).code(); }
+  private CompletableFuture<List<Receipt>> send(String value) {
+    return producer.send("t", "g", Message.of(value));
+  }
 }

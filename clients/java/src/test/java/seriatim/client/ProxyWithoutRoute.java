@@ -1,12 +1,20 @@
 package seriatim.client;
 
-import java.io.*;
-import java.net.*;
+import java.io.BufferedOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 
 /** An HTTP/2 server on loopback that knows nothing of gRPC. */
 final class ProxyWithoutRoute implements AutoCloseable {
   private static final int PREFACE_BYTES = 24;
-  private static final int HEADERS = 1, SETTINGS = 4, END_OF_STREAM_AND_HEADERS = 5;
+  private static final int HEADERS = 1;
+  private static final int SETTINGS = 4;
+  private static final int END_OF_STREAM_AND_HEADERS = 5;
+
   /** The entry of HPACK's static table for the status 404. */
   private static final byte NOT_FOUND = (byte) 0x8d;
 
@@ -14,7 +22,9 @@ final class ProxyWithoutRoute implements AutoCloseable {
 
   ProxyWithoutRoute() throws IOException {}
 
-  String endpoint() { return "127.0.0.1:" + server.getLocalPort(); }
+  String endpoint() {
+    return "127.0.0.1:" + server.getLocalPort();
+  }
 
   /** Answers the first request, and waits until the client leaves. */
   void answerNotFound() throws IOException {
@@ -23,7 +33,8 @@ final class ProxyWithoutRoute implements AutoCloseable {
       var out = new DataOutputStream(new BufferedOutputStream(socket.getOutputStream()));
       writeFrame(out, SETTINGS, 0, 0);
       in.skipNBytes(PREFACE_BYTES);
-      int type, stream;
+      int type;
+      int stream;
       do {
         int lengthAndType = in.readInt();
         type = lengthAndType & 0xff;
@@ -36,10 +47,13 @@ final class ProxyWithoutRoute implements AutoCloseable {
     }
   }
 
-  @Override public void close() throws IOException { server.close(); }
+  @Override
+  public void close() throws IOException {
+    server.close();
+  }
 
-  private static void writeFrame(DataOutputStream out, int type, int flags, int stream, byte... payload)
-      throws IOException {
+  private static void writeFrame(
+      DataOutputStream out, int type, int flags, int stream, byte... payload) throws IOException {
     out.writeInt(payload.length << 8 | type);
     out.writeByte(flags);
     out.writeInt(stream);

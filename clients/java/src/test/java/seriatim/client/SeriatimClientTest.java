@@ -1,10 +1,13 @@
 package seriatim.client;
 
-import static org.junit.jupiter.api.Assertions.*;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.grpc.*;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.TlsChannelCredentials;
 import java.util.List;
-import org.junit.jupiter.api.*;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class SeriatimClientTest {
@@ -12,23 +15,36 @@ class SeriatimClientTest {
   void failsOverAndNamesItsClusterAndToken() throws Exception {
     var stopped = new FakeNode();
     String dead = stopped.endpoint();
-    try (var node = new FakeNode(); var client = SeriatimClient.builder(dead, node.endpoint()).token("key").build()) {
+    try (var node = new FakeNode();
+        var client =
+            SeriatimClient.builder(dead, node.endpoint())
+                .beginAtFirstEndpoint()
+                .token("key")
+                .build()) {
       stopped.close();
       client.producer().close();
       var last = List.copyOf(node.headers).get(node.headers.size() - 1);
-      assertEquals("fake", last.get(Connections.key("seriatim-cluster")));
-      assertEquals("Bearer key", last.get(Connections.key("authorization")));
+      assertEquals("fake", last.get(Headers.CLUSTER));
+      assertEquals("Bearer key", last.get(Headers.AUTHORIZATION));
     }
   }
 
   @Test
   void refusesATokenInPlainTextToAnotherHost() {
     // Building a client opens no connection.
-    assertThrows(SeriatimException.class, SeriatimClient.builder("127.0.0.1.test:1").token("key")::build);
-    var insecure = SeriatimClient.builder("broker.test:1").token("key").tls(InsecureChannelCredentials.create());
+    assertThrows(
+        SeriatimException.class, SeriatimClient.builder("127.0.0.1.test:1").token("key")::build);
+    var insecure =
+        SeriatimClient.builder("broker.test:1")
+            .token("key")
+            .tls(InsecureChannelCredentials.create());
     assertThrows(SeriatimException.class, insecure::build);
     SeriatimClient.builder("broker.test:1").token("key").allowPlaintextToken().build().close();
-    SeriatimClient.builder("broker.test:1").token("key").tls(TlsChannelCredentials.create()).build().close();
+    SeriatimClient.builder("broker.test:1")
+        .token("key")
+        .tls(TlsChannelCredentials.create())
+        .build()
+        .close();
     SeriatimClient.builder("localhost:1", "[::1]:1").token("key").build().close();
   }
 
@@ -37,7 +53,10 @@ class SeriatimClientTest {
     assertThrows(SeriatimException.class, SeriatimClient.builder()::build);
     assertThrows(SeriatimException.class, SeriatimClient.builder("http://localhost:1")::build);
     for (String endpoint : List.of("my_node:7101", "a..test:1", "-a:1", "localhost")) {
-      assertThrows(SeriatimException.class, SeriatimClient.builder("localhost:1", endpoint)::build, endpoint);
+      assertThrows(
+          SeriatimException.class,
+          SeriatimClient.builder("localhost:1", endpoint)::build,
+          endpoint);
     }
   }
 }

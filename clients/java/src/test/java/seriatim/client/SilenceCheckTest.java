@@ -1,20 +1,31 @@
 package seriatim.client;
 
-import static org.junit.jupiter.api.Assertions.*;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.ClientInterceptors;
 import io.grpc.InsecureChannelCredentials;
 import java.io.IOException;
-import java.net.*;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.util.List;
-import java.util.concurrent.*;
-import org.junit.jupiter.api.*;
-import seriatim.proto.v1.*;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import seriatim.proto.v1.BrokerGrpc;
+import seriatim.proto.v1.GetCapabilitiesRequest;
+import seriatim.proto.v1.GetCapabilitiesResponse;
 
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class SilenceCheckTest {
   /** It takes connections and answers nothing, as the host of a frozen node does. */
   private ServerSocket frozen;
+
   private FakeNode node;
   private Connections connections;
 
@@ -22,8 +33,11 @@ class SilenceCheckTest {
   void start() throws IOException {
     frozen = new ServerSocket(0, 50, InetAddress.getByName("127.0.0.1"));
     node = new FakeNode();
-    connections = new Connections(List.of(endpoint(frozen), node.endpoint()), InsecureChannelCredentials.create(),
-        "secret");
+    connections =
+        new Connections(
+            List.of(endpoint(frozen), node.endpoint()),
+            0,
+            new Credentials(InsecureChannelCredentials::create, () -> "secret"));
   }
 
   @AfterEach
@@ -54,35 +68,49 @@ class SilenceCheckTest {
   @Test
   void showsTheTokenInAProbe() {
     assertTrue(connections.silence.compare(endpoint(frozen), node.endpoint()));
-    assertEquals("Bearer secret", node.headers.remove().get(Connections.key("authorization")));
+    assertEquals("Bearer secret", node.headers.remove().get(Headers.AUTHORIZATION));
   }
 
   @Test
   void dropsTheVerdictIfTheNodeAnswersAnotherCall() throws Exception {
     var probed = new CountDownLatch(2);
-    var silence = new SilenceCheck(List.of("suspect", "other"), endpoint -> {
-      probed.countDown();
-      return new CompletableFuture<>();
-    });
+    var silence =
+        new SilenceCheck(
+            List.of("suspect", "other"),
+            endpoint -> {
+              probed.countDown();
+              return new CompletableFuture<>();
+            });
     var verdict = CompletableFuture.supplyAsync(() -> silence.compare("suspect", "other"));
     probed.await();
     silence.heard("other");
-    var channel = ClientInterceptors.intercept(connections.open(1), silence.listenerOf("suspect"));
-    BrokerGrpc.newBlockingStub(channel).getCapabilities(GetCapabilitiesRequest.getDefaultInstance());
+    var channel =
+        ClientInterceptors.intercept(
+            connections.open(1).channel, new AnswerListener(() -> silence.heard("suspect")));
+    BrokerGrpc.newBlockingStub(channel)
+        .getCapabilities(GetCapabilitiesRequest.getDefaultInstance());
     assertFalse(verdict.get());
   }
 
   @Test
   void endsAVerdictWhenTheNodeAnswers() throws InterruptedException {
-    while (!connections.silence.isSilent(endpoint(frozen))) Thread.sleep(10);
+    while (!connections.silence.isSilent(endpoint(frozen))) {
+      Thread.sleep(10);
+    }
     connections.silence.heard(endpoint(frozen));
     assertFalse(connections.silence.isSilent(endpoint(frozen)));
   }
 
   private GetCapabilitiesResponse attempt() {
-    return connections.attempt(connections.shared(), 9, Connections.TIMEOUT_MS,
-        broker -> broker.getCapabilities(GetCapabilitiesRequest.getDefaultInstance()));
+    return connections.attemptShared(
+        connections.shared(),
+        30_000,
+        channel ->
+            BrokerGrpc.newBlockingStub(channel)
+                .getCapabilities(GetCapabilitiesRequest.getDefaultInstance()));
   }
 
-  private static String endpoint(ServerSocket socket) { return "127.0.0.1:" + socket.getLocalPort(); }
+  private static String endpoint(ServerSocket socket) {
+    return "127.0.0.1:" + socket.getLocalPort();
+  }
 }

@@ -1,41 +1,44 @@
 package seriatim.client;
 
-import static org.junit.jupiter.api.Assertions.*;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static seriatim.client.FakeNode.take;
-import static seriatim.proto.v1.TaskOutcome.*;
+import static seriatim.proto.v1.TaskOutcome.TASK_OUTCOME_DONE;
+import static seriatim.proto.v1.TaskOutcome.TASK_OUTCOME_FAILED;
+import static seriatim.proto.v1.TaskOutcome.TASK_OUTCOME_POSTPONED;
+import static seriatim.proto.v1.TaskOutcome.TASK_OUTCOME_REJECTED;
 
-import java.io.IOException;
 import java.time.Duration;
-import java.util.concurrent.*;
-import org.junit.jupiter.api.*;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
+import org.junit.jupiter.api.Test;
 import seriatim.proto.v1.WorkResponse;
 
-@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-class WorkerTest {
+class WorkerTest extends WithFakeNode {
   private final BlockingQueue<Task> begun = new LinkedBlockingQueue<>();
   private final Semaphore finishes = new Semaphore(0);
-  private FakeNode node;
-  private SeriatimClient client;
-
-  @BeforeEach
-  void start() throws IOException {
-    node = new FakeNode();
-    client = SeriatimClient.builder(node.endpoint()).build();
-  }
-
-  @AfterEach
-  void stop() {
-    client.close();
-    node.close();
-  }
 
   @Test
   void reportsHowTheHandlerEnded() throws Exception {
-    client.worker("t", "s").start(task -> {
-      task.markDone(task.group().equals("error") ? 3 : 1);
-      if (task.group().equals("error")) throw new AssertionError("x".repeat(5_000));
-      if (task.group().equals("reject")) throw new RejectException("no");
-    });
+    client
+        .worker("t", "s")
+        .start(
+            task -> {
+              task.markDone(task.group().equals("error") ? 3 : 1);
+              if (task.group().equals("error")) {
+                throw new AssertionError("x".repeat(5_000));
+              }
+              if (task.group().equals("reject")) {
+                throw new RejectException("no");
+              }
+            });
     var work = node.nextStream();
     work.give(1, "done", 3);
     assertEquals(TASK_OUTCOME_DONE, work.next().getResults(0).getOutcome());
@@ -57,8 +60,7 @@ class WorkerTest {
     node.nextStream();
     client.worker("t", "s").start(task -> {});
     node.nextStream();
-    var names = node.headers.stream().map(sent -> sent.get(Connections.key("seriatim-worker-stream")))
-        .filter(name -> name != null).toList();
+    var names = node.sent(Headers.WORKER_STREAM);
     assertTrue(names.get(0).matches("[0-9a-f-]{36}/1"));
     assertEquals(names.get(0).replace("/1", "/2"), names.get(1));
     assertNotEquals(names.get(0), names.get(2));
@@ -66,12 +68,16 @@ class WorkerTest {
 
   @Test
   void postponesForAMillisecondToADay() throws Exception {
-    client.worker("t", "s").start(task -> {
-      task.markDone(1);
-      task.postpone(Duration.ofMillis(Long.parseLong(task.group())), "busy");
-    });
+    client
+        .worker("t", "s")
+        .start(
+            task -> {
+              task.markDone(1);
+              task.postpone(Duration.ofMillis(Long.parseLong(task.group())), "busy");
+            });
     var work = node.nextStream();
-    long[] asked = {-5, 1_500, 1L << 32}, sent = {1, 1_500, 86_400_000};
+    long[] asked = {-5, 1_500, 1L << 32};
+    long[] sent = {1, 1_500, 86_400_000};
     for (int i = 0; i < asked.length; i++) {
       work.give(i + 1, Long.toString(asked[i]), 3);
       var result = work.next().getResults(0);
@@ -83,23 +89,40 @@ class WorkerTest {
   }
 
   @Test
+  @SuppressWarnings("deprecation")
   void sendsOnlyEffectsThatANodeCanRead() throws Exception {
-    client.worker("t", "s").start(task -> {
-      var effects = task.effects().setClearsState(true);
-      if (task.group().equals("large")) effects.setState(Message.of(new byte[9 << 20]).value());
-      if (task.group().equals("negative")) effects.addTimersBuilder().setAtMs(-1);
-      if (task.group().equals("valid")) effects.addTimersBuilder().setAfterMs(-1);
-      if (task.group().equals("surrogate")) effects.addEmitsBuilder().getMessageBuilder().setMessageGroup("\ud800");
-      while (task.group().equals("many") && effects.getEmitsCount() <= 1_024) effects.addEmitsBuilder();
-    });
+    client
+        .worker("t", "s")
+        .start(
+            task -> {
+              var effects = task.effects().setClearsState(true);
+              if (task.group().equals("large")) {
+                effects.setState(Message.of(new byte[9 << 20]).value());
+              }
+              if (task.group().equals("negative")) {
+                effects.addTimersBuilder().setAtMs(-1);
+              }
+              if (task.group().equals("valid")) {
+                effects.addTimersBuilder().setAfterMs(-1);
+              }
+              if (task.group().equals("surrogate")) {
+                effects.addEmitsBuilder().getMessageBuilder().setMessageGroup("\ud800");
+              }
+              while (task.group().equals("many") && effects.getEmitsCount() <= 1_024) {
+                effects.addEmitsBuilder();
+              }
+            });
     var work = node.nextStream();
     String[] groups = {"valid", "large", "negative", "surrogate", "many"};
     for (int i = 0; i < groups.length; i++) {
       work.give(i + 1, groups[i], 1);
       var result = work.next().getResults(0);
-      assertEquals(i == 0 ? TASK_OUTCOME_DONE : TASK_OUTCOME_FAILED, result.getOutcome(), groups[i]);
+      assertEquals(
+          i == 0 ? TASK_OUTCOME_DONE : TASK_OUTCOME_FAILED, result.getOutcome(), groups[i]);
       assertEquals(i == 0, result.hasEffects());
-      if (i == 0) assertEquals(0, result.getEffects().getTimers(0).getAfterMs());
+      if (i == 0) {
+        assertEquals(0, result.getEffects().getTimers(0).getAfterMs());
+      }
     }
   }
 
@@ -117,11 +140,18 @@ class WorkerTest {
 
   @Test
   void countsTheHandlersOfAnEndedStreamAndDropsTheirResults() throws Exception {
-    client.worker("t", "s").concurrency(2).start(task -> {
-      begun.add(task);
-      if (task.group().equals("stubborn")) finishes.acquireUninterruptibly();
-      else new CountDownLatch(1).await();
-    });
+    client
+        .worker("t", "s")
+        .concurrency(2)
+        .start(
+            task -> {
+              begun.add(task);
+              if (task.group().equals("stubborn")) {
+                finishes.acquireUninterruptibly();
+              } else {
+                new CountDownLatch(1).await();
+              }
+            });
     var old = node.nextStream();
     old.give(1, "stubborn", 1);
     Task first = take(begun);
@@ -183,7 +213,10 @@ class WorkerTest {
   @Test
   void goesOnAfterTheNotFoundOfAProxy() throws Exception {
     try (var proxy = new ProxyWithoutRoute();
-        var proxied = SeriatimClient.builder(proxy.endpoint(), node.endpoint()).build()) {
+        var proxied =
+            SeriatimClient.builder(proxy.endpoint(), node.endpoint())
+                .beginAtFirstEndpoint()
+                .build()) {
       proxied.worker("t", "s").start(task -> {});
       proxy.answerNotFound();
       node.nextStream().heartbeat();
@@ -192,10 +225,16 @@ class WorkerTest {
 
   @Test
   void runsOneHandlerForTheMessagesWithoutGroupOfEachPartition() throws Exception {
-    client.worker("t", "s").concurrency(3).start(task -> {
-      begun.add(task);
-      if (task.wire.getPartition() == 0) finishes.acquireUninterruptibly();
-    });
+    client
+        .worker("t", "s")
+        .concurrency(3)
+        .start(
+            task -> {
+              begun.add(task);
+              if (task.wire.getPartition() == 0) {
+                finishes.acquireUninterruptibly();
+              }
+            });
     var old = node.nextStream();
     old.give(1, "", 1, 0);
     take(begun);
@@ -222,11 +261,17 @@ class WorkerTest {
 
   @Test
   void findsARejectionInTheExceptionOfAFuture() throws Exception {
-    client.worker("t", "s").start(task -> {
-      var future = CompletableFuture.failedFuture(new RejectException("no"));
-      if (task.group().equals("join")) future.join();
-      else future.get();
-    });
+    client
+        .worker("t", "s")
+        .start(
+            task -> {
+              var future = CompletableFuture.failedFuture(new RejectException("no"));
+              if (task.group().equals("join")) {
+                future.join();
+              } else {
+                future.get();
+              }
+            });
     var work = node.nextStream();
     work.give(1, "join", 1);
     assertEquals(TASK_OUTCOME_REJECTED, work.next().getResults(0).getOutcome());

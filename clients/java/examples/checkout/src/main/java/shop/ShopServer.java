@@ -1,0 +1,210 @@
+package shop;
+
+import com.fasterxml.jackson.core.JacksonException;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.System.Logger.Level;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executors;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import seriatim.client.CallException;
+import seriatim.client.ErrorCode;
+import seriatim.client.GroupPosition;
+import seriatim.client.MessageReader;
+import seriatim.client.ReadFrom;
+import seriatim.client.SeriatimClient;
+import seriatim.client.SeriatimException;
+import seriatim.client.StoredMessage;
+import seriatim.client.Worker;
+import seriatim.client.admin.DeleteGroupOptions;
+
+/** The shop's web server. It keeps nothing in memory, so you can kill it, or run several. */
+public final class ShopServer {
+  private static final System.Logger LOG = System.getLogger("shop");
+  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final Pattern PATH = Pattern.compile("/customers/([\\w-]{1,64})(.*)");
+  private static final int BODY_BYTES_MAX = 4096;
+
+  /** Only a write shows that a visitor has left. */
+  private static final Duration KEEP_ALIVE = Duration.ofSeconds(15);
+
+  private final SeriatimClient client;
+  private final Shop shop;
+
+  private ShopServer(SeriatimClient client, Shop shop) {
+    this.client = client;
+    this.shop = shop;
+  }
+
+  /** Reads the variables PORT, SERIATIM_ENDPOINTS and PAYMENT_SECONDS. */
+  public static void main(String[] arguments) throws IOException {
+    Map<String, String> variables = System.getenv();
+    var client =
+        SeriatimClient.builder(
+                variables.getOrDefault("SERIATIM_ENDPOINTS", "127.0.0.1:7101").split(","))
+            .build();
+    var shop =
+        new Shop(
+            client,
+            Duration.ofSeconds(Long.parseLong(variables.getOrDefault("PAYMENT_SECONDS", "60"))));
+    Worker worker = shop.startWorker();
+    Runtime.getRuntime()
+        .addShutdownHook(
+            new Thread(
+                () -> {
+                  try (client) {
+                    worker.close();
+                  }
+                }));
+
+    int port = Integer.parseInt(variables.getOrDefault("PORT", "8080"));
+    HttpServer server = HttpServer.create(new InetSocketAddress("127.0.0.1", port), 0);
+    server.setExecutor(Executors.newCachedThreadPool());
+    server.createContext("/", new ShopServer(client, shop)::serve);
+    server.start();
+    System.out.println("The shop is at http://127.0.0.1:" + server.getAddress().getPort() + "/");
+    try {
+      worker.ended().join();
+    } finally {
+      server.stop(0);
+    }
+  }
+
+  private void serve(HttpExchange exchange) throws IOException {
+    try (exchange) {
+      try {
+        route(exchange);
+      } catch (JacksonException error) {
+        refuse(exchange, 400, error.getOriginalMessage());
+      } catch (SeriatimException | CompletionException thrown) {
+        fail(exchange, SeriatimException.from(thrown));
+      }
+    }
+  }
+
+  private void route(HttpExchange exchange) throws IOException {
+    String path = exchange.getRequestURI().getPath();
+    if (path.equals("/")) {
+      try (InputStream page = ShopServer.class.getResourceAsStream("/page.html")) {
+        respond(exchange, 200, "text/html; charset=utf-8", page.readAllBytes());
+      }
+      return;
+    }
+    // A real shop takes the customer from the login.
+    Matcher parts = PATH.matcher(path);
+    switch (parts.matches() ? exchange.getRequestMethod() + " " + parts.group(2) : "") {
+      case "POST /orders" -> request(exchange, parts.group(1), "place");
+      case "POST /payments" -> request(exchange, parts.group(1), "pay");
+      case "GET /events" -> follow(exchange, parts.group(1));
+      case "DELETE " -> delete(exchange, parts.group(1));
+      default -> refuse(exchange, 404, "There is no such page.");
+    }
+  }
+
+  private void request(HttpExchange exchange, String customer, String type) throws IOException {
+    String key = exchange.getRequestHeaders().getFirst("Idempotency-Key");
+    byte[] body = exchange.getRequestBody().readNBytes(BODY_BYTES_MAX + 1);
+    if (key == null) {
+      refuse(exchange, 400, "The header Idempotency-Key is missing.");
+    } else if (body.length > BODY_BYTES_MAX) {
+      refuse(exchange, 413, "Send at most " + BODY_BYTES_MAX + " bytes.");
+    } else if (JSON.readTree(body) instanceof ObjectNode fields) {
+      Answer answer =
+          shop.request(customer, key, JSON.treeToValue(fields.put("type", type), Event.class))
+              .join();
+      respond(exchange, answer.ok() ? 200 : 409, answer);
+    } else {
+      refuse(exchange, 400, "Send a JSON object.");
+    }
+  }
+
+  /**
+   * Passes on a customer's updates as server-sent events, after the last one that the browser has.
+   */
+  private void follow(HttpExchange exchange, String customer) throws IOException {
+    String lastId = exchange.getRequestHeaders().getFirst("Last-Event-ID");
+    ReadFrom start =
+        lastId == null ? ReadFrom.earliest() : ReadFrom.after(GroupPosition.parse(lastId));
+    exchange.getResponseHeaders().set("Content-Type", "text/event-stream");
+    exchange.getResponseHeaders().set("Cache-Control", "no-store");
+    exchange.sendResponseHeaders(200, 0);
+    write(exchange, "retry: 1000");
+    try (MessageReader reader =
+        client.reader(Shop.CUSTOMERS.name()).group(customer).from(start).open()) {
+      while (!reader.hasEnded()) {
+        Optional<StoredMessage> next = reader.poll(KEEP_ALIVE);
+        if (next.isEmpty()) {
+          write(exchange, ": still here");
+        } else if (next.get().decode(Shop.CUSTOMERS.serde()) instanceof Event.Update) {
+          write(exchange, "id: " + next.get().position() + "\ndata: " + next.get().text());
+        }
+      }
+    } catch (SeriatimException error) {
+      LOG.log(Level.WARNING, "The events of " + customer + " have ended", error);
+      // The page is ahead of the broker, for example after a restore. It has to start afresh.
+      if (error.errorCode() == ErrorCode.OFFSET_OUT_OF_RANGE) {
+        write(exchange, "event: reset\ndata:");
+      }
+    }
+  }
+
+  private void delete(HttpExchange exchange, String customer) throws IOException {
+    var options = new DeleteGroupOptions().why("the customer asked");
+    respond(
+        exchange,
+        200,
+        Map.of(
+            "existed",
+            client.admin().deleteGroup(Shop.CUSTOMERS.name(), customer, options).existed()));
+  }
+
+  private static void fail(HttpExchange exchange, SeriatimException error) throws IOException {
+    LOG.log(Level.WARNING, "A request has failed: {0}", error.getMessage());
+    if (error instanceof CallException) {
+      // The request is stored, so the code says nothing against it.
+      switch (error.errorCode()) {
+        case INVALID_MESSAGE ->
+            refuse(exchange, 500, "We have handled your request, but cannot show the answer.");
+        case NO_REPLY, UNKNOWN_SUBSCRIPTION, UNKNOWN_TOPIC ->
+            refuse(exchange, 424, "Your request will get no answer. Please check your orders.");
+        default -> refuse(exchange, 202, "We have your request, but no answer yet.");
+      }
+      return;
+    }
+    switch (error.errorCode()) {
+      case ID_REUSED -> refuse(exchange, 422, "This key belongs to another request.");
+      case INVALID_ARGUMENT -> refuse(exchange, 400, error.getMessage());
+      default -> refuse(exchange, 503, "The shop is not available.");
+    }
+  }
+
+  private static void write(HttpExchange exchange, String event) throws IOException {
+    exchange.getResponseBody().write((event + "\n\n").getBytes(StandardCharsets.UTF_8));
+    exchange.getResponseBody().flush();
+  }
+
+  private static void refuse(HttpExchange exchange, int status, String why) throws IOException {
+    respond(exchange, status, Map.of("why", why));
+  }
+
+  private static void respond(HttpExchange exchange, int status, Object body) throws IOException {
+    respond(exchange, status, "application/json", JSON.writeValueAsBytes(body));
+  }
+
+  private static void respond(HttpExchange exchange, int status, String type, byte[] body)
+      throws IOException {
+    exchange.getResponseHeaders().set("Content-Type", type);
+    exchange.sendResponseHeaders(status, body.length);
+    exchange.getResponseBody().write(body);
+  }
+}

@@ -1,0 +1,41 @@
+package seriatim.client;
+
+import io.grpc.CallOptions;
+import io.grpc.MethodDescriptor;
+import io.grpc.stub.ClientCalls;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
+import seriatim.client.internal.Transport;
+
+/** Carries the admin calls. */
+final class ClientTransport implements Transport {
+  private final StreamLinks links;
+  private final long timeoutMs;
+
+  ClientTransport(StreamLinks links, long timeoutMs) {
+    this.links = links;
+    this.timeoutMs = timeoutMs;
+  }
+
+  @Override
+  public <Q, R> R call(MethodDescriptor<Q, R> method, Q request, boolean repeatable) {
+    try {
+      return links.connections.call(
+          repeatable,
+          timeoutMs,
+          channel -> ClientCalls.blockingUnaryCall(channel, method, CallOptions.DEFAULT, request));
+    } catch (SeriatimException error) {
+      // Released nodes have no code of its own for this.
+      if (error.is(ErrorCode.INVALID_REQUEST) && error.detail.contains("unknown field")) {
+        throw WireErrors.unsupported("an option of " + method.getBareMethodName(), error);
+      }
+      throw error;
+    }
+  }
+
+  @Override
+  public <Q, R> Stream<R> stream(MethodDescriptor<Q, R> method, Q request) {
+    var responses = new ResponseIterator<>(links, method, request, timeoutMs);
+    return StreamSupport.stream(responses, false).onClose(responses::close);
+  }
+}

@@ -1,0 +1,174 @@
+package seriatim.client;
+
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import seriatim.proto.v1.Effects;
+import seriatim.proto.v1.TaskOutcome;
+import seriatim.proto.v1.TaskProgress;
+import seriatim.proto.v1.TaskResult;
+
+/**
+ * One task of the protocol. The node may put a group's next messages into it, beyond the worker's
+ * messages per task. The handler then gets several {@link Task}s, one after the other.
+ */
+final class Delivery {
+  /** After this time the group goes back to the node, so that other groups get a turn. */
+  private static final long AHEAD_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
+
+  /** The node keeps no more. */
+  private static final int REASON_LENGTH_MAX = 1_024;
+
+  private static final Duration POSTPONEMENT_MAX = Duration.ofDays(1);
+
+  final seriatim.proto.v1.Task wire;
+  final Outbox outbox;
+  final long arrivedMs;
+
+  /**
+   * Deliveries with the same key never run at once. Each partition has an empty group of its own.
+   */
+  final Object orderKey;
+
+  /** The handler's thread while it runs. The lock of the handler pool guards it. */
+  Thread thread;
+
+  private final WorkerSettings settings;
+
+  /** The messages whose handler has returned. */
+  private volatile int doneMessages;
+
+  private volatile boolean cancelled;
+
+  Delivery(seriatim.proto.v1.Task wire, WorkerSettings settings, Outbox outbox, long arrivedMs) {
+    this.wire = wire;
+    this.settings = settings;
+    this.outbox = outbox;
+    this.arrivedMs = arrivedMs;
+    this.orderKey =
+        wire.getGroup().isEmpty() ? Integer.valueOf(wire.getPartition()) : wire.getGroup();
+  }
+
+  boolean isCancelled() {
+    return cancelled;
+  }
+
+  /** Hold the lock of the handler pool. */
+  void cancel() {
+    cancelled = true;
+    if (thread != null) {
+      thread.interrupt();
+    }
+  }
+
+  boolean isAhead() {
+    return outbox.hasStatus() && wire.getMessagesCount() > settings.messagesPerTask();
+  }
+
+  TaskProgress progress() {
+    return TaskProgress.newBuilder().setTask(wire.getId()).setDoneMessages(doneMessages).build();
+  }
+
+  /** Gives the rest back. A node of an earlier release knows only failures. */
+  TaskResult notStarted() {
+    return result(
+            outbox.hasStatus()
+                ? TaskOutcome.TASK_OUTCOME_NOT_STARTED
+                : TaskOutcome.TASK_OUTCOME_FAILED,
+            doneMessages)
+        .build();
+  }
+
+  /** Calls the handler until all messages are done, or one is not. It never throws. */
+  TaskResult run(BooleanSupplier isStopping) {
+    int count = wire.getMessagesCount();
+    int perCall = isAhead() ? settings.messagesPerTask() : count;
+    long startNanos = perCall < count ? System.nanoTime() : 0;
+    while (!cancelled) {
+      int size = Math.min(perCall, count - doneMessages);
+      TaskResult result =
+          call(new Task(this, settings, doneMessages, size), doneMessages + size == count);
+      if (result != null) {
+        return result;
+      }
+      doneMessages += size;
+      if (isStopping.getAsBoolean() || System.nanoTime() - startNanos >= AHEAD_NANOS_MAX) {
+        break;
+      }
+    }
+    return notStarted();
+  }
+
+  /** Returns null if the next call may follow. */
+  private TaskResult call(Task task, boolean isLast) {
+    try {
+      settings.telemetry().process(task, settings.handler());
+      if (task.postponement != null) {
+        return postponed(task, task.postponement);
+      }
+      Effects effects = task.checkedEffects();
+      // The node sends no messages ahead in a subscription with steps.
+      Checks.require(
+          effects == null || !isAhead(),
+          ErrorCode.INVALID_SUBSCRIPTION,
+          "effects need a subscription with steps");
+      if (!isLast) {
+        return null;
+      }
+      TaskResult.Builder done = result(TaskOutcome.TASK_OUTCOME_DONE, 0);
+      return effects == null ? done.build() : done.setEffects(effects).build();
+    } catch (Throwable thrown) {
+      return thrown(task, thrown);
+    }
+  }
+
+  private TaskResult thrown(Task task, Throwable thrown) {
+    Throwable cause = Causes.find(thrown, Delivery::isSignal).orElse(thrown);
+    if (cause instanceof PostponeException postponement) {
+      return postponed(task, postponement);
+    }
+    if (!cancelled) {
+      Log.LOGGER.log(Level.WARNING, "A task of the group " + task.group() + " has failed", thrown);
+    }
+    if (cause instanceof UnreadableStateException) {
+      TaskOutcome outcome =
+          wire.getCanPark() ? TaskOutcome.TASK_OUTCOME_PARKED : TaskOutcome.TASK_OUTCOME_REJECTED;
+      return notDone(task, outcome, cause.getMessage()).build();
+    }
+    TaskOutcome outcome =
+        cause instanceof RejectException
+            ? TaskOutcome.TASK_OUTCOME_REJECTED
+            : TaskOutcome.TASK_OUTCOME_FAILED;
+    return notDone(task, outcome, cause.toString()).build();
+  }
+
+  private static boolean isSignal(Throwable thrown) {
+    return thrown instanceof RejectException
+        || thrown instanceof PostponeException
+        || thrown instanceof UnreadableStateException;
+  }
+
+  private TaskResult postponed(Task task, PostponeException postponement) {
+    Duration delay =
+        postponement.delay().compareTo(POSTPONEMENT_MAX) > 0
+            ? POSTPONEMENT_MAX
+            : postponement.delay();
+    int delayMs = delay.isNegative() ? 1 : (int) Math.max(1, delay.toMillis());
+    return notDone(task, TaskOutcome.TASK_OUTCOME_POSTPONED, postponement.getMessage())
+        .setPostponeMs(delayMs)
+        .build();
+  }
+
+  private TaskResult.Builder notDone(Task task, TaskOutcome outcome, String why) {
+    String reason = Objects.toString(why, "");
+    int done = doneMessages + Math.min(task.doneMessages, task.messages().size() - 1);
+    return result(outcome, done)
+        .setReason(reason.substring(0, Math.min(reason.length(), REASON_LENGTH_MAX)));
+  }
+
+  private TaskResult.Builder result(TaskOutcome outcome, int done) {
+    return TaskResult.newBuilder().setTask(wire.getId()).setOutcome(outcome).setDoneMessages(done);
+  }
+}

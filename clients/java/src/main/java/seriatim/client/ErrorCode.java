@@ -1,0 +1,229 @@
+// Generated from proto/ by scripts/generate-clients.mjs. Do not edit.
+package seriatim.client;
+
+import java.util.HashMap;
+import java.util.Map;
+
+/** The codes of {@link SeriatimException}. A code never changes its meaning. */
+public enum ErrorCode {
+  /**
+   * The request can't be read: it is cut off, or has an unknown field, a repeated field or a wrong
+   * wire type. With steps: a rewind or reset lacks {@code state}, or a subscription emits to the
+   * topic to delete.
+   */
+  INVALID_REQUEST(false),
+  /** A message in the request can't be read, or holds text that is not UTF-8. */
+  INVALID_MESSAGE(false),
+  /** The message group is empty, over 256 bytes, or not UTF-8. */
+  INVALID_GROUP(false),
+  /** A timer has a wrong name, time or message, or its group has no message in the request. */
+  INVALID_TIMER(false),
+  /** {@code Produce} was given a message with a group. */
+  GROUP_NOT_ALLOWED(false),
+  /** A producer's name does not have 1 to 256 bytes, or the cluster already has 100,000 names. */
+  INVALID_PRODUCER_NAME(false),
+  /** The name is not 1 to 128 characters of {@code [A-Za-z0-9._-]}. */
+  INVALID_TOPIC_NAME(false),
+  /**
+   * The number of partitions is not between 1 and 1,024, or is lower than the topic's current
+   * number.
+   */
+  INVALID_PARTITION_COUNT(false),
+  /** Zero replicas, or more replicas than nodes. */
+  INVALID_REPLICA_COUNT(false),
+  /** The message exceeds the size limit (default 1 MiB). */
+  MESSAGE_TOO_LARGE(false),
+  /** The request has too many bytes or too many messages. */
+  BATCH_TOO_LARGE(false),
+  /** No such topic; the node has confirmed this with the cluster. */
+  UNKNOWN_TOPIC(false),
+  /** The topic has no partition with this number. */
+  UNKNOWN_PARTITION(false),
+  /** The group has no route, and does not sleep. */
+  UNKNOWN_GROUP(false),
+  /** A topic of that name exists. */
+  TOPIC_EXISTS(false),
+  /** The offset is below the first stored offset, or above the high watermark. */
+  OFFSET_OUT_OF_RANGE(false),
+  /** The topic is being created or deleted. */
+  TOPIC_NOT_READY(true),
+  /** Another node leads the partition now. */
+  NOT_LEADER(true),
+  /** The partition has no leader at the moment. */
+  NO_LEADER(true),
+  /**
+   * The meta shard has no leader, or this node lacks a quorum or a working disk: new groups, new
+   * producers and administration need another node, or have to wait.
+   */
+  NO_META_LEADER(true),
+  /**
+   * The leader proposed the request, but no majority confirmed it in time: the outcome is unknown.
+   */
+  NOT_COMMITTED(true),
+  /** This node can't reach the leader. */
+  PEER_UNREACHABLE(true),
+  /**
+   * The node is starting, lacks a quorum or a working disk, could not confirm in time that it is up
+   * to date, or could not search the sleeping groups.
+   */
+  NOT_READY(true),
+  /** The node is stopping. */
+  SHUTTING_DOWN(true),
+  /** The request used an outdated route of the group. */
+  STALE_ROUTE(true),
+  /**
+   * The node is not in the cluster that the header {@code seriatim-cluster} names; ask another
+   * node.
+   */
+  WRONG_CLUSTER(true),
+  /**
+   * Like {@code WRONG_CLUSTER}, and the node has not restarted since its cluster was formed or
+   * restored.
+   */
+  NEW_CLUSTER(true),
+  /** One of the node's limits on work in progress is reached. */
+  OVERLOADED(true),
+  /**
+   * The partition's leader has too little free space, or the replicas that run and have enough
+   * space are not a majority.
+   */
+  DISK_FULL(true),
+  /**
+   * The topic has as many message groups awake as its {@code groupsMax} allows; only those groups
+   * still accept messages; the text counts them by reason.
+   */
+  TOO_MANY_GROUPS(false),
+  /** The group or its partition has reached a limit for timers; nothing of that send is stored. */
+  TOO_MANY_TIMERS(false),
+  /** The group or its partition has reached a limit for ids; nothing of that send is stored. */
+  TOO_MANY_IDS(false),
+  /**
+   * An earlier send to the group has the same id, but other values or timers; nothing of this send
+   * is stored.
+   */
+  ID_REUSED(false),
+  /** The caller's deadline passed. */
+  DEADLINE(true),
+  /** The producer's sequence is ahead of what is stored: an earlier batch is missing. */
+  SEQUENCE_GAP(false),
+  /**
+   * The group's last sequence is not the one that the run expects; {@code
+   * PartitionError.current_sequence} has the group's last sequence.
+   */
+  SEQUENCE_CONFLICT(false),
+  /**
+   * The group has forgotten this producer, or has other content under this sequence. This attempt
+   * stored nothing, but an earlier attempt might have stored the messages.
+   */
+  WRITER_UNKNOWN(false),
+  /** A newer instance of this named producer was opened. */
+  PRODUCER_FENCED(false),
+  /**
+   * A name, start, policy or time of a subscription is outside its range, or the call does not fit
+   * its setting {@code steps}.
+   */
+  INVALID_SUBSCRIPTION(false),
+  /** No such subscription of the topic. */
+  UNKNOWN_SUBSCRIPTION(false),
+  /** A subscription of that name exists with another start or another {@code steps}. */
+  SUBSCRIPTION_EXISTS(false),
+  /** The subscription is being created, reset or deleted. */
+  SUBSCRIPTION_NOT_READY(true),
+  /** A partition has reached its limit of consumers for the subscription. */
+  TOO_MANY_CONSUMERS(true),
+  /** A newer stream of the same consumer session has replaced this one. */
+  SESSION_REPLACED(false),
+  /** The token is no longer valid: the lease ended, and another consumer might have the group. */
+  LEASE_LOST(false),
+  /**
+   * The failed or rejected message is not the head of its group, or the sequence was not delivered
+   * with this lease.
+   */
+  SETTLEMENT_OUT_OF_ORDER(false),
+  /** The group is parked: resolve it first. */
+  GROUP_PARKED(false),
+  /** The group does not wait in a way that this action can change. */
+  GROUP_NOT_PARKED(false),
+  /**
+   * The message of a call is stored, but its group is parked or paused; it is handled when the
+   * group continues.
+   */
+  GROUP_BLOCKED(false),
+  /**
+   * The message of a call is settled, deleted or removed, and has no reply; the text says if a
+   * reply may have expired.
+   */
+  NO_REPLY(false),
+  /**
+   * The head of the group is not the message that the caller saw, or a timer comes before the
+   * message to replace.
+   */
+  HEAD_CHANGED(false),
+  /** The sequence is no longer stored, or comes after the head of the group. */
+  SEQUENCE_OUT_OF_RANGE(false),
+  /** The token or client certificate is missing or not valid. */
+  UNAUTHENTICATED(false),
+  /** The caller lacks a right; the message names it. */
+  PERMISSION_DENIED(false),
+  /**
+   * The caller has reached the limit in the trailer {@code seriatim-limit}; wait for the time in
+   * {@code seriatim-retry-after-ms}.
+   */
+  LIMIT_EXCEEDED(true),
+  /** Another identity has this name or token. */
+  IDENTITY_EXISTS(false),
+  /** No identity has this name. */
+  UNKNOWN_IDENTITY(false),
+  /** The topic has no repair with this id. */
+  UNKNOWN_REPAIR(false),
+  /** Another repair conflicts with this one, or this repair has ended. */
+  REPAIR_CONFLICT(false),
+  /** The cluster has no node with this id. */
+  UNKNOWN_NODE(false),
+  /** This change of the nodes is not safe now; the message says why. */
+  NODE_CONFLICT(false),
+  /** The records are damaged on disk, and no replica has an intact copy. */
+  RECORDS_DAMAGED(false),
+  /** This server does not know the request. */
+  UNSUPPORTED(false),
+  /** A bug; the node's log has the details. */
+  INTERNAL(false),
+  /** A deprecated name of {@code LEASE_LOST}; no node sends it. */
+  HOLD_LOST(false),
+  /** The client has refused an argument or a setting. */
+  INVALID_ARGUMENT(false),
+  /** The producer's buffer is full, or too many calls wait for replies. */
+  BUFFER_FULL(false),
+  /** An earlier send of the group has failed, so this one was not sent. */
+  EARLIER_FAILED(false),
+  /** The thread was interrupted. */
+  CANCELLED(false),
+  /** The client, the producer or the worker is closed. */
+  CLOSED(false),
+  /** A code of a later release. {@link SeriatimException#code} has its text. */
+  UNRECOGNIZED(false);
+
+  private static final Map<String, ErrorCode> BY_NAME = new HashMap<>();
+
+  static {
+    for (ErrorCode code : values()) {
+      BY_NAME.put(code.name(), code);
+    }
+  }
+
+  private final boolean retryable;
+
+  ErrorCode(boolean retryable) {
+    this.retryable = retryable;
+  }
+
+  /** Returns the code with this name, or {@link #UNRECOGNIZED}. */
+  public static ErrorCode of(String name) {
+    return BY_NAME.getOrDefault(name, UNRECOGNIZED);
+  }
+
+  /** Tells whether the same request may succeed after a pause. */
+  public boolean isRetryable() {
+    return retryable;
+  }
+}

@@ -1,0 +1,4 @@
+package seriatim.client;
+
+/** Names a group in the cluster. */
+record GroupKey(String topic, String group) {}

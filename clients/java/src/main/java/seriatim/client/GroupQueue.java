@@ -1,0 +1,31 @@
+package seriatim.client;
+
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Queue;
+
+/** The sends of one group: a queue behind at most one run. The lock of the queues guards it. */
+final class GroupQueue {
+  final GroupKey key;
+  final Queue<PendingSend> waiting = new ArrayDeque<>(1);
+  Run run;
+
+  /** Null until the group's first run, and after a node has forgotten the identity. */
+  Identity identity;
+
+  long nextSequence = 1;
+
+  GroupQueue(GroupKey key) {
+    this.key = key;
+  }
+
+  /** Returns the sends of the run whose callers still wait. */
+  List<PendingSend> unansweredInRun() {
+    return run == null || run.abandoned ? List.of() : run.sends;
+  }
+
+  /** Returns the oldest send whose caller still waits, or null. */
+  PendingSend oldest() {
+    return unansweredInRun().isEmpty() ? waiting.peek() : run.sends.get(0);
+  }
+}

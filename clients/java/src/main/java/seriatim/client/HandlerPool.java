@@ -1,0 +1,249 @@
+package seriatim.client;
+
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import seriatim.proto.v1.TaskResult;
+import seriatim.proto.v1.WorkRequest;
+import seriatim.proto.v1.WorkResponse;
+
+/**
+ * Runs the deliveries of a worker, over all its streams.
+ *
+ * <p>A <i>runner</i> is a thread that takes one delivery after the other. If it leaves work behind,
+ * it wakes one more runner, unless one is waking already. So quick handlers need few threads, and a
+ * blocked handler delays nobody. Unsent results count as work: the runner that finds no delivery
+ * sends them, all in one request.
+ */
+final class HandlerPool {
+  /** With this many results, the node can already prepare the next tasks. */
+  private static final int RESULTS_GATHERED_MAX = 128;
+
+  private final WorkerSettings settings;
+  private final BooleanSupplier isStopping;
+  private final ExecutorService threads = Threads.newPool("seriatim-handler");
+  private final Log log = new Log();
+
+  /** The deliveries of the current stream that have no result, by their ids. */
+  private final Map<Long, Delivery> unanswered = new HashMap<>();
+
+  /** The order keys of the deliveries that are ready or run, also those of ended streams. */
+  private final Set<Object> admitted = new HashSet<>();
+
+  /** These deliveries lack only a thread. */
+  private final Queue<Delivery> ready = new ArrayDeque<>();
+
+  /** These deliveries lack a slot, or an earlier handler of their group still runs. */
+  private final Queue<Delivery> blocked = new ArrayDeque<>();
+
+  /** Null between two streams. */
+  private Outbox outbox;
+
+  /** The handlers of ended streams that still run. */
+  private int leftOver;
+
+  private boolean waking;
+
+  HandlerPool(WorkerSettings settings, BooleanSupplier isStopping) {
+    this.settings = settings;
+    this.isStopping = isStopping;
+  }
+
+  synchronized Outbox beginStream(Consumer<WorkRequest> stream) {
+    outbox = new Outbox(stream, settings.concurrency() - leftOver);
+    return outbox;
+  }
+
+  /** Cancels the stream's handlers, and drops the deliveries that have not started. */
+  synchronized void endStream() {
+    outbox = null;
+    unanswered.values().forEach(Delivery::cancel);
+    unanswered.clear();
+    ready.forEach(delivery -> admitted.remove(delivery.orderKey));
+    ready.clear();
+    blocked.clear();
+    leftOver = admitted.size();
+  }
+
+  void accept(Outbox from, WorkResponse response) {
+    long now = Timing.nowMs();
+    synchronized (this) {
+      if (from != outbox) {
+        return;
+      }
+      for (seriatim.proto.v1.Task wire : response.getTasksList()) {
+        var delivery = new Delivery(wire, settings, outbox, now);
+        unanswered.put(wire.getId(), delivery);
+        if (!admit(delivery)) {
+          blocked.add(delivery);
+        }
+      }
+      response.getLostTasksList().forEach(this::lose);
+    }
+    wakeIfReady();
+  }
+
+  /** Adds the progress under this lock, so that it can't follow the result of its task. */
+  synchronized void answerHeartbeat(Outbox from) {
+    if (from != outbox) {
+      return;
+    }
+    outbox.answerHeartbeat(
+        unanswered.values().stream()
+            .filter(delivery -> delivery.thread != null && delivery.isAhead())
+            .map(Delivery::progress)
+            .toList());
+  }
+
+  /** Gives back what has waited too long, and tries an executor again that has refused. */
+  void tick() {
+    Checks.require(
+        !(settings.executor() instanceof ExecutorService service && service.isShutdown())
+            || isStopping.getAsBoolean(),
+        ErrorCode.CLOSED,
+        "the worker's executor is shut down");
+    synchronized (this) {
+      if (outbox.hasStatus()) {
+        long limitMs = Timing.nowMs() - settings.startWaitMs();
+        Stream.concat(blocked.stream(), ready.stream())
+            .filter(delivery -> delivery.arrivedMs <= limitMs)
+            .toList()
+            .forEach(this::giveBack);
+      }
+    }
+    wakeIfReady();
+  }
+
+  /** Running handlers go on. */
+  void close() {
+    threads.shutdown();
+  }
+
+  private boolean admit(Delivery delivery) {
+    return admitted.size() < settings.concurrency()
+        && admitted.add(delivery.orderKey)
+        && ready.add(delivery);
+  }
+
+  private void release(Delivery delivery) {
+    admitted.remove(delivery.orderKey);
+    if (!blocked.isEmpty()) {
+      blocked.removeIf(this::admit);
+    }
+  }
+
+  private void lose(long id) {
+    Delivery delivery = unanswered.get(id);
+    if (delivery == null) {
+      return;
+    }
+    delivery.cancel();
+    if (delivery.thread == null) {
+      giveBack(delivery);
+    }
+  }
+
+  private void giveBack(Delivery delivery) {
+    if (!blocked.remove(delivery) && ready.remove(delivery)) {
+      release(delivery);
+    }
+    unanswered.remove(delivery.wire.getId());
+    outbox.add(delivery.notStarted());
+  }
+
+  private void wakeIfReady() {
+    synchronized (this) {
+      if (waking || ready.isEmpty()) {
+        return;
+      }
+      waking = true;
+    }
+    wake();
+  }
+
+  private void wake() {
+    // A user's executor may block, or run the handler on the calling thread.
+    execute(
+        threads,
+        settings.executor() == null ? this::run : () -> execute(settings.executor(), this::run));
+  }
+
+  private void execute(Executor executor, Runnable runner) {
+    try {
+      executor.execute(runner);
+    } catch (RuntimeException | OutOfMemoryError refusal) {
+      synchronized (this) {
+        waking = false;
+      }
+      if (!threads.isShutdown()) {
+        log.warn(() -> "A task has to wait for a thread: " + refusal);
+      }
+    }
+  }
+
+  private void run() {
+    Delivery delivery = next(null, null);
+    while (delivery != null) {
+      delivery = next(delivery, delivery.run(isStopping));
+    }
+  }
+
+  /** Takes the result of this thread's last delivery, if it had one, and returns its next one. */
+  private Delivery next(Delivery last, TaskResult result) {
+    // A user's executor gets its thread back after each delivery.
+    boolean ownsThread = settings.executor() == null;
+    Delivery next;
+    Outbox toFlush;
+    boolean wakes;
+    synchronized (this) {
+      if (last == null) {
+        waking = false;
+      } else {
+        finish(last, result);
+      }
+      next = ownsThread || last == null ? ready.poll() : null;
+      if (next != null) {
+        next.thread = Thread.currentThread();
+      }
+      int unsent = outbox == null ? 0 : outbox.size();
+      boolean flushes = next == null || !ownsThread || unsent >= RESULTS_GATHERED_MAX;
+      toFlush = flushes && unsent > 0 ? outbox : null;
+      wakes = !waking && (!ready.isEmpty() || unsent > 0 && !flushes);
+      waking |= wakes;
+    }
+    if (wakes) {
+      wake();
+    }
+    if (toFlush != null) {
+      toFlush.flush();
+    }
+    return next;
+  }
+
+  private void finish(Delivery delivery, TaskResult result) {
+    delivery.thread = null;
+    // The interrupt must not reach the thread's next work.
+    if (delivery.isCancelled() || settings.executor() == null) {
+      Thread.interrupted();
+    }
+    release(delivery);
+    if (delivery.outbox == outbox) {
+      unanswered.remove(delivery.wire.getId());
+      outbox.add(result);
+      return;
+    }
+    // The id of an ended stream might mean another task on this one, so the result is dropped.
+    leftOver--;
+    if (outbox != null) {
+      outbox.setSlots(settings.concurrency() - leftOver);
+    }
+  }
+}

@@ -1,0 +1,146 @@
+package seriatim.client;
+
+import java.time.Duration;
+import java.util.Iterator;
+import java.util.NoSuchElementException;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Spliterator;
+import java.util.Spliterators;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
+import seriatim.proto.v1.FetchFrom;
+import seriatim.proto.v1.FetchRequest;
+
+/**
+ * Reads stored messages. It needs no subscription, and acknowledges nothing. After a failure of a
+ * node, it continues without a gap or a repeat.
+ *
+ * <pre>{@code
+ * try (var reader = client.reader("orders").group("order-17").untilEnd().open()) {
+ *   for (StoredMessage message : reader) {
+ *     System.out.println(message.text());
+ *   }
+ * }
+ * }</pre>
+ *
+ * <p>One thread at a time may read, and each message comes once, whichever method takes it. Any
+ * thread may call {@link #close}, which ends a waiting loop quietly.
+ */
+public final class MessageReader implements Iterable<StoredMessage>, AutoCloseable {
+  private final ReadStreams streams;
+
+  private MessageReader(ReadStreams streams) {
+    this.streams = streams;
+  }
+
+  /** Waits for the next message. The result is empty after the timeout, and at the end. */
+  public Optional<StoredMessage> poll(Duration timeout) {
+    return streams.awaitMessage(TimeUnit.NANOSECONDS.convert(timeout))
+        ? Optional.of(streams.next())
+        : Optional.empty();
+  }
+
+  /** Tells whether the reader is closed, or has given all messages up to its end. */
+  public boolean hasEnded() {
+    return streams.hasEnded();
+  }
+
+  /** Returns an iterator over the remaining messages. Its {@code hasNext} waits. */
+  @Override
+  public Iterator<StoredMessage> iterator() {
+    return new Iterator<>() {
+      @Override
+      public boolean hasNext() {
+        return streams.awaitMessage(Long.MAX_VALUE);
+      }
+
+      @Override
+      public StoredMessage next() {
+        if (!streams.holdsMessage() && !hasNext()) {
+          throw new NoSuchElementException("the reader has ended");
+        }
+        return streams.next();
+      }
+    };
+  }
+
+  /** Returns the remaining messages. Closing the stream closes the reader. */
+  public Stream<StoredMessage> stream() {
+    var messages =
+        Spliterators.spliteratorUnknownSize(iterator(), Spliterator.ORDERED | Spliterator.NONNULL);
+    return StreamSupport.stream(messages, false).onClose(this::close);
+  }
+
+  /** Ends the read. */
+  @Override
+  public void close() {
+    streams.close();
+  }
+
+  /** The settings of a reader. */
+  public static final class Builder {
+    private final SeriatimClient client;
+    private final FetchRequest.Builder scope = FetchRequest.newBuilder();
+    private boolean hasPartition;
+    private ReadFrom from = ReadFrom.earliest();
+    private LongConsumer onRemoved = count -> {};
+
+    Builder(SeriatimClient client, String topic) {
+      this.client = client;
+      scope.setTopic(topic);
+    }
+
+    /**
+     * Reads one group in order, also over moves between partitions. The group need not exist yet.
+     * Without a group, only the messages of each partition keep their order.
+     */
+    public Builder group(String group) {
+      Checks.require(
+          Checks.isName(group, 256), ErrorCode.INVALID_GROUP, "a group is 1 to 256 bytes of UTF-8");
+      scope.setGroup(group);
+      return this;
+    }
+
+    /** Reads only this partition. */
+    public Builder partition(int partition) {
+      Checks.requireArgument(partition >= 0, "the partition %d is negative", partition);
+      scope.setPartition(partition);
+      hasPartition = true;
+      return this;
+    }
+
+    /** Sets where the reader begins. The default is {@link ReadFrom#earliest}. */
+    public Builder from(ReadFrom start) {
+      from = Objects.requireNonNull(start);
+      return this;
+    }
+
+    /** Ends after the messages that are stored now. By default, a reader waits for new ones. */
+    public Builder untilEnd() {
+      scope.setUntilEnd(true);
+      return this;
+    }
+
+    /** Reports how many messages of the group are left out, because they are no longer stored. */
+    public Builder onRemoved(LongConsumer listener) {
+      onRemoved = Objects.requireNonNull(listener);
+      return this;
+    }
+
+    /** Opens the reader. It misses no message that is sent after this method has returned. */
+    public MessageReader open() {
+      boolean followsGroup = !scope.getGroup().isEmpty() && !hasPartition;
+      Checks.requireArgument(
+          followsGroup || !from.needsGroup(),
+          "\"after\" and \"last\" need a group, and no partition");
+      Checks.requireArgument(
+          hasPartition || !from.is(FetchFrom.FETCH_FROM_OFFSET), "an offset needs a partition");
+      var streams = new ReadStreams(client, scope.setFollowGroup(followsGroup).build(), onRemoved);
+      streams.open(from, !followsGroup && !hasPartition);
+      return new MessageReader(streams);
+    }
+  }
+}

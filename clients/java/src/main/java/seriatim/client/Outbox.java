@@ -1,0 +1,112 @@
+package seriatim.client;
+
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Queue;
+import java.util.function.Consumer;
+import seriatim.proto.v1.TaskProgress;
+import seriatim.proto.v1.TaskResult;
+import seriatim.proto.v1.WorkRequest;
+import seriatim.proto.v1.WorkSlots;
+
+/** What a worker has to say on one stream. One thread at a time sends all that has gathered. */
+final class Outbox {
+  /** A request can have 8 MiB. Only the effects of one step can exceed this size. */
+  private static final int REQUEST_BYTES_TARGET = 1 << 20;
+
+  private final Consumer<WorkRequest> stream;
+  private final Queue<TaskResult> results = new ArrayDeque<>();
+
+  /** The rest of the next request. Null if only results make one necessary. */
+  private WorkRequest.Builder next;
+
+  private int slots;
+  private int toldSlots;
+  private boolean writing;
+  private volatile boolean hasStatus;
+
+  /** The header of the stream tells these slots. */
+  Outbox(Consumer<WorkRequest> stream, int slots) {
+    this.stream = stream;
+    this.slots = slots;
+    this.toldSlots = slots;
+  }
+
+  /** Tells whether the node knows slots, progress and NOT_STARTED. */
+  boolean hasStatus() {
+    return hasStatus;
+  }
+
+  synchronized int toldSlots() {
+    return toldSlots;
+  }
+
+  synchronized void statusReceived() {
+    if (hasStatus) {
+      return;
+    }
+    hasStatus = true;
+    next().setTakesAhead(true);
+    setSlots(slots);
+  }
+
+  synchronized void setSlots(int count) {
+    slots = count;
+    if (hasStatus && slots != toldSlots) {
+      next().setSlots(WorkSlots.newBuilder().setSlots(slots));
+      toldSlots = slots;
+    }
+  }
+
+  synchronized void add(TaskResult result) {
+    results.add(result);
+  }
+
+  synchronized void answerHeartbeat(List<TaskProgress> progress) {
+    next().clearProgress().addAllProgress(progress);
+  }
+
+  synchronized void stop() {
+    next().setStop(true);
+  }
+
+  /** Returns how many things wait for {@link #flush}. */
+  synchronized int size() {
+    return results.size() + (next == null ? 0 : 1);
+  }
+
+  /** Returns at once if another thread writes. That thread then sends the rest too. */
+  void flush() {
+    for (WorkRequest request = take(false); request != null; request = take(true)) {
+      stream.accept(request);
+    }
+  }
+
+  private synchronized WorkRequest take(boolean isWriter) {
+    if (writing && !isWriter) {
+      return null;
+    }
+    writing = size() > 0;
+    if (!writing) {
+      return null;
+    }
+    WorkRequest.Builder request = next();
+    next = null;
+    long bytes = 0;
+    while (!results.isEmpty()) {
+      bytes += results.element().getSerializedSize();
+      if (bytes > REQUEST_BYTES_TARGET && request.getResultsCount() > 0) {
+        break;
+      }
+      request.addResults(results.remove());
+    }
+    return request.build();
+  }
+
+  private WorkRequest.Builder next() {
+    if (next == null) {
+      next = WorkRequest.newBuilder();
+    }
+    return next;
+  }
+}

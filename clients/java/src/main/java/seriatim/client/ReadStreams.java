@@ -1,0 +1,190 @@
+package seriatim.client;
+
+import java.util.ArrayDeque;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
+import seriatim.proto.v1.BrokerGrpc;
+import seriatim.proto.v1.FetchRequest;
+import seriatim.proto.v1.FetchResponse;
+
+/**
+ * The streams of one reader. Other threads only queue events, and the reading thread runs them. A
+ * stream gets its next response only when the reader has begun with the last one.
+ */
+final class ReadStreams {
+  private static final long NEW_PARTITIONS_MS = 5_000;
+
+  private final SeriatimClient client;
+  private final FetchRequest scope;
+  private final LongConsumer onRemoved;
+  private final BlockingQueue<Runnable> events = new LinkedBlockingQueue<>();
+  private final Queue<StoredMessage> messages = new ArrayDeque<>();
+
+  /** What the reader has got while it was opening. Running these events gives the messages. */
+  private final Queue<Runnable> held = new ArrayDeque<>();
+
+  /** The newest stream of each cursor that has not reached its end. */
+  private final Map<ReadCursor, ResponseStream<FetchResponse>> streams = new ConcurrentHashMap<>();
+
+  private int partitions;
+  private SeriatimException failure;
+  private volatile boolean closed;
+
+  ReadStreams(SeriatimClient client, FetchRequest scope, LongConsumer onRemoved) {
+    this.client = client;
+    this.scope = scope;
+    this.onRemoved = onRemoved;
+  }
+
+  /** Returns when a stream that follows new messages knows its place, so that it can't miss any. */
+  void open(ReadFrom from, boolean allPartitions) {
+    if (allPartitions) {
+      addPartitions(countPartitions(), from);
+    } else {
+      start(new ReadCursor(scope, from, client.requestTimeoutMs));
+    }
+    while (!scope.getUntilEnd() && !streams.keySet().stream().allMatch(ReadCursor::hasPlace)) {
+      runEvent(Long.MAX_VALUE);
+    }
+    if (allPartitions && !scope.getUntilEnd()) {
+      Threads.after(NEW_PARTITIONS_MS, this::findNewPartitions);
+    }
+  }
+
+  /** Returns false after the timeout, and at the end. */
+  boolean awaitMessage(long timeoutNanos) {
+    if (failure != null) {
+      throw failure;
+    }
+    long startNanos = System.nanoTime();
+    while (messages.isEmpty() && !hasEnded()) {
+      if (!held.isEmpty()) {
+        held.remove().run();
+      } else if (!runEvent(Math.max(0, timeoutNanos) - (System.nanoTime() - startNanos))) {
+        return false;
+      }
+    }
+    return !hasEnded();
+  }
+
+  boolean holdsMessage() {
+    return !messages.isEmpty();
+  }
+
+  StoredMessage next() {
+    return messages.remove();
+  }
+
+  boolean hasEnded() {
+    return closed || messages.isEmpty() && held.isEmpty() && streams.isEmpty();
+  }
+
+  void close() {
+    closed = true;
+    streams.values().forEach(ResponseStream::cancel);
+    events.add(() -> {}); // Wakes the reading thread.
+  }
+
+  /** Returns false after the timeout. */
+  private boolean runEvent(long timeoutNanos) {
+    try {
+      Runnable event = events.poll(timeoutNanos, TimeUnit.NANOSECONDS);
+      if (event != null && !closed) {
+        event.run();
+      }
+      return event != null;
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      throw fail(WireErrors.interrupted(false));
+    } catch (SeriatimException error) {
+      throw fail(error);
+    }
+  }
+
+  private SeriatimException fail(SeriatimException error) {
+    failure = error;
+    close();
+    return error;
+  }
+
+  private void start(ReadCursor cursor) {
+    var stream =
+        new ResponseStream<>(
+            client.streamLinks,
+            new ResponseStream.Observer<FetchResponse>() {
+              @Override
+              public void onResponse(FetchResponse response) {
+                events.add(() -> received(cursor, response));
+              }
+
+              @Override
+              public void onEnd(SeriatimException error) {
+                events.add(() -> ended(cursor, error));
+              }
+            });
+    streams.put(cursor, stream);
+    stream.start(BrokerGrpc.getFetchMethod(), cursor.request());
+    if (closed) {
+      stream.cancel();
+    }
+  }
+
+  private void received(ReadCursor cursor, FetchResponse response) {
+    ResponseStream<FetchResponse> stream = streams.get(cursor);
+    ReadCursor.Batch batch = cursor.advance(response);
+    held.add(
+        () -> {
+          stream.requestNext();
+          messages.addAll(batch.messages());
+          if (batch.removed() > 0) {
+            onRemoved.accept(batch.removed());
+          }
+        });
+  }
+
+  private void ended(ReadCursor cursor, SeriatimException error) {
+    if (error == null && scope.getUntilEnd()) {
+      streams.remove(cursor);
+      return;
+    }
+    long pauseMs =
+        cursor.pauseAfter(
+            error != null
+                ? error
+                : new SeriatimException(ErrorCode.PEER_UNREACHABLE, "the stream has ended"));
+    Threads.after(pauseMs, () -> events.add(() -> start(cursor)));
+  }
+
+  private int countPartitions() {
+    return client.admin().describeTopic(scope.getTopic()).topic().partitions();
+  }
+
+  private void addPartitions(int count, ReadFrom from) {
+    while (partitions < count) {
+      start(
+          new ReadCursor(
+              scope.toBuilder().setPartition(partitions++).build(), from, client.requestTimeoutMs));
+    }
+  }
+
+  private void findNewPartitions() {
+    if (closed) {
+      return;
+    }
+    try {
+      int count = countPartitions();
+      events.add(() -> addPartitions(count, ReadFrom.earliest()));
+    } catch (SeriatimException error) {
+      // The streams meet the same error, and report it.
+      if (error.is(ErrorCode.CLOSED)) {
+        return;
+      }
+    }
+    Threads.after(NEW_PARTITIONS_MS, this::findNewPartitions);
+  }
+}

@@ -1,0 +1,68 @@
+package seriatim.client;
+
+import com.google.protobuf.ByteString;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import seriatim.client.internal.Values;
+import seriatim.client.serde.Deserializer;
+
+/** One caller's wait for a reply, from before its message is stored. */
+final class ReplyWait<R> {
+  /** The node explains a missing reply at the deadline. Its answer needs this much more time. */
+  private static final long EXPLANATION_MS = 300;
+
+  final CompletableFuture<R> future = new CompletableFuture<>();
+  final String subscription;
+
+  /** Null until the message is stored. */
+  volatile CallReceipt receipt;
+
+  /** Why the last request gave no reply. */
+  volatile SeriatimException obstacle;
+
+  private final Deserializer<R> deserializer;
+  private final long deadlineMs;
+
+  ReplyWait(String subscription, Deserializer<R> deserializer, long timeoutMs) {
+    this.subscription = Objects.requireNonNull(subscription, "subscription");
+    this.deserializer = Objects.requireNonNull(deserializer, "deserializer");
+    this.deadlineMs = Timing.nowMs() + timeoutMs;
+  }
+
+  long leftMs() {
+    return deadlineMs - Timing.nowMs();
+  }
+
+  void startTimer() {
+    Future<?> timer = Threads.after(leftMs() + EXPLANATION_MS, this::expire);
+    future.whenComplete((reply, error) -> timer.cancel(false));
+  }
+
+  /** Each caller gets a thread, so that its callbacks delay no other reply. */
+  void succeed(ByteString reply) {
+    Threads.POOL.execute(
+        () -> {
+          try {
+            future.complete(Values.decode(deserializer, reply.toByteArray()));
+          } catch (SeriatimException error) {
+            fail(error);
+          }
+        });
+  }
+
+  void fail(SeriatimException problem) {
+    CallReceipt stored = receipt;
+    // With INVALID_REQUEST, the receipt names no stored message.
+    boolean isStored = stored != null && !problem.is(ErrorCode.INVALID_REQUEST);
+    SeriatimException error =
+        isStored ? new CallException(problem, stored) : problem.withUnknown(true);
+    Threads.POOL.execute(() -> future.completeExceptionally(error));
+  }
+
+  void expire() {
+    SeriatimException last = obstacle;
+    String why = last == null ? "no node has answered" : last.detail;
+    fail(new SeriatimException(ErrorCode.DEADLINE, "no reply in time: " + why, true, last));
+  }
+}

@@ -1,0 +1,158 @@
+package seriatim.client;
+
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import seriatim.proto.v1.BrokerGrpc;
+import seriatim.proto.v1.InitProducerRequest;
+import seriatim.proto.v1.InitProducerResponse;
+import seriatim.proto.v1.OpenWriterResponse;
+import seriatim.proto.v1.OrderedProduceRequest;
+
+/** The threads of a producer. They take runs from the queues, send them, and report the answers. */
+final class Sender {
+  private static final int REQUESTS_IN_FLIGHT_MAX = 4;
+  private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
+
+  private final Connections connections;
+  private final SendQueues queues;
+  private final SendLimits limits;
+
+  /** Null for a producer without a name. */
+  private final NamedWriter writer;
+
+  Sender(Connections connections, SendQueues queues, SendLimits limits, NamedWriter writer) {
+    this.connections = connections;
+    this.queues = queues;
+    this.limits = limits;
+    this.writer = writer;
+  }
+
+  /** Runs until the queues are closed and empty. */
+  void start(Runnable onEnd) {
+    ExecutorService threads = Threads.newPool("seriatim-producer");
+    for (int i = 0; i < REQUESTS_IN_FLIGHT_MAX; i++) {
+      threads.execute(this::sendUntilInterrupted);
+    }
+    threads.execute(
+        () -> {
+          while (queues.tick()) {
+            LockSupport.parkNanos(TICK_NANOS);
+          }
+          onEnd.run();
+          queues.drained.complete(null);
+          threads.shutdownNow();
+        });
+  }
+
+  private void sendUntilInterrupted() {
+    try {
+      while (!Thread.currentThread().isInterrupted()) {
+        attempt(queues.take());
+      }
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void attempt(List<Run> runs) {
+    long timeoutMs =
+        Connections.attemptMs(runs.stream().mapToInt(run -> run.timeouts).max().orElse(0));
+    boolean hasIdentity = runs.get(0).identity != null;
+    try {
+      Link link = connections.shared();
+      if (hasIdentity) {
+        produce(link, timeoutMs, runs);
+      } else {
+        identify(link, timeoutMs, runs);
+      }
+    } catch (RuntimeException thrown) {
+      var error = SeriatimException.from(thrown);
+      queues.refused(runs, hasIdentity ? error : error.withUnknown(false));
+    }
+  }
+
+  private void identify(Link link, long timeoutMs, List<Run> runs) {
+    if (!limits.areKnown()) {
+      connections.attemptShared(link, timeoutMs, limits::ask);
+    }
+    if (writer != null) {
+      open(link, timeoutMs, runs);
+      return;
+    }
+    InitProducerResponse response =
+        connections.attemptShared(
+            link,
+            timeoutMs,
+            channel ->
+                BrokerGrpc.newBlockingStub(channel)
+                    .initProducer(InitProducerRequest.getDefaultInstance()));
+    queues.identified(runs, new Identity(response.getProducerId(), 1, response.getFeatureLevel()));
+  }
+
+  private void open(Link link, long timeoutMs, List<Run> runs) {
+    String topic = runs.get(0).group.key.topic();
+    List<String> groups = runs.stream().map(run -> run.group.key.group()).toList();
+    OpenWriterResponse response =
+        connections.attemptShared(link, timeoutMs, channel -> writer.ask(channel, topic, groups));
+    Map<Integer, SeriatimException> errors = WireErrors.byIndex(response.getPartitionErrorsList());
+    for (int i = 0; i < runs.size(); i++) {
+      SeriatimException error = errors.get(i);
+      if (error == null) {
+        queues.opened(runs.get(i), writer.identity(), response.getLastProducerSequences(i));
+      } else {
+        queues.refused(List.of(runs.get(i)), error.withUnknown(false));
+      }
+    }
+    if (errors.size() == runs.size()) {
+      errors.values().forEach(error -> connections.leaveAfter(link, error));
+    }
+  }
+
+  private void produce(Link link, long timeoutMs, List<Run> runs) {
+    var answer =
+        connections.attemptShared(
+            link,
+            timeoutMs,
+            channel -> {
+              var broker = BrokerGrpc.newBlockingStub(channel);
+              if (!runs.get(0).identity.hasLevel9()) {
+                LateRetries.mark(broker, runs);
+              }
+              return new ProduceAnswer(runs, broker.orderedProduce(request(runs)));
+            });
+    // A node that stores nothing might be cut off from the others.
+    answer.errorsIfNothingIsStored().forEach(error -> connections.leaveAfter(link, error));
+    answer.reportTo(queues);
+  }
+
+  private static OrderedProduceRequest request(List<Run> runs) {
+    Identity identity = runs.get(0).identity;
+    var request =
+        OrderedProduceRequest.newBuilder()
+            .setTopic(runs.get(0).group.key.topic())
+            .setProducerId(identity.id())
+            .setProducerEpoch(identity.epoch());
+    // Nodes of earlier releases refuse these two columns.
+    boolean hasIds = runs.stream().anyMatch(run -> !run.first().id.isEmpty());
+    boolean hasAges = identity.hasLevel9() && runs.stream().anyMatch(run -> run.unknown);
+    for (Run run : runs) {
+      request.addRunLengths(run.messages).addRunSequences(run.sequence);
+      request.addRunExpectedSequences(
+          run.late ? LateRetries.PROBE_SEQUENCE : run.first().firstSequence);
+      if (hasIds) {
+        request.addRunIds(run.first().id);
+      }
+      if (hasAges) {
+        request.addRunAgesMs(run.unknown ? Math.max(1, Timing.nowMs() - run.formedMs) : 0);
+      }
+      for (PendingSend send : run.sends) {
+        send.messages.forEach(request::addMessages);
+      }
+      run.first().timers.forEach(request::addTimers);
+    }
+    return request.build();
+  }
+}

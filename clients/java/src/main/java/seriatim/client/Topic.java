@@ -1,0 +1,25 @@
+package seriatim.client;
+
+import java.util.Objects;
+import seriatim.client.serde.Serde;
+
+/**
+ * The name of a topic, with the type of its values. Keep it in a constant, so that the compiler
+ * checks what you send and emit.
+ *
+ * @param <T> the type of the values
+ * @param name the topic's name
+ * @param serde converts the values
+ */
+public record Topic<T>(String name, Serde<T> serde) {
+  /** Refuses null. */
+  public Topic {
+    Objects.requireNonNull(name, "name");
+    Objects.requireNonNull(serde, "serde");
+  }
+
+  /** Creates a message with this value. */
+  public Message message(T value) {
+    return Message.of(serde, value);
+  }
+}

@@ -1,0 +1,121 @@
+package seriatim.client;
+
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import seriatim.proto.v1.WorkOpen;
+import seriatim.proto.v1.WorkRequest;
+import seriatim.proto.v1.WorkResponse;
+import seriatim.proto.v1.WorkersGrpc;
+
+/** One call of Work. It passes tasks to the handlers, and watches whether the node is alive. */
+final class WorkStream extends ClientCall.Listener<WorkResponse> {
+  static final long SILENCE_MS_MAX = 5_000;
+
+  private final ClientCall<WorkRequest, WorkResponse> call;
+  private final HandlerPool handlers;
+  private final WorkerState state;
+  private final Outbox outbox;
+
+  /** The time of the last response, plus the extra wait that it has announced. */
+  private volatile long heardMs = Timing.nowMs();
+
+  private volatile boolean accepted;
+  private volatile StatusRuntimeException end;
+  private boolean left;
+
+  WorkStream(Channel channel, HandlerPool handlers, WorkerState state) {
+    this.call = channel.newCall(WorkersGrpc.getWorkMethod(), CallOptions.DEFAULT);
+    this.handlers = handlers;
+    this.state = state;
+    this.outbox = handlers.beginStream(call::sendMessage);
+  }
+
+  /** Tells whether the node has sent any response. */
+  boolean wasAccepted() {
+    return accepted;
+  }
+
+  /** Blocks until the end of the stream, and throws unless that is a graceful stop. */
+  void serve(WorkOpen open, String name, BooleanSupplier isNodeSilent) throws InterruptedException {
+    var headers = new Metadata();
+    // With this, the nodes end the worker's earlier streams, and free their groups.
+    headers.put(Headers.WORKER_STREAM, name);
+    headers.put(Headers.WORKER_SLOTS, Integer.toString(outbox.toldSlots()));
+    try {
+      call.start(this, headers);
+      call.sendMessage(WorkRequest.newBuilder().setOpen(open).build());
+      call.request(1);
+      watch(isNodeSilent);
+    } finally {
+      handlers.endStream();
+      leave();
+    }
+    if (!state.isStopping() || !end.getStatus().isOk()) {
+      throw WireErrors.ofCall(end);
+    }
+  }
+
+  @Override
+  public void onMessage(WorkResponse response) {
+    heardMs = Timing.nowMs() + response.getExtraWaitMs();
+    if (response.hasStatus()) {
+      outbox.statusReceived();
+    }
+    if (response.hasStatus() || !accepted) {
+      report(response.getStatus().getMissingPartitionsList());
+    }
+    accepted = true;
+    if (response.hasStatus() || response.getSerializedSize() == 0) {
+      handlers.answerHeartbeat(outbox);
+      outbox.flush();
+    }
+    handlers.accept(outbox, response);
+    if (response.getLostTasksCount() > 0) {
+      outbox.flush();
+    }
+    call.request(1);
+  }
+
+  @Override
+  public void onClose(Status status, Metadata trailers) {
+    end = status.asRuntimeException(trailers);
+    state.wake();
+  }
+
+  private void watch(BooleanSupplier isNodeSilent) throws InterruptedException {
+    boolean stopSent = false;
+    while (end == null) {
+      long quietMs = Timing.nowMs() - heardMs;
+      Checks.require(!state.isStopOverdue(), ErrorCode.DEADLINE, "the stop timed out");
+      Checks.require(
+          quietMs < SilenceCheck.HEARTBEAT_LATE_MS
+              || quietMs < SILENCE_MS_MAX && !isNodeSilent.getAsBoolean(),
+          ErrorCode.PEER_UNREACHABLE,
+          "the node is silent");
+      if (state.isStopping() && !stopSent) {
+        outbox.stop();
+        stopSent = true;
+      }
+      handlers.tick();
+      outbox.flush();
+      state.pause(SilenceCheck.LOOK_MS);
+    }
+  }
+
+  private synchronized void report(List<Integer> missingPartitions) {
+    if (!left) {
+      state.connected(missingPartitions);
+    }
+  }
+
+  private synchronized void leave() {
+    left = true;
+    state.disconnected();
+  }
+}

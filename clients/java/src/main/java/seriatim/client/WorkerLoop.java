@@ -1,0 +1,105 @@
+package seriatim.client;
+
+import io.grpc.Channel;
+import java.lang.System.Logger.Level;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import seriatim.proto.v1.WorkOpen;
+
+/** The thread of a worker. It opens one stream after the other, until a stop or a lasting error. */
+final class WorkerLoop implements Runnable {
+  /** After a stream that has lasted this long, the back-off begins again. */
+  private static final long HEALTHY_MS = 1_000;
+
+  final CompletableFuture<Void> ended = new CompletableFuture<>();
+
+  private final Connections connections;
+  private final WorkOpen open;
+  private final WorkerState state;
+  private final HandlerPool handlers;
+  private final UUID workerId = UUID.randomUUID();
+  private final Log log = new Log();
+  private long streamNumber;
+  private int endpointIndex;
+  private int failures;
+
+  /** Whether a node has accepted the newest stream. */
+  private boolean accepted;
+
+  /** The code of the last warning. A worker logs changes, and not each attempt. */
+  private String loggedCode = "";
+
+  WorkerLoop(Connections connections, WorkerSettings settings, WorkerState state) {
+    this.connections = connections;
+    this.open = settings.open();
+    this.state = state;
+    this.handlers = new HandlerPool(settings, state::isStopping);
+    this.endpointIndex = connections.endpoints.nextStart();
+  }
+
+  @Override
+  public void run() {
+    try {
+      while (!state.isStopping()) {
+        attempt();
+      }
+      ended.complete(null);
+    } catch (InterruptedException | RuntimeException | Error error) {
+      Log.LOGGER.log(Level.ERROR, "The worker of " + open.getSubscription() + " has ended", error);
+      ended.completeExceptionally(error);
+    } finally {
+      handlers.close();
+      state.ended();
+    }
+  }
+
+  private void attempt() throws InterruptedException {
+    long startMs = Timing.nowMs();
+    accepted = false;
+    try {
+      serve(connections.open(endpointIndex));
+    } catch (SeriatimException error) {
+      // The token of a stream that has worked may have been replaced since.
+      boolean mayHaveNewToken = accepted && error.is(ErrorCode.UNAUTHENTICATED);
+      if (!error.isRetryable() && !error.is(ErrorCode.INTERNAL) && !mayHaveNewToken) {
+        throw error;
+      }
+      if (accepted || !error.code.equals(loggedCode)) {
+        loggedCode = error.code;
+        log.warn(
+            () -> "A stream of " + open.getSubscription() + " has ended: " + error.getMessage());
+      }
+      if (accepted && Timing.nowMs() - startMs >= HEALTHY_MS) {
+        failures = 0;
+      }
+      long endMs = Timing.nowMs() + Timing.pauseMs(failures++, error);
+      while (!state.isStopping() && Timing.nowMs() < endMs) {
+        state.pause(endMs - Timing.nowMs());
+      }
+    }
+  }
+
+  private void serve(Link link) throws InterruptedException {
+    endpointIndex = link.index + 1;
+    try {
+      Channel channel = connections.forStream(link, WorkStream.SILENCE_MS_MAX);
+      if (state.isStopping()) {
+        return;
+      }
+      var stream = new WorkStream(channel, handlers, state);
+      try {
+        stream.serve(
+            open,
+            workerId + "/" + ++streamNumber,
+            () -> connections.silence.isSilent(link.endpoint));
+      } finally {
+        accepted = stream.wasAccepted();
+      }
+    } catch (SeriatimException error) {
+      connections.failed(link, error);
+      throw error;
+    } finally {
+      link.channel.shutdownNow();
+    }
+  }
+}

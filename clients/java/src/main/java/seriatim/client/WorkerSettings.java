@@ -1,0 +1,29 @@
+package seriatim.client;
+
+import java.util.concurrent.Executor;
+import seriatim.proto.v1.WorkOpen;
+
+/**
+ * What a worker was built with.
+ *
+ * @param open the first request of each stream
+ * @param executor runs the handlers; null for the worker's own threads
+ */
+record WorkerSettings(
+    WorkOpen open, Worker.Handler handler, Executor executor, Telemetry telemetry) {
+  private static final long START_WAIT_MS_MAX = 1_000;
+
+  int concurrency() {
+    return Math.max(1, open.getConcurrency());
+  }
+
+  int messagesPerTask() {
+    return Math.max(1, open.getMessagesPerTask());
+  }
+
+  /** Returns how long a task may wait for its start before the worker gives it back. */
+  long startWaitMs() {
+    int timeoutMs = open.getTaskTimeoutMs();
+    return timeoutMs == 0 ? START_WAIT_MS_MAX : Math.min(START_WAIT_MS_MAX, timeoutMs / 2);
+  }
+}

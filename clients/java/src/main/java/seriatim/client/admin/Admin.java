@@ -1,0 +1,135 @@
+package seriatim.client.admin;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import seriatim.client.SeriatimException;
+import seriatim.client.internal.Transport;
+import seriatim.client.internal.Values;
+import seriatim.client.serde.Deserializer;
+import seriatim.client.serde.Serializer;
+import seriatim.proto.v1.AlterSubscriptionRequest;
+import seriatim.proto.v1.AlterTopicRequest;
+import seriatim.proto.v1.BrokerGrpc;
+import seriatim.proto.v1.SubscriptionsGrpc;
+
+/**
+ * Shows and changes topics, subscriptions, groups, states, timers and the cluster. Get it from
+ * {@link seriatim.client.SeriatimClient#admin}. It is thread-safe.
+ *
+ * <pre>{@code
+ * admin.createTopic("orders", new TopicSettings().partitions(4).retention(Duration.ofDays(30)));
+ * admin.resolveGroup("orders", "billing", "order-17", GroupResolution.RETRY);
+ * }</pre>
+ *
+ * <p>Each method blocks, and throws {@link SeriatimException}. It retries until the client's
+ * request timeout. After an unknown outcome, it retries only a call whose repeat has no further
+ * effect.
+ */
+public final class Admin extends AdminCalls {
+  private static final int PAGE_GROUPS = 1_000;
+
+  /** For the library. Use {@link seriatim.client.SeriatimClient#admin}. */
+  public Admin(Transport transport) {
+    super(transport);
+  }
+
+  /** Changes the settings that are set, and adds partitions. The replicas can't be changed. */
+  public AlterTopicResult alterTopic(String name, TopicSettings settings) {
+    var values = settings.toWire();
+    var request =
+        AlterTopicRequest.newBuilder().setName(name).setPartitions(values.getPartitions());
+    for (String setting : settings.changed) {
+      if (setting.equals("partitions")) {
+        continue;
+      }
+      var value = (Number) values.getField(values.getDescriptorForType().findFieldByName(setting));
+      request.addSettingsBuilder().setName(setting).setValue(value.longValue());
+    }
+    return new AlterTopicResult(
+        transport.call(BrokerGrpc.getAlterTopicMethod(), request.build(), false));
+  }
+
+  /**
+   * Changes the settings that are set, while workers go on. The start and the steps can't change.
+   */
+  public AlterSubscriptionResult alterSubscription(
+      String topic, String subscription, SubscriptionSettings settings) {
+    return alterSubscription(topic, subscription, settings, "", "");
+  }
+
+  /** Also stores who asks and why, each up to 256 bytes, in the subscription's list of actions. */
+  public AlterSubscriptionResult alterSubscription(
+      String topic, String subscription, SubscriptionSettings settings, String who, String why) {
+    var request =
+        AlterSubscriptionRequest.newBuilder()
+            .setSubscription(settings.toWire().setTopic(topic).setName(subscription))
+            .addAllChanged(settings.changed)
+            .setWho(who)
+            .setWhy(why)
+            .build();
+    return new AlterSubscriptionResult(
+        transport.call(SubscriptionsGrpc.getAlterSubscriptionMethod(), request, false));
+  }
+
+  /** Returns the committed state of a group, if it has one. */
+  public <S> Optional<S> state(
+      String topic, String subscription, String group, Deserializer<S> deserializer) {
+    byte[] state = getState(topic, subscription, group).state();
+    return state.length == 0 ? Optional.empty() : Optional.of(Values.decode(deserializer, state));
+  }
+
+  /**
+   * Corrects the state of a group. Give the head's sequence if the new state derives from the old.
+   */
+  public <S> void setState(
+      String topic,
+      String subscription,
+      String group,
+      Serializer<? super S> serializer,
+      S state,
+      SetStateOptions options) {
+    setState(topic, subscription, group, Values.encode(serializer, state).toByteArray(), options);
+  }
+
+  /**
+   * Returns the states of the groups that begin with the prefix, over all pages. The list has no
+   * order, and is no snapshot. A group that moves meanwhile can come twice.
+   */
+  public <S> Stream<StateEntry<S>> states(
+      String topic, String subscription, String prefix, Deserializer<S> deserializer) {
+    return Pages.stream(
+            cursor ->
+                listStates(
+                    topic, subscription, new ListStatesOptions().prefix(prefix).cursor(cursor)),
+            ListStatesResult::states,
+            ListStatesResult::nextCursor)
+        .map(listed -> new StateEntry<>(listed, deserializer));
+  }
+
+  /** Returns the groups of a topic that begin with the prefix, in no order. Close the stream. */
+  public Stream<Route> groups(String topic, String prefix) {
+    return listRoutes(topic, new ListRoutesOptions().anyPartition(true).prefix(prefix))
+        .flatMap(page -> page.routes().stream());
+  }
+
+  /** Returns all parked groups, in no order. */
+  public List<ParkedGroup> parkedGroups(String topic, String subscription) {
+    try (Stream<ListParkedGroupsResult> pages = listParkedGroups(topic, subscription)) {
+      return pages.flatMap(page -> page.groups().stream()).toList();
+    }
+  }
+
+  /** Returns the groups that are parked, paused, postponed or blocked, by name, over all pages. */
+  public Stream<WaitingGroup> waitingGroups(String topic, String subscription) {
+    return Pages.stream(
+        after ->
+            listWaitingGroups(
+                    topic,
+                    subscription,
+                    new ListWaitingGroupsOptions().after(after).limit(PAGE_GROUPS))
+                .groups(),
+        page -> page,
+        page -> page.size() < PAGE_GROUPS ? "" : page.get(page.size() - 1).group());
+  }
+}

@@ -1,0 +1,28 @@
+// Generated from proto/ by scripts/generate-clients.mjs. Do not edit.
+package seriatim.client.admin;
+
+/** The optional values of {@link Admin#deleteGroup}. Each has a default. */
+public final class DeleteGroupOptions {
+  private final seriatim.proto.v1.DeleteGroupRequest.Builder wire;
+
+  /** Begins with the defaults. */
+  public DeleteGroupOptions() {
+    wire = seriatim.proto.v1.DeleteGroupRequest.newBuilder();
+  }
+
+  /** For the audit log and the subscriptions' lists of actions; each up to 256 bytes. */
+  public DeleteGroupOptions who(String value) {
+    wire.setWho(value);
+    return this;
+  }
+
+  /** The why. */
+  public DeleteGroupOptions why(String value) {
+    wire.setWhy(value);
+    return this;
+  }
+
+  seriatim.proto.v1.DeleteGroupRequest.Builder toWire() {
+    return wire.clone();
+  }
+}

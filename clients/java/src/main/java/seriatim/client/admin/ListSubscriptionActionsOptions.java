@@ -1,0 +1,28 @@
+// Generated from proto/ by scripts/generate-clients.mjs. Do not edit.
+package seriatim.client.admin;
+
+/** The optional values of {@link Admin#listSubscriptionActions}. Each has a default. */
+public final class ListSubscriptionActionsOptions {
+  private final seriatim.proto.v1.ListSubscriptionActionsRequest.Builder wire;
+
+  /** Begins with the defaults. */
+  public ListSubscriptionActionsOptions() {
+    wire = seriatim.proto.v1.ListSubscriptionActionsRequest.newBuilder();
+  }
+
+  /** Only of this group; empty: all. */
+  public ListSubscriptionActionsOptions group(String value) {
+    wire.setGroup(value);
+    return this;
+  }
+
+  /** 1 to 1,000; 0: 100. */
+  public ListSubscriptionActionsOptions limit(int value) {
+    wire.setLimit(value);
+    return this;
+  }
+
+  seriatim.proto.v1.ListSubscriptionActionsRequest.Builder toWire() {
+    return wire.clone();
+  }
+}

@@ -1,0 +1,40 @@
+// Generated from proto/ by scripts/generate-clients.mjs. Do not edit.
+package seriatim.client.admin;
+
+/** The optional values of {@link Admin#listWaitingGroups}. Each has a default. */
+public final class ListWaitingGroupsOptions {
+  private final seriatim.proto.v1.ListWaitingGroupsRequest.Builder wire;
+
+  /** Begins with the defaults. */
+  public ListWaitingGroupsOptions() {
+    wire = seriatim.proto.v1.ListWaitingGroupsRequest.newBuilder();
+  }
+
+  /** Only groups to which this kind applies, even if another one counts first; UNSPECIFIED: all. */
+  public ListWaitingGroupsOptions kind(WaitKind value) {
+    wire.setKindValue(value.number);
+    return this;
+  }
+
+  /** As in ListParkedGroupsRequest. */
+  public ListWaitingGroupsOptions prefix(String value) {
+    wire.setPrefix(value);
+    return this;
+  }
+
+  /** The after. */
+  public ListWaitingGroupsOptions after(String value) {
+    wire.setAfter(value);
+    return this;
+  }
+
+  /** As in ListParkedGroupsRequest, but 0 means 1,000. */
+  public ListWaitingGroupsOptions limit(int value) {
+    wire.setLimit(value);
+    return this;
+  }
+
+  seriatim.proto.v1.ListWaitingGroupsRequest.Builder toWire() {
+    return wire.clone();
+  }
+}

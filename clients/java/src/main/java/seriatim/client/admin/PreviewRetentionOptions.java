@@ -1,0 +1,42 @@
+// Generated from proto/ by scripts/generate-clients.mjs. Do not edit.
+package seriatim.client.admin;
+
+import java.time.Duration;
+
+/** The optional values of {@link Admin#previewRetention}. Each has a default. */
+public final class PreviewRetentionOptions {
+  private final seriatim.proto.v1.PreviewRetentionRequest.Builder wire;
+
+  /** Begins with the defaults. */
+  public PreviewRetentionOptions() {
+    wire = seriatim.proto.v1.PreviewRetentionRequest.newBuilder();
+  }
+
+  /** The topic's limits after the change, as in TopicInfo. 0: no limit. */
+  public PreviewRetentionOptions retention(Duration value) {
+    wire.setRetentionMs(WireValues.millis(value));
+    return this;
+  }
+
+  /** The retention bytes. */
+  public PreviewRetentionOptions retentionBytes(long value) {
+    wire.setRetentionBytes(value);
+    return this;
+  }
+
+  /** A subscription that gives up {@code retainUnread} with the change. Empty: none. */
+  public PreviewRetentionOptions subscription(String value) {
+    wire.setSubscription(value);
+    return this;
+  }
+
+  /** The change deletes that subscription, so retention does not wait for its groups either. */
+  public PreviewRetentionOptions deleted(boolean value) {
+    wire.setDeleted(value);
+    return this;
+  }
+
+  seriatim.proto.v1.PreviewRetentionRequest.Builder toWire() {
+    return wire.clone();
+  }
+}

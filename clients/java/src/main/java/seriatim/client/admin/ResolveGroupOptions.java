@@ -1,0 +1,57 @@
+// Generated from proto/ by scripts/generate-clients.mjs. Do not edit.
+package seriatim.client.admin;
+
+import seriatim.client.Message;
+
+/** The optional values of {@link Admin#resolveGroup}. Each has a default. */
+public final class ResolveGroupOptions {
+  private final seriatim.proto.v1.ResolveGroupRequest.Builder wire;
+
+  /** Begins with the defaults. */
+  public ResolveGroupOptions() {
+    wire = seriatim.proto.v1.ResolveGroupRequest.newBuilder();
+  }
+
+  /**
+   * The head that the caller saw. If the head is another one, the call fails with HEAD_CHANGED. 0:
+   * any, but only in a group that is parked, or that has a name and is postponed. A postponed group
+   * needs the head for a skip, a replacement or a discard if its actions list one of that kind, or
+   * if it has moved to its partition. Otherwise the call fails with GROUP_NOT_PARKED.
+   */
+  public ResolveGroupOptions headSequence(long value) {
+    wire.setHeadSequence(value);
+    return this;
+  }
+
+  /** Who asks and why, each up to 256 bytes. The broker stores them with the action. */
+  public ResolveGroupOptions who(String value) {
+    wire.setWho(value);
+    return this;
+  }
+
+  /** The why. */
+  public ResolveGroupOptions why(String value) {
+    wire.setWhy(value);
+    return this;
+  }
+
+  /**
+   * The group may also be paused, postponed or blocked. Otherwise it must be parked, and so it must
+   * below feature level 9. For the empty group, parked ones with that head come first, so a repeat
+   * of the call can hit another partition.
+   */
+  public ResolveGroupOptions anyWaiting(boolean value) {
+    wire.setAnyWaiting(value);
+    return this;
+  }
+
+  /** Only with REPLACE. It has the same group, or no group; the broker then sets it. */
+  public ResolveGroupOptions replacement(Message value) {
+    wire.setReplacement(WireValues.message(value));
+    return this;
+  }
+
+  seriatim.proto.v1.ResolveGroupRequest.Builder toWire() {
+    return wire.clone();
+  }
+}

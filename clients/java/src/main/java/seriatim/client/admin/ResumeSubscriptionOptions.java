@@ -1,0 +1,34 @@
+// Generated from proto/ by scripts/generate-clients.mjs. Do not edit.
+package seriatim.client.admin;
+
+/** The optional values of {@link Admin#resumeSubscription}. Each has a default. */
+public final class ResumeSubscriptionOptions {
+  private final seriatim.proto.v1.ResumeSubscriptionRequest.Builder wire;
+
+  /** Begins with the defaults. */
+  public ResumeSubscriptionOptions() {
+    wire = seriatim.proto.v1.ResumeSubscriptionRequest.newBuilder();
+  }
+
+  /** One group, up to 256 bytes; empty: the subscription (groups paused by name stay paused). */
+  public ResumeSubscriptionOptions group(String value) {
+    wire.setGroup(value);
+    return this;
+  }
+
+  /** The who. */
+  public ResumeSubscriptionOptions who(String value) {
+    wire.setWho(value);
+    return this;
+  }
+
+  /** The why. */
+  public ResumeSubscriptionOptions why(String value) {
+    wire.setWhy(value);
+    return this;
+  }
+
+  seriatim.proto.v1.ResumeSubscriptionRequest.Builder toWire() {
+    return wire.clone();
+  }
+}

@@ -1,0 +1,34 @@
+// Generated from proto/ by scripts/generate-clients.mjs. Do not edit.
+package seriatim.client.admin;
+
+/** The optional values of {@link Admin#rewindGroup}. Each has a default. */
+public final class RewindGroupOptions {
+  private final seriatim.proto.v1.RewindGroupRequest.Builder wire;
+
+  /** Begins with the defaults. */
+  public RewindGroupOptions() {
+    wire = seriatim.proto.v1.RewindGroupRequest.newBuilder();
+  }
+
+  /** The who. */
+  public RewindGroupOptions who(String value) {
+    wire.setWho(value);
+    return this;
+  }
+
+  /** The why. */
+  public RewindGroupOptions why(String value) {
+    wire.setWhy(value);
+    return this;
+  }
+
+  /** Messages that are handled again also emit again. */
+  public RewindGroupOptions state(StateChoice value) {
+    wire.setStateValue(value.number);
+    return this;
+  }
+
+  seriatim.proto.v1.RewindGroupRequest.Builder toWire() {
+    return wire.clone();
+  }
+}

@@ -1,0 +1,31 @@
+// Generated from proto/ by scripts/generate-clients.mjs. Do not edit.
+package seriatim.client.admin;
+
+/** The result of {@link Admin#watchOverview}. */
+public final class WatchOverviewResult {
+  private final seriatim.proto.v1.WatchOverviewResponse wire;
+
+  WatchOverviewResult(seriatim.proto.v1.WatchOverviewResponse wire) {
+    this.wire = wire;
+  }
+
+  /** The overview. */
+  public Overview overview() {
+    return new Overview(wire.getOverview());
+  }
+
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof WatchOverviewResult that && wire.equals(that.wire);
+  }
+
+  @Override
+  public int hashCode() {
+    return wire.hashCode();
+  }
+
+  @Override
+  public String toString() {
+    return WireValues.describe("WatchOverviewResult", wire);
+  }
+}

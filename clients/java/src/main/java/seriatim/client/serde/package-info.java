@@ -1,0 +1,2 @@
+/** Serializers and deserializers for messages, states and replies. */
+package seriatim.client.serde;

@@ -1,0 +1,107 @@
+package seriatim.client;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static seriatim.client.FakeNode.async;
+import static seriatim.client.FakeNode.failure;
+
+import com.google.protobuf.ByteString;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import seriatim.client.serde.JsonSerde;
+import seriatim.client.serde.Serde;
+import seriatim.proto.v1.AwaitRepliesRequest;
+import seriatim.proto.v1.AwaitRepliesResponse;
+import seriatim.proto.v1.CallAnswer;
+import seriatim.proto.v1.SubscriptionsGrpc;
+
+class CallTest extends WithFakeNode {
+  private static final CallReceipt RECEIPT = new CallReceipt("t", "g", 0, 0, 1, 0);
+
+  private Producer producer;
+
+  @BeforeEach
+  void start() {
+    node.featureLevel = 9;
+    producer = client.producer();
+  }
+
+  @Test
+  void storesOnceAndWaitsAgainAfterABrokenStream() throws Exception {
+    var reply = call(Duration.ofSeconds(30));
+    var request = node.nextProduce();
+    assertFalse(request.request().getRunIds(0).isEmpty());
+    request.store();
+    nextWait().loseAnswer();
+    answer(CallAnswer.newBuilder().setCode("NO_LEADER"));
+    answer(CallAnswer.newBuilder().setReply(ByteString.copyFromUtf8("yes")));
+    assertEquals("yes", reply.get());
+    assertNull(node.produces.poll());
+  }
+
+  @Test
+  void givesTheReceiptIfTheMessageIsStoredWithoutAReply() throws Exception {
+    var reply = call(Duration.ofSeconds(30));
+    node.nextProduce().store();
+    answer(CallAnswer.newBuilder().setCode("GROUP_BLOCKED"));
+    var error = (CallException) assertThrows(ExecutionException.class, reply::get).getCause();
+    assertEquals(ErrorCode.GROUP_BLOCKED, error.errorCode());
+    assertEquals(RECEIPT, error.receipt());
+  }
+
+  @Test
+  void givesNoReceiptIfTheSendFails() throws Exception {
+    var reply = call(Duration.ofSeconds(30));
+    node.nextProduce().refuse("ID_REUSED");
+    assertEquals("ID_REUSED NOT_APPLIED", failure(reply));
+  }
+
+  @Test
+  void sendsNothingToASubscriptionThatCannotReply() throws Exception {
+    var started = async(() -> producer.call(request(""), "s", Serde.string()));
+    nextWait().refuse("INVALID_SUBSCRIPTION");
+    assertEquals("INVALID_SUBSCRIPTION NOT_APPLIED", failure(started));
+    producer.flush();
+    assertNull(node.produces.poll());
+  }
+
+  @Test
+  void endsAWaitThatNoNodeAnswers() {
+    var reply = producer.awaitReply(RECEIPT, "s", Serde.string(), Duration.ofMillis(1));
+    assertEquals("DEADLINE UNKNOWN", failure(reply));
+    assertInstanceOf(
+        CallException.class, assertThrows(CompletionException.class, reply::join).getCause());
+  }
+
+  @Test
+  void reportsAReplyThatItCannotDeserialize() throws Exception {
+    var reply =
+        producer.awaitReply(RECEIPT, "s", JsonSerde.of(Integer.class), Duration.ofSeconds(30));
+    answer(CallAnswer.newBuilder().setReply(ByteString.copyFromUtf8("{")));
+    assertEquals("INVALID_MESSAGE UNKNOWN", failure(reply));
+  }
+
+  private CompletableFuture<String> call(Duration timeout) throws Exception {
+    var started = async(() -> producer.call(request("ask"), "s", Serde.string(), timeout));
+    var check = nextWait();
+    assertEquals(0, check.request().getReceiptsCount());
+    check.answer().onCompleted();
+    return started.get();
+  }
+
+  private FakeNode.Call<AwaitRepliesRequest, AwaitRepliesResponse> nextWait()
+      throws InterruptedException {
+    return node.next(SubscriptionsGrpc.getAwaitRepliesMethod());
+  }
+
+  private void answer(CallAnswer.Builder answer) throws InterruptedException {
+    nextWait().reply(AwaitRepliesResponse.newBuilder().addPlaces(0).addAnswers(answer).build());
+  }
+}

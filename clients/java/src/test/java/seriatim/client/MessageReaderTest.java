@@ -1,0 +1,106 @@
+package seriatim.client;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static seriatim.client.FakeNode.async;
+import static seriatim.client.FakeNode.failure;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import org.junit.jupiter.api.Test;
+import seriatim.proto.v1.BrokerGrpc;
+import seriatim.proto.v1.FetchFrom;
+import seriatim.proto.v1.FetchRequest;
+import seriatim.proto.v1.FetchResponse;
+
+class MessageReaderTest extends WithFakeNode {
+  @Test
+  void continuesAfterItsLastMessageAndReportsAGap() throws Exception {
+    var removed = new ConcurrentLinkedQueue<Long>();
+    var read =
+        readAll(client.reader("t").group("g").from(ReadFrom.last(5)).onRemoved(removed::add));
+    var first = nextFetch();
+    first.answer().onNext(response(10, 1));
+    first.loseAnswer();
+    var second = nextFetch();
+    assertEquals(
+        FetchRequest.newBuilder()
+            .setTopic("t")
+            .setGroup("g")
+            .setFollowGroup(true)
+            .setUntilEnd(true)
+            .setPartition(3)
+            .setRouteEpoch(2)
+            .setOffset(11)
+            .build(),
+        second.request());
+    second.reply(response(20, 4));
+    assertEquals(List.of(new GroupPosition(2, 1), new GroupPosition(2, 4)), read.get());
+    assertEquals(List.of(2L), List.copyOf(removed));
+  }
+
+  @Test
+  void keepsItsPlaceAtTheEndAndEndsQuietlyWhenClosed() throws Exception {
+    var opened = async(client.reader("t").partition(3).from(ReadFrom.latest())::open);
+    var first = nextFetch();
+    first.answer().onNext(FetchResponse.newBuilder().setPartition(3).setBaseOffset(7).build());
+    MessageReader reader = opened.get();
+    assertEquals(Optional.empty(), reader.poll(Duration.ZERO));
+    var read = async(() -> reader.stream().toList());
+    first.loseAnswer();
+    assertEquals(7, nextFetch().request().getOffset());
+    reader.close();
+    assertEquals(List.of(), read.get());
+  }
+
+  @Test
+  void findsAStartTimeItselfAtAnOlderNode() throws Exception {
+    var read = readAll(client.reader("t").group("g").from(ReadFrom.time(Instant.ofEpochMilli(2))));
+    nextFetch().refuse("INVALID_REQUEST");
+    var again = nextFetch();
+    assertEquals(FetchFrom.FETCH_FROM_EARLIEST, again.request().getFrom());
+    again.answer().onNext(response(0, 1));
+    again.reply(response(1, 2));
+    assertEquals(List.of(new GroupPosition(2, 2)), read.get());
+  }
+
+  @Test
+  void saysThatAnOlderNodeLacksAStart() throws Exception {
+    var read =
+        readAll(client.reader("t").group("g").from(ReadFrom.after(GroupPosition.parse("2:4"))));
+    nextFetch().refuse("INVALID_REQUEST");
+    assertEquals("UNSUPPORTED NOT_APPLIED", failure(read));
+  }
+
+  @Test
+  void refusesSettingsThatWouldReadOtherMessages() {
+    assertEquals("INVALID_GROUP", refusal(() -> client.reader("t").group("")));
+    assertEquals("INVALID_ARGUMENT", refusal(client.reader("t").from(ReadFrom.last(1))::open));
+    assertEquals("INVALID_ARGUMENT", refusal(client.reader("t").from(ReadFrom.offset(1))::open));
+    assertEquals("INVALID_ARGUMENT", refusal(() -> GroupPosition.parse("17")));
+  }
+
+  private static CompletableFuture<List<GroupPosition>> readAll(MessageReader.Builder settings) {
+    return async(() -> settings.untilEnd().open().stream().map(StoredMessage::position).toList());
+  }
+
+  private FakeNode.Call<FetchRequest, FetchResponse> nextFetch() throws InterruptedException {
+    return node.next(BrokerGrpc.getFetchMethod());
+  }
+
+  private static FetchResponse response(long offset, long sequence) {
+    return FetchResponse.newBuilder()
+        .setPartition(3)
+        .setRouteEpoch(2)
+        .addRunOffsets(offset)
+        .addRunLengths(1)
+        .addRunSequences(sequence)
+        .addRunRouteEpochs(2)
+        .addRunTimestampsMs(sequence)
+        .addMessages(Message.of("").toWire("g"))
+        .build();
+  }
+}

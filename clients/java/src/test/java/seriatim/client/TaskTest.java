@@ -1,0 +1,223 @@
+package seriatim.client;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static seriatim.client.FakeNode.take;
+import static seriatim.client.FakeNode.task;
+import static seriatim.proto.v1.TaskOutcome.TASK_OUTCOME_DONE;
+import static seriatim.proto.v1.TaskOutcome.TASK_OUTCOME_NOT_STARTED;
+import static seriatim.proto.v1.TaskOutcome.TASK_OUTCOME_PARKED;
+import static seriatim.proto.v1.TaskOutcome.TASK_OUTCOME_REJECTED;
+
+import com.google.protobuf.ByteString;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
+import org.junit.jupiter.api.Test;
+import seriatim.client.serde.JsonSerde;
+import seriatim.client.serde.Serde;
+import seriatim.proto.v1.Effects;
+import seriatim.proto.v1.TaskProgress;
+import seriatim.proto.v1.TaskResult;
+import seriatim.proto.v1.WorkRequest;
+import seriatim.proto.v1.WorkResponse;
+
+class TaskTest extends WithFakeNode {
+  private static final Serde<Integer> NUMBER = JsonSerde.of(Integer.class);
+
+  private final BlockingQueue<Long> begun = new LinkedBlockingQueue<>();
+  private final Semaphore finishes = new Semaphore(0);
+
+  @Test
+  void keepsTheMeaningOfWrappedSignals() throws Exception {
+    client
+        .worker("t", "s")
+        .start(
+            task -> {
+              var signal =
+                  task.group().equals("reject")
+                      ? new RejectException("no")
+                      : new PostponeException(Duration.ofDays(Long.MAX_VALUE / 86_400), "busy");
+              throw new CompletionException(new IllegalStateException(signal));
+            });
+    var work = node.nextStream();
+    work.give(1, "reject", 1);
+    assertEquals(TASK_OUTCOME_REJECTED, work.next().getResults(0).getOutcome());
+    work.give(2, "postpone", 1);
+    var postponed = work.next().getResults(0);
+    assertEquals(86_400_000, postponed.getPostponeMs());
+    assertEquals("busy", postponed.getReason());
+  }
+
+  @Test
+  void rejectsAnUnreadableMessageAndParksForAnUnreadableState() throws Exception {
+    client
+        .worker("t", "s")
+        .start(task -> task.setState(NUMBER, task.state(NUMBER).orElse(0) + task.value(NUMBER)));
+    var work = node.nextStream();
+    work.give(task(1, "g", 1).setCanPark(true));
+    assertEquals(TASK_OUTCOME_REJECTED, work.next().getResults(0).getOutcome());
+    work.give(task(2, "g", 1).setState(ByteString.copyFromUtf8("null")).setCanPark(true));
+    assertEquals(TASK_OUTCOME_PARKED, work.next().getResults(0).getOutcome());
+    work.give(task(3, "g", 1).setState(ByteString.copyFromUtf8("?")));
+    assertEquals(TASK_OUTCOME_REJECTED, work.next().getResults(0).getOutcome());
+  }
+
+  @Test
+  void repliesOnlyIfTheNodeCanTakeIt() throws Exception {
+    client.worker("t", "s").start(task -> task.reply(NUMBER, 7));
+    var work = node.nextStream();
+    work.give(task(1, "g", 1));
+    assertFalse(work.next().getResults(0).hasEffects());
+    work.give(task(2, "g", 1).setCanReply(true));
+    assertEquals(
+        "7", work.next().getResults(0).getEffects().getReplies(0).getValue().toStringUtf8());
+  }
+
+  @Test
+  void givesMessagesAheadInTasksOfItsOwnSize() throws Exception {
+    var seen = new ConcurrentLinkedQueue<List<Long>>();
+    client
+        .worker("t", "s")
+        .messagesPerTask(2)
+        .start(
+            task -> {
+              seen.add(task.storedMessages().stream().map(StoredMessage::sequence).toList());
+              task.markDone(1);
+              if (task.receipt(0).sequence() == 3) {
+                throw new RejectException("no");
+              }
+            });
+    var work = node.nextStream();
+    assertTrue(work.status().getTakesAhead());
+    assertFalse(work.status().getTakesAhead());
+    // On a busy machine, the worker gives the task back after its first call.
+    TaskResult result = null;
+    for (int id = 1; result == null || result.getOutcome() == TASK_OUTCOME_NOT_STARTED; id++) {
+      seen.clear();
+      work.give(id, "g", 6);
+      result = work.next().getResults(0);
+    }
+    assertEquals(List.of(List.of(1L, 2L), List.of(3L, 4L)), List.copyOf(seen));
+    assertEquals(TASK_OUTCOME_REJECTED, result.getOutcome());
+    assertEquals(3, result.getDoneMessages());
+  }
+
+  @Test
+  void reportsProgressAndStartsNoFurtherCallAfterAStop() throws Exception {
+    var worker = client.worker("t", "s").start(this::waitForFinish);
+    var work = node.nextStream();
+    work.status();
+    work.give(1, "g", 3);
+    take(begun);
+    assertEquals(
+        List.of(TaskProgress.newBuilder().setTask(1).build()), work.status().getProgressList());
+    worker.stop(Duration.ofMinutes(1));
+    assertTrue(work.next().getStop());
+    finishes.release();
+    var result = work.next().getResults(0);
+    assertEquals(TASK_OUTCOME_NOT_STARTED, result.getOutcome());
+    assertEquals(1, result.getDoneMessages());
+  }
+
+  @Test
+  void tellsItsFreeSlotsAndGivesBackWhatItCannotStart() throws Exception {
+    client
+        .worker("t", "s")
+        .concurrency(2)
+        .taskTimeout(Duration.ofMillis(2))
+        .start(this::waitForFinish);
+    var old = node.nextStream();
+    old.give(1, "hung", 1);
+    take(begun);
+    old.responses().onError(FakeNode.refusal("SHUTTING_DOWN"));
+    var work = node.nextStream();
+    assertEquals(List.of("2", "1"), node.sent(Headers.WORKER_SLOTS));
+    work.status();
+    work.give(1, "hung", 1);
+    assertEquals(TASK_OUTCOME_NOT_STARTED, work.next().getResults(0).getOutcome());
+    finishes.release();
+    assertEquals(2, work.next().getSlots().getSlots());
+  }
+
+  @Test
+  void sendsAResultWhileItsThreadIsBlockedInTheNextTask() throws Exception {
+    client
+        .worker("t", "s")
+        .concurrency(2)
+        .start(
+            task -> {
+              if (task.group().equals("slow")) {
+                waitForFinish(task);
+              }
+            });
+    var work = node.nextStream();
+    work.responses()
+        .onNext(
+            WorkResponse.newBuilder()
+                .addTasks(task(1, "quick", 1))
+                .addTasks(task(2, "slow", 1))
+                .build());
+    assertEquals(1, work.next().getResults(0).getTask());
+    finishes.release();
+  }
+
+  @Test
+  void sendsGatheredResultsTogetherButNoOversizedRequest() {
+    var requests = new ArrayList<WorkRequest>();
+    var outbox = new Outbox(requests::add, 1);
+    var large = Effects.newBuilder().setState(ByteString.copyFrom(new byte[2 << 20]));
+    outbox.add(TaskResult.newBuilder().setTask(1).build());
+    outbox.add(TaskResult.newBuilder().setTask(2).build());
+    outbox.add(TaskResult.newBuilder().setTask(3).setEffects(large).build());
+    outbox.flush();
+    assertEquals(List.of(2, 1), requests.stream().map(WorkRequest::getResultsCount).toList());
+  }
+
+  @Test
+  void runsOnAnExecutorAndEndsWhenThatIsShutDown() throws Exception {
+    var names = new LinkedBlockingQueue<String>();
+    ExecutorService executor = Executors.newSingleThreadExecutor(work -> new Thread(work, "mine"));
+    var worker =
+        client
+            .worker("t", "s")
+            .executor(executor)
+            .start(task -> names.add(Thread.currentThread().getName()));
+    var work = node.nextStream();
+    work.give(1, "g", 1);
+    assertEquals(TASK_OUTCOME_DONE, work.next().getResults(0).getOutcome());
+    assertEquals("mine", take(names));
+    executor.shutdown();
+    assertEquals("CLOSED NOT_APPLIED", FakeNode.failure(worker.ended()));
+  }
+
+  @Test
+  void reportsEachChangeOfItsStatus() throws Exception {
+    var changes = new LinkedBlockingQueue<WorkerStatus>();
+    var worker = client.worker("t", "s").onStatus(changes::add).start(task -> {});
+    var work = node.nextStream();
+    work.status(2);
+    assertEquals(new WorkerStatus(WorkerStatus.State.PARTIAL, List.of(2)), take(changes));
+    assertEquals("DEADLINE", refusal(() -> worker.awaitConnected(Duration.ofMillis(1))));
+    work.status();
+    worker.awaitConnected(Duration.ofSeconds(30));
+    work.responses().onError(FakeNode.refusal("UNKNOWN_SUBSCRIPTION"));
+    assertEquals(WorkerStatus.State.CONNECTED, take(changes).state());
+    assertEquals(WorkerStatus.State.DISCONNECTED, take(changes).state());
+    assertEquals(
+        "UNKNOWN_SUBSCRIPTION", refusal(() -> worker.awaitConnected(Duration.ofSeconds(30))));
+  }
+
+  private void waitForFinish(Task task) {
+    begun.add(task.message().sequence());
+    finishes.acquireUninterruptibly();
+  }
+}

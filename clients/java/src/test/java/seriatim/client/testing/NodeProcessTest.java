@@ -1,0 +1,26 @@
+package seriatim.client.testing;
+
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class NodeProcessTest {
+  @Test
+  void saysHowToProvideAMissingProgram(@TempDir Path folder) {
+    var error =
+        assertThrows(
+            IllegalStateException.class,
+            () -> new NodeProcess(folder.resolve("seriatim").toString()));
+    assertTrue(error.getMessage().contains("SERIATIM_BIN"));
+  }
+
+  @Test
+  void showsWhatAFailingProgramHasWritten() {
+    String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+    var error = assertThrows(IllegalStateException.class, () -> new NodeProcess(java));
+    assertTrue(error.getMessage().contains("ClassNotFoundException: dev"), error.getMessage());
+  }
+}
