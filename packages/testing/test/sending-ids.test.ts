@@ -84,7 +84,7 @@ it('keeps its identity after repeats', async () => {
 });
 
 it.each([
-  ['as its first run, which it probes', []],
+  ['as its first run', []],
   ['as a later run', ['earlier']],
 ])('goes on if the answer to a repeat is lost %s', async (_name, earlier) => {
   const { broker, send, sendElsewhere, stored } = await setUp();

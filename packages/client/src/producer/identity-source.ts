@@ -13,7 +13,7 @@ import type { ProducerLanes } from './producer-lanes.ts';
 type IssuedIdentity = Omit<ProducerIdentity, 'generation'>;
 
 /** Not idempotent: the broker keeps no sequence of these messages. */
-const ANONYMOUS: IssuedIdentity = { producerId: 0, epoch: 0 };
+const ANONYMOUS: IssuedIdentity = { producerId: 0, epoch: 0, featureLevel: 0 };
 /**
  * Timeout of one request for an id, and how long it is retried before the producer checks whether
  * it still needs one.
@@ -94,7 +94,9 @@ export class IdentitySource {
       const identity = await this.#ask();
       this.#current = { ...identity, generation };
       this.#lanes.obstacle = null;
-      if (identity !== ANONYMOUS && this.current !== null) emitSafely(this.#events, 'identity', identity);
+      const { producerId, epoch } = identity;
+      if (identity !== ANONYMOUS && this.current !== null)
+        emitSafely(this.#events, 'identity', { producerId, epoch });
       return null;
     } catch (error) {
       const failure = toSeriatimError(error);
@@ -123,7 +125,9 @@ export class IdentitySource {
     const limits = { timeoutMilliseconds: ROUND_MILLISECONDS };
     return this.#cluster.retrying('InitProducer', limits, async ({ connection }) => {
       try {
-        return await connection.call('InitProducer', {}, ATTEMPT_MILLISECONDS);
+        const answer = await connection.call('InitProducer', {}, ATTEMPT_MILLISECONDS);
+        const { producerId, epoch, featureLevel = 0 } = answer;
+        return { producerId, epoch, featureLevel };
       } catch (error) {
         // Stored at once, so that a call that times out meanwhile can say why.
         this.#lanes.obstacle = toSeriatimError(error);
@@ -143,8 +147,9 @@ export class IdentitySource {
       // The request needs a topic; any one will do.
       const [topic = ''] = this.#lanes.topics.keys();
       const request = { ...question, topic, previousEpoch: this.#newestEpoch };
-      const { producerId, epoch, opened } = await connection.call('OpenWriter', request, ROUND_MILLISECONDS);
-      if (opened) return { producerId, epoch };
+      const answer = await connection.call('OpenWriter', request, ROUND_MILLISECONDS);
+      const { producerId, epoch, opened, featureLevel = 0 } = answer;
+      if (opened) return { producerId, epoch, featureLevel };
       this.#newestEpoch = epoch;
       throw new RefusalError(
         'NOT_READY',

@@ -2,10 +2,13 @@
  * Keeps a late retry from storing a run twice.
  *
  * A group that ends forgets its writers. It then refuses every run except one with sequence 1,
- * which looks like the first attempt of a new writer. So the retry of such a run begins as a probe:
- * it expects a sequence that no group has. The broker gives the original receipt if it has the run,
- * and otherwise stores nothing. The run is then sent again only if the topic's settings show that
- * no group can have ended since the first attempt.
+ * which looks like the first attempt of a new writer. From feature level 9, a retry gives its age,
+ * and the node decides. Only the node knows the topic's earlier settings.
+ *
+ * Below that level, the retry of such a run begins as a probe: it expects a sequence that no group
+ * has. The broker gives the original receipt if it has the run, and otherwise stores nothing. The
+ * run is then sent again only if the topic's settings show that no group can have ended since the
+ * first attempt. At every level, such a run stays a probe once nobody waits for it.
  */
 
 import {
@@ -17,6 +20,8 @@ import {
 import { isAwaited, type Run, type RunRefusal } from './lane.ts';
 import type { BuiltRequest } from './request-builder.ts';
 
+/** From this feature level, nodes accept `run_ages_ms`. */
+const RUN_AGES_LEVEL = 9;
 /** How long the producer relies on a topic's settings. An operator may change them. */
 const SETTINGS_MILLISECONDS = 10_000;
 /** Timeout of the request for the settings. */
@@ -24,7 +29,18 @@ const ATTEMPT_MILLISECONDS = 1000;
 
 /** True if the next attempt must not store the run. */
 export function needsProbe(run: Run, now: number): boolean {
-  return run.unknown && run.firstSequence === 1 && (now >= run.safeUntil || !isAwaited(run));
+  if (!run.unknown || run.firstSequence !== 1) return false;
+  return !isAwaited(run) || (!needsAge(run) && now >= run.safeUntil);
+}
+
+/** True if the next attempt must tell the node how old the run is. */
+export function needsAge({ unknown, identity }: Run): boolean {
+  return unknown && identity.featureLevel >= RUN_AGES_LEVEL;
+}
+
+/** The run's value in `run_ages_ms`. 0 means that no attempt can have stored the run. */
+export function ageOf({ unknown, firstSentAt }: Run, now: number): number {
+  return unknown ? Math.max(1, Math.ceil(now - firstSentAt)) : 0;
 }
 
 /** True if a probe of the request may have found no run, and a caller waits for that run. */

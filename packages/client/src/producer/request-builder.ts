@@ -3,7 +3,7 @@ import { PROBE_SEQUENCE, writeOrderedProduceRequest } from '@seriatim/protocol';
 import type { NodeLink } from '../connection/node-link.ts';
 import { type EncodedMessages, type EncodedTimers, idBytes, type MessageWriter } from './encoded-messages.ts';
 import type { Lane, LaneQueue, ProducerIdentity, Run, Segment, TopicLanes } from './lane.ts';
-import { needsProbe } from './late-retry.ts';
+import { ageOf, needsAge, needsProbe } from './late-retry.ts';
 import type { ProducerConfig } from './producer-config.ts';
 import type { SendOrder } from './send-call.ts';
 
@@ -26,6 +26,7 @@ export interface BuiltRequest {
 }
 
 const NO_IDS: readonly string[] = [];
+const NO_AGES: readonly number[] = [];
 
 const expectedOf = ({ probing, expected }: Run): number => (probing ? PROBE_SEQUENCE : expected);
 
@@ -62,6 +63,7 @@ export class RequestBuilder {
   #timerChanges = 0;
   /** Bytes of the runs' ids, which are written after all messages. */
   #idBytes = 0;
+  #hasAges = false;
   /** The target size, or less if one of its runs demands that. */
   #bytesMax: number;
   #attemptMilliseconds: number;
@@ -124,6 +126,7 @@ export class RequestBuilder {
     run.inFlight = true;
     run.attempts++;
     if (!run.unknown) run.firstSentAt = this.#now;
+    else if (needsAge(run)) this.#hasAges = true;
     run.probing = needsProbe(run, this.#now);
     lane.run = run;
     return true;
@@ -250,6 +253,7 @@ export class RequestBuilder {
       runSequences: idempotent ? runs.map((run) => run.firstSequence) : [],
       runExpectedSequences: runs.some((run) => expectedOf(run) > 0) ? runs.map(expectedOf) : [],
       runIds: hasIds ? runs.map(({ id = '' }) => id) : NO_IDS,
+      runAgesMs: this.#hasAges ? runs.map((run) => ageOf(run, this.#now)) : NO_AGES,
     });
     return {
       topic,

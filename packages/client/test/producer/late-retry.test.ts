@@ -1,11 +1,14 @@
-import type { TopicInfo } from '@seriatim/protocol';
+import { PROBE_SEQUENCE, type TopicInfo } from '@seriatim/protocol';
 import { expect, it } from 'vitest';
 import type { Fate } from '../support/fake-transport.ts';
 import { failure, messagesOf, setUp } from './producer-setup.ts';
 
 const MINUTE = 60_000;
 
-/** The first attempt meets `fate`. Then the producer is cut off until `reconnect`. */
+/**
+ * The first attempt meets `fate`. Then the producer is cut off until `reconnect`. The broker has an
+ * earlier release, so the producer applies its own rule, unless a test sets `featureLevel`.
+ */
 function setUpCut(fate: 'answer lost' | 'request lost', settings: Partial<TopicInfo>, options = {}) {
   const backoff = { firstMilliseconds: 5_000, maxMilliseconds: 5_000 };
   const parts = setUp({ partitions: 1, timeoutMilliseconds: 60 * MINUTE, quiet: true, backoff, ...options });
@@ -183,4 +186,54 @@ it('counts that day from the end of the retries', async () => {
   expect(broker.initProducerCalls).toBe(2);
   await clock.until(producer.send('t', { group: 'a', value: 'later' }));
   expect(broker.requests.at(-1)?.walked.producerId).toBe(broker.requests[0]?.walked.producerId);
+});
+
+it.each([0, 8])('probes, and gives no age, at feature level %i', async (featureLevel) => {
+  const { clock, broker, send, reconnect, stored } = setUpCut('request lost', {});
+  broker.featureLevel = featureLevel;
+  const sent = send('1');
+  await clock.pass(MINUTE);
+  reconnect();
+  await clock.until(sent);
+  expect(broker.requests.map(({ walked }) => walked.runExpectedSequences[0])).toContain(PROBE_SEQUENCE);
+  expect(broker.requests.filter(({ walked }) => walked.runAgesMs !== undefined)).toEqual([]);
+  expect(stored()).toEqual(['1']);
+});
+
+it('gives the age of a retry in place of a probe at feature level 9, and 0 for other runs', async () => {
+  const { clock, broker, producer, send, reconnect } = setUpCut('request lost', {});
+  broker.featureLevel = 9;
+  const began = clock.now();
+  const sent = send('1');
+  await clock.pass(MINUTE);
+  const other = producer.send('t', { group: 'b', value: '2' });
+  reconnect();
+  await clock.until(Promise.all([sent, other]));
+  const requests = broker.requests.map(({ walked }) => walked);
+  const ages = requests.flatMap(({ runAgesMs, runSequences }) => runAgesMs ?? runSequences.map(() => 0));
+  expect(ages).toHaveLength(2);
+  expect(Math.min(...ages)).toBe(0);
+  expect(Math.max(...ages)).toBeGreaterThan(MINUTE - 1_000);
+  expect(Math.max(...ages)).toBeLessThanOrEqual(Math.ceil(clock.now() - began));
+  expect(requests.flatMap(({ runExpectedSequences }) => runExpectedSequences)).toEqual([]);
+});
+
+it('gives no age at feature level 9 while no attempt may have stored the run', async () => {
+  const { clock, broker, transport, producer } = setUp({ partitions: 1, quiet: true });
+  broker.featureLevel = 9;
+  await clock.until(producer.send('t', { group: 'a', value: '1' }));
+  const fates: Fate[] = ['refused'];
+  transport.fate = () => fates.shift() ?? 'ok';
+  await clock.until(producer.send('t', { group: 'b', value: '2' }));
+  expect(broker.requests.map(({ walked }) => walked.runAgesMs)).toEqual([undefined, undefined]);
+});
+
+it('only probes a run that nobody awaits, also at feature level 9', async () => {
+  const { clock, broker, producer, send, reconnect, stored } = setUpCut('request lost', {});
+  broker.featureLevel = 9;
+  await clock.until(failure(producer.send('t', { group: 'a', value: 'lost' }, { timeout: 1_000 })));
+  const next = send('next');
+  reconnect();
+  await clock.until(next);
+  expect(stored()).toEqual(['next']);
 });

@@ -7,6 +7,7 @@ import {
   encodeOrderedProduceResponse,
   encodeProduceResponse,
   type FetchRequest,
+  type InitProducerResponse,
   MessageWalker,
   NO_PARTITION,
   type OpenWriterRequest,
@@ -53,6 +54,8 @@ export class FakeBroker {
     { readonly producerId: number; readonly epoch: number; readonly instance: string }
   >();
   readonly openings: OpenWriterRequest[] = [];
+  /** What InitProducer reports. At no level does this broker judge the ages of runs. */
+  featureLevel = 0;
   /** Behind gRPC, ListTopics is never answered. */
   stalled = false;
   /** Behind gRPC, DescribeCluster refuses the field `nodesOnly`, as the first release does. */
@@ -104,9 +107,9 @@ export class FakeBroker {
     return found;
   }
 
-  initProducer(): { readonly producerId: number; readonly epoch: number } {
+  initProducer(): InitProducerResponse {
     this.initProducerCalls++;
-    return { producerId: ++this.#producers, epoch: 1 };
+    return { producerId: ++this.#producers, epoch: 1, featureLevel: this.featureLevel };
   }
 
   openWriter(request: OpenWriterRequest): OpenWriterResponse {

@@ -1,6 +1,6 @@
 /** Retries with `run_ages_ms` on three whole nodes in virtual time, while their group ends. */
 import { Buffer } from 'node:buffer';
-import { Cluster } from '@seriatim/client';
+import { type BrokerTransport, Cluster, OrderedProducer, UnreachableError } from '@seriatim/client';
 import type { NodeId } from '@seriatim/multiraft';
 import {
   decodeOrderedProduceResponse,
@@ -20,6 +20,31 @@ const STORED = { statuses: [MESSAGE_STATUS_STORED], sequences: [1] };
 const TOO_LATE = { code: 'WRITER_UNKNOWN', message: expect.stringContaining('forget a run after 4000 ms') };
 
 type Head = Partial<OrderedProduceRequest>;
+
+/** After the first stored run, no produce request gets through or is answered until `reconnect`. */
+function cutAfterStore(network: BrokerTransport) {
+  let phase: 'before' | 'cut' | 'after' = 'before';
+  const lost = () => new UnreachableError('PEER_UNREACHABLE', 'cut', { outcome: 'unknown' });
+  const transport: BrokerTransport = {
+    connect: (...target) => {
+      const connection = network.connect(...target);
+      const orderedProduce = async (bytes: Buffer, timeout: number): Promise<Buffer> => {
+        if (phase === 'cut') throw lost();
+        const answer = await connection.orderedProduce(bytes, timeout);
+        const [status] = decodeOrderedProduceResponse(answer).statuses;
+        if (phase === 'after' || status !== MESSAGE_STATUS_STORED) return answer;
+        phase = 'cut';
+        throw lost();
+      };
+      return { ...connection, orderedProduce };
+    },
+  };
+  const reconnect = (): void => {
+    expect(phase).toBe('cut');
+    phase = 'after';
+  };
+  return { transport, reconnect };
+}
 
 async function sceneOf(world: SimulatedCluster, random: Random) {
   const { scheduler } = world;
@@ -54,7 +79,18 @@ async function sceneOf(world: SimulatedCluster, random: Random) {
     // The route goes after the group.
     await scheduler.sleep(1_000);
   };
-  return { scheduler, cluster, connection, featureLevel, send, begin, groupEnds };
+  /** The SDK stores a run, and gets no answer. Returns the function that lets its retry through. */
+  const beginInSdk = (options: { producerName?: string }) => {
+    const ports = clientPorts(world, IDS, random.fork('producer'));
+    const { transport, reconnect } = cutAfterStore(ports.transport);
+    const producer = new OrderedProducer({ ...ports, ...options, transport, quiet: true });
+    const sent = producer.send('t', { group: 'g', value: 'x' }, { timeout: 200_000 });
+    return () => {
+      reconnect();
+      return sent;
+    };
+  };
+  return { scheduler, cluster, connection, featureLevel, send, begin, beginInSdk, groupEnds };
 }
 
 async function inCluster(work: (scene: Awaited<ReturnType<typeof sceneOf>>) => Promise<void>) {
@@ -108,4 +144,25 @@ test('longer settings count only for runs that began after the change', () =>
     await scheduler.sleep(30_000);
     await expect(retry()).rejects.toMatchObject(TOO_LATE);
     expect(await send({ runAgesMs: [15_000] })).toMatchObject(STORED);
+  }));
+
+test.each([
+  ['a producer', {}],
+  ['a named producer', { producerName: 'n' }],
+])('%s of the SDK stores no run again after the retention has become longer', (_who, options) =>
+  inCluster(async ({ scheduler, cluster, send, beginInSdk, groupEnds }) => {
+    const retry = beginInSdk(options);
+    await groupEnds();
+    await cluster.admin.topics.alter('t', { retentionMs: 3_600_000 });
+    await scheduler.sleep(1_000);
+    await expect(retry()).rejects.toMatchObject({ ...TOO_LATE, outcome: 'unknown' });
+    expect(await send({})).toMatchObject({ ...STORED, offsets: [1] });
+  }),
+);
+
+test('a late retry of the SDK gets its receipt while the group lives', () =>
+  inCluster(async ({ scheduler, beginInSdk }) => {
+    const retry = beginInSdk({});
+    await scheduler.sleep(2_500);
+    expect(await retry()).toMatchObject({ sequence: 1, offset: 0, duplicate: true });
   }));
