@@ -18,7 +18,7 @@ final class TimerChanges {
     Checks.require(
         delay.compareTo(DELAY_MAX) <= 0,
         ErrorCode.INVALID_TIMER,
-        "the delay %s is too long",
+        "the delay %s of a timer exceeds 3,660 days",
         delay);
     return named(name)
         .setAfterMs(delay.isNegative() ? 0 : delay.toMillis())
