@@ -110,7 +110,7 @@ type WorkRequest struct {
 	// After a status. The worker lets the node put a group's next messages into a task, beyond
 	// `messages_per_task`. Send it once. The node does so only for fast handlers, and never with
 	// `steps` or `task_timeout_ms`. The worker has these rules for such a task:
-	//   - Call the handler with up to `messages_per_task` messages at a time, in order.
+	//   - Call the handler with `messages_per_task` messages at a time, and fewer only at the end.
 	//   - At the first call that is not done, answer with its outcome. `done_messages` counts from the
 	//     start of the task.
 	//   - Start no further call after 100 ms since the first one, or after a stop or a loss. Answer
