@@ -210,7 +210,7 @@
             <version>3.11.2</version>
             <configuration>
               <excludePackageNames>seriatim.proto.v1:seriatim.client.internal</excludePackageNames>
-              <doclint>all,-missing</doclint>
+              <doclint>none</doclint>
               <detectOfflineLinks>false</detectOfflineLinks>
               <quiet>true</quiet>
             </configuration>

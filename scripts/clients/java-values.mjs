@@ -31,6 +31,7 @@ export function parameterType(field) {
 /** The call of the protobuf builder that takes this variable. @param {Field} field @param {string} value */
 export function setterCall(field, value) {
   const name = pascal(field.protoName);
+  if (field.repeated && field.kind === 'string') return `addAll${name}(WireValues.texts(${value}))`;
   if (field.repeated) return `addAll${name}(${value})`;
   if (field.kind === 'enum') return `set${name}Value(${value}.number)`;
   return `set${name}(${toWire(field, value)})`;
@@ -70,6 +71,7 @@ function javaType({ name, kind, type, repeated }) {
 /** @param {Field} field @param {string} value */
 function toWire({ name, kind, type }, value) {
   if (SWITCHES.has(name)) return `${value} ? 1 : 0`;
+  if (kind === 'string') return `WireValues.text(${value})`;
   if (kind === 'bytes') return `ByteString.copyFrom(${value})`;
   if (kind === 'instant') return `WireValues.millis(${value})`;
   if (kind === 'duration') return `WireValues.${type.endsWith('64') ? 'millis' : 'intMillis'}(${value})`;

@@ -2,7 +2,7 @@ package seriatim.client;
 
 /**
  * The message of a call is stored, but the caller has no reply. Don't send the message again under
- * another id. Repeat the call with the same id, or pass {@link #receipt()} to {@link
+ * another id. Repeat the call with its {@link #sendId()}, or pass {@link #receipt()} to {@link
  * Producer#awaitReply}.
  *
  * <ul>
@@ -16,7 +16,7 @@ public final class CallException extends SeriatimException {
 
   private final CallReceipt receipt;
 
-  CallException(SeriatimException problem, CallReceipt receipt) {
+  CallException(SeriatimException problem, CallReceipt receipt, String sendId) {
     super(
         problem.code,
         "message %d of group \"%s\" is stored: %s"
@@ -24,6 +24,8 @@ public final class CallException extends SeriatimException {
         true,
         problem.getCause());
     this.receipt = receipt;
+    this.sendId = sendId;
+    retryable = false;
   }
 
   /** Returns where the message is stored. */

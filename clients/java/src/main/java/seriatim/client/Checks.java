@@ -35,8 +35,12 @@ final class Checks {
     return bytes > 0 && bytes <= bytesMax;
   }
 
-  static ByteString utf8(String text) {
+  static void requireWellFormed(String text) {
     require(utf8Length(text) >= 0, ErrorCode.INVALID_MESSAGE, "the text has a lone surrogate");
+  }
+
+  static ByteString utf8(String text) {
+    requireWellFormed(text);
     return ByteString.copyFromUtf8(text);
   }
 

@@ -35,7 +35,7 @@ final class ClientTransport implements Transport {
 
   @Override
   public <Q, R> Stream<R> stream(MethodDescriptor<Q, R> method, Q request) {
-    var responses = new ResponseIterator<>(links, method, request, timeoutMs);
+    var responses = new ResponseSpliterator<>(links, method, request, timeoutMs);
     return StreamSupport.stream(responses, false).onClose(responses::close);
   }
 }

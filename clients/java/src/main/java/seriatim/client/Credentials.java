@@ -11,6 +11,8 @@ import java.util.function.Supplier;
 /** How a client proves who it is. It is no record, so that no text shows the token. */
 final class Credentials {
   private final Supplier<ChannelCredentials> transport;
+
+  /** Null for a client without a token. */
   private final Supplier<String> tokens;
 
   Credentials(Supplier<ChannelCredentials> transport, Supplier<String> tokens) {
@@ -22,12 +24,17 @@ final class Credentials {
     return endpoint.matches("(?i)(localhost|127(\\.\\d{1,3}){3}|\\[::1]):\\d+");
   }
 
-  /** Begins a channel. Only TLS to another host may go through the JVM's proxy. */
+  /** A proxy must see no token, and can't reach this host's loopback. */
+  boolean mayUseProxy(String endpoint, ChannelCredentials current) {
+    boolean showsToken = tokens != null && current instanceof InsecureChannelCredentials;
+    return !showsToken && !isLoopback(endpoint);
+  }
+
   ManagedChannelBuilder<?> newChannel(String endpoint) {
     ChannelCredentials current = transport.get();
     String target = "dns:///" + endpoint.replace("[", "%5B").replace("]", "%5D");
     ManagedChannelBuilder<?> builder = Grpc.newChannelBuilder(target, current);
-    if (current instanceof InsecureChannelCredentials || isLoopback(endpoint)) {
+    if (!mayUseProxy(endpoint, current)) {
       builder.proxyDetector(address -> null);
     }
     return builder;
@@ -35,7 +42,7 @@ final class Credentials {
 
   /** Asks for the token. That may block, so hold no lock. */
   Metadata newHeaders() {
-    String token = currentToken();
+    String token = tokens == null ? "" : currentToken();
     // gRPC would write an invalid header into its log.
     Checks.require(
         token.chars().allMatch(unit -> unit >= ' ' && unit <= '~'),
@@ -51,10 +58,12 @@ final class Credentials {
   private String currentToken() {
     try {
       return Objects.requireNonNullElse(tokens.get(), "").strip();
-    } catch (RuntimeException thrown) {
+    } catch (Throwable thrown) {
+      // The supplier's text might have a secret.
       var error =
           new SeriatimException(
-              ErrorCode.UNAUTHENTICATED, "the token supplier has failed", false, thrown);
+              ErrorCode.UNAUTHENTICATED,
+              "the token supplier has thrown " + thrown.getClass().getName());
       error.retryable = true;
       throw error;
     }

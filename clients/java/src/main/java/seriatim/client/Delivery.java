@@ -3,6 +3,7 @@ package seriatim.client;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import seriatim.proto.v1.Effects;
@@ -41,6 +42,9 @@ final class Delivery {
   private volatile int doneMessages;
 
   private volatile boolean cancelled;
+
+  /** The last task whose handler has returned. */
+  private Task returnedFrom;
 
   Delivery(seriatim.proto.v1.Task wire, WorkerSettings settings, Outbox outbox, long arrivedMs) {
     this.wire = wire;
@@ -83,30 +87,48 @@ final class Delivery {
 
   /** Calls the handler until all messages are done, or one is not. It never throws. */
   TaskResult run(BooleanSupplier isStopping) {
+    try {
+      return callUntilDone(isStopping);
+    } catch (Throwable thrown) {
+      // Memory has run out, or the handler's exception can't describe itself.
+      return result(TaskOutcome.TASK_OUTCOME_FAILED, doneMessages)
+          .setReason(thrown.getClass().getName())
+          .build();
+    }
+  }
+
+  private TaskResult callUntilDone(BooleanSupplier isStopping) {
     int count = wire.getMessagesCount();
     int perCall = isAhead() ? settings.messagesPerTask() : count;
     long startNanos = perCall < count ? System.nanoTime() : 0;
     while (!cancelled) {
       int size = Math.min(perCall, count - doneMessages);
-      TaskResult result =
+      Optional<TaskResult> result =
           call(new Task(this, settings, doneMessages, size), doneMessages + size == count);
-      if (result != null) {
-        return result;
+      if (result.isPresent()) {
+        return result.get();
       }
       doneMessages += size;
-      if (isStopping.getAsBoolean() || System.nanoTime() - startNanos >= AHEAD_NANOS_MAX) {
+      // An interrupt must not reach the next call.
+      if (Thread.currentThread().isInterrupted()
+          || isStopping.getAsBoolean()
+          || System.nanoTime() - startNanos >= AHEAD_NANOS_MAX) {
         break;
       }
     }
     return notStarted();
   }
 
-  /** Returns null if the next call may follow. */
-  private TaskResult call(Task task, boolean isLast) {
+  /** Returns no result if the next call may follow. */
+  private Optional<TaskResult> call(Task task, boolean isLast) {
     try {
-      settings.telemetry().process(task, settings.handler());
+      settings.telemetry().process(task, this::handle);
+      if (returnedFrom != task) {
+        throw new IllegalStateException(
+            "the telemetry has skipped the handler, or hidden its error");
+      }
       if (task.postponement != null) {
-        return postponed(task, task.postponement);
+        return Optional.of(postponed(task, task.postponement));
       }
       Effects effects = task.checkedEffects();
       // The node sends no messages ahead in a subscription with steps.
@@ -115,13 +137,18 @@ final class Delivery {
           ErrorCode.INVALID_SUBSCRIPTION,
           "effects need a subscription with steps");
       if (!isLast) {
-        return null;
+        return Optional.empty();
       }
       TaskResult.Builder done = result(TaskOutcome.TASK_OUTCOME_DONE, 0);
-      return effects == null ? done.build() : done.setEffects(effects).build();
+      return Optional.of(effects == null ? done.build() : done.setEffects(effects).build());
     } catch (Throwable thrown) {
-      return thrown(task, thrown);
+      return Optional.of(thrown(task, thrown));
     }
+  }
+
+  private void handle(Task task) throws Exception {
+    settings.handler().handle(task);
+    returnedFrom = task;
   }
 
   private TaskResult thrown(Task task, Throwable thrown) {

@@ -1,44 +1,96 @@
 package seriatim.client;
 
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.ArrayList;
 import java.util.List;
 
-/** Finds out when all sends before a flush are settled. The lock of the queues guards it. */
+/**
+ * Finds out when the sends before a flush are settled, and who must hear of a failure. The lock of
+ * the queues guards it.
+ */
 final class Flushes {
-  /** The sends between two flushes. */
-  static final class Cohort {
-    private int unsettled;
-    private Runnable onSettled;
+  /** What the next flush or the close reports. */
+  final LostSends unreported = new LostSends();
+
+  /** A thread's flush reports these, even if another thread's flush has reported them. */
+  private final ThreadLocal<LostSends> lossesOfThread = ThreadLocal.withInitial(LostSends::new);
+
+  private final List<Flush> running = new ArrayList<>();
+  private final Completions completions;
+  private long lastNumber;
+  private int unsettled;
+
+  Flushes(Completions completions) {
+    this.completions = completions;
   }
 
-  /** The oldest comes first. New sends join the last one. */
-  private final Deque<Cohort> cohorts = new ArrayDeque<>(List.of(new Cohort()));
-
-  Cohort join() {
-    Cohort newest = cohorts.getLast();
-    newest.unsettled++;
-    return newest;
+  /** Call it on the thread of the send. */
+  void admit(PendingSend send) {
+    send.number = ++lastNumber;
+    unsettled++;
+    if (send.caller.kind() == Caller.Kind.WAITING) {
+      send.lossesOfThread = lossesOfThread.get();
+    }
   }
 
-  void settled(Cohort cohort) {
-    cohort.unsettled--;
-    release();
+  void settled(PendingSend send, boolean closed) {
+    unsettled--;
+    boolean isFlushed = false;
+    for (Flush flush : running) {
+      if (send.number > flush.lastNumber) {
+        continue;
+      }
+      isFlushed = true;
+      if (send.error != null) {
+        flush.lost.add(send.error);
+      }
+      flush.unsettled--;
+      releaseIfSettled(flush);
+    }
+    if (send.error == null) {
+      return;
+    }
+    boolean mayBeUnseen = send.lossesOfThread != null;
+    if (mayBeUnseen) {
+      send.lossesOfThread.add(send.error);
+    }
+    if (closed || mayBeUnseen && !isFlushed) {
+      unreported.add(send.error);
+    }
   }
 
-  void add(Runnable onSettled) {
-    cohorts.getLast().onSettled = onSettled;
-    cohorts.addLast(new Cohort());
-    release();
+  Flush begin() {
+    var flush = new Flush(lastNumber, unsettled);
+    unreported.moveTo(flush.lost);
+    running.add(flush);
+    releaseIfSettled(flush);
+    return flush;
+  }
+
+  /** Throws the losses. Call it on the thread of the flush. */
+  void end(Flush flush) {
+    running.remove(flush);
+    LostSends own = lossesOfThread.get();
+    try {
+      flush.lost.throwIfAny();
+      own.throwIfAny();
+    } finally {
+      own.clear();
+    }
+  }
+
+  /** Leaves the losses to a later flush or the close. */
+  void giveUp(Flush flush) {
+    running.remove(flush);
+    flush.lost.moveTo(unreported);
   }
 
   boolean areAllSettled() {
-    return cohorts.size() == 1 && cohorts.getFirst().unsettled == 0;
+    return unsettled == 0;
   }
 
-  private void release() {
-    while (cohorts.size() > 1 && cohorts.getFirst().unsettled == 0) {
-      cohorts.removeFirst().onSettled.run();
+  private void releaseIfSettled(Flush flush) {
+    if (flush.unsettled == 0) {
+      completions.add(flush.done::countDown);
     }
   }
 }

@@ -1,13 +1,14 @@
 package seriatim.client;
 
 import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
-import java.util.Queue;
+import java.util.stream.Stream;
 
 /** The sends of one group: a queue behind at most one run. The lock of the queues guards it. */
 final class GroupQueue {
   final GroupKey key;
-  final Queue<PendingSend> waiting = new ArrayDeque<>(1);
+  final Deque<PendingSend> waiting = new ArrayDeque<>(1);
   Run run;
 
   /** Null until the group's first run, and after a node has forgotten the identity. */
@@ -24,8 +25,8 @@ final class GroupQueue {
     return run == null || run.abandoned ? List.of() : run.sends;
   }
 
-  /** Returns the oldest send whose caller still waits, or null. */
-  PendingSend oldest() {
-    return unansweredInRun().isEmpty() ? waiting.peek() : run.sends.get(0);
+  /** Returns the sends whose callers still wait, in order. */
+  Stream<PendingSend> unanswered() {
+    return Stream.concat(unansweredInRun().stream(), waiting.stream());
   }
 }

@@ -52,6 +52,9 @@ final class HandlerPool {
 
   private boolean waking;
 
+  /** When the user's executor took the runner that is waking. */
+  private volatile long submittedMs = Long.MAX_VALUE;
+
   HandlerPool(WorkerSettings settings, BooleanSupplier isStopping) {
     this.settings = settings;
     this.isStopping = isStopping;
@@ -103,7 +106,10 @@ final class HandlerPool {
             .toList());
   }
 
-  /** Gives back what has waited too long, and tries an executor again that has refused. */
+  /**
+   * Gives back what has waited too long, and tries an executor again that has refused or dropped a
+   * runner.
+   */
   void tick() {
     Checks.require(
         !(settings.executor() instanceof ExecutorService service && service.isShutdown())
@@ -111,8 +117,11 @@ final class HandlerPool {
         ErrorCode.CLOSED,
         "the worker's executor is shut down");
     synchronized (this) {
+      long limitMs = Timing.nowMs() - settings.startWaitMs();
+      if (waking && submittedMs <= limitMs) {
+        waking = false;
+      }
       if (outbox.hasStatus()) {
-        long limitMs = Timing.nowMs() - settings.startWaitMs();
         Stream.concat(blocked.stream(), ready.stream())
             .filter(delivery -> delivery.arrivedMs <= limitMs)
             .toList()
@@ -128,15 +137,20 @@ final class HandlerPool {
   }
 
   private boolean admit(Delivery delivery) {
-    return admitted.size() < settings.concurrency()
-        && admitted.add(delivery.orderKey)
-        && ready.add(delivery);
+    if (admitted.size() >= settings.concurrency() || !admitted.add(delivery.orderKey)) {
+      return false;
+    }
+    ready.add(delivery);
+    return true;
   }
 
   private void release(Delivery delivery) {
     admitted.remove(delivery.orderKey);
-    if (!blocked.isEmpty()) {
-      blocked.removeIf(this::admit);
+    for (int left = blocked.size(); left > 0; left--) {
+      Delivery next = blocked.remove();
+      if (!admit(next)) {
+        blocked.add(next);
+      }
     }
   }
 
@@ -170,10 +184,18 @@ final class HandlerPool {
   }
 
   private void wake() {
+    if (settings.executor() == null) {
+      execute(threads, this::run);
+      return;
+    }
+    submittedMs = Long.MAX_VALUE;
     // A user's executor may block, or run the handler on the calling thread.
     execute(
         threads,
-        settings.executor() == null ? this::run : () -> execute(settings.executor(), this::run));
+        () -> {
+          execute(settings.executor(), this::run);
+          submittedMs = Timing.nowMs();
+        });
   }
 
   private void execute(Executor executor, Runnable runner) {

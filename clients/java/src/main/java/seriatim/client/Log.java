@@ -15,20 +15,35 @@ final class Log {
   private long omitted;
 
   void warn(Supplier<String> text) {
-    long omittedBefore;
+    if (admit()) {
+      LOGGER.log(Level.WARNING, text.get());
+    }
+  }
+
+  private synchronized boolean admit() {
+    long now = Timing.nowMs();
+    if (now >= windowEndMs) {
+      windowEndMs = now + WINDOW_MS;
+      lines = 0;
+    }
+    if (++lines <= WINDOW_LINES_MAX) {
+      return true;
+    }
+    if (omitted++ == 0) {
+      Threads.after(windowEndMs - now, this::reportOmitted);
+    }
+    return false;
+  }
+
+  /** Says how many lines were left out, if any were. */
+  void reportOmitted() {
+    long count;
     synchronized (this) {
-      if (Timing.nowMs() >= windowEndMs) {
-        windowEndMs = Timing.nowMs() + WINDOW_MS;
-        lines = 0;
-      }
-      if (++lines > WINDOW_LINES_MAX) {
-        omitted++;
-        return;
-      }
-      omittedBefore = omitted;
+      count = omitted;
       omitted = 0;
     }
-    String note = omittedBefore == 0 ? "" : " (" + omittedBefore + " similar lines were left out)";
-    LOGGER.log(Level.WARNING, text.get() + note);
+    if (count > 0) {
+      LOGGER.log(Level.WARNING, count + " similar warnings were left out");
+    }
   }
 }

@@ -1,36 +1,42 @@
 package seriatim.client;
 
-/** Counts the failures that {@code close} must report, and reports each of them once. */
+/** Counts failed sends, for a flush or a close to report. */
 final class LostSends {
   private long count;
-  private boolean unknown;
+
   private SeriatimException first;
 
   /** A refused condition is the answer that the caller asked for, and no loss. */
   synchronized void add(SeriatimException error) {
     if (!error.is(ErrorCode.SEQUENCE_CONFLICT) && !error.is(ErrorCode.ID_REUSED)) {
-      add(1, error.unknown, error);
+      add(1, error);
     }
   }
 
   synchronized void moveTo(LostSends total) {
     if (count > 0) {
-      total.add(count, unknown, first);
+      total.add(count, first);
     }
-    count = 0;
+    clear();
   }
 
   synchronized void throwIfAny() {
-    long lost = count;
-    count = 0;
-    if (lost > 0) {
-      throw new LostSendsException(lost, unknown, first);
+    if (count > 0) {
+      var error = new LostSendsException(count, first);
+      clear();
+      throw error;
     }
   }
 
-  private synchronized void add(long more, boolean mayBeStored, SeriatimException error) {
+  synchronized void clear() {
+    count = 0;
+
+    first = null;
+  }
+
+  private synchronized void add(long more, SeriatimException error) {
     count += more;
-    unknown |= mayBeStored;
+
     if (first == null) {
       first = error;
     }

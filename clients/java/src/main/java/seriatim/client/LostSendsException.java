@@ -1,21 +1,19 @@
 package seriatim.client;
 
 /**
- * Sends that were pending at {@code close} have failed. The code and the cause are those of the
- * first one. The outcome is unknown if any of them might be stored.
+ * A {@code flush} or a {@code close} reports that sends have failed. It is never retryable. The
+ * code and the cause are those of the first one. The outcome is always unknown, because other sends
+ * may be stored. Each future has its own outcome.
  */
 public final class LostSendsException extends SeriatimException {
   private static final long serialVersionUID = 1L;
 
   private final long count;
 
-  LostSendsException(long count, boolean unknown, SeriatimException first) {
-    super(
-        first.code,
-        count + " pending sends have failed; the first: " + first.detail,
-        unknown,
-        first);
+  LostSendsException(long count, SeriatimException first) {
+    super(first.code, count + " sends have failed; the first: " + first.detail, true, first);
     this.count = count;
+    retryable = false;
   }
 
   /** Returns the number of sends that have failed. */

@@ -70,7 +70,7 @@ public record Message(ByteString key, ByteString value, List<Header> headers) {
   /**
    * Deserializes the value. A handler should prefer {@link Task#value}.
    *
-   * @throws SeriatimException with {@link ErrorCode#INVALID_MESSAGE} if the deserializer fails
+   * @throws SeriatimException with {@link ErrorCode#INVALID_MESSAGE} if the bytes are invalid
    */
   public <T> T decode(Deserializer<T> deserializer) {
     return Values.decode(deserializer, bytes());

@@ -2,9 +2,6 @@ package seriatim.client;
 
 import java.lang.System.Logger.Level;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 import seriatim.proto.v1.TimerChange;
 
 /** A send from its call until its future completes. The lock of the queues guards what changes. */
@@ -24,30 +21,29 @@ final class PendingSend {
   /** The size in a request. */
   final long bytes;
 
-  final long startMs = Timing.nowMs();
-
-  /** The caller's own future. Until it is done, the caller can't know of a failure. */
-  final CompletableFuture<?> future;
+  final Caller caller;
 
   /** The buffer's count of all bytes up to this send, or 0 if the buffer has not taken it. */
-  long ticket;
+  long admittedBytes;
 
-  Flushes.Cohort cohort;
+  /** Counts the sends of the producer, from 1. */
+  long number;
+
+  /** The losses of the caller's thread. Null unless the caller is of the waiting kind. */
+  LostSends lossesOfThread;
+
   SeriatimException error;
 
-  private final Consumer<SendResult> onStored;
-
   /** Null without telemetry. */
-  private final BiConsumer<SendResult, Throwable> observer;
+  private final Telemetry.SendObservation observation;
 
   PendingSend(
       SendRequest request,
       List<seriatim.proto.v1.Message> messages,
       List<TimerChange> timers,
       long bytes,
-      CompletableFuture<?> future,
-      Consumer<SendResult> onStored,
-      BiConsumer<SendResult, Throwable> observer) {
+      Caller caller,
+      Telemetry.SendObservation observation) {
     this.key = new GroupKey(request.topic(), request.group());
     this.firstSequence = request.firstSequence;
     this.id = request.id;
@@ -55,9 +51,8 @@ final class PendingSend {
     this.messages = messages;
     this.timers = timers;
     this.bytes = bytes;
-    this.future = future;
-    this.onStored = onStored;
-    this.observer = observer;
+    this.caller = caller;
+    this.observation = observation;
   }
 
   /** Conditions, ids and timer changes belong to a whole run. */
@@ -65,19 +60,35 @@ final class PendingSend {
     return firstSequence > 0 || !timers.isEmpty() || !id.isEmpty();
   }
 
-  /** Tells the caller. Exactly one argument is null. This runs the caller's callbacks. */
-  void complete(SendResult result, SeriatimException failure) {
-    try {
-      if (observer != null) {
-        observer.accept(result, failure);
-      }
-    } catch (RuntimeException thrown) {
-      Log.LOGGER.log(Level.WARNING, "The telemetry has failed", thrown);
+  boolean isCall() {
+    return caller.kind() == Caller.Kind.CALLING;
+  }
+
+  boolean isDone() {
+    return caller.future().isDone();
+  }
+
+  /** Runs the caller's callbacks. */
+  void succeed(SendResult result) {
+    if (observation != null) {
+      observe(() -> observation.onStored().accept(result));
     }
-    if (failure == null) {
-      onStored.accept(result);
-    } else {
-      future.completeExceptionally(failure);
+    caller.onStored().accept(result);
+  }
+
+  /** Runs the caller's callbacks. */
+  void fail(SeriatimException failure) {
+    if (observation != null) {
+      observe(() -> observation.onFailed().accept(failure));
+    }
+    caller.future().completeExceptionally(id.isEmpty() ? failure : failure.withSendId(id));
+  }
+
+  private static void observe(Runnable report) {
+    try {
+      report.run();
+    } catch (Throwable thrown) {
+      Log.LOGGER.log(Level.WARNING, "The telemetry has failed", thrown);
     }
   }
 }

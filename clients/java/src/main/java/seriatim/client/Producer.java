@@ -18,7 +18,8 @@ import seriatim.proto.v1.TimerChange;
  * ErrorCode#EARLIER_FAILED}.
  *
  * <p>The futures of a group complete in order, on one thread for all groups. Use the {@code Async}
- * methods of the future for slow work. Cancelling a future does not take its send back.
+ * methods of the future for slow work. Cancelling a future, also with {@code orTimeout}, does not
+ * take its send back, and lets later sends pass its failure.
  */
 public final class Producer implements AutoCloseable {
   final SendQueues queues;
@@ -35,8 +36,8 @@ public final class Producer implements AutoCloseable {
     sendTimeoutMs = settings.sendTimeoutMs;
     encoder = new SendEncoder(limits);
     writer = settings.name == null ? null : new NamedWriter(settings.name);
-    queues = new SendQueues(settings.bufferBytesMax, sendTimeoutMs, limits);
-    client.producers.add(queues);
+    queues = new SendQueues(settings.bufferBytesMax, writer != null, limits);
+    client.register(queues);
     new Sender(client.connections, queues, limits, writer)
         .start(() -> client.producers.remove(queues));
   }
@@ -44,31 +45,35 @@ public final class Producer implements AutoCloseable {
   /**
    * Sends a request. While the buffer is full, this method blocks, at most for the send timeout.
    * The send has its place in the group from the start, so later calls can't overtake it. An
-   * interrupt ends only the wait.
+   * interrupt ends only the wait. If this send fails, the next {@link #flush} or {@link #close}
+   * throws, also if you have seen its future.
+   *
+   * @throws SeriatimException with {@link ErrorCode#EARLIER_FAILED} if the group takes no sends;
+   *     with {@link ErrorCode#CANCELLED} if the buffer is full and the thread is interrupted
+   *     already; with {@link ErrorCode#BUFFER_FULL} if halted groups and sends that have timed out
+   *     fill the buffer
    */
   public CompletableFuture<SendResult> send(SendRequest request) {
     var future = new CompletableFuture<SendResult>();
-    queues.buffer.awaitSpace(submit(request, true, future, future::complete), sendTimeoutMs);
+    queues.buffer.awaitSpace(
+        submit(request, caller(Caller.Kind.WAITING, future, future::complete)));
     return future;
   }
 
   /**
-   * Sends a request, and never waits for space in the buffer.
+   * Sends a request, and never waits for space in the buffer. Look at its future: a failure before
+   * a flush or a close comes only there. A send above the default size limits blocks until the
+   * producer knows the cluster's limits.
    *
    * @throws SeriatimException with {@link ErrorCode#BUFFER_FULL} if the buffer is full
    */
   public CompletableFuture<SendResult> trySend(SendRequest request) {
     var future = new CompletableFuture<SendResult>();
-    submit(request, false, future, future::complete);
+    submit(request, caller(Caller.Kind.TRYING, future, future::complete));
     return future;
   }
 
-  /**
-   * Sends messages of one group, and never waits for space in the buffer.
-   *
-   * @deprecated Use {@link #send(SendRequest)} or {@link #trySend}.
-   */
-  @Deprecated
+  /** Sends messages of one group as {@link #trySend} does, so it never waits for space. */
   public CompletableFuture<List<Receipt>> send(String topic, String group, Message... messages) {
     return send(topic, group, OptionalLong.empty(), List.of(), messages);
   }
@@ -105,7 +110,8 @@ public final class Producer implements AutoCloseable {
       request = request.withChange(change);
     }
     var future = new CompletableFuture<List<Receipt>>();
-    submit(request, false, future, result -> future.complete(result.receipts()));
+    submit(
+        request, caller(Caller.Kind.TRYING, future, result -> future.complete(result.receipts())));
     return future;
   }
 
@@ -123,28 +129,29 @@ public final class Producer implements AutoCloseable {
    * blocks until a node confirms that it can reply, so that no message is stored in vain.
    *
    * <p>The future fails with a {@link CallException} if the message is stored, but has no reply.
-   * After another error with an unknown outcome, repeat the call with the same id.
+   * After another error with an unknown outcome, repeat the call with its {@link
+   * SeriatimException#sendId}. The timeout covers the send: a call that has not left by then is
+   * withdrawn. A call never halts its group.
    */
   public <R> CompletableFuture<R> call(
       SendRequest request, String subscription, Deserializer<R> replies, Duration timeout) {
     Checks.requireArgument(request.messages().size() == 1, "a call has exactly one message");
-    var wait = new ReplyWait<>(subscription, replies, Checks.millis(timeout));
-    SendRequest identified =
-        request.id.isEmpty() ? request.withId(UUID.randomUUID().toString()) : request;
+    String id = request.id().orElseGet(() -> UUID.randomUUID().toString());
+    var wait = new ReplyWait<>(subscription, replies, Checks.millis(timeout), id);
     return client.telemetry.call(
         "call",
         request.topic(),
         subscription,
         () -> {
-          client.replyWaits.requireAnswerable(request.topic(), subscription, wait.leftMs());
-          PendingSend send =
-              submit(
-                  identified,
-                  true,
-                  wait.future,
-                  result -> client.replyWaits.add(wait, result.callReceipt()));
-          wait.startTimer();
-          queues.buffer.awaitSpace(send, wait.leftMs());
+          try {
+            client.replyWaits.requireAnswerable(request.topic(), subscription, wait.leftMs());
+          } catch (SeriatimException refusal) {
+            return CompletableFuture.<R>failedFuture(refusal);
+          }
+          Consumer<SendResult> onStored =
+              result -> client.replyWaits.add(wait, result.callReceipt());
+          var caller = new Caller(Caller.Kind.CALLING, wait.future, onStored, wait.deadlineMs);
+          queues.buffer.awaitSpace(submit(request.withId(id), caller));
           return wait.future;
         });
   }
@@ -152,7 +159,7 @@ public final class Producer implements AutoCloseable {
   /** Waits again for the reply to a stored message, and sends nothing. It never blocks. */
   public <R> CompletableFuture<R> awaitReply(
       CallReceipt receipt, String subscription, Deserializer<R> replies, Duration timeout) {
-    var wait = new ReplyWait<>(subscription, replies, Checks.millis(timeout));
+    var wait = new ReplyWait<>(subscription, replies, Checks.millis(timeout), "");
     return client.telemetry.call(
         "reply",
         receipt.topic(),
@@ -160,7 +167,7 @@ public final class Producer implements AutoCloseable {
         () -> {
           client.replyWaits.requireSpace();
           client.replyWaits.add(wait, receipt);
-          wait.startTimer();
+
           return wait.future;
         });
   }
@@ -168,8 +175,10 @@ public final class Producer implements AutoCloseable {
   /**
    * Returns how many messages the producers of this name have stored in a group, so that a new
    * process knows where to continue. A send that only changes timers counts as one message, and a
-   * duplicate as none. Ask before you send to the group, or after {@link #flush}.
+   * duplicate as none. It first waits until no send of the group is under way, also none that has
+   * timed out. A halted group then takes sends again.
    *
+   * @throws SeriatimException with {@link ErrorCode#DEADLINE} after the request timeout
    * @throws IllegalStateException if the producer has no {@linkplain Builder#name name}
    */
   public long lastSequence(String topic, String group) {
@@ -177,8 +186,13 @@ public final class Producer implements AutoCloseable {
       throw new IllegalStateException("only a producer with a name has a last sequence");
     }
     encoder.checkNames(topic, group);
-    return client.connections.call(
-        true, client.requestTimeoutMs, channel -> writer.lastSequence(channel, topic, group));
+    long timeoutMs = client.requestTimeoutMs;
+    return queues.askWhenIdle(
+        new GroupKey(topic, group),
+        timeoutMs,
+        () ->
+            client.connections.call(
+                true, timeoutMs, channel -> writer.lastSequence(channel, topic, group)));
   }
 
   /** Lets a group take sends again after a failure has halted it. */
@@ -186,43 +200,54 @@ public final class Producer implements AutoCloseable {
     queues.resume(new GroupKey(topic, group));
   }
 
-  /** Waits until all earlier sends are stored or have failed. Their futures tell which. */
+  /**
+   * Waits until all earlier sends are stored or have failed. Their timeouts limit the wait.
+   *
+   * @throws LostSendsException if a pending send fails, or if a {@link #send(SendRequest)} has
+   *     failed since the last flush
+   */
   public void flush() {
-    try {
-      queues.flush().await();
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-      throw WireErrors.interrupted(true);
-    }
+    queues.flush();
   }
 
   /**
-   * Refuses new sends, and waits for the pending ones, at most for the send timeout.
+   * Refuses new sends, and waits for the pending ones, at most for their timeouts. An interrupt
+   * does not end the wait.
    *
-   * @throws LostSendsException if sends that were pending have failed
+   * @throws LostSendsException as {@link #flush} does
    */
   @Override
   public void close() {
     queues.close();
     queues.drained.join();
-    queues.lost.throwIfAny();
+    queues.lost().throwIfAny();
   }
 
-  private PendingSend submit(
-      SendRequest request,
-      boolean waits,
-      CompletableFuture<?> future,
-      Consumer<SendResult> onStored) {
+  private Caller caller(
+      Caller.Kind kind, CompletableFuture<?> future, Consumer<SendResult> onStored) {
+    return new Caller(kind, future, onStored, Timing.nowMs() + sendTimeoutMs);
+  }
+
+  private PendingSend submit(SendRequest request, Caller caller) {
     if (client.telemetry == Telemetry.NONE || request.changesOnlyTimers()) {
-      return queues.add(encoder.encode(request, future, onStored, null), waits);
+      return queues.add(encoder.encode(request, caller, null));
     }
     Telemetry.SendObservation observation = client.telemetry.startSend(request);
     try {
-      SendRequest observed = request.withMessages(observation.messages());
-      return queues.add(encoder.encode(observed, future, onStored, observation.onEnd()), waits);
+      return queues.add(encodeObserved(request, caller, observation));
     } catch (SeriatimException refusal) {
-      observation.onEnd().accept(null, refusal);
+      observation.onFailed().accept(refusal);
       throw refusal;
+    }
+  }
+
+  private PendingSend encodeObserved(
+      SendRequest request, Caller caller, Telemetry.SendObservation observation) {
+    try {
+      return encoder.encode(request.withMessages(observation.messages()), caller, observation);
+    } catch (SeriatimException refusal) {
+      // The headers of a trace must not make a valid send too large.
+      return encoder.encode(request, caller, observation);
     }
   }
 
@@ -257,7 +282,8 @@ public final class Producer implements AutoCloseable {
     /**
      * Lets the producer continue where an earlier one of this name stopped; see {@link
      * Producer#lastSequence}. With its first use of a topic, it takes over: earlier producers then
-     * get {@link ErrorCode#PRODUCER_FENCED}. A cluster never forgets a name, so use few.
+     * get {@link ErrorCode#PRODUCER_FENCED}. Any failed send halts its group. A cluster never
+     * forgets a name, so use few.
      */
     public Builder name(String value) {
       Checks.require(
@@ -270,6 +296,7 @@ public final class Producer implements AutoCloseable {
 
     /** Starts the producer. It needs no reachable node yet. */
     public Producer build() {
+      Checks.requireArgument(bufferBytesMax > 0, "bufferBytesMax must be positive");
       return new Producer(this, new SendLimits(client.connections, client.requestTimeoutMs));
     }
 

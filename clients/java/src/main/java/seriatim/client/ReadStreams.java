@@ -48,8 +48,12 @@ final class ReadStreams {
     } else {
       start(new ReadCursor(scope, from, client.requestTimeoutMs));
     }
-    while (!scope.getUntilEnd() && !streams.keySet().stream().allMatch(ReadCursor::hasPlace)) {
-      runEvent(Long.MAX_VALUE);
+    try {
+      while (!scope.getUntilEnd() && !streams.keySet().stream().allMatch(ReadCursor::hasPlace)) {
+        runEvent(Long.MAX_VALUE);
+      }
+    } catch (SeriatimException error) {
+      throw fail(error);
     }
     if (allPartitions && !scope.getUntilEnd()) {
       Threads.after(NEW_PARTITIONS_MS, this::findNewPartitions);
@@ -100,7 +104,7 @@ final class ReadStreams {
       return event != null;
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
-      throw fail(WireErrors.interrupted(false));
+      throw WireErrors.interrupted(false);
     } catch (SeriatimException error) {
       throw fail(error);
     }

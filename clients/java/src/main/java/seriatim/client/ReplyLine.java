@@ -91,15 +91,16 @@ final class ReplyLine {
   }
 
   private void obstructed(List<ReplyWait<?>> waits, SeriatimException error) {
-    if (!error.isRetryable()) {
-      if (!error.is(ErrorCode.GROUP_BLOCKED) && !error.is(ErrorCode.NO_REPLY)) {
-        checkedUntilMs = 0;
-      }
-      waits.forEach(wait -> wait.fail(error));
-      return;
+    boolean isFinal = !error.isRetryable();
+    if (isFinal && !error.is(ErrorCode.GROUP_BLOCKED) && !error.is(ErrorCode.NO_REPLY)) {
+      checkedUntilMs = 0;
     }
     var again = new ArrayList<ReplyWait<?>>();
     for (ReplyWait<?> wait : waits) {
+      if (isFinal && !error.mayPassWithNewToken(wait.obstacle)) {
+        wait.fail(error);
+        continue;
+      }
       wait.obstacle = error;
       if (wait.leftMs() > 0) {
         again.add(wait);

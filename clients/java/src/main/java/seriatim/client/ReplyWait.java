@@ -14,6 +14,7 @@ final class ReplyWait<R> {
 
   final CompletableFuture<R> future = new CompletableFuture<>();
   final String subscription;
+  final long deadlineMs;
 
   /** Null until the message is stored. */
   volatile CallReceipt receipt;
@@ -22,9 +23,12 @@ final class ReplyWait<R> {
   volatile SeriatimException obstacle;
 
   private final Deserializer<R> deserializer;
-  private final long deadlineMs;
 
-  ReplyWait(String subscription, Deserializer<R> deserializer, long timeoutMs) {
+  /** Empty if the caller only waits again. */
+  private final String sendId;
+
+  ReplyWait(String subscription, Deserializer<R> deserializer, long timeoutMs, String sendId) {
+    this.sendId = sendId;
     this.subscription = Objects.requireNonNull(subscription, "subscription");
     this.deserializer = Objects.requireNonNull(deserializer, "deserializer");
     this.deadlineMs = Timing.nowMs() + timeoutMs;
@@ -47,16 +51,22 @@ final class ReplyWait<R> {
             future.complete(Values.decode(deserializer, reply.toByteArray()));
           } catch (SeriatimException error) {
             fail(error);
+          } catch (Throwable thrown) {
+            fail(
+                new SeriatimException(
+                    ErrorCode.INVALID_MESSAGE, "the deserializer has failed: " + thrown, thrown));
           }
         });
   }
 
   void fail(SeriatimException problem) {
-    CallReceipt stored = receipt;
+
     // With INVALID_REQUEST, the receipt names no stored message.
-    boolean isStored = stored != null && !problem.is(ErrorCode.INVALID_REQUEST);
+    boolean isStored = !problem.is(ErrorCode.INVALID_REQUEST);
     SeriatimException error =
-        isStored ? new CallException(problem, stored) : problem.withUnknown(true);
+        isStored
+            ? new CallException(problem, receipt, sendId)
+            : problem.withUnknown(true).withSendId(sendId);
     Threads.POOL.execute(() -> future.completeExceptionally(error));
   }
 

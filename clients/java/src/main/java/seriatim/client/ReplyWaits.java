@@ -31,6 +31,7 @@ final class ReplyWaits {
 
   void add(ReplyWait<?> wait, CallReceipt receipt) {
     wait.receipt = receipt;
+    wait.startTimer();
     waits.incrementAndGet();
     wait.future.whenComplete((reply, error) -> waits.decrementAndGet());
     line(receipt.topic(), wait.subscription).add(wait);

@@ -36,8 +36,8 @@ final class ResponseStream<R> {
             link = links.acquire();
             Channel channel = links.connections.forStream(link.link, Connections.attemptMs(1));
             begin(channel.newCall(method, CallOptions.DEFAULT), request);
-          } catch (SeriatimException error) {
-            end(error);
+          } catch (Throwable thrown) {
+            end(SeriatimException.from(thrown));
           }
         });
   }

@@ -1,5 +1,9 @@
 package seriatim.client;
 
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+
 /**
  * Counts the memory of a producer. A waiting send enters the buffer at once, and its caller then
  * blocks until the buffer would have had space. So the waiting can't change the order of sends, and
@@ -19,67 +23,90 @@ final class SendBuffer {
   /** For halted groups, and for runs that go on after their sends have timed out. */
   private long heldBytes;
 
-  private int waiters;
+  /** Unlike a monitor, it lets a waiting virtual thread leave its carrier. */
+  private final ReentrantLock lock = new ReentrantLock();
+
+  private final Condition freed = lock.newCondition();
 
   SendBuffer(long bytesMax) {
     this.bytesMax = bytesMax;
   }
 
-  synchronized void requireSpace(PendingSend send, boolean waits) {
-    long needed = waits ? 0 : admittedBytes - completedBytes + cost(send);
-    Checks.require(
-        heldBytes + needed <= bytesMax,
-        ErrorCode.BUFFER_FULL,
-        "the buffer is full: wait for earlier sends, resume halted groups, or raise bufferBytesMax");
+  void requireSpace(PendingSend send) {
+    lock.lock();
+    try {
+      boolean fits = heldBytes + admittedBytes - completedBytes + cost(send) <= bytesMax;
+      boolean waits = send.caller.kind() != Caller.Kind.TRYING;
+      Checks.require(
+          waits ? heldBytes <= bytesMax : fits,
+          ErrorCode.BUFFER_FULL,
+          "the buffer is full: wait for earlier sends, resume halted groups, or raise bufferBytesMax");
+      // An interrupted thread can't wait, so nothing else would stop its loop.
+      if (!fits && Thread.currentThread().isInterrupted()) {
+        throw WireErrors.interrupted(false);
+      }
+    } finally {
+      lock.unlock();
+    }
   }
 
-  synchronized void admit(PendingSend send) {
-    admittedBytes += cost(send);
-    send.ticket = admittedBytes;
+  void admit(PendingSend send) {
+    lock.lock();
+    try {
+      admittedBytes += cost(send);
+      send.admittedBytes = admittedBytes;
+    } finally {
+      lock.unlock();
+    }
   }
 
   /** A send that is larger than the buffer waits until it is alone. */
-  synchronized void awaitSpace(PendingSend send, long limitMs) {
-    long space = Math.max(bytesMax - heldBytes, cost(send));
-    if (send.ticket - completedBytes <= space) {
-      return;
-    }
+  void awaitSpace(PendingSend send) {
     // A callback can't wait for other futures to complete, because its own thread completes them.
     boolean inCallback = Completions.isInCallback();
-    long endMs = Timing.nowMs() + limitMs;
-    waiters++;
+    lock.lock();
     try {
-      while (send.ticket - (inCallback ? settledBytes : completedBytes) > space) {
-        long leftMs = endMs - Timing.nowMs();
-        if (leftMs <= 0) {
+      long space = Math.max(bytesMax - heldBytes, cost(send));
+      while (send.admittedBytes - (inCallback ? settledBytes : completedBytes) > space) {
+        if (!freed.await(send.caller.deadlineMs() - Timing.nowMs(), TimeUnit.MILLISECONDS)) {
           return;
         }
-        wait(leftMs);
       }
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     } finally {
-      waiters--;
+      lock.unlock();
     }
   }
 
-  synchronized void settled(PendingSend send) {
-    settledBytes += cost(send);
-    if (waiters > 0) {
-      notifyAll();
+  void settled(PendingSend send) {
+    lock.lock();
+    try {
+      settledBytes += cost(send);
+      freed.signalAll();
+    } finally {
+      lock.unlock();
     }
   }
 
-  synchronized void completed(PendingSend send) {
-    completedBytes += cost(send);
-    if (waiters > 0) {
-      notifyAll();
+  void completed(PendingSend send) {
+    lock.lock();
+    try {
+      completedBytes += cost(send);
+      freed.signalAll();
+    } finally {
+      lock.unlock();
     }
   }
 
   /** A negative number gives bytes back. */
-  synchronized void hold(long bytes) {
-    heldBytes += bytes;
+  void hold(long bytes) {
+    lock.lock();
+    try {
+      heldBytes += bytes;
+    } finally {
+      lock.unlock();
+    }
   }
 
   private static long cost(PendingSend send) {

@@ -2,9 +2,6 @@ package seriatim.client;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 import seriatim.proto.v1.Header;
 import seriatim.proto.v1.TimerChange;
 
@@ -32,11 +29,7 @@ final class SendEncoder {
     this.limits = limits;
   }
 
-  PendingSend encode(
-      SendRequest request,
-      CompletableFuture<?> future,
-      Consumer<SendResult> onStored,
-      BiConsumer<SendResult, Throwable> observer) {
+  PendingSend encode(SendRequest request, Caller caller, Telemetry.SendObservation observation) {
     checkNames(request.topic(), request.group());
     boolean hasMessages = !request.messages().isEmpty();
     Checks.requireArgument(
@@ -55,7 +48,7 @@ final class SendEncoder {
       bytes += change.getSerializedSize() + FIELD_BYTES;
     }
     checkRequestSize(bytes, messages.size());
-    return new PendingSend(request, messages, timers, bytes, future, onStored, observer);
+    return new PendingSend(request, messages, timers, bytes, caller, observation);
   }
 
   void checkNames(String topic, String group) {
@@ -99,8 +92,7 @@ final class SendEncoder {
     var timers = new ArrayList<TimerChange>();
     for (TimerChange given : request.timers) {
       TimerChanges.requireName(given.getName());
-      var change =
-          given.toBuilder().setGroup(request.group()).setAfterMs(Math.max(0, given.getAfterMs()));
+      var change = given.toBuilder().setGroup(request.group());
       if (request.messages().isEmpty()) {
         change.setTimersOnly(true);
       }

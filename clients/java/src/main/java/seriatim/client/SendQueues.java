@@ -13,7 +13,8 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 
 /** The state of a producer: what each group has to send, and what follows from each answer. */
@@ -31,16 +32,17 @@ final class SendQueues {
       Pattern.compile("INVALID_(MESSAGE|GROUP|REQUEST|TIMER)|.*_TOO_LARGE|UNSUPPORTED");
 
   final SendBuffer buffer;
-  final LostSends lost = new LostSends();
 
   /** Completes after {@link #close}, when all futures are done. */
   final CompletableFuture<Void> drained = new CompletableFuture<>();
 
-  private final long timeoutMs;
+  /** The count of a named producer must equal its place in the input, so it allows no gap. */
+  private final boolean isNamed;
+
   private final SendLimits limits;
   private final Completions completions = new Completions();
-  private final Flushes flushes = new Flushes();
-  private final Log log = new Log();
+  private final Flushes flushes = new Flushes(completions);
+  final Log log = new Log();
   private final Map<GroupKey, GroupQueue> groups = new HashMap<>();
   private final Map<GroupKey, SeriatimException> halted = new HashMap<>();
 
@@ -66,19 +68,31 @@ final class SendQueues {
 
   private boolean closed;
 
-  SendQueues(long bufferBytesMax, long timeoutMs, SendLimits limits) {
+  /** What follows from the refusal of a run. */
+  private enum Verdict {
+    RETRY,
+    FORGET,
+    FAIL,
+    HALT
+  }
+
+  SendQueues(long bufferBytesMax, boolean isNamed, SendLimits limits) {
     this.buffer = new SendBuffer(bufferBytesMax);
-    this.timeoutMs = timeoutMs;
+    this.isNamed = isNamed;
     this.limits = limits;
   }
 
   /** Gives a send its place in its group, and returns it. */
-  synchronized PendingSend add(PendingSend send, boolean waits) {
+  synchronized PendingSend add(PendingSend send) {
     Checks.require(!closed, ErrorCode.CLOSED, "the producer is closed");
-    buffer.requireSpace(send, waits);
+    buffer.requireSpace(send);
     if (halted.containsKey(send.key) || hasUnreportedFailure(send.key)) {
+      SeriatimException refusal = earlierFailed(halted.get(send.key));
+      if (send.caller.kind() == Caller.Kind.WAITING) {
+        throw refusal;
+      }
       // The future has no callbacks yet, and the caller knows at once.
-      send.complete(null, earlierFailed(halted.get(send.key)));
+      send.fail(refusal);
       return send;
     }
     if (groups.size() - active.size() > IDLE_GROUPS_MAX) {
@@ -86,8 +100,8 @@ final class SendQueues {
       newest = null;
     }
     buffer.admit(send);
-    send.cohort = flushes.join();
-    nextExpiryMs = Math.min(nextExpiryMs, send.startMs + timeoutMs);
+    flushes.admit(send);
+    nextExpiryMs = Math.min(nextExpiryMs, send.caller.deadlineMs());
     GroupQueue group = groups.computeIfAbsent(send.key, GroupQueue::new);
     group.waiting.add(send);
     if (active.add(group)) {
@@ -102,10 +116,56 @@ final class SendQueues {
     }
   }
 
-  synchronized CountDownLatch flush() {
-    var flushed = new CountDownLatch(1);
-    flushes.add(() -> completions.add(flushed::countDown));
-    return flushed;
+  /** Asks a question while the group has nothing under way, and then ends its halt. */
+  long askWhenIdle(GroupKey key, long timeoutMs, LongSupplier question) {
+    long endMs = Timing.nowMs() + timeoutMs;
+    SeriatimException halt;
+    while (true) {
+      synchronized (this) {
+        if (!active.contains(groups.get(key)) && !hasUnreportedFailure(key)) {
+          halt = halted.get(key);
+          break;
+        }
+      }
+      if (Thread.currentThread().isInterrupted()) {
+        throw WireErrors.interrupted(false);
+      }
+      Checks.require(
+          Timing.nowMs() < endMs, ErrorCode.DEADLINE, "a send of the group is still under way");
+      LockSupport.parkNanos(Sender.TICK_NANOS);
+    }
+    long answer = question.getAsLong();
+    synchronized (this) {
+      // The answer says nothing about a later failure.
+      if (halted.get(key) == halt) {
+        resume(key);
+      }
+    }
+    return answer;
+  }
+
+  void flush() {
+    Flush flush;
+    synchronized (this) {
+      flush = flushes.begin();
+    }
+    try {
+      flush.done.await();
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      synchronized (this) {
+        flushes.giveUp(flush);
+      }
+      throw WireErrors.interrupted(true);
+    }
+    synchronized (this) {
+      flushes.end(flush);
+    }
+  }
+
+  /** Returns what the close must report. */
+  LostSends lost() {
+    return flushes.unreported;
   }
 
   synchronized void close() {
@@ -114,7 +174,10 @@ final class SendQueues {
     }
     closed = true;
     for (List<PendingSend> sends : failed.values()) {
-      sends.stream().filter(send -> !send.future.isDone()).forEach(send -> lost.add(send.error));
+      // The failures of the waiting kind are counted already.
+      sends.stream()
+          .filter(send -> !send.isDone() && send.caller.kind() != Caller.Kind.WAITING)
+          .forEach(send -> lost().add(send.error));
     }
   }
 
@@ -177,7 +240,9 @@ final class SendQueues {
   synchronized void stored(Run run, List<SendResult> results) {
     List<PendingSend> sends = run.group.unansweredInRun();
     for (int i = 0; i < sends.size(); i++) {
-      settle(sends.get(i), results.get(i), null);
+      PendingSend send = sends.get(i);
+      SendResult result = results.get(i);
+      settle(send, () -> send.succeed(result));
     }
     // The repeat of an id uses no sequence.
     if (!results.get(0).isDuplicate()) {
@@ -204,7 +269,7 @@ final class SendQueues {
       } else if (namesRun && i != error.refusedRun) {
         sendAgainNow(run);
       } else if (run.isCurrent()) {
-        refused(run, error);
+        refusedOne(run, error);
       }
     }
   }
@@ -248,7 +313,7 @@ final class SendQueues {
     return run;
   }
 
-  private void refused(Run run, SeriatimException answer) {
+  private void refusedOne(Run run, SeriatimException answer) {
     GroupQueue group = run.group;
     boolean lacksIds = lacksIds(run, answer);
     SeriatimException error =
@@ -258,30 +323,49 @@ final class SendQueues {
         error.is(ErrorCode.SEQUENCE_CONFLICT) && error.currentSequence >= run.first().firstSequence;
     run.unknown = !passed && (run.unknown || error.unknown);
     run.inFlight = false;
-    run.lastError = error;
-
     boolean forgotten =
         run.identity != null
             && (error.is(ErrorCode.WRITER_UNKNOWN) || error.is(ErrorCode.SEQUENCE_GAP));
-    boolean again = error.isRetryable() || forgotten && !run.unknown;
-    boolean concernsOnlySend = error.isRefusedCondition() || lacksIds && !run.unknown;
-    // After a refused id, the group keeps its sequence. So a delayed attempt can't follow the next
-    // run.
+    Verdict verdict = judge(run, error, forgotten, lacksIds);
+    run.lastError = error;
+
+    // After a refused id, the group keeps its sequence. So no delayed attempt follows the next run.
     boolean keepsSequence = error.is(ErrorCode.ID_REUSED) || error.is(ErrorCode.TOO_MANY_IDS);
-    if (forgotten || !again && run.unknown && !keepsSequence) {
+    boolean endsInDoubt = verdict != Verdict.RETRY && run.unknown;
+    if (forgotten || endsInDoubt && !keepsSequence) {
       dropIdentity(group);
     }
-
-    if (run.abandoned && (concernsOnlySend || !run.unknown)) {
-      endRun(group);
-    } else if (again) {
+    if (verdict == Verdict.RETRY) {
       sendAgainLater(run, error);
-    } else {
-      if (!concernsOnlySend && halted.put(group.key, error) == null) {
-        buffer.hold(SendBuffer.OVERHEAD_BYTES);
-      }
+      return;
+    }
+    if (verdict == Verdict.HALT) {
+      halt(group.key, error);
+    }
+    if (verdict != Verdict.FORGET) {
       failAll(group, run.abandoned ? earlierFailed(error) : error, run.unknown);
-      endRun(group);
+    }
+    endRun(group);
+  }
+
+  private static Verdict judge(
+      Run run, SeriatimException error, boolean forgotten, boolean lacksIds) {
+    boolean concernsOnlySend = error.isRefusedCondition() || lacksIds && !run.unknown;
+    if (run.abandoned && (concernsOnlySend || !run.unknown)) {
+      return Verdict.FORGET;
+    }
+    if (error.isRetryable() || error.mayPassWithNewToken(run.lastError)) {
+      return Verdict.RETRY;
+    }
+    if (forgotten && !run.unknown) {
+      return Verdict.RETRY;
+    }
+    return concernsOnlySend || run.first().isCall() ? Verdict.FAIL : Verdict.HALT;
+  }
+
+  private void halt(GroupKey key, SeriatimException error) {
+    if (halted.put(key, error) == null) {
+      buffer.hold(SendBuffer.OVERHEAD_BYTES);
     }
   }
 
@@ -318,28 +402,48 @@ final class SendQueues {
   private void expire(long now) {
     nextExpiryMs = Long.MAX_VALUE;
     for (GroupQueue group : List.copyOf(active)) {
-      PendingSend oldest = group.oldest();
-      if (oldest == null) {
-        continue;
+      if (group.unansweredInRun().stream().allMatch(send -> now < send.caller.deadlineMs())) {
+        withdrawWaitingCall(group, now);
       }
-      if (now >= oldest.startMs + timeoutMs) {
-        timeOut(group);
+      long deadlineMs =
+          group
+              .unanswered()
+              .mapToLong(send -> send.caller.deadlineMs())
+              .min()
+              .orElse(Long.MAX_VALUE);
+      if (now >= deadlineMs) {
+        boolean unknown = group.run != null && group.run.mayBeStored();
+        failAll(group, timedOut(group), unknown);
+        leaveRun(group, unknown);
       } else {
-        nextExpiryMs = Math.min(nextExpiryMs, oldest.startMs + timeoutMs);
+        nextExpiryMs = Math.min(nextExpiryMs, deadlineMs);
       }
     }
   }
 
-  private void timeOut(GroupQueue group) {
+  /** A call's timeout may be shorter than those of the sends before it, which then go on. */
+  private void withdrawWaitingCall(GroupQueue group, long now) {
+    List<PendingSend> tail =
+        group.waiting.stream().dropWhile(send -> now < send.caller.deadlineMs()).toList();
+    if (tail.isEmpty() || !tail.get(0).isCall()) {
+      return;
+    }
+    tail.forEach(send -> group.waiting.removeLast());
+    failInOrder(group.key, tail, timedOut(group), 0);
+    if (group.run == null) {
+      endRun(group);
+    }
+  }
+
+  private static SeriatimException timedOut(GroupQueue group) {
+    SeriatimException cause = group.run == null ? null : group.run.lastError;
+    String text = "no result in time" + (cause == null ? "" : ", after " + cause.getMessage());
+    return new SeriatimException(ErrorCode.DEADLINE, text, false, cause);
+  }
+
+  /** Nobody waits for the run any more. It goes on only if it might be stored. */
+  private void leaveRun(GroupQueue group, boolean unknown) {
     Run run = group.run;
-    boolean unknown = run != null && run.mayBeStored();
-    SeriatimException cause = run == null ? null : run.lastError;
-    String text =
-        "no result in "
-            + timeoutMs
-            + " ms"
-            + (cause == null ? "" : ", after " + cause.getMessage());
-    failAll(group, new SeriatimException(ErrorCode.DEADLINE, text, false, cause), unknown);
     if (!unknown) {
       endRun(group);
     } else if (!run.abandoned) {
@@ -354,17 +458,24 @@ final class SendQueues {
     int doubtful = unknown ? sends.size() : 0;
     sends.addAll(group.waiting);
     group.waiting.clear();
+    failInOrder(group.key, sends, error, doubtful);
+  }
+
+  /** The first {@code doubtful} sends might be stored. */
+  private void failInOrder(
+      GroupKey key, List<PendingSend> sends, SeriatimException error, int doubtful) {
     for (int i = 0; i < sends.size(); i++) {
       boolean mayBeStored = i < doubtful;
-      settle(
+      fail(
           sends.get(i),
-          null,
           i == 0 || mayBeStored ? error.withUnknown(mayBeStored) : earlierFailed(error));
     }
     if (!sends.isEmpty()) {
-      failed.put(group.key, sends);
+      failed.computeIfAbsent(key, absent -> new ArrayList<>()).addAll(sends);
     }
-    GroupKey key = group.key;
+    if (isNamed && !sends.stream().allMatch(PendingSend::isCall)) {
+      halt(key, error);
+    }
     completions.add(
         () ->
             log.warn(
@@ -373,19 +484,20 @@ final class SendQueues {
                         .formatted(key.topic(), key.group(), error.getMessage())));
   }
 
-  private void settle(PendingSend send, SendResult result, SeriatimException error) {
+  private void fail(PendingSend send, SeriatimException error) {
     send.error = error;
-    if (closed && error != null) {
-      lost.add(error);
-    }
+    settle(send, () -> send.fail(error));
+  }
+
+  private void settle(PendingSend send, Runnable tellCaller) {
     buffer.settled(send);
     completions.add(
-        send.future,
+        send.caller.future(),
         () -> {
           buffer.completed(send);
-          send.complete(result, error);
+          tellCaller.run();
         });
-    flushes.settled(send.cohort);
+    flushes.settled(send, closed);
   }
 
   private void endRun(GroupQueue group) {
@@ -414,7 +526,7 @@ final class SendQueues {
   }
 
   private static boolean areDone(List<PendingSend> sends) {
-    return sends.stream().allMatch(send -> send.future.isDone());
+    return sends.stream().allMatch(PendingSend::isDone);
   }
 
   private static SeriatimException earlierFailed(SeriatimException cause) {

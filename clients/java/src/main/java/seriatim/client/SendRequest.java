@@ -65,7 +65,8 @@ public final class SendRequest {
 
   /**
    * Gives the send an id of 1 to 256 bytes. Within the topic's id window, a repeat from any process
-   * stores nothing, and gets the first receipts. Other values get {@link ErrorCode#ID_REUSED}.
+   * stores nothing, and gets the first receipts. Other bytes get {@link ErrorCode#ID_REUSED}, so
+   * serialize no {@code Set} without a fixed order.
    */
   public SendRequest withId(String newId) {
     Checks.requireArgument(Checks.isName(newId, ID_BYTES_MAX), "an id is 1 to 256 bytes of UTF-8");

@@ -14,7 +14,7 @@ import seriatim.proto.v1.OrderedProduceRequest;
 /** The threads of a producer. They take runs from the queues, send them, and report the answers. */
 final class Sender {
   private static final int REQUESTS_IN_FLIGHT_MAX = 4;
-  private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
+  static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
   private final Connections connections;
   private final SendQueues queues;
@@ -41,6 +41,7 @@ final class Sender {
           while (queues.tick()) {
             LockSupport.parkNanos(TICK_NANOS);
           }
+          queues.log.reportOmitted();
           onEnd.run();
           queues.drained.complete(null);
           threads.shutdownNow();
@@ -68,7 +69,7 @@ final class Sender {
       } else {
         identify(link, timeoutMs, runs);
       }
-    } catch (RuntimeException thrown) {
+    } catch (Throwable thrown) {
       var error = SeriatimException.from(thrown);
       queues.refused(runs, hasIdentity ? error : error.withUnknown(false));
     }

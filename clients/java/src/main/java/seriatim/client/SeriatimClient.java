@@ -28,12 +28,13 @@ import seriatim.proto.v1.TopicInfo;
  * <pre>{@code
  * try (var client = SeriatimClient.builder("127.0.0.1:7101").build()) {
  *   client.admin().createTopic("orders");
- *   client.producer().send(SendRequest.of("orders", "order-17", Message.of("paid"))).join();
+ *   Producer producer = client.producer();
+ *   producer.send(SendRequest.of("orders", "order-17", Message.of("paid"))).join();
  * }
  * }</pre>
  *
- * <p>Methods throw {@link SeriatimException}. An interrupt ends a blocking call with {@link
- * ErrorCode#CANCELLED}, and leaves the thread's flag set.
+ * <p>Methods throw {@link SeriatimException}. An interrupt ends a blocking call other than a close
+ * with {@link ErrorCode#CANCELLED}, and leaves the thread's flag set.
  */
 public final class SeriatimClient implements AutoCloseable {
   final Connections connections;
@@ -48,9 +49,11 @@ public final class SeriatimClient implements AutoCloseable {
   private final Transport transport;
   private final Admin admin;
 
+  /** The lock of {@link #producers} guards it. */
+  private boolean closed;
+
   private SeriatimClient(Builder settings) {
-    var credentials =
-        new Credentials(settings.transport, settings.tokens == null ? () -> "" : settings.tokens);
+    var credentials = new Credentials(settings.transport, settings.tokens);
     connections = new Connections(settings.endpoints, settings.firstIndex, credentials);
     streamLinks = new StreamLinks(connections, settings.firstIndex);
     replyWaits = new ReplyWaits(streamLinks);
@@ -71,8 +74,8 @@ public final class SeriatimClient implements AutoCloseable {
   }
 
   /**
-   * Starts a producer with the default settings, and waits until a node answers. Only the sends of
-   * one producer keep their order, so share it.
+   * Starts a new producer with the default settings, and waits until a node answers. Only the sends
+   * of one producer keep their order, so share it.
    */
   public Producer producer() {
     return producerBuilder().buildConnected();
@@ -131,19 +134,30 @@ public final class SeriatimClient implements AutoCloseable {
   /**
    * Waits for the pending sends, and closes all producers and connections. Close workers first.
    *
-   * @throws LostSendsException if sends that were pending have failed
+   * @throws LostSendsException as {@link Producer#close} does
    */
   @Override
   public void close() {
-    List<SendQueues> open = List.copyOf(producers);
+    List<SendQueues> open;
+    synchronized (producers) {
+      closed = true;
+      open = List.copyOf(producers);
+    }
     open.forEach(SendQueues::close);
     var lost = new LostSends();
     for (SendQueues queues : open) {
       queues.drained.join();
-      queues.lost.moveTo(lost);
+      queues.lost().moveTo(lost);
     }
     connections.close();
     lost.throwIfAny();
+  }
+
+  void register(SendQueues producer) {
+    synchronized (producers) {
+      Checks.require(!closed, ErrorCode.CLOSED, "the client is closed");
+      producers.add(producer);
+    }
   }
 
   /** The settings of a client. */

@@ -1,5 +1,7 @@
 package seriatim.client;
 
+import java.util.Optional;
+
 /** A failure of a call. Switch on {@link #errorCode()}, never on the text. */
 public class SeriatimException extends RuntimeException {
   private static final long serialVersionUID = 1L;
@@ -21,6 +23,7 @@ public class SeriatimException extends RuntimeException {
   boolean fromNode;
   long currentSequence;
   long retryAfterMs;
+  String sendId = "";
 
   /** The index of the run for which the node has refused a request, or -1. */
   int refusedRun = -1;
@@ -49,12 +52,19 @@ public class SeriatimException extends RuntimeException {
 
   /**
    * Finds the client's error among the causes of an exception, such as the {@code
-   * CompletionException} of {@code join}. It also translates the error of a generated gRPC stub.
+   * CompletionException} of {@code join}.
+   */
+  public static Optional<SeriatimException> find(Throwable error) {
+    return Causes.find(error, SeriatimException.class::isInstance)
+        .map(SeriatimException.class::cast);
+  }
+
+  /**
+   * Translates the error of a generated gRPC stub. It takes any foreign exception for a failed
+   * connection, so use {@link #find} for futures.
    */
   public static SeriatimException from(Throwable error) {
-    return Causes.find(error, SeriatimException.class::isInstance)
-        .map(SeriatimException.class::cast)
-        .orElseGet(() -> WireErrors.ofCall(error));
+    return find(error).orElseGet(() -> WireErrors.ofCall(error));
   }
 
   /** Returns the code, or {@link ErrorCode#UNRECOGNIZED} for a code of a later release. */
@@ -77,6 +87,11 @@ public class SeriatimException extends RuntimeException {
     return currentSequence;
   }
 
+  /** Returns the id of the failed send or call, also one that the producer has made up. */
+  public Optional<String> sendId() {
+    return sendId.isEmpty() ? Optional.empty() : Optional.of(sendId);
+  }
+
   /** Tells whether the same call may succeed later. Check {@link #outcome()} before a repeat. */
   public boolean isRetryable() {
     return retryable;
@@ -91,9 +106,21 @@ public class SeriatimException extends RuntimeException {
     return !fromNode && (is(ErrorCode.PEER_UNREACHABLE) || is(ErrorCode.DEADLINE));
   }
 
+  /** The token supplier gets one more chance. The previous error is null for none. */
+  boolean mayPassWithNewToken(SeriatimException previous) {
+    return is(ErrorCode.UNAUTHENTICATED)
+        && (previous == null || !previous.is(ErrorCode.UNAUTHENTICATED));
+  }
+
   /** Tells whether the node has refused only the expected sequence or the id of a send. */
   boolean isRefusedCondition() {
     return is(ErrorCode.SEQUENCE_CONFLICT) || is(ErrorCode.ID_REUSED) || is(ErrorCode.TOO_MANY_IDS);
+  }
+
+  SeriatimException withSendId(String id) {
+    SeriatimException copy = withUnknown(unknown);
+    copy.sendId = id;
+    return copy;
   }
 
   SeriatimException withUnknown(boolean value) {
@@ -103,6 +130,7 @@ public class SeriatimException extends RuntimeException {
     copy.currentSequence = currentSequence;
     copy.retryAfterMs = retryAfterMs;
     copy.refusedRun = refusedRun;
+    copy.sendId = sendId;
     return copy;
   }
 }

@@ -29,6 +29,16 @@ public record StoredMessage(
     return message.text();
   }
 
+  /** Returns a copy of the value. */
+  public byte[] bytes() {
+    return message.bytes();
+  }
+
+  /** Does what {@link Message#header} does. */
+  public Optional<String> header(String name) {
+    return message.header(name);
+  }
+
   /** Does what {@link Message#decode} does. */
   public <T> T decode(Deserializer<T> deserializer) {
     return message.decode(deserializer);

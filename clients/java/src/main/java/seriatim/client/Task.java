@@ -26,8 +26,14 @@ import seriatim.proto.v1.TimerChange;
  * acknowledgement. If the handler throws, none of them takes effect.
  */
 public final class Task {
+  /** More would end the stream. Up to this size, the node applies its own limit of 2 MiB. */
   private static final int EFFECTS_BYTES_MAX = 4 << 20;
+
   private static final int SENDS_MAX = 1_024;
+
+  // The limits of a message, less the space for its group.
+  private static final int TIMER_BYTES_MAX = (2 << 10) - 260;
+  private static final int EMIT_BYTES_MAX = (1 << 20) - 260;
 
   final seriatim.proto.v1.Task wire;
   volatile int doneMessages;
@@ -43,6 +49,9 @@ public final class Task {
 
   /** Null until the handler records an effect. */
   private Effects.Builder effects;
+
+  /** The handler has the builder, so any of its texts can be malformed. */
+  private boolean hasRawEffects;
 
   Task(Delivery delivery, WorkerSettings settings, int first, int count) {
     this.wire = delivery.wire;
@@ -94,7 +103,7 @@ public final class Task {
   /**
    * Deserializes the task's only message.
    *
-   * @throws RejectException if the deserializer fails
+   * @throws RejectException if the bytes are invalid
    * @throws IllegalStateException if the worker has a {@code messagesPerTask} above 1
    */
   public <T> T value(Deserializer<T> deserializer) {
@@ -106,7 +115,7 @@ public final class Task {
    * Deserializes all messages. Call it before {@link #markDone}: the messages of a failed task then
    * come again one by one, and only the unreadable one is rejected.
    *
-   * @throws RejectException if the deserializer fails
+   * @throws RejectException if the bytes are invalid
    */
   public <T> List<T> values(Deserializer<T> deserializer) {
     return messages.stream().map(message -> decode(message, deserializer)).toList();
@@ -146,17 +155,20 @@ public final class Task {
   }
 
   /**
-   * Returns the group's state before this task, if it has one. If the deserializer fails, this
-   * method throws, and the worker parks the group.
+   * Returns the group's state, if it has one, with the changes of this task. If the bytes are
+   * invalid, this method throws, and the worker parks the group.
    */
   public <S> Optional<S> state(Deserializer<S> deserializer) {
-    if (wire.getState().isEmpty()) {
+    boolean isChanged =
+        effects != null && (effects.getClearsState() || !effects.getState().isEmpty());
+    ByteString bytes = isChanged ? effects.getState() : wire.getState();
+    if (bytes.isEmpty()) {
       return Optional.empty();
     }
     try {
-      return Optional.of(Values.decode(deserializer, wire.getState().toByteArray()));
+      return Optional.of(Values.decode(deserializer, bytes.toByteArray()));
     } catch (SeriatimException error) {
-      throw new UnreadableStateException(error);
+      throw isChanged ? error : new UnreadableStateException(error);
     }
   }
 
@@ -177,7 +189,7 @@ public final class Task {
         .addEmits(
             Emit.newBuilder()
                 .setTopic(topic)
-                .setMessage(settings.telemetry().emit(message).toWire(group)));
+                .setMessage(traced(message, EMIT_BYTES_MAX).toWire(group)));
   }
 
   /** Sends a value once, to a topic that the subscription names in {@code emitsTo}. */
@@ -187,7 +199,7 @@ public final class Task {
 
   /** Sets or replaces a timer, which appends its message to this group after the delay. */
   public void setTimer(String name, Duration delay, Message message) {
-    recorded().addTimers(TimerChanges.after(name, delay, settings.telemetry().emit(message)));
+    recorded().addTimers(TimerChanges.after(name, delay, traced(message, TIMER_BYTES_MAX)));
   }
 
   /**
@@ -195,7 +207,7 @@ public final class Task {
    * from {@link StoredMessage#timestamp}, so that a backlog does not change the result.
    */
   public void setTimer(String name, Instant due, Message message) {
-    recorded().addTimers(TimerChanges.at(name, due, settings.telemetry().emit(message)));
+    recorded().addTimers(TimerChanges.at(name, due, traced(message, TIMER_BYTES_MAX)));
   }
 
   /** Cancels a timer of this group, if it is pending. */
@@ -203,7 +215,10 @@ public final class Task {
     recorded().addTimers(TimerChanges.cancel(name));
   }
 
-  /** Answers the caller of the task's last message, with up to 64 KiB. */
+  /**
+   * Answers the caller of the task's last message, with up to 64 KiB. Without steps, it does
+   * nothing.
+   */
   public <R> void reply(Serializer<? super R> serializer, R value) {
     reply(messages.size() - 1, serializer, value);
   }
@@ -246,6 +261,7 @@ public final class Task {
    */
   @Deprecated
   public Effects.Builder effects() {
+    hasRawEffects = true;
     return recorded();
   }
 
@@ -257,9 +273,7 @@ public final class Task {
     if (!wire.getCanReply()) {
       effects.clearReplies();
     }
-    effects
-        .getTimersBuilderList()
-        .forEach(timer -> timer.setAfterMs(Math.max(0, timer.getAfterMs())));
+
     Effects all = effects.build();
     Checks.requireArgument(
         all.getSerializedSize() <= EFFECTS_BYTES_MAX
@@ -269,14 +283,18 @@ public final class Task {
         all.getRepliesCount() <= messages.size(), "a message can have only one reply");
     for (TimerChange timer : all.getTimersList()) {
       Checks.requireArgument(
-          timer.getAtMs() >= 0
+          Math.min(timer.getAtMs(), timer.getAfterMs()) >= 0
               && Math.max(timer.getAtMs(), timer.getAfterMs()) <= Checks.NUMBER_MAX,
           "the time of a timer is out of range");
       checkHeaders(timer.getMessage());
     }
-    all.getEmitsList().forEach(emit -> checkHeaders(emit.getMessage()));
+    for (Emit emit : all.getEmitsList()) {
+      Checks.requireWellFormed(emit.getTopic());
+      Checks.requireWellFormed(emit.getMessage().getMessageGroup());
+      checkHeaders(emit.getMessage());
+    }
     Checks.require(
-        Effects.parseFrom(all.toByteString()).equals(all),
+        !hasRawEffects || Effects.parseFrom(all.toByteString()).equals(all),
         ErrorCode.INVALID_MESSAGE,
         "the effects have a lone surrogate");
     return all.getSerializedSize() == 0 ? null : all;
@@ -287,6 +305,16 @@ public final class Task {
         message.getHeadersCount() <= SendEncoder.HEADERS_MAX,
         ErrorCode.INVALID_MESSAGE,
         "a message has at most 64 headers");
+    message.getHeadersList().forEach(header -> Checks.requireWellFormed(header.getName()));
+  }
+
+  /** Leaves the trace out if it might make a valid message too large. */
+  private Message traced(Message message, int bytesMax) {
+    Message traced = settings.telemetry().emit(message);
+    if (traced == message || traced.headers().size() > SendEncoder.HEADERS_MAX) {
+      return message;
+    }
+    return traced.toWire("").getSerializedSize() <= bytesMax ? traced : message;
   }
 
   private Effects.Builder recorded() {

@@ -2,7 +2,7 @@ package seriatim.client;
 
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -15,7 +15,7 @@ public interface Telemetry {
 
   /** Comes on the caller's thread, before the producer takes a send that has messages. */
   default SendObservation startSend(SendRequest request) {
-    return new SendObservation(request.messages(), (result, error) -> {});
+    return new SendObservation(request.messages(), result -> {}, error -> {});
   }
 
   /**
@@ -42,7 +42,9 @@ public interface Telemetry {
    * The observation of one send.
    *
    * @param messages the messages of the request, perhaps with more headers
-   * @param onEnd gets the result or the error; the other one is null
+   * @param onStored gets the result
+   * @param onFailed gets the error
    */
-  record SendObservation(List<Message> messages, BiConsumer<SendResult, Throwable> onEnd) {}
+  record SendObservation(
+      List<Message> messages, Consumer<SendResult> onStored, Consumer<Throwable> onFailed) {}
 }

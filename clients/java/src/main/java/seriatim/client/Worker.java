@@ -74,18 +74,19 @@ public final class Worker implements AutoCloseable {
     return loop.ended.copy();
   }
 
-  /** Stops within 30 s, as {@link #close(Duration)} does. */
+  /** Stops within 30 s, as {@link #closeWithin} does. */
   @Override
   public void close() {
-    close(CLOSE_LIMIT);
+    closeWithin(CLOSE_LIMIT);
   }
 
   /**
-   * Stops within the limit, and waits for the end. Don't call it from a handler.
+   * Stops within the limit, and waits for the end. An interrupt does not end the wait. Don't call
+   * it from a handler.
    *
    * @throws SeriatimException if an error has ended the worker
    */
-  public void close(Duration limit) {
+  public void closeWithin(Duration limit) {
     stop(limit);
     awaitEnd();
   }
@@ -113,6 +114,8 @@ public final class Worker implements AutoCloseable {
      * Sets the name that operators see: up to 128 of {@code [A-Za-z0-9._-]}. The default is random.
      */
     public Builder name(String name) {
+      Checks.requireArgument(
+          name.matches("[A-Za-z0-9._-]{1,128}"), "%s is no name of a worker", name);
       open.setWorker(name);
       return this;
     }

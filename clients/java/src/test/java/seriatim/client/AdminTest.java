@@ -24,6 +24,11 @@ import seriatim.proto.v1.SubscriptionsGrpc;
 
 class AdminTest extends WithFakeNode {
   @Test
+  void refusesALoneSurrogate() {
+    assertEquals("INVALID_ARGUMENT", refusal(() -> client.admin().deleteGroup("t", "a\ud800")));
+  }
+
+  @Test
   void repeatsAChangeOnlyIfItWasNotApplied() throws Exception {
     var resolved = async(() -> client.admin().resolveGroup("t", "s", "g", GroupResolution.SKIP));
     node.next(SubscriptionsGrpc.getResolveGroupMethod()).refuse("NO_LEADER");

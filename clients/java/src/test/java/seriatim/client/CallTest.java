@@ -10,6 +10,8 @@ import static seriatim.client.FakeNode.failure;
 
 import com.google.protobuf.ByteString;
 import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -67,7 +69,7 @@ class CallTest extends WithFakeNode {
   void sendsNothingToASubscriptionThatCannotReply() throws Exception {
     var started = async(() -> producer.call(request(""), "s", Serde.string()));
     nextWait().refuse("INVALID_SUBSCRIPTION");
-    assertEquals("INVALID_SUBSCRIPTION NOT_APPLIED", failure(started));
+    assertEquals("INVALID_SUBSCRIPTION NOT_APPLIED", failure(started.get()));
     producer.flush();
     assertNull(node.produces.poll());
   }
@@ -86,6 +88,52 @@ class CallTest extends WithFakeNode {
         producer.awaitReply(RECEIPT, "s", JsonSerde.of(Integer.class), Duration.ofSeconds(30));
     answer(CallAnswer.newBuilder().setReply(ByteString.copyFromUtf8("{")));
     assertEquals("INVALID_MESSAGE UNKNOWN", failure(reply));
+  }
+
+  @Test
+  void haltsNoGroup() throws Exception {
+    var reply = call(Duration.ofSeconds(30));
+    node.nextProduce().refuse("TOO_MANY_GROUPS");
+    assertEquals("TOO_MANY_GROUPS NOT_APPLIED", failure(reply));
+    producer.send(request("next"));
+    assertEquals(List.of("next"), node.nextProduce().values());
+  }
+
+  @Test
+  void withdrawsACallThatHasNotLeftAndLetsNothingPassIt() throws Exception {
+    var earlier = call(Duration.ofSeconds(30));
+    var first = node.nextProduce();
+    CompletableFuture<String> late;
+    CompletableFuture<SendResult> behind;
+    synchronized (producer.queues) { // So the timeout finds both.
+      late = producer.call(request("late"), "s", Serde.string(), Duration.ofMillis(1));
+      behind = producer.send(request("behind"));
+    }
+    assertEquals("DEADLINE NOT_APPLIED", failure(late));
+    assertEquals("EARLIER_FAILED NOT_APPLIED", failure(behind));
+    assertFalse(earlier.isDone());
+    producer.send(request("next"));
+    first.store();
+    assertEquals(List.of("next"), node.nextProduce().values());
+  }
+
+  @Test
+  void givesItsOwnIdAfterAnUnknownOutcome() throws Exception {
+    var reply = call(Duration.ofSeconds(30));
+    var first = node.nextProduce();
+    first.loseAnswer();
+    node.nextProduce().refuse("PERMISSION_DENIED");
+    assertEquals("PERMISSION_DENIED UNKNOWN", failure(reply));
+    var error = SeriatimException.find(assertThrows(ExecutionException.class, reply::get));
+    assertEquals(Optional.of(first.request().getRunIds(0)), error.orElseThrow().sendId());
+  }
+
+  @Test
+  void waitsAgainWithANewToken() throws Exception {
+    var reply = producer.awaitReply(RECEIPT, "s", Serde.string(), Duration.ofSeconds(30));
+    nextWait().refuse("UNAUTHENTICATED");
+    answer(CallAnswer.newBuilder().setReply(ByteString.copyFromUtf8("yes")));
+    assertEquals("yes", reply.get());
   }
 
   private CompletableFuture<String> call(Duration timeout) throws Exception {

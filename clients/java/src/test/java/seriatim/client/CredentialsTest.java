@@ -3,10 +3,13 @@ package seriatim.client;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.ChannelCredentials;
+import io.grpc.InsecureChannelCredentials;
 import io.grpc.TlsChannelCredentials;
 import java.io.IOException;
 import java.net.Proxy;
@@ -42,6 +45,26 @@ class CredentialsTest extends WithFakeNode {
     assertEquals(
         List.of("Bearer token-2", "Bearer token-3", "Bearer token-4"),
         node.sent(Headers.AUTHORIZATION));
+  }
+
+  @Test
+  void survivesAnErrorOfTheSupplierAndHidesItsText() {
+    var credentials =
+        new Credentials(
+            InsecureChannelCredentials::create,
+            () -> {
+              throw new NoClassDefFoundError("secret");
+            });
+    var error = assertThrows(SeriatimException.class, credentials::newHeaders);
+    assertNull(error.getCause());
+    assertFalse(error.toString().contains("secret"));
+  }
+
+  @Test
+  void allowsAProxyForPlainTextOnlyWithoutAToken() {
+    ChannelCredentials plain = InsecureChannelCredentials.create();
+    assertTrue(new Credentials(() -> plain, null).mayUseProxy("broker.test:1", plain));
+    assertFalse(new Credentials(() -> plain, () -> "key").mayUseProxy("broker.test:1", plain));
   }
 
   @Test

@@ -1,6 +1,7 @@
 package seriatim.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static seriatim.client.FakeNode.async;
 import static seriatim.client.FakeNode.failure;
 
@@ -17,6 +18,16 @@ import seriatim.proto.v1.FetchRequest;
 import seriatim.proto.v1.FetchResponse;
 
 class MessageReaderTest extends WithFakeNode {
+  @Test
+  void survivesAnInterrupt() {
+    try (var reader = client.reader("t").group("g").untilEnd().open()) {
+      Thread.currentThread().interrupt();
+      assertEquals("CANCELLED", refusal(() -> reader.poll(Duration.ZERO)));
+      assertTrue(Thread.interrupted());
+      assertEquals(Optional.empty(), reader.poll(Duration.ZERO));
+    }
+  }
+
   @Test
   void continuesAfterItsLastMessageAndReportsAGap() throws Exception {
     var removed = new ConcurrentLinkedQueue<Long>();

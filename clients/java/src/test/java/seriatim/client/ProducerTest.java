@@ -15,6 +15,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.logging.Logger;
 import java.util.logging.SimpleFormatter;
 import org.junit.jupiter.api.BeforeEach;
@@ -164,9 +165,11 @@ class ProducerTest extends WithFakeNode {
     logger.setFilter(entry -> lines.add(new SimpleFormatter().formatMessage(entry)));
     try {
       producer.send("typo", "order-17", Message.of(""));
-      node.nextProduce().refuse("UNKNOWN_TOPIC");
-      producer.flush();
-      producer.close();
+      var request = node.nextProduce();
+      var closed = new FutureTask<Void>(producer::close, null);
+      FakeNode.startUntilBlocked(closed);
+      request.refuse("UNKNOWN_TOPIC");
+      assertEquals("UNKNOWN_TOPIC UNKNOWN", failure(closed));
     } finally {
       logger.setFilter(null);
     }

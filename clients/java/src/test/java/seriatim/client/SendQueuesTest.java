@@ -47,7 +47,7 @@ class SendQueuesTest extends WithFakeNode {
     cancelled.cancel(false);
     request.conflict(7);
     held.reached.acquire();
-    var early = producer.send(request(""));
+    var early = producer.trySend(request(""));
     held.released.release();
     assertEquals("EARLIER_FAILED NOT_APPLIED", failure(early));
     assertEquals("EARLIER_FAILED NOT_APPLIED", failure(held));
@@ -75,7 +75,7 @@ class SendQueuesTest extends WithFakeNode {
         request.store();
       }
     }
-    var early = producer.send(request(""));
+    var early = producer.trySend(request(""));
     held.released.release();
     assertEquals("EARLIER_FAILED NOT_APPLIED", failure(early));
   }
@@ -102,6 +102,7 @@ class SendQueuesTest extends WithFakeNode {
 
   private void sendHeld(SendRequest request) {
     var encoder = new SendEncoder(new SendLimits(client.connections, 30_000));
-    producer.queues.add(encoder.encode(request, held, held::complete, null), false);
+    var caller = new Caller(Caller.Kind.TRYING, held, held::complete, Long.MAX_VALUE);
+    producer.queues.add(encoder.encode(request, caller, null));
   }
 }

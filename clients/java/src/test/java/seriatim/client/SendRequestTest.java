@@ -100,7 +100,7 @@ class SendRequestTest extends WithFakeNode {
 
   @Test
   void closesQuietlyAfterAKnownFailureAndAConflict() throws Exception {
-    var known = producer.send(SendRequest.of("t", "other", Message.of("")));
+    var known = producer.trySend(SendRequest.of("t", "other", Message.of("")));
     node.nextProduce().refuse("UNKNOWN_TOPIC");
     assertEquals("UNKNOWN_TOPIC NOT_APPLIED", failure(known));
     var conditional = producer.send(request("").withExpectedSequence(3));
@@ -225,7 +225,11 @@ class SendRequestTest extends WithFakeNode {
     node.close();
     try (var offline = SeriatimClient.builder(closedEndpoint()).build()) {
       var sent =
-          offline.producerBuilder().sendTimeout(Duration.ofMillis(100)).build().send(request("1"));
+          offline
+              .producerBuilder()
+              .sendTimeout(Duration.ofMillis(100))
+              .build()
+              .trySend(request("1"));
       assertEquals("DEADLINE NOT_APPLIED", failure(sent));
     }
   }

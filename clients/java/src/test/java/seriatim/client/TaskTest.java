@@ -2,26 +2,34 @@ package seriatim.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static seriatim.client.FakeNode.take;
 import static seriatim.client.FakeNode.task;
 import static seriatim.proto.v1.TaskOutcome.TASK_OUTCOME_DONE;
+import static seriatim.proto.v1.TaskOutcome.TASK_OUTCOME_FAILED;
 import static seriatim.proto.v1.TaskOutcome.TASK_OUTCOME_NOT_STARTED;
 import static seriatim.proto.v1.TaskOutcome.TASK_OUTCOME_PARKED;
 import static seriatim.proto.v1.TaskOutcome.TASK_OUTCOME_REJECTED;
 
 import com.google.protobuf.ByteString;
+import java.net.ConnectException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
+import seriatim.client.serde.Deserializer;
 import seriatim.client.serde.JsonSerde;
 import seriatim.client.serde.Serde;
 import seriatim.proto.v1.Effects;
@@ -214,6 +222,103 @@ class TaskTest extends WithFakeNode {
     assertEquals(WorkerStatus.State.DISCONNECTED, take(changes).state());
     assertEquals(
         "UNKNOWN_SUBSCRIPTION", refusal(() -> worker.awaitConnected(Duration.ofSeconds(30))));
+  }
+
+  @Test
+  void givesTheRestBackAfterAnInterrupt() throws Exception {
+    client.worker("t", "s").start(task -> Thread.currentThread().interrupt());
+    var work = node.nextStream();
+    work.status();
+    work.give(1, "g", 3);
+    var result = work.next().getResults(0);
+    assertEquals(TASK_OUTCOME_NOT_STARTED, result.getOutcome());
+    assertEquals(1, result.getDoneMessages());
+  }
+
+  @Test
+  void failsATaskWhoseExceptionCannotDescribeItself() throws Exception {
+    var broken =
+        new IllegalStateException() {
+          private static final long serialVersionUID = 1L;
+
+          @Override
+          public String getMessage() {
+            throw new AssertionError();
+          }
+        };
+    client
+        .worker("t", "s")
+        .start(
+            task -> {
+              throw broken;
+            });
+    var work = node.nextStream();
+    work.give(1, "g", 1);
+    assertEquals(TASK_OUTCOME_FAILED, work.next().getResults(0).getOutcome());
+  }
+
+  @Test
+  void rejectsOnlyIfTheBytesAreToBlameAndQuotesNone() throws Exception {
+    Map<String, Deserializer<?>> deserializers =
+        Map.of(
+            "setup",
+            JsonSerde.of(Runnable.class),
+            "away",
+            bytes -> {
+              throw new ConnectException();
+            },
+            "bytes",
+            NUMBER);
+    client.worker("t", "s").start(task -> task.value(deserializers.get(task.group())));
+    var work = node.nextStream();
+    work.give(task(1, "setup", 1).setMessages(0, Message.of("{}").toWire("setup")));
+    assertEquals(TASK_OUTCOME_FAILED, work.next().getResults(0).getOutcome());
+    work.give(2, "away", 1);
+    assertEquals(TASK_OUTCOME_FAILED, work.next().getResults(0).getOutcome());
+    work.give(3, "bytes", 1);
+    var rejected = work.next().getResults(0);
+    assertEquals(TASK_OUTCOME_REJECTED, rejected.getOutcome());
+    assertFalse(rejected.getReason().contains("m1"));
+  }
+
+  @Test
+  void readsItsOwnChangeOfTheState() throws Exception {
+    client
+        .worker("t", "s")
+        .start(
+            task -> {
+              task.setState(NUMBER, 1);
+              task.setState(NUMBER, task.state(NUMBER).orElse(0) + 1);
+            });
+    var work = node.nextStream();
+    work.give(1, "g", 1);
+    assertEquals("2", work.next().getResults(0).getEffects().getState().toStringUtf8());
+  }
+
+  @Test
+  void goesOnAfterItsExecutorHasDroppedARunner() throws Exception {
+    var dropped = new AtomicBoolean();
+    Executor lossy =
+        runner -> {
+          if (dropped.getAndSet(true)) {
+            runner.run();
+          }
+        };
+    client.worker("t", "s").taskTimeout(Duration.ofMillis(2)).executor(lossy).start(task -> {});
+    var work = node.nextStream();
+    work.give(1, "g", 1);
+    assertEquals(TASK_OUTCOME_DONE, work.next().getResults(0).getOutcome());
+  }
+
+  @Test
+  void hasOnlyOneMethodNamedClose() throws Exception {
+    var worker = client.worker("t", "s").start(task -> {});
+    var work = node.nextStream();
+    // With an overload, this line would not compile.
+    Future<?> closed = Threads.POOL.submit(worker::close);
+    assertTrue(work.next().getStop());
+    work.responses().onCompleted();
+    assertNull(closed.get());
   }
 
   private void waitForFinish(Task task) {

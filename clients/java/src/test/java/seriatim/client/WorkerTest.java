@@ -103,6 +103,9 @@ class WorkerTest extends WithFakeNode {
                 effects.addTimersBuilder().setAtMs(-1);
               }
               if (task.group().equals("valid")) {
+                effects.addTimersBuilder().setAfterMs(1);
+              }
+              if (task.group().equals("past")) {
                 effects.addTimersBuilder().setAfterMs(-1);
               }
               if (task.group().equals("surrogate")) {
@@ -113,7 +116,7 @@ class WorkerTest extends WithFakeNode {
               }
             });
     var work = node.nextStream();
-    String[] groups = {"valid", "large", "negative", "surrogate", "many"};
+    String[] groups = {"valid", "large", "negative", "past", "surrogate", "many"};
     for (int i = 0; i < groups.length; i++) {
       work.give(i + 1, groups[i], 1);
       var result = work.next().getResults(0);
@@ -121,7 +124,7 @@ class WorkerTest extends WithFakeNode {
           i == 0 ? TASK_OUTCOME_DONE : TASK_OUTCOME_FAILED, result.getOutcome(), groups[i]);
       assertEquals(i == 0, result.hasEffects());
       if (i == 0) {
-        assertEquals(0, result.getEffects().getTimers(0).getAfterMs());
+        assertEquals(1, result.getEffects().getTimers(0).getAfterMs());
       }
     }
   }

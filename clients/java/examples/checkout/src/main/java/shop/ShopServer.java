@@ -49,6 +49,10 @@ public final class ShopServer {
   /** Reads the variables PORT, SERIATIM_ENDPOINTS and PAYMENT_SECONDS. */
   public static void main(String[] arguments) throws IOException {
     Map<String, String> variables = System.getenv();
+    // A taken port must end the program before the worker's thread keeps it alive.
+    int port = Integer.parseInt(variables.getOrDefault("PORT", "8080"));
+    HttpServer server = HttpServer.create(new InetSocketAddress("127.0.0.1", port), 0);
+
     var client =
         SeriatimClient.builder(
                 variables.getOrDefault("SERIATIM_ENDPOINTS", "127.0.0.1:7101").split(","))
@@ -67,8 +71,6 @@ public final class ShopServer {
                   }
                 }));
 
-    int port = Integer.parseInt(variables.getOrDefault("PORT", "8080"));
-    HttpServer server = HttpServer.create(new InetSocketAddress("127.0.0.1", port), 0);
     server.setExecutor(Executors.newCachedThreadPool());
     server.createContext("/", new ShopServer(client, shop)::serve);
     server.start();
@@ -87,7 +89,7 @@ public final class ShopServer {
       } catch (JacksonException error) {
         refuse(exchange, 400, error.getOriginalMessage());
       } catch (SeriatimException | CompletionException thrown) {
-        fail(exchange, SeriatimException.from(thrown));
+        fail(exchange, SeriatimException.find(thrown).orElseThrow(() -> thrown));
       }
     }
   }

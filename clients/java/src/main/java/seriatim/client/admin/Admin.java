@@ -79,6 +79,12 @@ public final class Admin extends AdminCalls {
     return state.length == 0 ? Optional.empty() : Optional.of(Values.decode(deserializer, state));
   }
 
+  /** Replaces the state of a group. */
+  public <S> void setState(
+      String topic, String subscription, String group, Serializer<? super S> serializer, S state) {
+    setState(topic, subscription, group, serializer, state, new SetStateOptions());
+  }
+
   /**
    * Corrects the state of a group. Give the head's sequence if the new state derives from the old.
    */

@@ -37,7 +37,7 @@ public abstract class AdminCalls {
    */
   public void createIdentity(String name, CreateIdentityOptions options) {
     var request = options.toWire();
-    request.setName(name);
+    request.setName(WireValues.text(name));
     var method = AccessGrpc.getCreateIdentityMethod();
     transport.call(method, request.build(), false);
   }
@@ -55,7 +55,7 @@ public abstract class AdminCalls {
    */
   public void revokeIdentity(String name) {
     var request = seriatim.proto.v1.RevokeIdentityRequest.newBuilder();
-    request.setName(name);
+    request.setName(WireValues.text(name));
     var method = AccessGrpc.getRevokeIdentityMethod();
     transport.call(method, request.build(), false);
   }
@@ -136,7 +136,7 @@ public abstract class AdminCalls {
    */
   public CreateTopicResult createTopic(String name, TopicSettings options) {
     var request = options.toWire();
-    request.setName(name);
+    request.setName(WireValues.text(name));
     var method = BrokerGrpc.getCreateTopicMethod();
     return new CreateTopicResult(transport.call(method, request.build(), true));
   }
@@ -151,7 +151,7 @@ public abstract class AdminCalls {
   /** A topic, its partitions, and how far each replica is. NOT_FOUND: UNKNOWN_TOPIC. */
   public DescribeTopicResult describeTopic(String name) {
     var request = seriatim.proto.v1.DescribeTopicRequest.newBuilder();
-    request.setName(name);
+    request.setName(WireValues.text(name));
     var method = BrokerGrpc.getDescribeTopicMethod();
     return new DescribeTopicResult(transport.call(method, request.build(), true));
   }
@@ -177,7 +177,7 @@ public abstract class AdminCalls {
    */
   public DeleteTopicResult deleteTopic(String name, DeleteTopicOptions options) {
     var request = options.toWire();
-    request.setName(name);
+    request.setName(WireValues.text(name));
     var method = BrokerGrpc.getDeleteTopicMethod();
     return new DeleteTopicResult(transport.call(method, request.build(), false));
   }
@@ -189,7 +189,7 @@ public abstract class AdminCalls {
    */
   public void discardEmits(String name) {
     var request = seriatim.proto.v1.DiscardEmitsRequest.newBuilder();
-    request.setName(name);
+    request.setName(WireValues.text(name));
     var method = BrokerGrpc.getDiscardEmitsMethod();
     transport.call(method, request.build(), false);
   }
@@ -200,8 +200,8 @@ public abstract class AdminCalls {
    */
   public GetRouteResult getRoute(String topic, String group) {
     var request = seriatim.proto.v1.GetRouteRequest.newBuilder();
-    request.setTopic(topic);
-    request.setGroup(group);
+    request.setTopic(WireValues.text(topic));
+    request.setGroup(WireValues.text(group));
     var method = BrokerGrpc.getGetRouteMethod();
     return new GetRouteResult(transport.call(method, request.build(), true));
   }
@@ -225,7 +225,7 @@ public abstract class AdminCalls {
    */
   public Stream<ListRoutesResult> listRoutes(String topic, ListRoutesOptions options) {
     var request = options.toWire();
-    request.setTopic(topic);
+    request.setTopic(WireValues.text(topic));
     var method = BrokerGrpc.getListRoutesMethod();
     return transport.stream(method, request.build()).map(ListRoutesResult::new);
   }
@@ -240,9 +240,9 @@ public abstract class AdminCalls {
    */
   public MoveGroupsResult moveGroups(String topic, int toPartition, List<String> groups) {
     var request = seriatim.proto.v1.MoveGroupsRequest.newBuilder();
-    request.setTopic(topic);
+    request.setTopic(WireValues.text(topic));
     request.setToPartition(toPartition);
-    request.addAllGroups(groups);
+    request.addAllGroups(WireValues.texts(groups));
     var method = BrokerGrpc.getMoveGroupsMethod();
     return new MoveGroupsResult(transport.call(method, request.build(), false));
   }
@@ -266,8 +266,8 @@ public abstract class AdminCalls {
    */
   public void pinGroup(String topic, String group, int partition, PinGroupOptions options) {
     var request = options.toWire();
-    request.setTopic(topic);
-    request.setGroup(group);
+    request.setTopic(WireValues.text(topic));
+    request.setGroup(WireValues.text(group));
     request.setPartition(partition);
     var method = BrokerGrpc.getPinGroupMethod();
     transport.call(method, request.build(), false);
@@ -290,7 +290,7 @@ public abstract class AdminCalls {
    */
   public DescribeTrafficResult describeTraffic(String topic, DescribeTrafficOptions options) {
     var request = options.toWire();
-    request.setTopic(topic);
+    request.setTopic(WireValues.text(topic));
     var method = BrokerGrpc.getDescribeTrafficMethod();
     return new DescribeTrafficResult(transport.call(method, request.build(), true));
   }
@@ -324,7 +324,7 @@ public abstract class AdminCalls {
    */
   public ListTimersResult listTimers(String topic, ListTimersOptions options) {
     var request = options.toWire();
-    request.setTopic(topic);
+    request.setTopic(WireValues.text(topic));
     var method = BrokerGrpc.getListTimersMethod();
     return new ListTimersResult(transport.call(method, request.build(), true));
   }
@@ -336,9 +336,9 @@ public abstract class AdminCalls {
    */
   public CancelTimerResult cancelTimer(String topic, String group, String name) {
     var request = seriatim.proto.v1.CancelTimerRequest.newBuilder();
-    request.setTopic(topic);
-    request.setGroup(group);
-    request.setName(name);
+    request.setTopic(WireValues.text(topic));
+    request.setGroup(WireValues.text(group));
+    request.setName(WireValues.text(name));
     var method = BrokerGrpc.getCancelTimerMethod();
     return new CancelTimerResult(transport.call(method, request.build(), false));
   }
@@ -366,8 +366,8 @@ public abstract class AdminCalls {
    */
   public DeleteGroupResult deleteGroup(String topic, String group, DeleteGroupOptions options) {
     var request = options.toWire();
-    request.setTopic(topic);
-    request.setGroup(group);
+    request.setTopic(WireValues.text(topic));
+    request.setGroup(WireValues.text(group));
     var method = BrokerGrpc.getDeleteGroupMethod();
     return new DeleteGroupResult(transport.call(method, request.build(), false));
   }
@@ -382,7 +382,7 @@ public abstract class AdminCalls {
    */
   public DiscardDamagedGroupsResult discardDamagedGroups(String topic, int partition, long entry) {
     var request = seriatim.proto.v1.DiscardDamagedGroupsRequest.newBuilder();
-    request.setTopic(topic);
+    request.setTopic(WireValues.text(topic));
     request.setPartition(partition);
     request.setEntry(entry);
     var method = BrokerGrpc.getDiscardDamagedGroupsMethod();
@@ -447,9 +447,9 @@ public abstract class AdminCalls {
       GroupResolution resolution,
       StartRepairOptions options) {
     var request = options.toWire();
-    request.setTopic(topic);
-    request.setName(subscription);
-    request.setCause(cause);
+    request.setTopic(WireValues.text(topic));
+    request.setName(WireValues.text(subscription));
+    request.setCause(WireValues.text(cause));
     request.setResolutionValue(resolution.number);
     var method = DeskGrpc.getStartRepairMethod();
     return new StartRepairResult(transport.call(method, request.build(), false));
@@ -470,9 +470,9 @@ public abstract class AdminCalls {
    */
   public void controlRepair(String topic, long id, String state, ControlRepairOptions options) {
     var request = options.toWire();
-    request.setTopic(topic);
+    request.setTopic(WireValues.text(topic));
     request.setId(id);
-    request.setState(state);
+    request.setState(WireValues.text(state));
     var method = DeskGrpc.getControlRepairMethod();
     transport.call(method, request.build(), false);
   }
@@ -492,7 +492,7 @@ public abstract class AdminCalls {
    */
   public FindOffsetResult findOffset(String topic, int partition, Instant time) {
     var request = seriatim.proto.v1.FindOffsetRequest.newBuilder();
-    request.setTopic(topic);
+    request.setTopic(WireValues.text(topic));
     request.setPartition(partition);
     request.setTimeMs(WireValues.millis(time));
     var method = DeskGrpc.getFindOffsetMethod();
@@ -516,7 +516,7 @@ public abstract class AdminCalls {
    */
   public PreviewRetentionResult previewRetention(String topic, PreviewRetentionOptions options) {
     var request = options.toWire();
-    request.setTopic(topic);
+    request.setTopic(WireValues.text(topic));
     var method = DeskGrpc.getPreviewRetentionMethod();
     return new PreviewRetentionResult(transport.call(method, request.build(), true));
   }
@@ -545,8 +545,8 @@ public abstract class AdminCalls {
   public CreateSubscriptionResult createSubscription(
       String topic, String subscription, SubscriptionSettings options) {
     var request = options.toWire();
-    request.setTopic(topic);
-    request.setName(subscription);
+    request.setTopic(WireValues.text(topic));
+    request.setName(WireValues.text(subscription));
     var method = SubscriptionsGrpc.getCreateSubscriptionMethod();
     return new CreateSubscriptionResult(transport.call(method, request.build(), true));
   }
@@ -580,8 +580,8 @@ public abstract class AdminCalls {
   public DescribeSubscriptionResult describeSubscription(
       String topic, String subscription, DescribeSubscriptionOptions options) {
     var request = options.toWire();
-    request.setTopic(topic);
-    request.setName(subscription);
+    request.setTopic(WireValues.text(topic));
+    request.setName(WireValues.text(subscription));
     var method = SubscriptionsGrpc.getDescribeSubscriptionMethod();
     return new DescribeSubscriptionResult(transport.call(method, request.build(), true));
   }
@@ -592,8 +592,8 @@ public abstract class AdminCalls {
    */
   public void deleteSubscription(String topic, String subscription) {
     var request = seriatim.proto.v1.DeleteSubscriptionRequest.newBuilder();
-    request.setTopic(topic);
-    request.setName(subscription);
+    request.setTopic(WireValues.text(topic));
+    request.setName(WireValues.text(subscription));
     var method = SubscriptionsGrpc.getDeleteSubscriptionMethod();
     transport.call(method, request.build(), false);
   }
@@ -622,8 +622,8 @@ public abstract class AdminCalls {
       SubscriptionStart start,
       ResetSubscriptionOptions options) {
     var request = options.toWire();
-    request.setTopic(topic);
-    request.setName(subscription);
+    request.setTopic(WireValues.text(topic));
+    request.setName(WireValues.text(subscription));
     request.setStartValue(start.number);
     var method = SubscriptionsGrpc.getResetSubscriptionMethod();
     return new ResetSubscriptionResult(transport.call(method, request.build(), false));
@@ -649,8 +649,8 @@ public abstract class AdminCalls {
   public PauseSubscriptionResult pauseSubscription(
       String topic, String subscription, PauseSubscriptionOptions options) {
     var request = options.toWire();
-    request.setTopic(topic);
-    request.setName(subscription);
+    request.setTopic(WireValues.text(topic));
+    request.setName(WireValues.text(subscription));
     var method = SubscriptionsGrpc.getPauseSubscriptionMethod();
     return new PauseSubscriptionResult(transport.call(method, request.build(), false));
   }
@@ -671,8 +671,8 @@ public abstract class AdminCalls {
   public void resumeSubscription(
       String topic, String subscription, ResumeSubscriptionOptions options) {
     var request = options.toWire();
-    request.setTopic(topic);
-    request.setName(subscription);
+    request.setTopic(WireValues.text(topic));
+    request.setName(WireValues.text(subscription));
     var method = SubscriptionsGrpc.getResumeSubscriptionMethod();
     transport.call(method, request.build(), false);
   }
@@ -696,9 +696,9 @@ public abstract class AdminCalls {
   public RewindGroupResult rewindGroup(
       String topic, String subscription, String group, long sequence, RewindGroupOptions options) {
     var request = options.toWire();
-    request.setTopic(topic);
-    request.setName(subscription);
-    request.setGroup(group);
+    request.setTopic(WireValues.text(topic));
+    request.setName(WireValues.text(subscription));
+    request.setGroup(WireValues.text(group));
     request.setSequence(sequence);
     var method = SubscriptionsGrpc.getRewindGroupMethod();
     return new RewindGroupResult(transport.call(method, request.build(), false));
@@ -711,9 +711,9 @@ public abstract class AdminCalls {
    */
   public ExplainGroupResult explainGroup(String topic, String subscription, String group) {
     var request = seriatim.proto.v1.ExplainGroupRequest.newBuilder();
-    request.setTopic(topic);
-    request.setName(subscription);
-    request.setGroup(group);
+    request.setTopic(WireValues.text(topic));
+    request.setName(WireValues.text(subscription));
+    request.setGroup(WireValues.text(group));
     var method = SubscriptionsGrpc.getExplainGroupMethod();
     return new ExplainGroupResult(transport.call(method, request.build(), true));
   }
@@ -738,8 +738,8 @@ public abstract class AdminCalls {
   public Stream<ListParkedGroupsResult> listParkedGroups(
       String topic, String subscription, ListParkedGroupsOptions options) {
     var request = options.toWire();
-    request.setTopic(topic);
-    request.setName(subscription);
+    request.setTopic(WireValues.text(topic));
+    request.setName(WireValues.text(subscription));
     var method = SubscriptionsGrpc.getListParkedGroupsMethod();
     return transport.stream(method, request.build()).map(ListParkedGroupsResult::new);
   }
@@ -760,8 +760,8 @@ public abstract class AdminCalls {
   public ListWaitingGroupsResult listWaitingGroups(
       String topic, String subscription, ListWaitingGroupsOptions options) {
     var request = options.toWire();
-    request.setTopic(topic);
-    request.setName(subscription);
+    request.setTopic(WireValues.text(topic));
+    request.setName(WireValues.text(subscription));
     var method = SubscriptionsGrpc.getListWaitingGroupsMethod();
     return new ListWaitingGroupsResult(transport.call(method, request.build(), true));
   }
@@ -793,9 +793,9 @@ public abstract class AdminCalls {
       GroupResolution resolution,
       ResolveGroupOptions options) {
     var request = options.toWire();
-    request.setTopic(topic);
-    request.setName(subscription);
-    request.setGroup(group);
+    request.setTopic(WireValues.text(topic));
+    request.setName(WireValues.text(subscription));
+    request.setGroup(WireValues.text(group));
     request.setResolutionValue(resolution.number);
     var method = SubscriptionsGrpc.getResolveGroupMethod();
     return new ResolveGroupResult(transport.call(method, request.build(), false));
@@ -819,9 +819,9 @@ public abstract class AdminCalls {
   public DiscardSendsResult discardSends(
       String topic, String subscription, String group, DiscardSendsOptions options) {
     var request = options.toWire();
-    request.setTopic(topic);
-    request.setName(subscription);
-    request.setGroup(group);
+    request.setTopic(WireValues.text(topic));
+    request.setName(WireValues.text(subscription));
+    request.setGroup(WireValues.text(group));
     var method = SubscriptionsGrpc.getDiscardSendsMethod();
     return new DiscardSendsResult(transport.call(method, request.build(), false));
   }
@@ -842,8 +842,8 @@ public abstract class AdminCalls {
   public ListSubscriptionActionsResult listSubscriptionActions(
       String topic, String subscription, ListSubscriptionActionsOptions options) {
     var request = options.toWire();
-    request.setTopic(topic);
-    request.setName(subscription);
+    request.setTopic(WireValues.text(topic));
+    request.setName(WireValues.text(subscription));
     var method = SubscriptionsGrpc.getListSubscriptionActionsMethod();
     return new ListSubscriptionActionsResult(transport.call(method, request.build(), true));
   }
@@ -855,9 +855,9 @@ public abstract class AdminCalls {
    */
   public GetStateResult getState(String topic, String subscription, String group) {
     var request = seriatim.proto.v1.GetStateRequest.newBuilder();
-    request.setTopic(topic);
-    request.setName(subscription);
-    request.setGroup(group);
+    request.setTopic(WireValues.text(topic));
+    request.setName(WireValues.text(subscription));
+    request.setGroup(WireValues.text(group));
     var method = SubscriptionsGrpc.getGetStateMethod();
     return new GetStateResult(transport.call(method, request.build(), true));
   }
@@ -885,8 +885,8 @@ public abstract class AdminCalls {
    */
   public ListStatesResult listStates(String topic, String subscription, ListStatesOptions options) {
     var request = options.toWire();
-    request.setTopic(topic);
-    request.setName(subscription);
+    request.setTopic(WireValues.text(topic));
+    request.setName(WireValues.text(subscription));
     var method = SubscriptionsGrpc.getListStatesMethod();
     return new ListStatesResult(transport.call(method, request.build(), true));
   }
@@ -909,9 +909,9 @@ public abstract class AdminCalls {
   public void setState(
       String topic, String subscription, String group, byte[] state, SetStateOptions options) {
     var request = options.toWire();
-    request.setTopic(topic);
-    request.setName(subscription);
-    request.setGroup(group);
+    request.setTopic(WireValues.text(topic));
+    request.setName(WireValues.text(subscription));
+    request.setGroup(WireValues.text(group));
     request.setState(ByteString.copyFrom(state));
     var method = SubscriptionsGrpc.getSetStateMethod();
     transport.call(method, request.build(), false);
@@ -928,7 +928,7 @@ public abstract class AdminCalls {
   public void addNode(int id, String peerAddress) {
     var request = seriatim.proto.v1.AddNodeRequest.newBuilder();
     request.setId(id);
-    request.setPeerAddress(peerAddress);
+    request.setPeerAddress(WireValues.text(peerAddress));
     var method = NodesGrpc.getAddNodeMethod();
     transport.call(method, request.build(), false);
   }

@@ -12,13 +12,13 @@ public final class ControlRepairOptions {
 
   /** The who. */
   public ControlRepairOptions who(String value) {
-    wire.setWho(value);
+    wire.setWho(WireValues.text(value));
     return this;
   }
 
   /** The why. */
   public ControlRepairOptions why(String value) {
-    wire.setWhy(value);
+    wire.setWhy(WireValues.text(value));
     return this;
   }
 

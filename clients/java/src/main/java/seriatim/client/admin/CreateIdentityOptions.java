@@ -18,7 +18,7 @@ public final class CreateIdentityOptions {
    */
   public CreateIdentityOptions grants(List<String> value) {
     wire.clearGrants();
-    wire.addAllGrants(value);
+    wire.addAllGrants(WireValues.texts(value));
     return this;
   }
 
@@ -34,7 +34,7 @@ public final class CreateIdentityOptions {
    * name}.
    */
   public CreateIdentityOptions tokenHash(String value) {
-    wire.setTokenHash(value);
+    wire.setTokenHash(WireValues.text(value));
     return this;
   }
 

@@ -12,13 +12,13 @@ public final class DeleteGroupOptions {
 
   /** For the audit log and the subscriptions' lists of actions; each up to 256 bytes. */
   public DeleteGroupOptions who(String value) {
-    wire.setWho(value);
+    wire.setWho(WireValues.text(value));
     return this;
   }
 
   /** The why. */
   public DeleteGroupOptions why(String value) {
-    wire.setWhy(value);
+    wire.setWhy(WireValues.text(value));
     return this;
   }
 

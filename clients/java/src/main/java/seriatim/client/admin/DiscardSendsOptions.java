@@ -12,13 +12,13 @@ public final class DiscardSendsOptions {
 
   /** The who. */
   public DiscardSendsOptions who(String value) {
-    wire.setWho(value);
+    wire.setWho(WireValues.text(value));
     return this;
   }
 
   /** The why. */
   public DiscardSendsOptions why(String value) {
-    wire.setWhy(value);
+    wire.setWhy(WireValues.text(value));
     return this;
   }
 

@@ -12,13 +12,13 @@ public final class GetOverviewOptions {
 
   /** Both empty: all subscriptions. Otherwise only this one, with its causes. */
   public GetOverviewOptions topic(String value) {
-    wire.setTopic(value);
+    wire.setTopic(WireValues.text(value));
     return this;
   }
 
   /** The name. */
   public GetOverviewOptions name(String value) {
-    wire.setName(value);
+    wire.setName(WireValues.text(value));
     return this;
   }
 

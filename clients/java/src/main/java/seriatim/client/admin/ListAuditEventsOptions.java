@@ -18,7 +18,7 @@ public final class ListAuditEventsOptions {
 
   /** Only events of this identity; empty: all. */
   public ListAuditEventsOptions who(String value) {
-    wire.setWho(value);
+    wire.setWho(WireValues.text(value));
     return this;
   }
 

@@ -12,13 +12,13 @@ public final class ListParkedGroupsOptions {
 
   /** Only groups with this cause: the id of a Cause. Empty or {@code all}: any cause. */
   public ListParkedGroupsOptions cause(String value) {
-    wire.setCause(value);
+    wire.setCause(WireValues.text(value));
     return this;
   }
 
   /** Only groups whose names begin with this text; empty: all. */
   public ListParkedGroupsOptions prefix(String value) {
-    wire.setPrefix(value);
+    wire.setPrefix(WireValues.text(value));
     return this;
   }
 
@@ -28,7 +28,7 @@ public final class ListParkedGroupsOptions {
    * groups is the last one.
    */
   public ListParkedGroupsOptions after(String value) {
-    wire.setAfter(value);
+    wire.setAfter(WireValues.text(value));
     return this;
   }
 

@@ -24,7 +24,7 @@ public final class ListRoutesOptions {
 
   /** Only groups whose names begin with this text; empty: all. */
   public ListRoutesOptions prefix(String value) {
-    wire.setPrefix(value);
+    wire.setPrefix(WireValues.text(value));
     return this;
   }
 

@@ -12,13 +12,13 @@ public final class ListStatesOptions {
 
   /** Only groups whose names begin with this text. Give the same one for each page. */
   public ListStatesOptions prefix(String value) {
-    wire.setPrefix(value);
+    wire.setPrefix(WireValues.text(value));
     return this;
   }
 
   /** Empty for the first page, and then the last {@code nextCursor}. It does not expire. */
   public ListStatesOptions cursor(String value) {
-    wire.setCursor(value);
+    wire.setCursor(WireValues.text(value));
     return this;
   }
 

@@ -12,7 +12,7 @@ public final class ListSubscriptionActionsOptions {
 
   /** Only of this group; empty: all. */
   public ListSubscriptionActionsOptions group(String value) {
-    wire.setGroup(value);
+    wire.setGroup(WireValues.text(value));
     return this;
   }
 

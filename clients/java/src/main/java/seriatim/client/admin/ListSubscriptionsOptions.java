@@ -12,7 +12,7 @@ public final class ListSubscriptionsOptions {
 
   /** Empty: of all topics. */
   public ListSubscriptionsOptions topic(String value) {
-    wire.setTopic(value);
+    wire.setTopic(WireValues.text(value));
     return this;
   }
 

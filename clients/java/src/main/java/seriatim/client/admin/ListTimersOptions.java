@@ -12,7 +12,7 @@ public final class ListTimersOptions {
 
   /** Empty: all groups. */
   public ListTimersOptions group(String value) {
-    wire.setGroup(value);
+    wire.setGroup(WireValues.text(value));
     return this;
   }
 

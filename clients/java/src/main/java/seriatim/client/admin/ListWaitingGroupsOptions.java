@@ -18,13 +18,13 @@ public final class ListWaitingGroupsOptions {
 
   /** As in ListParkedGroupsRequest. */
   public ListWaitingGroupsOptions prefix(String value) {
-    wire.setPrefix(value);
+    wire.setPrefix(WireValues.text(value));
     return this;
   }
 
   /** The after. */
   public ListWaitingGroupsOptions after(String value) {
-    wire.setAfter(value);
+    wire.setAfter(WireValues.text(value));
     return this;
   }
 

@@ -12,19 +12,19 @@ public final class PauseSubscriptionOptions {
 
   /** One group, up to 256 bytes; empty: all. */
   public PauseSubscriptionOptions group(String value) {
-    wire.setGroup(value);
+    wire.setGroup(WireValues.text(value));
     return this;
   }
 
   /** The who. */
   public PauseSubscriptionOptions who(String value) {
-    wire.setWho(value);
+    wire.setWho(WireValues.text(value));
     return this;
   }
 
   /** The why. */
   public PauseSubscriptionOptions why(String value) {
-    wire.setWhy(value);
+    wire.setWhy(WireValues.text(value));
     return this;
   }
 

@@ -26,7 +26,7 @@ public final class PreviewRetentionOptions {
 
   /** A subscription that gives up {@code retainUnread} with the change. Empty: none. */
   public PreviewRetentionOptions subscription(String value) {
-    wire.setSubscription(value);
+    wire.setSubscription(WireValues.text(value));
     return this;
   }
 

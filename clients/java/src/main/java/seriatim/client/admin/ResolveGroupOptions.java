@@ -25,13 +25,13 @@ public final class ResolveGroupOptions {
 
   /** Who asks and why, each up to 256 bytes. The broker stores them with the action. */
   public ResolveGroupOptions who(String value) {
-    wire.setWho(value);
+    wire.setWho(WireValues.text(value));
     return this;
   }
 
   /** The why. */
   public ResolveGroupOptions why(String value) {
-    wire.setWhy(value);
+    wire.setWhy(WireValues.text(value));
     return this;
   }
 

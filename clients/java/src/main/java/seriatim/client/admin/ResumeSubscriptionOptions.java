@@ -12,19 +12,19 @@ public final class ResumeSubscriptionOptions {
 
   /** One group, up to 256 bytes; empty: the subscription (groups paused by name stay paused). */
   public ResumeSubscriptionOptions group(String value) {
-    wire.setGroup(value);
+    wire.setGroup(WireValues.text(value));
     return this;
   }
 
   /** The who. */
   public ResumeSubscriptionOptions who(String value) {
-    wire.setWho(value);
+    wire.setWho(WireValues.text(value));
     return this;
   }
 
   /** The why. */
   public ResumeSubscriptionOptions why(String value) {
-    wire.setWhy(value);
+    wire.setWhy(WireValues.text(value));
     return this;
   }
 

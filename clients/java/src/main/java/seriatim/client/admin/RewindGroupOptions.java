@@ -12,13 +12,13 @@ public final class RewindGroupOptions {
 
   /** The who. */
   public RewindGroupOptions who(String value) {
-    wire.setWho(value);
+    wire.setWho(WireValues.text(value));
     return this;
   }
 
   /** The why. */
   public RewindGroupOptions why(String value) {
-    wire.setWhy(value);
+    wire.setWhy(WireValues.text(value));
     return this;
   }
 

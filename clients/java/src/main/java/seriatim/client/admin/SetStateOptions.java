@@ -21,13 +21,13 @@ public final class SetStateOptions {
 
   /** The who. */
   public SetStateOptions who(String value) {
-    wire.setWho(value);
+    wire.setWho(WireValues.text(value));
     return this;
   }
 
   /** The why. */
   public SetStateOptions why(String value) {
-    wire.setWhy(value);
+    wire.setWhy(WireValues.text(value));
     return this;
   }
 

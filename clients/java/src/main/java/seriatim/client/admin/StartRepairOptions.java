@@ -32,13 +32,13 @@ public final class StartRepairOptions {
 
   /** Who asks and why, each up to 256 bytes. The broker stores them with each group's action. */
   public StartRepairOptions who(String value) {
-    wire.setWho(value);
+    wire.setWho(WireValues.text(value));
     return this;
   }
 
   /** The why. */
   public StartRepairOptions why(String value) {
-    wire.setWhy(value);
+    wire.setWhy(WireValues.text(value));
     return this;
   }
 

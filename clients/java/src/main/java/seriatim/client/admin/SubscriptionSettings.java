@@ -54,7 +54,7 @@ public final class SubscriptionSettings {
 
   /** An existing topic other than this one; required with POISON_POLICY_SKIP, else empty. */
   public SubscriptionSettings deadLetterTopic(String value) {
-    wire.setDeadLetterTopic(value);
+    wire.setDeadLetterTopic(WireValues.text(value));
     changed.add("dead_letter_topic");
     return this;
   }
@@ -110,7 +110,7 @@ public final class SubscriptionSettings {
    */
   public SubscriptionSettings emitsTo(List<String> value) {
     wire.clearEmitsTo();
-    wire.addAllEmitsTo(value);
+    wire.addAllEmitsTo(WireValues.texts(value));
     changed.add("emits_to");
     return this;
   }

@@ -2,6 +2,7 @@ package seriatim.client.admin;
 
 import com.google.protobuf.MessageOrBuilder;
 import com.google.protobuf.TextFormat;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -32,6 +33,18 @@ final class WireValues {
     long millis = millis(time);
     require(millis <= Integer.MAX_VALUE, time);
     return (int) millis;
+  }
+
+  /** A lone surrogate would become "?", and so name another group. */
+  static String text(String text) {
+    if (!StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
+      throw new SeriatimException(ErrorCode.INVALID_ARGUMENT, "a text has a lone surrogate");
+    }
+    return text;
+  }
+
+  static List<String> texts(List<String> texts) {
+    return list(texts, WireValues::text);
   }
 
   static Optional<Instant> instant(long millis) {

@@ -2,8 +2,12 @@ package seriatim.client.internal;
 
 import com.google.protobuf.ByteString;
 import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.net.SocketException;
+import java.net.UnknownHostException;
 import java.util.Objects;
 import seriatim.client.ErrorCode;
+import seriatim.client.PostponeException;
 import seriatim.client.SeriatimException;
 import seriatim.client.serde.Deserializer;
 import seriatim.client.serde.Serializer;
@@ -22,13 +26,25 @@ public final class Values {
     }
   }
 
-  /** Never returns null. */
+  /** Never returns null. It throws INVALID_MESSAGE only if the bytes are to blame. */
   public static <T> T decode(Deserializer<T> deserializer, byte[] bytes) {
     try {
       return Objects.requireNonNull(deserializer.deserialize(bytes), "the value is null");
+    } catch (PostponeException | IllegalStateException error) {
+      throw error;
     } catch (IOException | RuntimeException error) {
+      if (isPassing(error) || isPassing(error.getCause())) {
+        throw new IllegalStateException("the deserializer has failed: " + error, error);
+      }
       throw new SeriatimException(
           ErrorCode.INVALID_MESSAGE, "the value can't be deserialized: " + error, error);
     }
+  }
+
+  private static boolean isPassing(Throwable error) {
+    return error instanceof SocketException
+        || error instanceof UnknownHostException
+        || error instanceof InterruptedIOException
+        || error instanceof SeriatimException failure && failure.isRetryable();
   }
 }

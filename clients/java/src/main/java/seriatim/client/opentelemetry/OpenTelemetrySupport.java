@@ -103,11 +103,13 @@ public final class OpenTelemetrySupport implements Telemetry {
             builder, Conventions.ofOperation("send", request.topic(), null), Context.current());
     return new SendObservation(
         messages.stream().map(message -> withContext(message, timed.context)).toList(),
-        (result, error) -> {
+        result -> {
+          sent.add(messages.size(), timed.attributes);
+          addPlace(timed.span, result.receipts().get(0), messages.size() == 1, true);
+          timed.end(operationDuration, null);
+        },
+        error -> {
           sent.add(messages.size(), Conventions.withError(timed.attributes, error));
-          if (result != null) {
-            addPlace(timed.span, result.receipts().get(0), messages.size() == 1, true);
-          }
           timed.end(operationDuration, error);
         });
   }

@@ -9,6 +9,11 @@ import java.io.IOException;
  */
 @FunctionalInterface
 public interface Deserializer<T> {
-  /** Returns the value, which is not null. Any exception means that the bytes are invalid. */
+  /**
+   * Returns the value, which is not null. An exception means that the bytes are invalid, so a
+   * worker rejects the message or parks the group. If the bytes are not to blame, throw {@link
+   * IllegalStateException} or {@link seriatim.client.PostponeException}. The errors of sockets are
+   * ordinary failures too.
+   */
   T deserialize(byte[] bytes) throws IOException;
 }

@@ -1,9 +1,13 @@
 package seriatim.client.serde;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.exc.InvalidDefinitionException;
+import java.io.IOException;
 
 /** Creates serdes for JSON. Add {@code com.fasterxml.jackson.core:jackson-databind} to use them. */
 public final class JsonSerde {
@@ -31,11 +35,33 @@ public final class JsonSerde {
 
   /** Returns the serde of a class, with your own mapper. */
   public static <T> Serde<T> of(Class<T> type, ObjectMapper mapper) {
-    return Serde.of(mapper.writerFor(type)::writeValueAsBytes, mapper.readerFor(type)::readValue);
+    return Serde.of(
+        mapper.writerFor(type)::writeValueAsBytes, deserializer(mapper.readerFor(type)));
   }
 
   /** Returns the serde of a generic type, with your own mapper. */
   public static <T> Serde<T> of(TypeReference<T> type, ObjectMapper mapper) {
-    return Serde.of(mapper.writerFor(type)::writeValueAsBytes, mapper.readerFor(type)::readValue);
+    return Serde.of(
+        mapper.writerFor(type)::writeValueAsBytes, deserializer(mapper.readerFor(type)));
+  }
+
+  private static <T> Deserializer<T> deserializer(ObjectReader reader) {
+    return bytes -> {
+      try {
+        return reader.readValue(bytes);
+      } catch (InvalidDefinitionException error) {
+        throw new IllegalStateException(
+            "Jackson can't read this type: " + error.getOriginalMessage());
+      } catch (JsonProcessingException error) {
+        // Jackson's text quotes the data, and would reach logs and operators.
+        String place =
+            error.getLocation() == null ? "" : " at " + error.getLocation().offsetDescription();
+        throw new IOException(
+            error.getClass().getSimpleName()
+                + place
+                + " for "
+                + reader.getValueType().toCanonical());
+      }
+    };
   }
 }

@@ -7,7 +7,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Consumer;
 
 /** The responses of an admin call that streams. It retries only until the first response. */
-final class ResponseIterator<Q, R> extends Spliterators.AbstractSpliterator<R> {
+final class ResponseSpliterator<Q, R> extends Spliterators.AbstractSpliterator<R> {
   /** Without a response, the stream has ended. */
   private record Event<R>(R response, SeriatimException error) {}
 
@@ -19,7 +19,7 @@ final class ResponseIterator<Q, R> extends Spliterators.AbstractSpliterator<R> {
   private volatile ResponseStream<R> stream;
   private volatile boolean closed;
 
-  ResponseIterator(StreamLinks links, MethodDescriptor<Q, R> method, Q request, long timeoutMs) {
+  ResponseSpliterator(StreamLinks links, MethodDescriptor<Q, R> method, Q request, long timeoutMs) {
     super(Long.MAX_VALUE, ORDERED | NONNULL);
     this.links = links;
     this.method = method;
