@@ -30,6 +30,7 @@ export function pythonFiles(model) {
     'src/seriatim/_error_codes.py': errorCodes(model.errors),
     'src/seriatim/admin/__init__.py': exportsOf([...model.enums, ...types].map(({ name }) => name)),
     'src/seriatim/admin/_types.py': typesOf(model, types),
+    'src/seriatim/admin/_instants.py': instantsOf(model),
     'src/seriatim/admin/_calls.py': callsOf(model),
   };
 }
@@ -66,6 +67,15 @@ function errorCodes(errors) {
       bracketed('RETRYABLE: set[str] = {', retryable, '}', 0, true),
     ],
   );
+}
+
+/** @param {Model} model */
+function instantsOf({ messages }) {
+  const names = messages.flatMap(({ name, fields }) =>
+    fields.filter(({ kind }) => kind === 'instant').map((field) => `"${name}.${field.name}"`),
+  );
+  const lines = bracketed('INSTANTS = {', names, '}', 0, true);
+  return fileOf('The fields that are points in time. The other times are durations.', lines, []);
 }
 
 /** @param {string[]} types */
@@ -129,7 +139,10 @@ function settingsOf(name, { fields }) {
     '',
     ...fields
       .filter((field) => !IDENTIFIERS.has(field.name))
-      .flatMap((field) => [`    ${field.name}: ${typeOf(field, '')}`, ...docstring(commentOf(field), 1)]),
+      .flatMap((field) => [
+        `    ${field.name}: ${typeOf(field, '')}${field.kind === 'duration' ? ' | None' : ''}`,
+        ...docstring(commentOf(field), 1),
+      ]),
   ];
 }
 
@@ -167,7 +180,7 @@ function callsOf({ methods, enums }) {
       '',
       '    def __init__(self, blocking: Admin):',
       '        self._blocking = blocking',
-      '        self._pool = blocking._invoker.link.pool',
+      '        self._pool = blocking._invoker.link.awaited_pool',
       '',
       ...twins,
     ],
@@ -285,7 +298,11 @@ function docstring(text, depth, parameters = []) {
 function wrapped(text, first, rest) {
   /** @type {string[]} */
   const lines = [];
-  for (const word of text.replaceAll(/`(\w+)_ms`/g, '`$1`').split(/\s+/)) {
+  // An example of a setting's name is a text that goes to the node as it is.
+  for (const word of text
+    .replaceAll(/(?<!(?:such\s+as|for\s+example)\s+)`(\w+)_ms`/g, '`$1`')
+    .replaceAll(/\b(?:SUBSCRIPTION_START|POISON_POLICY)_(?=[A-Z])/g, '')
+    .split(/\s+/)) {
     const last = lines.at(-1);
     if (last !== undefined && last.length + word.length + 4 <= TEXT_COLUMNS)
       lines[lines.length - 1] += ` ${word}`;

@@ -1,11 +1,11 @@
 import asyncio
-from datetime import timedelta
+from datetime import UTC, datetime, timedelta
 
 import pytest
 from conftest import lose, refuse
 
 from seriatim import AsyncClient, SeriatimError
-from seriatim.admin import ExplainGroupResponse, TopicInfo
+from seriatim.admin import AlterTopicResponse, CreateTopicResponse, ExplainGroupResponse, TopicInfo, TopicSetting
 from seriatim.admin._conversion import from_wire
 from seriatim.testing import TestBroker
 from seriatim.v1 import subscription_pb2
@@ -58,3 +58,23 @@ def test_the_test_broker_says_what_is_wrong_with_its_program(tmp_path, monkeypat
     program.chmod(0o700)
     with pytest.raises(RuntimeError, match="no such option"):
         TestBroker()
+
+
+def test_none_sets_a_setting_back(client, monkeypatch):
+    changes, response = [], AlterTopicResponse(topic=TopicInfo())
+    monkeypatch.setattr(client.admin, "alter_topic", lambda *_, settings, **__: changes.extend(settings) or response)
+    client.topic("t").alter(retention=None)
+    assert changes == [TopicSetting(name="retention_ms", value=0)]
+
+
+def test_a_duration_is_no_instant(client):
+    with pytest.raises(SeriatimError, match="must be a datetime"):
+        client.topic("t").subscription("s").create(start_time=timedelta(hours=1))
+    with pytest.raises(SeriatimError, match="must be a timedelta"):
+        client.topic("t").create(retention=datetime(2030, 1, 1, tzinfo=UTC))
+
+
+def test_create_passes_the_hint_on(client, monkeypatch):
+    monkeypatch.setattr(client.admin, "create_topic", lambda _: CreateTopicResponse(topic=TopicInfo(), hint="differs"))
+    with pytest.warns(UserWarning, match="differs"):
+        client.topic("t").create()

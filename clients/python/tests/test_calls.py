@@ -1,10 +1,11 @@
 import asyncio
 import pickle
+import threading
 
 import pytest
-from conftest import WAIT
+from conftest import WAIT, refuse
 
-from seriatim import AsyncClient, CallError, Receipt, SeriatimError
+from seriatim import AsyncClient, CallError, Client, Receipt, SeriatimError
 from seriatim.v1.subscription_pb2 import AwaitRepliesResponse
 
 
@@ -74,3 +75,31 @@ def test_a_call_keeps_its_place_among_sends(node):
 def test_a_wrong_receipt_reaches_no_node(ledger, receipt):
     with pytest.raises(SeriatimError, match="INVALID_ARGUMENT"):
         ledger.wait_for_reply(receipt)
+
+
+def test_a_call_that_times_out_before_it_has_left_is_withdrawn(node, client, ledger, monkeypatch):
+    release, checks = threading.Event(), client._producer()._pipeline.exchange.reply_checks
+    monkeypatch.setattr(checks, "problem", lambda *_: None if release.wait(WAIT) else SeriatimError("INTERNAL", ""))
+    with pytest.raises(SeriatimError, match="DEADLINE") as caught:
+        ledger.call("g", 5, timeout=0.05)
+    release.set()
+    assert (caught.value.outcome, caught.value.retryable) == ("not-applied", True)
+    client.topic("t").send("g", b"a")
+    assert node.stored["g"] == [b"a"]
+
+
+def test_the_error_of_a_call_has_the_id_that_the_client_has_drawn(node, ledger):
+    node.scripts.put([answer(code="GROUP_BLOCKED")])
+    with pytest.raises(CallError) as caught:
+        ledger.call("g:1", 5)
+    assert [caught.value.id] == node.requests[0].run_ids
+    assert Receipt.parse(caught.value.receipt.to_text()).group == "g:1"
+
+
+def test_a_send_and_a_wait_ask_the_supplier_again(node):
+    node.feature_level = 9
+    node.before.append(lambda context: refuse(context, "UNAUTHENTICATED"))
+    for script in (["UNAUTHENTICATED"], [answer(reply=b"7")]):
+        node.scripts.put(script)
+    with Client(node.address, token=lambda: "token") as client:
+        assert client.topic("t").subscription("s").call("g", b"a") == b"7"

@@ -107,3 +107,31 @@ def test_refuses_a_value_that_would_come_back_as_another_class():
 def test_refuses_a_type_that_it_does_not_know():
     with pytest.raises(TypeError, match="PydanticCodec"):
         JsonCodec(complex)
+
+
+def test_keeps_a_field_that_the_constructor_does_not_take():
+    @dataclass(frozen=True)
+    class Sum:
+        total: int = field(init=False, default=0)
+
+    assert JsonCodec(Sum).decode(b'{"total":3}').total == 3
+
+
+def test_refuses_an_ambiguous_union_inside_a_value():
+    @dataclass
+    class Named:
+        name: str
+
+    with pytest.raises(TypeError, match="Tree would be read as Named"):
+        JsonCodec(dict[str, list[Named | Tree]]).encode({"a": [Tree("a")]})
+
+
+def test_a_set_has_the_same_bytes_in_each_process():
+    assert JsonCodec(set[str]).encode(set("fedcba")) == b'["a","b","c","d","e","f"]'
+
+
+@pytest.mark.parametrize("kind", [Model, Model | None])
+def test_an_error_of_pydantic_quotes_no_value(kind):
+    with pytest.raises(ValueError, match="userId") as caught:
+        codec_for(kind).decode(b'{"userId":"secret"}')
+    assert "secret" not in f"{caught.value} {caught.value.__context__}"

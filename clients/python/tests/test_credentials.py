@@ -50,7 +50,7 @@ def test_a_failing_supplier_is_retried_and_shows_no_secret(node, first):
     with Client(node.address, token=supply) as client:
         with pytest.raises(SeriatimError, match="token supplier") as caught:
             client.admin.list_topics(timeout=0.001)
-        assert "secret" not in repr(caught.value)
+        assert "secret" not in repr((caught.value, caught.value.__cause__, caught.value.__context__))
         assert client.topic("t").send("g", b"a").sequence == 1
 
 

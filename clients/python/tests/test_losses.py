@@ -1,11 +1,14 @@
 import asyncio
 import concurrent.futures
 import pickle
+import threading
 
 import pytest
-from conftest import WAIT, refuse
+from conftest import WAIT, failure, lose, refuse
 
 from seriatim import AsyncClient, Client, Producer, SendsLostError, SeriatimError
+from seriatim._sending import pipeline
+from seriatim._sending.losses import raise_if_any
 
 
 def test_close_reports_the_pending_sends_that_fail_and_does_so_once(node, client):
@@ -13,9 +16,12 @@ def test_close_reports_the_pending_sends_that_fail_and_does_so_once(node, client
     node.refused["g"] = "TOO_MANY_GROUPS"
     with producer._pipeline._lock:
         for group in "ggh":
-            producer.submit("t", group, "a").add_done_callback(lambda _: None)
+            producer.submit("t", group, "a").add_done_callback(lambda future: future.exception())
         closed = producer._pipeline.flush(closes=True)
-    error = pickle.loads(pickle.dumps(closed.exception(WAIT)))
+    closed.ended.result(WAIT)
+    with pytest.raises(SendsLostError) as caught:
+        raise_if_any(producer._pipeline.tell(closed))
+    error = pickle.loads(pickle.dumps(caught.value))
     assert (error.code, error.lost, error.outcome) == ("TOO_MANY_GROUPS", 2, "not-applied")
     producer.close()
 
@@ -85,3 +91,130 @@ def test_a_cancelled_flush_leaves_the_losses_to_the_next_one(node, client):
 
     with pytest.raises(SendsLostError, match="UNKNOWN_TOPIC"):
         asyncio.run(main())
+
+
+def expire_first(producer):
+    with producer._pipeline._lock:
+        next(iter(producer._pipeline._groups.pending)).deadline = 0
+        producer._pipeline._reportable.notify()
+
+
+def test_a_flush_hides_no_failure_from_the_caller_that_has_enqueued(node, client):
+    node.refused["g"] = "TOO_MANY_GROUPS"
+    client.topic("t").enqueue("g", b"a")
+    with concurrent.futures.ThreadPoolExecutor(1) as other:
+        assert isinstance(other.submit(client.flush).exception(WAIT), SendsLostError)
+        other.submit(client.flush).result(WAIT)
+    with pytest.raises(SendsLostError):
+        client.flush()
+    client.flush()
+
+
+def test_a_flush_does_not_report_the_send_that_another_caller_awaits(node, client):
+    async def main():
+        topic = AsyncClient(node.address).topic("t")
+        with topic._producer._pipeline._lock:
+            both = asyncio.gather(topic.send("g", b"a"), topic.flush(), return_exceptions=True)
+            await asyncio.sleep(0)
+        return await both
+
+    node.refused["g"] = "TOO_MANY_GROUPS"
+    error, flushed = asyncio.run(main())
+    assert (error.code, flushed) == ("TOO_MANY_GROUPS", None)
+
+
+def test_a_callback_that_reads_no_result_hides_no_loss(node, client):
+    node.refused["g"], called = "NOT_A_KNOWN_CODE", threading.Event()
+    client.topic("t").enqueue("g", b"a").add_done_callback(lambda _: called.set())
+    assert called.wait(WAIT)
+    with pytest.raises(SeriatimError, match="EARLIER_FAILED"):
+        client.topic("t").enqueue("g", b"b")
+    with pytest.raises(SendsLostError) as caught:
+        client.close()
+    assert caught.value.lost == 1
+
+
+def test_the_failure_of_a_cancelled_send_is_a_loss(node):
+    async def main():
+        async with AsyncClient(node.address) as client:
+            _, release = node.hold()
+            sending = asyncio.create_task(client.topic("t").send("g", b"a"))
+            await asyncio.sleep(0)
+            sending.cancel()
+            await asyncio.wait([sending])
+            release.set()
+            await asyncio.wrap_future(client._blocking._producer()._pipeline.flush().ended)
+
+    node.refused["g"] = "TOO_MANY_GROUPS"
+    with pytest.raises(SendsLostError):
+        asyncio.run(main())
+
+
+def test_enqueue_passes_no_timeout_silently_and_a_repeat_is_not_advised(node, client):
+    producer, (arrived, release) = Producer(client), node.hold()
+    first = producer.enqueue("t", "g", "a")
+    assert arrived.wait(WAIT)
+    expire_first(producer)
+    concurrent.futures.wait([first], WAIT)
+    release.set()
+    with pytest.raises(SeriatimError, match="EARLIER_FAILED"):
+        producer.enqueue("t", "g", "b")
+    with pytest.raises(SendsLostError) as caught:
+        producer.flush()
+    assert (caught.value.retryable, caught.value.first.retryable) == (False, False)
+    assert producer.enqueue("t", "g", "b").result(WAIT)[0].sequence == 2
+
+
+def test_a_timeout_halts_a_named_producer_until_its_position_is_certain(node, client):
+    producer, (arrived, release) = Producer(client, name="importer"), node.hold()
+    node.after.append(lose)
+    first = producer.enqueue("t", "g", "a")
+    assert arrived.wait(WAIT)
+    expire_first(producer)
+    assert failure(first) == ("DEADLINE", "unknown")
+    producer._pipeline.timeout = 0.001
+    with pytest.raises(SeriatimError, match="DEADLINE"):
+        producer.positions("t", ["g"])
+    producer._pipeline.timeout = WAIT
+    with pytest.raises(SeriatimError, match="EARLIER_FAILED"):
+        producer.enqueue("t", "g", "b")
+    release.set()
+    assert producer.positions("t", ["g"])[0].last_producer_sequence == 1
+    assert producer.send("t", "g", "b")[0].sequence == 2
+
+
+def test_callers_that_leave_cannot_overfill_the_buffer_without_limit(node, client, monkeypatch):
+    async def main():
+        producer, (_, release) = Producer(client, buffer_bytes_max=1), node.hold()
+        waiting = asyncio.create_task(producer.enqueue_async("t", "g", "a"))
+        await asyncio.sleep(0)
+        waiting.cancel()
+        asyncio.get_running_loop().call_soon(release.set)
+        await producer.enqueue_async("t", "g", "b")
+
+    monkeypatch.setattr(pipeline, "OVERFILL_BYTES_MAX", 1, raising=False)
+    with pytest.raises(SeriatimError, match="BUFFER_FULL"):
+        asyncio.run(main())
+
+
+def test_close_in_a_callback_only_logs_the_loss(node, client, caplog):
+    producer, returned = Producer(client), concurrent.futures.Future()
+    node.refused["g"] = "TOO_MANY_GROUPS"
+    concurrent.futures.wait([producer.submit("t", "g", "a")], WAIT)
+    returned.add_done_callback(lambda _: producer.close())
+    returned.set_result(None)
+    assert "exception calling callback" not in caplog.text
+
+
+def test_a_producer_that_is_made_while_its_client_closes_takes_no_send(node):
+    async def main():
+        client, (_, release) = AsyncClient(node.address), node.hold()
+        await client.topic("t").enqueue("g", b"a")
+        closing = asyncio.create_task(client.close())
+        await asyncio.sleep(0)
+        release.set()
+        with pytest.raises(SeriatimError, match="CLOSED"):
+            Producer(client).submit("t", "h", "a")
+        await closing
+
+    asyncio.run(main())

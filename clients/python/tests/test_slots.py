@@ -134,6 +134,8 @@ def handled_while(error):
         (Postpone(timedelta(seconds=30), "why"), api.TASK_OUTCOME_POSTPONED, 30_000),
         (ExceptionGroup("", [wrapped(Postpone(2, "why"))]), api.TASK_OUTCOME_POSTPONED, 2000),
         (wrapped(ExceptionGroup("", [Postpone(2), Reject("why")])), api.TASK_OUTCOME_REJECTED, 0),
+        (ExceptionGroup("", [Reject("not alone"), KeyError()]), api.TASK_OUTCOME_FAILED, 0),
+        (ExceptionGroup("", [Postpone(2), Postpone(3, "why")]), api.TASK_OUTCOME_POSTPONED, 3000),
         (handled_while(Reject("not meant")), api.TASK_OUTCOME_FAILED, 0),
     ],
 )
@@ -167,7 +169,7 @@ def test_the_status_follows_the_stream_and_a_background_worker_logs_its_end(node
         program()
     states = (WorkerState.DISCONNECTED, WorkerState.PARTIAL, WorkerState.CONNECTED)
     assert seen == list(map(WorkerStatus, states, [(), (2, 5), ()]))
-    assert worker.status.state == WorkerState.DISCONNECTED
+    assert worker.status.state == WorkerState.STOPPED
     assert "has ended: UNKNOWN_SUBSCRIPTION" in caplog.text
 
 

@@ -3,7 +3,7 @@ from datetime import UTC, datetime
 
 import pytest
 
-from seriatim import Step
+from seriatim import SeriatimError, Step, WorkerState
 from seriatim.v1 import work_pb2 as api
 from seriatim.v1.message_pb2 import Effects
 
@@ -60,3 +60,22 @@ def test_what_cannot_be_decoded_reaches_no_handler(stream, value, state, can_par
     result = stream.result()
     assert (result.outcome, result.effects) == (outcome, Effects())
     assert reason in result.reason
+
+
+def test_a_passing_error_of_a_codec_is_an_ordinary_failure(node, client, start):
+    class Registry:
+        def encode(self, value):
+            return value
+
+        def decode(self, data):
+            raise ConnectionError
+
+    worker = client.topic("t", Registry()).subscription("s").worker(print)
+    start(worker.run)
+    stream = node.stream()
+    stream.give(1, "g", b"a")
+    assert stream.result().outcome == api.TASK_OUTCOME_FAILED
+    stream.end("UNKNOWN_SUBSCRIPTION")
+    with pytest.raises(SeriatimError, match="UNKNOWN_SUBSCRIPTION"):
+        worker.wait()
+    assert worker.status.state == WorkerState.STOPPED

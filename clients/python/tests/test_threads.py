@@ -27,3 +27,19 @@ def test_reuses_its_threads_and_loses_no_function():
     for thread in threads:
         thread.join(WAIT)
         assert not thread.is_alive()
+
+
+def test_a_pool_works_after_a_fork(program):
+    child = program("""
+import os, threading, time
+pool, done = seriatim._threads.ThreadPool(), threading.Semaphore(0)
+pool.submit(done.release)
+done.acquire()
+while not pool._idle:
+    time.sleep(0)
+if os.fork() == 0:
+    pool.submit(done.release)
+    os._exit(0 if done.acquire(timeout=10) else 1)
+sys.exit(os.wait()[1] != 0)
+""")
+    assert child.wait(WAIT) == 0

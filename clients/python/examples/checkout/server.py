@@ -78,6 +78,8 @@ class Handler(BaseHTTPRequestHandler):
                 except TimeoutError:
                     self.wfile.write(b":\n\n")  # It fails if the browser has gone.
                     continue
+                except EOFError:
+                    return
                 except SeriatimError as error:
                     self.log_error("%s", error)
                     # The page is ahead of the broker, for example after a restore.

@@ -9,8 +9,7 @@ from ._client import Client
 from ._closing import keeping
 from ._codecs import Codec
 from ._errors import SendsLostError
-from ._producer import Producer
-from ._sending.losses import merged
+from ._producer import Producer, flush_all_async
 from ._tracing import Tracing
 from .admin import AsyncAdmin
 
@@ -56,12 +55,13 @@ class AsyncClient:
 
     async def flush(self) -> None:
         """Waits for the earlier sends of all producers. Raises SendsLostError if some failed."""
-        await self._flush_all(closes=False)
+        await flush_all_async(self._blocking._producers)
 
     async def close(self) -> None:
         """Flushes, and disconnects. A worker or a reader that still runs ends with CLOSED."""
+        self._blocking._is_closing = True
         try:
-            await self._flush_all(closes=True)
+            await flush_all_async(self._blocking._producers, closes=True)
         except SendsLostError:
             self._blocking._link.close()
             raise
@@ -73,13 +73,3 @@ class AsyncClient:
     async def __aexit__(self, _type: object, raised: object, _traceback: object) -> None:
         with keeping(raised):
             await self.close()
-
-    async def _flush_all(self, *, closes: bool) -> None:
-        errors = []
-        for producer in list(self._blocking._producers):
-            try:
-                await (producer.close_async() if closes else producer.flush_async())
-            except SendsLostError as error:
-                errors.append(error)
-        if errors:
-            raise merged(errors)

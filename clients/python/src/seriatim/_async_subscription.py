@@ -24,7 +24,7 @@ class AsyncSubscription(Generic[V, S, R]):
         self.topic = blocking.topic
         self.name = blocking.name
         self._blocking = blocking
-        self._pool = blocking._client._link.pool
+        self._pool = blocking._client._link.awaited_pool
 
     def __repr__(self) -> str:
         return f"AsyncSubscription({self.topic!r}, {self.name!r})"

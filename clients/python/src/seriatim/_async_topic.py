@@ -10,8 +10,8 @@ from ._codecs import Codec
 from ._reader import AsyncReader
 from ._receipt import Receipt
 from ._record import Record
-from ._sending.send import Options
-from ._timers import CancelTimer, Timer
+from ._sending.futures import LoopFuture
+from ._timers import Timer
 from ._topic import ReadStart, SendOptions, Topic
 from .admin._invoker import streaming
 
@@ -31,7 +31,7 @@ class AsyncTopic(Generic[V]):
         self.codec = blocking.codec
         self._blocking = blocking
         self._producer = blocking._producer
-        self._pool = blocking._client._link.pool
+        self._pool = blocking._client._link.awaited_pool
 
     def __repr__(self) -> str:
         return f"AsyncTopic({self.name!r})"
@@ -50,14 +50,25 @@ class AsyncTopic(Generic[V]):
 
     async def send_batch(self, group: str, values: Sequence[V], **options: Unpack[SendOptions[V]]) -> list[Receipt]:
         """Stores all values or none."""
-        encoded, settings = self._blocking._encode(values), self._blocking._options(options)
-        receipts: list[Receipt] = await self._producer._add_awaited(self.name, group, encoded, settings)
+        send = self._blocking._make(group, values, options, _future())
+        receipts: list[Receipt] = await self._producer._send_async(send)
         return receipts
 
-    async def enqueue(self, group: str, *values: V, **options: Unpack[SendOptions[V]]) -> asyncio.Future[list[Receipt]]:
-        """Like `send_batch`, but waits only while the buffer is full. Call `flush` at the end."""
-        encoded, settings = self._blocking._encode(values), self._blocking._options(options)
-        return await self._producer.enqueue_async(self.name, group, *encoded, **settings)
+    async def enqueue(self, group: str, value: V, **options: Unpack[SendOptions[V]]) -> asyncio.Future[Receipt]:
+        """Like `send`, but waits only while the buffer is full. Call `flush` at the end."""
+        future = _future()
+        send = self._blocking._make(group, [value], options, future)
+        send.gives = "receipt"
+        await self._producer._enqueue_async(send)
+        return future
+
+    async def enqueue_batch(
+        self, group: str, values: Sequence[V], **options: Unpack[SendOptions[V]]
+    ) -> asyncio.Future[list[Receipt]]:
+        """Like `enqueue`, for values of which all or none are stored."""
+        future = _future()
+        await self._producer._enqueue_async(self._blocking._make(group, values, options, future))
+        return future
 
     async def flush(self) -> None:
         """Waits for all earlier sends of the topic's producer. Raises SendsLostError."""
@@ -73,10 +84,8 @@ class AsyncTopic(Generic[V]):
 
     async def cancel_timer(self, group: str, name: str) -> bool | None:
         """Says whether the timer was pending. None: the node does not know."""
-        options: Options = {"timers": [CancelTimer(name)]}
-        cancelled: bool | None = await self._producer._add_awaited(
-            self.name, group, (), options, gives_cancel_result=True
-        )
+        cancel = self._producer._make_cancel(self.name, group, name, _future())
+        cancelled: bool | None = await self._producer._send_async(cancel)
         return cancelled
 
     def read(self, group: str | None = None, **start: Unpack[ReadStart]) -> AsyncReader[Record[V]]:
@@ -102,3 +111,7 @@ class AsyncTopic(Generic[V]):
     def subscription(self, name: str, *, state: object = None, reply: object = None) -> AsyncSubscription[V, Any, Any]:
         """Names a subscription. For steps, give the types or codecs of its state and replies."""
         return AsyncSubscription(self._blocking.subscription(name, state=state, reply=reply))
+
+
+def _future() -> LoopFuture:
+    return LoopFuture(loop=asyncio.get_running_loop())

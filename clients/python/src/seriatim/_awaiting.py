@@ -30,6 +30,8 @@ async def in_thread(pool: ThreadPool, function: Callable[[], Out]) -> Out:
     given_up = threading.Event()
 
     def run() -> None:
+        if given_up.is_set():
+            return
         abandoned.set(given_up)
         try:
             future.set_result(function())

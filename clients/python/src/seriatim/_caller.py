@@ -13,6 +13,7 @@ from ._errors import CallError, SeriatimError, require
 from ._producer import Producer
 from ._receipt import Receipt
 from ._replies import ReplyWaits, Wait
+from ._sending.futures import LoopFuture, SendFuture, ThreadFuture
 from ._sending.send import Options
 from ._step import Codecs
 from ._time import Duration, seconds_of
@@ -20,6 +21,8 @@ from ._wire import Value, is_name
 
 # The node explains a timeout, and its answer needs a moment.
 EXPLANATION_SECONDS = 0.25
+# The caller withdraws its send. The producer fails it this much later, with those behind it.
+WITHDRAWAL_SECONDS = 1
 
 
 class CallOptions(TypedDict, total=False):
@@ -44,24 +47,16 @@ class Caller:
         self._waits = client._reply_waits.setdefault((topic, subscription), waits)
 
     def call(self, group: str, value: object, options: CallOptions) -> Any:
-        deadline = self._deadline(options.get("timeout"))
-        with self._span("call"):
-            stored = self._producer._add_blocking(*self._send(group, value, options), subscription=self._subscription)
-            try:
-                [receipt] = stored.result(deadline - time.monotonic())
-            except TimeoutError:
-                raise _unconfirmed() from None
+        deadline, stored = self._deadline(options.get("timeout")), ThreadFuture()
+        with self._span("call"), self._sending(group, value, options, stored, deadline):
+            [receipt] = stored.result(deadline - time.monotonic())
             return self._reply(receipt, deadline)
 
     async def call_async(self, group: str, value: object, options: CallOptions) -> Any:
-        deadline = self._deadline(options.get("timeout"))
-        with self._span("call"):
-            stored = self._producer._add_awaited(*self._send(group, value, options), subscription=self._subscription)
-            try:
-                async with asyncio.timeout(deadline - time.monotonic()):
-                    [receipt] = await stored
-            except TimeoutError:
-                raise _unconfirmed() from None
+        deadline, stored = self._deadline(options.get("timeout")), LoopFuture(loop=asyncio.get_running_loop())
+        with self._span("call"), self._sending(group, value, options, stored, deadline):
+            async with asyncio.timeout(deadline - time.monotonic()):
+                [receipt] = await stored
             return await self._reply_async(receipt, deadline)
 
     def wait(self, receipt: Receipt, timeout: Duration | None) -> Any:
@@ -81,11 +76,30 @@ class Caller:
         tracing = self._client._tracing
         return tracing.calling(name, self._topic, self._subscription) if tracing else contextlib.nullcontext()
 
-    def _send(self, group: str, value: object, given: CallOptions) -> tuple[str, str, list[bytes], Options]:
+    @contextlib.contextmanager
+    def _sending(
+        self, group: str, value: object, given: CallOptions, stored: SendFuture, deadline: float
+    ) -> Iterator[None]:
+        """Withdraws the send if the block ends before it, and puts the id on each error."""
         require(given.keys() <= CallOptions.__optional_keys__, f"unknown option in {list(given)}")
-        call_id = uuid.uuid4().hex if given.get("id") is None else given["id"]
+        is_drawn = given.get("id") is None
+        call_id = uuid.uuid4().hex if is_drawn else given["id"]
         options: Options = {"id": call_id, "key": given.get("key"), "headers": given.get("headers")}
-        return self._topic, group, [self._codecs.message.encode(value)], options
+        send = self._producer._make(self._topic, group, [self._codecs.message.encode(value)], options, stored)
+        send.subscription, send.halts, send.deadline = self._subscription, False, deadline + WITHDRAWAL_SECONDS
+        try:
+            self._producer._add_awaited(send)
+            try:
+                yield
+            except TimeoutError:
+                raise self._producer._pipeline.withdraw(send) from None
+            except (asyncio.CancelledError, KeyboardInterrupt):
+                self._producer._pipeline.withdraw(send)
+                raise
+        except SeriatimError as error:
+            error.id = call_id
+            error._may_store_twice = error.unknown and is_drawn
+            raise
 
     def _reply(self, receipt: Receipt, deadline: float) -> Any:
         with self._waiting(receipt, deadline) as wait:
@@ -123,7 +137,3 @@ class Caller:
             return self._codecs.reply.decode(data)
         except Exception as error:
             raise CallError("INVALID_MESSAGE", f"its reply can't be decoded: {error}", receipt) from error
-
-
-def _unconfirmed() -> SeriatimError:
-    return SeriatimError("DEADLINE", "no node has confirmed the message in time; repeat the call with its id", True)

@@ -15,9 +15,8 @@ from ._closing import close_without_deadlock, keeping
 from ._codecs import Codec, codec_for
 from ._connection import Connection
 from ._errors import SendsLostError, require
-from ._producer import Producer
+from ._producer import Producer, flush_all
 from ._replies import ReplyWaits
-from ._sending.losses import merged
 from ._tracing import Tracing
 from ._transport.credentials import Credentials
 from ._transport.link import Link
@@ -68,6 +67,7 @@ class Client(contextlib.AbstractContextManager["Client"], contextlib.AbstractAsy
         self._tracing = tracing
         self._producers: weakref.WeakSet[Producer] = weakref.WeakSet()
         self._shared_producer: Producer | None = None
+        self._is_closing = False
         self._lock = threading.RLock()
         self._reply_waits: dict[tuple[str, str], ReplyWaits] = {}
         self.admin = Admin(Invoker(self._link, self._watch))
@@ -93,7 +93,7 @@ class Client(contextlib.AbstractContextManager["Client"], contextlib.AbstractAsy
 
     def flush(self) -> None:
         """Waits for the earlier sends of all producers. Raises SendsLostError if some failed."""
-        _for_each([producer.flush for producer in list(self._producers)])
+        flush_all(self._producers)
 
     def close(self) -> None:
         """Flushes, and disconnects. A worker or a reader that still runs ends with CLOSED."""
@@ -149,21 +149,10 @@ class Client(contextlib.AbstractContextManager["Client"], contextlib.AbstractAsy
             return self._shared_producer
 
     def _close(self) -> None:
+        self._is_closing = True
         try:
-            _for_each([producer._close for producer in list(self._producers)])
+            flush_all(self._producers, closes=True)
         except SendsLostError:
             self._link.close()
             raise
         self._link.close()
-
-
-def _for_each(flushes: Sequence[Callable[[], None]]) -> None:
-    """Runs all, and raises one error for their lost sends."""
-    errors = []
-    for flush in flushes:
-        try:
-            flush()
-        except SendsLostError as error:
-            errors.append(error)
-    if errors:
-        raise merged(errors)

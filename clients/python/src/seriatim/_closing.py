@@ -1,13 +1,12 @@
 """How a client or a producer closes in places where it must neither wait nor raise."""
 
-import concurrent.futures
 import contextlib
 import inspect
 import itertools
 import traceback
 from collections.abc import Callable, Iterator
+from types import FrameType
 
-from ._awaiting import running_future
 from ._errors import SendsLostError, log
 from ._threads import start_thread
 
@@ -18,23 +17,18 @@ _LOCKING_MODULES = {__name__, "seriatim._client", "seriatim._producer", "concurr
 
 def close_without_deadlock(close: Callable[[], None]) -> None:
     """A signal handler or a callback runs inside other code, which `close` might wait for."""
-    modules = (frame.f_globals.get("__name__") or "" for frame, _ in traceback.walk_stack(inspect.currentframe()))
-    if not any(map(_takes_locks, itertools.dropwhile(_takes_locks, modules))):
+    frames = (frame for frame, _ in traceback.walk_stack(inspect.currentframe()))
+    if not any(map(_takes_locks, itertools.dropwhile(_takes_locks, frames))):
         close()
         return
-    ended = running_future()
 
     def run() -> None:
         try:
             close()
-            ended.set_result(None)
         except SendsLostError as error:
-            log.error("%s", error)  # The caller might have stopped waiting.
-            ended.set_exception(error)
+            log.error("%s", error)  # The interrupted code would take it for its own error.
 
-    start_thread(run)
-    if concurrent.futures.wait([ended], CLOSE_SECONDS_MAX).done:
-        ended.result()
+    start_thread(run).join(CLOSE_SECONDS_MAX)
 
 
 @contextlib.contextmanager
@@ -49,5 +43,8 @@ def keeping(raised: object) -> Iterator[None]:
         raised.add_note(f"Seriatim: {error}")
 
 
-def _takes_locks(module: str) -> bool:
+def _takes_locks(frame: FrameType) -> bool:
+    module = frame.f_globals.get("__name__") or ""
+    if module == "seriatim._threads":  # Handlers run in its other functions, and may wait.
+        return frame.f_code.co_name in ("_wake", "close")
     return module in _LOCKING_MODULES or module.startswith(_LOCKING_PACKAGES)

@@ -1,10 +1,9 @@
 """Turns values into bytes and back."""
 
-import dataclasses
 import json
 from typing import Any, Generic, Protocol, TypeVar, overload, runtime_checkable
 
-from ._json_types import is_pydantic_model, parser_of, plain_of
+from ._json_types import check_classes, is_pydantic_model, parser_of, plain_of, validated
 from ._wire import bytes_of
 
 V = TypeVar("V")
@@ -12,7 +11,11 @@ V = TypeVar("V")
 
 @runtime_checkable
 class Codec(Protocol[V]):
-    """Any object with these two methods is a codec. They raise if a value does not fit."""
+    """Any object with these two methods is a codec. They raise if a value does not fit.
+
+    Only a ValueError of `decode` blames the bytes: a worker then rejects the message, or parks the
+    group of the state. Any other error is an ordinary failure, and the message comes again.
+    """
 
     def encode(self, value: V, /) -> bytes:
         """Gives the bytes of a value."""
@@ -39,10 +42,7 @@ class JsonCodec(Generic[V]):
     def encode(self, value: V, /) -> bytes:
         """Raises TypeError or ValueError if the value does not fit the type."""
         plain = plain_of(value)
-        parsed = self._parse(plain)
-        if dataclasses.is_dataclass(parsed) and not isinstance(value, type(parsed)):
-            names = f"{type(value).__name__} would be read as {type(parsed).__name__}"
-            raise TypeError(f"a {names}; in a union, give each class a field with its own Literal")
+        check_classes(value, self._parse(plain))
         return json.dumps(plain, ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode()
 
     def decode(self, data: bytes, /) -> V:
@@ -68,8 +68,9 @@ class PydanticCodec(Generic[V]):
         return self._adapter.dump_json(value, by_alias=True, round_trip=True, warnings="error")
 
     def decode(self, data: bytes, /) -> V:
-        """Raises Pydantic's ValidationError if the bytes do not fit the type."""
-        return self._adapter.validate_json(data)
+        """Raises ValueError if the bytes do not fit the type."""
+        value: V = validated(self._adapter.validate_json, data)
+        return value
 
 
 class _BytesCodec:

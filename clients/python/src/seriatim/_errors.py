@@ -2,7 +2,7 @@
 
 import logging
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import timedelta
 from typing import Literal
 
@@ -25,6 +25,11 @@ class SeriatimError(Exception):
     current_sequence: int = 0
     """With SEQUENCE_CONFLICT: the group's last sequence."""
 
+    id: str | None = field(default=None, init=False, repr=False)
+    """The id with which to repeat the failed send or call, also if the client has drawn it."""
+
+    # A plain repeat of the call might store its message again.
+    _may_store_twice = False
     # A later release can have retryable codes that this client does not know.
     _is_marked_retryable = False
     # The index of the run that has made a node refuse a whole request; -1: none.
@@ -40,8 +45,8 @@ class SeriatimError(Exception):
 
     @property
     def retryable(self) -> bool:
-        """True if the same request may succeed after a pause."""
-        return self._is_marked_retryable or self.code in RETRYABLE
+        """True if the same call may succeed after a pause, and can't store a message twice."""
+        return (self._is_marked_retryable or self.code in RETRYABLE) and not self._may_store_twice
 
 
 class CallError(SeriatimError):
@@ -54,6 +59,7 @@ class CallError(SeriatimError):
     def __init__(self, code: str, text: str, receipt: Receipt):
         super().__init__(code, f"message {receipt.sequence} of group {receipt.group!r} is stored: {text}", True)
         self.receipt = receipt
+        self._may_store_twice = True
         self.args = (code, text, receipt)
 
 
@@ -68,6 +74,11 @@ class SendsLostError(SeriatimError):
         """The number of failed sends. With `unknown`, some of them might be stored."""
         super().__init__(first.code, f"{self.lost} of the sends failed; the first: {first.text}", unknown)
         self.args = (first, self.counts, unknown)
+
+    @property
+    def retryable(self) -> bool:
+        """False, because another flush sends nothing again."""
+        return False
 
 
 class Reject(Exception):

@@ -5,7 +5,7 @@ import json
 import sys
 import types
 import typing
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import date, datetime
 from decimal import Decimal
 from enum import Enum
@@ -40,7 +40,9 @@ def plain_of(value: Any) -> Any:
         if not all(isinstance(key, str) for key in value):
             raise TypeError("the keys of a JSON object must be texts")
         return {key: plain_of(item) for key, item in value.items()}
-    if isinstance(value, list | tuple | set | frozenset):
+    if isinstance(value, set | frozenset):  # A repeat from another process needs the same bytes.
+        return sorted(map(plain_of, value), key=json.dumps)
+    if isinstance(value, list | tuple):
         return [plain_of(item) for item in value]
     if isinstance(value, date):
         return value.isoformat()
@@ -49,6 +51,43 @@ def plain_of(value: Any) -> Any:
     if is_pydantic_model(type(value)):
         return value.model_dump(mode="json", by_alias=True, round_trip=True)
     raise TypeError(f"JSON can't hold a value of type {type(value).__name__}")
+
+
+def check_classes(value: Any, parsed: Any) -> None:
+    """Raises TypeError if a part of the value comes back as an object of another class."""
+    if isinstance(parsed, str | int | float):
+        return
+    is_record = dataclasses.is_dataclass(parsed)
+    if (is_record or is_pydantic_model(type(parsed))) and not isinstance(value, type(parsed)):
+        names = f"{type(value).__name__} would be read as {type(parsed).__name__}"
+        raise TypeError(f"a {names}; in a union, give each class a field with its own Literal")
+    pairs: Iterable[tuple[Any, Any]] = ()
+    if is_record:
+        pairs = ((getattr(value, one.name), getattr(parsed, one.name)) for one in dataclasses.fields(parsed))
+    elif isinstance(parsed, dict) and isinstance(value, Mapping):
+        pairs = ((value[key], item) for key, item in parsed.items())
+    elif isinstance(parsed, set | frozenset):
+        pairs = zip(sorted(value, key=_text_of), sorted(parsed, key=_text_of), strict=False)
+    elif isinstance(parsed, list | tuple):
+        pairs = zip(sorted(value, key=_text_of) if isinstance(value, set | frozenset) else value, parsed, strict=False)
+    for pair in pairs:
+        check_classes(*pair)
+
+
+def _text_of(value: Any) -> str:
+    return json.dumps(plain_of(value))
+
+
+def validated(validate: Parser, data: str | bytes) -> Any:
+    """Calls Pydantic. Its errors quote the input, so only their places and kinds remain."""
+    from pydantic import ValidationError
+
+    try:
+        return validate(data)
+    except ValidationError as error:
+        problems = (f"{'.'.join([error.title, *map(str, one['loc'])])}: {one['type']}" for one in error.errors())
+        text = "; ".join(problems)
+    raise ValueError(text)
 
 
 def parser_of(kind: Any) -> Parser:
@@ -93,7 +132,7 @@ class _Parsers:
         if isinstance(kind, type) and issubclass(kind, Enum):
             return _made(kind, kind)
         if is_pydantic_model(kind):
-            return lambda data: kind.model_validate_json(json.dumps(data))
+            return lambda data: validated(kind.model_validate_json, json.dumps(data))
         if isinstance(kind, type) and (dataclasses.is_dataclass(kind) or typing.is_typeddict(kind)):
             return self._records.get(kind) or self._record(kind)
         raise TypeError(f"JsonCodec does not know the type {kind!r}; use PydanticCodec, or a codec of your own")
@@ -102,10 +141,12 @@ class _Parsers:
         hints = typing.get_type_hints(kind)
         if dataclasses.is_dataclass(kind):
             given = [field for field in dataclasses.fields(kind) if field.init]
-            hints = {field.name: hints[field.name] for field in given}
+            hints = {field.name: hints[field.name] for field in dataclasses.fields(kind)}
+            set_later = hints.keys() - {field.name for field in given}
             required = {one.name for one in given if one.default is one.default_factory is dataclasses.MISSING}
         else:
             required = kind.__required_keys__
+            set_later = set()
         fields: dict[str, Parser] = {}
 
         def parse(data: Any) -> Any:
@@ -118,7 +159,11 @@ class _Parsers:
                         values[name] = parse_field(data[name])
                 except ValueError as error:
                     raise ValueError(f"{kind.__name__}.{name}: {error}") from None
-            return kind(**values)
+            later = {name: values.pop(name) for name in set_later if name in values}
+            record = kind(**values)
+            for name, value in later.items():
+                object.__setattr__(record, name, value)  # The class might be frozen.
+            return record
 
         self._records[kind] = parse
         fields.update({name: self.of(hint) for name, hint in hints.items()})

@@ -3,7 +3,7 @@
 import asyncio
 import atexit
 import functools
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from concurrent.futures import Future
 from typing import TYPE_CHECKING, Any, Self, Unpack
 
@@ -12,7 +12,8 @@ from ._closing import close_without_deadlock, keeping
 from ._connection import Connection
 from ._errors import SendsLostError, SeriatimError, log, require
 from ._receipt import GroupPosition
-from ._sending.futures import LoopFuture, SendFuture, ThreadFuture
+from ._sending.futures import LoopFuture, SendFuture, SubmittedLoopFuture, ThreadFuture
+from ._sending.losses import Flush, current_owner, raise_if_any
 from ._sending.pipeline import DEFAULT_LIMITS, Pipeline
 from ._sending.producer_name import ProducerName
 from ._sending.send import Options, Receipts, Send
@@ -59,29 +60,29 @@ class Producer:
         self._name = ProducerName(self._link, name) if name else None
         self._pipeline = Pipeline(self._link, self._name, timeout, buffer_bytes_max)
         self._client._producers.add(self)
+        if self._client._is_closing:  # Its `close` might have missed this producer.
+            self._pipeline.flush(closes=True)
         atexit.register(self._close_at_exit)
 
     def send(self, topic: str, group: str, *values: Value, **options: Unpack[Options]) -> Receipts:
         """Stores all values or none, and returns their receipts. Raises SeriatimError."""
-        receipts: Receipts = self._add_blocking(topic, group, values, options).result()
+        receipts: Receipts = self._send(self._make(topic, group, values, options, ThreadFuture()))
         return receipts
 
     def enqueue(self, topic: str, group: str, *values: Value, **options: Unpack[Options]) -> Future[Receipts]:
         """Like `send`, but waits only while the buffer is full. Use it in a loop, then `flush`.
 
-        In a future's callback it can't wait, and raises BUFFER_FULL as `submit` does.
+        It raises EARLIER_FAILED for a halted group, and once after a failure in the group that the
+        program has not been told of. In a future's callback it can't wait, and raises BUFFER_FULL.
         """
         future = ThreadFuture()
-        may_wait = not self._pipeline.is_in_callback()
-        send = self._add(topic, group, values, options, future, waits=may_wait)
-        if may_wait and (space := self._pipeline.space_for(send)):
-            space.result()
+        self._enqueue(self._make(topic, group, values, options, future))
         return future
 
     def submit(self, topic: str, group: str, *values: Value, **options: Unpack[Options]) -> Future[Receipts]:
         """Like `enqueue`, but never waits. Raises BUFFER_FULL if the buffer is full."""
         future = ThreadFuture()
-        self._add(topic, group, values, options, future, waits=False)
+        self._add(self._make(topic, group, values, options, future), waits=False)
         return future
 
     def submit_cancel(self, topic: str, group: str, name: str) -> Future[bool | None]:
@@ -90,15 +91,18 @@ class Producer:
         The future says whether the timer was pending. None: the node does not know.
         """
         future = ThreadFuture()
-        self._add(topic, group, (), {"timers": [CancelTimer(name)]}, future, waits=False, gives_cancel_result=True)
+        self._add(self._make_cancel(topic, group, name, future), waits=False)
         return future
 
     def send_async(
         self, topic: str, group: str, *values: Value, **options: Unpack[Options]
     ) -> asyncio.Future[Receipts]:
-        """Like `submit`, for asyncio. The call fixes the order. Cancelling ends only the wait."""
-        future = LoopFuture(loop=asyncio.get_running_loop())
-        self._add(topic, group, values, options, future, waits=False)
+        """Like `submit`, for asyncio. The call fixes the order. Cancelling ends only the wait.
+
+        If a client's first call sends over 1 MiB, it blocks until a node has told its limits.
+        """
+        future = SubmittedLoopFuture(loop=asyncio.get_running_loop())
+        self._add(self._make(topic, group, values, options, future), waits=False)
         return future
 
     async def enqueue_async(
@@ -106,15 +110,15 @@ class Producer:
     ) -> asyncio.Future[Receipts]:
         """Like `enqueue`, for asyncio. Cancelling ends only the wait."""
         future = LoopFuture(loop=asyncio.get_running_loop())
-        send = self._add(topic, group, values, options, future, waits=True)
-        if space := self._pipeline.space_for(send):
-            await asyncio.wrap_future(space)
-        elif send.number % SENDS_PER_TURN == 0:
-            await asyncio.sleep(0)
+        await self._enqueue_async(self._make(topic, group, values, options, future))
         return future
 
     def positions(self, topic: str, groups: Sequence[str]) -> list[GroupPosition]:
-        """Says how far this producer's name has come in each group. It also takes the name over."""
+        """Says how far this producer's name has come in each group. It also takes the name over.
+
+        It waits until no send to these groups can be stored any more, or raises DEADLINE. Then it
+        lets those go on that a failure has halted.
+        """
         name = self._name
         if name is None:
             raise SeriatimError("INVALID_ARGUMENT", "only a producer with a `name` has positions")
@@ -122,14 +126,15 @@ class Producer:
         for group in groups:
             check_group(group)
         found: list[GroupPosition] = []
-        for start in range(0, max(1, len(groups)), POSITIONS_PER_REQUEST):
-            ask = functools.partial(_positions, name, topic, groups[start : start + POSITIONS_PER_REQUEST])
-            found += self._link.retry(ask, self._pipeline.timeout)
+        with self._pipeline.resuming([(topic, group) for group in groups]):
+            for start in range(0, max(1, len(groups)), POSITIONS_PER_REQUEST):
+                ask = functools.partial(_positions, name, topic, groups[start : start + POSITIONS_PER_REQUEST])
+                found += self._link.retry(ask, self._pipeline.timeout)
         return found
 
     async def positions_async(self, topic: str, groups: Sequence[str]) -> list[GroupPosition]:
         """Like `positions`, for asyncio."""
-        return await in_thread(self._link.pool, lambda: self.positions(topic, groups))
+        return await in_thread(self._link.awaited_pool, lambda: self.positions(topic, groups))
 
     def resume_group(self, topic: str, group: str) -> None:
         """Lets a halted group take sends again."""
@@ -139,28 +144,23 @@ class Producer:
         """Waits until each earlier send is stored or has failed.
 
         Raises:
-            SendsLostError: A send that it has waited for has failed. Or a send has failed earlier,
-                and the program has not looked at its future.
+            SendsLostError: A send that it has waited for has failed. Or one has failed earlier,
+                and the program has not been told. Another caller's flush hides no failure from
+                the thread or task that has called `enqueue`.
         """
-        require(not self._pipeline.is_in_callback(), "a callback can't wait for other sends")
-        flushed = self._pipeline.flush()
-        try:
-            flushed.result()
-        finally:
-            self._pipeline.give_up(flushed)
+        flush_all([self])
 
     async def flush_async(self) -> None:
         """Like `flush`, for asyncio."""
-        await self._await_flush(self._pipeline.flush())
+        await flush_all_async([self])
 
     def close(self) -> None:
         """Takes no more sends, and flushes. The program's exit calls it, and logs lost sends."""
-        close_without_deadlock(self._close)
+        close_without_deadlock(lambda: flush_all([self], closes=True))
 
     async def close_async(self) -> None:
         """Like `close`, for asyncio."""
-        await self._await_flush(self._pipeline.flush(closes=True))
-        atexit.unregister(self._close_at_exit)
+        await flush_all_async([self], closes=True)
 
     def __enter__(self) -> Self:
         return self
@@ -176,83 +176,109 @@ class Producer:
         with keeping(raised):
             await self.close_async()
 
-    async def _await_flush(self, flushed: Future[None]) -> None:
-        try:
-            await asyncio.wrap_future(flushed)
-        finally:
-            self._pipeline.give_up(flushed)
-
-    def _close(self) -> None:
-        closed = self._pipeline.flush(closes=True)
-        try:
-            closed.result()
-        finally:
-            self._pipeline.give_up(closed)
-            if closed.done():
-                atexit.unregister(self._close_at_exit)
-
     def _close_at_exit(self) -> None:
         try:
             self.close()
         except SendsLostError as error:
             log.error("%s", error)
 
-    def _add_blocking(
-        self, topic: str, group: str, values: Sequence[Value], options: Options, **kind: Any
-    ) -> Future[Any]:
-        """For a caller that waits for the result, and so needs no wait for space."""
-        require(not self._pipeline.is_in_callback(), "use `submit` in a callback")
-        future = ThreadFuture()
-        future._see()
-        self._add(topic, group, values, options, future, waits=True, **kind)
-        return future
-
-    def _add_awaited(
-        self, topic: str, group: str, values: Sequence[Value], options: Options, **kind: Any
-    ) -> asyncio.Future[Any]:
-        future = LoopFuture(loop=asyncio.get_running_loop())
-        self._add(topic, group, values, options, future, waits=True, **kind)
-        return future
-
-    def _add(
-        self,
-        topic: str,
-        group: str,
-        values: Sequence[Value],
-        options: Options,
-        future: SendFuture,
-        *,
-        waits: bool,
-        subscription: str = "",
-        gives_cancel_result: bool = False,
-    ) -> Send:
-        end_span = None
-        if values and (tracing := self._client._tracing):
-            headers, end_span = tracing.start_send(topic, group, len(values), options.get("headers") or {})
-            options = {**options, "headers": headers}
+    def _make(self, topic: str, group: str, values: Sequence[Value], options: Options, future: SendFuture) -> Send:
+        tracing = self._client._tracing
+        if not (tracing and values):
+            return Send(topic, group, values, options, future)
+        headers, end_span = tracing.start_send(topic, group, len(values), options.get("headers") or {})
         try:
-            send = Send(topic, group, values, options, future)
-            send.end_span = end_span
-            send.gives_cancel_result = gives_cancel_result
-            if subscription:
-                send.subscription = subscription
-                send.halts = False
-            self._check_size(send, may_block=not (waits and isinstance(future, LoopFuture)))
-            self._pipeline.add(send, may_overfill=waits)
+            send = Send(topic, group, values, {**options, "headers": headers}, future)
         except Exception as error:
-            if end_span:
-                end_span(error)
+            end_span(error)
             raise
+        send.end_span = end_span
         return send
 
-    def _check_size(self, send: Send, may_block: bool) -> None:
-        if self._link.limits is None and send.size > DEFAULT_LIMITS.message_bytes_max:  # The node might allow more.
-            if not may_block:
+    def _make_cancel(self, topic: str, group: str, name: str, future: SendFuture) -> Send:
+        send = Send(topic, group, (), {"timers": [CancelTimer(name)]}, future)
+        send.gives = "cancel_result"
+        return send
+
+    def _send(self, send: Send) -> Any:
+        """Waits for the result, and so needs no wait for space."""
+        self._add_awaited(send)
+        try:
+            return send.future.result()
+        except BaseException as error:
+            if error is not send.error:
+                self._pipeline.abandon(send)
+            raise
+
+    async def _send_async(self, send: Send) -> Any:
+        assert isinstance(send.future, LoopFuture)
+        self._add_awaited(send)
+        try:
+            return await send.future
+        except asyncio.CancelledError:
+            self._pipeline.abandon(send)
+            raise
+
+    def _enqueue(self, send: Send) -> None:
+        send.owner = current_owner()
+        may_wait = not self._pipeline.is_in_callback()
+        self._add(send, waits=may_wait)
+        if may_wait and (space := self._pipeline.space_for(send)):
+            space.result()
+
+    async def _enqueue_async(self, send: Send) -> None:
+        send.owner = current_owner()
+        self._add(send, waits=True)
+        if space := self._pipeline.space_for(send):
+            await asyncio.wrap_future(space)
+        elif send.number % SENDS_PER_TURN == 0:
+            await asyncio.sleep(0)
+
+    def _add_awaited(self, send: Send) -> None:
+        send.is_awaited = True
+        self._add(send, waits=True)
+
+    def _add(self, send: Send, *, waits: bool) -> None:
+        try:
+            if send.is_awaited and self._pipeline.is_in_callback():
+                raise SeriatimError("INVALID_ARGUMENT", "use `submit` in a callback")
+            if self._link.limits or send.size <= DEFAULT_LIMITS.message_bytes_max:
+                send.check(self._link.limits or DEFAULT_LIMITS)
+            elif waits and isinstance(send.future, LoopFuture):
+                # The node might allow more, and asking it would block the loop. So it decides.
                 send.own_run = True
-                send.halts = False  # The node refuses it in place of this check.
-                return
-            self._link.retry(self._link.capabilities)
-        send.check(self._link.limits or DEFAULT_LIMITS)
+                send.halts = not send.is_awaited
+            else:
+                send.check(self._link.retry(self._link.capabilities))
+            self._pipeline.add(send, may_overfill=waits)
+        except Exception as error:
+            if send.end_span:
+                send.end_span(error)
+            raise
+
+
+def flush_all(producers: Iterable[Producer], *, closes: bool = False) -> None:
+    """Raises one error for the lost sends of all. An interrupted wait takes no loss away."""
+    producers = list(producers)
+    require(not any(one._pipeline.is_in_callback() for one in producers), "a callback can't wait for other sends")
+    flushes = {one: one._pipeline.flush(closes=closes) for one in producers}
+    for flush in flushes.values():
+        flush.ended.result()
+    _end_flushes(flushes, closes)
+
+
+async def flush_all_async(producers: Iterable[Producer], *, closes: bool = False) -> None:
+    flushes = {one: one._pipeline.flush(closes=closes) for one in list(producers)}
+    for flush in flushes.values():
+        await asyncio.wrap_future(flush.ended)
+    _end_flushes(flushes, closes)
+
+
+def _end_flushes(flushes: dict[Producer, Flush], closes: bool) -> None:
+    if closes:
+        for producer in flushes:
+            atexit.unregister(producer._close_at_exit)
+    raise_if_any(loss for producer, flush in flushes.items() for loss in producer._pipeline.tell(flush))
 
 
 def _positions(

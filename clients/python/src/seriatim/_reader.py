@@ -35,18 +35,21 @@ class Reader(_Source[Item]):
         return self
 
     def __next__(self) -> Item:
-        return self.get()
+        try:
+            return self.get()
+        except EOFError:
+            raise StopIteration from None
 
     def get(self, timeout: Duration | None = None) -> Item:
         """Like `next`, but raises TimeoutError if nothing comes in time. You can ask again.
 
-        At the end, it raises StopIteration.
+        At the end, it raises EOFError.
         """
         deadline = None if timeout is None else time.monotonic() + seconds_of(timeout)
         while not (items := self._items):
             taken = self._feed.take()
             if taken is None:
-                raise StopIteration
+                raise EOFError("the reader has ended")
             if isinstance(taken, concurrent.futures.Future):
                 taken.result(None if deadline is None else deadline - time.monotonic())
             else:
@@ -54,8 +57,12 @@ class Reader(_Source[Item]):
         return self._convert(items.popleft())
 
     def __enter__(self) -> Self:
-        while opening := self._feed.opening():
-            opening.result()
+        try:
+            while opening := self._feed.opening():
+                opening.result()
+        except BaseException:
+            self.close()
+            raise
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -86,9 +93,17 @@ class AsyncReader(_Source[Item]):
         return self._convert(items.popleft())
 
     async def __aenter__(self) -> Self:
-        while opening := self._feed.opening():
-            await asyncio.wrap_future(opening)
+        try:
+            while opening := self._feed.opening():
+                await asyncio.wrap_future(opening)
+        except BaseException:
+            self.close()
+            raise
         return self
+
+    async def aclose(self) -> None:
+        """Like `close`, for `contextlib.aclosing`."""
+        self.close()
 
     async def __aexit__(self, *_: object) -> None:
         self.close()

@@ -1,5 +1,6 @@
 """What a producer learns of stored messages."""
 
+from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import NamedTuple, Self
 
@@ -37,6 +38,24 @@ class Receipt(_Place):
         receipt.route_epoch = route_epoch
         receipt.duplicate = duplicate
         return receipt
+
+    def to_text(self) -> str:
+        """Gives all that `wait_for_reply` needs, to store it. `parse` reads the text."""
+        return f"{self.partition}:{self.offset}:{self.sequence}:{self.route_epoch}:{self.group}"
+
+    @classmethod
+    def parse(cls, text: str) -> Self:
+        """Reads what `to_text` gives. Raises ValueError for another text."""
+        partition, offset, sequence, route_epoch, group = text.split(":", 4)
+        return cls(int(partition), int(offset), int(sequence), group=group, route_epoch=int(route_epoch))
+
+
+def receipts_of(places: Iterable[tuple[int, int, int]], route_epochs: Iterable[int]) -> list[Receipt]:
+    """It is faster than the constructor."""
+    receipts = [tuple.__new__(Receipt, place) for place in places]
+    for receipt, route_epoch in zip(receipts, route_epochs, strict=False):
+        receipt.route_epoch = route_epoch
+    return receipts
 
 
 @dataclass(frozen=True)

@@ -19,6 +19,8 @@ RECEIPTS_MAX = 1024
 # Few streams serve any number of waits: after a round, the open waits gather in the next request.
 ROUND_SECONDS = 1
 STREAMS_MAX = 32
+# Half of the streams have short rounds, so that slow replies can't take all for long.
+CROWDED_ROUND_SECONDS = 0.05
 
 
 @dataclass(eq=False)
@@ -29,6 +31,7 @@ class Wait:
     deadline: float
     reply: Future[bytes] = field(default_factory=Future)
     obstacle: str = "no node has answered"
+    was_denied: bool = False
 
     def end(self, result: bytes | SeriatimError) -> None:
         with contextlib.suppress(InvalidStateError):
@@ -87,15 +90,20 @@ class ReplyWaits:
         if not waits:
             return
         began = time.monotonic()
-        seconds = max(0.001, min(ROUND_SECONDS, min(wait.deadline for wait in waits) - began))
+        longest = ROUND_SECONDS if self._streams <= STREAMS_MAX // 2 else CROWDED_ROUND_SECONDS
+        seconds = max(0.001, min(longest, min(wait.deadline for wait in waits) - began))
         pause = pause_seconds(1)
         try:
             self._ask(waits, seconds)
         except Exception as cause:
             error = cause if isinstance(cause, SeriatimError) else SeriatimError("INTERNAL", repr(cause))
             pause += min(error.retry_after_seconds, ROUND_SECONDS)
+            # The supplier may have a newer token for one more attempt.
+            may_get_token = error.code == "UNAUTHENTICATED" and self._link.credentials.has_supplier
             for wait in waits:
-                _refuse(wait, error)
+                if wait.was_denied or not may_get_token:
+                    _refuse(wait, error)
+                wait.was_denied = may_get_token
         if time.monotonic() < began + seconds / 2 and not all(wait.reply.done() for wait in waits):
             time.sleep(pause)
 

@@ -44,7 +44,7 @@ class Delivery(Generic[V]):
         for one in task.messages:
             try:
                 value = codecs.message.decode(one.value)
-            except Exception as error:
+            except ValueError as error:
                 # If the task has several messages, the node first sends them one by one.
                 raise Reject(f"message {one.sequence} can't be decoded: {error}") from error
             place = (task.partition, one.offset, epoch, one.timestamp_ms)
@@ -91,7 +91,7 @@ class Step(Delivery[V], Generic[V, S, R]):
     def __init__(self, task: Task, codecs: Codecs):
         try:
             self._state: S | None = codecs.state.decode(task.state) if task.state else None
-        except Exception as error:
+        except ValueError as error:
             raise Park(f"the group's state can't be decoded: {error}") from error
         super().__init__(task, codecs)
 

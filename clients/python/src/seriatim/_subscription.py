@@ -1,6 +1,7 @@
 """A subscription with the types of its messages, states and replies."""
 
 import itertools
+import warnings
 from collections.abc import Callable, Iterator, Mapping
 from concurrent.futures import Executor
 from typing import Any, Generic, TypedDict, TypeVar, Unpack
@@ -30,7 +31,7 @@ from .admin import (
     WaitingGroup,
     WaitKind,
 )
-from .admin._conversion import present, wire_fields
+from .admin._conversion import changed_fields, present
 from .v1 import subscription_pb2
 
 V = TypeVar("V")
@@ -44,7 +45,7 @@ class WorkerOptions(TypedDict, total=False):
 
     concurrency: int
     messages_per_task: int
-    task_timeout: Duration
+    task_timeout: Duration | None
     stop_timeout: Duration
     executor: Executor | None
 
@@ -79,7 +80,10 @@ class Subscription(Generic[V, S, R]):
             settings.setdefault("start", SubscriptionStart.TIME)
         elif settings.get("start_offset"):
             settings.setdefault("start", SubscriptionStart.OFFSET)
-        return present(self._admin.create_subscription(self.topic, self.name, **settings).subscription)
+        response = self._admin.create_subscription(self.topic, self.name, **settings)
+        if response.hint:
+            warnings.warn(response.hint, stacklevel=2)
+        return present(response.subscription)
 
     def describe(self, *, top_groups: int = 0) -> DescribeSubscriptionResponse:
         """Gives the settings, the lag of each partition, and the groups that lag most."""
@@ -221,7 +225,7 @@ class Subscription(Generic[V, S, R]):
             raise SeriatimError(code, f"no replica can read the state of group {group!r}")
         try:
             state: S = self._codecs.state.decode(data)
-        except Exception as error:
+        except ValueError as error:
             raise SeriatimError("INVALID_MESSAGE", f"the state of {group!r} can't be decoded: {error}") from error
         return state
 
@@ -247,4 +251,4 @@ class Subscription(Generic[V, S, R]):
 
 def _wire_names(settings: SubscriptionSettings) -> list[str]:
     """It also checks the settings."""
-    return list(wire_fields(subscription_pb2.CreateSubscriptionRequest.DESCRIPTOR, settings))
+    return list(changed_fields(subscription_pb2.CreateSubscriptionRequest.DESCRIPTOR, settings))

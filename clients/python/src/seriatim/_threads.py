@@ -2,7 +2,9 @@
 
 import contextlib
 import math
+import os
 import threading
+import weakref
 from collections import deque
 from collections.abc import Callable, Iterable
 
@@ -19,13 +21,17 @@ class ThreadPool:
     """
 
     def __init__(self, threads_max: float = math.inf):
+        self._threads_max = threads_max
+        self._is_closed = False
+        self._reset()
+        _pools.add(self)
+
+    def _reset(self) -> None:
         self._queue: deque[Callable[[], object]] = deque()
         self._lock = threading.Lock()
         self._idle: list[threading.Lock] = []  # Each idle thread waits for its lock.
         self._threads = 0
-        self._threads_max = threads_max
         self._is_waking = False
-        self._is_closed = False
 
     def submit(self, function: Callable[[], object]) -> None:
         """Raises RuntimeError if the function needs a new thread, and the system refuses it."""
@@ -50,6 +56,13 @@ class ThreadPool:
                 self._idle.pop().release()
 
     def _wake(self) -> bool:
+        try:
+            return self._wake_one()
+        except BaseException:  # For example Ctrl-C. A second waking does no harm, but none does.
+            self._is_waking = False
+            raise
+
+    def _wake_one(self) -> bool:
         with self._lock:
             if self._is_waking or not self._queue:
                 return True
@@ -111,6 +124,17 @@ class ThreadPool:
             gate.acquire()
         self._is_waking = False
         return True
+
+
+def _reset_pools() -> None:
+    """The child of a fork has none of its parent's threads."""
+    for pool in _pools:
+        pool._reset()
+
+
+_pools: weakref.WeakSet[ThreadPool] = weakref.WeakSet()
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_reset_pools)
 
 
 def start_thread(function: Callable[..., object], *args: object) -> threading.Thread:

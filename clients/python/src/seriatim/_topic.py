@@ -2,10 +2,11 @@
 
 import dataclasses
 import functools
+import warnings
 from collections.abc import Mapping, Sequence
 from concurrent.futures import Future
 from datetime import datetime
-from typing import Any, Generic, TypedDict, TypeVar, Unpack, cast, overload
+from typing import Any, Generic, TypedDict, TypeVar, Unpack, overload
 
 from ._client import Client
 from ._codecs import Codec, codec_for
@@ -16,14 +17,15 @@ from ._reading.feed import Feed
 from ._reading.fetch import Fetch, Read, topic_source
 from ._receipt import Receipt
 from ._record import Position, Record
-from ._sending.send import Options
+from ._sending.futures import SendFuture, ThreadFuture
+from ._sending.send import Send
 from ._step import Codecs
 from ._subscription import Subscription
 from ._time import timestamp_ms_of
 from ._timers import CancelTimer, Timer, change_of
 from ._wire import Value, group_or_all
 from .admin import DeleteGroupResponse, ListTimersResponse, Route, TopicInfo, TopicSetting, TopicSettings
-from .admin._conversion import from_wire, present, wire_fields
+from .admin._conversion import changed_fields, from_wire, present
 from .v1.broker_pb2 import CreateTopicRequest
 
 V = TypeVar("V")
@@ -68,9 +70,12 @@ class Topic(Generic[V]):
         return f"Topic({self.name!r})"
 
     def create(self, **settings: Unpack[TopicSettings]) -> TopicInfo:
-        """Creates the topic unless it exists. One that exists stays as it is."""
+        """Creates the topic unless it exists. One that exists stays as it is, with a warning."""
         _check_settings(settings)
-        return present(self._client.admin.create_topic(self.name, **settings).topic)
+        response = self._client.admin.create_topic(self.name, **settings)
+        if response.hint:
+            warnings.warn(response.hint, stacklevel=2)
+        return present(response.topic)
 
     def describe(self) -> TopicInfo:
         """Gives the topic's settings."""
@@ -93,11 +98,28 @@ class Topic(Generic[V]):
 
     def send_batch(self, group: str, values: Sequence[V], **options: Unpack[SendOptions[V]]) -> list[Receipt]:
         """Stores all values or none."""
-        return self._producer.send(self.name, group, *self._encode(values), **self._options(options))
+        receipts: list[Receipt] = self._producer._send(self._make(group, values, options, ThreadFuture()))
+        return receipts
 
-    def enqueue(self, group: str, *values: V, **options: Unpack[SendOptions[V]]) -> Future[list[Receipt]]:
-        """Like `send_batch`, but waits only while the buffer is full. Call `flush` at the end."""
-        return self._producer.enqueue(self.name, group, *self._encode(values), **self._options(options))
+    def enqueue(self, group: str, value: V, **options: Unpack[SendOptions[V]]) -> Future[Receipt]:
+        """Like `send`, but waits only while the buffer is full. Call `flush` at the end.
+
+        It raises EARLIER_FAILED for a halted group, and once after a failure in the group that the
+        program has not been told of.
+        """
+        future = ThreadFuture()
+        send = self._make(group, [value], options, future)
+        send.gives = "receipt"
+        self._producer._enqueue(send)
+        return future
+
+    def enqueue_batch(
+        self, group: str, values: Sequence[V], **options: Unpack[SendOptions[V]]
+    ) -> Future[list[Receipt]]:
+        """Like `enqueue`, for values of which all or none are stored."""
+        future = ThreadFuture()
+        self._producer._enqueue(self._make(group, values, options, future))
+        return future
 
     def flush(self) -> None:
         """Waits for all earlier sends of the topic's producer. Raises SendsLostError."""
@@ -113,10 +135,8 @@ class Topic(Generic[V]):
 
     def cancel_timer(self, group: str, name: str) -> bool | None:
         """Says whether the timer was pending. None: the node does not know."""
-        options: Options = {"timers": [CancelTimer(name)]}
-        cancelled: bool | None = self._producer._add_blocking(
-            self.name, group, (), options, gives_cancel_result=True
-        ).result()
+        cancel = self._producer._make_cancel(self.name, group, name, ThreadFuture())
+        cancelled: bool | None = self._producer._send(cancel)
         return cancelled
 
     def timers(self, group: str | None = None, *, limit: int = 256) -> ListTimersResponse:
@@ -160,15 +180,12 @@ class Topic(Generic[V]):
         has_steps = state is not None or reply is not None
         return Subscription(self._client, self._producer, self.name, name, codecs, has_steps)
 
-    def _encode(self, values: Sequence[V]) -> list[bytes]:
+    def _make(self, group: str, values: Sequence[V], options: SendOptions[V], future: SendFuture) -> Send:
         require(not isinstance(values, str | bytes), "`values` must be a list of values")
-        return [self.codec.encode(value) for value in values]
-
-    def _options(self, options: SendOptions[V]) -> Options:
         encoded: Any = options
         if timers := options.get("timers"):
             encoded = {**options, "timers": [change_of(timer, self.codec.encode) for timer in timers]}
-        return cast(Options, encoded)
+        return self._producer._make(self.name, group, [self.codec.encode(value) for value in values], encoded, future)
 
     def _reader(self, read: Read) -> Reader[Record[V]]:
         feed: Feed[Record[Any]] = Feed(self._client._link, self._client._watch)
@@ -178,14 +195,14 @@ class Topic(Generic[V]):
     def _decoded(self, record: Record[Any]) -> Record[V]:
         try:
             record.value = self.codec.decode(record.value)
-        except Exception as error:
+        except ValueError as error:
             text = f"message {record.sequence} of group {record.group!r} can't be decoded: {error}"
             raise SeriatimError("INVALID_MESSAGE", text) from error
         return record
 
 
 def _check_settings(settings: TopicSettings) -> dict[str, Any]:
-    return wire_fields(CreateTopicRequest.DESCRIPTOR, settings)
+    return changed_fields(CreateTopicRequest.DESCRIPTOR, settings)
 
 
 def _read_of(topic: str, group: str | None, start: ReadStart, *, follows: bool) -> Read:

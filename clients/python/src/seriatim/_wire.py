@@ -21,7 +21,7 @@ def bytes_of(value: Value) -> bytes:
 def is_name(name: object) -> bool:
     """True for 1 to 256 bytes of UTF-8."""
     try:
-        return isinstance(name, str) and 0 < len(name.encode()) <= NAME_BYTES_MAX
+        return isinstance(name, str) and 0 < len(name if name.isascii() else name.encode()) <= NAME_BYTES_MAX
     except UnicodeEncodeError:
         return False
 

@@ -41,7 +41,7 @@ class Worker:
         handler: A plain function runs in a thread. An `async def` runs on your event loop.
         concurrency: The most tasks at a time, each of another group.
         messages_per_task: The most messages that one call of the handler gets.
-        task_timeout: The time until a task fails and is cancelled. 0: no limit.
+        task_timeout: The time until a task fails and is cancelled. None or 0: no limit.
         stop_timeout: The time that a stop waits before it cancels the handlers.
         executor: Runs the plain handlers, in place of the worker's own threads. You shut it down.
     """
@@ -64,7 +64,7 @@ class Worker:
         handler: Callable[[Task], object],
         concurrency: int = 4,
         messages_per_task: int = 1,
-        task_timeout: Duration = 0,
+        task_timeout: Duration | None = 0,
         stop_timeout: Duration = 30,
         *,
         executor: Executor | None = None,
@@ -75,7 +75,7 @@ class Worker:
         self.handler = handler
         self.concurrency = concurrency
         self.messages_per_task = messages_per_task
-        self.task_timeout = seconds_of(task_timeout)
+        self.task_timeout = seconds_of(task_timeout or 0)
         self.stop_timeout = seconds_of(stop_timeout)
         self.executor = executor
         self.__post_init__()
@@ -114,6 +114,14 @@ class Worker:
         Handlers that run longer than `timeout`, or else `stop_timeout`, are cancelled.
         """
         self._session.stop(seconds_of(self.stop_timeout if timeout is None else timeout))
+
+    def wait(self) -> None:
+        """Waits until a worker in the background has ended, and raises its error."""
+        self._ended.result()
+
+    async def wait_async(self) -> None:
+        """Like `wait`, for asyncio. Cancelling ends only the wait."""
+        await asyncio.wrap_future(self._ended)
 
     def wait_until_connected(self, timeout: Duration = 30) -> None:
         """Waits until tasks can come from all partitions. Raises the worker's error if it ends."""

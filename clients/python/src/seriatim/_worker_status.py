@@ -14,7 +14,9 @@ class WorkerState(StrEnum):
     PARTIAL = "partial"
     """Some partitions are missing."""
     DISCONNECTED = "disconnected"
-    """The worker has no stream: it has not started, it reconnects, or it has ended."""
+    """The worker has no stream: it has not started, or it reconnects."""
+    STOPPED = "stopped"
+    """The worker has ended for good, after a stop or an error."""
 
 
 @dataclass(frozen=True)
@@ -25,4 +27,4 @@ class WorkerStatus:
     missing_partitions: tuple[int, ...] = ()
     """With PARTIAL: the partitions from which no task can come at the moment."""
     error: SeriatimError | None = None
-    """With DISCONNECTED: why the last stream has ended."""
+    """With DISCONNECTED and STOPPED: why the last stream has ended."""

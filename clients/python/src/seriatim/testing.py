@@ -46,6 +46,7 @@ class TestBroker:
             self._control = cleanup.enter_context(Client(self.endpoint))
             self.client = cleanup.enter_context(Client(self.endpoint))
             """A client for the test. The broker closes it."""
+            self._clients = [self.client]
             self._cleanup = cleanup.pop_all()
 
     def start_worker(self, worker: Worker) -> Worker:
@@ -91,8 +92,9 @@ class TestBroker:
 
     def _ask(self, method: Callable[[TestingStub], Any], request: object) -> Any:
         # Pending sends belong to what the test waits for. Their failures stay for their callers.
-        for producer in list(self.client._producers):
-            producer._pipeline.settled().result()
+        for client in self._clients:
+            for producer in list(client._producers):
+                producer._pipeline.flush().ended.result()
         link = self._control._link
         link.retry(link.capabilities)  # After a restart, this finds the broken connection.
         return link.retry(
@@ -139,7 +141,7 @@ class AsyncTestBroker:
         self._blocking = blocking
         self.endpoint = blocking.endpoint
         self.client = AsyncClient(blocking.endpoint)
-        blocking.client = blocking._cleanup.enter_context(self.client._blocking)
+        blocking._clients.append(blocking._cleanup.enter_context(self.client._blocking))
 
 
 def _start_node(cleanup: contextlib.ExitStack) -> str:

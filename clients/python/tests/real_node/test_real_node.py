@@ -44,7 +44,7 @@ def test_repairs_groups_and_states(seriatim_broker: TestBroker) -> None:
 
     seriatim_broker.start_worker(sums.worker(add))
     for group in "ab":
-        numbers.enqueue(group, 1, -1, 2)
+        numbers.enqueue_batch(group, [1, -1, 2])
     seriatim_broker.drain()
     assert [(one.group, one.kind) for one in sums.waiting_groups()] == [("a", WaitKind.PARKED), ("b", WaitKind.PARKED)]
     sums.set_state("a", 100, why="a correction")

@@ -7,7 +7,7 @@ from collections.abc import Callable
 
 from .._connection import Connection
 from .._errors import SeriatimError, marked
-from .._receipt import Receipt
+from .._receipt import receipts_of
 from .._transport.link import ATTEMPT_SECONDS_MIN, Link
 from ..v1 import broker_pb2 as api
 from ..v1.message_pb2 import Message
@@ -24,11 +24,18 @@ _CANCEL_RESULTS = {api.CANCEL_RESULT_CANCELLED: True, api.CANCEL_RESULT_NOT_PEND
 class Exchange:
     """It runs without the pipeline's lock. Only it changes the identity of a group in flight."""
 
-    def __init__(self, link: Link, name: ProducerName | None, adopt: Callable[[Identity], Identity]):
+    def __init__(
+        self,
+        link: Link,
+        name: ProducerName | None,
+        adopt: Callable[[Identity], Identity],
+        release: Callable[[list[Group]], tuple[list[Group], list[Group]]],
+    ):
         self.reply_checks = ReplyChecks(link)
         self._link = link
         self._name = name
         self._adopt = adopt
+        self._release = release
 
     def attempt(self, batch: list[Group]) -> list[Result]:
         timeout = min(ATTEMPT_SECONDS_MIN + max(group.timeouts for group in batch), ATTEMPT_SECONDS_MAX)
@@ -39,7 +46,9 @@ class Exchange:
                 if batch[0].identity is None:
                     results.update(self._identify(node, batch, timeout))
                 results.update(self._check_ids(node, [group for group in batch if group not in results], timeout))
-                if runs := [group for group in batch if group not in results]:
+                runs, withdrawn = self._release([group for group in batch if group not in results])
+                results.update(dict.fromkeys(withdrawn))  # An unknown outcome must not bring them back.
+                if runs:
                     request = self._request(node, runs, timeout)
                     sent = runs
                     results.update(zip(runs, self._send(node, runs, request, timeout), strict=True))
@@ -95,7 +104,7 @@ class Exchange:
         )
         late = set() if identity.feature_level >= 9 else late_retries(self._link, node, runs, timeout)
         messages: list[Message] = []
-        lengths, expectations = [], []
+        lengths, expectations, has_ids = [], [], False
         for group in runs:
             start, first = len(messages), group.sends[0]
             for send in group.sends[: group.run]:
@@ -105,13 +114,14 @@ class Exchange:
                 expectations.append(SEQUENCE_MAX)  # It stores nothing, but gets a stored receipt.
             else:
                 expectations.append(0 if first.expected is None else first.expected + 1)
-            if first.timers:
+            if first.own_run:
+                has_ids |= bool(first.id)
                 request.timers.extend(first.timers)
         request.messages.extend(messages)
         request.run_lengths.extend(lengths)
         request.run_sequences.extend([group.sequence for group in runs])
         request.run_expected_sequences.extend(expectations)
-        if any(group.sends[0].id for group in runs):
+        if has_ids:
             request.run_ids.extend([group.sends[0].id for group in runs])
         if identity.feature_level >= 9 and any(group.unknown_since for group in runs):
             request.run_ages_ms.extend(map(_age_ms, runs))
@@ -136,7 +146,7 @@ def _results(
 ) -> list[Result]:
     refusals = {at: refusal for refusal in response.partition_errors for at in refusal.message_indexes}
     epochs = response.route_epochs or itertools.repeat(0)
-    places = list(zip(response.partitions, response.offsets, response.sequences, epochs, strict=False))
+    stored = receipts_of(zip(response.partitions, response.offsets, response.sequences, strict=False), epochs)
     statuses = list(response.statuses)
     results: list[Result] = []
     end = timers_end = 0
@@ -146,13 +156,14 @@ def _results(
         if start in refusals:
             results.append(Refused(_error_of(refusals[start], is_late=expected == SEQUENCE_MAX)))
             continue
-        if first.gives_cancel_result and response.cancel_results:
+        if first.gives == "cancel_result" and response.cancel_results:
             first.cancel_result = _CANCEL_RESULTS.get(response.cancel_results[timers_end - 1])
         is_repeat = bool(first.id) and statuses[start] == api.MESSAGE_STATUS_REPEAT
-        receipts = [
-            Receipt(partition, offset, sequence, group=group.key[1], route_epoch=epoch, duplicate=is_repeat)
-            for partition, offset, sequence, epoch in places[start:end]
-        ]
+        receipts = stored[start:end]
+        for receipt in receipts:
+            receipt.group = group.key[1]
+            if is_repeat:
+                receipt.duplicate = True
         if len(receipts) < length:
             raise SeriatimError("INTERNAL", "the node's answer lacks receipts", True)
         results.append(Stored(receipts, is_repeat))

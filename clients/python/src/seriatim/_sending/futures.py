@@ -14,12 +14,6 @@ class Observed:
     _is_seen = False
     _on_seen: Callable[[], None] | None = None
 
-    def when_seen(self, callback: Callable[[], None]) -> None:
-        """The callback might run more than once."""
-        self._on_seen = callback
-        if self._is_seen:
-            callback()
-
     def _see(self) -> None:
         self._is_seen = True
         if self._on_seen:
@@ -27,9 +21,13 @@ class Observed:
 
 
 class ThreadFuture(Observed, Future[Any]):
-    def __init__(self) -> None:
-        Future.__init__(self)
-        self.set_running_or_notify_cancel()
+    """It runs from the start. Saying so here is cheaper than changing its state."""
+
+    def cancel(self) -> bool:
+        return False
+
+    def running(self) -> bool:
+        return not self.done()
 
     def result(self, timeout: float | None = None) -> Any:
         try:
@@ -43,28 +41,19 @@ class ThreadFuture(Observed, Future[Any]):
         self._see()
         return error
 
-    def add_done_callback(self, fn: Callable[[Future[Any]], object]) -> None:
-        self._see()
-        Future.add_done_callback(self, fn)
-
 
 class LoopFuture(Observed, asyncio.Future[Any]):
     def result(self) -> Any:
-        if self.done() and not self.cancelled():
+        try:
+            return asyncio.Future.result(self)
+        except SeriatimError:
             self._see()
-        return asyncio.Future.result(self)
+            raise
 
     def exception(self) -> BaseException | None:
         error = asyncio.Future.exception(self)
         self._see()
         return error
-
-    def cancel(self, msg: object = None) -> bool:
-        """A program that gives up its wait knows that the send can fail."""
-        is_cancelled = asyncio.Future.cancel(self, msg)
-        if is_cancelled:
-            self._see()
-        return is_cancelled
 
     def __await__(self) -> Generator[Any, None, Any]:
         if not self.done():
@@ -73,6 +62,16 @@ class LoopFuture(Observed, asyncio.Future[Any]):
         return self.result()
 
     __iter__ = __await__
+
+
+class SubmittedLoopFuture(LoopFuture):
+    """For `send_async`. A program that cancels it gives its result up, and `close` stays silent."""
+
+    def cancel(self, msg: object = None) -> bool:
+        is_cancelled = asyncio.Future.cancel(self, msg)
+        if is_cancelled:
+            self._see()
+        return is_cancelled
 
 
 SendFuture = ThreadFuture | LoopFuture

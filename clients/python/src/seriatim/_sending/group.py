@@ -36,6 +36,7 @@ class Group:
     run: int = 0  # The first so many sends form the run. After an unknown attempt it never changes.
     unknown_since: float | None = None
     sent_at: float | None = None  # Set while the run is in flight.
+    has_left: bool = False  # The attempt in flight has come as far as its request.
     scheduled: bool = False  # Ready, delayed or in flight.
     alone: bool = False  # Each send gets its own request.
     is_renewed: bool = False  # The run has been refused under an earlier identity.
@@ -43,6 +44,7 @@ class Group:
     timeouts: int = 0  # Each gives the later attempts a second more.
     error: SeriatimError | None = None
     failed: list[tuple[Send, SeriatimError]] = field(default_factory=list)  # Until reported.
+    missed: Send | None = None  # A failed send of `enqueue`. The next one tells of it.
 
     def form_run(self, space: int, count: int) -> tuple[int, int]:
         """Takes the sends that fit, at least one. Gives the run's bytes and messages."""
@@ -65,6 +67,9 @@ class Group:
         while self.failed and self.failed[-1][0].is_reported():
             self.failed.pop()
         return self.failed[-1][1] if self.failed else None
+
+    def may_be_stored(self, send: Send) -> bool:
+        return (self.has_left or self.unknown_since is not None) and send in self.sends[: self.run]
 
     def forget_run(self) -> None:
         self.run = self.failures = self.timeouts = 0

@@ -10,7 +10,7 @@ from .._errors import SeriatimError, copy_of, require
 from .._time import pause_seconds
 from ..v1.broker_pb2 import GetCapabilitiesResponse
 from .group import Group, Identity, Refused, Result, Stored
-from .losses import FailureLog
+from .losses import CONDITION_FAILED, FailureLog
 from .send import REQUEST_FRAME_BYTES, Receipts, Send
 
 # With this many groups, the producer forgets the idle ones. It also limits the halted groups.
@@ -21,14 +21,12 @@ REQUEST_GROUPS_MAX = 2048
 _ABOUT_ONE_MESSAGE = re.compile("INVALID_(MESSAGE|GROUP|REQUEST|TIMER)|.*_TOO_LARGE|UNSUPPORTED")
 # The broker's record of this producer in the group is missing or different.
 _IDENTITY_LOST = {"WRITER_UNKNOWN", "SEQUENCE_GAP"}
-# These concern only the send that has the condition or the id, so they halt no group.
-_CONDITION_FAILED = {"SEQUENCE_CONFLICT", "ID_REUSED", "TOO_MANY_IDS"}
 
 
 class Groups:
     """It does no I/O, and the pipeline's lock guards it."""
 
-    def __init__(self, buffer_bytes_max: int, is_named: bool):
+    def __init__(self, buffer_bytes_max: int, is_named: bool, has_supplier: bool):
         self.pending: OrderedDict[Send, Group] = OrderedDict()  # In the order of their deadlines.
         self.results: list[tuple[Send, Receipts | SeriatimError]] = []
         self.halted: dict[tuple[str, str], SeriatimError] = {}
@@ -36,21 +34,52 @@ class Groups:
         self.identity: Identity | None = None  # For groups that have none. Not used with a name.
         self.free_bytes = buffer_bytes_max  # Negative while sends wait for space.
         self._is_named = is_named
+        self._has_supplier = has_supplier
         self._fence: SeriatimError | None = None
         self._groups: dict[tuple[str, str], Group] = {}
         self._groups_max = GROUPS_MAX
         self._ready: deque[Group] = deque()
         self._log = FailureLog()
 
-    def obstacle(self, key: tuple[str, str]) -> SeriatimError | None:
-        """Gives the error for a new send, if the group takes none."""
+    def obstacle(self, send: Send) -> SeriatimError | None:
+        """Gives the error for a new send, if its group takes none."""
         if self._fence:
             return copy_of(self._fence, unknown=False)
-        group = self._groups.get(key)
-        cause = self.halted.get(key) or (group.unreported() if group else None)
+        group = self._groups.get(send.key)
+        cause = self.halted.get(send.key) if self.halted else None
+        if group and group.failed and not cause:
+            cause = group.unreported()
+        if group and send.owner and (missed := group.missed):
+            group.missed = None
+            cause = cause or (None if missed.is_known() else missed.error)
         return SeriatimError("EARLIER_FAILED", str(cause)) if cause else None
 
-    def add(self, send: Send) -> Group:
+    def is_busy(self, key: tuple[str, str]) -> bool:
+        """True while the group has a send, even one that has failed and is still retried."""
+        return key in self._groups and bool(self._groups[key].sends)
+
+    def resume(self, key: tuple[str, str]) -> None:
+        self.halted.pop(key, None)
+        if group := self._groups.get(key):
+            group.missed = None
+
+    def withdraw(self, call: Send) -> None:
+        """Fails a call whose caller has left, and no other send."""
+        if (group := self.pending.get(call)) is None:
+            return
+        unknown = group.may_be_stored(call)
+        self._report_failure(call, SeriatimError("DEADLINE", _last_problem(group), unknown))
+        at = group.sends.index(call)
+        if not unknown and not (at == 0 and group.sent_at):  # Otherwise `settle` decides.
+            self._remove(group, at, at + 1)
+
+    def release(self, runs: list[Group]) -> tuple[list[Group], list[Group]]:
+        """Gives the runs that may leave, and those that have failed before their first request."""
+        for group in runs:
+            group.has_left = group.unknown_since is not None or group.sends[0] in self.pending
+        return [group for group in runs if group.has_left], [group for group in runs if not group.has_left]
+
+    def add(self, send: Send) -> None:
         group = self._groups.get(send.key) or self._new_group(send.key)
         # In this order, an exception from a signal handler leaves no send that is never sent.
         if not group.scheduled:
@@ -59,7 +88,6 @@ class Groups:
         self.free_bytes -= send.memory
         self.pending[send] = group
         group.sends.append(send)
-        return group
 
     def take(self, limits: GetCapabilitiesResponse) -> list[Group]:
         """Forms the runs of one request. They have the same topic and identity."""
@@ -97,7 +125,7 @@ class Groups:
         """Applies the results of one attempt, and schedules the groups again."""
         retry_at = time.monotonic() + pause_seconds(batch[0].failures)
         for group, result in zip(batch, results, strict=True):
-            sent_at, group.sent_at = group.sent_at, None
+            sent_at, group.sent_at, group.has_left = group.sent_at, None, False
             if isinstance(result, Stored):
                 self._stored(group, result)
             elif result is not None:
@@ -112,15 +140,18 @@ class Groups:
             else:
                 self._ready.append(group)
 
-    def expire(self) -> float | None:
-        """Fails the sends whose time is over. Returns the seconds until the next deadline."""
-        while self.pending:
-            send, group = next(iter(self.pending.items()))
-            if (left := send.deadline - time.monotonic()) > 0:
-                return left
-            last = str(group.error or "PEER_UNREACHABLE: no answer")
-            self._fail(group, SeriatimError("DEADLINE", last), keep_run=True)
-        return None
+    def expire(self) -> float:
+        """Fails the sends whose time is over. Returns the next deadline, or infinity."""
+        while True:
+            now, soonest = time.monotonic(), math.inf
+            for send in self.pending:
+                soonest = min(soonest, send.deadline)
+                if soonest <= now or not send.subscription:  # Only a call can have a later deadline.
+                    break
+            if soonest > now:
+                return soonest
+            group = self.pending[send]
+            self._fail(group, SeriatimError("DEADLINE", _last_problem(group)), keep_run=True)
 
     def _new_group(self, key: tuple[str, str]) -> Group:
         require(len(self.halted) < GROUPS_MAX, "resume the halted groups", "BUFFER_FULL")
@@ -148,6 +179,9 @@ class Groups:
             # A stored run would be a duplicate, and a delayed attempt would conflict too.
             group.unknown_since = None
         is_certain = group.unknown_since is None
+        # The supplier may have a newer token for one more attempt.
+        was_denied = group.error is not None and group.error.code == error.code
+        may_get_token = error.code == "UNAUTHENTICATED" and self._has_supplier and not was_denied
         group.error = error
         group.failures += 1
         group.timeouts += error.code == "DEADLINE"
@@ -161,7 +195,7 @@ class Groups:
         elif error.code in _IDENTITY_LOST and may_renew:
             self._renew(group)
             group.is_renewed = True
-        elif not error.retryable:
+        elif not (error.retryable or may_get_token):
             self._give_up(group, error, is_certain)
         elif error.retry_after_seconds > self._seconds_left(group):
             self._fail(group, error, keep_run=True)
@@ -173,7 +207,7 @@ class Groups:
     def _give_up(self, group: Group, error: SeriatimError, is_certain: bool) -> None:
         first = group.sends[0]
         lacks_ids = error.code == "UNSUPPORTED" and first.id and is_certain
-        if first.halts and error.code not in _CONDITION_FAILED and not lacks_ids:
+        if first.halts and error.code not in CONDITION_FAILED and not lacks_ids:
             self.halted[group.key] = error
         if error.code == "PRODUCER_FENCED":
             self._fence = error
@@ -188,13 +222,23 @@ class Groups:
         for at, send in waiting:
             is_cause = at == 0 or at < uncertain or (keep_run and send is waiting[0][1])
             if is_cause:
-                self._report(send, copy_of(error, unknown=at < uncertain))
+                self._report_failure(send, copy_of(error, unknown=at < uncertain))
             else:
-                self._report(send, SeriatimError("EARLIER_FAILED", str(error)))
+                self._report_failure(send, SeriatimError("EARLIER_FAILED", str(error)))
             group.failed.append((send, error))
-        if error.code not in _CONDITION_FAILED:
+            if send.owner and (group.missed is None or group.missed.is_known()):
+                group.missed = send
+            if self._is_named and not send.subscription:  # Its count must stay its place in the input.
+                self.halted.setdefault(group.key, error)
+        if error.code not in CONDITION_FAILED:
             self._log.note(group.key[1], error)
         self._remove(group, uncertain if keep_run else 0, len(group.sends))
+
+    def _report_failure(self, send: Send, error: SeriatimError) -> None:
+        error.id = send.id or None
+        error._may_store_twice = error.unknown and not send.id
+        send.error = error
+        self._report(send, error)
 
     def _report(self, send: Send, result: Receipts | SeriatimError) -> None:
         if self.pending.pop(send, None):
@@ -214,3 +258,7 @@ class Groups:
             self.identity = None
         group.identity = None
         group.sequence = 1
+
+
+def _last_problem(group: Group) -> str:
+    return str(group.error or "PEER_UNREACHABLE: no answer")

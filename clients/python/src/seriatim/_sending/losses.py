@@ -1,12 +1,12 @@
 """Counts the failed sends that `flush` and `close` report."""
 
-from __future__ import annotations
-
+import asyncio
 import math
 import threading
 import time
-from collections import Counter
-from collections.abc import Iterable
+import weakref
+from collections import Counter, deque
+from collections.abc import Iterable, Sequence
 from concurrent.futures import Future
 from dataclasses import dataclass, field
 
@@ -15,45 +15,32 @@ from .._errors import SendsLostError, SeriatimError, log
 from .futures import SendFuture
 
 LOG_INTERVAL_SECONDS = 10
+# With this many losses, the producer stops telling their owners apart.
+LOSSES_MAX = 10_000
+# These concern only the send that has the condition or the id.
+CONDITION_FAILED = {"SEQUENCE_CONFLICT", "ID_REUSED", "TOO_MANY_IDS"}
+
+Owner = weakref.ref[object]
+"""A thread or an asyncio task."""
 
 
-class Losses:
-    """It keeps only the first error of each kind, so its size is bounded."""
+def current_owner() -> Owner:
+    try:
+        task = asyncio.current_task()
+    except RuntimeError:  # This thread runs no event loop.
+        task = None
+    return weakref.ref(task or threading.current_thread())
 
-    def __init__(self) -> None:
-        self._first: dict[tuple[str, bool], SeriatimError] = {}
-        self._added: Counter[tuple[str, bool]] = Counter()
-        self._seen: Counter[tuple[str, bool]] = Counter()
 
-    def add(self, error: SeriatimError) -> None:
-        kind = (error.code, error.unknown)
-        self._first.setdefault(kind, error)
-        self._added[kind] += 1
+@dataclass(eq=False)
+class Loss:
+    """Failed sends with the same owner, code and outcome."""
 
-    def add_unless_seen(self, error: SeriatimError, future: SendFuture, lock: threading.RLock) -> None:
-        """Counts the error until the program looks at its future."""
-        self.add(error)
-        counted = [(error.code, error.unknown)]
-
-        def forget() -> None:
-            with lock:
-                self._seen.update(counted)
-                counted.clear()
-
-        future.when_seen(forget)
-
-    def absorb(self, earlier: Losses) -> None:
-        self._first = self._first | earlier._first
-        self._added = earlier._added - earlier._seen + self._added
-
-    def error(self) -> SendsLostError | None:
-        kinds = self._added - self._seen
-        if not kinds:
-            return None
-        counts: Counter[str] = Counter()
-        for (code, _), count in kinds.items():
-            counts[code] += count
-        return SendsLostError(self._first[next(iter(kinds))], counts, any(unknown for _, unknown in kinds))
+    first: SeriatimError
+    owner: Owner | None
+    failed: int = 0
+    unseen: int = 0  # The program has not read the results of so many.
+    is_told: bool = False  # A flush has raised it.
 
 
 @dataclass(eq=False)
@@ -62,14 +49,74 @@ class Flush:
 
     last_send: int
     open_sends: int
-    losses: Losses | None  # None: it only waits.
+    owner: Owner | None
+    earlier: list[Loss]
+    pending: list[Loss] = field(default_factory=list)  # Of the sends that it has waited for.
     ended: Future[None] = field(default_factory=running_future)
 
-    def end(self) -> None:
-        if self.losses and (error := self.losses.error()):
-            self.ended.set_exception(error)
-        else:
-            self.ended.set_result(None)
+
+class Losses:
+    """A loss stays until a flush has raised it, and until its owner's flush has."""
+
+    def __init__(self, lock: threading.RLock):
+        self._lock = lock  # The callers of the methods hold it.
+        self._untold: list[Loss] = []
+        self._for_owners: deque[Loss] = deque(maxlen=LOSSES_MAX)
+        self._growing: dict[object, Loss] = {}
+
+    def add(self, error: SeriatimError, future: SendFuture, owner: Owner | None, flushes: Sequence[Flush]) -> Loss:
+        owner = owner if len(self._untold) < LOSSES_MAX else None
+        kind = (id(owner), error.code, error.unknown, *flushes)
+        loss = self._growing.get(kind) or Loss(error, owner)
+        if not loss.failed:
+            self._growing[kind] = loss
+            self._untold.append(loss)
+            for flush in flushes:
+                flush.pending.append(loss)
+        loss.failed += 1
+        loss.unseen += 1
+
+        def see() -> None:
+            with self._lock:
+                if future._on_seen:
+                    future._on_seen = None
+                    loss.unseen -= 1
+
+        future._on_seen = see
+        if future._is_seen:
+            see()
+        return loss
+
+    def so_far(self, owner: Owner | None) -> list[Loss]:
+        """Gives what a flush that begins now has to report. These losses grow no more."""
+        self._growing.clear()
+        return [*(loss for loss in self._for_owners if loss.owner is owner), *self._untold]
+
+    def tell(self, flush: Flush) -> list[tuple[SeriatimError, int]]:
+        """Gives the errors of an ended flush, each with its number of sends."""
+        counts = [(loss.first, loss.unseen) for loss in flush.earlier]
+        # A program that reads a conflict has expected it.
+        counts += [
+            (one.first, one.unseen if one.first.code in CONDITION_FAILED else one.failed) for one in flush.pending
+        ]
+        told = {*flush.earlier, *flush.pending}
+        if told:
+            self._for_owners += [loss for loss in told if loss.owner and loss.unseen and not loss.is_told]
+            left = (loss for loss in self._for_owners if not (loss in told and loss.owner is flush.owner))
+            self._for_owners = deque(left, LOSSES_MAX)
+            self._untold = [loss for loss in self._untold if loss not in told]
+        for loss in told:
+            loss.is_told = True
+        return [(error, count) for error, count in counts if count]
+
+
+def raise_if_any(losses: Iterable[tuple[SeriatimError, int]]) -> None:
+    errors, counts = [], Counter[str]()
+    for error, count in losses:
+        errors.append(error)
+        counts[error.code] += count
+    if errors:
+        raise SendsLostError(errors[0], counts, any(error.unknown for error in errors))
 
 
 class FailureLog:
@@ -88,10 +135,3 @@ class FailureLog:
         skipped = self._skipped.pop(error.code, 0)
         more = f" (and {skipped} more since the last line)" if skipped else ""
         log.warning("a send to group %r failed%s: %s", group, more, error)
-
-
-def merged(errors: Iterable[SendsLostError]) -> SendsLostError:
-    """Makes one error from those of several producers."""
-    errors = list(errors)
-    counts = sum((Counter(error.counts) for error in errors), Counter[str]())
-    return SendsLostError(errors[0].first, counts, any(error.unknown for error in errors))

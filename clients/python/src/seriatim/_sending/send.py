@@ -1,7 +1,8 @@
 """One call of the application, from its acceptance to its result."""
 
+import asyncio
 from collections.abc import Callable, Mapping, Sequence
-from typing import TypedDict
+from typing import Literal, TypedDict
 
 from .._errors import SeriatimError, require
 from .._receipt import Receipt
@@ -10,6 +11,7 @@ from .._wire import Value, bytes_of, check_group, is_name, message_of
 from ..v1.broker_pb2 import GetCapabilitiesResponse, OrderedProduceRequest
 from ..v1.message_pb2 import TimerChange
 from .futures import LoopFuture, SendFuture
+from .losses import Loss, Owner
 
 SEQUENCE_MAX = 2**53 - 1
 # Upper bounds of what a request adds to its messages, and of a message's objects in memory.
@@ -42,7 +44,11 @@ class Send:
     id = ""
     subscription = ""  # Of a call. The producer first checks that it can reply.
     halts = True  # A refusal halts the group.
-    gives_cancel_result = False
+    gives: Literal["receipts", "receipt", "cancel_result"] = "receipts"
+    owner: Owner | None = None  # Only `enqueue` sets it.
+    is_awaited = False  # Its caller waits for the result, so a failure is no loss.
+    error: SeriatimError | None = None
+    loss: Loss | None = None
     cancel_result: bool | None = None
     end_span: Callable[[Receipts | BaseException], None] | None = None
 
@@ -56,16 +62,17 @@ class Send:
         self.own_run = False
         self.number = 0
         self.deadline = 0.0
+        key = headers = None
         if options:
             self._read(options)
-        require(values or self.timers, "a send needs at least one value or timer")
-        key, headers = options.get("key"), options.get("headers")
+            key, headers = options.get("key"), options.get("headers")
         if len(values) == 1 and not self.own_run:  # A short way for most sends.
             self.messages = [message_of(group, bytes_of(values[0]), key, headers)]
             self.largest = self.messages[0].ByteSize()
             self.size = self.largest + MESSAGE_FRAME_BYTES
             self.memory = self.size + MESSAGE_OBJECT_BYTES
             return
+        require(values or self.timers, "a send needs at least one value or timer")
         self.messages = [message_of(group, bytes_of(value), key, headers) for value in values or [b""]]
         sizes = [part.ByteSize() for part in (*self.messages, *self.timers)]
         self.largest = max(sizes)
@@ -84,14 +91,22 @@ class Send:
         future = self.future
         return future.done() or (isinstance(future, LoopFuture) and future.get_loop().is_closed())
 
+    def is_known(self) -> bool:
+        """True if the program has been told of the send's failure."""
+        return self.future._is_seen or (self.loss is not None and self.loss.is_told)
+
     def report(self, result: Receipts | SeriatimError) -> None:
         """Resolves the future. That of an event loop needs the loop's thread."""
         if self.future.cancelled():
             return
         if isinstance(result, SeriatimError):
             self.future.set_exception(result)
+            if isinstance(self.future, LoopFuture):
+                asyncio.Future.exception(self.future)  # Otherwise asyncio logs each one.
+        elif self.gives == "receipts":
+            self.future.set_result(result)
         else:
-            self.future.set_result(self.cancel_result if self.gives_cancel_result else result)
+            self.future.set_result(result[0] if self.gives == "receipt" else self.cancel_result)
 
     def _read(self, options: Options) -> None:
         if not options.keys() <= Options.__optional_keys__:

@@ -99,6 +99,6 @@ def _supplied(supplier: Callable[[], str]) -> str:
     try:
         return _checked(supplier())
     except Exception as cause:
-        # The supplier's text might have a secret. Its store might be back soon.
-        error = SeriatimError("UNAUTHENTICATED", f"the token supplier has failed with {type(cause).__name__}")
-        raise marked(error, retryable=True) from cause
+        text = f"the token supplier has failed with {type(cause).__name__}"
+    # The supplier's error might have a secret, so it is no cause. Its store might be back soon.
+    raise marked(SeriatimError("UNAUTHENTICATED", text), retryable=True)

@@ -24,6 +24,7 @@ Out = TypeVar("Out")
 CALL_SECONDS = 30
 ATTEMPT_SECONDS_MIN = 3
 GREETING_SECONDS = 3
+AWAITED_CALLS_MAX = 64
 # A node that refuses calls might be cut off. The client leaves it, but not more often than this.
 CONNECTION_SECONDS_MIN = 0.5
 # Many proxies allow 100 calls on a connection. Further calls wait, and sends need some too.
@@ -38,6 +39,7 @@ class Link:
     def __init__(self, endpoints: Sequence[str], credentials: Credentials):
         self.credentials = credentials
         self.pool = ThreadPool()
+        self.awaited_pool = ThreadPool(AWAITED_CALLS_MAX)  # Runs the blocking calls that asyncio awaits.
         self.silence = SilenceCheck(endpoints, self._probe, self.pool)
         self.outage = Outage(len(endpoints))
         self.limits: api.GetCapabilitiesResponse | None = None
@@ -153,6 +155,7 @@ class Link:
             self.is_closed = True
             self._current = None
         self.pool.close()
+        self.awaited_pool.close()
 
     def _borrow(self) -> Connection:
         while True:

@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import contextvars
 import inspect
+import threading
 import time
 from collections.abc import Callable, Coroutine
 from concurrent.futures import Future
@@ -15,7 +16,7 @@ from .._errors import SeriatimError, log
 from .._task import Message, Task
 from .._wire import headers_of
 from ..v1 import work_pb2 as api
-from .outcomes import describe_failure, is_only_postponed, result_with
+from .outcomes import describe_failure, result_with
 
 # A task with messages ahead starts no further call after this time.
 AHEAD_SECONDS_MAX = 0.1
@@ -49,7 +50,13 @@ class Job:
     _task: Task | None = None
     _future: asyncio.Future[None] | None = None
     _end_span: Callable[[BaseException | None], None] | None = None
-    _began_at = 0.0  # Set only if the task has messages ahead.
+    _is_ahead = False  # The task has more messages than one call gets.
+    # The first call sets these.
+    _began_at: float
+    _token: tuple[int, ...]
+    _columns: tuple[Any, ...]
+    _length: int
+    _call_end: int
 
     def __init__(self, source: api.Task, received_at: float, may_be_ahead: bool, setup: Setup, owner: "Owner"):
         self.id = source.id
@@ -59,14 +66,11 @@ class Job:
         self._may_be_ahead = may_be_ahead
         self._setup = setup
         self._owner = owner
-        self._claims = [True]
+        self._claim = threading.Lock()
 
     def claim(self) -> bool:
         """True for one caller: the one that starts the job, or the one that gives it back."""
-        try:
-            return self._claims.pop()
-        except IndexError:
-            return False
+        return self._claim.acquire(blocking=False)
 
     def run(self) -> None:
         """Starts the job in this thread."""
@@ -99,8 +103,8 @@ class Job:
         if self.is_cancelled:
             return
         self.is_cancelled = True
-        if self._task:
-            self._task.cancelled.set()
+        if task := self._task:  # Another thread can clear the field.
+            task.cancelled.set()
         if self._setup.loop:
             with contextlib.suppress(RuntimeError):  # The loop is closed.
                 self._setup.loop.call_soon_threadsafe(lambda: self._future and self._future.cancel())
@@ -121,9 +125,9 @@ class Job:
             self._columns = (source.messages, source.sequences, source.offsets, source.timestamps_ms)
             self._length = len(self._columns[0])
             if self._may_be_ahead and self._length > self._setup.messages_per_task:
-                self._began_at = time.monotonic()
+                self._is_ahead, self._began_at = True, time.monotonic()
         stored, sequences, offsets, timestamps = self._columns
-        self._call_end = min(start + self._setup.messages_per_task, self._length) if self._began_at else self._length
+        self._call_end = min(start + self._setup.messages_per_task, self._length) if self._is_ahead else self._length
         messages = []
         for at in range(start, self._call_end):
             one = stored[at]
@@ -204,7 +208,7 @@ class Job:
     def _with_effects(self, task: Task) -> Answer:
         if not task.effects.ByteSize():
             return self.id
-        if self._began_at:  # A node sends nothing ahead to a step.
+        if self._is_ahead:  # A node sends nothing ahead to a step.
             raise SeriatimError("INVALID_ARGUMENT", "effects need a subscription with steps")
         return result_with(self.id, task.effects, self._source.can_reply)
 
@@ -214,7 +218,7 @@ class Job:
         if task:
             with contextlib.suppress(Exception):  # The application's values must not lose the result.
                 result.done_messages += max(0, min(task.done_messages, self._call_end - self.done - 1))
-        is_expected = self.is_cancelled or (result.postpone_ms and is_only_postponed(error))
+        is_expected = self.is_cancelled or result.postpone_ms
         log.log(DEBUG if is_expected else ERROR, "group %r failed", self._source.group, exc_info=error)
         return result
 

@@ -1,13 +1,14 @@
 """Turns the end of a handler into a task's result."""
 
 import contextlib
-from collections.abc import Iterator
+import math
 
 from .._errors import Park, Postpone, Reject, require
 from ..v1 import work_pb2 as api
 from ..v1.message_pb2 import Effects
 
 POSTPONE_SECONDS_MAX = 86_400
+WRAPPERS_MAX = 100
 
 
 def describe_failure(result: api.TaskResult, error: BaseException, can_park: bool) -> None:
@@ -24,29 +25,26 @@ def describe_failure(result: api.TaskResult, error: BaseException, can_park: boo
             result.outcome = api.TASK_OUTCOME_POSTPONED
 
 
-def signal_in(error: BaseException) -> Reject | Postpone | None:
-    """Finds a signal in the error's causes and groups. Beside a postponement, a rejection wins."""
-    signals = [one for one in _meanings(error, set()) if isinstance(one, Reject | Postpone)]
-    return next((one for one in signals if isinstance(one, Reject)), signals[0] if signals else None)
+def signal_in(error: BaseException | None, outer: tuple[int, ...] = ()) -> Reject | Postpone | None:
+    """The outermost signal counts. A group is a signal only if all its members are.
+
+    Among those, a rejection wins, or else the longest delay.
+    """
+    if error is None or isinstance(error, Reject | Postpone):
+        return error
+    if id(error) in outer or len(outer) >= WRAPPERS_MAX:
+        return None
+    outer = (*outer, id(error))
+    if not isinstance(error, BaseExceptionGroup):
+        return signal_in(error.__cause__, outer)
+    signals = [signal for member in error.exceptions if (signal := signal_in(member, outer)) is not None]
+    return max(signals, key=_strength) if len(signals) == len(error.exceptions) else None
 
 
-def is_only_postponed(error: BaseException) -> bool:
-    """False if a postponement would hide another error of its exception group."""
-    return all(isinstance(one, Postpone) for one in _meanings(error, set()))
-
-
-def _meanings(error: BaseException, seen: set[int]) -> Iterator[BaseException]:
-    """Gives the outermost signal of each chain of causes, or else the chain's last error."""
-    if id(error) in seen:
-        return
-    seen.add(id(error))
-    if isinstance(error, BaseExceptionGroup):
-        for member in error.exceptions:
-            yield from _meanings(member, seen)
-    elif isinstance(error, Reject | Postpone) or error.__cause__ is None:
-        yield error
-    else:
-        yield from _meanings(error.__cause__, seen)
+def _strength(signal: Reject | Postpone) -> float:
+    if isinstance(signal, Reject):
+        return math.inf
+    return signal.seconds if isinstance(signal.seconds, int | float) else 0
 
 
 def result_with(task_id: int, effects: Effects, can_reply: bool) -> api.TaskResult:

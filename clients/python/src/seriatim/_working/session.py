@@ -87,6 +87,7 @@ class Session:
             self._dispatcher.close()
             with self.changed:
                 self.has_ended = True
+                self.status = WorkerStatus(WorkerState.STOPPED, error=self.status.error)
                 self.changed.notify_all()
 
     def _connect(self) -> float:

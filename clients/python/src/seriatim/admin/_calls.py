@@ -541,12 +541,12 @@ class Admin:
 
         Args:
             name: 1 to 128 of [A-Za-z0-9._-].
-            start_offset: Only with SUBSCRIPTION_START_OFFSET.
-            start_time: Only with SUBSCRIPTION_START_TIME.
+            start_offset: Only with OFFSET.
+            start_time: Only with TIME.
             max_deliveries: Failures of a message after which the policy applies, 1 to 1,000; 0:
                 5.
-            dead_letter_topic: An existing topic other than this one; required with
-                POISON_POLICY_SKIP, else empty.
+            dead_letter_topic: An existing topic other than this one; required with SKIP, else
+                empty.
             lease: A lease ends after this time if the consumer neither extends nor settles it.
                 In milliseconds, 1,000 to 3,600,000; None: 30,000 ms.
             retain_unread: Retention keeps what this subscription has not settled.
@@ -603,9 +603,9 @@ class Admin:
         Args:
             subscription: Topic and name of the subscription, and the new values. 0 means the
                 default.
-            changed: The settings to change, by the names of their fields, such as `lease`. All
-                but the start and `steps` can be changed. The others stay as they are, but the
-                policy PARK removes the dead-letter topic.
+            changed: The settings to change, by the names of their fields, such as `lease_ms`.
+                All but the start and `steps` can be changed. The others stay as they are, but
+                the policy PARK removes the dead-letter topic.
             who: Who asks and why, each up to 256 bytes. The broker stores them with the action.
         """
         fields: dict[str, object] = {"subscription": subscription, "changed": changed, "who": who, "why": why}
@@ -1053,7 +1053,7 @@ class AsyncAdmin:
 
     def __init__(self, blocking: Admin):
         self._blocking = blocking
-        self._pool = blocking._invoker.link.pool
+        self._pool = blocking._invoker.link.awaited_pool
 
     create_identity = awaitable(Admin.create_identity)
     list_identities = awaitable(Admin.list_identities)

@@ -13,6 +13,7 @@ from google.protobuf.descriptor import Descriptor, FieldDescriptor
 
 from .._errors import SeriatimError, require
 from .._time import datetime_of, milliseconds_of, timestamp_ms_of
+from ._instants import INSTANTS
 
 Out = TypeVar("Out")
 
@@ -36,6 +37,11 @@ def wire_fields(descriptor: Descriptor, values: Mapping[str, object]) -> dict[st
         if value is not None:
             fields[field.name] = _wire_value(field, name, value)
     return fields
+
+
+def changed_fields(descriptor: Descriptor, values: Mapping[str, object]) -> dict[str, Any]:
+    """Like `wire_fields`, but None becomes 0, which sets a setting back."""
+    return {_field(descriptor, name).name: 0 for name in values} | wire_fields(descriptor, values)
 
 
 def from_wire(kind: type[Out], message: Any) -> Out:
@@ -66,10 +72,10 @@ def _field(descriptor: Descriptor, name: str) -> FieldDescriptor:
 
 def _wire_value(field: FieldDescriptor, name: str, value: Any) -> object:
     if field.name != name:
-        if isinstance(value, datetime):
+        if f"{field.full_name.split('.')[-2]}.{name}" in INSTANTS:
             return timestamp_ms_of(value, name)
         # A bare number might be meant as days, and a retention of seconds would remove messages.
-        require(isinstance(value, timedelta), f"`{name}` must be a timedelta or a datetime, not {value!r}")
+        require(isinstance(value, timedelta), f"`{name}` must be a timedelta, not {value!r}")
         require(value >= timedelta(0), f"`{name}` must not be negative")
         return milliseconds_of(value)
     if field.message_type is not None:

@@ -346,7 +346,7 @@ class TopicSetting:
     """Topic setting."""
 
     name: str = ""
-    """The name of its field in CreateTopicRequest, for example `retention`."""
+    """The name of its field in CreateTopicRequest, for example `retention_ms`."""
     value: int = 0
     """As in CreateTopicRequest: 0 is the default."""
 
@@ -810,14 +810,14 @@ class CreateSubscriptionRequest:
     """1 to 128 of [A-Za-z0-9._-]."""
     start: SubscriptionStart = SubscriptionStart.EARLIEST
     start_offset: int = 0
-    """Only with SUBSCRIPTION_START_OFFSET."""
+    """Only with OFFSET."""
     start_time: datetime | None = None
-    """Only with SUBSCRIPTION_START_TIME."""
+    """Only with TIME."""
     max_deliveries: int = 0
     """Failures of a message after which the policy applies, 1 to 1,000; 0: 5."""
     poison_policy: PoisonPolicy = PoisonPolicy.PARK
     dead_letter_topic: str = ""
-    """An existing topic other than this one; required with POISON_POLICY_SKIP, else empty."""
+    """An existing topic other than this one; required with SKIP, else empty."""
     lease: timedelta | None = None
     """A lease ends after this time if the consumer neither extends nor settles it. In
     milliseconds, 1,000 to 3,600,000; None: 30,000 ms.
@@ -1319,7 +1319,7 @@ class TopicSettings(TypedDict, total=False):
     """Copies of each partition, 1 to the number of nodes: INVALID_REPLICA_COUNT. 0: 3, or fewer
     if the cluster has fewer nodes. A message is acknowledged when a majority of them has it.
     """
-    retention: timedelta
+    retention: timedelta | None
     """The time after which records are removed; None: never."""
     retention_bytes: int
     """Bytes kept per partition. Above this size the oldest segments are removed; 0: no limit."""
@@ -1329,14 +1329,14 @@ class TopicSettings(TypedDict, total=False):
     sleep early, after at least 2 s. In a topic with a size limit or a retention under 10
     minutes, they wait at least 10 minutes, or `group_ttl` if that is shorter.
     """
-    group_ttl: timedelta
+    group_ttl: timedelta | None
     """The time without a new message after which a group leaves memory, unless a subscription
     needs it; None: 24 hours. - While any of its messages is stored, the group sleeps. Its next
     message wakes it and continues its sequence, in the same partition and route epoch. - When
     retention has removed its messages, the group ends. Its next message starts again at sequence
     1, in a higher route epoch.
     """
-    cleanup_interval: timedelta
+    cleanup_interval: timedelta | None
     """The time between two searches for such groups; None: 30 minutes."""
     auto_balance: int
     """1: hot groups move by themselves, and new groups go to the partitions with the least
@@ -1346,7 +1346,7 @@ class TopicSettings(TypedDict, total=False):
     """1: timers do not fire. They can still be set and cancelled. 0: they fire when they are
     due.
     """
-    id_window: timedelta
+    id_window: timedelta | None
     """The time for which the topic remembers the id of a send, and the reply to a call; None: 10
     minutes.
     """
@@ -1357,25 +1357,25 @@ class SubscriptionSettings(TypedDict, total=False):
 
     start: SubscriptionStart
     start_offset: int
-    """Only with SUBSCRIPTION_START_OFFSET."""
+    """Only with OFFSET."""
     start_time: datetime
-    """Only with SUBSCRIPTION_START_TIME."""
+    """Only with TIME."""
     max_deliveries: int
     """Failures of a message after which the policy applies, 1 to 1,000; 0: 5."""
     poison_policy: PoisonPolicy
     dead_letter_topic: str
-    """An existing topic other than this one; required with POISON_POLICY_SKIP, else empty."""
-    lease: timedelta
+    """An existing topic other than this one; required with SKIP, else empty."""
+    lease: timedelta | None
     """A lease ends after this time if the consumer neither extends nor settles it. In
     milliseconds, 1,000 to 3,600,000; None: 30,000 ms.
     """
     retain_unread: bool
     """Retention keeps what this subscription has not settled."""
-    backoff: timedelta
+    backoff: timedelta | None
     """Back-off after the first failure; it doubles with each failure. In milliseconds, 1 to
     86,400,000; None: 1,000 ms.
     """
-    backoff_max: timedelta
+    backoff_max: timedelta | None
     """Longest back-off, milliseconds, at least `backoff`, up to 86,400,000; None: 30,000 ms."""
     steps: bool
     """Handlers keep state, emit messages and set timers in one commit with the acknowledgement,
