@@ -12,7 +12,11 @@ import (
 type adminCaller struct{ *transport }
 
 func (a adminCaller) Call(ctx context.Context, method rpc.Method, request, response proto.Message) error {
-	return a.retry(ctx, method.Repeatable, func(ctx context.Context, l *link) error {
+	rule := repeatNotApplied
+	if method.Repeatable {
+		rule = repeatAlways
+	}
+	return a.retry(withoutMetadata(ctx), rule, func(ctx context.Context, l *link) error {
 		return l.Invoke(ctx, method.Name, request, response)
 	})
 }

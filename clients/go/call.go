@@ -30,8 +30,10 @@ func (e *CallError) Unwrap() error { return e.Err }
 // Call sends a message, and waits for the reply of its step. It takes at most 30 s if the context
 // has no deadline. The message keeps its order with the topic's other sends.
 //
-// Give it [WithID], so that you can repeat a call whose outcome is unknown. A repeat stores
-// nothing, and gets the first reply. If the message is stored, the error is a [*CallError].
+// If the context ends before the message has left, the call is not applied. To repeat a call whose
+// outcome is unknown, give it [WithID]: your own id, or the error's CallID. A repeat stores
+// nothing, and gets the first reply. If the message is stored, the error is a [*CallError]. A call
+// never halts its group.
 func (s *Steps[T, S, R]) Call(
 	ctx context.Context, group string, value T, options ...SendOption,
 ) (reply R, err error) {
@@ -47,12 +49,17 @@ func (s *Steps[T, S, R]) Call(
 	if err != nil {
 		return reply, err
 	}
-	return s.awaitReply(ctx, results[0])
+	reply, failure := s.awaitReply(ctx, results[0])
+	if failure != nil {
+		failure.CallID = f.id
+		return reply, &CallError{Stored: results[0], Err: failure}
+	}
+	return reply, nil
 }
 
 // EnqueueCall is the first half of [Steps.Call], for many calls in a certain order. It checks that
 // the subscription can reply, and enqueues the message. Pass the future's result to
-// [Steps.AwaitReply].
+// [Steps.AwaitReply]. The context covers the send, so keep it until the future is done.
 func (s *Steps[T, S, R]) EnqueueCall(
 	ctx context.Context, group string, value T, options ...SendOption,
 ) (*Future, error) {
@@ -60,26 +67,34 @@ func (s *Steps[T, S, R]) EnqueueCall(
 		return nil, err
 	}
 	options = slices.Concat([]SendOption{WithID(rand.Text())}, options) // The caller's id replaces it.
-	return s.topic.Enqueue(ctx, group, value, options...)
+	return s.topic.submitValues(ctx, formCall, group, []T{value}, options)
 }
 
 // AwaitReply waits for the reply to a stored message, and never sends. It takes at most 30 s if the
-// context has no deadline. Its error is a [*CallError].
+// context has no deadline. Its error is a [*CallError], unless stored describes no stored message.
 func (s *Steps[T, S, R]) AwaitReply(ctx context.Context, stored SendResult) (reply R, err error) {
 	ctx, cancel := withDefaultTimeout(ctx)
 	defer cancel()
 	ctx, end := s.trace(ctx, "reply")
 	defer func() { end(err) }()
-	return s.awaitReply(ctx, stored)
+	reply, failure := s.awaitReply(ctx, stored)
+	switch {
+	case failure == nil:
+		return reply, nil
+	case failure.Code == ErrInvalidArgument, failure.Code == ErrInvalidRequest:
+		return reply, failure.with(NotApplied)
+	}
+	return reply, &CallError{Stored: stored, Err: failure}
 }
 
-func (s *Steps[T, S, R]) awaitReply(ctx context.Context, stored SendResult) (reply R, err error) {
+func (s *Steps[T, S, R]) awaitReply(ctx context.Context, stored SendResult) (R, *Error) {
+	var reply R
 	data, err := s.replyWaits().wait(ctx, stored)
 	if err == nil {
 		reply, err = decode(s.replies, "reply", data)
 	}
 	if err != nil {
-		return reply, &CallError{Stored: stored, Err: asError(err).with(Unknown)}
+		return reply, asError(err).with(Unknown)
 	}
 	return reply, nil
 }

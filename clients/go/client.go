@@ -22,13 +22,17 @@ type Client struct {
 	admin  *seriatimadmin.Client
 	tracer Tracer // Nil: none.
 
-	sharedTurn chan struct{} // Has an element while a goroutine creates the shared producer.
+	losses *unseenLosses
 
-	partsMu   sync.Mutex // Guards the fields below.
-	shared    *Producer  // For topics without a producer of their own.
-	producers map[*Producer]struct{}
-	workers   map[*Worker]struct{}
-	replies   map[subscriptionKey]*replyWaits
+	sharedMu contextLock // Held while a goroutine creates the shared producer.
+
+	partsMu       sync.Mutex // Guards the fields below.
+	shared        *Producer  // For topics without a producer of their own.
+	closing       bool       // Shutdown has listed the producers.
+	producersMade uint64
+	producers     map[*Producer]struct{}
+	workers       map[*Worker]struct{}
+	replies       map[subscriptionKey]*replyWaits
 }
 
 // Open checks the configuration, and gives a client. The first call connects, to a random endpoint.
@@ -52,17 +56,18 @@ func Open(config Config, options ...ClientOption) (*Client, error) {
 	}
 	t := newTransport(slices.Clone(config.Endpoints), security, log)
 	return &Client{
-		transport:  t,
-		admin:      seriatimadmin.New(adminCaller{t}),
-		tracer:     chosen.tracer,
-		sharedTurn: make(chan struct{}, 1),
-		producers:  map[*Producer]struct{}{},
-		workers:    map[*Worker]struct{}{},
-		replies:    map[subscriptionKey]*replyWaits{},
+		transport: t,
+		admin:     seriatimadmin.New(adminCaller{t}),
+		tracer:    chosen.tracer,
+		losses:    newUnseenLosses(),
+		sharedMu:  newContextLock(),
+		producers: map[*Producer]struct{}{},
+		workers:   map[*Worker]struct{}{},
+		replies:   map[subscriptionKey]*replyWaits{},
 	}, nil
 }
 
-// NewClient is [Open] without options.
+// NewClient is the first release's name for [Open], and takes no options.
 func NewClient(config Config) (*Client, error) { return Open(config) }
 
 // Admin gives all administrative calls. They use this client's connection and credentials.
@@ -70,7 +75,7 @@ func (c *Client) Admin() *seriatimadmin.Client { return c.admin }
 
 // Flush waits for the pending sends of all the client's producers. See [Producer.Flush].
 func (c *Client) Flush(ctx context.Context) error {
-	return inParallel(ctx, snapshot(&c.partsMu, c.producers), (*Producer).Flush)
+	return c.flush(ctx, lossScope{})
 }
 
 // Shutdown stops the workers, then waits for the pending sends, and closes the client. When the
@@ -80,7 +85,10 @@ func (c *Client) Flush(ctx context.Context) error {
 func (c *Client) Shutdown(ctx context.Context) error {
 	defer c.Close()
 	workersErr := inParallel(ctx, snapshot(&c.partsMu, c.workers), (*Worker).Shutdown)
-	producersErr := inParallel(ctx, snapshot(&c.partsMu, c.producers), (*Producer).Shutdown)
+	c.partsMu.Lock()
+	c.closing = true
+	c.partsMu.Unlock()
+	producersErr := c.shutDownProducers(ctx, lossScope{}, snapshot(&c.partsMu, c.producers))
 	return errors.Join(workersErr, producersErr)
 }
 
@@ -108,12 +116,12 @@ func (c *Client) sharedProducer(ctx context.Context) (*Producer, error) {
 	if p := c.existingShared(); p != nil {
 		return p, nil
 	}
-	select {
-	case c.sharedTurn <- struct{}{}:
-		defer func() { <-c.sharedTurn }()
-	case <-ctx.Done():
-		return nil, contextError(ctx, NotApplied, "the context ended before the send")
+	ctx, cancel := withDefaultTimeout(withoutMetadata(ctx))
+	defer cancel()
+	if !c.sharedMu.lock(ctx) {
+		return nil, contextError(ctx, NotApplied, "no node has answered before the send")
 	}
+	defer c.sharedMu.unlock()
 	if p := c.existingShared(); p != nil {
 		return p, nil
 	}
@@ -131,6 +139,25 @@ func (c *Client) existingShared() *Producer {
 	c.partsMu.Lock()
 	defer c.partsMu.Unlock()
 	return c.shared
+}
+
+// addProducer gives a producer its number, unless the client takes no more.
+func (c *Client) addProducer(p *Producer) bool {
+	c.partsMu.Lock()
+	defer c.partsMu.Unlock()
+	if c.closing {
+		return false
+	}
+	c.producersMade++
+	p.number = c.producersMade
+	c.producers[p] = struct{}{}
+	return true
+}
+
+func (c *Client) removeProducer(p *Producer) {
+	c.partsMu.Lock()
+	defer c.partsMu.Unlock()
+	delete(c.producers, p)
 }
 
 // register adds a part to a set, and gives the function that removes it.

@@ -1,18 +1,28 @@
 package seriatim
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
+	"io/fs"
+	"net"
 	"reflect"
 
 	"google.golang.org/protobuf/proto"
 )
 
 // Codec turns values, states or replies into bytes and back. Many goroutines use it at once.
+//
+// After an error of Decode, a worker rejects the message, or parks the group of the state. But if
+// the bytes are not to blame, the error counts like a handler's. That holds for the errors of a
+// network, a file or a context, for [Postpone], and for one that wraps [ErrCodecUnavailable].
 type Codec[T any] interface {
 	Encode(value T) ([]byte, error)
 	Decode(data []byte) (T, error)
 }
+
+// ErrCodecUnavailable is for a [Codec] that can't work now, for example without its schema.
+var ErrCodecUnavailable = errors.New("the codec is unavailable")
 
 // JSON gives the codec of [encoding/json]. If T or *T has a method `Validate() error`, the codec
 // calls it before it encodes a value, and after it has decoded one.
@@ -23,6 +33,9 @@ func Text() Codec[string] { return textCodec{} }
 
 // Bytes gives the codec that stores bytes as they are.
 func Bytes() Codec[[]byte] { return bytesCodec{} }
+
+// None gives the codec for steps that have no states, or no replies.
+func None() Codec[struct{}] { return noneCodec{} }
 
 // Protobuf gives the codec for a generated message type, such as Protobuf[*shoppb.Order]().
 func Protobuf[T proto.Message]() Codec[T] { return protobufCodec[T]{} }
@@ -69,6 +82,11 @@ type bytesCodec struct{}
 func (bytesCodec) Encode(value []byte) ([]byte, error) { return value, nil }
 func (bytesCodec) Decode(data []byte) ([]byte, error)  { return data, nil }
 
+type noneCodec struct{}
+
+func (noneCodec) Encode(struct{}) ([]byte, error) { return nil, nil }
+func (noneCodec) Decode([]byte) (struct{}, error) { return struct{}{}, nil }
+
 type protobufCodec[T proto.Message] struct{}
 
 // Encode is deterministic, because the repeat of a send with an id must have the same bytes.
@@ -98,4 +116,30 @@ func decode[T any](codec Codec[T], what string, data []byte) (T, error) {
 		return zero, refusal(ErrInvalidMessage, "the %s can't be decoded: %w", what, err)
 	}
 	return value, nil
+}
+
+// undecodable gives a handler's error for an error of decode. The signal is Reject or Park.
+func undecodable(err error, signal func(error) error) error {
+	if blamesBytes(errors.Unwrap(err)) {
+		return signal(err)
+	}
+	return err
+}
+
+// blamesBytes tells whether a codec would fail for these bytes at any time, and not for all bytes.
+func blamesBytes(err error) bool {
+	if mismatch, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && mismatch.Type != nil {
+		switch mismatch.Type.Kind() {
+		case reflect.Chan, reflect.Func, reflect.Interface, reflect.Complex64, reflect.Complex128:
+			return false // No JSON fits such a field.
+		}
+	}
+	if failure, ok := errors.AsType[*Error](err); ok && failure.Retryable() {
+		return false
+	}
+	_, isPostponed := postponement(err)
+	_, isOfNetwork := errors.AsType[net.Error](err) // The deadline of a context is one too.
+	_, isOfFile := errors.AsType[*fs.PathError](err)
+	isUnavailable := errors.Is(err, ErrCodecUnavailable) || errors.Is(err, context.Canceled)
+	return !(isPostponed || isOfNetwork || isOfFile || isUnavailable)
 }

@@ -7,7 +7,8 @@ import (
 	"log/slog"
 )
 
-// Config says how to reach a cluster. Its text form and its log value leave out the token.
+// Config says how to reach a cluster. Its text form and its own log value leave out the token. Its
+// JSON has the token, also if a JSON logger prints a struct that has a Config.
 type Config struct {
 	Endpoints       []string     // The host:port of nodes or proxies. The client dials no others.
 	TLS             *tls.Config  // Nil: no encryption. An empty value trusts the system's roots.
@@ -38,7 +39,8 @@ type clientOptions struct {
 
 // WithTokenSource takes the token from a function, in place of Config.Token. The client asks it for
 // each call and each stream, from many goroutines, so it should cache. After an error of the
-// source, the client retries until the call's time is over.
+// source, the client retries until the call's time is over. The call's error then wraps the
+// source's error, but does not have its text.
 func WithTokenSource(source func(ctx context.Context) (string, error)) ClientOption {
 	return func(o *clientOptions) { o.tokenSource = source }
 }

@@ -46,6 +46,12 @@ type Error struct {
 	Message         string
 	CurrentSequence uint64        // With ErrSequenceConflict: the group's last sequence.
 	RetryAfter      time.Duration // With ErrLimitExceeded: how long to wait.
+	Halted          bool          // The send's group is halted: see [Producer.ResumeGroup].
+	CallID          string        // Of a call that was queued, also if the client chose it. See [WithID].
+
+	// Last is the error of the last attempt before the time was over, or nil. With
+	// ErrEarlierFailed, it is the error of the earlier send.
+	Last *Error
 
 	cause      error // Of gRPC, the context, a codec or a token source.
 	transient  bool  // The error is retryable, whatever its code is.
@@ -72,6 +78,16 @@ func (e *Error) with(outcome Outcome) *Error {
 	changed := *e
 	changed.Outcome = outcome
 	return &changed
+}
+
+// after notes what has led to a new error. Only the error of a token source becomes a cause too,
+// so that errors.Is matches no second code.
+func (e *Error) after(last *Error) *Error {
+	e.Last = last
+	if last != nil && last.local {
+		e.cause = errors.Join(e.cause, last.cause)
+	}
+	return e
 }
 
 var errClosed = refusal(ErrClosed, "the producer or the client is closed")
@@ -157,19 +173,24 @@ func partitionErrors(list []*pb.PartitionError) map[int]*Error {
 	}
 	byIndex := map[int]*Error{}
 	for _, e := range list {
-		failure := &Error{
-			Code:            Code(e.Code),
-			Outcome:         Unknown,
-			Message:         e.Message,
-			CurrentSequence: e.CurrentSequence,
-			transient:       e.Retryable,
-		}
-		if e.NotApplied {
-			failure.Outcome = NotApplied
-		}
+		failure := partitionError(e)
 		for _, index := range e.MessageIndexes {
 			byIndex[int(index)] = failure
 		}
 	}
 	return byIndex
+}
+
+func partitionError(e *pb.PartitionError) *Error {
+	failure := &Error{
+		Code:            Code(e.Code),
+		Outcome:         Unknown,
+		Message:         e.Message,
+		CurrentSequence: e.CurrentSequence,
+		transient:       e.Retryable,
+	}
+	if e.NotApplied {
+		failure.Outcome = NotApplied
+	}
+	return failure
 }

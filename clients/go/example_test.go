@@ -54,7 +54,7 @@ func ExampleTopic_Enqueue() {
 			log.Fatal(err)
 		}
 	}
-	if err := client.Flush(ctx); err != nil {
+	if err := orders.Flush(ctx); err != nil {
 		log.Fatal(err) // Some messages are not stored.
 	}
 }
@@ -81,7 +81,7 @@ func ExampleClient_NewNamedProducer() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	progress, err := producer.Progress(ctx, "orders", "order-17")
+	progress, err := producer.Progress(ctx, orders.Name(), "order-17")
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -134,8 +134,8 @@ func ExampleNewSteps() {
 func ExampleStep() {
 	mails := seriatim.NewTopic(client, "mails", seriatim.Text())
 	events := seriatim.NewTopic(client, "events", seriatim.Text())
-	shop := seriatim.NewSteps(events, "shop", seriatim.Text(), seriatim.Bytes())
-	type shopStep = seriatim.Step[string, string, []byte]
+	shop := seriatim.NewSteps(events, "shop", seriatim.Text(), seriatim.None())
+	type shopStep = seriatim.Step[string, string, struct{}]
 	handle := func(_ context.Context, m *seriatim.Delivery[string], step *shopStep) error {
 		if _, isOpen := step.State(); !isOpen {
 			step.SetState("open")
@@ -152,8 +152,11 @@ func ExampleStep() {
 
 func ExampleSteps_Call() {
 	payment := Order{Status: "paid", Cents: 900}
-	total, err := totals.Call(ctx, "order-17", payment, seriatim.WithID("pay-17"))
-	if failure, ok := errors.AsType[*seriatim.CallError](err); ok {
+	brief, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	total, err := totals.Call(brief, "order-17", payment, seriatim.WithID("pay-17"))
+	failure, isStored := errors.AsType[*seriatim.CallError](err)
+	if isStored && errors.Is(err, seriatim.ErrDeadline) {
 		// The message is stored, so only wait again.
 		total, err = totals.AwaitReply(ctx, failure.Stored)
 	}
@@ -161,12 +164,16 @@ func ExampleSteps_Call() {
 }
 
 func ExampleTopic_Follow() {
-	options := seriatim.ReadOptions{Group: "order-17", From: seriatim.Last(10)}
+	options := seriatim.ReadOptions{Group: "order-17", From: seriatim.FromLast(10)}
 	for record, err := range orders.Follow(ctx, options) {
-		if err != nil {
+		switch {
+		case err == nil:
+			fmt.Println(record.Position(), record.Timestamp, record.Value.Status)
+		case errors.Is(err, seriatim.ErrInvalidMessage):
+			log.Print(err) // One message can't be decoded, and the read goes on.
+		case ctx.Err() == nil: // The end of the context comes as an error too.
 			log.Fatal(err)
 		}
-		fmt.Println(record.Position(), record.Timestamp, record.Value.Status)
 	}
 }
 

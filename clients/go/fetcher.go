@@ -32,7 +32,7 @@ type fetcher struct {
 	transport    *transport
 	topic, group string
 	follows      bool
-	from         Start
+	from         StartPosition
 
 	hasPlace     bool // A response has said where the stream is, so from does not count any more.
 	partition    uint32
@@ -65,12 +65,15 @@ func (f *fetcher) run(ctx context.Context, yield func([]fetched) bool) error {
 				batch := f.advance(m.(*pb.FetchResponse))
 				return len(batch) == 0 || yield(batch)
 			})
-			if wasQuiet = err != nil && !quiet.Stop(); wasQuiet {
+			wasQuiet = err != nil && !quiet.Stop()
+			if wasQuiet {
 				return nil
 			}
 			return err
 		})
 		switch {
+		case wasQuiet && !f.follows && patience == quietTimeMax:
+			return refusal(ErrDeadline, "the node answers, but has sent no message for minutes")
 		case wasQuiet:
 			patience = min(2*patience, quietTimeMax)
 			continue
@@ -106,7 +109,8 @@ func (f *fetcher) request() *pb.FetchRequest {
 
 // interpret makes an error retryable if the next request can avoid it.
 func (f *fetcher) interpret(err *Error, failingSince time.Time) *Error {
-	err, kind := err.with(NotApplied), f.from.kind
+	err = err.with(NotApplied)
+	kind := f.from.kind
 	switch {
 	case err.Code == ErrOffsetOutOfRange:
 		if !f.hasYielded && (kind == startEarliest || kind == startTime) {
@@ -119,7 +123,7 @@ func (f *fetcher) interpret(err *Error, failingSince time.Time) *Error {
 	case kind == startTime && !f.filtersTime:
 		f.filtersTime, err.transient = true, true
 	case kind == startAfter || kind == startLast:
-		return refusal(ErrUnsupported, "the node does not know After and Last; upgrade it (%s)", err.Message)
+		return refusal(ErrUnsupported, "the node does not know this start; upgrade it (%s)", err.Message)
 	}
 	return err
 }

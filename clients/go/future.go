@@ -15,6 +15,8 @@ type Receipt struct {
 	Err              error // An *Error if the message has failed.
 }
 
+func (r Receipt) hasFailed() bool { return r.Err != nil }
+
 // SendResult describes a stored message. It is plain data, so another process can pass it to
 // [Steps.AwaitReply].
 type SendResult struct {
@@ -34,20 +36,25 @@ type Future struct {
 	sendOptions
 	producer *Producer
 	topic    string
+	form     sendForm
 	done     chan struct{}
-	waiters  atomic.Int64 // Calls of Wait.
+	waiters  atomic.Int64 // Callers that will get the result.
+
+	callContext context.Context // Only for a call.
+	endTrace    func([]Receipt) // Nil without a tracer.
+	countedIn   *lossCount      // While its failure is unseen. The lock of unseenLosses guards it.
 
 	// The producer's lock guards these fields until done is closed.
-	deadline  time.Time
-	place     *list.Element // In the producer's list of pending sends.
-	receipts  []Receipt
-	details   []receiptDetail
-	cancels   []CancelResult
-	open      int            // Messages without a result.
-	failed    []*group       // For each message that has failed.
-	err       *Error         // Of the whole send. It is set when the send is done.
-	traced    chan []Receipt // With a tracer: gets a copy of the receipts.
-	lossRound int            // Always guarded. See lossCount.
+	deadline    time.Time     // Zero: only callContext limits the time.
+	stopWatch   func() bool   // Stops waiting for the end of callContext.
+	place       *list.Element // In the producer's list of pending sends.
+	receipts    []Receipt
+	details     []receiptDetail
+	cancels     []CancelResult
+	open        int      // Messages without a result.
+	failed      []*group // For each message that has failed.
+	err         *Error   // Of the whole send. It is set when the send is done.
+	callerKnows bool     // Its caller was waiting when it failed, so no flush reports it.
 }
 
 // receiptDetail has what a SendResult adds to a Receipt.
@@ -63,23 +70,43 @@ func (f *Future) Done() <-chan struct{} { return f.done }
 // Wait gives a receipt for each message, and the error of the first one that failed. The error is
 // NotApplied only if no message is stored. If the context ends first, the send goes on.
 func (f *Future) Wait(ctx context.Context) ([]Receipt, error) {
-	f.waiters.Add(1)
-	await(ctx, f.done)
-	f.waiters.Add(-1)
-	if !isClosed(f.done) {
-		return nil, contextError(ctx, Unknown, "the context ended, but the send goes on")
+	if f.form != formAwait { // That caller counts from the start.
+		f.waiters.Add(1)
+	}
+	if !await(ctx, f.done) && f.stopWaiting() {
+		err := contextError(ctx, Unknown, "the context ended, but the send goes on")
+		if f.form == formCall {
+			err.CallID = f.id
+		}
+		return nil, err
 	}
 	if f.err == nil {
 		return f.receipts, nil
 	}
-	f.producer.markSeen(f)
+	f.producer.client.losses.markSeen(f)
 	return f.receipts, f.err
 }
 
-// Results waits as [Future.Wait] does, and describes each message if all are stored.
+// stopWaiting tells whether the send goes on. If so, it can't count this caller as told any more.
+func (f *Future) stopWaiting() bool {
+	p := f.producer
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if f.form == formCall && f.callContext.Err() != nil {
+		p.withdraw(f)
+	}
+	f.waiters.Add(-1)
+	return !isClosed(f.done)
+}
+
+// Results waits as [Future.Wait] does, and describes each message. With an error, it describes
+// those before the first one that has failed.
 func (f *Future) Results(ctx context.Context) ([]SendResult, error) {
 	receipts, err := f.Wait(ctx)
-	if err != nil {
+	if at := slices.IndexFunc(receipts, Receipt.hasFailed); at >= 0 {
+		receipts = receipts[:at]
+	}
+	if len(receipts) == 0 {
 		return nil, err
 	}
 	results := make([]SendResult, len(receipts))
@@ -93,7 +120,7 @@ func (f *Future) Results(ctx context.Context) ([]SendResult, error) {
 			Duplicate:  f.details[i].duplicate,
 		}
 	}
-	return results, nil
+	return results, err
 }
 
 // CancelResults waits as [Future.Wait] does, and gives one result for each timer option of the
@@ -109,11 +136,26 @@ func (f *Future) CancelResults(ctx context.Context) ([]CancelResult, error) {
 
 // failure gives the error of a send that is done, and has a failed message.
 func (f *Future) failure() *Error {
-	at := slices.IndexFunc(f.receipts, func(r Receipt) bool { return r.Err != nil })
+	at := slices.IndexFunc(f.receipts, Receipt.hasFailed)
 	first := asError(f.receipts[at].Err)
 	mayBeStored := func(r Receipt) bool { return r.Err == nil || asError(r.Err).Outcome == Unknown }
 	if slices.ContainsFunc(f.receipts, mayBeStored) {
 		return first.with(Unknown)
 	}
 	return first
+}
+
+// loss counts a send that is done, and has failed.
+func (f *Future) loss() LossError {
+	loss := LossError{Sends: 1, Messages: len(f.failed), Sample: f.err}
+	for _, receipt := range f.receipts {
+		if receipt.hasFailed() && asError(receipt.Err).Outcome == Unknown {
+			loss.UnknownMessages++
+		}
+	}
+	return loss
+}
+
+func (f *Future) hasExpired(now time.Time) bool {
+	return !f.deadline.IsZero() && !f.deadline.After(now)
 }

@@ -28,16 +28,18 @@ type ProducerConfig struct {
 // send to many groups in one call.
 type Producer struct {
 	client       *Client
+	number       uint64 // In its client, from 1.
 	config       ProducerConfig
 	limits       pb.GetCapabilitiesResponse
-	featureLevel atomic.Uint32  // The highest level that the cluster has named.
-	name         *producerName  // Nil for a producer without a name.
-	cancel       func()         // Ends the producer's goroutines.
+	featureLevel atomic.Uint32   // The highest level that the cluster has named.
+	name         *producerName   // Nil for a producer without a name.
+	life         context.Context // Its end stops the producer's goroutines.
+	cancel       func()
 	unfinished   sync.WaitGroup // Sends that are not done, not logged or not traced.
 
 	mu          sync.Mutex // Guards the fields below, and all groups and futures.
 	wake        sync.Cond  // Tells the senders that a group is ready.
-	refusal     *Error     // Set when the producer is closed or fenced.
+	closedWith  *Error     // Set when the producer is closed or fenced.
 	identity    *identity  // For groups that have none. Nil: ask for one.
 	groups      map[groupKey]*group
 	halted      map[groupKey]*Error
@@ -46,9 +48,9 @@ type Producer struct {
 	paused      []*group  // They wait for the same timer before their next attempt.
 	keptGroups  int       // Groups that were busy when the producer last forgot the idle ones.
 	bufferBytes int       // Of the queued messages.
-	pending     list.List // Each *Future that is not done, by its deadline.
+	pending     list.List // Each *Future that is not done, in the order of the calls.
 	line        waitingLine
-	unseen      lossCount
+	emptied     chan struct{} // If somebody waits: is closed when a group's queue becomes empty.
 	failureLog  rateLimit
 	unlogged    int // Failed sends that failureLog has kept out of the log since its last line.
 }
@@ -61,16 +63,18 @@ func (c *Client) NewProducer(ctx context.Context, config ProducerConfig) (*Produ
 // NewNamedProducer starts a producer that continues where an earlier process with that name has
 // stopped: see [Producer.Progress]. At its first use it takes the name over, and the earlier
 // producer fails with [ErrProducerFenced]. A cluster never forgets a name, so use few of them.
+//
+// Each failure of a send, also a timeout, halts its group, so that no gap falsifies the count.
 func (c *Client) NewNamedProducer(
 	ctx context.Context, name string, config ProducerConfig,
 ) (*Producer, error) {
 	if !validName(name) {
 		return nil, refusal(ErrInvalidProducerName, "the name %.300q is not 1 to 256 bytes of UTF-8", name)
 	}
-	return c.newProducer(ctx, config, &producerName{
+	return c.newProducer(withoutMetadata(ctx), config, &producerName{
 		name:     name,
 		instance: rand.Text(),
-		turn:     make(chan struct{}, 1),
+		mu:       newContextLock(),
 		fenced:   map[string]bool{},
 	})
 }
@@ -88,7 +92,6 @@ func (c *Client) newProducer(
 		halted:     map[groupKey]*Error{},
 		unreported: map[groupKey]int{},
 		line:       waitingLine{groups: map[groupKey]int{}},
-		unseen:     lossCount{round: 1},
 		failureLog: rateLimit{interval: time.Second, burst: 20},
 	}
 	p.wake.L = &p.mu
@@ -98,10 +101,14 @@ func (c *Client) newProducer(
 	}
 	p.featureLevel.Store(p.limits.FeatureLevel)
 	life, cancel := context.WithCancel(c.ctx)
-	unregister := register(&c.partsMu, c.producers, p)
+	p.life = life
 	p.cancel = func() {
 		cancel()
-		unregister()
+		c.removeProducer(p)
+	}
+	if !c.addProducer(p) {
+		cancel()
+		return nil, errClosed
 	}
 	for range requestsInFlightMax {
 		go p.sendRequests(life)
@@ -118,23 +125,20 @@ func (c *Client) newProducer(
 func (p *Producer) Enqueue(
 	ctx context.Context, topic string, messages []Message, options ...SendOption,
 ) (*Future, error) {
-	if ctx.Err() != nil {
-		return nil, contextError(ctx, NotApplied, "the context ended before the send")
-	}
-	return p.submit(ctx, true, topic, messages, options)
+	return p.submit(ctx, formEnqueue, topic, messages, options)
 }
 
-// Send is like [Producer.Enqueue], but never waits. If the buffer is full, or other callers wait
-// for space, it fails with [ErrBufferFull].
+// Send is like [Producer.Enqueue], but never waits; [Topic.Send] does. If the buffer is full, or
+// other callers wait for space, it fails with [ErrBufferFull].
 func (p *Producer) Send(topic string, messages []Message, options ...SendOption) (*Future, error) {
-	return p.submit(context.Background(), false, topic, messages, options)
+	return p.submit(context.Background(), formTry, topic, messages, options)
 }
 
 // SendOrderedMessages enqueues messages of any groups, and waits for their receipts.
 func (p *Producer) SendOrderedMessages(
 	ctx context.Context, topic string, messages []Message, options ...SendOption,
 ) ([]Receipt, error) {
-	f, err := p.Enqueue(ctx, topic, messages, options...)
+	f, err := p.submit(ctx, formAwait, topic, messages, options)
 	if err != nil {
 		return nil, err
 	}
@@ -170,4 +174,18 @@ func (p *Producer) ResumeGroup(topic, group string) {
 	defer p.mu.Unlock()
 	delete(p.halted, groupKey{topic, group})
 	p.admitWaiting()
+}
+
+// HaltedGroups gives the halted groups of a topic, by name.
+func (p *Producer) HaltedGroups(topic string) []string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	var names []string
+	for key := range p.halted {
+		if key.topic == topic {
+			names = append(names, key.name)
+		}
+	}
+	slices.Sort(names)
+	return names
 }

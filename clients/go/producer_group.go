@@ -1,6 +1,7 @@
 package seriatim
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -43,6 +44,7 @@ type run struct {
 	began         time.Time
 	unknown       bool // An attempt might have stored it.
 	renewed       bool // The group has asked for its identity again because of this run.
+	triedNewToken bool // A node has refused the token once.
 	lastError     *Error
 }
 
@@ -89,6 +91,10 @@ func (p *Producer) remove(g *group, from, to int) {
 	if from == 0 {
 		g.run = run{}
 	}
+	if len(g.queue) == 0 && p.emptied != nil {
+		close(p.emptied)
+		p.emptied = nil
+	}
 }
 
 // resolve gives a queued message its result. The last result of a send ends its future.
@@ -122,10 +128,17 @@ func (p *Producer) finish(f *Future) {
 	}
 	if len(f.failed) > 0 {
 		f.err = f.failure()
-		p.unseen.add(f)
+		f.callerKnows = f.form != formEnqueue && f.waiters.Load() > 0
+		if !f.callerKnows {
+			p.client.losses.add(f)
+		}
 	}
-	if f.traced != nil {
-		f.traced <- slices.Clone(f.receipts)
+	if f.stopWatch != nil {
+		f.stopWatch()
+	}
+	if f.endTrace != nil {
+		receipts := slices.Clone(f.receipts)
+		p.unfinished.Go(func() { f.endTrace(receipts) })
 	}
 	p.pending.Remove(f.place)
 	close(f.done)
@@ -138,40 +151,77 @@ func (p *Producer) logFailure(key groupKey, err error) {
 		p.unlogged++
 		return
 	}
-	facts := []any{"topic", key.topic, "group", key.name, "error", err}
-	if p.unlogged > 0 {
-		facts = append(facts, "unloggedFailures", p.unlogged)
+	p.unfinished.Go(func() {
+		p.client.log.Warn("seriatim: a send failed", "topic", key.topic, "group", key.name, "error", err)
+	})
+}
+
+// logBacklog counts the failures that have got no line. A closing producer does that at its end.
+func (p *Producer) logBacklog(now time.Time) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if count := p.unlogged; count > 0 && p.closedWith != errClosed && p.failureLog.allow(now) {
 		p.unlogged = 0
+		p.unfinished.Go(func() { p.logUnlogged(count) })
 	}
-	p.unfinished.Go(func() { p.client.log.Warn("seriatim: a send failed", facts...) })
+}
+
+func (p *Producer) logUnlogged(count int) {
+	p.client.log.Warn("seriatim: further sends failed", "count", count)
 }
 
 // fail gives the error to the first send that waits, and EARLIER_FAILED to the sends behind it. A
 // run that might be stored stays in the queue, so that no later send overtakes it.
-func (p *Producer) fail(g *group, err *Error) {
-	kept := 0
+func (p *Producer) fail(g *group, err *Error) { p.failFrom(g, 0, err) }
+
+// failFrom is fail for the messages from a place in the queue on.
+func (p *Producer) failFrom(g *group, from int, err *Error) {
+	kept := from
 	if g.unknown || g.phase == flying && g.identity != nil {
-		kept = g.length
+		kept = max(from, g.length)
+	}
+	// The count of a named producer must equal its place in its input.
+	leavesGap := func(e entry) bool { return e.future != nil && e.future.form != formCall }
+	if p.name != nil && p.halted[g.groupKey] == nil && slices.ContainsFunc(g.queue[from:], leavesGap) {
+		p.halted[g.groupKey] = err
 	}
 	var first *Future
-	for at, e := range g.queue {
-		if first == nil {
-			first = e.future
-		}
+	for at := from; at < len(g.queue); at++ {
+		f := g.queue[at].future
+		first = cmp.Or(first, f)
+		var failure *Error
 		switch {
-		case e.future == nil:
+		case f == nil:
+			continue
 		case at < kept:
-			p.resolve(g, at, Receipt{Err: err.with(Unknown)})
-		case e.future == first:
-			p.resolve(g, at, Receipt{Err: err.with(NotApplied)})
+			failure = err.with(Unknown)
+		case f == first:
+			failure = err.with(NotApplied)
 		default:
-			p.resolve(g, at, Receipt{Err: earlierFailed(err)})
+			failure = earlierFailed(err)
 		}
+		failure.Halted = p.halted[g.groupKey] != nil
+		if f.form == formCall {
+			failure.CallID = f.id
+		}
+		p.resolve(g, at, Receipt{Err: failure})
 	}
 	p.remove(g, kept, len(g.queue))
 	if p.line.groups[g.groupKey] > 0 {
 		p.dismissFollowers(0, map[groupKey]bool{g.groupKey: true}, err)
 	}
+}
+
+// withdraw fails the send of a call whose context has ended.
+func (p *Producer) withdraw(f *Future) {
+	if isClosed(f.done) {
+		return
+	}
+	g := p.groups[groupKey{f.topic, f.details[0].group}]
+	at := slices.IndexFunc(g.queue, func(e entry) bool { return e.future == f })
+	err := contextError(f.callContext, NotApplied, "the call has ended before its message had a receipt")
+	p.failFrom(g, at, err.after(g.lastError))
+	p.admitWaiting()
 }
 
 // failAll fails every send that waits for space or for its result.
@@ -183,7 +233,7 @@ func (p *Producer) failAll(err *Error) {
 }
 
 func earlierFailed(cause *Error) *Error {
-	return refusal(ErrEarlierFailed, "an earlier send got %v", cause)
+	return refusal(ErrEarlierFailed, "an earlier send got %v", cause).after(cause)
 }
 
 // expireSends is the one timer of all sends. When the context ends, it fails those that are left.
@@ -191,6 +241,7 @@ func (p *Producer) expireSends(ctx context.Context) {
 	interval := max(p.config.SendTimeout/30, 10*time.Millisecond)
 	for sleep(ctx, interval) {
 		p.expire(time.Now())
+		p.logBacklog(time.Now())
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -201,14 +252,27 @@ func (p *Producer) expireSends(ctx context.Context) {
 func (p *Producer) expire(now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if oldest := p.pending.Front(); oldest == nil || oldest.Value.(*Future).deadline.After(now) {
+	if !p.hasExpiredSend(now) {
 		return
 	}
-	expired := func(e entry) bool { return e.future != nil && !e.future.deadline.After(now) }
+	expired := func(e entry) bool { return e.future != nil && e.future.hasExpired(now) }
 	for _, g := range p.groups {
-		if slices.ContainsFunc(g.queue, expired) {
-			p.fail(g, refusal(ErrDeadline, "the send timed out; its last error: %v", g.lastError))
+		at := slices.IndexFunc(g.queue, expired) // A call with a later deadline can be ahead of it.
+		if at < 0 {
+			continue
 		}
+		err := refusal(ErrDeadline, "the send timed out; its last error: %v", g.lastError)
+		p.failFrom(g, at, err.after(g.lastError))
 	}
 	p.admitWaiting()
+}
+
+// hasExpiredSend looks at the oldest send that has a deadline.
+func (p *Producer) hasExpiredSend(now time.Time) bool {
+	for place := p.pending.Front(); place != nil; place = place.Next() {
+		if f := place.Value.(*Future); !f.deadline.IsZero() {
+			return f.hasExpired(now)
+		}
+	}
+	return false
 }

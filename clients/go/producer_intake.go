@@ -11,19 +11,29 @@ import (
 )
 
 const (
-	overheadBytes = 256       // Of the buffer, for a message or a halted group.
-	framingBytes  = 24        // Of a request, for a message or a timer change.
-	idleGroupsMax = 250_000   // Beyond it, the producer forgets them.
-	neverSequence = 1<<53 - 1 // A run that expects it stores nothing.
+	overheadBytes = 256           // Of the buffer, for a message or a halted group.
+	framingBytes  = 24            // Of a request, for a message or a timer change.
+	idleGroupsMax = 250_000       // Beyond it, the producer forgets them.
+	wireNumberMax = 1<<53 - 1     // A node reads no higher number.
+	neverSequence = wireNumberMax // A run that expects it stores nothing.
+)
+
+// sendForm says how the application has made a send.
+type sendForm int
+
+const (
+	formTry     sendForm = iota // It has the future, and has not waited for space.
+	formEnqueue                 // It has the future, and may drop it.
+	formAwait                   // It waits for the result, and never gets the future.
+	formCall                    // Like formEnqueue, but the send ends with its context, and halts no group.
 )
 
 // submission is a checked and encoded send that is not queued yet.
 type submission struct {
 	*Future
 	entries  []entry
-	bytes    int             // Of the entries.
-	endTrace func([]Receipt) // Nil without a tracer.
-	admitted chan error      // While it waits for space: gets nil when it is queued, or the error.
+	bytes    int        // Of the entries.
+	admitted chan error // While it waits for space: gets nil when it is queued, or the error.
 }
 
 func (s *submission) bufferBytes() int { return s.bytes + len(s.entries)*overheadBytes }
@@ -32,9 +42,18 @@ func (s *submission) groupKey(index int) groupKey { return groupKey{s.topic, s.d
 
 // submit is the common part of all sends.
 func (p *Producer) submit(
-	ctx context.Context, waits bool, topic string, messages []Message, options []SendOption,
+	ctx context.Context, form sendForm, topic string, messages []Message, options []SendOption,
 ) (*Future, error) {
-	s := &submission{Future: &Future{producer: p, topic: topic, done: make(chan struct{})}}
+	if ctx.Err() != nil {
+		return nil, contextError(ctx, NotApplied, "the context ended before the send")
+	}
+	s := &submission{Future: &Future{producer: p, topic: topic, form: form, done: make(chan struct{})}}
+	switch form {
+	case formAwait:
+		s.waiters.Store(1)
+	case formCall:
+		s.callContext = ctx
+	}
 	for _, option := range options {
 		option(s.Future)
 	}
@@ -44,7 +63,7 @@ func (p *Producer) submit(
 	}
 	err := s.encode(messages, int(p.limits.MessageBytesMax))
 	if err == nil {
-		err = p.admit(ctx, s, waits)
+		err = p.admit(ctx, s)
 	}
 	if err == nil {
 		return s.Future, nil
@@ -69,27 +88,29 @@ func (s *submission) startTrace(ctx context.Context, tracer Tracer, messages []M
 	for i, change := range s.timers {
 		if change.GetMessage() != nil {
 			s.timers[i] = proto.CloneOf(change)
-			addMissingHeaders(s.timers[i].Message, added, timerHeadersMax)
+			addMissingHeaders(s.timers[i].Message, added, timerHeadersMax, timerMessageBytesMax)
 		}
 	}
 	if s.timersOnly || len(s.timers) > 0 && s.timers[0].GetTimersOnly() {
 		return messages // A placeholder must have no headers.
 	}
 	for i := range traced {
-		if len(traced[i].Headers) > headersMax { // A trace must not make a send fail.
+		isTooLarge := traced[i].size() > int(s.producer.limits.MessageBytesMax)
+		if isTooLarge || len(traced[i].Headers) > headersMax { // A trace must not make a send fail.
 			traced[i] = messages[i]
 		}
 	}
 	return traced
 }
 
-// addMissingHeaders adds all headers, unless the message has one of them or would get too many.
-func addMissingHeaders(m *pb.Message, headers map[string]string, limit int) {
+// addMissingHeaders adds all headers, unless the message has one of them or would pass a limit.
+func addMissingHeaders(m *pb.Message, headers map[string]string, countMax, bytesMax int) {
 	has := func(h *pb.Header) bool {
 		_, ok := headers[h.GetName()]
 		return ok
 	}
-	if len(m.Headers)+len(headers) <= limit && !slices.ContainsFunc(m.Headers, has) {
+	bytes := proto.Size(m) + (&Message{Headers: headers}).size()
+	if len(m.Headers)+len(headers) <= countMax && bytes <= bytesMax && !slices.ContainsFunc(m.Headers, has) {
 		m.Headers = append(slices.Clip(m.Headers), encodeHeaders(headers)...)
 	}
 }
@@ -101,7 +122,6 @@ func (s *submission) encode(messages []Message, messageBytesMax int) error {
 	}
 	s.entries = make([]entry, len(messages))
 	s.details = make([]receiptDetail, len(messages))
-	oneGroup := s.expected > 1 || s.timers != nil || s.id != ""
 	wireBytes := 0
 	for i := range messages {
 		m := &messages[i]
@@ -113,9 +133,9 @@ func (s *submission) encode(messages []Message, messageBytesMax int) error {
 			return refusal(ErrMessageTooLarge, "a message has %d bytes, the limit is %d", size,
 				messageBytesMax)
 		}
-		if oneGroup && m.Group != messages[0].Group {
+		if s.ownRun() && m.Group != messages[0].Group {
 			return refusal(ErrInvalidArgument,
-				"with an id, timers or an expected sequence above 0, send to only one group")
+				"with an id, timers or an expected sequence, send to only one group")
 		}
 		s.entries[i] = entry{future: s.Future, index: i, size: size}
 		s.details[i].group = m.Group
@@ -156,7 +176,6 @@ func (s *submission) copyTimers(group string) {
 		proto.Merge(change, given)
 		change.Group = group
 		change.TimersOnly = change.TimersOnly || s.timersOnly
-		clampDelay(change)
 		s.timers[i] = change
 		size := proto.Size(change) + framingBytes
 		s.entries[0].size += size
@@ -165,11 +184,12 @@ func (s *submission) copyTimers(group string) {
 }
 
 // admit queues a send, after a wait for space if the caller wants that.
-func (p *Producer) admit(ctx context.Context, s *submission, waits bool) error {
+func (p *Producer) admit(ctx context.Context, s *submission) error {
 	p.mu.Lock()
-	err := p.objection(s)
+	err := p.reasonToRefuse(s)
 	if err == nil && (len(p.line.sends) > 0 || !p.hasSpace(s)) {
-		if waits && p.bufferBytes > 0 { // Otherwise halted groups fill the buffer, and they stay.
+		// With no queued bytes, halted groups fill the buffer, and they stay.
+		if s.form != formTry && p.bufferBytes > 0 {
 			p.line.join(s)
 			p.mu.Unlock()
 			return p.awaitSpace(ctx, s)
@@ -184,18 +204,20 @@ func (p *Producer) admit(ctx context.Context, s *submission, waits bool) error {
 	return nil
 }
 
-// objection gives the reason to refuse a send, apart from a full buffer.
-func (p *Producer) objection(s *submission) *Error {
+// reasonToRefuse gives the reason to refuse a send, apart from a full buffer.
+func (p *Producer) reasonToRefuse(s *submission) *Error {
 	if p.client.ctx.Err() != nil {
 		return errClosed
 	}
-	if p.refusal != nil {
-		return p.refusal
+	if p.closedWith != nil {
+		return p.closedWith
 	}
 	for i := range s.details {
 		key := s.groupKey(i)
 		if reason := p.halted[key]; reason != nil {
-			return earlierFailed(reason)
+			failure := earlierFailed(reason)
+			failure.Halted = true
+			return failure
 		}
 		if p.unreported[key] > 0 {
 			return refusal(ErrEarlierFailed, "an earlier send has failed in this group, and is not done yet")
@@ -222,7 +244,7 @@ func (p *Producer) bufferFull() *Error {
 func (p *Producer) accept(s *submission) {
 	f := s.Future
 	p.unfinished.Add(1)
-	f.deadline = time.Now().Add(p.config.SendTimeout)
+	p.limitTime(f)
 	f.place = p.pending.PushBack(f)
 	p.bufferBytes += s.bufferBytes()
 	p.forgetIdleGroups()
@@ -236,10 +258,21 @@ func (p *Producer) accept(s *submission) {
 			p.schedule(g)
 		}
 	}
-	if end := s.endTrace; end != nil {
-		f.traced = make(chan []Receipt, 1)
-		p.unfinished.Go(func() { end(<-f.traced) })
+}
+
+// limitTime gives a send its deadline. The deadline of a call's context replaces it.
+func (p *Producer) limitTime(f *Future) {
+	if f.form == formCall {
+		f.stopWatch = context.AfterFunc(f.callContext, func() {
+			p.mu.Lock()
+			defer p.mu.Unlock()
+			p.withdraw(f)
+		})
+		if _, ok := f.callContext.Deadline(); ok {
+			return
+		}
 	}
+	f.deadline = time.Now().Add(p.config.SendTimeout)
 }
 
 func (p *Producer) groupOf(key groupKey) *group {

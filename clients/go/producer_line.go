@@ -56,7 +56,7 @@ func (p *Producer) awaitSpace(ctx context.Context, s *submission) error {
 func (p *Producer) admitWaiting() {
 	for len(p.line.sends) > 0 {
 		s := p.line.sends[0]
-		switch err := p.objection(s); {
+		switch err := p.reasonToRefuse(s); {
 		case err != nil:
 			p.dismiss(0, err)
 		case p.hasSpace(s):

@@ -118,7 +118,7 @@ func TestShutdownReportsTheFailuresThatNobodyHasSeen(t *testing.T) {
 	failsWith(t, errorOf(t, flushed), ErrUnknownTopic, NotApplied)
 	err := client.Shutdown(t.Context())
 	equal(t, lostSends(err), 2)
-	failsWith(t, err, ErrUnknownTopic, NotApplied)
+	failsWith(t, err, ErrUnknownTopic, Unknown)
 	_, err = topic.Send(t.Context(), "a", "late")
 	failsWith(t, err, ErrClosed, NotApplied)
 }
@@ -129,7 +129,7 @@ func TestShutdownWaitsForPendingSends(t *testing.T) {
 	f := send(t, p, "a1")
 	call := n.expect("a1")
 	ended := errorInBackground(func() error { return p.Shutdown(t.Context()) })
-	eventually(t, p, func() bool { return p.refusal != nil })
+	eventually(t, p, func() bool { return p.closedWith != nil })
 	equal(t, len(ended), 0)
 	call.store()
 	must(t, receive(t, ended))

@@ -53,7 +53,9 @@ func (p *Producer) takeGroups() []*group {
 	if first.identity == nil && p.name != nil {
 		space.runs = min(space.runs, openedGroupsMax)
 	}
-	whole, mixed, full := space, len(p.ready) <= mixedGroupsMax, false
+	whole := space
+	mixed := len(p.ready) <= mixedGroupsMax
+	full := false
 	var taken []*group
 	others := p.ready[:0]
 	for _, g := range p.ready {
@@ -69,7 +71,9 @@ func (p *Producer) takeGroups() []*group {
 		if g.length == 0 {
 			g.formRun(whole.messages, whole.bytes)
 		}
-		if full = !space.take(g) && len(taken) > 0; full {
+		fits := space.take(g)
+		full = !fits && len(taken) > 0 // The first run goes in any case.
+		if full {
 			others = append(others, g)
 		} else {
 			taken = append(taken, g)

@@ -1,6 +1,7 @@
 package seriatim
 
 import (
+	"cmp"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -33,6 +34,8 @@ func (p *Producer) settle(r *request, callErr *Error) {
 			again = append(again, g)
 			pause = max(pause, backoff(time.Since(g.began), err))
 			continue
+		case p.client.security.mayRenew(err) && !g.triedNewToken:
+			g.triedNewToken = true
 		case len(r.runs) > 1 && err.refusedRun == 0 && mayBeOfOneRun(err):
 			g.runsMax = len(r.runs) / 2
 		case len(g.queue) > 0:
@@ -128,28 +131,35 @@ func (p *Producer) confirm(r *request, run sentRun) {
 
 // refuse fails the group's sends, unless a new identity can safely repeat its run.
 func (p *Producer) refuse(g *group, err *Error) {
-	hasID := g.head != nil && g.head.id != ""
-	isConflict := err.Code == ErrSequenceConflict
-	isAboutID := err.Code == ErrIDReused || err.Code == ErrTooManyIDs
-	isForgotten := err.Code == ErrWriterUnknown || err.Code == ErrSequenceGap
-	if isConflict && err.CurrentSequence >= g.head.expected {
-		g.unknown = false // The group has passed the run, and a stored run would get its receipt.
-	}
-	// After a refused id the group does not have the run. With the same identity and sequence, the
-	// broker stores either a delayed attempt or the next run, so neither overtakes the other.
-	if isForgotten || g.unknown && !isAboutID {
-		if p.identity == g.identity {
-			p.identity = nil
+	head := cmp.Or(g.head, g.queue[0].future)
+	halts := head.form != formCall
+	switch err.Code {
+	case ErrIDReused, ErrTooManyIDs:
+		// The group does not have the run. With the same identity and sequence, the broker stores
+		// either a delayed attempt or the next run, so neither overtakes the other.
+		halts = false
+	case ErrSequenceConflict:
+		halts = false
+		if err.CurrentSequence >= head.expected {
+			g.unknown = false // The group has passed the run, and a stored run would get its receipt.
 		}
-		g.identity, g.stored = nil, 0
+		p.dropIdentityIfUnknown(g)
+	case ErrWriterUnknown, ErrSequenceGap:
+		p.dropIdentity(g)
+		mayHelp := p.name == nil || !g.renewed // A name keeps its id, so asking again helps only once.
+		if mayHelp && !g.unknown {
+			g.renewed = true
+			return
+		}
+	case ErrUnsupported:
+		if head.id != "" && !g.unknown {
+			halts = false
+		}
+		p.dropIdentityIfUnknown(g)
+	default:
+		p.dropIdentityIfUnknown(g)
 	}
-	// A name keeps its id, so asking again can help only once.
-	if isForgotten && !g.unknown && (p.name == nil || !g.renewed) {
-		g.renewed = true
-		return
-	}
-	lacksIDs := err.Code == ErrUnsupported && hasID && !g.unknown
-	if !isConflict && !isAboutID && !lacksIDs { // These concern only their own send.
+	if halts {
 		p.halted[g.groupKey] = err
 	}
 	if g.queue[0].future == nil { // The run's own send has timed out.
@@ -159,6 +169,20 @@ func (p *Producer) refuse(g *group, err *Error) {
 	p.remove(g, 0, len(g.queue))
 }
 
+func (p *Producer) dropIdentity(g *group) {
+	if p.identity == g.identity {
+		p.identity = nil
+	}
+	g.identity, g.stored = nil, 0
+}
+
+// dropIdentityIfUnknown keeps the next run from using the sequences of one that might be stored.
+func (p *Producer) dropIdentityIfUnknown(g *group) {
+	if g.unknown {
+		p.dropIdentity(g)
+	}
+}
+
 // noteFencing ends the producer if a newer one has taken its name.
 func (p *Producer) noteFencing(r *request, callErr *Error) {
 	if p.name == nil {
@@ -166,8 +190,8 @@ func (p *Producer) noteFencing(r *request, callErr *Error) {
 	}
 	for i := range r.runs {
 		if err := r.errorOf(i, callErr); err != nil && err.Code == ErrProducerFenced {
-			if p.refusal == nil {
-				p.refusal = err.with(NotApplied)
+			if p.closedWith == nil {
+				p.closedWith = err.with(NotApplied)
 			}
 			p.failAll(err)
 			return

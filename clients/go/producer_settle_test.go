@@ -75,7 +75,7 @@ func TestTypedTimersAndCancelResults(t *testing.T) {
 	n := startNode(t, atLevel9)
 	topic := NewTopic(n.client(), "t", JSON[int]())
 	for _, bad := range []Timer[int]{
-		{After: time.Second, At: time.Now()}, {After: 1<<63 - 1}, {At: time.UnixMilli(2e9)},
+		{}, {After: time.Second, At: time.Now()}, {After: 1<<63 - 1}, {At: time.UnixMilli(2e9)},
 	} {
 		failsWith(t, topic.Schedule(t.Context(), "a", "x", bad), ErrInvalidTimer, NotApplied)
 	}
@@ -145,4 +145,33 @@ func TestAGroupThatHasForgottenANameFailsAfterOneMoreQuestion(t *testing.T) {
 		PartitionErrors: []*pb.PartitionError{refusedAt("WRITER_UNKNOWN", 0)},
 	}
 	failsWith(t, errorOf(t, f), ErrWriterUnknown, NotApplied)
+}
+
+func TestATimeoutHaltsANamedProducersGroupUntilItsProgressIsCertain(t *testing.T) {
+	n, p, f, call := startNamed(t)
+	p.expire(time.Now().Add(time.Hour))
+	failsWith(t, errorOf(t, f), ErrDeadline, Unknown)
+	_, err := p.Progress(endedContext(), "t", "a")
+	failsWith(t, err, ErrCancelled, NotApplied)
+	progress := inBackground(func() ([]GroupProgress, error) { return p.Progress(t.Context(), "t", "a") })
+	call.store()
+	_, question := next[*pb.OpenWriterRequest](n)
+	eventually(t, p, func() bool { return p.groups[groupKey{"t", "a"}].stored == 21 })
+	_, err = p.Enqueue(t.Context(), "t", messages("a2"))
+	halt := failsWith(t, err, ErrEarlierFailed, NotApplied)
+	equal(t, halt.Halted && halt.Last.Code == ErrDeadline, true)
+	question.responses <- &pb.OpenWriterResponse{LastProducerSequences: []uint64{21}}
+	equal(t, receive(t, progress).value[0].Sent, 21)
+	send(t, p, "a2")
+	equal(t, n.expect("a2").RunSequences, []uint64{22})
+}
+
+func TestProgressWithoutGroupsTakesTheNameOver(t *testing.T) {
+	n := startNode(t, atLevel9)
+	p, err := n.client().NewNamedProducer(t.Context(), "import", ProducerConfig{})
+	must(t, err)
+	progress := inBackground(func() ([]GroupProgress, error) { return p.Progress(t.Context(), "t") })
+	_, call := next[*pb.OpenWriterRequest](n)
+	call.responses <- &pb.OpenWriterResponse{Opened: true}
+	must(t, receive(t, progress).err)
 }

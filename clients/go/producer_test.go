@@ -167,22 +167,6 @@ func TestAConflictFailsTheSendsBehindItAndDoesNotHalt(t *testing.T) {
 	equal(t, n.expect("a5").RunSequences, []uint64{2})
 }
 
-func TestEachGroupOfASendThatExpectsSequenceZeroSucceedsOrFailsAlone(t *testing.T) {
-	n := startNode(t)
-	p := n.producer(ProducerConfig{})
-	f, err := p.Send("t", messages("a1", "b1", "a2"), ExpectSequence(0))
-	must(t, err)
-	call := n.expect("a1", "a2", "b1")
-	equal(t, call.RunExpectedSequences, []uint64{1, 1})
-	call.store(&pb.PartitionError{
-		Code: "SEQUENCE_CONFLICT", NotApplied: true, MessageIndexes: []uint32{2}, CurrentSequence: 5,
-	})
-	receipts, err := f.Wait(t.Context())
-	failsWith(t, err, ErrSequenceConflict, Unknown)
-	failsWith(t, receipts[1].Err, ErrSequenceConflict, NotApplied)
-	equal(t, []uint64{receipts[0].Sequence, receipts[2].Sequence}, []uint64{1, 2})
-}
-
 func TestAForgottenProducerTakesANewIDUnlessTheRunMightBeStored(t *testing.T) {
 	n := startNode(t)
 	p := n.producer(ProducerConfig{})
@@ -282,7 +266,7 @@ func TestSendRefusesBadInputAtOnce(t *testing.T) {
 		_, err := p.Send("t", sent)
 		failsWith(t, err, code, NotApplied)
 	}
-	_, err := p.Send("t", messages("a", "b"), ExpectSequence(1))
+	_, err := p.Send("t", messages("a", "b"), ExpectSequence(0))
 	failsWith(t, err, "INVALID_ARGUMENT", NotApplied)
 	_, err = p.Send("t", messages("a"), ExpectSequence(1<<64-1))
 	failsWith(t, err, "INVALID_ARGUMENT", NotApplied)

@@ -13,16 +13,20 @@ import (
 // A follower of a whole topic looks for new partitions this often.
 const partitionLookInterval = 5 * time.Second
 
-// ReadOptions says what to read. Its zero value means the whole topic from its start.
+// ReadOptions says what to read. It needs one of Group, AllGroups and Partitions, so that a name
+// that is empty by mistake does not give everybody's messages.
 type ReadOptions struct {
 	// Group limits the read to one group. Its messages come in their order, also after moves.
 	Group string
 
-	// Partitions limits the read of all groups to these partitions. Default: all.
+	// AllGroups reads the whole topic.
+	AllGroups bool
+
+	// Partitions reads all groups of these partitions.
 	Partitions []uint32
 
-	// From is where the read begins. [After] and [Last] need a Group.
-	From Start
+	// From is where the read begins. [FromAfter] and [FromLast] need a Group.
+	From StartPosition
 }
 
 // Read gives the stored messages up to the present end. It needs no subscription, and settles
@@ -80,11 +84,14 @@ type topicRead struct {
 // run gives nil at the end of the read, or when yield returns false.
 func (r topicRead) run(ctx context.Context, yield func([]fetched) bool) error {
 	kind := r.From.kind
+	readsAll := r.AllGroups || len(r.Partitions) > 0
 	switch {
-	case r.Group != "" && len(r.Partitions) > 0:
-		return refusal(ErrInvalidArgument, "read a group or partitions, not both")
+	case r.Group != "" && readsAll:
+		return refusal(ErrInvalidArgument, "read one group or all groups, not both")
+	case r.Group == "" && !readsAll:
+		return refusal(ErrInvalidArgument, "a read needs a Group, AllGroups or Partitions")
 	case r.Group == "" && (kind == startAfter || kind == startLast):
-		return refusal(ErrInvalidArgument, "After and Last need a group")
+		return refusal(ErrInvalidArgument, "FromAfter and FromLast need a group")
 	case kind == startOffset && len(r.Partitions) == 0:
 		return refusal(ErrInvalidArgument, "FromOffset needs partitions")
 	case r.Group != "":
@@ -93,7 +100,7 @@ func (r topicRead) run(ctx context.Context, yield func([]fetched) bool) error {
 	return r.mergePartitions(ctx, yield)
 }
 
-func (r topicRead) fetcher(partition uint32, from Start) *fetcher {
+func (r topicRead) fetcher(partition uint32, from StartPosition) *fetcher {
 	return &fetcher{
 		transport: r.client.transport,
 		topic:     r.topic,
@@ -130,7 +137,7 @@ func (r topicRead) mergePartitions(caller context.Context, yield func([]fetched)
 		}
 	}
 	go func() {
-		report(r.findPartitions(ctx, func(partition uint32, from Start) {
+		report(r.findPartitions(ctx, func(partition uint32, from StartPosition) {
 			readers.Go(func() { report(r.fetcher(partition, from).run(ctx, pass)) })
 		}))
 		readers.Wait()
@@ -150,7 +157,9 @@ func (r topicRead) mergePartitions(caller context.Context, yield func([]fetched)
 }
 
 // findPartitions calls begin for each partition. A follower also gets those that are added later.
-func (r topicRead) findPartitions(ctx context.Context, begin func(partition uint32, from Start)) error {
+func (r topicRead) findPartitions(
+	ctx context.Context, begin func(partition uint32, from StartPosition),
+) error {
 	if len(r.Partitions) > 0 {
 		for _, partition := range slices.Compact(slices.Sorted(slices.Values(r.Partitions))) {
 			begin(partition, r.From)

@@ -107,7 +107,7 @@ func TestAnOldNodeServesAStartAtATimeButNotTheLastMessages(t *testing.T) {
 	call.end <- nil
 	expectLines(t, got, "2 2 0", "end")
 
-	got = lines(numbers(n).Read(t.Context(), ReadOptions{Group: "a", From: Last(3)}))
+	got = lines(numbers(n).Read(t.Context(), ReadOptions{Group: "a", From: FromLast(3)}))
 	_, call = next[*pb.FetchRequest](n)
 	call.refuse(codes.InvalidArgument, ErrInvalidRequest)
 	expectLines(t, got, "UNSUPPORTED", "end")
@@ -115,7 +115,7 @@ func TestAnOldNodeServesAStartAtATimeButNotTheLastMessages(t *testing.T) {
 
 func TestAnErrorInOnePartitionEndsTheReadOfATopic(t *testing.T) {
 	n := startNode(t)
-	got := lines(numbers(n).Read(t.Context(), ReadOptions{}))
+	got := lines(numbers(n).Read(t.Context(), ReadOptions{AllGroups: true}))
 	_, call := next[*pb.DescribeTopicRequest](n)
 	call.responses <- &pb.DescribeTopicResponse{Partitions: []*pb.PartitionInfo{{}, {Partition: 1}}}
 	one, healthy := next[*pb.FetchRequest](n)
@@ -131,8 +131,22 @@ func TestAnErrorInOnePartitionEndsTheReadOfATopic(t *testing.T) {
 func TestAReadRefusesAStartThatDoesNotFit(t *testing.T) {
 	topic := numbers(startNode(t))
 	for _, options := range []ReadOptions{
-		{From: Last(1)}, {From: FromOffset(1)}, {Group: "a", Partitions: []uint32{0}},
+		{}, {AllGroups: true, From: FromLast(1)}, {AllGroups: true, From: FromOffset(1)},
+		{Group: "a", Partitions: []uint32{0}},
 	} {
 		expectLines(t, lines(topic.Read(t.Context(), options)), "INVALID_ARGUMENT", "end")
 	}
+}
+
+func TestTheDeadlineOfAQuietStreamBlamesNoNode(t *testing.T) {
+	client := startNode(t).client()
+	_, err := client.NewProducer(t.Context(), ProducerConfig{})
+	must(t, err)
+	before := client.link
+	ctx, cancel := context.WithDeadline(t.Context(), time.Now())
+	defer cancel()
+	failure := client.useQuiet(ctx, func(context.Context, *link) error {
+		return refusal(ErrDeadline, "late")
+	})
+	equal(t, failure.Code == ErrDeadline && client.link == before, true)
 }

@@ -1,6 +1,8 @@
 package seriatim
 
 import (
+	"encoding/binary"
+	"encoding/hex"
 	"slices"
 	"strconv"
 	"strings"
@@ -27,7 +29,7 @@ type Record[T any] struct {
 	Missed uint64
 }
 
-// Position gives the message's place in its group, for [After].
+// Position gives the message's place in its group, for [FromAfter].
 func (r Record[T]) Position() Position { return Position{r.RouteEpoch, r.Sequence} }
 
 // fill sets the fields that come from the message itself. After an error, only the value is
@@ -66,9 +68,45 @@ func ParsePosition(text string) (Position, error) {
 	return Position{epoch, sequence}, nil
 }
 
+// MarshalText gives the text of [Position.String].
+func (p Position) MarshalText() ([]byte, error) { return []byte(p.String()), nil }
+
+// UnmarshalText reads it.
+func (p *Position) UnmarshalText(text []byte) error {
+	parsed, err := ParsePosition(string(text))
+	if err == nil {
+		*p = parsed
+	}
+	return err
+}
+
 // FencingToken tells a newer lease of a group from an older one. To protect a database, store the
 // token with each write, and refuse a write if you have seen a higher token for the group.
 type FencingToken [4]uint64
 
 // Compare gives -1, 0 or +1 if the token is older than, equal to or newer than the other one.
 func (t FencingToken) Compare(other FencingToken) int { return slices.Compare(t[:], other[:]) }
+
+// String gives 64 hexadecimal digits. The text of a newer token sorts after that of an older one.
+func (t FencingToken) String() string {
+	var data []byte
+	for _, number := range t {
+		data = binary.BigEndian.AppendUint64(data, number)
+	}
+	return hex.EncodeToString(data)
+}
+
+// MarshalText gives the text of [FencingToken.String].
+func (t FencingToken) MarshalText() ([]byte, error) { return []byte(t.String()), nil }
+
+// UnmarshalText reads it.
+func (t *FencingToken) UnmarshalText(text []byte) error {
+	data, err := hex.DecodeString(string(text))
+	if err != nil || len(data) != 8*len(t) {
+		return refusal(ErrInvalidArgument, "%.100q is not a fencing token", text)
+	}
+	for i := range t {
+		t[i] = binary.BigEndian.Uint64(data[8*i:])
+	}
+	return nil
+}

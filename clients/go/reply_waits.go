@@ -12,10 +12,13 @@ import (
 )
 
 const (
-	// Waits that come together share a round: one AwaitReplies call. Rounds are short, so that the
-	// slow waits of many rounds soon share one.
+	// Waits that come together share a round: one AwaitReplies call.
 	roundTime, roundTimeMin  = 2 * time.Second, 20 * time.Millisecond
 	roundsMax, roundWaitsMax = 32, 1024
+
+	// Slow waits can fill only this many long rounds. The other rounds are short, so that a new
+	// wait soon finds a place.
+	longRoundsMax, shortRoundTime = 16, 100 * time.Millisecond
 
 	// After this time, a call checks its subscription again. Somebody may have deleted it.
 	checkLife = 10 * time.Minute
@@ -27,21 +30,23 @@ type subscriptionKey struct{ topic, name string }
 type replyWaits struct {
 	subscriptionKey
 	transport *transport
-	checkTurn chan struct{} // Has an element while a goroutine checks the subscription.
+	checkMu   contextLock // Held while a goroutine checks the subscription.
 
-	mu           sync.Mutex // Guards the fields below, and each wait's lastProblem.
+	mu           sync.Mutex // Guards the fields below, and those of each wait that change.
 	checkedUntil time.Time
 	queue        []*replyWait // Waits that are in no round.
 	rounds       int
+	longRounds   int
 	starting     bool // A round has been started, and has not taken its waits yet.
 }
 
 type replyWait struct {
-	ctx         context.Context
-	receipt     *pb.CallReceipt
-	began       time.Time
-	answer      chan replyAnswer
-	lastProblem *Error // Why there is no reply yet.
+	ctx           context.Context
+	receipt       *pb.CallReceipt
+	began         time.Time
+	answer        chan replyAnswer
+	lastProblem   *Error // Why there is no reply yet.
+	triedNewToken bool   // A node has refused the token, and none has answered since.
 }
 
 type replyAnswer struct {
@@ -54,7 +59,7 @@ func (c *Client) replyWaits(key subscriptionKey) *replyWaits {
 	defer c.partsMu.Unlock()
 	if c.replies[key] == nil {
 		c.replies[key] = &replyWaits{
-			subscriptionKey: key, transport: c.transport, checkTurn: make(chan struct{}, 1),
+			subscriptionKey: key, transport: c.transport, checkMu: newContextLock(),
 		}
 	}
 	return c.replies[key]
@@ -65,16 +70,16 @@ func (r *replyWaits) check(ctx context.Context) error {
 	if r.isChecked() {
 		return nil
 	}
-	select {
-	case r.checkTurn <- struct{}{}:
-		defer func() { <-r.checkTurn }()
-	case <-ctx.Done():
-		return contextError(ctx, NotApplied, "the context ended before the send")
+	ctx, cancel := withDefaultTimeout(withoutMetadata(ctx))
+	defer cancel()
+	if !r.checkMu.lock(ctx) {
+		return contextError(ctx, NotApplied, "no node has answered before the send")
 	}
+	defer r.checkMu.unlock()
 	if r.isChecked() {
 		return nil
 	}
-	err := r.transport.retry(ctx, true, func(ctx context.Context, l *link) error {
+	err := r.transport.retry(ctx, repeatAlways, func(ctx context.Context, l *link) error {
 		return r.ask(ctx, l, &pb.AwaitRepliesRequest{}, func(*pb.AwaitRepliesResponse) {})
 	})
 	if err != nil {
@@ -111,7 +116,7 @@ func (r *replyWaits) ask(
 // wait gives the reply to a stored message.
 func (r *replyWaits) wait(ctx context.Context, stored SendResult) ([]byte, error) {
 	// A node would refuse the whole round for such a receipt.
-	if !validName(stored.Group) || max(stored.Offset, stored.Sequence, stored.RouteEpoch) > neverSequence {
+	if !validName(stored.Group) || max(stored.Offset, stored.Sequence, stored.RouteEpoch) > wireNumberMax {
 		return nil, refusal(ErrInvalidArgument, "this is not the result of a send")
 	}
 	w := &replyWait{ctx: ctx, began: time.Now(), answer: make(chan replyAnswer, 1), receipt: &pb.CallReceipt{
@@ -130,7 +135,7 @@ func (r *replyWaits) wait(ctx context.Context, stored SendResult) ([]byte, error
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if w.lastProblem != nil {
-		return nil, contextError(ctx, Unknown, w.lastProblem.Message)
+		return nil, contextError(ctx, Unknown, w.lastProblem.Message).after(w.lastProblem)
 	}
 	return nil, contextError(ctx, Unknown, "no reply has come yet")
 }
@@ -160,6 +165,9 @@ func (r *replyWaits) runRound() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.rounds--
+	if timeout > shortRoundTime {
+		r.longRounds--
+	}
 	r.queue = append(r.queue, again...)
 	r.startRound()
 }
@@ -176,10 +184,16 @@ func (r *replyWaits) takeWaits() ([]*replyWait, time.Duration) {
 	r.starting = false
 	r.startRound()
 	timeout := roundTime
+	if r.longRounds >= longRoundsMax {
+		timeout = shortRoundTime
+	}
 	for _, w := range waits {
 		if deadline, ok := w.ctx.Deadline(); ok && w.lastProblem == nil {
 			timeout = min(timeout, time.Until(deadline)*3/4)
 		}
+	}
+	if timeout > shortRoundTime {
+		r.longRounds++
 	}
 	return waits, max(timeout, roundTimeMin)
 }
@@ -229,8 +243,9 @@ func (r *replyWaits) answer(w *replyWait, answer *pb.CallAnswer) bool {
 func (r *replyWaits) refuse(w *replyWait, err *Error) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if err.Retryable() {
-		w.lastProblem = err
+	renews := r.transport.security.mayRenew(err) && !w.triedNewToken
+	if err.Retryable() || renews {
+		w.lastProblem, w.triedNewToken = err, renews
 		return false
 	}
 	switch err.Code {

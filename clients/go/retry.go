@@ -17,22 +17,29 @@ const (
 	pauseMin, pauseMax = 10 * time.Millisecond, 250 * time.Millisecond
 )
 
+// repeatRule says which failed attempts of a call may be repeated.
+type repeatRule bool
+
+const (
+	repeatAlways     repeatRule = true
+	repeatNotApplied repeatRule = false // Only those that were certainly not applied.
+)
+
 // invoke makes a unary call whose repeat does no harm.
 func (t *transport) invoke(ctx context.Context, method string, in, out any) error {
-	return t.retry(ctx, true, func(ctx context.Context, l *link) error {
+	return t.retry(ctx, repeatAlways, func(ctx context.Context, l *link) error {
 		return l.Invoke(ctx, method, in, out)
 	})
 }
 
-// retry repeats an attempt until the context ends, or for 30 s if that has no deadline. If a call
-// is not repeatable, only an attempt that was certainly not applied is repeated.
-func (t *transport) retry(ctx context.Context, repeatable bool, attempt attemptFunc) error {
+// retry repeats an attempt until the context ends, or for 30 s if that has no deadline.
+func (t *transport) retry(ctx context.Context, rule repeatRule, attempt attemptFunc) error {
 	ctx, cancel := withDefaultTimeout(ctx)
 	defer cancel()
 	began, outcome := time.Now(), NotApplied
 	for {
 		limited, endAttempt := ctx, func() {}
-		if repeatable {
+		if rule == repeatAlways {
 			timeout := min(attemptTimeout+time.Since(began)/3, attemptTimeoutMax)
 			limited, endAttempt = context.WithTimeout(ctx, timeout)
 		}
@@ -44,7 +51,7 @@ func (t *transport) retry(ctx context.Context, repeatable bool, attempt attemptF
 		if err.Outcome == Unknown {
 			outcome = Unknown
 		}
-		unsafe := !repeatable && outcome == Unknown
+		unsafe := rule == repeatNotApplied && outcome == Unknown
 		if !err.Retryable() || unsafe && !hasEnded(ctx) {
 			return err.with(outcome)
 		}
@@ -63,7 +70,7 @@ func hasEnded(ctx context.Context) bool {
 }
 
 func gaveUp(ctx context.Context, outcome Outcome, last *Error) *Error {
-	return contextError(ctx, outcome, "the last attempt failed with "+last.Error())
+	return contextError(ctx, outcome, "the last attempt failed with "+last.Error()).after(last)
 }
 
 // streamRetry decides whether a broken stream is opened again.
@@ -85,7 +92,9 @@ func (r *streamRetry) pause(ctx context.Context, err *Error) error {
 	}
 	age := time.Since(r.failingSince)
 	_, hasDeadline := ctx.Deadline()
-	if !err.Retryable() && !renews || !r.endless && !hasDeadline && age > defaultTimeout {
+	isFinal := !err.Retryable() && !renews
+	isTooLate := !r.endless && !hasDeadline && age > defaultTimeout
+	if isFinal || isTooLate {
 		return err.with(NotApplied)
 	}
 	if !sleep(ctx, backoff(age, err)) {

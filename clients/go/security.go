@@ -63,7 +63,9 @@ func (s *security) token(ctx context.Context) (string, error) {
 	}
 	token, err := s.tokenSource(ctx)
 	if err != nil {
-		failure := refusal(ErrUnauthenticated, "the token source has failed: %w", err)
+		// The error's text might have a secret, so it stays out of logs and traces.
+		failure := refusal(ErrUnauthenticated, "the token source has failed with a %T", err)
+		failure.cause = err
 		failure.transient, failure.local = true, true
 		return "", failure
 	}
@@ -79,10 +81,11 @@ func (s *security) token(ctx context.Context) (string, error) {
 // mayRenew tells whether a new token might help after this error has ended an accepted stream.
 func (s *security) mayRenew(err *Error) bool { return s.rotates && err.Code == ErrUnauthenticated }
 
-// dialOptions allows a proxy from the environment only for encrypted traffic to another host.
+// dialOptions allows no proxy from the environment for loopback, or for a token in plain text.
 func (s *security) dialOptions(endpoint string) []grpc.DialOption {
 	options := []grpc.DialOption{grpc.WithTransportCredentials(s.transport)}
-	if !s.encrypted || isLoopback(endpoint) {
+	showsToken := s.tokenSource != nil && !s.encrypted
+	if showsToken || isLoopback(endpoint) {
 		options = append(options, grpc.WithNoProxy())
 	}
 	return options

@@ -35,17 +35,20 @@ func TestNoFormatPrintsTheToken(t *testing.T) {
 }
 
 // Open dials nothing, so this host gets no call.
-func TestOnlyEncryptedTrafficToAnotherHostMayUseAProxy(t *testing.T) {
+func TestNoProxyGetsLoopbackTrafficOrAPlainToken(t *testing.T) {
 	const remote, local = "node.invalid:1", "127.0.0.1:1"
-	refusesProxy := func(config *tls.Config, endpoint string) bool {
-		client, err := Open(Config{Endpoints: []string{endpoint}, TLS: config})
+	refusesProxy := func(config *tls.Config, endpoint, token string) bool {
+		client, err := Open(Config{
+			Endpoints: []string{endpoint}, TLS: config, Token: token, AllowPlainToken: true,
+		})
 		must(t, err)
 		return len(client.security.dialOptions(endpoint)) == 2
 	}
 	got := []bool{
-		refusesProxy(nil, remote), refusesProxy(&tls.Config{}, local), refusesProxy(&tls.Config{}, remote),
+		refusesProxy(nil, remote, "t"), refusesProxy(&tls.Config{}, local, ""),
+		refusesProxy(&tls.Config{}, remote, "t"), refusesProxy(nil, remote, ""),
 	}
-	equal(t, got, []bool{true, true, false})
+	equal(t, got, []bool{true, true, false, false})
 
 	source := WithTokenSource(func(context.Context) (string, error) { return "t", nil })
 	_, err := Open(Config{Endpoints: []string{remote}}, source)
@@ -120,4 +123,28 @@ func TestTLSFilesAreReadAgainAndTheLastGoodOnesStay(t *testing.T) {
 	}
 	must(t, os.WriteFile(files.CAFile, second, 0o600))
 	equal(t, reloading.current().RootCAs.Equal(secondPool), true)
+}
+
+func TestTheMetadataForOtherServicesStaysWithTheCaller(t *testing.T) {
+	n := startNode(t)
+	ctx := metadata.AppendToOutgoingContext(t.Context(), "authorization", "for another service")
+	topic := NewTopic(n.open(), "t", JSON[int]())
+	go topic.Describe(ctx)
+	lines(topic.Read(ctx, ReadOptions{Group: "a"}))
+	for range 2 {
+		equal(t, metadata.ValueFromIncomingContext(receive(t, n.others).ctx, "authorization"), nil)
+	}
+}
+
+func TestACallThatGivesUpWrapsTheErrorOfTheTokenSourceWithoutItsText(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	sealed := errors.New("client_secret=1")
+	client := startNode(t).open(WithTokenSource(func(context.Context) (string, error) {
+		cancel()
+		return "", sealed
+	}))
+	_, err := client.Topics(ctx)
+	equal(t, failsWith(t, err, ErrCancelled, NotApplied).Last.Code, ErrUnauthenticated)
+	equal(t, errors.Is(err, sealed) && !strings.Contains(err.Error(), "secret"), true)
 }

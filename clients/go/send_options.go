@@ -25,7 +25,7 @@ type sendOptions struct {
 func (o *sendOptions) ownRun() bool { return o.expected != 0 || o.timers != nil || o.id != "" }
 
 // ExpectSequence stores all messages of a send if their group has exactly n before them, else none.
-// Only 0 also works for messages of several groups. Each group then succeeds or fails alone.
+// The messages must be of one group.
 func ExpectSequence(n uint64) SendOption {
 	return func(f *Future) { f.expected = min(n, neverSequence) + 1 }
 }

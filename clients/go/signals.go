@@ -6,25 +6,27 @@ import (
 	"time"
 )
 
-type rejection struct{ error }
+// rejection is the error of Reject and of Park, so the outermost of them counts.
+type rejection struct {
+	error
+	parks bool
+}
 
 func (r rejection) Unwrap() error { return r.error }
 
-type parking struct{ error }
-
-func (p parking) Unwrap() error { return p.error }
-
 // Reject marks a handler's error as permanent: the subscription's poison policy applies at once.
 // The result may be wrapped or joined with other errors.
-func Reject(reason error) error { return rejection{cmp.Or(reason, errors.New("rejected"))} }
+func Reject(reason error) error { return rejection{error: cmp.Or(reason, errors.New("rejected"))} }
 
 // Park is the error of a step whose group can't go on, though its message is not to blame. The
 // group waits for an operator, whatever the poison policy is. Without steps, or with a node of an
 // earlier release, it acts as [Reject].
-func Park(reason error) error { return parking{cmp.Or(reason, errors.New("parked"))} }
+func Park(reason error) error {
+	return rejection{error: cmp.Or(reason, errors.New("parked")), parks: true}
+}
 
 // Postpone is a handler's error that delays the group, by at most a day, and counts no failure. It
-// may be wrapped or joined with other errors.
+// may be wrapped or joined with other errors. [Reject] and [Park] win against it.
 type Postpone time.Duration
 
 // Error names the delay.

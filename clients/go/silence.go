@@ -87,10 +87,11 @@ func (s *silenceCheck) watch(
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	looks := time.AfterFunc(lookInterval, func() { // Most calls end before it needs a goroutine.
-		for open := true; open; open = sleep(ctx, lookInterval) {
+		for ctx.Err() == nil {
 			if answer.isLate() && s.isSilent(endpoint) {
 				cancel(errSilent)
 			}
+			sleep(ctx, lookInterval)
 		}
 	})
 	return ctx, func() {

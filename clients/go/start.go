@@ -7,8 +7,8 @@ import (
 	pb "seriatim.invalid/seriatim/seriatimpb"
 )
 
-// Start says where a read or a subscription begins. Its zero value is [FromStart].
-type Start struct {
+// StartPosition says where a read or a subscription begins. Its zero value is [FromStart].
+type StartPosition struct {
 	kind     startKind
 	time     time.Time
 	position Position
@@ -27,35 +27,38 @@ const (
 )
 
 // FromStart begins at the first message that is still stored.
-func FromStart() Start { return Start{} }
+func FromStart() StartPosition { return StartPosition{} }
 
-// FromEnd begins after the last stored message.
-func FromEnd() Start { return Start{kind: startLatest} }
+// FromEnd begins after the last stored message. A read looks for that when its loop has begun, so
+// it can miss a message that you send meanwhile. To miss none, use [FromAfter].
+func FromEnd() StartPosition { return StartPosition{kind: startLatest} }
 
 // FromTime begins at the first message that was stored at or after this time.
-func FromTime(t time.Time) Start {
+func FromTime(t time.Time) StartPosition {
 	if t.UnixMilli() <= 0 {
 		return FromStart()
 	}
-	return Start{kind: startTime, time: t.Truncate(time.Millisecond)}
+	return StartPosition{kind: startTime, time: t.Truncate(time.Millisecond)}
 }
 
 // FromOffset begins at this offset of each partition. A read must name its partitions.
-func FromOffset(offset uint64) Start { return Start{kind: startOffset, number: offset} }
+func FromOffset(offset uint64) StartPosition { return StartPosition{kind: startOffset, number: offset} }
 
-// After begins after a message of the group that is read. If the group has ended and begun again
-// since then, the read begins at its first message.
-func After(position Position) Start { return Start{kind: startAfter, position: position} }
+// FromAfter begins after a message of the group that is read. If the group has ended and begun
+// again since then, the read begins at its first message.
+func FromAfter(position Position) StartPosition {
+	return StartPosition{kind: startAfter, position: position}
+}
 
-// Last begins with the newest messages of the group that is read, at most count.
-func Last(count int) Start {
+// FromLast begins with the newest messages of the group that is read, at most count.
+func FromLast(count int) StartPosition {
 	if count <= 0 {
 		return FromEnd()
 	}
-	return Start{kind: startLast, number: min(uint64(count), neverSequence)}
+	return StartPosition{kind: startLast, number: min(uint64(count), wireNumberMax)}
 }
 
-func (s Start) applyToFetch(request *pb.FetchRequest) {
+func (s StartPosition) applyToFetch(request *pb.FetchRequest) {
 	switch s.kind {
 	case startEarliest:
 		request.From = pb.FetchFrom_FETCH_FROM_EARLIEST
@@ -73,7 +76,7 @@ func (s Start) applyToFetch(request *pb.FetchRequest) {
 	}
 }
 
-func (s Start) applyToSubscription(request *seriatimadmin.CreateSubscriptionRequest) error {
+func (s StartPosition) applyToSubscription(request *seriatimadmin.CreateSubscriptionRequest) error {
 	switch s.kind {
 	case startEarliest:
 		request.Start = seriatimadmin.SubscriptionStartEarliest
@@ -84,7 +87,7 @@ func (s Start) applyToSubscription(request *seriatimadmin.CreateSubscriptionRequ
 	case startOffset:
 		request.Start, request.StartOffset = seriatimadmin.SubscriptionStartOffset, s.number
 	case startAfter, startLast:
-		return refusal(ErrInvalidArgument, "After and Last are only for the read of one group")
+		return refusal(ErrInvalidArgument, "only the read of one group can begin there")
 	}
 	return nil
 }

@@ -82,18 +82,21 @@ func (s *Step[T, S, R]) ReplyTo(sequence uint64, reply R) {
 }
 
 // Emit adds a message for this topic to a step. The broker stores it once, if the step takes
-// effect. The step's subscription must have the topic in EmitsTo. The options are [WithKey] and
-// [WithHeaders].
-func (t *Topic[T]) Emit(step Emitter, group string, value T, options ...SendOption) {
-	var chosen Future
-	for _, option := range options {
-		option(&chosen)
-	}
+// effect. The step's subscription must have the topic in EmitsTo.
+func (t *Topic[T]) Emit(step Emitter, group string, value T) {
+	t.EmitWith(step, group, value, EmitOptions{})
+}
+
+// EmitOptions has the other parts of an emitted message.
+type EmitOptions struct {
+	Key     []byte
+	Headers map[string]string
+}
+
+// EmitWith is [Topic.Emit] for a message with a key or headers.
+func (t *Topic[T]) EmitWith(step Emitter, group string, value T, options EmitOptions) {
 	data, err := encode(t.codec, "emitted value", value)
-	if chosen.ownRun() || chosen.timersOnly || chosen.invalid != nil {
-		err = refusal(ErrInvalidArgument, "an emit takes only the options WithKey and WithHeaders")
-	}
-	step.emit(t.name, Message{Group: group, Key: chosen.key, Value: data, Headers: chosen.headers}, err)
+	step.emit(t.name, Message{Group: group, Key: options.Key, Value: data, Headers: options.Headers}, err)
 }
 
 func (s *Step[T, S, R]) emit(topic string, m Message, err error) {

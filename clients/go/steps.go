@@ -17,7 +17,7 @@ type Steps[T, S, R any] struct {
 }
 
 // NewSteps gives the handle of a subscription with steps. It makes no call; [Steps.Create] creates
-// the subscription. If you need no states or no replies, pass [Bytes] as their codec.
+// the subscription. If you need no states or no replies, pass [None] as their codec.
 func NewSteps[T, S, R any](topic *Topic[T], name string, states Codec[S], replies Codec[R]) *Steps[T, S, R] {
 	return &Steps[T, S, R]{subscription[T]{topic, name}, states, replies}
 }
@@ -36,11 +36,11 @@ func (s *Steps[T, S, R]) Worker(
 	return s.newWorker(options, 1, handler != nil, func(ctx context.Context, in *invocation) error {
 		step, err := s.newStep(in)
 		if err != nil {
-			return Park(err)
+			return undecodable(err, Park)
 		}
 		delivery, err := s.delivery(in)
 		if err != nil {
-			return Reject(err)
+			return undecodable(err, Reject)
 		}
 		return step.end(in, handler(ctx, delivery, step))
 	})
@@ -55,11 +55,11 @@ func (s *Steps[T, S, R]) BatchWorker(
 	return s.newWorker(options, size, handler != nil, func(ctx context.Context, in *invocation) error {
 		step, err := s.newStep(in)
 		if err != nil {
-			return Park(err)
+			return undecodable(err, Park)
 		}
 		batch, err := s.batch(in)
 		if err != nil {
-			return Reject(err) // Several messages first come again one by one.
+			return undecodable(err, Reject) // Several messages first come again one by one.
 		}
 		return step.end(in, handler(ctx, batch, step))
 	})
@@ -76,8 +76,8 @@ func (s *Steps[T, S, R]) State(ctx context.Context, group string) (state S, ok b
 	return state, err == nil, err
 }
 
-// GroupState is the committed state of one group.
-type GroupState[S any] struct {
+// StateEntry is the committed state of one group.
+type StateEntry[S any] struct {
 	Group string
 	State S
 }
@@ -85,17 +85,17 @@ type GroupState[S any] struct {
 // States lists the states of the groups whose names begin with the prefix. The list has no order,
 // and is no snapshot. An error that comes with a group concerns only that state, so the loop can go
 // on. After any other error the list ends.
-func (s *Steps[T, S, R]) States(ctx context.Context, prefix string) iter.Seq2[GroupState[S], error] {
-	return func(yield func(GroupState[S], error) bool) {
+func (s *Steps[T, S, R]) States(ctx context.Context, prefix string) iter.Seq2[StateEntry[S], error] {
+	return func(yield func(StateEntry[S], error) bool) {
 		request := seriatimadmin.ListStatesRequest{Topic: s.topic.name, Name: s.name, Prefix: prefix}
 		for {
 			page, err := s.admin().ListStates(ctx, request)
 			if err != nil {
-				yield(GroupState[S]{}, err)
+				yield(StateEntry[S]{}, err)
 				return
 			}
 			for _, listed := range page.States {
-				if !yield(s.groupState(listed)) {
+				if !yield(s.stateEntry(listed)) {
 					return
 				}
 			}
@@ -107,13 +107,13 @@ func (s *Steps[T, S, R]) States(ctx context.Context, prefix string) iter.Seq2[Gr
 	}
 }
 
-func (s *Steps[T, S, R]) groupState(listed seriatimadmin.ListedState) (GroupState[S], error) {
+func (s *Steps[T, S, R]) stateEntry(listed seriatimadmin.ListedState) (StateEntry[S], error) {
 	if listed.Code != "" {
 		err := refusal(Code(listed.Code), "no replica can read the state of %q", listed.Group)
-		return GroupState[S]{Group: listed.Group}, err
+		return StateEntry[S]{Group: listed.Group}, err
 	}
 	state, err := decode(s.states, "state", listed.State)
-	return GroupState[S]{listed.Group, state}, err
+	return StateEntry[S]{listed.Group, state}, err
 }
 
 // StateCorrection is a state that an operator sets.
@@ -155,8 +155,8 @@ type StateChoice = seriatimadmin.StateChoice
 
 // The choices of a rewind.
 const (
-	KeepState  = seriatimadmin.StateChoiceKeep
-	ClearState = seriatimadmin.StateChoiceClear
+	RewindKeepState  = seriatimadmin.StateChoiceKeep
+	RewindClearState = seriatimadmin.StateChoiceClear
 )
 
 // Rewind delivers a group's messages again from this sequence on, and gives their number. Their

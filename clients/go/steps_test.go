@@ -161,3 +161,31 @@ func TestCodecsValidateAndKeepTheirCause(t *testing.T) {
 	must(t, err)
 	equal(t, header.Name, "n")
 }
+
+type failingCodec struct {
+	textCodec
+	err error
+}
+
+func (c failingCodec) Decode([]byte) (string, error) { return "", c.err }
+
+func TestOnlyAnErrorOfTheBytesIsASignal(t *testing.T) {
+	isSignal := func(_ any, err error) bool {
+		_, ok := errors.AsType[rejection](undecodable(err, Reject))
+		return ok
+	}
+	for _, err := range []error{ErrCodecUnavailable, context.DeadlineExceeded, Postpone(time.Second)} {
+		equal(t, isSignal(decode(failingCodec{err: fmt.Errorf("a: %w", err)}, "message", nil)), false)
+	}
+	equal(t, isSignal(decode(JSON[fmt.Stringer](), "message", []byte("1"))), false)
+	equal(t, isSignal(decode(JSON[string](), "message", []byte("1"))), true)
+}
+
+func TestTheTextOfATokenSortsAndCanBeRead(t *testing.T) {
+	older, newer := FencingToken{1, 9, 0, 1 << 60}, FencingToken{1, 16, 0, 0}
+	equal(t, older.String() < newer.String(), true)
+	var read FencingToken
+	must(t, read.UnmarshalText([]byte(older.String())))
+	equal(t, read, older)
+	failsWith(t, read.UnmarshalText([]byte("12")), ErrInvalidArgument, NotApplied)
+}

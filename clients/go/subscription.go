@@ -55,14 +55,14 @@ func (s *Subscription[T]) Create(ctx context.Context, config SubscriptionConfig)
 //
 // When the handler returns nil, the message is done. After an error or a panic it comes again; see
 // [Reject] and [Postpone] for other ends. A message that can't be decoded is rejected. The
-// handler's context ends when the worker has lost the group.
+// handler's context ends at its return, or when the worker has lost the group.
 func (s *Subscription[T]) Worker(
 	options WorkerOptions, handler func(ctx context.Context, message *Delivery[T]) error,
 ) *Worker {
 	return s.newWorker(options, 1, handler != nil, func(ctx context.Context, in *invocation) error {
 		delivery, err := s.delivery(in)
 		if err != nil {
-			return Reject(err)
+			return undecodable(err, Reject)
 		}
 		return handler(ctx, delivery)
 	})
@@ -74,18 +74,18 @@ func (s *Subscription[T]) BatchWorker(
 	size int, options WorkerOptions, handler func(ctx context.Context, batch *Batch[T]) error,
 ) *Worker {
 	return s.newWorker(options, size, handler != nil, func(ctx context.Context, in *invocation) error {
-		batch, undecodable := s.batch(in)
+		batch, decodeErr := s.batch(in)
 		count := len(batch.Messages)
 		if count == 0 {
-			return Reject(undecodable)
+			return undecodable(decodeErr, Reject)
 		}
 		// Also after a panic. The handler's error is never about a message that it did not get.
 		defer func() { in.done = max(in.done, min(batch.Done, count-1)) }()
-		if err := handler(ctx, batch); err != nil || undecodable == nil {
+		if err := handler(ctx, batch); err != nil || decodeErr == nil {
 			return err
 		}
 		in.done = count
-		return Reject(undecodable)
+		return undecodable(decodeErr, Reject)
 	})
 }
 

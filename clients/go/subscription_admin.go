@@ -11,7 +11,7 @@ import (
 // SubscriptionConfig has the settings of a new subscription. Zero means the default.
 type SubscriptionConfig struct {
 	// From is [FromStart], [FromEnd], [FromTime] or [FromOffset]. Default: the start.
-	From Start
+	From StartPosition
 
 	// MaxDeliveries is the number of failures after which a message is poison. Default: 5.
 	MaxDeliveries int
@@ -20,8 +20,8 @@ type SubscriptionConfig struct {
 	// parked until you resolve it.
 	DeadLetterTopic string
 
-	// Backoff is the pause after the first failure. It doubles up to BackoffMax. Default: 1 and 30
-	// s.
+	// Backoff is the pause after the first failure. It doubles up to BackoffMax.
+	// Default: 1 s and 30 s.
 	Backoff, BackoffMax time.Duration
 
 	// Lease is how long a silent worker keeps its groups. Default: 30 s.

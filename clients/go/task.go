@@ -7,7 +7,8 @@ import (
 	pb "seriatim.invalid/seriatim/seriatimpb"
 )
 
-// WorkerConfig says what [Client.Work] consumes, and how. Zero means the default.
+// WorkerConfig says what [Client.Work] consumes as bytes, and how. Zero means the default. A typed
+// [Worker] takes [WorkerOptions].
 type WorkerConfig struct {
 	Topic, Subscription, Name    string        // The worker's name is for people. Default: random.
 	Concurrency, MessagesPerTask uint32        // Each up to 1,024. Default: 1.
@@ -15,7 +16,8 @@ type WorkerConfig struct {
 }
 
 // Handler handles one task. After an error or a panic, the message comes again; but see [Reject].
-// The context ends when the task is lost: another worker might then have the group.
+// The context ends at its return, or when the task is lost: another worker might then have the
+// group.
 type Handler func(ctx context.Context, task *Task) error
 
 // Task has the next messages of one group, in order, as bytes.
@@ -39,11 +41,13 @@ func (c *Client) Work(ctx context.Context, config WorkerConfig, handler Handler)
 	if handler == nil {
 		return refusal(ErrInvalidArgument, "a worker needs a handler")
 	}
-	return c.newWorker(config, 0, func(ctx context.Context, in *invocation) error {
+	w := c.newWorker(config, 0, func(ctx context.Context, in *invocation) error {
 		task := in.bytesTask()
 		defer func() { in.done, in.effects = task.Done, task.Effects }() // Also after a panic.
 		return handler(ctx, task)
-	}).Run(ctx)
+	})
+	w.passesMetadata = true
+	return w.Run(ctx)
 }
 
 // invocation is one call of a handler, for a range of a task's messages.

@@ -19,7 +19,7 @@ const (
 )
 
 // Timer is a message that the broker appends to its group later, once. Give After or At. A timer in
-// the past fires at once.
+// the past fires at once. One with neither field is refused, since its time is probably missing.
 type Timer[T any] struct {
 	After   time.Duration // From when the broker accepts the timer; up to 3,660 days.
 	At      time.Time     // A time before September 2001 is refused as a mistake.
@@ -60,7 +60,8 @@ func (t Timer[T]) change(codec Codec[T], name string) (*pb.TimerChange, error) {
 	if err := checkTimerName(name); err != nil {
 		return nil, err
 	}
-	if t.After != 0 && !t.At.IsZero() || t.After > timerDelayMax {
+	hasDelay, hasTime := t.After != 0, !t.At.IsZero()
+	if hasDelay == hasTime || t.After > timerDelayMax {
 		return nil, refusal(ErrInvalidTimer, "the timer %q needs either After, up to 3,660 days, or At", name)
 	}
 	if len(t.Headers) > timerHeadersMax {
@@ -80,7 +81,7 @@ func (t Timer[T]) change(codec Codec[T], name string) (*pb.TimerChange, error) {
 		return nil, refusal(ErrMessageTooLarge, "the timer %q has %d bytes, the limit is 16 KiB", name, size)
 	}
 	change := &pb.TimerChange{Name: name, AfterMs: wholeMilliseconds(t.After), Message: message}
-	if !t.At.IsZero() {
+	if hasTime {
 		if t.At.UnixMilli() < timerDueMillisecondsMin {
 			return nil, refusal(ErrInvalidTimer, "the timer %q is due at %v; is the unit wrong?", name, t.At)
 		}
@@ -99,13 +100,6 @@ func checkTimerName(name string) error {
 // wholeMilliseconds rounds up, and counts a negative duration as 0.
 func wholeMilliseconds(d time.Duration) uint64 {
 	return (uint64(max(d, 0)) + uint64(time.Millisecond) - 1) / uint64(time.Millisecond)
-}
-
-// clampDelay lets a delay that was computed as a negative number count as 0.
-func clampDelay(change *pb.TimerChange) {
-	if change.GetAfterMs() >= 1<<63 {
-		change.AfterMs = 0
-	}
 }
 
 func firedTimer(headers map[string]string) *FiredTimer {

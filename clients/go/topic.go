@@ -40,11 +40,12 @@ func (t *Topic[T]) Send(
 	return results[0], nil
 }
 
-// SendBatch is [Topic.Send] for several messages of one group.
+// SendBatch is [Topic.Send] for several messages of one group. Without [WithID], [ExpectSequence]
+// or timers, the broker can store only the first ones. Their results then come with the error.
 func (t *Topic[T]) SendBatch(
 	ctx context.Context, group string, values []T, options ...SendOption,
 ) ([]SendResult, error) {
-	f, err := t.EnqueueBatch(ctx, group, values, options...)
+	f, err := t.submitValues(ctx, formAwait, group, values, options)
 	if err != nil {
 		return nil, err
 	}
@@ -52,8 +53,9 @@ func (t *Topic[T]) SendBatch(
 }
 
 // Enqueue gives a message its place in its group, and does not wait until it is stored. It waits
-// only while the buffer is full: see [Producer.Enqueue]. You may drop the future, because
-// [Client.Flush] and [Client.Shutdown] report the sends that have failed.
+// while the buffer is full: see [Producer.Enqueue]. The client's first send also waits for a node's
+// limits. You may drop the future, because [Topic.Flush] and [Client.Shutdown] report the sends
+// that have failed.
 func (t *Topic[T]) Enqueue(
 	ctx context.Context, group string, value T, options ...SendOption,
 ) (*Future, error) {
@@ -64,6 +66,22 @@ func (t *Topic[T]) Enqueue(
 func (t *Topic[T]) EnqueueBatch(
 	ctx context.Context, group string, values []T, options ...SendOption,
 ) (*Future, error) {
+	return t.submitValues(ctx, formEnqueue, group, values, options)
+}
+
+// Flush is [Producer.Flush] for the sends to this topic, so it neither reports nor hides the losses
+// of other topics.
+func (t *Topic[T]) Flush(ctx context.Context) error {
+	producer := t.existingProducer()
+	if producer == nil {
+		return nil
+	}
+	return producer.client.flush(ctx, lossScope{producer.number, t.name})
+}
+
+func (t *Topic[T]) submitValues(
+	ctx context.Context, form sendForm, group string, values []T, options []SendOption,
+) (*Future, error) {
 	messages := make([]Message, len(values))
 	for i, value := range values {
 		data, err := encode(t.codec, "value", value)
@@ -72,7 +90,7 @@ func (t *Topic[T]) EnqueueBatch(
 		}
 		messages[i] = Message{Group: group, Value: data}
 	}
-	return t.enqueue(ctx, messages, options)
+	return t.submit(ctx, form, messages, options)
 }
 
 // WithTimer gives the option that sets or replaces a timer of the group, in one commit with a send.
@@ -105,18 +123,32 @@ func (t *Topic[T]) CancelTimer(
 
 // ResumeGroup lets a group take messages again, after a failed send has halted it in the producer.
 func (t *Topic[T]) ResumeGroup(group string) {
-	if t.producer != nil {
-		t.producer.ResumeGroup(t.name, group)
-	} else if shared := t.client.existingShared(); shared != nil {
-		shared.ResumeGroup(t.name, group)
+	if producer := t.existingProducer(); producer != nil {
+		producer.ResumeGroup(t.name, group)
 	}
+}
+
+// HaltedGroups gives the groups that wait for [Topic.ResumeGroup], by name.
+func (t *Topic[T]) HaltedGroups() []string {
+	if producer := t.existingProducer(); producer != nil {
+		return producer.HaltedGroups(t.name)
+	}
+	return nil
+}
+
+// existingProducer gives nil before the first send of the shared producer.
+func (t *Topic[T]) existingProducer() *Producer {
+	if t.producer != nil {
+		return t.producer
+	}
+	return t.client.existingShared()
 }
 
 func (t *Topic[T]) changeTimer(
 	ctx context.Context, group string, change SendOption, options []SendOption,
 ) (CancelResult, error) {
 	options = slices.Concat([]SendOption{change, TimersOnly()}, options)
-	f, err := t.enqueue(ctx, []Message{{Group: group}}, options)
+	f, err := t.submit(ctx, formAwait, []Message{{Group: group}}, options)
 	if err != nil {
 		return CancelUnknown, err
 	}
@@ -127,7 +159,9 @@ func (t *Topic[T]) changeTimer(
 	return results[0], nil
 }
 
-func (t *Topic[T]) enqueue(ctx context.Context, messages []Message, options []SendOption) (*Future, error) {
+func (t *Topic[T]) submit(
+	ctx context.Context, form sendForm, messages []Message, options []SendOption,
+) (*Future, error) {
 	producer := t.producer
 	if producer == nil {
 		var err error
@@ -135,5 +169,5 @@ func (t *Topic[T]) enqueue(ctx context.Context, messages []Message, options []Se
 			return nil, err
 		}
 	}
-	return producer.Enqueue(ctx, t.name, messages, options...)
+	return producer.submit(ctx, form, t.name, messages, options)
 }

@@ -129,8 +129,11 @@ func (t *Topic[T]) DeleteGroup(ctx context.Context, group string, audit Audit) (
 	})
 }
 
-// Timers gives up to 1,000 pending timers of a group, or of all groups if the name is empty.
+// Timers gives up to 1,000 pending timers of a group. [Client.Admin] lists those of all groups.
 func (t *Topic[T]) Timers(ctx context.Context, group string) (*TimerList, error) {
+	if group == "" { // The node would list those of all groups.
+		return nil, refusal(ErrInvalidGroup, "the group has no name")
+	}
 	request := seriatimadmin.ListTimersRequest{Topic: t.name, Group: group, Limit: pageSize}
 	return t.client.admin.ListTimers(ctx, request)
 }

@@ -57,7 +57,7 @@ func newTransport(endpoints []string, security *security, log *slog.Logger) *tra
 }
 
 // use runs one attempt. After a retryable error it takes the next endpoint. With only one it still
-// connects again, since a balancer might then pick another node. The expectation may be nil.
+// connects again, since a balancer might then pick another node. A quiet stream expects no answer.
 func (t *transport) use(ctx context.Context, answer *expectation, attempt attemptFunc) *Error {
 	l, err := t.acquire()
 	if err != nil {
@@ -77,6 +77,7 @@ func (t *transport) use(ctx context.Context, answer *expectation, attempt attemp
 	case t.ctx.Err() != nil:
 		return errClosed.with(failure.Outcome)
 	case ctx.Err() == context.Canceled && !isSilence(failure): // The node is not to blame.
+	case answer == nil && hasEnded(ctx) && !isSilence(failure): // Its caller has set the deadline.
 	case failure.Retryable():
 		t.outage.failed(l.endpoint, failure)
 		if !failure.local && failure.RetryAfter == 0 && t.failOver(l, failure) && !l.wasReached() {
@@ -159,6 +160,12 @@ func (t *transport) identifyCluster(ctx context.Context, l *link) error {
 	}
 	t.cluster.CompareAndSwap(nil, &reply.ClusterId)
 	return nil
+}
+
+// withoutMetadata keeps from the broker what the caller has set for other services. The methods of
+// the first release pass that on.
+func withoutMetadata(ctx context.Context) context.Context {
+	return metadata.NewOutgoingContext(ctx, metadata.MD{})
 }
 
 // addKnownHeaders replaces headers of the same name, which the caller has set for other services.

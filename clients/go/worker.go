@@ -31,13 +31,14 @@ type WorkerOptions struct {
 // Worker handles the messages of one subscription. It reconnects by itself, and ends only when you
 // stop it, or at an error that a new stream can't fix. A worker runs once.
 type Worker struct {
-	client      *Client
-	config      WorkerConfig
-	stopTimeout time.Duration
-	invoke      invoker
-	invalid     error // Why the worker can't run.
-	status      statusBoard
-	pool        handlerPool
+	client         *Client
+	config         WorkerConfig
+	stopTimeout    time.Duration
+	invoke         invoker
+	passesMetadata bool  // Its streams get the gRPC metadata of the caller's context.
+	invalid        error // Why the worker can't run.
+	status         statusBoard
+	pool           handlerPool
 
 	started  atomic.Bool
 	caller   context.Context // Of Run or Start. Its end begins the stop.
@@ -69,25 +70,32 @@ func (c *Client) newWorker(config WorkerConfig, stopTimeout time.Duration, invok
 // So a context from [os/signal.NotifyContext] gives a graceful stop. Handlers get the values of
 // ctx, but not its end.
 func (w *Worker) Run(ctx context.Context) error {
-	run, err := w.begin(ctx, func(error) {})
+	unregister, err := w.claim(ctx)
 	if err != nil {
 		return err
 	}
-	run()
+	defer unregister()
+	w.run(func(error) {})
 	return w.err
 }
 
 // Start is like [Worker.Run], but returns at once. If the worker ends with an error, it logs that.
 // [Worker.Wait] gives the error too.
 func (w *Worker) Start(ctx context.Context) error {
-	run, err := w.begin(ctx, func(err error) {
-		w.client.log.Error("seriatim: a worker has ended",
-			"topic", w.config.Topic, "subscription", w.config.Subscription, "error", err)
-	})
-	if err == nil {
-		go run()
+	unregister, err := w.claim(ctx)
+	if err != nil {
+		return err
 	}
-	return err
+	go func() {
+		defer unregister()
+		w.run(w.logEnd)
+	}()
+	return nil
+}
+
+func (w *Worker) logEnd(err error) {
+	w.client.log.Error("seriatim: a worker has ended",
+		"topic", w.config.Topic, "subscription", w.config.Subscription, "error", err)
 }
 
 // Wait waits until the worker has ended, and gives its error. It does not stop the worker.
@@ -124,8 +132,8 @@ var errStopTimedOut = &Error{
 	cause:   context.DeadlineExceeded,
 }
 
-// begin claims the worker's only run.
-func (w *Worker) begin(ctx context.Context, report func(error)) (run func(), err error) {
+// claim takes the worker's only run.
+func (w *Worker) claim(ctx context.Context) (unregister func(), err error) {
 	if !w.started.CompareAndSwap(false, true) {
 		return nil, refusal(ErrClosed, "a worker runs only once")
 	}
@@ -134,22 +142,22 @@ func (w *Worker) begin(ctx context.Context, report func(error)) (run func(), err
 		return nil, w.invalid
 	}
 	w.caller, w.values = ctx, context.WithoutCancel(ctx)
-	unregister := register(&w.client.partsMu, w.client.workers, w)
-	return func() {
-		defer unregister()
-		defer context.AfterFunc(ctx, w.stop)()
-		go w.limitStop()
-		err := w.serveStreams()
-		if err != nil {
-			report(err) // At once, because a handler might never return.
-		}
-		w.stop()
-		if !w.pool.wait(w.aborting) && err == nil {
-			err = errStopTimedOut
-			report(err)
-		}
-		w.end(err)
-	}, nil
+	return register(&w.client.partsMu, w.client.workers, w), nil
+}
+
+func (w *Worker) run(report func(error)) {
+	defer context.AfterFunc(w.caller, w.stop)()
+	go w.limitStop()
+	err := w.serveStreams()
+	if err != nil {
+		report(err) // At once, because a handler might never return.
+	}
+	w.stop()
+	if !w.pool.wait(w.aborting) && err == nil {
+		err = errStopTimedOut
+		report(err)
+	}
+	w.end(err)
 }
 
 func (w *Worker) end(err error) {

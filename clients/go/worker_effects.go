@@ -12,6 +12,9 @@ import (
 // A node allows 2 MiB, and says exactly what is wrong. Far more would end the stream.
 const effectsBytesMax, effectsCountMax = 4 << 20, 1024
 
+// A trace leaves out its headers if a message would then be larger than a node allows by default.
+const stepTimerBytesMax, emitBytesMax = 2 << 10, 1 << 20
+
 const fieldEffects = 6 // Of TaskResult.
 
 func hasEffects(e *pb.Effects) bool {
@@ -25,7 +28,8 @@ func (j *job) attachEffects(ctx context.Context, in *invocation, tracer Tracer) 
 	if in.to-in.from < len(j.task.Messages) { // Only a subscription without steps sends ahead.
 		return errors.New("the handler has effects, but the subscription has no steps")
 	}
-	if !j.task.CanReply {
+	if !j.task.CanReply && len(effects.Replies) > 0 {
+		effects = proto.CloneOf(effects) // Handlers might share them.
 		effects.Replies = nil
 	}
 	if err := checkEffects(effects); err != nil {
@@ -39,7 +43,7 @@ func (j *job) attachEffects(ctx context.Context, in *invocation, tracer Tracer) 
 		return fmt.Errorf("the effects can't be encoded: %w", err)
 	}
 	if len(wire) > effectsBytesMax {
-		return fmt.Errorf("the effects have %d bytes, the limit is 2 MiB", len(wire))
+		return fmt.Errorf("the effects have %d bytes, far more than the limit of 2 MiB", len(wire))
 	}
 	// Protobuf writes an unknown field as it is, so the effects are encoded only once.
 	j.result.ProtoReflect().SetUnknown(appendField(nil, fieldEffects, wire))
@@ -52,13 +56,12 @@ func checkEffects(effects *pb.Effects) error {
 		return fmt.Errorf("a step has at most %d emits and timers, and as many replies", effectsCountMax)
 	}
 	for _, change := range effects.Timers {
-		clampDelay(change)
-		if change.GetAfterMs() > neverSequence || change.GetAtMs() > neverSequence {
+		if change.GetAfterMs() > wireNumberMax || change.GetAtMs() > wireNumberMax {
 			return fmt.Errorf("the time of the timer %q is out of range", change.Name)
 		}
 	}
 	for _, reply := range effects.Replies {
-		if reply.GetSequence() > neverSequence {
+		if reply.GetSequence() > wireNumberMax {
 			return fmt.Errorf("a reply names the sequence %d, which is not in the step", reply.Sequence)
 		}
 	}
@@ -76,8 +79,16 @@ func withTrace(ctx context.Context, effects *pb.Effects, tracer Tracer) *pb.Effe
 	headers := map[string]string{}
 	tracer.Inject(ctx, headers)
 	effects = proto.CloneOf(effects)
-	for _, m := range messagesOf(effects) {
-		addMissingHeaders(m, headers, timerHeadersMax-1) // An earlier release adds one header.
+	const countMax = timerHeadersMax - 1 // An earlier release adds one header.
+	for _, emit := range effects.Emits {
+		if m := emit.GetMessage(); m != nil {
+			addMissingHeaders(m, headers, countMax, emitBytesMax)
+		}
+	}
+	for _, change := range effects.Timers {
+		if m := change.GetMessage(); m != nil {
+			addMissingHeaders(m, headers, countMax, stepTimerBytesMax)
+		}
 	}
 	return effects
 }

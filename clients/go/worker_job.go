@@ -35,8 +35,10 @@ type job struct {
 	task         *pb.Task
 	stream       *taskStream
 	key          taskKey
-	ctx          context.Context // For the handler. It never derives from the stream's context.
-	cancel       context.CancelFunc
+	in           invocation // The handler's present call.
+	firstContext handlerContext
+	laterContext atomic.Pointer[handlerContext] // Of the present call, if that is not the first.
+	cancelled    atomic.Bool
 	doneMessages atomic.Uint32 // Before the handler's present call.
 	result       pb.TaskResult
 	effectsBytes int
@@ -51,9 +53,18 @@ func newJob(values context.Context, s *taskStream, task *pb.Task) *job {
 	if task.Group == "" {
 		j.key.partition = task.Partition
 	}
-	j.ctx, j.cancel = context.WithCancel(values)
+	j.firstContext.parent = values
 	j.result.Task = task.Id
 	return j
+}
+
+// cancel ends the context of the handler's present call, and prevents further calls.
+func (j *job) cancel() {
+	j.cancelled.Store(true)
+	j.firstContext.end()
+	if later := j.laterContext.Load(); later != nil {
+		later.end()
+	}
 }
 
 func (j *job) endWait() {
@@ -67,30 +78,35 @@ func (j *job) resultBytes() int { return len(j.result.Reason) + j.effectsBytes }
 
 // runJob calls the handler for the task's messages, at most MessagesPerTask at a time.
 func (w *Worker) runJob(j *job) {
-	defer j.cancel()
 	count, perCall := len(j.task.Messages), int(max(w.config.MessagesPerTask, 1))
-	if count <= perCall {
-		w.callHandler(j, &invocation{task: j.task, to: count})
-		return
+	var began time.Time
+	if count > perCall {
+		began = time.Now()
 	}
-	began, in := time.Now(), &invocation{}
-	for from := 0; from < count; from += perCall {
+	j.in = invocation{task: j.task, to: min(perCall, count)}
+	w.callHandler(j, &j.firstContext)
+	for from := perCall; from < count; from += perCall {
+		if j.result.Outcome != pb.TaskOutcome_TASK_OUTCOME_DONE {
+			return
+		}
 		j.doneMessages.Store(uint32(from))
-		if from > 0 && (j.ctx.Err() != nil || w.isStopping() || time.Since(began) >= aheadTimeMax) {
+		ctx := &handlerContext{parent: w.values}
+		j.laterContext.Store(ctx) // Before the check, so that no cancel misses it.
+		if j.cancelled.Load() || w.isStopping() || time.Since(began) >= aheadTimeMax {
 			j.result.Outcome, j.result.DoneMessages = pb.TaskOutcome_TASK_OUTCOME_NOT_STARTED, uint32(from)
 			return
 		}
-		*in = invocation{task: j.task, from: from, to: min(from+perCall, count)}
-		if w.callHandler(j, in); j.result.Outcome != pb.TaskOutcome_TASK_OUTCOME_DONE {
-			return
-		}
+		j.in = invocation{task: j.task, from: from, to: min(from+perCall, count)}
+		w.callHandler(j, ctx)
 	}
 }
 
 // callHandler makes one call, and puts its end into the job's result. It also does that if the
 // handler panics or ends its goroutine.
-func (w *Worker) callHandler(j *job, in *invocation) {
-	ctx, err := j.ctx, errNoReturn
+func (w *Worker) callHandler(j *job, own *handlerContext) {
+	defer own.end()
+	in, err := &j.in, errNoReturn
+	var ctx context.Context = own
 	var endTrace func(error)
 	defer func() {
 		if value := recover(); value != nil {
@@ -99,9 +115,13 @@ func (w *Worker) callHandler(j *job, in *invocation) {
 		} else if err == errNoReturn {
 			j.fail(in, err)
 		}
-		outcome := j.result.Outcome
-		if outcome != pb.TaskOutcome_TASK_OUTCOME_DONE && outcome != pb.TaskOutcome_TASK_OUTCOME_POSTPONED {
-			w.client.log.Warn("seriatim: a task failed", "topic", w.config.Topic, "group", j.task.Group,
+		if j.result.Outcome == pb.TaskOutcome_TASK_OUTCOME_POSTPONED {
+			err = nil // It is no failure.
+		}
+		if err != nil {
+			w.client.log.Warn("seriatim: a task failed",
+				"topic", w.config.Topic, "subscription", w.config.Subscription, "group", j.task.Group,
+				"sequence", valueAt(j.task.Sequences, int(j.result.DoneMessages)), "attempt", j.task.Attempt,
 				"error", err.Error())
 		}
 		if endTrace != nil {
@@ -128,13 +148,12 @@ func (j *job) fail(in *invocation, err error) {
 	result := &j.result
 	result.Reason = strings.ToValidUTF8(fmt.Sprintf("%.1024s", err.Error()), "?")
 	result.DoneMessages = uint32(in.from + max(0, min(in.done, in.to-in.from-1)))
-	_, isParked := errors.AsType[parking](err)
-	_, isRejected := errors.AsType[rejection](err)
+	rejected, isRejected := errors.AsType[rejection](err)
 	delay, isPostponed := postponement(err)
 	switch {
-	case isParked && j.task.CanPark:
+	case rejected.parks && j.task.CanPark:
 		result.Outcome = pb.TaskOutcome_TASK_OUTCOME_PARKED
-	case isParked || isRejected:
+	case isRejected:
 		result.Outcome = pb.TaskOutcome_TASK_OUTCOME_REJECTED
 	case isPostponed:
 		result.Outcome = pb.TaskOutcome_TASK_OUTCOME_POSTPONED

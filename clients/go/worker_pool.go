@@ -72,6 +72,26 @@ func (p *handlerPool) wait(ctx context.Context) bool {
 	return p.running == 0
 }
 
+// receive applies a response. The jobs are its tasks.
+func (p *handlerPool) receive(s *taskStream, response *pb.WorkResponse, jobs []*job) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	s.hasStatus = s.hasStatus || response.Status != nil
+	if len(response.Tasks)+len(response.LostTasks) == 0 {
+		s.mustReply = true
+		s.notify()
+	}
+	for _, j := range jobs {
+		p.add(j)
+	}
+	for _, id := range response.LostTasks {
+		if j := s.jobs[id]; j != nil {
+			p.lose(j)
+		}
+	}
+	p.wakeRunner()
+}
+
 // add queues a job. The caller has the lock, as for all methods below except work.
 func (p *handlerPool) add(j *job) {
 	s := j.stream

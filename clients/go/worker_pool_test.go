@@ -203,3 +203,39 @@ func TestABatchEndsBeforeAMessageThatCannotBeDecoded(t *testing.T) {
 	s.give(2, "a", "0", "2", "bad")
 	s.ends("FAILED 1")
 }
+
+func TestEachCallOfAHandlerHasAContextThatEndsAtItsReturn(t *testing.T) {
+	var contexts []context.Context
+	w := startNode(t).client().newWorker(WorkerConfig{}, 0, func(ctx context.Context, in *invocation) error {
+		must(t, ctx.Err())
+		if in.from == 1 {
+			equal(t, contexts[0].Err(), context.Canceled)
+		}
+		contexts = append(contexts, ctx)
+		return nil
+	})
+	w.caller, w.values = t.Context(), context.Background()
+	for len(contexts) < 2 { // A slow first call gives the rest back.
+		contexts = nil
+		w.runJob(newJob(w.values, nil, &pb.Task{Messages: []*pb.Message{{}, {}}}))
+	}
+	equal(t, contexts[1].Err(), context.Canceled)
+}
+
+func TestAContextThatIsFirstUsedAfterItsEndHasEnded(t *testing.T) {
+	ctx := &handlerContext{parent: context.Background()}
+	ctx.end()
+	equal(t, isClosed(ctx.Done()) && context.Cause(ctx) == context.Canceled, true)
+}
+
+func TestTheOuterOneOfRejectAndParkCounts(t *testing.T) {
+	j := &job{task: &pb.Task{CanPark: true}}
+	j.fail(&invocation{to: 1}, Reject(Park(io.EOF)))
+	equal(t, j.result.Outcome, pb.TaskOutcome_TASK_OUTCOME_REJECTED)
+}
+
+func TestAWorkerDoesNotWriteToTheEffectsOfAHandler(t *testing.T) {
+	effects := &pb.Effects{Replies: []*pb.Reply{{}}}
+	must(t, (&job{task: &pb.Task{}}).attachEffects(t.Context(), &invocation{effects: effects}, nil))
+	equal(t, len(effects.Replies), 1)
+}

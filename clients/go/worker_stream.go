@@ -41,6 +41,9 @@ func (s *taskStream) serve() *Error {
 	w := s.worker
 	ctx, cancel := context.WithCancelCause(w.values)
 	defer cancel(nil)
+	if !w.passesMetadata {
+		ctx = withoutMetadata(ctx)
+	}
 	defer context.AfterFunc(w.aborting, func() { cancel(nil) })()
 	silence := time.AfterFunc(silenceMax, func() { cancel(errNoAnswer) })
 	defer silence.Stop()
@@ -110,22 +113,7 @@ func (s *taskStream) receive(response *pb.WorkResponse) {
 	for i, task := range response.Tasks {
 		jobs[i] = newJob(w.values, s, task)
 	}
-	w.pool.mu.Lock()
-	defer w.pool.mu.Unlock()
-	s.hasStatus = s.hasStatus || response.Status != nil
-	if len(response.Tasks)+len(response.LostTasks) == 0 {
-		s.mustReply = true
-		s.notify()
-	}
-	for _, j := range jobs {
-		w.pool.add(j)
-	}
-	for _, id := range response.LostTasks {
-		if j := s.jobs[id]; j != nil {
-			w.pool.lose(j)
-		}
-	}
-	w.pool.wakeRunner()
+	w.pool.receive(s, response, jobs)
 }
 
 func (s *taskStream) notify() {
@@ -156,7 +144,8 @@ func (s *taskStream) nextRequest() *pb.WorkRequest {
 		request.Stop, s.sentStop = true, true
 	}
 	if s.hasStatus {
-		request.TakesAhead, s.sentAhead = !s.sentAhead, true
+		request.TakesAhead = !s.sentAhead
+		s.sentAhead = true
 		if slots := pool.slots(); slots != s.sentSlots {
 			request.Slots, s.sentSlots = &pb.WorkSlots{Slots: uint32(slots)}, slots
 		}

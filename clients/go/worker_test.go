@@ -86,6 +86,7 @@ func TestOnlyEffectsThatANodeCanReadAreSent(t *testing.T) {
 		{Emits: make([]*pb.Emit, 1025)},
 		{Emits: []*pb.Emit{{Topic: "\xff"}}},
 		{Timers: []*pb.TimerChange{nil, {AfterMs: 1 << 53}}},
+		{Timers: []*pb.TimerChange{{Name: "never", AfterMs: 1<<64 - 1}}},
 	} {
 		s.give(uint64(id+1), "a", "1")
 		call := receive(t, w.calls)
@@ -95,15 +96,6 @@ func TestOnlyEffectsThatANodeCanReadAreSent(t *testing.T) {
 		equal(t, r.Outcome == pb.TaskOutcome_TASK_OUTCOME_FAILED, id > 0)
 		equal(t, r.Effects == nil, id > 0)
 	}
-}
-
-func TestANegativeDelayOfATimerCountsAsZero(t *testing.T) {
-	w, s := startWorker(startNode(t), WorkerConfig{})
-	s.give(1, "a", "1")
-	call := receive(t, w.calls)
-	call.Effects = &pb.Effects{Timers: []*pb.TimerChange{{Name: "late", AfterMs: 1<<64 - 5}}}
-	call.end <- done
-	equal(t, s.result().Effects.Timers[0].AfterMs, 0)
 }
 
 func TestALostTaskIsCancelledAndItsGroupWaitsForItsHandler(t *testing.T) {
@@ -187,7 +179,7 @@ func TestAHandlersFailureIsLogged(t *testing.T) {
 		s.result()
 	}
 	equal(t, len(n.log), 2)
-	n.logged("a task failed", "group=a", "no stock")
+	n.logged("a task failed", "group=a", "sequence=1", "attempt=1", "no stock")
 	n.logged("panic: oh", "worker_test.go")
 }
 

@@ -4,7 +4,8 @@
 //
 // The calls share the connection, the credentials and the fail-over of that client, and fail with
 // its errors. A call takes at most 30 s if its context has no deadline. A call with several
-// responses gives an iterator, which ends after an error.
+// responses gives an iterator, which ends after an error. While its node answers pings, only the
+// context limits its wait for the next response.
 //
 // The calls and their comments are generated from the protocol, which counts in milliseconds. Here
 // such a field is a [time.Duration] or a [time.Time], and the protocol's 0 is the zero value.

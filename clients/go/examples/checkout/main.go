@@ -45,13 +45,38 @@ func run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	server := &http.Server{Handler: shop.Handler(), ReadHeaderTimeout: 10 * time.Second}
-	go server.Serve(listener)
+	worker := shop.Worker()
+	if err := worker.Start(context.Background()); err != nil {
+		return err
+	}
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	server := &http.Server{Handler: endReads(ctx, shop.Handler()), ReadHeaderTimeout: 10 * time.Second}
+	ended := make(chan error, 2)
+	go func() { ended <- server.Serve(listener) }()
+	go func() { ended <- worker.Wait(context.Background()) }()
 	log.Printf("The shop is at http://%s/", listener.Addr())
+	select {
+	case err = <-ended:
+	case <-ctx.Done():
+	}
 
-	workerErr := shop.Worker().Run(ctx)
-	server.Close() // The page repeats a request that has got no answer.
-	last, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	// The server stops first, because its calls need the worker.
+	stop()
+	last, cancel := context.WithTimeout(context.Background(), 2*callTimeout)
 	defer cancel()
-	return errors.Join(workerErr, client.Shutdown(last))
+	return errors.Join(err, server.Shutdown(last), client.Shutdown(last))
+}
+
+// endReads ends the GET requests with ctx. A stream of events would otherwise delay the stop.
+func endReads(ctx context.Context, handler http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodGet {
+			reading, cancel := context.WithCancel(r.Context())
+			defer cancel()
+			defer context.AfterFunc(ctx, cancel)()
+			r = r.WithContext(reading)
+		}
+		handler.ServeHTTP(w, r)
+	})
 }

@@ -48,6 +48,10 @@ func (s *Shop) call(w http.ResponseWriter, r *http.Request, eventType string) {
 		explain(w, http.StatusBadRequest, err.Error())
 		return
 	}
+	if eventType == "place" && priceCents[body.Item] == 0 {
+		explain(w, http.StatusBadRequest, notSold)
+		return
+	}
 	event := Event{Type: eventType, Item: body.Item, Note: body.Note, Number: body.Number}
 	ctx, cancel := context.WithTimeout(r.Context(), callTimeout)
 	defer cancel()
@@ -73,7 +77,7 @@ func (s *Shop) follow(w http.ResponseWriter, r *http.Request) {
 			fail(w, err)
 			return
 		}
-		options.From = seriatim.After(position)
+		options.From = seriatim.FromAfter(position)
 	}
 	w.Header().Set("Content-Type", "text/event-stream")
 	w.Header().Set("Cache-Control", "no-store")

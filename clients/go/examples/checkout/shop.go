@@ -16,6 +16,8 @@ const openOrdersMax, noteLengthMax = 20, 200
 
 var priceCents = map[string]int{"coffee": 900, "mug": 1400, "grinder": 4900}
 
+const notSold = "We do not sell this item."
+
 // Event is a message of a customer's group. Its type says which fields it has.
 type Event struct {
 	Type string `json:"type"`
@@ -30,12 +32,13 @@ type Event struct {
 	SpentCents int    `json:"spentCents"`
 }
 
-// Validate is called by the JSON codec, so an invalid event is neither sent nor handled.
+// Validate is called by the JSON codec, so an invalid event is neither sent nor handled. It
+// checks no price: a stored order must stay valid when its item leaves the list.
 func (e Event) Validate() error {
 	switch e.Type {
 	case "place":
-		if priceCents[e.Item] == 0 || utf8.RuneCountInString(e.Note) > noteLengthMax {
-			return fmt.Errorf("an order needs a known item, and a note of up to %d characters", noteLengthMax)
+		if e.Item == "" || utf8.RuneCountInString(e.Note) > noteLengthMax {
+			return fmt.Errorf("an order needs an item, and a note of up to %d characters", noteLengthMax)
 		}
 	case "pay", "expire":
 		if e.Number == 0 {
@@ -114,6 +117,10 @@ func (s *Shop) place(m *seriatim.Delivery[Event], step *checkoutStep) {
 	customer, _ := step.State()
 	if len(customer.Open) >= openOrdersMax {
 		step.Reply(Reply{Why: fmt.Sprintf("You have %d open orders. Pay one first.", openOrdersMax)})
+		return
+	}
+	if priceCents[m.Value.Item] == 0 {
+		step.Reply(Reply{Why: notSold})
 		return
 	}
 	order := Order{

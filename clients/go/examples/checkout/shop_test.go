@@ -102,7 +102,7 @@ func TestADeletedCustomerHasNoMessagesNoStateAndNoTimer(t *testing.T) {
 	must(t, err)
 
 	shop.broker.Advance(time.Hour)
-	for record, err := range shop.Customers.Read(t.Context(), seriatim.ReadOptions{}) {
+	for record, err := range shop.Customers.Read(t.Context(), seriatim.ReadOptions{AllGroups: true}) {
 		t.Errorf("the topic still has %+v (%v)", record, err)
 	}
 	_, ok := shop.state()
@@ -129,7 +129,8 @@ func TestTheServerAnswersRequestsAndStreamsUpdates(t *testing.T) {
 	}
 	equal(t, order("k1", `{"item":"mug"}`), `200 {"ok":true,"numb`)
 	equal(t, order("k1", `{"item":"coffee"}`), `422 {"why":"This key`)
-	equal(t, order("k2", `{"item":"tea"}`), `400 {"why":"INVALID_`)
+	equal(t, order("k2", `{"item":"tea"}`), `400 {"why":"We do no`)
+	equal(t, order("k2", `{"item":"mug","note":"`+strings.Repeat("x", 201)+`"}`), `400 {"why":"INVALID_`)
 
 	events := request("GET", "/customers/ann/events", "", "")
 	defer events.Body.Close()

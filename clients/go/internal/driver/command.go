@@ -50,7 +50,7 @@ type command struct {
 	// Reading.
 	From         string
 	FromMs       *int64
-	After        *seriatim.Position
+	After        *struct{ RouteEpoch, Sequence uint64 }
 	Last, Follow *int
 
 	// Administering.
@@ -80,6 +80,8 @@ func (t timer) typed() seriatim.Timer[string] {
 	typed := seriatim.Timer[string]{After: milliseconds(t.AfterMs), Value: t.Value, Headers: t.Headers}
 	if t.AtMs != 0 {
 		typed.At = time.UnixMilli(t.AtMs)
+	} else if t.AfterMs == 0 {
+		typed.At = time.Now()
 	}
 	return typed
 }

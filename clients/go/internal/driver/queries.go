@@ -9,16 +9,16 @@ import (
 )
 
 func (d *driver) read(ctx context.Context, c command) error {
-	options := seriatim.ReadOptions{Group: c.Group}
+	options := seriatim.ReadOptions{Group: c.Group, AllGroups: c.Group == ""}
 	switch {
 	case c.From == "latest":
 		options.From = seriatim.FromEnd()
 	case c.FromMs != nil:
 		options.From = seriatim.FromTime(time.UnixMilli(*c.FromMs))
 	case c.After != nil:
-		options.From = seriatim.After(*c.After)
+		options.From = seriatim.FromAfter(seriatim.Position(*c.After))
 	case c.Last != nil:
-		options.From = seriatim.Last(*c.Last)
+		options.From = seriatim.FromLast(*c.Last)
 	}
 	read, count := d.topic(c).Read, 0
 	if c.Follow != nil {

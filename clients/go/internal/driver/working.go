@@ -62,7 +62,7 @@ func (h *fastHandler) handle(_ context.Context, m *seriatim.Delivery[string]) er
 func (d *driver) handle(ctx context.Context, work command, b *batch, s *step) error {
 	id, finish := d.addHandler()
 	event := object{
-		"event": "task", "task": id, "group": b.Group, "attempt": b.Attempt, "token": b.Token,
+		"event": "task", "task": id, "group": b.Group, "attempt": b.Attempt, "token": [4]uint64(b.Token),
 		"messages": describe(b.Messages),
 	}
 	if s != nil {

@@ -1,0 +1,100 @@
+package seriatim
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	pb "seriatim.invalid/seriatim/seriatimpb"
+)
+
+// checkedCounter gives steps whose calls need no check of the subscription.
+func checkedCounter(n *fakeNode) *Steps[int, int, float64] {
+	steps := newCounter(n)
+	steps.replyWaits().checkedUntil = time.Now().Add(time.Hour)
+	return steps
+}
+
+func TestARefusedCallHaltsNothing(t *testing.T) {
+	n := startNode(t, atLevel9)
+	steps := checkedCounter(n)
+	for range 2 {
+		called := inBackground(func() (float64, error) { return steps.Call(t.Context(), "a", 1) })
+		n.expect("1").refuse(codes.ResourceExhausted, ErrTooManyGroups)
+		failsWith(t, receive(t, called).err, ErrTooManyGroups, NotApplied)
+	}
+}
+
+func TestACallThatEndsIsWithdrawnOrGivesItsID(t *testing.T) {
+	n := startNode(t, atLevel9)
+	steps := checkedCounter(n)
+	call := func(value int) (*Future, context.CancelFunc) {
+		ctx, cancel := context.WithCancel(t.Context())
+		f, err := steps.EnqueueCall(ctx, "a", value)
+		must(t, err)
+		return f, cancel
+	}
+	sent, cancelSent := call(1)
+	request := n.expect("1")
+	unsent, cancelUnsent := call(2)
+	behind, _ := call(3)
+	cancelUnsent()
+	failsWith(t, errorOf(t, unsent), ErrCancelled, NotApplied)
+	failsWith(t, errorOf(t, behind), ErrEarlierFailed, NotApplied)
+	equal(t, isClosed(sent.Done()), false)
+	cancelSent()
+	equal(t, failsWith(t, errorOf(t, sent), ErrCancelled, Unknown).CallID, request.RunIds[0])
+	call(4)
+	request.store()
+	n.expect("4")
+}
+
+func TestTheDeadlineOfACallReplacesTheSendTimeout(t *testing.T) {
+	n := startNode(t, atLevel9)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Hour)
+	defer cancel()
+	steps := checkedCounter(n)
+	f, err := steps.EnqueueCall(ctx, "a", 1)
+	must(t, err)
+	request := n.expect("1")
+	behind, err := steps.topic.Enqueue(ctx, "a", 2)
+	must(t, err)
+	f.producer.expire(time.Now().Add(time.Hour))
+	failsWith(t, errorOf(t, behind), ErrDeadline, NotApplied)
+	request.store()
+	must(t, errorOf(t, f))
+}
+
+func TestAWaitForNoStoredMessageGivesAPlainError(t *testing.T) {
+	_, err := newCounter(startNode(t)).AwaitReply(t.Context(), SendResult{})
+	equal(t, err, error(failsWith(t, err, ErrInvalidArgument, NotApplied)))
+}
+
+func TestSlowWaitsLeaveShortRoundsForNewOnes(t *testing.T) {
+	n := startNode(t, atLevel9)
+	steps := newCounter(n)
+	for i := range longRoundsMax + 1 {
+		go steps.AwaitReply(t.Context(), SendResult{Group: "a"})
+		request, _ := next[*pb.AwaitRepliesRequest](n)
+		equal(t, request.TimeoutMs == 100, i == longRoundsMax)
+	}
+}
+
+func TestASendAndAWaitTryANewTokenOnce(t *testing.T) {
+	n := startNode(t, atLevel9)
+	topic := NewTopic(n.open(WithTokenSource(func(context.Context) (string, error) { return "t", nil })),
+		"t", Text())
+	f, err := topic.Enqueue(t.Context(), "a", "x")
+	must(t, err)
+	waited := inBackground(func() (struct{}, error) {
+		return NewSteps(topic, "s", None(), None()).AwaitReply(t.Context(), SendResult{Group: "a"})
+	})
+	for range 2 {
+		n.expect("x").refuse(codes.Unauthenticated, ErrUnauthenticated)
+		_, call := next[*pb.AwaitRepliesRequest](n)
+		call.refuse(codes.Unauthenticated, ErrUnauthenticated)
+	}
+	failsWith(t, errorOf(t, f), ErrUnauthenticated, NotApplied)
+	failsWith(t, receive(t, waited).err, ErrUnauthenticated, Unknown)
+}

@@ -1,0 +1,48 @@
+package seriatim
+
+import (
+	"context"
+	"sync"
+	"time"
+)
+
+// handlerContext is the context of one call of a handler. It acts as [context.WithCancel] does, but
+// allocates only if the handler uses it.
+type handlerContext struct {
+	parent context.Context // It never ends, and never derives from the stream's context.
+
+	mu     sync.Mutex
+	ended  bool
+	inner  context.Context // Nil until the first use.
+	cancel context.CancelFunc
+}
+
+func (c *handlerContext) Deadline() (time.Time, bool) { return c.parent.Deadline() }
+func (c *handlerContext) Done() <-chan struct{}       { return c.get().Done() }
+func (c *handlerContext) Err() error                  { return c.get().Err() }
+func (c *handlerContext) Value(key any) any           { return c.get().Value(key) }
+
+// String keeps a format from reading the fields without the lock.
+func (c *handlerContext) String() string { return "seriatim.handlerContext" }
+
+func (c *handlerContext) get() context.Context {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.inner == nil {
+		c.inner, c.cancel = context.WithCancel(c.parent)
+		if c.ended {
+			c.cancel()
+		}
+	}
+	return c.inner
+}
+
+func (c *handlerContext) end() {
+	c.mu.Lock()
+	c.ended = true
+	cancel := c.cancel
+	c.mu.Unlock()
+	if cancel != nil {
+		cancel()
+	}
+}
