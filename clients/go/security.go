@@ -81,11 +81,10 @@ func (s *security) token(ctx context.Context) (string, error) {
 // mayRenew tells whether a new token might help after this error has ended an accepted stream.
 func (s *security) mayRenew(err *Error) bool { return s.rotates && err.Code == ErrUnauthenticated }
 
-// dialOptions allows no proxy from the environment for loopback, or for a token in plain text.
+// dialOptions allows no proxy from the environment for loopback, where a token needs no TLS.
 func (s *security) dialOptions(endpoint string) []grpc.DialOption {
 	options := []grpc.DialOption{grpc.WithTransportCredentials(s.transport)}
-	showsToken := s.tokenSource != nil && !s.encrypted
-	if showsToken || isLoopback(endpoint) {
+	if isLoopback(endpoint) {
 		options = append(options, grpc.WithNoProxy())
 	}
 	return options

@@ -35,7 +35,7 @@ func TestNoFormatPrintsTheToken(t *testing.T) {
 }
 
 // Open dials nothing, so this host gets no call.
-func TestNoProxyGetsLoopbackTrafficOrAPlainToken(t *testing.T) {
+func TestOnlyTrafficToAnotherHostMayUseAProxy(t *testing.T) {
 	const remote, local = "node.invalid:1", "127.0.0.1:1"
 	refusesProxy := func(config *tls.Config, endpoint, token string) bool {
 		client, err := Open(Config{
@@ -45,8 +45,8 @@ func TestNoProxyGetsLoopbackTrafficOrAPlainToken(t *testing.T) {
 		return len(client.security.dialOptions(endpoint)) == 2
 	}
 	got := []bool{
-		refusesProxy(nil, remote, "t"), refusesProxy(&tls.Config{}, local, ""),
-		refusesProxy(&tls.Config{}, remote, "t"), refusesProxy(nil, remote, ""),
+		refusesProxy(nil, local, "t"), refusesProxy(&tls.Config{}, local, ""),
+		refusesProxy(&tls.Config{}, remote, "t"), refusesProxy(nil, remote, "t"),
 	}
 	equal(t, got, []bool{true, true, false, false})
 

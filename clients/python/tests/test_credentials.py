@@ -14,7 +14,7 @@ AUTHORITY = Path(__file__).with_name("authority.pem").read_bytes()
 
 
 @pytest.mark.parametrize("variable", ["https_proxy", "http_proxy", "grpc_proxy"])
-def test_plain_text_goes_through_no_proxy_of_the_environment(node, program, monkeypatch, variable):
+def test_loopback_traffic_goes_through_no_proxy_of_the_environment(node, program, monkeypatch, variable):
     with socket.create_server(("127.0.0.1", 0)) as proxy:
         monkeypatch.setenv(variable, f"http://127.0.0.1:{proxy.getsockname()[1]}")
         for exceptions in ("no_proxy", "no_grpc_proxy"):

@@ -43,8 +43,8 @@ class Credentials:
         return (("authorization", f"Bearer {token}"),) if token else ()
 
     def open_channel(self, endpoint: str) -> grpc.Channel:
-        # gRPC obeys `https_proxy`. That proxy must see neither plain text nor loopback traffic.
-        may_use_proxy = self._tls is not None and not _LOOPBACK.fullmatch(endpoint)
+        # gRPC obeys `https_proxy`. That proxy must not see loopback, where a token needs no TLS.
+        may_use_proxy = not _LOOPBACK.fullmatch(endpoint)
         options = [*_OPTIONS, ("grpc.enable_http_proxy", int(may_use_proxy))]
         if self._tls is None:
             return grpc.insecure_channel(endpoint, options)

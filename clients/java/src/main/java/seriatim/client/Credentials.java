@@ -2,7 +2,6 @@ package seriatim.client;
 
 import io.grpc.ChannelCredentials;
 import io.grpc.Grpc;
-import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.Metadata;
 import java.util.Objects;
@@ -24,17 +23,12 @@ final class Credentials {
     return endpoint.matches("(?i)(localhost|127(\\.\\d{1,3}){3}|\\[::1]):\\d+");
   }
 
-  /** A proxy must see no token, and can't reach this host's loopback. */
-  boolean mayUseProxy(String endpoint, ChannelCredentials current) {
-    boolean showsToken = tokens != null && current instanceof InsecureChannelCredentials;
-    return !showsToken && !isLoopback(endpoint);
-  }
-
   ManagedChannelBuilder<?> newChannel(String endpoint) {
     ChannelCredentials current = transport.get();
     String target = "dns:///" + endpoint.replace("[", "%5B").replace("]", "%5D");
     ManagedChannelBuilder<?> builder = Grpc.newChannelBuilder(target, current);
-    if (!mayUseProxy(endpoint, current)) {
+    // A token needs no TLS on loopback, so no proxy may see that traffic.
+    if (isLoopback(endpoint)) {
       builder.proxyDetector(address -> null);
     }
     return builder;

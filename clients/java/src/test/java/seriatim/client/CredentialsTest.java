@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
@@ -58,13 +57,6 @@ class CredentialsTest extends WithFakeNode {
     var error = assertThrows(SeriatimException.class, credentials::newHeaders);
     assertNull(error.getCause());
     assertFalse(error.toString().contains("secret"));
-  }
-
-  @Test
-  void allowsAProxyForPlainTextOnlyWithoutAToken() {
-    ChannelCredentials plain = InsecureChannelCredentials.create();
-    assertTrue(new Credentials(() -> plain, null).mayUseProxy("broker.test:1", plain));
-    assertFalse(new Credentials(() -> plain, () -> "key").mayUseProxy("broker.test:1", plain));
   }
 
   @Test
