@@ -163,6 +163,27 @@ describe('the architecture page', () => {
   });
 });
 
+describe('the table of features by language', () => {
+  const [head = [], ...rows] = tableRows(page('docs/guides/other-languages.md')).filter(
+    (cells) => cells.length === 5,
+  );
+
+  it.each([
+    ['TypeScript', ['client', 'opentelemetry', 'testing'].map((name) => `packages/${name}/src`), '.ts'],
+    ['Go', ['clients/go'], '.go'],
+    ['Python', ['clients/python/src'], '.py'],
+    ['Java', ['clients/java/src/main'], '.java'],
+  ])('has names from the source in each cell of %s', (language, folders, ending) => {
+    const files = folders.flatMap((folder) => sourceFiles(folder, [ending]));
+    const known = new Set(files.flatMap(({ text }) => all(text, /(\w+)/g)));
+    const cells = rows.map((row) => row[head.indexOf(language)] ?? '');
+    expect(cells.length).toBeGreaterThan(20);
+    expect(cells.filter((cell) => names(cell).length === 0)).toEqual([]);
+    const words = all(cells.flatMap(names).join(' '), /(\w+)/g);
+    expect(words.filter((word) => !known.has(word))).toEqual([]);
+  });
+});
+
 describe('links', () => {
   it('of the index reach every page', () => {
     const listed = new Set([...links('docs/README.md'), ...links('docs/decisions/README.md')]);
