@@ -8,11 +8,13 @@ const CLASSES = /\b(?:(?:Subscription|Node|Access)?Admin|RepairDesk)\b/;
 const LEGACY_FILE = /(?:^|\/)legacy[\w.-]*$|^test\/compatibility\//;
 /** The export of the classes, and the pages that say what replaces them. */
 const OTHERS = ['packages/client/src/index.ts', 'docs/glossary.md', 'docs/reference/client.md'];
+/** The other clients have a class `Admin` of their own. */
+const OTHER_CLIENTS = /^(?:scripts\/clients\/|test\/languages\/java-|docs\/guides\/other-languages\.md$)/;
 
 it('only legacy files and their tests name the deprecated administrative classes', () => {
   const naming = ['packages', 'scripts', 'examples', 'test', 'docs']
     .flatMap((directory) => sourceFiles(directory, ['.ts', '.tsx', '.js', '.mjs', '.md']))
-    .filter(({ text }) => CLASSES.test(text))
+    .filter(({ path, text }) => CLASSES.test(text) && !OTHER_CLIENTS.test(path))
     .map(({ path }) => path);
   expect(naming).toContain('packages/client/src/admin/legacy.ts');
   expect(naming.filter((path) => !LEGACY_FILE.test(path) && !OTHERS.includes(path))).toEqual([]);

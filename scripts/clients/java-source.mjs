@@ -38,7 +38,11 @@ export function enumConstants(constants) {
   return `${constants.map(({ text, comment }) => `${javadoc(comment, 2)}\n  ${text}`).join(',\n')};`;
 }
 
-/** Turns a comment of a .proto file into one paragraph. @param {string} comment @param {number} indent */
+/**
+ * Turns a comment of a .proto file into one paragraph.
+ * @param {string} comment
+ * @param {number} indent
+ */
 export function javadoc(comment, indent) {
   const words = comment
     .replaceAll(/^- /gm, '')

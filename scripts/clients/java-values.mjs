@@ -28,7 +28,11 @@ export function parameterType(field) {
   return isOptions ? `${field.type}Options` : javaType(field);
 }
 
-/** The call of the protobuf builder that takes this variable. @param {Field} field @param {string} value */
+/**
+ * The call of the protobuf builder that takes this variable.
+ * @param {Field} field
+ * @param {string} value
+ */
 export function setterCall(field, value) {
   const name = pascal(field.protoName);
   if (field.repeated && field.kind === 'string') return `addAll${name}(WireValues.texts(${value}))`;

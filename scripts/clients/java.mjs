@@ -295,7 +295,12 @@ ${enumConstants(constants)}
 }`;
 }
 
-/** @param {string} comment @param {string} head @param {string[]} parameters @param {string[]} body */
+/**
+ * @param {string} comment
+ * @param {string} head
+ * @param {string[]} parameters
+ * @param {string[]} body
+ */
 function method(comment, head, parameters, body) {
   const statements = body.map((statement) => `    ${statement}`);
   return [javadoc(comment, 2), declaration(head, parameters), ...statements, '  }'].join('\n');

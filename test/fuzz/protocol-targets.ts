@@ -135,6 +135,7 @@ function walked(
           message: one.message && referenceDecode('Message', one.message),
         }));
       }
+      if ('runAgesMs' in fields) fields.runAgesMs ??= [];
       if ('runIdBounds' in fields) {
         const bounds = (fields.runIdBounds ?? []) as readonly number[];
         const runIds = Array.from({ length: bounds.length / 2 }, (_, run) =>
