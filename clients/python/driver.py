@@ -271,9 +271,12 @@ class Driver:
         )
 
     def close_producer(self) -> Any:
+        """It flushes first, because `close` leaves out what a callback of `submit` has read."""
+
         async def close_async() -> bool:
             try:
-                await self.producer.close_async()
+                async with self.producer:
+                    await self.producer.flush_async()
             except SendsLostError:
                 return True
             return False
@@ -281,7 +284,8 @@ class Driver:
         if ASYNCIO:
             return close_async()
         try:
-            self.producer.close()
+            with self.producer:
+                self.producer.flush()
         except SendsLostError:
             return True
         return False
@@ -345,7 +349,8 @@ class Driver:
     def subscription(self, command: Command) -> Any:
         kind = Counted if command.get("json") else None
         topic = self.client.topic(command["topic"], kind or bytes, producer=self.producer)
-        return topic.subscription(command["subscription"], state=kind, reply=kind)
+        state = kind or (bytes if command.get("steps") else None)
+        return topic.subscription(command["subscription"], state=state, reply=kind)
 
     def read(self, command: Command) -> Any:
         def announce(record: Record[bytes]) -> None:

@@ -70,7 +70,7 @@ def test_a_value_comes_back_as_it_was(kind, value):
     ("kind", "data", "text"),
     [
         (Tree, b'{"name":"a","children":[{"name":1}]}', "Tree.children: Tree.name: expected str, not int"),
-        (Tree, b"[]", "expected dict"),
+        (Tree, b"[]", "expected Tree, not list"),
         (int, b"true", "expected int"),
         (Opened | Closed, b'{"kind":"other"}', "no member"),
         (tuple[int, int], b"[1]", "shorter"),

@@ -16,7 +16,7 @@ def test_close_reports_the_pending_sends_that_fail_and_does_so_once(node, client
     node.refused["g"] = "TOO_MANY_GROUPS"
     with producer._pipeline._lock:
         for group in "ggh":
-            producer.submit("t", group, "a").add_done_callback(lambda future: future.exception())
+            producer.enqueue("t", group, "a").add_done_callback(lambda future: future.exception())
         closed = producer._pipeline.flush(closes=True)
     closed.ended.result(WAIT)
     with pytest.raises(SendsLostError) as caught:
@@ -218,3 +218,45 @@ def test_a_producer_that_is_made_while_its_client_closes_takes_no_send(node):
         await closing
 
     asyncio.run(main())
+
+
+@pytest.mark.parametrize("reader", ["callback", "waiter", "nobody, but a conflict"])
+def test_close_is_silent_about_what_a_released_program_has_got(node, client, reader):
+    producer = Producer(client)
+    node.refused["g"] = "SEQUENCE_CONFLICT" if "conflict" in reader else "TOO_MANY_GROUPS"
+    with producer._pipeline._lock:
+        future = producer.submit("t", "g", "a")
+        if reader == "callback":
+            future.add_done_callback(lambda future: future.exception())
+        future._has_waiter = reader == "waiter"  # Its thread has not woken yet.
+        closed = producer._pipeline.flush(closes=True)
+    closed.ended.result(WAIT)
+    assert producer._pipeline.tell(closed) == []
+
+
+def test_close_on_the_loop_is_silent_about_a_send_that_a_task_awaits(node, client):
+    async def main():
+        producer = Producer(client)
+        with producer._pipeline._lock:
+            results = asyncio.gather(producer.send_async("t", "g", "a"), return_exceptions=True)
+        producer.close()
+        return await results
+
+    node.refused["g"] = "TOO_MANY_GROUPS"
+    assert asyncio.run(main())[0].code == "TOO_MANY_GROUPS"
+
+
+@pytest.mark.parametrize("parameters", ["number, frame", "*_"])
+def test_close_in_a_signal_handler_only_logs_the_loss(node, program, parameters):
+    node.refused["g"] = "TOO_MANY_GROUPS"
+    child = program(f"""
+Producer(client).submit("t", "g", "a")
+def end({parameters}):
+    signal.signal(signal.SIGTERM, signal.SIG_DFL)
+    client.close()
+    sys.exit(7)
+signal.signal(signal.SIGTERM, end)
+signal.raise_signal(signal.SIGTERM)
+""")
+    assert child.wait(WAIT) == 7
+    assert b"1 of the sends failed" in child.stderr.read()

@@ -21,7 +21,7 @@ def stream(node, client, start):
         step.set_state(account if account.cents else None)
         account.cents = -1  # The effects are copies.
         step.emit(client.topic("mails", str), "ann", step.message.timestamp.isoformat())
-        step.set_timer("fee", -1, at=datetime(2030, 1, 1, tzinfo=UTC))
+        step.set_timer("fee", -1, at=datetime(2030, 1, 1, tzinfo=UTC), key="k")
         step.cancel_timer("old")
         step.reply("booked")
 
@@ -36,7 +36,10 @@ def test_encodes_the_effects(stream, can_reply):
     assert stream.result().effects == Effects(
         state=b'{"cents":7}',
         emits=[{"topic": "mails", "message": {"message_group": "ann", "value": b"1970-01-01T00:00:00.001000+00:00"}}],
-        timers=[{"name": "fee", "at_ms": 1893456000000, "message": {"value": b"-1"}}, {"name": "old", "cancel": True}],
+        timers=[
+            {"name": "fee", "at_ms": 1893456000000, "message": {"value": b"-1", "key": b"k"}},
+            {"name": "old", "cancel": True},
+        ],
         replies=[{"sequence": 1, "value": b"booked"}] * can_reply,
     )
 

@@ -9,7 +9,7 @@ from ._async_topic import AsyncTopic
 from ._client import Client
 from ._codecs import Codec, JsonCodec, PydanticCodec
 from ._error_codes import ErrorCode
-from ._errors import CallError, Postpone, Reject, SendsLostError, SeriatimError
+from ._errors import CallError, InvalidArgumentError, Postpone, Reject, SendsLostError, SeriatimError
 from ._producer import Producer
 from ._reader import AsyncReader, Reader
 from ._receipt import GroupPosition, Receipt
@@ -35,6 +35,7 @@ __all__ = [
     "ErrorCode",
     "FiredTimer",
     "GroupPosition",
+    "InvalidArgumentError",
     "JsonCodec",
     "Message",
     "Position",

@@ -9,14 +9,15 @@ from collections.abc import Iterator, Mapping
 from typing import Any, Literal, TypedDict
 
 from ._client import Client
-from ._errors import CallError, SeriatimError, require
+from ._codecs import encoded
+from ._errors import CallError, SeriatimError, require, unknown_option
 from ._producer import Producer
 from ._receipt import Receipt
 from ._replies import ReplyWaits, Wait
 from ._sending.futures import LoopFuture, SendFuture, ThreadFuture
 from ._sending.send import Options
 from ._step import Codecs
-from ._time import Duration, seconds_of
+from ._time import Duration, checked_seconds
 from ._wire import Value, is_name
 
 # The node explains a timeout, and its answer needs a moment.
@@ -68,7 +69,7 @@ class Caller:
             return await self._reply_async(receipt, self._deadline(limit))
 
     def _deadline(self, timeout: Duration | None) -> float:
-        seconds = self._producer._pipeline.timeout if timeout is None else seconds_of(timeout)
+        seconds = self._producer._pipeline.timeout if timeout is None else checked_seconds(timeout, "timeout")
         require(seconds > 0, "the timeout is over; nothing was sent", "DEADLINE")
         return time.monotonic() + min(seconds, threading.TIMEOUT_MAX / 2)
 
@@ -81,11 +82,14 @@ class Caller:
         self, group: str, value: object, given: CallOptions, stored: SendFuture, deadline: float
     ) -> Iterator[None]:
         """Withdraws the send if the block ends before it, and puts the id on each error."""
-        require(given.keys() <= CallOptions.__optional_keys__, f"unknown option in {list(given)}")
+        if not given.keys() <= CallOptions.__optional_keys__:
+            raise unknown_option(given, CallOptions.__optional_keys__)
         is_drawn = given.get("id") is None
         call_id = uuid.uuid4().hex if is_drawn else given["id"]
         options: Options = {"id": call_id, "key": given.get("key"), "headers": given.get("headers")}
-        send = self._producer._make(self._topic, group, [self._codecs.message.encode(value)], options, stored)
+        send = self._producer._make(
+            self._topic, group, [encoded(self._codecs.message, value)], options, stored, is_call=True
+        )
         send.subscription, send.halts, send.deadline = self._subscription, False, deadline + WITHDRAWAL_SECONDS
         try:
             self._producer._add_awaited(send)

@@ -3,6 +3,7 @@
 import contextlib
 import inspect
 import itertools
+import signal
 import traceback
 from collections.abc import Callable, Iterator
 from types import FrameType
@@ -17,10 +18,7 @@ _LOCKING_MODULES = {__name__, "seriatim._client", "seriatim._producer", "concurr
 
 def close_without_deadlock(close: Callable[[], None]) -> None:
     """A signal handler or a callback runs inside other code, which `close` might wait for."""
-    frames = (frame for frame, _ in traceback.walk_stack(inspect.currentframe()))
-    if not any(map(_takes_locks, itertools.dropwhile(_takes_locks, frames))):
-        close()
-        return
+    frames = [frame for frame, _ in traceback.walk_stack(inspect.currentframe())]
 
     def run() -> None:
         try:
@@ -28,7 +26,12 @@ def close_without_deadlock(close: Callable[[], None]) -> None:
         except SendsLostError as error:
             log.error("%s", error)  # The interrupted code would take it for its own error.
 
-    start_thread(run).join(CLOSE_SECONDS_MAX)
+    if any(map(_takes_locks, itertools.dropwhile(_takes_locks, frames))):
+        start_thread(run).join(CLOSE_SECONDS_MAX)
+    elif any(map(_handles_signal, frames)):
+        run()
+    else:
+        close()
 
 
 @contextlib.contextmanager
@@ -41,6 +44,16 @@ def keeping(raised: object) -> Iterator[None]:
             raise
         log.error("%s", error)
         raised.add_note(f"Seriatim: {error}")
+
+
+def _handles_signal(frame: FrameType) -> bool:
+    """A signal handler gets the frame that it has interrupted, which is also its caller."""
+    names, rest, _, values = inspect.getargvalues(frame)
+    more = values.get(rest or "")
+    arguments = (*map(values.get, names), *(more if isinstance(more, tuple) else ()))
+    if frame.f_back and any(one is frame.f_back for one in arguments):
+        return True
+    return any(getattr(signal.getsignal(one), "__code__", None) is frame.f_code for one in signal.Signals)
 
 
 def _takes_locks(frame: FrameType) -> bool:

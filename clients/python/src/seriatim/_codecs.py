@@ -1,9 +1,11 @@
 """Turns values into bytes and back."""
 
+import functools
 import json
 from typing import Any, Generic, Protocol, TypeVar, overload, runtime_checkable
 
-from ._json_types import check_classes, is_pydantic_model, parser_of, plain_of, validated
+from ._errors import BadTypeError, InvalidArgumentError, SeriatimError
+from ._json_types import check_classes, check_finite, has_part, is_pydantic_model, parser_of, plain_of, validated
 from ._wire import bytes_of
 
 V = TypeVar("V")
@@ -65,12 +67,19 @@ class PydanticCodec(Generic[V]):
 
     def encode(self, value: V, /) -> bytes:
         """Raises ValueError if the value does not fit the type."""
-        return self._adapter.dump_json(value, by_alias=True, round_trip=True, warnings="error")
+        data = self._adapter.dump_json(value, by_alias=True, round_trip=True, warnings="error")
+        if self._may_have_floats and b"null" in data:
+            check_finite(self._adapter.dump_python(value, round_trip=True))
+        return data
 
     def decode(self, data: bytes, /) -> V:
         """Raises ValueError if the bytes do not fit the type."""
         value: V = validated(self._adapter.validate_json, data)
         return value
+
+    @functools.cached_property
+    def _may_have_floats(self) -> bool:
+        return has_part(self._adapter.core_schema, "float")
 
 
 class _BytesCodec:
@@ -83,10 +92,24 @@ class _BytesCodec:
 
 class _TextCodec:
     def encode(self, value: str, /) -> bytes:
-        return str.encode(value)
+        try:
+            return str.encode(value)
+        except TypeError:
+            raise TypeError(f"expected str, not {type(value).__name__}") from None
 
     def decode(self, data: bytes, /) -> str:
         return data.decode()
+
+
+def encoded(codec: Codec[V], value: V) -> bytes:
+    """For a send: a codec's TypeError or ValueError is also a SeriatimError."""
+    try:
+        return codec.encode(value)
+    except SeriatimError:
+        raise
+    except (TypeError, ValueError) as error:
+        kind = BadTypeError if isinstance(error, TypeError) else InvalidArgumentError
+        raise kind("INVALID_MESSAGE", f"the value can't be encoded: {error}") from error
 
 
 def codec_for(kind: object) -> Codec[Any]:

@@ -1,7 +1,7 @@
 """The errors of the package, and the signals that a handler raises."""
 
 import logging
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping, Set as AbstractSet
 from dataclasses import dataclass, field
 from datetime import timedelta
 from typing import Literal
@@ -81,6 +81,14 @@ class SendsLostError(SeriatimError):
         return False
 
 
+class InvalidArgumentError(SeriatimError, ValueError):
+    """The client has refused an argument, such as a group, an id or a value."""
+
+
+class BadTypeError(InvalidArgumentError, TypeError):
+    """An argument of a wrong type, or an unknown keyword."""
+
+
 class Reject(Exception):
     """A handler raises this if no further attempt can help. The poison policy applies at once."""
 
@@ -103,7 +111,11 @@ class Postpone(Exception):
 
 def require(condition: object, text: str, code: str = "INVALID_ARGUMENT") -> None:
     if not condition:
-        raise SeriatimError(code, text)
+        raise (InvalidArgumentError if code.startswith("INVALID_") else SeriatimError)(code, text)
+
+
+def unknown_option(given: Iterable[str], known: AbstractSet[str]) -> SeriatimError:
+    return BadTypeError("INVALID_ARGUMENT", f"unknown option in {list(given)}; there are {sorted(known)}")
 
 
 def marked(error: SeriatimError, *, retryable: bool) -> SeriatimError:

@@ -1,10 +1,13 @@
 """Converts between annotated Python types and what the module `json` reads and writes."""
 
 import dataclasses
+import functools
 import json
+import math
 import sys
 import types
 import typing
+from collections import deque
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import date, datetime
 from decimal import Decimal
@@ -49,8 +52,32 @@ def plain_of(value: Any) -> Any:
     if isinstance(value, UUID | Decimal):
         return str(value)
     if is_pydantic_model(type(value)):
-        return value.model_dump(mode="json", by_alias=True, round_trip=True)
+        plain = value.model_dump(mode="json", by_alias=True, round_trip=True)
+        if _may_hide_floats(value.__class__):
+            check_finite(value.model_dump(round_trip=True))
+        return plain
     raise TypeError(f"JSON can't hold a value of type {type(value).__name__}")
+
+
+def check_finite(dumped: Any) -> None:
+    """Pydantic writes NaN and infinity as null."""
+    if isinstance(dumped, float) and not math.isfinite(dumped):
+        raise ValueError("JSON can't hold NaN or infinity")
+    if isinstance(dumped, dict | list | tuple | set | frozenset | deque):
+        for item in dumped.values() if isinstance(dumped, dict) else dumped:
+            check_finite(item)
+
+
+def has_part(schema: Mapping[str, Any], *kinds: str) -> bool:
+    """True if a schema of Pydantic has a part of these kinds, or one that takes any value."""
+    text = repr(dict(schema))
+    return any(repr(kind) in text for kind in (*kinds, "any", "allow", "function-plain"))
+
+
+@functools.lru_cache(1024)
+def _may_hide_floats(model: Any) -> bool:
+    """A field of type float keeps its value in `model_dump`."""
+    return has_part(model.__pydantic_core_schema__)
 
 
 def check_classes(value: Any, parsed: Any) -> None:
@@ -59,6 +86,8 @@ def check_classes(value: Any, parsed: Any) -> None:
         return
     is_record = dataclasses.is_dataclass(parsed)
     if (is_record or is_pydantic_model(type(parsed))) and not isinstance(value, type(parsed)):
+        if not (dataclasses.is_dataclass(value) or is_pydantic_model(type(value))):
+            raise TypeError(f"expected {type(parsed).__name__}, not {type(value).__name__}")
         names = f"{type(value).__name__} would be read as {type(parsed).__name__}"
         raise TypeError(f"a {names}; in a union, give each class a field with its own Literal")
     pairs: Iterable[tuple[Any, Any]] = ()
@@ -150,7 +179,9 @@ class _Parsers:
         fields: dict[str, Parser] = {}
 
         def parse(data: Any) -> Any:
-            if missing := required - _expect(data, dict).keys():
+            if not isinstance(data, dict):
+                raise ValueError(f"expected {kind.__name__}, not {type(data).__name__}")
+            if missing := required - data.keys():
                 raise ValueError(f"{kind.__name__} lacks {', '.join(sorted(missing))}")
             values = {}
             for name, parse_field in fields.items():

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, Self, Unpack
 from ._awaiting import in_thread
 from ._closing import close_without_deadlock, keeping
 from ._connection import Connection
-from ._errors import SendsLostError, SeriatimError, log, require
+from ._errors import InvalidArgumentError, SendsLostError, SeriatimError, log, require
 from ._receipt import GroupPosition
 from ._sending.futures import LoopFuture, SendFuture, SubmittedLoopFuture, ThreadFuture
 from ._sending.losses import Flush, current_owner, raise_if_any
@@ -121,7 +121,7 @@ class Producer:
         """
         name = self._name
         if name is None:
-            raise SeriatimError("INVALID_ARGUMENT", "only a producer with a `name` has positions")
+            raise InvalidArgumentError("INVALID_ARGUMENT", "only a producer with a `name` has positions")
         require(not isinstance(groups, str), "`groups` must be a list of groups")
         for group in groups:
             check_group(group)
@@ -134,7 +134,7 @@ class Producer:
 
     async def positions_async(self, topic: str, groups: Sequence[str]) -> list[GroupPosition]:
         """Like `positions`, for asyncio."""
-        return await in_thread(self._link.awaited_pool, lambda: self.positions(topic, groups))
+        return await in_thread(self._link.awaited_pool, lambda: self.positions(topic, groups), self._pipeline.timeout)
 
     def resume_group(self, topic: str, group: str) -> None:
         """Lets a halted group take sends again."""
@@ -182,21 +182,32 @@ class Producer:
         except SendsLostError as error:
             log.error("%s", error)
 
-    def _make(self, topic: str, group: str, values: Sequence[Value], options: Options, future: SendFuture) -> Send:
-        tracing = self._client._tracing
-        if not (tracing and values):
-            return Send(topic, group, values, options, future)
-        headers, end_span = tracing.start_send(topic, group, len(values), options.get("headers") or {})
+    def _make(
+        self,
+        topic: str,
+        group: str,
+        values: Sequence[Value],
+        options: Options,
+        future: SendFuture,
+        is_call: bool = False,
+    ) -> Send:
+        tracing, end_span = self._client._tracing, None
         try:
+            if not (tracing and values):
+                return Send(topic, group, values, options, future)
+            headers, end_span = tracing.start_send(topic, group, len(values), options.get("headers") or {})
             send = Send(topic, group, values, {**options, "headers": headers}, future)
         except Exception as error:
-            end_span(error)
+            if end_span:
+                end_span(error)
+            if not is_call:
+                self._pipeline.note_refusal(topic, group, error)
             raise
         send.end_span = end_span
         return send
 
     def _make_cancel(self, topic: str, group: str, name: str, future: SendFuture) -> Send:
-        send = Send(topic, group, (), {"timers": [CancelTimer(name)]}, future)
+        send = self._make(topic, group, (), {"timers": [CancelTimer(name)]}, future)
         send.gives = "cancel_result"
         return send
 
@@ -241,7 +252,7 @@ class Producer:
     def _add(self, send: Send, *, waits: bool) -> None:
         try:
             if send.is_awaited and self._pipeline.is_in_callback():
-                raise SeriatimError("INVALID_ARGUMENT", "use `submit` in a callback")
+                raise InvalidArgumentError("INVALID_ARGUMENT", "use `submit` in a callback")
             if self._link.limits or send.size <= DEFAULT_LIMITS.message_bytes_max:
                 send.check(self._link.limits or DEFAULT_LIMITS)
             elif waits and isinstance(send.future, LoopFuture):
@@ -254,6 +265,8 @@ class Producer:
         except Exception as error:
             if send.end_span:
                 send.end_span(error)
+            if not send.subscription:
+                self._pipeline.note_refusal(*send.key, error)
             raise
 
 

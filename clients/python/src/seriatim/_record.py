@@ -4,7 +4,7 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Generic, NamedTuple, Self, TypeVar
 
-from ._errors import SeriatimError
+from ._errors import InvalidArgumentError
 from ._time import datetime_of
 from ._timers import FiredTimer, fired_timer_of
 
@@ -25,7 +25,7 @@ class Position(NamedTuple):
         """Reads what `str` gives, for example from the header Last-Event-ID."""
         parts = text.split(":")
         if len(parts) != 2 or not all(part.isdecimal() and len(part) < 16 for part in parts):
-            raise SeriatimError("INVALID_ARGUMENT", f"a position looks like 1:17, not {text!r}")
+            raise InvalidArgumentError("INVALID_ARGUMENT", f"a position looks like 1:17, not {text!r}")
         return cls(int(parts[0]), int(parts[1]))
 
 

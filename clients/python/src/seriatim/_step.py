@@ -128,10 +128,11 @@ class Step(Delivery[V], Generic[V, S, R]):
         *,
         after: Duration | None = None,
         at: datetime | None = None,
+        key: Value | None = None,
         headers: Mapping[str, str] | None = None,
     ) -> None:
         """Sets or replaces a timer, which sends `value` to this group. Give `after` or `at`."""
-        timer = Timer(name, value, after=after, at=at, headers=headers)
+        timer = Timer(name, value, after=after, at=at, key=key, headers=headers)
         self._task.effects.timers.append(change_of(timer, self._codecs.message.encode))
 
     def cancel_timer(self, name: str) -> None:

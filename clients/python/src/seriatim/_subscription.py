@@ -8,12 +8,12 @@ from typing import Any, Generic, TypedDict, TypeVar, Unpack
 
 from ._caller import Caller, CallOptions
 from ._client import Client
-from ._errors import SeriatimError
+from ._errors import InvalidArgumentError, SeriatimError
 from ._producer import Producer
 from ._receipt import Receipt
 from ._step import Codecs, Step
 from ._task import Task
-from ._time import Duration
+from ._time import Duration, checked_seconds
 from ._wire import group_or_all
 from ._worker import Worker, is_coroutine_function
 from .admin import (
@@ -82,7 +82,7 @@ class Subscription(Generic[V, S, R]):
             settings.setdefault("start", SubscriptionStart.OFFSET)
         response = self._admin.create_subscription(self.topic, self.name, **settings)
         if response.hint:
-            warnings.warn(response.hint, stacklevel=2)
+            warnings.warn(f"{response.hint} (In Python: `Subscription.alter`.)", stacklevel=2)
         return present(response.subscription)
 
     def describe(self, *, top_groups: int = 0) -> DescribeSubscriptionResponse:
@@ -103,10 +103,11 @@ class Subscription(Generic[V, S, R]):
         """Makes a worker, which you then run. Without steps, the handler can take a `Delivery`.
 
         The worker rejects a message that it can't decode, and parks a group whose state it can't
-        decode.
+        decode. If the subscription has steps, and you have given neither `state` nor `reply`, the
+        worker ends with INVALID_SUBSCRIPTION.
         """
         if not callable(handler):
-            raise SeriatimError("INVALID_ARGUMENT", f"`handler` must be a function, not {handler!r}")
+            raise InvalidArgumentError("INVALID_ARGUMENT", f"`handler` must be a function, not {handler!r}")
         codecs = self._codecs
 
         def handle(task: Task) -> Any:
@@ -116,7 +117,10 @@ class Subscription(Generic[V, S, R]):
             return await handle(task)
 
         wrapper = handle_async if is_coroutine_function(handler) else handle
-        return Worker(self._client, self.topic, self.name, wrapper, **options)
+        checked_seconds(options.get("task_timeout") or 0, "task_timeout")
+        worker = Worker(self._client, self.topic, self.name, wrapper, **options)
+        worker._session.refuses_steps = not self._has_steps
+        return worker
 
     def call(self, group: str, value: V, **options: Unpack[CallOptions]) -> R:
         """Sends a message, and returns the reply of its step.

@@ -33,6 +33,10 @@ class ThreadPool:
         self._threads = 0
         self._is_waking = False
 
+    def waiting(self) -> int:
+        """The number of functions that have no thread yet."""
+        return len(self._queue)
+
     def submit(self, function: Callable[[], object]) -> None:
         """Raises RuntimeError if the function needs a new thread, and the system refuses it."""
         self._queue.append(function)

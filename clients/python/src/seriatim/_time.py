@@ -3,7 +3,7 @@
 import random
 from datetime import UTC, datetime, timedelta
 
-from ._errors import require
+from ._errors import InvalidArgumentError, require
 
 Duration = float | timedelta
 """A `timedelta`, or a number of seconds."""
@@ -16,6 +16,16 @@ chance = random.SystemRandom()
 
 def seconds_of(duration: Duration) -> float:
     return duration.total_seconds() if isinstance(duration, timedelta) else duration
+
+
+def checked_seconds(duration: Duration, name: str, least: float = 0.001) -> float:
+    """Refuses a duration above 0 that is too short to be meant."""
+    seconds = duration.total_seconds() if isinstance(duration, timedelta) else duration
+    if 0 < seconds < least:
+        raise InvalidArgumentError(
+            "INVALID_ARGUMENT", f"`{name}` is {seconds:g} s, which is below {least:g} s; check its unit"
+        )
+    return seconds
 
 
 def milliseconds_of(duration: timedelta) -> int:

@@ -6,7 +6,7 @@ from datetime import datetime, timedelta
 from typing import Any, Generic, TypeVar
 
 from ._errors import require
-from ._time import Duration, datetime_of, milliseconds_of, seconds_of, timestamp_ms_of
+from ._time import Duration, checked_seconds, datetime_of, milliseconds_of, timestamp_ms_of
 from ._wire import Value, bytes_of, message_of
 from .v1.message_pb2 import TimerChange
 
@@ -54,7 +54,7 @@ def change_of(timer: Timer[Any] | CancelTimer, encode: Callable[[Any], bytes] = 
     if timer.at is not None:
         change.at_ms = timestamp_ms_of(timer.at, "at")
     if timer.after is not None:
-        change.after_ms = max(0, milliseconds_of(timedelta(seconds=seconds_of(timer.after))))
+        change.after_ms = max(0, milliseconds_of(timedelta(seconds=checked_seconds(timer.after, "after"))))
     return change
 
 

@@ -9,8 +9,8 @@ from datetime import datetime
 from typing import Any, Generic, TypedDict, TypeVar, Unpack, overload
 
 from ._client import Client
-from ._codecs import Codec, codec_for
-from ._errors import SeriatimError, require
+from ._codecs import Codec, codec_for, encoded
+from ._errors import SeriatimError, require, unknown_option
 from ._producer import Producer
 from ._reader import Reader
 from ._reading.feed import Feed
@@ -49,8 +49,8 @@ class SendOptions(TypedDict, Generic[V], total=False):
 class ReadStart(TypedDict, total=False):
     """Where a read begins. Give at most one. Without any, it begins at the first stored message."""
 
-    after: Position | int | Mapping[int, int] | None
-    """In a group: after this position or sequence. In a topic: after these partitions' offsets."""
+    after: Position | str | int | Mapping[int, int] | None
+    """In a group: a position, its text, or a sequence. In a topic: offsets by partition."""
     since: datetime | None
     """At the first message that was stored at this time or later."""
     last: int | None
@@ -74,7 +74,7 @@ class Topic(Generic[V]):
         _check_settings(settings)
         response = self._client.admin.create_topic(self.name, **settings)
         if response.hint:
-            warnings.warn(response.hint, stacklevel=2)
+            warnings.warn(f"{response.hint} (In Python: `Topic.alter`.)", stacklevel=2)
         return present(response.topic)
 
     def describe(self) -> TopicInfo:
@@ -181,11 +181,17 @@ class Topic(Generic[V]):
         return Subscription(self._client, self._producer, self.name, name, codecs, has_steps)
 
     def _make(self, group: str, values: Sequence[V], options: SendOptions[V], future: SendFuture) -> Send:
-        require(not isinstance(values, str | bytes), "`values` must be a list of values")
-        encoded: Any = options
-        if timers := options.get("timers"):
-            encoded = {**options, "timers": [change_of(timer, self.codec.encode) for timer in timers]}
-        return self._producer._make(self.name, group, [self.codec.encode(value) for value in values], encoded, future)
+        plain: Any = options
+        try:
+            require(not isinstance(values, str | bytes), "`values` must be a list of values")
+            if timers := options.get("timers"):
+                encode = functools.partial(encoded, self.codec)
+                plain = {**options, "timers": [change_of(timer, encode) for timer in timers]}
+            data = [encoded(self.codec, value) for value in values]
+        except Exception as error:
+            self._producer._pipeline.note_refusal(self.name, group, error)
+            raise
+        return self._producer._make(self.name, group, data, plain, future)
 
     def _reader(self, read: Read) -> Reader[Record[V]]:
         feed: Feed[Record[Any]] = Feed(self._client._link, self._client._watch)
@@ -206,7 +212,8 @@ def _check_settings(settings: TopicSettings) -> dict[str, Any]:
 
 
 def _read_of(topic: str, group: str | None, start: ReadStart, *, follows: bool) -> Read:
-    require(start.keys() <= ReadStart.__optional_keys__, f"unknown option in {list(start)}")
+    if not start.keys() <= ReadStart.__optional_keys__:
+        raise unknown_option(start, ReadStart.__optional_keys__)
     require(sum(value is not None for value in start.values()) <= 1, "give only one of `after`, `since` and `last`")
     read = Read(topic, group_or_all(group), follows)
     after, since, last = start.get("after"), start.get("since"), start.get("last")
@@ -221,4 +228,6 @@ def _read_of(topic: str, group: str | None, start: ReadStart, *, follows: bool) 
         require(not group, "in a group, `after` must be a Position or a sequence")
         return dataclasses.replace(read, after_offsets=dict(after))
     require(group, "in a topic, `after` must be a dict of offsets by partition")
+    if isinstance(after, str):
+        after = Position.parse(after)
     return dataclasses.replace(read, after=Position(0, after) if isinstance(after, int) else Position(*after))

@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping
 
-from ._errors import SeriatimError
+from ._errors import BadTypeError, InvalidArgumentError
 from .v1.message_pb2 import Message
 
 Value = bytes | bytearray | memoryview | str
@@ -12,10 +12,13 @@ HEADERS_MAX = 64
 NAME_BYTES_MAX = 256
 
 
-def bytes_of(value: Value) -> bytes:
+def bytes_of(value: Value, what: str = "a value") -> bytes:
     if type(value) is bytes:
         return value
-    return value.encode(errors="surrogateescape") if isinstance(value, str) else bytes(memoryview(value))
+    try:
+        return value.encode(errors="surrogateescape") if isinstance(value, str) else bytes(memoryview(value))
+    except TypeError:
+        raise BadTypeError("INVALID_MESSAGE", f"{what} must be bytes or str, not {type(value).__name__}") from None
 
 
 def is_name(name: object) -> bool:
@@ -28,18 +31,18 @@ def is_name(name: object) -> bool:
 
 def check_group(group: object) -> None:
     if not is_name(group):
-        raise SeriatimError("INVALID_GROUP", "a group must be 1 to 256 bytes of UTF-8")
+        raise InvalidArgumentError("INVALID_GROUP", "a group must be 1 to 256 bytes of UTF-8")
 
 
 def message_of(group: str, value: bytes, key: Value | None, headers: Mapping[str, str] | None) -> Message:
     message = Message(message_group=group, value=value)
     if key is not None:
-        message.key = bytes_of(key)
+        message.key = bytes_of(key, "`key`")
     if headers:
         if len(headers) > HEADERS_MAX or not all(map(is_name, headers)):
-            raise SeriatimError("INVALID_MESSAGE", "at most 64 headers, with names of 1 to 256 bytes")
+            raise InvalidArgumentError("INVALID_MESSAGE", "at most 64 headers, with names of 1 to 256 bytes")
         for name, text in headers.items():
-            message.headers.add(name=name, value=bytes_of(text))
+            message.headers.add(name=name, value=bytes_of(text, "a header's value"))
     return message
 
 

@@ -41,7 +41,8 @@ class Worker:
         handler: A plain function runs in a thread. An `async def` runs on your event loop.
         concurrency: The most tasks at a time, each of another group.
         messages_per_task: The most messages that one call of the handler gets.
-        task_timeout: The time until a task fails and is cancelled. None or 0: no limit.
+        task_timeout: The time until a task fails and is cancelled. None or 0: no limit. The
+            handler keeps its slot and its group until it returns.
         stop_timeout: The time that a stop waits before it cancels the handlers.
         executor: Runs the plain handlers, in place of the worker's own threads. You shut it down.
     """
@@ -197,7 +198,10 @@ class Worker:
         tracing = self.client._tracing
         start_span = functools.partial(tracing.start_process, self.topic, self.subscription) if tracing else None
         context = contextvars.copy_context()
-        setup = Setup(self.handler, self.messages_per_task or 1, loop, context, start_span, is_async)
+        name = f"the worker of {self.topic}/{self.subscription}"
+        setup = Setup(
+            name, self.handler, self.messages_per_task or 1, self.task_timeout, loop, context, start_span, is_async
+        )
 
         def serve() -> None:
             try:

@@ -6,10 +6,10 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from .._awaiting import CALL_SECONDS
 from .._errors import SeriatimError
 from .._record import Position, Record
 from .._time import pause_seconds
-from .._transport.link import CALL_SECONDS
 from .._wire import headers_of
 from ..v1 import broker_pb2 as api
 from .feed import Feed

@@ -12,6 +12,7 @@ class Observed:
     """A failure that the program has seen is not a loss for `flush` and `close` to report."""
 
     _is_seen = False
+    _has_waiter = False  # A thread is about to see the result.
     _on_seen: Callable[[], None] | None = None
 
     def _see(self) -> None:
@@ -30,16 +31,27 @@ class ThreadFuture(Observed, Future[Any]):
         return not self.done()
 
     def result(self, timeout: float | None = None) -> Any:
+        return self._wait(Future.result, timeout)
+
+    def exception(self, timeout: float | None = None) -> BaseException | None:
+        error: BaseException | None = self._wait(Future.exception, timeout)
+        self._see()
+        return error
+
+    def _wait(self, read: Callable[[Future[Any], float | None], Any], timeout: float | None) -> Any:
+        self._has_waiter = True
         try:
-            return Future.result(self, timeout)
+            try:
+                return read(self, timeout)
+            except TimeoutError:
+                self._has_waiter = False
+                return read(self, 0)  # A failure might have counted as seen just now.
         except SeriatimError:
             self._see()
             raise
-
-    def exception(self, timeout: float | None = None) -> BaseException | None:
-        error = Future.exception(self, timeout)
-        self._see()
-        return error
+        except BaseException:
+            self._has_waiter = False
+            raise
 
 
 class LoopFuture(Observed, asyncio.Future[Any]):
@@ -65,7 +77,11 @@ class LoopFuture(Observed, asyncio.Future[Any]):
 
 
 class SubmittedLoopFuture(LoopFuture):
-    """For `send_async`. A program that cancels it gives its result up, and `close` stays silent."""
+    """For `send_async`. If the program waits for it or cancels it, `close` stays silent."""
+
+    def add_done_callback(self, callback: Callable[[Any], object], /, *, context: Any = None) -> None:
+        self._see()  # The loop might run the callback only after `close`.
+        asyncio.Future.add_done_callback(self, callback, context=context)
 
     def cancel(self, msg: object = None) -> bool:
         is_cancelled = asyncio.Future.cancel(self, msg)

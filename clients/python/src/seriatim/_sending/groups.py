@@ -47,12 +47,25 @@ class Groups:
             return copy_of(self._fence, unknown=False)
         group = self._groups.get(send.key)
         cause = self.halted.get(send.key) if self.halted else None
+        is_halted = cause is not None
         if group and group.failed and not cause:
             cause = group.unreported()
         if group and send.owner and (missed := group.missed):
             group.missed = None
             cause = cause or (None if missed.is_known() else missed.error)
-        return SeriatimError("EARLIER_FAILED", str(cause)) if cause else None
+        if cause is None:
+            return None
+        if not send.subscription:
+            self.halt_if_named(send.key, cause)
+        if not is_halted:
+            return SeriatimError("EARLIER_FAILED", str(cause))
+        remedy = "positions" if self._is_named else "resume_group"
+        return SeriatimError("EARLIER_FAILED", f"group {send.key[1]!r} is halted until you call `{remedy}`: {cause}")
+
+    def halt_if_named(self, key: tuple[str, str], error: SeriatimError) -> None:
+        """A named producer's count must stay its place in the input."""
+        if self._is_named and (len(self.halted) < GROUPS_MAX or key in self._groups):
+            self.halted.setdefault(key, error)
 
     def is_busy(self, key: tuple[str, str]) -> bool:
         """True while the group has a send, even one that has failed and is still retried."""
@@ -64,14 +77,18 @@ class Groups:
             group.missed = None
 
     def withdraw(self, call: Send) -> None:
-        """Fails a call whose caller has left, and no other send."""
+        """Fails a call whose caller has left. The sends behind it fail if it is not stored."""
         if (group := self.pending.get(call)) is None:
             return
         unknown = group.may_be_stored(call)
         self._report_failure(call, SeriatimError("DEADLINE", _last_problem(group), unknown))
         at = group.sends.index(call)
-        if not unknown and not (at == 0 and group.sent_at):  # Otherwise `settle` decides.
-            self._remove(group, at, at + 1)
+        for send in group.sends[at + 1 :]:
+            send.is_behind_call = True
+        if not unknown:
+            self._fail_behind(group, at + 1)
+            if not (at == 0 and group.sent_at):  # Otherwise `settle` removes it.
+                self._remove(group, at, at + 1)
 
     def release(self, runs: list[Group]) -> tuple[list[Group], list[Group]]:
         """Gives the runs that may leave, and those that have failed before their first request."""
@@ -132,7 +149,7 @@ class Groups:
                 group.unknown_since = group.unknown_since or (sent_at if result.error.unknown else None)
                 self._refused(group, result)
             elif group.unknown_since is None and group.sends[0] not in self.pending:
-                self._remove(group, 0, group.run)  # It timed out in flight, and is not stored.
+                self._drop_run(group)
             if not group.sends:
                 group.scheduled = False
             elif group.error and result is not None:
@@ -151,7 +168,8 @@ class Groups:
             if soonest > now:
                 return soonest
             group = self.pending[send]
-            self._fail(group, SeriatimError("DEADLINE", _last_problem(group)), keep_run=True)
+            error = SeriatimError("DEADLINE", _last_problem(group))
+            self._fail(group, error, keep_run=True, start=group.sends.index(send))
 
     def _new_group(self, key: tuple[str, str]) -> Group:
         require(len(self.halted) < GROUPS_MAX, "resume the halted groups", "BUFFER_FULL")
@@ -189,7 +207,7 @@ class Groups:
         # A name keeps its producer id, so asking the group for its sequence helps at most once.
         may_renew = is_certain and not (self._is_named and group.is_renewed)
         if is_certain and first not in self.pending:
-            self._remove(group, 0, group.run)  # It timed out in flight, and is not stored.
+            self._drop_run(group)
         elif has_other_suspects and _ABOUT_ONE_MESSAGE.fullmatch(error.code):
             group.alone = True
         elif error.code in _IDENTITY_LOST and may_renew:
@@ -215,24 +233,36 @@ class Groups:
             self._renew(group)
         self._fail(group, error, keep_run=False)
 
-    def _fail(self, group: Group, error: SeriatimError, keep_run: bool) -> None:
-        """Fails all sends of the group. With `keep_run`, a run that might be stored goes on."""
+    def _drop_run(self, group: Group) -> None:
+        """The run has timed out in flight, and is not stored."""
+        if any(send.is_behind_call for send in group.sends[group.run : group.run + 1]):
+            self._fail_behind(group, group.run)
+        self._remove(group, 0, group.run)
+
+    def _fail_behind(self, group: Group, start: int) -> None:
+        if start < len(group.sends):
+            error = SeriatimError("EARLIER_FAILED", "an earlier call to the group was withdrawn, and is not stored")
+            self._fail(group, error, keep_run=True, start=start)
+
+    def _fail(self, group: Group, error: SeriatimError, keep_run: bool, start: int = 0) -> None:
+        """Fails the sends from `start` on. With `keep_run`, a run that might be stored goes on."""
         uncertain = group.run if group.sent_at or group.unknown_since else 0
-        waiting = [(at, send) for at, send in enumerate(group.sends) if send in self.pending]
+        waiting = [(at, send) for at, send in enumerate(group.sends) if at >= start and send in self.pending]
         for at, send in waiting:
             is_cause = at == 0 or at < uncertain or (keep_run and send is waiting[0][1])
             if is_cause:
                 self._report_failure(send, copy_of(error, unknown=at < uncertain))
             else:
-                self._report_failure(send, SeriatimError("EARLIER_FAILED", str(error)))
+                text = error.text if error.code == "EARLIER_FAILED" else str(error)
+                self._report_failure(send, SeriatimError("EARLIER_FAILED", text))
             group.failed.append((send, error))
             if send.owner and (group.missed is None or group.missed.is_known()):
                 group.missed = send
-            if self._is_named and not send.subscription:  # Its count must stay its place in the input.
-                self.halted.setdefault(group.key, error)
+            if not send.subscription:
+                self.halt_if_named(group.key, error)
         if error.code not in CONDITION_FAILED:
             self._log.note(group.key[1], error)
-        self._remove(group, uncertain if keep_run else 0, len(group.sends))
+        self._remove(group, max(start, uncertain) if keep_run else 0, len(group.sends))
 
     def _report_failure(self, send: Send, error: SeriatimError) -> None:
         error.id = send.id or None

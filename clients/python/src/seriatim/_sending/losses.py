@@ -38,6 +38,7 @@ class Loss:
 
     first: SeriatimError
     owner: Owner | None
+    is_enqueued: bool  # The other forms are older than the report of `close`.
     failed: int = 0
     unseen: int = 0  # The program has not read the results of so many.
     is_told: bool = False  # A flush has raised it.
@@ -49,10 +50,17 @@ class Flush:
 
     last_send: int
     open_sends: int
-    owner: Owner | None
+    owner: Owner | None  # None: it closes the producer.
     earlier: list[Loss]
     pending: list[Loss] = field(default_factory=list)  # Of the sends that it has waited for.
     ended: Future[None] = field(default_factory=running_future)
+
+    def count(self, loss: Loss, *, has_waited: bool) -> int:
+        """Says how many of these sends it reports."""
+        if self.owner is None and not loss.is_enqueued:
+            return 0 if loss.first.code == "SEQUENCE_CONFLICT" else loss.unseen
+        # A program that reads a conflict has expected it.
+        return loss.failed if has_waited and loss.first.code not in CONDITION_FAILED else loss.unseen
 
 
 class Losses:
@@ -65,9 +73,10 @@ class Losses:
         self._growing: dict[object, Loss] = {}
 
     def add(self, error: SeriatimError, future: SendFuture, owner: Owner | None, flushes: Sequence[Flush]) -> Loss:
+        is_enqueued = owner is not None
         owner = owner if len(self._untold) < LOSSES_MAX else None
-        kind = (id(owner), error.code, error.unknown, *flushes)
-        loss = self._growing.get(kind) or Loss(error, owner)
+        kind = (id(owner), is_enqueued, error.code, error.unknown, *flushes)
+        loss = self._growing.get(kind) or Loss(error, owner, is_enqueued)
         if not loss.failed:
             self._growing[kind] = loss
             self._untold.append(loss)
@@ -94,11 +103,8 @@ class Losses:
 
     def tell(self, flush: Flush) -> list[tuple[SeriatimError, int]]:
         """Gives the errors of an ended flush, each with its number of sends."""
-        counts = [(loss.first, loss.unseen) for loss in flush.earlier]
-        # A program that reads a conflict has expected it.
-        counts += [
-            (one.first, one.unseen if one.first.code in CONDITION_FAILED else one.failed) for one in flush.pending
-        ]
+        counts = [(loss.first, flush.count(loss, has_waited=False)) for loss in flush.earlier]
+        counts += [(loss.first, flush.count(loss, has_waited=True)) for loss in flush.pending]
         told = {*flush.earlier, *flush.pending}
         if told:
             self._for_owners += [loss for loss in told if loss.owner and loss.unseen and not loss.is_told]

@@ -10,9 +10,10 @@ from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import Future
 
 from .._awaiting import running_future
-from .._errors import SeriatimError, log, require
+from .._errors import SeriatimError, copy_of, log, require
 from .._threads import start_thread
 from .._transport.link import Link
+from .._wire import is_name
 from ..v1.broker_pb2 import GetCapabilitiesResponse
 from .exchange import Exchange
 from .futures import LoopFuture
@@ -122,6 +123,17 @@ class Pipeline:
             self._groups.withdraw(call)
             self._reportable.notify()
             return call.error or SeriatimError("DEADLINE", "the message was stored as the time ran out", True)
+
+    def note_refusal(self, topic: str, group: str, error: Exception) -> None:
+        """The client has refused a send at the call."""
+        if is_name(topic) and is_name(group):
+            cause = (
+                copy_of(error, unknown=False)
+                if isinstance(error, SeriatimError)
+                else SeriatimError("INVALID_MESSAGE", repr(error))
+            )
+            with self._lock:
+                self._groups.halt_if_named((topic, group), cause)
 
     def resume(self, key: tuple[str, str]) -> None:
         with self._lock:

@@ -4,7 +4,7 @@ import asyncio
 from collections.abc import Callable, Mapping, Sequence
 from typing import Literal, TypedDict
 
-from .._errors import SeriatimError, require
+from .._errors import InvalidArgumentError, SeriatimError, require, unknown_option
 from .._receipt import Receipt
 from .._timers import CancelTimer, Timer, change_of
 from .._wire import Value, bytes_of, check_group, is_name, message_of
@@ -43,6 +43,7 @@ class Send:
     expected: int | None = None
     id = ""
     subscription = ""  # Of a call. The producer first checks that it can reply.
+    is_behind_call = False  # It was waiting when a call ahead of it was withdrawn.
     halts = True  # A refusal halts the group.
     gives: Literal["receipts", "receipt", "cancel_result"] = "receipts"
     owner: Owner | None = None  # Only `enqueue` sets it.
@@ -54,7 +55,7 @@ class Send:
 
     def __init__(self, topic: str, group: str, values: Sequence[Value], options: Options, future: SendFuture):
         if not (isinstance(topic, str) and topic.isascii() and 0 < len(topic) <= 128):
-            raise SeriatimError("INVALID_TOPIC_NAME", "a topic's name has 1 to 128 of [A-Za-z0-9._-]")
+            raise InvalidArgumentError("INVALID_TOPIC_NAME", "a topic's name has 1 to 128 of [A-Za-z0-9._-]")
         check_group(group)
         self.key = (topic, group)
         self.future = future
@@ -101,6 +102,8 @@ class Send:
             return
         if isinstance(result, SeriatimError):
             self.future.set_exception(result)
+            if self.future._has_waiter:
+                self.future._see()
             if isinstance(self.future, LoopFuture):
                 asyncio.Future.exception(self.future)  # Otherwise asyncio logs each one.
         elif self.gives == "receipts":
@@ -110,7 +113,7 @@ class Send:
 
     def _read(self, options: Options) -> None:
         if not options.keys() <= Options.__optional_keys__:
-            raise SeriatimError("INVALID_ARGUMENT", f"unknown option in {list(options)}")
+            raise unknown_option(options, Options.__optional_keys__)
         if (expected := options.get("expected_sequence")) is not None:
             is_count = type(expected) is int and 0 <= expected < SEQUENCE_MAX - 1
             require(is_count, "`expected_sequence` must be a number of messages")

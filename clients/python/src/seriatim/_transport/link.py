@@ -9,7 +9,7 @@ from typing import TypeVar
 
 import grpc
 
-from .._awaiting import abandoned
+from .._awaiting import CALL_SECONDS, abandoned, queued_seconds
 from .._connection import Connection, Metadata
 from .._errors import SeriatimError, require
 from .._threads import ThreadPool
@@ -21,7 +21,6 @@ from .silence import PROBE_LIFE_SECONDS, SilenceCheck, SilentNodeError
 from .status import error_of, lacks_method
 
 Out = TypeVar("Out")
-CALL_SECONDS = 30
 ATTEMPT_SECONDS_MIN = 3
 GREETING_SECONDS = 3
 AWAITED_CALLS_MAX = 64
@@ -93,7 +92,7 @@ class Link:
     ) -> Out:
         """Calls `attempt(node, seconds)` until it succeeds, fails for good, or the time is over."""
         require(timeout > 0, "`timeout` must be above 0")
-        deadline, given_up = time.monotonic() + timeout, abandoned.get()
+        deadline, given_up = time.monotonic() + timeout - queued_seconds.get(), abandoned.get()
         unknown, timeouts, failures = False, 0, 0
         while True:
             try:

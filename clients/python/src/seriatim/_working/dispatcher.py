@@ -3,13 +3,20 @@
 import functools
 import threading
 import time
+from collections import deque
 from collections.abc import Callable
 from concurrent.futures import Executor, Future
 
+from .._errors import log
 from .._threads import ThreadPool
 from ..v1 import work_pb2 as api
 from .job import Answer, Job, Setup
 from .stream import Stream
+
+# A handler that still runs this long after its cancellation gets a warning.
+CANCELLED_SECONDS_MAX = 5
+# The node begins a task's time a little before the task arrives.
+TIMEOUT_SHARE_MIN = 0.9
 
 
 class Dispatcher:
@@ -29,6 +36,7 @@ class Dispatcher:
         self._stream: Stream | None = None
         self._waiting: list[Job] = []
         self._orphans: set[Job] = set()
+        self._cancelled: deque[tuple[float, Job]] = deque()
 
     def free_slots(self) -> int:
         return self._concurrency - len(self._orphans)
@@ -41,10 +49,21 @@ class Dispatcher:
         with self._lock:
             self._stream = None
             self._waiting.clear()
-            self._orphans.update(self.running.values())
+            fresh = [job for job in self.running.values() if job not in self._orphans]
+            started = [job for job in fresh if not (job.claim() or job.is_cancelled)]
+            self._orphans.update(fresh)
             for job in self._orphans:
-                job.claim()
-                job.cancel()
+                job.cancel("its stream has ended")
+        if started and not self._setup.is_stopping:
+            log.warning("%s cancels %d handlers: their stream has ended", self._setup.name, len(started))
+        self._cancelled += [(time.monotonic(), job) for job in started]
+
+    def warn_of_hung_handlers(self) -> None:
+        while self._cancelled and self._cancelled[0][0] + CANCELLED_SECONDS_MAX <= time.monotonic():
+            _, job = self._cancelled.popleft()
+            if self.running.get(job.key) is job:
+                text = "%s: the cancelled handler of group %r has not returned, and holds its slot and its group"
+                log.warning(text, self._setup.name, job.key)
 
     def close(self) -> None:
         self._pool.close()
@@ -60,11 +79,12 @@ class Dispatcher:
             for job in jobs:
                 stream.jobs[job.id] = job
             self._waiting += jobs
-            for lost in stream.jobs.keys() & response.lost_tasks:
-                stream.jobs[lost].cancel()
-                self._give_back(stream, stream.jobs[lost])
+            lost = self._lose(stream, response, now) if response.lost_tasks else ()
             admitted = self._admit()
         self._start(admitted)
+        for job, why in lost:
+            log.warning("%s cancels the handler of group %r: %s", setup.name, job.key, why)
+            self._cancelled.append((now, job))
 
     def give_back_before(self, stream: Stream, received_at: float) -> None:
         """Lets other workers have the tasks that could not start for a while."""
@@ -98,6 +118,21 @@ class Dispatcher:
     def resume(self, job: Job) -> None:
         self._start_in_threads([job], lambda job: job.resume)
 
+    def _lose(self, stream: Stream, response: api.WorkResponse, now: float) -> list[tuple[Job, str]]:
+        """Cancels the lost jobs. Gives those whose handlers run, each with the reason."""
+        started = []
+        for lost in stream.jobs.keys() & response.lost_tasks:
+            job = stream.jobs[lost]
+            if job.is_cancelled:
+                continue
+            is_late = 0 < self._setup.task_timeout * TIMEOUT_SHARE_MIN <= now - job.received_at
+            why = "its time limit is over" if is_late else "its lease is lost"
+            job.cancel(why)
+            self._give_back(stream, job)
+            if lost in stream.jobs:
+                started.append((job, why))
+        return started
+
     def _answer_heartbeat(self, stream: Stream, response: api.WorkResponse) -> None:
         request = api.WorkRequest()
         if response.HasField("status") and not stream.has_status:
@@ -122,8 +157,7 @@ class Dispatcher:
         else:
             self._waiting.remove(job)
         del stream.jobs[job.id]
-        outcome = api.TASK_OUTCOME_NOT_STARTED if stream.has_status else api.TASK_OUTCOME_FAILED
-        stream.put(api.TaskResult(task=job.id, outcome=outcome))
+        stream.give_back(job.id)
 
     def _admit(self) -> list[Job]:
         """A job waits while older handlers have its slot or its group."""

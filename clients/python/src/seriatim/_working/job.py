@@ -29,8 +29,10 @@ Answer = int | api.TaskResult
 class Setup:
     """What all jobs of a worker share."""
 
+    name: str
     handler: Callable[[Task], object]
     messages_per_task: int
+    task_timeout: float
     loop: asyncio.AbstractEventLoop | None
     context: contextvars.Context  # Each call gets a copy.
     start_span: Callable[[Task], Callable[[BaseException | None], None]] | None
@@ -99,7 +101,7 @@ class Job:
             if not self._end_call(failure):
                 return
 
-    def cancel(self) -> None:
+    def cancel(self, why: str) -> None:
         if self.is_cancelled:
             return
         self.is_cancelled = True
@@ -107,7 +109,7 @@ class Job:
             task.cancelled.set()
         if self._setup.loop:
             with contextlib.suppress(RuntimeError):  # The loop is closed.
-                self._setup.loop.call_soon_threadsafe(lambda: self._future and self._future.cancel())
+                self._setup.loop.call_soon_threadsafe(lambda: self._future and self._future.cancel(why))
 
     def _call(self) -> object:
         task = self._task = self._next_task()
@@ -219,7 +221,17 @@ class Job:
             with contextlib.suppress(Exception):  # The application's values must not lose the result.
                 result.done_messages += max(0, min(task.done_messages, self._call_end - self.done - 1))
         is_expected = self.is_cancelled or result.postpone_ms
-        log.log(DEBUG if is_expected else ERROR, "group %r failed", self._source.group, exc_info=error)
+        source, text = self._source, "%s failed at message %d of group %r, attempt %d"
+        sequence = next(iter(source.sequences[result.done_messages :]), 0)
+        log.log(
+            DEBUG if is_expected else ERROR,
+            text,
+            self._setup.name,
+            sequence,
+            source.group,
+            source.attempt,
+            exc_info=error,
+        )
         return result
 
     def _finish_span(self, error: BaseException | None) -> None:

@@ -38,6 +38,8 @@ class Session:
         self.streams = 0  # Those that a node has accepted.
         self.has_ended = False
         self.changed = threading.Condition()  # It guards and announces the three above.
+        self.refuses_steps = False
+        self._has_refused = False
         self._link = link
         self._id = uuid.uuid4()
         self._stream_numbers = itertools.count(1)
@@ -57,13 +59,16 @@ class Session:
 
     def serve(self, opening: api.WorkOpen, setup: Setup, executor: Executor | None, stop_timeout: float) -> None:
         self._opening, self._setup = opening, setup
-        self._name = f"the worker of {opening.topic}/{opening.subscription}"
+        self._name = setup.name
         self._dispatcher = Dispatcher(setup, opening.concurrency, executor, self._events.put)
         try:
             while self._stop_by == math.inf:
                 until = time.monotonic() + self._connect()
                 while self._stop_by == math.inf and time.monotonic() < until:
                     self._tick(None)
+            if self._has_refused:
+                text = "the subscription has steps, so give `state` or `reply` to `Topic.subscription`"
+                raise SeriatimError("INVALID_SUBSCRIPTION", text)
         except KeyboardInterrupt:
             self._stop_by = -math.inf
             raise
@@ -152,6 +157,7 @@ class Session:
 
     def _tick(self, stream: Stream | None) -> bool:
         """Waits for an event, at most for a tick. Returns False when `stream` has ended."""
+        self._dispatcher.warn_of_hung_handlers()
         try:
             event = self._events.get(timeout=TICK_SECONDS)
         except queue.Empty:
@@ -161,6 +167,7 @@ class Session:
         return stream is None or event is not stream
 
     def _read(self, stream: Stream) -> None:
+        may_refuse = self.refuses_steps  # The first task shows whether the subscription has steps.
         try:
             for response in stream.call:
                 stream.extra_wait_seconds = response.extra_wait_ms / 1000
@@ -168,12 +175,22 @@ class Session:
                 self._link.silence.heard(stream.endpoint)
                 if stream.responses == 1 or response.HasField("status"):
                     self._note_status(stream, tuple(response.status.missing_partitions))
-                self._dispatcher.receive(stream, response)
+                if may_refuse and response.tasks and (may_refuse := response.tasks[0].can_park):
+                    self._refuse(stream, response)
+                else:
+                    self._dispatcher.receive(stream, response)
         except grpc.RpcError:
             pass  # The watching thread asks the call for its status.
         except Exception as error:
             self._events.put(error)
         self._events.put(stream)
+
+    def _refuse(self, stream: Stream, response: api.WorkResponse) -> None:
+        """Stops in order, because a broken stream would count as a failure of the messages."""
+        self._has_refused = True
+        for task in response.tasks:
+            stream.give_back(task.id)
+        self.stop(CLEANUP_SECONDS_MAX)
 
     def _note_status(self, stream: Stream, missing: tuple[int, ...]) -> None:
         with self.changed:

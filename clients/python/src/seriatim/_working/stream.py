@@ -27,6 +27,10 @@ class Stream:
         metadata = (*node.metadata, ("seriatim-worker-stream", name), ("seriatim-worker-slots", str(slots)))
         self.call = WorkersStub(node.channel).Work(self._requests(), metadata=metadata)
 
+    def give_back(self, task_id: int) -> None:
+        outcome = api.TASK_OUTCOME_NOT_STARTED if self.has_status else api.TASK_OUTCOME_FAILED
+        self.put(api.TaskResult(task=task_id, outcome=outcome))
+
     def close(self) -> None:
         self.call.cancel()
         self.put(None)

@@ -11,8 +11,8 @@ from typing import Any, Self, TypeVar
 
 from google.protobuf.descriptor import Descriptor, FieldDescriptor
 
-from .._errors import SeriatimError, require
-from .._time import datetime_of, milliseconds_of, timestamp_ms_of
+from .._errors import BadTypeError, SeriatimError, require
+from .._time import checked_seconds, datetime_of, milliseconds_of, timestamp_ms_of
 from ._instants import INSTANTS
 
 Out = TypeVar("Out")
@@ -66,7 +66,7 @@ def present(part: Out | None) -> Out:
 def _field(descriptor: Descriptor, name: str) -> FieldDescriptor:
     field = descriptor.fields_by_name.get(name) or descriptor.fields_by_name.get(f"{name}_ms")
     if field is None or name.endswith("_ms"):
-        raise SeriatimError("INVALID_ARGUMENT", f"there is no setting `{name}`")
+        raise BadTypeError("INVALID_ARGUMENT", f"there is no setting `{name}`")
     return field
 
 
@@ -77,6 +77,7 @@ def _wire_value(field: FieldDescriptor, name: str, value: Any) -> object:
         # A bare number might be meant as days, and a retention of seconds would remove messages.
         require(isinstance(value, timedelta), f"`{name}` must be a timedelta, not {value!r}")
         require(value >= timedelta(0), f"`{name}` must not be negative")
+        checked_seconds(value, name, 1 if name == "retention" else 0.001)
         return milliseconds_of(value)
     if field.message_type is not None:
         if dataclasses.is_dataclass(value):
