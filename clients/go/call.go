@@ -7,33 +7,33 @@ import (
 	"slices"
 )
 
-// CallError says that the message of a call is stored, but the caller has no reply. Don't send it
+// ReplyError says that the message of a call is stored, but the caller has no reply. Don't send it
 // again under another id. Repeat the call with the same id, or pass Stored to [Steps.AwaitReply].
 //
 // Its code says what becomes of the message:
-//   - [ErrDeadline], [ErrGroupBlocked], [ErrCancelled], [ErrClosed]: it can still be handled.
+//   - [ErrDeadline], [ErrGroupBlocked], [ErrCanceled], [ErrClosed]: it can still be handled.
 //   - [ErrNoReply]: it is settled, and has no reply.
-//   - [ErrInvalidMessage]: it was handled, but its reply can't be decoded.
-type CallError struct {
+//   - [ErrDecode]: it was handled, but its reply can't be decoded.
+type ReplyError struct {
 	Stored SendResult
 	Err    *Error
 }
 
 // Error names the message and the reason.
-func (e *CallError) Error() string {
+func (e *ReplyError) Error() string {
 	return fmt.Sprintf("message %d of group %q is stored: %v", e.Stored.Sequence, e.Stored.Group, e.Err)
 }
 
 // Unwrap gives the reason.
-func (e *CallError) Unwrap() error { return e.Err }
+func (e *ReplyError) Unwrap() error { return e.Err }
 
 // Call sends a message, and waits for the reply of its step. It takes at most 30 s if the context
 // has no deadline. The message keeps its order with the topic's other sends.
 //
 // If the context ends before the message has left, the call is not applied. To repeat a call whose
 // outcome is unknown, give it [WithID]: your own id, or the error's CallID. A repeat stores
-// nothing, and gets the first reply. If the message is stored, the error is a [*CallError]. A call
-// never halts its group.
+// nothing, and gets the first reply. If the message is stored, the error is a [*ReplyError]. A call
+// never halts its group. If it is not applied, the sends behind it fail with [ErrEarlierFailed].
 func (s *Steps[T, S, R]) Call(
 	ctx context.Context, group string, value T, options ...SendOption,
 ) (reply R, err error) {
@@ -52,7 +52,7 @@ func (s *Steps[T, S, R]) Call(
 	reply, failure := s.awaitReply(ctx, results[0])
 	if failure != nil {
 		failure.CallID = f.id
-		return reply, &CallError{Stored: results[0], Err: failure}
+		return reply, &ReplyError{Stored: results[0], Err: failure}
 	}
 	return reply, nil
 }
@@ -71,7 +71,7 @@ func (s *Steps[T, S, R]) EnqueueCall(
 }
 
 // AwaitReply waits for the reply to a stored message, and never sends. It takes at most 30 s if the
-// context has no deadline. Its error is a [*CallError], unless stored describes no stored message.
+// context has no deadline. Its error is a [*ReplyError], unless stored describes no stored message.
 func (s *Steps[T, S, R]) AwaitReply(ctx context.Context, stored SendResult) (reply R, err error) {
 	ctx, cancel := withDefaultTimeout(ctx)
 	defer cancel()
@@ -84,7 +84,7 @@ func (s *Steps[T, S, R]) AwaitReply(ctx context.Context, stored SendResult) (rep
 	case failure.Code == ErrInvalidArgument, failure.Code == ErrInvalidRequest:
 		return reply, failure.with(NotApplied)
 	}
-	return reply, &CallError{Stored: stored, Err: failure}
+	return reply, &ReplyError{Stored: stored, Err: failure}
 }
 
 func (s *Steps[T, S, R]) awaitReply(ctx context.Context, stored SendResult) (R, *Error) {

@@ -40,11 +40,11 @@ func TestACallThatEndsIsWithdrawnOrGivesItsID(t *testing.T) {
 	unsent, cancelUnsent := call(2)
 	behind, _ := call(3)
 	cancelUnsent()
-	failsWith(t, errorOf(t, unsent), ErrCancelled, NotApplied)
+	failsWith(t, errorOf(t, unsent), ErrCanceled, NotApplied)
 	failsWith(t, errorOf(t, behind), ErrEarlierFailed, NotApplied)
 	equal(t, isClosed(sent.Done()), false)
 	cancelSent()
-	equal(t, failsWith(t, errorOf(t, sent), ErrCancelled, Unknown).CallID, request.RunIds[0])
+	equal(t, failsWith(t, errorOf(t, sent), ErrCanceled, Unknown).CallID, request.RunIds[0])
 	call(4)
 	request.store()
 	n.expect("4")
@@ -97,4 +97,29 @@ func TestASendAndAWaitTryANewTokenOnce(t *testing.T) {
 	}
 	failsWith(t, errorOf(t, f), ErrUnauthenticated, NotApplied)
 	failsWith(t, receive(t, waited).err, ErrUnauthenticated, Unknown)
+}
+
+func TestSendsKeepWaitingBehindACallThatMayBeStored(t *testing.T) {
+	n := startNode(t, atLevel9)
+	steps := checkedCounter(n)
+	for _, isStored := range []bool{true, false} {
+		ctx, cancel := context.WithCancel(t.Context())
+		call, err := steps.EnqueueCall(ctx, "a", 1)
+		must(t, err)
+		request := n.expect("1")
+		behind, err := steps.topic.Enqueue(t.Context(), "a", 2)
+		must(t, err)
+		cancel()
+		failsWith(t, errorOf(t, call), ErrCanceled, Unknown)
+		eventually(t, call.producer, func() bool { return true }) // The withdrawal has ended.
+		equal(t, isClosed(behind.Done()), false)
+		if isStored {
+			request.store()
+			n.expect("2").store()
+			must(t, errorOf(t, behind))
+		} else {
+			request.refuse(codes.ResourceExhausted, ErrTooManyGroups)
+			failsWith(t, errorOf(t, behind), ErrEarlierFailed, NotApplied)
+		}
+	}
 }

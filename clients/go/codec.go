@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io/fs"
 	"net"
+	"net/url"
 	"reflect"
 
 	"google.golang.org/protobuf/proto"
@@ -25,7 +26,8 @@ type Codec[T any] interface {
 var ErrCodecUnavailable = errors.New("the codec is unavailable")
 
 // JSON gives the codec of [encoding/json]. If T or *T has a method `Validate() error`, the codec
-// calls it before it encodes a value, and after it has decoded one.
+// calls it before it encodes a value, and after it has decoded one. The call then fails with
+// [ErrInvalidMessage] or [ErrDecode], which wraps the method's error.
 func JSON[T any]() Codec[T] { return jsonCodec[T]{} }
 
 // Text gives the codec that stores a string as it is.
@@ -113,7 +115,7 @@ func decode[T any](codec Codec[T], what string, data []byte) (T, error) {
 	value, err := codec.Decode(data)
 	if err != nil {
 		var zero T
-		return zero, refusal(ErrInvalidMessage, "the %s can't be decoded: %w", what, err)
+		return zero, refusal(ErrDecode, "the %s can't be decoded: %w", what, err)
 	}
 	return value, nil
 }
@@ -138,8 +140,16 @@ func blamesBytes(err error) bool {
 		return false
 	}
 	_, isPostponed := postponement(err)
-	_, isOfNetwork := errors.AsType[net.Error](err) // The deadline of a context is one too.
 	_, isOfFile := errors.AsType[*fs.PathError](err)
 	isUnavailable := errors.Is(err, ErrCodecUnavailable) || errors.Is(err, context.Canceled)
-	return !(isPostponed || isOfNetwork || isOfFile || isUnavailable)
+	return !(isPostponed || isOfNetwork(err) || isOfFile || isUnavailable)
+}
+
+// isOfNetwork does not go by [net.Error] alone, since the errors of parsers implement it too.
+func isOfNetwork(err error) bool {
+	_, isOfSocket := errors.AsType[*net.OpError](err)
+	_, isOfDNS := errors.AsType[*net.DNSError](err)
+	request, hasURL := errors.AsType[*url.Error](err)
+	other, mayTimeOut := errors.AsType[net.Error](err) // The deadline of a context is one too.
+	return isOfSocket || isOfDNS || hasURL && request.Op != "parse" || mayTimeOut && other.Timeout()
 }

@@ -21,8 +21,9 @@ type Code string
 // The codes that the client adds to those of the nodes.
 const (
 	ErrBufferFull      Code = "BUFFER_FULL"      // The producer's buffer has no space.
-	ErrCancelled       Code = "CANCELLED"        // The caller's context was cancelled.
+	ErrCanceled        Code = "CANCELLED"        // The caller's context was cancelled.
 	ErrClosed          Code = "CLOSED"           // The producer, worker or client is closed.
+	ErrDecode          Code = "DECODE"           // A stored value, state or reply can't be decoded.
 	ErrEarlierFailed   Code = "EARLIER_FAILED"   // This send would overtake one that has failed.
 	ErrInvalidArgument Code = "INVALID_ARGUMENT" // The client has refused an argument.
 )
@@ -100,7 +101,7 @@ func refusal(code Code, format string, args ...any) *Error {
 
 // contextError makes the error of a call whose context has ended.
 func contextError(ctx context.Context, outcome Outcome, message string) *Error {
-	code, cause := ErrCancelled, ctx.Err()
+	code, cause := ErrCanceled, ctx.Err()
 	if cause == context.DeadlineExceeded {
 		code = ErrDeadline
 	}

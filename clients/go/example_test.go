@@ -155,7 +155,7 @@ func ExampleSteps_Call() {
 	brief, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	total, err := totals.Call(brief, "order-17", payment, seriatim.WithID("pay-17"))
-	failure, isStored := errors.AsType[*seriatim.CallError](err)
+	failure, isStored := errors.AsType[*seriatim.ReplyError](err)
 	if isStored && errors.Is(err, seriatim.ErrDeadline) {
 		// The message is stored, so only wait again.
 		total, err = totals.AwaitReply(ctx, failure.Stored)
@@ -169,7 +169,7 @@ func ExampleTopic_Follow() {
 		switch {
 		case err == nil:
 			fmt.Println(record.Position(), record.Timestamp, record.Value.Status)
-		case errors.Is(err, seriatim.ErrInvalidMessage):
+		case errors.Is(err, seriatim.ErrDecode):
 			log.Print(err) // One message can't be decoded, and the read goes on.
 		case ctx.Err() == nil: // The end of the context comes as an error too.
 			log.Fatal(err)

@@ -14,7 +14,7 @@ type handlerContext struct {
 	mu     sync.Mutex
 	ended  bool
 	inner  context.Context // Nil until the first use.
-	cancel context.CancelFunc
+	cancel context.CancelCauseFunc
 }
 
 func (c *handlerContext) Deadline() (time.Time, bool) { return c.parent.Deadline() }
@@ -29,9 +29,9 @@ func (c *handlerContext) get() context.Context {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.inner == nil {
-		c.inner, c.cancel = context.WithCancel(c.parent)
+		c.inner, c.cancel = context.WithCancelCause(c.parent)
 		if c.ended {
-			c.cancel()
+			c.cancel(nil)
 		}
 	}
 	return c.inner
@@ -43,6 +43,11 @@ func (c *handlerContext) end() {
 	cancel := c.cancel
 	c.mu.Unlock()
 	if cancel != nil {
-		cancel()
+		cancel(nil)
 	}
+}
+
+func (c *handlerContext) timeOut() {
+	c.get()
+	c.cancel(errTaskTimedOut)
 }

@@ -68,13 +68,30 @@ func newUnseenLosses() *unseenLosses {
 func (u *unseenLosses) add(f *Future) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	key := lossKey{lossScope{f.producer.number, f.topic}, f.err.Code}
+	f.countedIn = u.countOf(lossKey{lossScope{f.producer.number, f.topic}, f.err.Code})
+	f.countedIn.add(f.loss())
+}
+
+func (u *unseenLosses) countOf(key lossKey) *lossCount {
 	if u.growing[key] == nil {
 		u.growing[key] = &lossCount{key: key}
 		u.counts[u.growing[key]] = struct{}{}
 	}
-	f.countedIn = u.growing[key]
-	f.countedIn.add(f.loss())
+	return u.growing[key]
+}
+
+// forgetProducer bounds the memory of a program that makes many producers, and never flushes. When
+// nobody has a producer or its futures any more, its counts join the client's one for each code.
+func (u *unseenLosses) forgetProducer(number uint64) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	for key, count := range u.growing {
+		if key.producer == number {
+			delete(u.growing, key)
+			delete(u.counts, count)
+			u.countOf(lossKey{code: key.code}).add(count.LossError)
+		}
+	}
 }
 
 // markSeen notes that the application has got the error of a send.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"testing"
 	"time"
 
@@ -45,7 +46,7 @@ func TestALossOutlastsAFlushThatGivesUpAndItsProducer(t *testing.T) {
 	lose(n, NewTopic(p.client, "t", Text()).Via(p), "a")
 	send(t, p, "b1")
 	n.expect("b1")
-	failsWith(t, p.Flush(endedContext()), ErrCancelled, Unknown)
+	failsWith(t, p.Flush(endedContext()), ErrCanceled, Unknown)
 	p.expire(time.Now().Add(time.Hour))
 	p.Close()
 	loss, _ := errors.AsType[*LossError](p.client.Shutdown(t.Context()))
@@ -113,4 +114,33 @@ func TestABatchGivesTheResultsOfItsStoredPart(t *testing.T) {
 	got := receive(t, sent)
 	failsWith(t, got.err, ErrUnknownTopic, Unknown)
 	equal(t, len(got.value), 1)
+}
+
+func TestClosingTheClientLogsHowManyFailuresHaveNoLine(t *testing.T) {
+	n := startNode(t)
+	p := n.producer(ProducerConfig{})
+	p.failureLog = rateLimit{interval: time.Hour, burst: 1}
+	send(t, p, "a1")
+	send(t, p, "a2")
+	p.client.Close()
+	n.logged("a send failed")
+	n.logged("further sends failed", "count=1")
+}
+
+func TestTheLossesOfForgottenProducersShareOneCount(t *testing.T) {
+	n := startNode(t)
+	client := n.client()
+	for range 3 {
+		p, err := client.NewProducer(t.Context(), ProducerConfig{})
+		must(t, err)
+		lose(n, NewTopic(client, "t", Text()).Via(p), "a")
+		p.Close()
+	}
+	for began, counts := time.Now(), 3; counts > 1; runtime.GC() {
+		equal(t, time.Since(began) < hangTime, true)
+		client.losses.mu.Lock()
+		counts = len(client.losses.counts)
+		client.losses.mu.Unlock()
+	}
+	equal(t, lostSends(client.Flush(t.Context())), 3)
 }

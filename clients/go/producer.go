@@ -5,6 +5,7 @@ import (
 	"container/list"
 	"context"
 	"crypto/rand"
+	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -64,12 +65,16 @@ func (c *Client) NewProducer(ctx context.Context, config ProducerConfig) (*Produ
 // stopped: see [Producer.Progress]. At its first use it takes the name over, and the earlier
 // producer fails with [ErrProducerFenced]. A cluster never forgets a name, so use few of them.
 //
-// Each failure of a send, also a timeout, halts its group, so that no gap falsifies the count.
+// Each failure of a send halts its group, so that no gap falsifies the count. That includes a
+// timeout, and a send that is refused at the call.
 func (c *Client) NewNamedProducer(
 	ctx context.Context, name string, config ProducerConfig,
 ) (*Producer, error) {
 	if !validName(name) {
 		return nil, refusal(ErrInvalidProducerName, "the name %.300q is not 1 to 256 bytes of UTF-8", name)
+	}
+	if err := checkUnit("SendTimeout", config.SendTimeout); err != nil {
+		return nil, err
 	}
 	return c.newProducer(withoutMetadata(ctx), config, &producerName{
 		name:     name,
@@ -110,6 +115,7 @@ func (c *Client) newProducer(
 		cancel()
 		return nil, errClosed
 	}
+	runtime.AddCleanup(p, c.losses.forgetProducer, p.number)
 	for range requestsInFlightMax {
 		go p.sendRequests(life)
 	}

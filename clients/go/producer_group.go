@@ -71,6 +71,14 @@ func (g *group) formRun(messagesMax, bytesMax int) {
 	}
 }
 
+// mayBeStored counts the first messages of the queue that an attempt has stored or can still store.
+func (g *group) mayBeStored() int {
+	if g.unknown || g.phase == flying && g.identity != nil {
+		return g.length
+	}
+	return 0
+}
+
 // schedule makes a group ready for a request, or idle if it has no messages.
 func (p *Producer) schedule(g *group) {
 	if len(g.queue) == 0 {
@@ -176,10 +184,7 @@ func (p *Producer) fail(g *group, err *Error) { p.failFrom(g, 0, err) }
 
 // failFrom is fail for the messages from a place in the queue on.
 func (p *Producer) failFrom(g *group, from int, err *Error) {
-	kept := from
-	if g.unknown || g.phase == flying && g.identity != nil {
-		kept = max(from, g.length)
-	}
+	kept := max(from, g.mayBeStored())
 	// The count of a named producer must equal its place in its input.
 	leavesGap := func(e entry) bool { return e.future != nil && e.future.form != formCall }
 	if p.name != nil && p.halted[g.groupKey] == nil && slices.ContainsFunc(g.queue[from:], leavesGap) {
@@ -220,8 +225,21 @@ func (p *Producer) withdraw(f *Future) {
 	g := p.groups[groupKey{f.topic, f.details[0].group}]
 	at := slices.IndexFunc(g.queue, func(e entry) bool { return e.future == f })
 	err := contextError(f.callContext, NotApplied, "the call has ended before its message had a receipt")
-	p.failFrom(g, at, err.after(g.lastError))
+	p.giveUp(g, at, err.after(g.lastError))
 	p.admitWaiting()
+}
+
+// giveUp fails a send whose time is over. The sends behind a call that may be stored keep waiting:
+// they can't overtake it, and fail if it is refused.
+func (p *Producer) giveUp(g *group, at int, err *Error) {
+	f := g.queue[at].future
+	if f.form != formCall || at >= g.mayBeStored() {
+		p.failFrom(g, at, err)
+		return
+	}
+	failure := err.with(Unknown)
+	failure.CallID = f.id
+	p.resolve(g, at, Receipt{Err: failure})
 }
 
 // failAll fails every send that waits for space or for its result.
@@ -244,9 +262,10 @@ func (p *Producer) expireSends(ctx context.Context) {
 		p.logBacklog(time.Now())
 	}
 	p.mu.Lock()
-	defer p.mu.Unlock()
 	p.failAll(errClosed)
 	p.wake.Broadcast()
+	p.mu.Unlock()
+	p.awaitLogs()
 }
 
 func (p *Producer) expire(now time.Time) {
@@ -257,12 +276,11 @@ func (p *Producer) expire(now time.Time) {
 	}
 	expired := func(e entry) bool { return e.future != nil && e.future.hasExpired(now) }
 	for _, g := range p.groups {
-		at := slices.IndexFunc(g.queue, expired) // A call with a later deadline can be ahead of it.
-		if at < 0 {
-			continue
+		// A call with a later deadline can be ahead of the expired send.
+		for at := slices.IndexFunc(g.queue, expired); at >= 0; at = slices.IndexFunc(g.queue, expired) {
+			err := refusal(ErrDeadline, "the send timed out; its last error: %v", g.lastError)
+			p.giveUp(g, at, err.after(g.lastError))
 		}
-		err := refusal(ErrDeadline, "the send timed out; its last error: %v", g.lastError)
-		p.failFrom(g, at, err.after(g.lastError))
 	}
 	p.admitWaiting()
 }

@@ -1,6 +1,7 @@
 package seriatim
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -45,7 +46,8 @@ func (p *Producer) submit(
 	ctx context.Context, form sendForm, topic string, messages []Message, options []SendOption,
 ) (*Future, error) {
 	if ctx.Err() != nil {
-		return nil, contextError(ctx, NotApplied, "the context ended before the send")
+		err := contextError(ctx, NotApplied, "the context ended before the send")
+		return nil, p.refused(form, topic, messages, err)
 	}
 	s := &submission{Future: &Future{producer: p, topic: topic, form: form, done: make(chan struct{})}}
 	switch form {
@@ -55,6 +57,10 @@ func (p *Producer) submit(
 		s.callContext = ctx
 	}
 	for _, option := range options {
+		if option == nil {
+			s.invalid = refusal(ErrInvalidArgument, "an option of the send is nil")
+			continue
+		}
 		option(s.Future)
 	}
 	messages = s.decorate(messages)
@@ -71,7 +77,25 @@ func (p *Producer) submit(
 	if s.endTrace != nil {
 		s.endTrace(slices.Repeat([]Receipt{{Err: err}}, len(messages)))
 	}
-	return nil, err
+	return nil, p.refused(form, topic, messages, err)
+}
+
+// refused gives the error of a send that was not queued. A named producer halts the send's groups,
+// because its count must equal its place in its input. The sends that are queued go on.
+func (p *Producer) refused(form sendForm, topic string, messages []Message, err error) error {
+	if p == nil || p.name == nil || form == formCall {
+		return err
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	failure := *asError(err)
+	for _, m := range messages {
+		if key := (groupKey{topic, m.Group}); p.closedWith == nil && validName(m.Group) {
+			p.halted[key] = cmp.Or(p.halted[key], &failure)
+			failure.Halted = true
+		}
+	}
+	return &failure
 }
 
 // startTrace gives the messages with the tracer's headers. The messages of timers get them too.
@@ -215,7 +239,9 @@ func (p *Producer) reasonToRefuse(s *submission) *Error {
 	for i := range s.details {
 		key := s.groupKey(i)
 		if reason := p.halted[key]; reason != nil {
-			failure := earlierFailed(reason)
+			failure := refusal(ErrEarlierFailed,
+				"the group %q is halted until ResumeGroup, because an earlier send got %v", key.name, reason,
+			).after(reason)
 			failure.Halted = true
 			return failure
 		}

@@ -64,7 +64,7 @@ func TestNoWaitingSendOvertakesOneThatWasCancelled(t *testing.T) {
 	behindThat := joinLine(t.Context(), t, p, "c2")
 	other := joinLine(t.Context(), t, p, "d1")
 	cancel()
-	failsWith(t, receive(t, cancelled).err, ErrCancelled, NotApplied)
+	failsWith(t, receive(t, cancelled).err, ErrCanceled, NotApplied)
 	failsWith(t, receive(t, behind).err, ErrEarlierFailed, NotApplied)
 	failsWith(t, receive(t, behindThat).err, ErrEarlierFailed, NotApplied)
 	must(t, receive(t, other).err)

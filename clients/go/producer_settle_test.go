@@ -1,7 +1,10 @@
 package seriatim
 
 import (
+	"context"
+	"math"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -75,18 +78,18 @@ func TestTypedTimersAndCancelResults(t *testing.T) {
 	n := startNode(t, atLevel9)
 	topic := NewTopic(n.client(), "t", JSON[int]())
 	for _, bad := range []Timer[int]{
-		{}, {After: time.Second, At: time.Now()}, {After: 1<<63 - 1}, {At: time.UnixMilli(2e9)},
+		{}, {After: time.Second, At: time.Now()}, {After: 1<<63 - 1}, {At: time.UnixMilli(2e9)}, {After: 900},
 	} {
 		failsWith(t, topic.Schedule(t.Context(), "a", "x", bad), ErrInvalidTimer, NotApplied)
 	}
 	_, err := topic.Enqueue(t.Context(), "a", 1, WithKey([]byte("k")),
-		topic.WithTimer("soon", Timer[int]{After: time.Microsecond, Value: 2}),
+		topic.WithTimer("soon", Timer[int]{After: 1001 * time.Microsecond, Value: 2}),
 		topic.WithTimer("past", Timer[int]{At: time.Unix(1e9, 0)}))
 	must(t, err)
 	call := n.expect("1")
 	soon, past := call.Timers[0], call.Timers[1]
 	equal(t, string(call.Messages[0].Key)+string(soon.Message.Value)+soon.Group, "k2a")
-	equal(t, []uint64{soon.AfterMs, past.AtMs}, []uint64{1, 1e12})
+	equal(t, []uint64{soon.AfterMs, past.AtMs}, []uint64{2, 1e12})
 	call.store()
 
 	cancelled := inBackground(func() (CancelResult, error) {
@@ -152,7 +155,7 @@ func TestATimeoutHaltsANamedProducersGroupUntilItsProgressIsCertain(t *testing.T
 	p.expire(time.Now().Add(time.Hour))
 	failsWith(t, errorOf(t, f), ErrDeadline, Unknown)
 	_, err := p.Progress(endedContext(), "t", "a")
-	failsWith(t, err, ErrCancelled, NotApplied)
+	failsWith(t, err, ErrCanceled, NotApplied)
 	progress := inBackground(func() ([]GroupProgress, error) { return p.Progress(t.Context(), "t", "a") })
 	call.store()
 	_, question := next[*pb.OpenWriterRequest](n)
@@ -174,4 +177,42 @@ func TestProgressWithoutGroupsTakesTheNameOver(t *testing.T) {
 	_, call := next[*pb.OpenWriterRequest](n)
 	call.responses <- &pb.OpenWriterResponse{Opened: true}
 	must(t, receive(t, progress).err)
+}
+
+func TestASendThatIsRefusedAtTheCallHaltsANamedProducersGroup(t *testing.T) {
+	_, p, earlier, request := startNamed(t)
+	numbers := NewTopic(p.client, "t", JSON[float64]()).Via(p)
+	_, err := numbers.Enqueue(t.Context(), "a", math.NaN())
+	equal(t, failsWith(t, err, ErrInvalidMessage, NotApplied).Halted, true)
+	_, err = numbers.Enqueue(endedContext(), "b", 1)
+	failsWith(t, err, ErrCanceled, NotApplied)
+	_, err = p.Send("t", messages("c", strings.Repeat("d", 2<<20)))
+	failsWith(t, err, ErrMessageTooLarge, NotApplied)
+	_, err = p.Send("t", messages("a", "e"))
+	equal(t, strings.Contains(failsWith(t, err, ErrEarlierFailed, NotApplied).Message, "ResumeGroup"), true)
+	_, err = numbers.submitValues(t.Context(), formCall, "call", []float64{math.Inf(1)}, nil)
+	failsWith(t, err, ErrInvalidMessage, NotApplied)
+	equal(t, numbers.HaltedGroups(), []string{"a", "b", "c", "d", "e"})
+	request.store()
+	must(t, errorOf(t, earlier))
+}
+
+func TestNewCallsRefuseAForgottenUnitAndOtherSlips(t *testing.T) {
+	client := startNode(t).client()
+	topic := NewTopic(client, "t", Text())
+	plain, handle := topic.Subscription("s"), func(context.Context, *Delivery[string]) error { return nil }
+	_, named := client.NewNamedProducer(t.Context(), "import", ProducerConfig{SendTimeout: 30})
+	_, nilOption := topic.Enqueue(t.Context(), "a", "x", nil)
+	for _, err := range []error{
+		named, nilOption,
+		topic.Create(t.Context(), TopicConfig{Retention: 86_400_000}),
+		topic.Create(t.Context(), TopicConfig{IDWindow: 600}),
+		topic.Create(t.Context(), TopicConfig{Partitions: -1}),
+		plain.Create(t.Context(), SubscriptionConfig{Backoff: 5}),
+		plain.Create(t.Context(), SubscriptionConfig{MaxDeliveries: -1}),
+		plain.Worker(WorkerOptions{TaskTimeout: 30}, handle).Start(t.Context()),
+		plain.Worker(WorkerOptions{StopTimeout: 30}, handle).Start(t.Context()),
+	} {
+		failsWith(t, err, ErrInvalidArgument, NotApplied)
+	}
 }

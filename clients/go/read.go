@@ -35,7 +35,7 @@ type ReadOptions struct {
 // After a broken stream the read goes on, without a gap or a repeat. It gives up when the context
 // ends, or after 30 s of failures if the context has no deadline.
 //
-// A message that can't be decoded comes with [ErrInvalidMessage] and without its value, and the
+// A message that can't be decoded comes with [ErrDecode] and without its value, and the
 // loop can go on. After any other error the read ends.
 func (t *Topic[T]) Read(ctx context.Context, options ReadOptions) iter.Seq2[Record[T], error] {
 	return t.read(ctx, options, false)

@@ -68,7 +68,7 @@ func TestAFollowerContinuesAfterItsLastMessage(t *testing.T) {
 	request, call = next[*pb.FetchRequest](n)
 	equal(t, place(request), "FETCH_FROM_OFFSET 3 2 12")
 	call.responses <- oneRun(20, 9, "9")
-	expectLines(t, got, "INVALID_MESSAGE", "6 6 0", "9 9 2")
+	expectLines(t, got, "DECODE", "6 6 0", "9 9 2")
 	cancel()
 	expectLines(t, got, "CANCELLED", "end")
 }

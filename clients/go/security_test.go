@@ -145,6 +145,6 @@ func TestACallThatGivesUpWrapsTheErrorOfTheTokenSourceWithoutItsText(t *testing.
 		return "", sealed
 	}))
 	_, err := client.Topics(ctx)
-	equal(t, failsWith(t, err, ErrCancelled, NotApplied).Last.Code, ErrUnauthenticated)
+	equal(t, failsWith(t, err, ErrCanceled, NotApplied).Last.Code, ErrUnauthenticated)
 	equal(t, errors.Is(err, sealed) && !strings.Contains(err.Error(), "secret"), true)
 }

@@ -48,8 +48,14 @@ func expectIn(wait time.Duration) *expectation {
 	return e
 }
 
-func (e *expectation) renew(wait time.Duration) { e.lateAt.Store(new(time.Now().Add(wait))) }
-func (e *expectation) isLate() bool             { return time.Now().After(*e.lateAt.Load()) }
+// renew gives the present time, which saves its caller a look at the clock.
+func (e *expectation) renew(wait time.Duration) time.Time {
+	now := time.Now()
+	e.lateAt.Store(new(now.Add(wait)))
+	return now
+}
+
+func (e *expectation) isLate() bool { return time.Now().After(*e.lateAt.Load()) }
 
 // silenceCheck tells a silent node from a slow answer. It sends a probe to the node and one to the
 // next endpoint, and compares when they answer. Any other answer counts like that to a probe.

@@ -78,7 +78,7 @@ func TestACallOutlastsBrokenWaitsAndItsErrorLetsYouWaitAgain(t *testing.T) {
 	}
 	err := receive(t, called).err
 	failsWith(t, err, ErrGroupBlocked, Unknown)
-	blocked, _ := errors.AsType[*CallError](err)
+	blocked, _ := errors.AsType[*ReplyError](err)
 	equal(t, blocked.Stored, SendResult{Group: "a", Partition: 2, Offset: 40, Sequence: 1})
 
 	for reply, want := range map[string]string{"2.5": "2.5 false", "bad": "0 true"} {
@@ -89,7 +89,7 @@ func TestACallOutlastsBrokenWaitsAndItsErrorLetsYouWaitAgain(t *testing.T) {
 		equal(t, request.Receipts[0].Offset, 40)
 		answerFirst(call, &pb.CallAnswer{Reply: []byte(reply)})
 		got := receive(t, waited)
-		equal(t, fmt.Sprint(got.value, errors.Is(got.err, ErrInvalidMessage)), want)
+		equal(t, fmt.Sprint(got.value, errors.Is(got.err, ErrDecode)), want)
 	}
 }
 
@@ -103,7 +103,7 @@ func TestAWaitThatEndsGivesTheNodesLastReason(t *testing.T) {
 	answerFirst(call, &pb.CallAnswer{Code: "DEADLINE", Message: "no worker"})
 	next[*pb.AwaitRepliesRequest](n)
 	cancel()
-	equal(t, failsWith(t, receive(t, waited).err, ErrCancelled, Unknown).Message, "no worker")
+	equal(t, failsWith(t, receive(t, waited).err, ErrCanceled, Unknown).Message, "no worker")
 }
 
 func TestACallSendsNothingIfNoReplyCanCome(t *testing.T) {

@@ -1,6 +1,7 @@
 package seriatim
 
 import (
+	"cmp"
 	"context"
 	"time"
 )
@@ -56,10 +57,13 @@ func (s *Subscription[T]) Create(ctx context.Context, config SubscriptionConfig)
 // When the handler returns nil, the message is done. After an error or a panic it comes again; see
 // [Reject] and [Postpone] for other ends. A message that can't be decoded is rejected. The
 // handler's context ends at its return, or when the worker has lost the group.
+//
+// If the subscription has steps, the worker ends with [ErrInvalidArgument] at its first task, and
+// handles nothing.
 func (s *Subscription[T]) Worker(
 	options WorkerOptions, handler func(ctx context.Context, message *Delivery[T]) error,
 ) *Worker {
-	return s.newWorker(options, 1, handler != nil, func(ctx context.Context, in *invocation) error {
+	return s.plainWorker(options, 1, handler != nil, func(ctx context.Context, in *invocation) error {
 		delivery, err := s.delivery(in)
 		if err != nil {
 			return undecodable(err, Reject)
@@ -73,7 +77,7 @@ func (s *Subscription[T]) Worker(
 func (s *Subscription[T]) BatchWorker(
 	size int, options WorkerOptions, handler func(ctx context.Context, batch *Batch[T]) error,
 ) *Worker {
-	return s.newWorker(options, size, handler != nil, func(ctx context.Context, in *invocation) error {
+	return s.plainWorker(options, size, handler != nil, func(ctx context.Context, in *invocation) error {
 		batch, decodeErr := s.batch(in)
 		count := len(batch.Messages)
 		if count == 0 {
@@ -89,6 +93,14 @@ func (s *Subscription[T]) BatchWorker(
 	})
 }
 
+func (s *Subscription[T]) plainWorker(
+	options WorkerOptions, size int, hasHandler bool, invoke invoker,
+) *Worker {
+	w := s.newWorker(options, size, hasHandler, invoke)
+	w.refusesSteps = true
+	return w
+}
+
 func (s *subscription[T]) newWorker(
 	options WorkerOptions, size int, hasHandler bool, invoke invoker,
 ) *Worker {
@@ -100,6 +112,8 @@ func (s *subscription[T]) newWorker(
 		MessagesPerTask: toCount(size),
 		TaskTimeout:     options.TaskTimeout,
 	}, options.StopTimeout, invoke)
+	w.invalid = cmp.Or(w.invalid,
+		checkUnit("TaskTimeout", options.TaskTimeout), checkUnit("StopTimeout", options.StopTimeout))
 	if !hasHandler || size < 1 || size > workerCountMax ||
 		options.Concurrency < 0 || options.Concurrency > workerCountMax {
 		w.invalid = refusal(ErrInvalidArgument,

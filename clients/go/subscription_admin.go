@@ -67,6 +67,9 @@ const (
 func (s *subscription[T]) admin() *seriatimadmin.Client { return s.topic.client.admin }
 
 func (s *subscription[T]) create(ctx context.Context, config SubscriptionConfig, steps bool) error {
+	if config.MaxDeliveries < 0 {
+		return refusal(ErrInvalidArgument, "MaxDeliveries is negative")
+	}
 	request := seriatimadmin.CreateSubscriptionRequest{
 		Topic:           s.topic.name,
 		Name:            s.name,

@@ -19,9 +19,10 @@ const (
 )
 
 // Timer is a message that the broker appends to its group later, once. Give After or At. A timer in
-// the past fires at once. One with neither field is refused, since its time is probably missing.
+// the past fires at once. One with neither field is refused, since its time is probably missing. So
+// use At for a computed time: a computed After can be 0.
 type Timer[T any] struct {
-	After   time.Duration // From when the broker accepts the timer; up to 3,660 days.
+	After   time.Duration // From when the broker accepts the timer; 1 ms to 3,660 days.
 	At      time.Time     // A time before September 2001 is refused as a mistake.
 	Value   T             // The message has up to 16 KiB; in a step, up to 2 KiB.
 	Key     []byte
@@ -61,8 +62,10 @@ func (t Timer[T]) change(codec Codec[T], name string) (*pb.TimerChange, error) {
 		return nil, err
 	}
 	hasDelay, hasTime := t.After != 0, !t.At.IsZero()
-	if hasDelay == hasTime || t.After > timerDelayMax {
-		return nil, refusal(ErrInvalidTimer, "the timer %q needs either After, up to 3,660 days, or At", name)
+	if hasDelay == hasTime || t.After > timerDelayMax || lacksUnit(t.After) {
+		return nil, refusal(ErrInvalidTimer,
+			"the timer %q needs either After, from 1 ms to 3,660 days, or At, which may be now or earlier; "+
+				"its After is %v", name, t.After)
 	}
 	if len(t.Headers) > timerHeadersMax {
 		return nil, refusal(ErrInvalidTimer, "the timer %q has more than %d headers", name, timerHeadersMax)
@@ -93,6 +96,16 @@ func (t Timer[T]) change(codec Codec[T], name string) (*pb.TimerChange, error) {
 func checkTimerName(name string) error {
 	if name == "" || len(name) > timerNameBytesMax || !utf8.ValidString(name) {
 		return refusal(ErrInvalidTimer, "the timer's name %.200q is not 1 to 128 bytes of UTF-8", name)
+	}
+	return nil
+}
+
+// lacksUnit tells whether a duration is so short that it was probably written as a bare number.
+func lacksUnit(d time.Duration) bool { return d > 0 && d < time.Millisecond }
+
+func checkUnit(field string, d time.Duration) error {
+	if lacksUnit(d) {
+		return refusal(ErrInvalidArgument, "%s is %v, below 1ms; is its unit missing?", field, d)
 	}
 	return nil
 }

@@ -17,7 +17,7 @@ type (
 	TopicDescription = seriatimadmin.DescribeTopicResponse
 	// GroupInfo says where a group is, and what its last sequence is.
 	GroupInfo = seriatimadmin.Route
-	// GroupDeletion says what the deletion of a group has found.
+	// GroupDeletion says what the deletion of a group has found: Existed, and LastSequence.
 	GroupDeletion = seriatimadmin.DeleteGroupResponse
 	// TimerList has the earliest pending timers, and the number of all.
 	TimerList = seriatimadmin.ListTimersResponse
@@ -42,7 +42,7 @@ const pageSize = 1000
 type TopicConfig struct {
 	Partitions     int           // Up to 1,024. Default: 8.
 	Replicas       int           // Default: 3, or the number of nodes if that is lower.
-	Retention      time.Duration // Messages are removed after this time. Default: never.
+	Retention      time.Duration // Messages are removed after this time, at least 1 s. Default: never.
 	RetentionBytes uint64        // Of each partition. Default: no limit.
 	GroupsMax      uint64        // Groups that are awake. Default: 2,000,000.
 	GroupTTL       time.Duration // An idle group leaves memory after this time. Default: 24 hours.
@@ -68,6 +68,9 @@ func (c *Client) Topics(ctx context.Context) ([]TopicInfo, error) {
 // Create creates the topic. A topic that exists stays as it is, and the client logs a warning if
 // its settings differ.
 func (t *Topic[T]) Create(ctx context.Context, config TopicConfig) error {
+	if config.Partitions < 0 || config.Replicas < 0 {
+		return refusal(ErrInvalidArgument, "Partitions or Replicas is negative")
+	}
 	request := seriatimadmin.CreateTopicRequest{
 		Name:           t.name,
 		Partitions:     toCount(config.Partitions),

@@ -58,7 +58,7 @@ func TestACallerThatLeavesCausesNoFailOver(t *testing.T) {
 	ended := errorInBackground(func() error { return NewTopic(client, "t", Text()).Delete(ctx) })
 	next[*pb.DeleteTopicRequest](n)
 	cancel()
-	failsWith(t, receive(t, ended), ErrCancelled, Unknown)
+	failsWith(t, receive(t, ended), ErrCanceled, Unknown)
 	equal(t, client.link != nil && len(n.log) == 0, true)
 }
 

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"log/slog"
 	"sync/atomic"
 	"time"
 )
@@ -19,8 +20,9 @@ type WorkerOptions struct {
 	// Concurrency is the number of groups that are handled at once, up to 1,024. Default: 1.
 	Concurrency int
 
-	// TaskTimeout limits a handler's time. After it, the handler's context ends and its message
-	// counts as failed. Default: no limit.
+	// TaskTimeout limits a handler's time. After it, the message counts as failed, and the
+	// handler's context ends with a [context.Cause] that matches [context.DeadlineExceeded]. The
+	// handler keeps its slot and its group until it returns. Default: no limit.
 	TaskTimeout time.Duration
 
 	// StopTimeout limits how long a stop waits for the handlers. After it, their contexts end, and
@@ -36,6 +38,7 @@ type Worker struct {
 	stopTimeout    time.Duration
 	invoke         invoker
 	passesMetadata bool  // Its streams get the gRPC metadata of the caller's context.
+	refusesSteps   bool  // Its handler can't reply, so it must not settle the messages of callers.
 	invalid        error // Why the worker can't run.
 	status         statusBoard
 	pool           handlerPool
@@ -63,6 +66,7 @@ func (c *Client) newWorker(config WorkerConfig, stopTimeout time.Duration, invok
 	w.pool.concurrency = int(max(config.Concurrency, 1))
 	w.pool.claims = map[taskKey]struct{}{}
 	w.pool.run = w.runJob
+	w.pool.returnWait = returnWait
 	return w
 }
 
@@ -79,8 +83,9 @@ func (w *Worker) Run(ctx context.Context) error {
 	return w.err
 }
 
-// Start is like [Worker.Run], but returns at once. If the worker ends with an error, it logs that.
-// [Worker.Wait] gives the error too.
+// Start is like [Worker.Run], but returns at once. So the end of ctx stops the worker: don't pass
+// the short context of a setup. [Worker.WaitConnected] shows whether the subscription exists. If
+// the worker ends with an error, it logs that, and [Worker.Wait] gives the error.
 func (w *Worker) Start(ctx context.Context) error {
 	unregister, err := w.claim(ctx)
 	if err != nil {
@@ -89,13 +94,28 @@ func (w *Worker) Start(ctx context.Context) error {
 	go func() {
 		defer unregister()
 		w.run(w.logEnd)
+		if _, isShort := ctx.Deadline(); isShort && ctx.Err() != nil && w.err == nil {
+			w.warn("seriatim: a worker has stopped, because the context of Start has ended")
+		}
 	}()
 	return nil
 }
 
 func (w *Worker) logEnd(err error) {
-	w.client.log.Error("seriatim: a worker has ended",
+	level := slog.LevelError
+	if errors.Is(err, ErrClosed) { // The program has asked for it.
+		level = slog.LevelInfo
+	}
+	w.client.log.Log(w.values, level, "seriatim: a worker has ended",
 		"topic", w.config.Topic, "subscription", w.config.Subscription, "error", err)
+}
+
+// warn is silent after the client's end.
+func (w *Worker) warn(text string, fields ...any) {
+	if w.client.ctx.Err() == nil {
+		log := w.client.log.With("topic", w.config.Topic, "subscription", w.config.Subscription)
+		log.Warn(text, fields...)
+	}
 }
 
 // Wait waits until the worker has ended, and gives its error. It does not stop the worker.
@@ -108,7 +128,7 @@ func (w *Worker) Wait(ctx context.Context) error {
 
 // Shutdown stops the worker, waits until its tasks are finished, and gives the worker's error. When
 // ctx ends first, it cancels the handlers' contexts, and returns without waiting for them. Their
-// messages come again.
+// messages come again. A handler must call it in a new goroutine.
 func (w *Worker) Shutdown(ctx context.Context) error {
 	if w.started.CompareAndSwap(false, true) {
 		w.end(nil)
@@ -186,6 +206,9 @@ func (w *Worker) serveStreams() error {
 		s := newTaskStream(w, fmt.Sprintf("%s/%d", id, number))
 		err := s.serve()
 		switch {
+		case s.hasMetSteps:
+			return refusal(ErrInvalidArgument,
+				"the subscription %q has steps, so its worker must come from NewSteps", w.config.Subscription)
 		case err == nil:
 			return nil
 		case w.aborting.Err() != nil:

@@ -45,6 +45,8 @@ type job struct {
 
 	// Guarded by the pool's lock.
 	waiting   bool
+	timedOut  bool
+	came      tick        // When the worker has got the task.
 	waitLimit *time.Timer // Only for a job that could not start at once.
 }
 
@@ -64,6 +66,15 @@ func (j *job) cancel() {
 	j.firstContext.end()
 	if later := j.laterContext.Load(); later != nil {
 		later.end()
+	}
+}
+
+// timeOut comes before cancel, and gives the contexts their cause.
+func (j *job) timeOut() {
+	j.timedOut = true
+	j.firstContext.timeOut()
+	if later := j.laterContext.Load(); later != nil {
+		later.timeOut()
 	}
 }
 

@@ -20,7 +20,8 @@ const startWaitMax = time.Second
 // handlers need few goroutines.
 type handlerPool struct {
 	concurrency int
-	run         func(*job) // Fills the job's result.
+	run         func(*job)    // Fills the job's result.
+	returnWait  time.Duration // For a cancelled handler, before the log names it.
 	runners     sync.WaitGroup
 
 	mu        sync.Mutex
@@ -41,19 +42,26 @@ func (p *handlerPool) attach(s *taskStream) int {
 	return s.sentSlots
 }
 
-// detach ends a stream. Its handlers go on, but their results are not sent.
-func (p *handlerPool) detach(s *taskStream) {
+// detach ends a stream. Its handlers go on, but their results are not sent. It gives the running
+// jobs that it has cancelled.
+func (p *handlerPool) detach(s *taskStream) (lost []*job) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, j := range p.ready {
 		delete(p.claims, j.key)
 	}
-	for _, j := range s.jobs {
+	for id, j := range s.jobs {
+		if j.waiting {
+			delete(s.jobs, id)
+		} else if !j.cancelled.Load() {
+			lost = append(lost, j)
+		}
 		j.cancel()
 		j.endWait()
 	}
 	p.stream, p.ready, p.blocked, p.inherited = nil, nil, nil, p.running
-	s.jobs, s.results = nil, nil
+	s.results = nil
+	return lost
 }
 
 func (p *handlerPool) slots() int { return p.concurrency - p.inherited }
@@ -72,8 +80,9 @@ func (p *handlerPool) wait(ctx context.Context) bool {
 	return p.running == 0
 }
 
-// receive applies a response. The jobs are its tasks.
-func (p *handlerPool) receive(s *taskStream, response *pb.WorkResponse, jobs []*job) {
+// receive applies a response. The jobs are its tasks. It gives the running jobs that it has
+// cancelled.
+func (p *handlerPool) receive(s *taskStream, response *pb.WorkResponse, jobs []*job) (lost []*job) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s.hasStatus = s.hasStatus || response.Status != nil
@@ -85,11 +94,12 @@ func (p *handlerPool) receive(s *taskStream, response *pb.WorkResponse, jobs []*
 		p.add(j)
 	}
 	for _, id := range response.LostTasks {
-		if j := s.jobs[id]; j != nil {
-			p.lose(j)
+		if j := s.jobs[id]; j != nil && p.lose(j) {
+			lost = append(lost, j)
 		}
 	}
 	p.wakeRunner()
+	return lost
 }
 
 // add queues a job. The caller has the lock, as for all methods below except work.
@@ -120,10 +130,16 @@ func (p *handlerPool) limitWait(j *job) {
 	})
 }
 
-// lose stops the work on a task whose lease or time has ended.
-func (p *handlerPool) lose(j *job) {
+// lose stops the work on a task whose lease or time has ended. It tells whether that has cancelled
+// a handler.
+func (p *handlerPool) lose(j *job) bool {
+	isRunning := !j.waiting && !j.cancelled.Load()
+	if isRunning && j.hasUsedItsTime() {
+		j.timeOut()
+	}
 	j.cancel()
 	p.giveBack(j)
+	return isRunning
 }
 
 // giveBack answers a task without a handler, if it still waits for one.
@@ -217,6 +233,7 @@ func (p *handlerPool) finish(j *job) {
 		p.answer(j)
 		return
 	}
+	delete(j.stream.jobs, j.task.Id)
 	p.inherited--
 	if p.stream != nil {
 		p.stream.notify() // It has one more slot.

@@ -157,6 +157,7 @@ func TestAWorkerHasAStatusAndLogsTheErrorThatEndsIt(t *testing.T) {
 	s.give(1, "a", "hangs")
 	receive(t, contexts)
 	s.end <- refuse(s.Context(), codes.NotFound, ErrUnknownSubscription)
+	n.logged("tasks are lost", "count=1")
 	n.logged("a worker has ended", "UNKNOWN_SUBSCRIPTION")
 	failsWith(t, w.Wait(t.Context()), ErrUnknownSubscription, NotApplied)
 	failsWith(t, w.WaitConnected(t.Context()), ErrUnknownSubscription, NotApplied)
@@ -180,7 +181,7 @@ func TestShutdownGivesUpAHungHandlerWithItsContext(t *testing.T) {
 	equal(t, receive(t, s.requests).Stop, true)
 	must(t, handlers.Err())
 	cancel()
-	failsWith(t, receive(t, ended), ErrCancelled, Unknown)
+	failsWith(t, receive(t, ended), ErrCanceled, Unknown)
 	receive(t, handlers.Done())
 }
 

@@ -16,11 +16,12 @@ const resultBytesTarget = 2 << 20
 
 // taskStream is one Work stream of a worker. One goroutine reads it, and another one writes it.
 type taskStream struct {
-	worker   *Worker
-	name     string // With it, the nodes end this worker's earlier streams, and free their groups.
-	endpoint string
-	accepted bool          // A response has come.
-	wake     chan struct{} // Tells the writer that there is something to send.
+	worker      *Worker
+	name        string // With it, the nodes end this worker's earlier streams, and free their groups.
+	endpoint    string
+	accepted    bool          // A response has come.
+	hasMetSteps bool          // A worker that refuses steps has got a task of one.
+	wake        chan struct{} // Tells the writer that there is something to send.
 
 	// Guarded by the pool's lock.
 	jobs      map[uint64]*job // Tasks without a result, by their id.
@@ -52,18 +53,20 @@ func (s *taskStream) serve() *Error {
 		l := w.client.placeStream(ctx, shared)
 		defer w.client.unplaceStream(shared, l)
 		s.endpoint = l.endpoint
-		return s.exchange(ctx, l, func(extraWait time.Duration) {
+		return s.exchange(ctx, l, func(extraWait time.Duration) time.Time {
 			silence.Reset(silenceMax + extraWait)
-			heartbeat.renew(heartbeatLate + extraWait)
+			return heartbeat.renew(heartbeatLate + extraWait)
 		})
 	})
 }
 
 // exchange opens the stream, and reads it.
-func (s *taskStream) exchange(ctx context.Context, l *link, heard func(extraWait time.Duration)) error {
+func (s *taskStream) exchange(
+	ctx context.Context, l *link, heard func(extraWait time.Duration) time.Time,
+) error {
 	w := s.worker
 	slots := w.pool.attach(s)
-	defer w.pool.detach(s)
+	defer func() { w.reportStreamLoss(w.pool.detach(s)) }()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	ctx = metadata.AppendToOutgoingContext(ctx,
@@ -82,9 +85,9 @@ func (s *taskStream) exchange(ctx context.Context, l *link, heard func(extraWait
 		if err != nil {
 			return l.failure(err, stream.Trailer())
 		}
-		heard(time.Duration(response.ExtraWaitMs) * time.Millisecond)
+		now := heard(time.Duration(response.ExtraWaitMs) * time.Millisecond)
 		l.heard()
-		s.receive(response)
+		s.receive(response, tickOf(now))
 	}
 }
 
@@ -100,7 +103,7 @@ func (c WorkerConfig) open() *pb.WorkOpen {
 	}
 }
 
-func (s *taskStream) receive(response *pb.WorkResponse) {
+func (s *taskStream) receive(response *pb.WorkResponse, now tick) {
 	w := s.worker
 	if !s.accepted {
 		w.client.outage.succeeded()
@@ -112,8 +115,18 @@ func (s *taskStream) receive(response *pb.WorkResponse) {
 	jobs := make([]*job, len(response.Tasks))
 	for i, task := range response.Tasks {
 		jobs[i] = newJob(w.values, s, task)
+		jobs[i].came = now
 	}
-	w.pool.receive(s, response, jobs)
+	if len(jobs) > 0 && jobs[0].task.CanPark && w.refusesSteps {
+		s.hasMetSteps = true
+		defer w.stop()
+		for _, task := range response.Tasks { // The pool gives a lost task back without a handler.
+			response.LostTasks = append(response.LostTasks, task.Id)
+		}
+	}
+	for _, j := range w.pool.receive(s, response, jobs) {
+		w.reportLoss(j)
+	}
 }
 
 func (s *taskStream) notify() {

@@ -8,7 +8,8 @@
 // context limits its wait for the next response.
 //
 // The calls and their comments are generated from the protocol, which counts in milliseconds. Here
-// such a field is a [time.Duration] or a [time.Time], and the protocol's 0 is the zero value.
+// such a field is a [time.Duration] or a [time.Time], and the protocol's 0 is the zero value. A
+// duration below 1 ms, or a retention below 1 s, is refused as a forgotten unit.
 package seriatimadmin
 
 import (

@@ -22,6 +22,13 @@ func encodeDuration[N milliseconds](e *encoder, field string, d time.Duration) N
 	if d < 0 || int64(N(count)) != count {
 		e.err = fmt.Errorf("the field %s is out of range: %v", field, d)
 	}
+	least := time.Millisecond
+	if field == "Retention" {
+		least = time.Second
+	}
+	if d > 0 && d < least {
+		e.err = fmt.Errorf("the field %s is %v, below %v; is its unit missing?", field, d, least)
+	}
 	return N(count)
 }
 

@@ -95,6 +95,9 @@ func (b *Broker) Advance(d time.Duration) {
 	if d < 0 {
 		b.t.Fatalf("seriatimtest: the clock can't go back by %v", -d)
 	}
+	if d > 0 && d < time.Millisecond {
+		b.t.Fatalf("seriatimtest: %v is below 1ms; is its unit missing?", d)
+	}
 	b.advance(uint64((d + time.Millisecond - 1).Milliseconds()))
 }
 

@@ -111,7 +111,7 @@ func (s *Shop) delete(w http.ResponseWriter, r *http.Request) {
 
 func fail(w http.ResponseWriter, err error) {
 	// The request is stored then, so its code says nothing against the request.
-	if stored, ok := errors.AsType[*seriatim.CallError](err); ok {
+	if stored, ok := errors.AsType[*seriatim.ReplyError](err); ok {
 		failStored(w, stored)
 		return
 	}
@@ -127,10 +127,10 @@ func fail(w http.ResponseWriter, err error) {
 	}
 }
 
-func failStored(w http.ResponseWriter, err *seriatim.CallError) {
+func failStored(w http.ResponseWriter, err *seriatim.ReplyError) {
 	slog.Error("a request has no reply", "error", err)
 	switch err.Err.Code {
-	case seriatim.ErrInvalidMessage:
+	case seriatim.ErrDecode:
 		explain(w, http.StatusInternalServerError,
 			"We have handled your request, but cannot show the answer.")
 	case seriatim.ErrNoReply, seriatim.ErrUnknownSubscription, seriatim.ErrUnknownTopic:

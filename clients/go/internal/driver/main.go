@@ -137,7 +137,7 @@ func (d *driver) answer(id int, fields object, err error) {
 	} else if fields == nil {
 		fields = object{}
 	}
-	if failure, ok := errors.AsType[*seriatim.CallError](err); ok {
+	if failure, ok := errors.AsType[*seriatim.ReplyError](err); ok {
 		fields["receipt"] = receipt(failure.Stored)
 	}
 	fields["id"], fields["ok"] = id, err == nil

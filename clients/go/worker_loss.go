@@ -1,0 +1,71 @@
+package seriatim
+
+import (
+	"context"
+	"fmt"
+	"time"
+)
+
+const (
+	returnWait = 5 * time.Second
+
+	// The node's time for a task begins before the worker has it, so it can seem this much shorter.
+	transitMax = 250 * time.Millisecond
+)
+
+// errTaskTimedOut also matches the Err of its context, as the cause of any other loss does.
+var errTaskTimedOut = fmt.Errorf("%w at the task's time limit: %w",
+	context.Canceled, context.DeadlineExceeded)
+
+// tick is a time in milliseconds, small enough to make a job no larger. It wraps after 49 days,
+// which is more than taskTimeoutMax.
+type tick uint32
+
+var firstTick = time.Now()
+
+func tickOf(t time.Time) tick { return tick(t.Sub(firstTick).Milliseconds()) }
+
+// hasUsedItsTime goes by the task's age, since a node does not say why a task is lost.
+func (j *job) hasUsedItsTime() bool {
+	limit := j.stream.worker.config.TaskTimeout
+	age := time.Duration(tickOf(time.Now())-j.came) * time.Millisecond
+	return limit > 0 && age >= limit-min(limit/2, transitMax)
+}
+
+// reportLoss logs that the node has taken a task from its handler.
+func (w *Worker) reportLoss(j *job) {
+	text := "seriatim: a task is lost, so its handler is cancelled"
+	if j.timedOut {
+		text = "seriatim: a task has reached its time limit, so its handler is cancelled"
+	}
+	w.warn(text, "group", j.task.Group, "attempt", j.task.Attempt,
+		"sequence", valueAt(j.task.Sequences, int(j.doneMessages.Load())))
+	w.watchReturn(j)
+}
+
+// reportStreamLoss logs one line for all handlers of a stream that has ended.
+func (w *Worker) reportStreamLoss(jobs []*job) {
+	if len(jobs) == 0 || w.aborting.Err() != nil {
+		return
+	}
+	w.warn("seriatim: tasks are lost with their stream, so their handlers are cancelled", "count", len(jobs))
+	for _, j := range jobs {
+		w.watchReturn(j)
+	}
+}
+
+func (w *Worker) watchReturn(j *job) {
+	time.AfterFunc(w.pool.returnWait, func() {
+		if w.pool.holds(j) && w.aborting.Err() == nil {
+			w.warn("seriatim: a cancelled handler has not returned, so it holds its slot and its group",
+				"group", j.task.Group)
+		}
+	})
+}
+
+// holds tells whether the handler of a job that has started still runs.
+func (p *handlerPool) holds(j *job) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return j.stream.jobs[j.task.Id] == j
+}
