@@ -67,6 +67,17 @@ final class Delivery {
     }
   }
 
+  /** The node gives no reason for a loss, and its clock began a little before the arrival. */
+  boolean hasReachedTimeLimit() {
+    long limitMs = settings.open().getTaskTimeoutMs();
+    return limitMs > 0 && Timing.nowMs() - arrivedMs >= limitMs * 9 / 10;
+  }
+
+  /** Begins a log line. */
+  String describe() {
+    return "A task of " + settings.describe() + ", group " + wire.getGroup() + ",";
+  }
+
   boolean isAhead() {
     return outbox.hasStatus() && wire.getMessagesCount() > settings.messagesPerTask();
   }
@@ -157,7 +168,8 @@ final class Delivery {
       return postponed(task, postponement);
     }
     if (!cancelled) {
-      Log.LOGGER.log(Level.WARNING, "A task of the group " + task.group() + " has failed", thrown);
+      Log.LOGGER.log(
+          Level.WARNING, describe() + " has failed at attempt " + wire.getAttempt(), thrown);
     }
     if (cause instanceof UnreadableStateException) {
       TaskOutcome outcome =

@@ -41,7 +41,7 @@ final class Flushes {
       }
       isFlushed = true;
       if (send.error != null) {
-        flush.lost.add(send.error);
+        flush.lost.add(send);
       }
       flush.unsettled--;
       releaseIfSettled(flush);
@@ -51,10 +51,10 @@ final class Flushes {
     }
     boolean mayBeUnseen = send.lossesOfThread != null;
     if (mayBeUnseen) {
-      send.lossesOfThread.add(send.error);
+      send.lossesOfThread.add(send);
     }
-    if (closed || mayBeUnseen && !isFlushed) {
-      unreported.add(send.error);
+    if (closed && !send.isWatched() || mayBeUnseen && !isFlushed) {
+      unreported.add(send);
     }
   }
 

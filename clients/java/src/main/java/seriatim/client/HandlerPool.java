@@ -31,6 +31,7 @@ final class HandlerPool {
   private final BooleanSupplier isStopping;
   private final ExecutorService threads = Threads.newPool("seriatim-handler");
   private final Log log = new Log();
+  private final Log stuckLog = new Log();
 
   /** The deliveries of the current stream that have no result, by their ids. */
   private final Map<Long, Delivery> unanswered = new HashMap<>();
@@ -68,7 +69,7 @@ final class HandlerPool {
   /** Cancels the stream's handlers, and drops the deliveries that have not started. */
   synchronized void endStream() {
     outbox = null;
-    unanswered.values().forEach(Delivery::cancel);
+    unanswered.values().forEach(delivery -> cancel(delivery, "its stream has ended"));
     unanswered.clear();
     ready.forEach(delivery -> admitted.remove(delivery.orderKey));
     ready.clear();
@@ -131,6 +132,12 @@ final class HandlerPool {
     wakeIfReady();
   }
 
+  /** Tells whether the current stream waits for a handler on the calling thread. */
+  synchronized boolean isInHandler() {
+    return unanswered.values().stream()
+        .anyMatch(delivery -> delivery.thread == Thread.currentThread());
+  }
+
   /** Running handlers go on. */
   void close() {
     threads.shutdown();
@@ -159,10 +166,36 @@ final class HandlerPool {
     if (delivery == null) {
       return;
     }
-    delivery.cancel();
+    cancel(
+        delivery,
+        delivery.hasReachedTimeLimit() ? "it has reached its time limit" : "its lease is lost");
     if (delivery.thread == null) {
       giveBack(delivery);
     }
+  }
+
+  /** A logger may block, so it runs on another thread. */
+  private void cancel(Delivery delivery, String why) {
+    if (delivery.thread != null && !delivery.isCancelled()) {
+      Threads.POOL.execute(
+          () -> {
+            log.warn(() -> delivery.describe() + " is cancelled: " + why);
+            Threads.after(settings.stuckAfterMs(), () -> warnIfRunning(delivery));
+          });
+    }
+    delivery.cancel();
+  }
+
+  private void warnIfRunning(Delivery delivery) {
+    synchronized (this) {
+      if (delivery.thread == null) {
+        return;
+      }
+    }
+    stuckLog.warn(
+        () ->
+            delivery.describe()
+                + " is cancelled, but its handler still runs and holds its slot and its group");
   }
 
   private void giveBack(Delivery delivery) {

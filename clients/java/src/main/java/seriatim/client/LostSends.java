@@ -6,10 +6,12 @@ final class LostSends {
 
   private SeriatimException first;
 
-  /** A refused condition is the answer that the caller asked for, and no loss. */
-  synchronized void add(SeriatimException error) {
-    if (!error.is(ErrorCode.SEQUENCE_CONFLICT) && !error.is(ErrorCode.ID_REUSED)) {
-      add(1, error);
+  /** A refused condition is no loss if the caller has promised to look at the future. */
+  synchronized void add(PendingSend send) {
+    boolean isAnswer =
+        send.error.is(ErrorCode.SEQUENCE_CONFLICT) || send.error.is(ErrorCode.ID_REUSED);
+    if (!isAnswer || send.caller.kind() == Caller.Kind.WAITING) {
+      add(1, send.error);
     }
   }
 

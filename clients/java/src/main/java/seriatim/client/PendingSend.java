@@ -64,6 +64,11 @@ final class PendingSend {
     return caller.kind() == Caller.Kind.CALLING;
   }
 
+  /** Tells whether a callback or a waiter of a released method will get the result. */
+  boolean isWatched() {
+    return caller.kind() == Caller.Kind.RELEASED && caller.future().getNumberOfDependents() > 0;
+  }
+
   boolean isDone() {
     return caller.future().isDone();
   }

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
 import seriatim.client.serde.Deserializer;
 import seriatim.proto.v1.TimerChange;
@@ -13,9 +14,9 @@ import seriatim.proto.v1.TimerChange;
  * Sends messages in batches, and stores each of them once. The order of the calls is the order in
  * each group. A producer is thread-safe.
  *
- * <p>A method throws if the producer itself refuses a send. The group is unchanged then. All later
- * failures come through the future, and make the sends behind them fail with {@link
- * ErrorCode#EARLIER_FAILED}.
+ * <p>A method throws if the producer itself refuses a send. The group is unchanged then, unless the
+ * producer has a {@linkplain Builder#name name}. All later failures come through the future, and
+ * make the sends behind them fail with {@link ErrorCode#EARLIER_FAILED}.
  *
  * <p>The futures of a group complete in order, on one thread for all groups. Use the {@code Async}
  * methods of the future for slow work. Cancelling a future, also with {@code orTimeout}, does not
@@ -73,7 +74,10 @@ public final class Producer implements AutoCloseable {
     return future;
   }
 
-  /** Sends messages of one group as {@link #trySend} does, so it never waits for space. */
+  /**
+   * Sends messages of one group as {@link #trySend} does, so it never waits for space. A close does
+   * not throw for a failure that a callback or a waiter of the future gets.
+   */
   public CompletableFuture<List<Receipt>> send(String topic, String group, Message... messages) {
     return send(topic, group, OptionalLong.empty(), List.of(), messages);
   }
@@ -111,14 +115,31 @@ public final class Producer implements AutoCloseable {
     }
     var future = new CompletableFuture<List<Receipt>>();
     submit(
-        request, caller(Caller.Kind.TRYING, future, result -> future.complete(result.receipts())));
+        request,
+        caller(Caller.Kind.RELEASED, future, result -> future.complete(result.receipts())));
     return future;
   }
 
   /** Makes a call whose timeout is the producer's send timeout. */
-  public <R> CompletableFuture<R> call(
-      SendRequest request, String subscription, Deserializer<R> replies) {
+  public <R> R call(SendRequest request, String subscription, Deserializer<R> replies) {
     return call(request, subscription, replies, Duration.ofMillis(sendTimeoutMs));
+  }
+
+  /**
+   * Does what {@link #callAsync} does, and waits for the reply. An interrupt ends only the wait.
+   *
+   * @throws CallException if the message is stored, but has no reply
+   */
+  public <R> R call(
+      SendRequest request, String subscription, Deserializer<R> replies, Duration timeout) {
+    String id = request.id().orElseGet(() -> UUID.randomUUID().toString());
+    return await(callAsync(request.withId(id), subscription, replies, timeout), id);
+  }
+
+  /** Starts a call whose timeout is the producer's send timeout. */
+  public <R> CompletableFuture<R> callAsync(
+      SendRequest request, String subscription, Deserializer<R> replies) {
+    return callAsync(request, subscription, replies, Duration.ofMillis(sendTimeoutMs));
   }
 
   /**
@@ -131,9 +152,10 @@ public final class Producer implements AutoCloseable {
    * <p>The future fails with a {@link CallException} if the message is stored, but has no reply.
    * After another error with an unknown outcome, repeat the call with its {@link
    * SeriatimException#sendId}. The timeout covers the send: a call that has not left by then is
-   * withdrawn. A call never halts its group.
+   * withdrawn. The sends behind a call that is not stored fail. The call itself never halts its
+   * group.
    */
-  public <R> CompletableFuture<R> call(
+  public <R> CompletableFuture<R> callAsync(
       SendRequest request, String subscription, Deserializer<R> replies, Duration timeout) {
     Checks.requireArgument(request.messages().size() == 1, "a call has exactly one message");
     String id = request.id().orElseGet(() -> UUID.randomUUID().toString());
@@ -156,8 +178,18 @@ public final class Producer implements AutoCloseable {
         });
   }
 
-  /** Waits again for the reply to a stored message, and sends nothing. It never blocks. */
-  public <R> CompletableFuture<R> awaitReply(
+  /**
+   * Waits again for the reply to a stored message, and sends nothing.
+   *
+   * @throws CallException if the message still has no reply
+   */
+  public <R> R awaitReply(
+      CallReceipt receipt, String subscription, Deserializer<R> replies, Duration timeout) {
+    return await(awaitReplyAsync(receipt, subscription, replies, timeout), "");
+  }
+
+  /** Does what {@link #awaitReply} does, and never blocks. */
+  public <R> CompletableFuture<R> awaitReplyAsync(
       CallReceipt receipt, String subscription, Deserializer<R> replies, Duration timeout) {
     var wait = new ReplyWait<>(subscription, replies, Checks.millis(timeout), "");
     return client.telemetry.call(
@@ -228,7 +260,27 @@ public final class Producer implements AutoCloseable {
     return new Caller(kind, future, onStored, Timing.nowMs() + sendTimeoutMs);
   }
 
+  private static <R> R await(CompletableFuture<R> reply, String id) {
+    try {
+      return reply.get();
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      throw WireErrors.interrupted(true).withSendId(id);
+    } catch (ExecutionException failure) {
+      throw SeriatimException.from(failure);
+    }
+  }
+
   private PendingSend submit(SendRequest request, Caller caller) {
+    try {
+      return enqueue(request, caller);
+    } catch (SeriatimException refusal) {
+      queues.refusedAtCall(new GroupKey(request.topic(), request.group()), caller, refusal);
+      throw refusal;
+    }
+  }
+
+  private PendingSend enqueue(SendRequest request, Caller caller) {
     if (client.telemetry == Telemetry.NONE || request.changesOnlyTimers()) {
       return queues.add(encoder.encode(request, caller, null));
     }
@@ -282,8 +334,8 @@ public final class Producer implements AutoCloseable {
     /**
      * Lets the producer continue where an earlier one of this name stopped; see {@link
      * Producer#lastSequence}. With its first use of a topic, it takes over: earlier producers then
-     * get {@link ErrorCode#PRODUCER_FENCED}. Any failed send halts its group. A cluster never
-     * forgets a name, so use few.
+     * get {@link ErrorCode#PRODUCER_FENCED}. Any failed or refused send halts its group. A cluster
+     * never forgets a name, so use few.
      */
     public Builder name(String value) {
       Checks.require(

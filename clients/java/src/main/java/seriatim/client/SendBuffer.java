@@ -36,7 +36,7 @@ final class SendBuffer {
     lock.lock();
     try {
       boolean fits = heldBytes + admittedBytes - completedBytes + cost(send) <= bytesMax;
-      boolean waits = send.caller.kind() != Caller.Kind.TRYING;
+      boolean waits = send.caller.kind() == Caller.Kind.WAITING || send.isCall();
       Checks.require(
           waits ? heldBytes <= bytesMax : fits,
           ErrorCode.BUFFER_FULL,

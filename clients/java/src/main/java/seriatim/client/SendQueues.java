@@ -87,7 +87,8 @@ final class SendQueues {
     Checks.require(!closed, ErrorCode.CLOSED, "the producer is closed");
     buffer.requireSpace(send);
     if (halted.containsKey(send.key) || hasUnreportedFailure(send.key)) {
-      SeriatimException refusal = earlierFailed(halted.get(send.key));
+      SeriatimException refusal = notTaken(send.key);
+      refusedAtCall(send.key, send.caller, refusal);
       if (send.caller.kind() == Caller.Kind.WAITING) {
         throw refusal;
       }
@@ -108,6 +109,13 @@ final class SendQueues {
       offer(group);
     }
     return send;
+  }
+
+  /** Keeps a named producer from going on behind a send that it has not taken. */
+  synchronized void refusedAtCall(GroupKey key, Caller caller, SeriatimException error) {
+    if (isNamed && caller.kind() != Caller.Kind.CALLING && !halted.containsKey(key)) {
+      halt(key, error);
+    }
   }
 
   synchronized void resume(GroupKey key) {
@@ -177,7 +185,8 @@ final class SendQueues {
       // The failures of the waiting kind are counted already.
       sends.stream()
           .filter(send -> !send.isDone() && send.caller.kind() != Caller.Kind.WAITING)
-          .forEach(send -> lost().add(send.error));
+          .filter(send -> !send.isWatched())
+          .forEach(lost()::add);
     }
   }
 
@@ -342,7 +351,9 @@ final class SendQueues {
     if (verdict == Verdict.HALT) {
       halt(group.key, error);
     }
-    if (verdict != Verdict.FORGET) {
+    boolean hasFollowers =
+        !group.waiting.isEmpty() && group.waiting.element().number <= run.lastFollower;
+    if (verdict != Verdict.FORGET || hasFollowers) {
       failAll(group, run.abandoned ? earlierFailed(error) : error, run.unknown);
     }
     endRun(group);
@@ -399,33 +410,37 @@ final class SendQueues {
     retries.add(run);
   }
 
-  private void expire(long now) {
+  synchronized void expire(long now) {
     nextExpiryMs = Long.MAX_VALUE;
     for (GroupQueue group : List.copyOf(active)) {
-      if (group.unansweredInRun().stream().allMatch(send -> now < send.caller.deadlineMs())) {
-        withdrawWaitingCall(group, now);
+      if (group.unansweredInRun().stream().anyMatch(send -> now >= send.caller.deadlineMs())) {
+        expireRun(group);
       }
-      long deadlineMs =
-          group
-              .unanswered()
-              .mapToLong(send -> send.caller.deadlineMs())
-              .min()
-              .orElse(Long.MAX_VALUE);
-      if (now >= deadlineMs) {
-        boolean unknown = group.run != null && group.run.mayBeStored();
-        failAll(group, timedOut(group), unknown);
-        leaveRun(group, unknown);
-      } else {
-        nextExpiryMs = Math.min(nextExpiryMs, deadlineMs);
-      }
+      expireWaiting(group, now);
+      group
+          .unanswered()
+          .forEach(send -> nextExpiryMs = Math.min(nextExpiryMs, send.caller.deadlineMs()));
     }
   }
 
-  /** A call's timeout may be shorter than those of the sends before it, which then go on. */
-  private void withdrawWaitingCall(GroupQueue group, long now) {
+  /** The sends behind a call keep waiting while it may be stored, because none can pass it. */
+  private void expireRun(GroupQueue group) {
+    Run run = group.run;
+    boolean unknown = run.mayBeStored();
+    if (unknown && run.first().isCall()) {
+      run.lastFollower = group.waiting.isEmpty() ? 0 : group.waiting.getLast().number;
+      failInOrder(group.key, run.sends, timedOut(group), 1);
+    } else {
+      failAll(group, timedOut(group), unknown);
+    }
+    leaveRun(group, unknown);
+  }
+
+  /** Calls have timeouts of their own, so the sends before the first expired one go on. */
+  private void expireWaiting(GroupQueue group, long now) {
     List<PendingSend> tail =
         group.waiting.stream().dropWhile(send -> now < send.caller.deadlineMs()).toList();
-    if (tail.isEmpty() || !tail.get(0).isCall()) {
+    if (tail.isEmpty()) {
       return;
     }
     tail.forEach(send -> group.waiting.removeLast());
@@ -529,8 +544,22 @@ final class SendQueues {
     return sends.stream().allMatch(PendingSend::isDone);
   }
 
+  private SeriatimException notTaken(GroupKey key) {
+    SeriatimException cause = halted.get(key);
+    if (cause == null) {
+      return earlierFailed(failed.get(key).get(0).error);
+    }
+    String text =
+        "the group %s of %s is halted until resumeGroup, after %s"
+            .formatted(key.group(), key.topic(), cause.getMessage());
+    return new SeriatimException(ErrorCode.EARLIER_FAILED, text, false, cause);
+  }
+
   private static SeriatimException earlierFailed(SeriatimException cause) {
     return new SeriatimException(
-        ErrorCode.EARLIER_FAILED, "an earlier send of the group has failed", false, cause);
+        ErrorCode.EARLIER_FAILED,
+        "an earlier send of the group has failed with " + cause.code,
+        false,
+        cause);
   }
 }

@@ -104,6 +104,11 @@ public final class SeriatimClient implements AutoCloseable {
     return new Worker.Builder(this, topic, subscription);
   }
 
+  /** Begins a worker whose handler gets the topic's values. */
+  public <T> TypedWorkerBuilder<T> worker(Topic<T> topic, String subscription) {
+    return new TypedWorkerBuilder<>(worker(topic.name(), subscription), topic.serde());
+  }
+
   /** Begins a reader for the stored messages of a topic, or of one of its groups. */
   public MessageReader.Builder reader(String topic) {
     return new MessageReader.Builder(this, topic);

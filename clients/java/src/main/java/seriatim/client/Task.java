@@ -144,7 +144,10 @@ public final class Task {
     return delivery.isCancelled();
   }
 
-  /** Says that the first messages are done. If the handler then throws, the next one fails. */
+  /**
+   * Says how many of the first messages are done, in total. If the handler then throws, the next
+   * one fails.
+   */
   public void markDone(int count) {
     doneMessages = Objects.checkIndex(count, messages.size() + 1);
   }

@@ -5,7 +5,7 @@ import seriatim.client.serde.Serde;
 
 /**
  * The name of a topic, with the type of its values. Keep it in a constant, so that the compiler
- * checks what you send and emit.
+ * checks what you send, emit and handle.
  *
  * @param <T> the type of the values
  * @param name the topic's name

@@ -41,7 +41,7 @@ final class WorkStream extends ClientCall.Listener<WorkResponse> {
     return accepted;
   }
 
-  /** Blocks until the end of the stream, and throws unless that is a graceful stop. */
+  /** Blocks until the end of the stream, and throws unless a stop has ended it. */
   void serve(WorkOpen open, String name, BooleanSupplier isNodeSilent) throws InterruptedException {
     var headers = new Metadata();
     // With this, the nodes end the worker's earlier streams, and free their groups.
@@ -56,7 +56,7 @@ final class WorkStream extends ClientCall.Listener<WorkResponse> {
       handlers.endStream();
       leave();
     }
-    if (!state.isStopping() || !end.getStatus().isOk()) {
+    if (end != null && (!state.isStopping() || !end.getStatus().isOk())) {
       throw WireErrors.ofCall(end);
     }
   }
@@ -90,9 +90,8 @@ final class WorkStream extends ClientCall.Listener<WorkResponse> {
 
   private void watch(BooleanSupplier isNodeSilent) throws InterruptedException {
     boolean stopSent = false;
-    while (end == null) {
+    while (end == null && !state.isStopOverdue()) {
       long quietMs = Timing.nowMs() - heardMs;
-      Checks.require(!state.isStopOverdue(), ErrorCode.DEADLINE, "the stop timed out");
       Checks.require(
           quietMs < SilenceCheck.HEARTBEAT_LATE_MS
               || quietMs < SILENCE_MS_MAX && !isNodeSilent.getAsBoolean(),

@@ -81,14 +81,16 @@ public final class Worker implements AutoCloseable {
   }
 
   /**
-   * Stops within the limit, and waits for the end. An interrupt does not end the wait. Don't call
-   * it from a handler.
+   * Stops within the limit, and waits for the end. An interrupt does not end the wait. In one of
+   * the worker's handlers, it only begins the stop.
    *
    * @throws SeriatimException if an error has ended the worker
    */
   public void closeWithin(Duration limit) {
     stop(limit);
-    awaitEnd();
+    if (!loop.handlers.isInHandler()) {
+      awaitEnd();
+    }
   }
 
   private void awaitEnd() {
@@ -103,6 +105,7 @@ public final class Worker implements AutoCloseable {
     private final SeriatimClient client;
     private final WorkOpen.Builder open = WorkOpen.newBuilder().setAnswersHeartbeats(true);
     private Executor executor;
+    private long stuckAfterMs = 5_000;
     private Consumer<WorkerStatus> listener = status -> {};
 
     Builder(SeriatimClient client, String topic, String subscription) {
@@ -122,17 +125,20 @@ public final class Worker implements AutoCloseable {
 
     /** Sets how many handlers run at once, each for another group: 1 to 1,024. The default is 1. */
     public Builder concurrency(int count) {
-      open.setConcurrency(count);
+      open.setConcurrency(checked("concurrency", count));
       return this;
     }
 
     /** Sets how many messages a task has at most, 1 to 1,024. The default is 1. */
     public Builder messagesPerTask(int count) {
-      open.setMessagesPerTask(count);
+      open.setMessagesPerTask(checked("messagesPerTask", count));
       return this;
     }
 
-    /** Sets the time after which a task fails and is cancelled. The default is no limit. */
+    /**
+     * Sets the time after which a task fails and is cancelled. The default is no limit. A handler
+     * that ignores the interrupt holds its slot and its group until it returns.
+     */
     public Builder taskTimeout(Duration time) {
       open.setTaskTimeoutMs(Checks.millis(time));
       return this;
@@ -158,8 +164,24 @@ public final class Worker implements AutoCloseable {
     public Worker start(Handler handler) {
       var settings =
           new WorkerSettings(
-              open.build(), Objects.requireNonNull(handler), executor, client.telemetry);
+              open.build(),
+              Objects.requireNonNull(handler),
+              executor,
+              client.telemetry,
+              stuckAfterMs);
       return new Worker(client.connections, settings, listener);
+    }
+
+    Builder stuckAfterMs(long timeMs) {
+      stuckAfterMs = timeMs;
+      return this;
+    }
+
+    /** As in the protocol, 0 means the default. */
+    private static int checked(String setting, int count) {
+      Checks.requireArgument(
+          count >= 0 && count <= 1_024, "%s is %d, not 1 to 1,024", setting, count);
+      return count;
     }
   }
 }

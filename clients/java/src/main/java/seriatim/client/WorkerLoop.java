@@ -13,10 +13,11 @@ final class WorkerLoop implements Runnable {
 
   final CompletableFuture<Void> ended = new CompletableFuture<>();
 
+  final HandlerPool handlers;
   private final Connections connections;
   private final WorkOpen open;
   private final WorkerState state;
-  private final HandlerPool handlers;
+  private final String name;
   private final UUID workerId = UUID.randomUUID();
   private final Log log = new Log();
   private long streamNumber;
@@ -32,6 +33,7 @@ final class WorkerLoop implements Runnable {
   WorkerLoop(Connections connections, WorkerSettings settings, WorkerState state) {
     this.connections = connections;
     this.open = settings.open();
+    this.name = settings.describe();
     this.state = state;
     this.handlers = new HandlerPool(settings, state::isStopping);
     this.endpointIndex = connections.endpoints.nextStart();
@@ -45,7 +47,7 @@ final class WorkerLoop implements Runnable {
       }
       ended.complete(null);
     } catch (InterruptedException | RuntimeException | Error error) {
-      Log.LOGGER.log(Level.ERROR, "The worker of " + open.getSubscription() + " has ended", error);
+      Log.LOGGER.log(Level.ERROR, "The worker of " + name + " has ended", error);
       ended.completeExceptionally(error);
     } finally {
       handlers.close();
@@ -66,8 +68,7 @@ final class WorkerLoop implements Runnable {
       }
       if (accepted || !error.code.equals(loggedCode)) {
         loggedCode = error.code;
-        log.warn(
-            () -> "A stream of " + open.getSubscription() + " has ended: " + error.getMessage());
+        log.warn(() -> "A stream of " + name + " has ended: " + error.getMessage());
       }
       if (accepted && Timing.nowMs() - startMs >= HEALTHY_MS) {
         failures = 0;

@@ -8,10 +8,20 @@ import seriatim.proto.v1.WorkOpen;
  *
  * @param open the first request of each stream
  * @param executor runs the handlers; null for the worker's own threads
+ * @param stuckAfterMs how long a cancelled handler may run without a warning
  */
 record WorkerSettings(
-    WorkOpen open, Worker.Handler handler, Executor executor, Telemetry telemetry) {
+    WorkOpen open,
+    Worker.Handler handler,
+    Executor executor,
+    Telemetry telemetry,
+    long stuckAfterMs) {
   private static final long START_WAIT_MS_MAX = 1_000;
+
+  /** Names the subscription in a log line. */
+  String describe() {
+    return open.getTopic() + "/" + open.getSubscription();
+  }
 
   int concurrency() {
     return Math.max(1, open.getConcurrency());

@@ -78,17 +78,21 @@ class AdminTest extends WithFakeNode {
                     "t",
                     new TopicSettings()
                         .partitions(9)
-                        .retention(Duration.ofNanos(1))
+                        .retention(Duration.ofSeconds(1, 1))
                         .holdTimers(false)));
     var request = node.next(BrokerGrpc.getAlterTopicMethod()).request();
     assertEquals(9, request.getPartitions());
     assertEquals(
-        List.of("retention_ms=1", "hold_timers=0"),
+        List.of("retention_ms=1001", "hold_timers=0"),
         request.getSettingsList().stream()
             .map(one -> one.getName() + "=" + one.getValue())
             .toList());
     assertEquals(
         "INVALID_ARGUMENT", refusal(() -> new TopicSettings().retention(Duration.ofDays(-1))));
+    assertEquals(
+        "INVALID_ARGUMENT", refusal(() -> new TopicSettings().retention(Duration.ofMillis(30))));
+    assertEquals(
+        "INVALID_ARGUMENT", refusal(() -> new TopicSettings().groupTtl(Duration.ofNanos(30))));
   }
 
   @Test

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static seriatim.client.FakeNode.async;
 import static seriatim.client.FakeNode.failure;
 
@@ -67,7 +68,7 @@ class CallTest extends WithFakeNode {
 
   @Test
   void sendsNothingToASubscriptionThatCannotReply() throws Exception {
-    var started = async(() -> producer.call(request(""), "s", Serde.string()));
+    var started = async(() -> producer.callAsync(request(""), "s", Serde.string()));
     nextWait().refuse("INVALID_SUBSCRIPTION");
     assertEquals("INVALID_SUBSCRIPTION NOT_APPLIED", failure(started.get()));
     producer.flush();
@@ -76,7 +77,7 @@ class CallTest extends WithFakeNode {
 
   @Test
   void endsAWaitThatNoNodeAnswers() {
-    var reply = producer.awaitReply(RECEIPT, "s", Serde.string(), Duration.ofMillis(1));
+    var reply = producer.awaitReplyAsync(RECEIPT, "s", Serde.string(), Duration.ofMillis(1));
     assertEquals("DEADLINE UNKNOWN", failure(reply));
     assertInstanceOf(
         CallException.class, assertThrows(CompletionException.class, reply::join).getCause());
@@ -85,7 +86,7 @@ class CallTest extends WithFakeNode {
   @Test
   void reportsAReplyThatItCannotDeserialize() throws Exception {
     var reply =
-        producer.awaitReply(RECEIPT, "s", JsonSerde.of(Integer.class), Duration.ofSeconds(30));
+        producer.awaitReplyAsync(RECEIPT, "s", JsonSerde.of(Integer.class), Duration.ofSeconds(30));
     answer(CallAnswer.newBuilder().setReply(ByteString.copyFromUtf8("{")));
     assertEquals("INVALID_MESSAGE UNKNOWN", failure(reply));
   }
@@ -106,7 +107,7 @@ class CallTest extends WithFakeNode {
     CompletableFuture<String> late;
     CompletableFuture<SendResult> behind;
     synchronized (producer.queues) { // So the timeout finds both.
-      late = producer.call(request("late"), "s", Serde.string(), Duration.ofMillis(1));
+      late = producer.callAsync(request("late"), "s", Serde.string(), Duration.ofMillis(1));
       behind = producer.send(request("behind"));
     }
     assertEquals("DEADLINE NOT_APPLIED", failure(late));
@@ -130,14 +131,66 @@ class CallTest extends WithFakeNode {
 
   @Test
   void waitsAgainWithANewToken() throws Exception {
-    var reply = producer.awaitReply(RECEIPT, "s", Serde.string(), Duration.ofSeconds(30));
+    var reply = producer.awaitReplyAsync(RECEIPT, "s", Serde.string(), Duration.ofSeconds(30));
     nextWait().refuse("UNAUTHENTICATED");
     answer(CallAnswer.newBuilder().setReply(ByteString.copyFromUtf8("yes")));
     assertEquals("yes", reply.get());
   }
 
+  @Test
+  void outlastsALaterSendThatTimesOut() throws Exception {
+    producer = client.producerBuilder().sendTimeout(Duration.ofMillis(1)).build();
+    var reply = call(Duration.ofSeconds(30));
+    node.nextProduce();
+    assertEquals("DEADLINE NOT_APPLIED", failure(producer.send(request("later"))));
+    assertFalse(reply.isDone());
+  }
+
+  @Test
+  void keepsTheSendsBehindACallThatMayBeStored() throws Exception {
+    var reply = call(Duration.ofSeconds(20));
+    var first = node.nextProduce();
+    producer.send(request("behind"));
+    producer.queues.expire(Timing.nowMs() + 20_000);
+    assertEquals("DEADLINE UNKNOWN", failure(reply));
+    first.store();
+    assertEquals(List.of("behind"), node.nextProduce().values());
+  }
+
+  @Test
+  void failsTheKeptSendsOnceTheCallIsCertainlyNotStored() throws Exception {
+    var reply = call(Duration.ofSeconds(20));
+    var first = node.nextProduce();
+    var behind = producer.send(request("behind"));
+    producer.queues.expire(Timing.nowMs() + 20_000);
+    assertEquals("DEADLINE UNKNOWN", failure(reply));
+    first.refuse("NO_LEADER");
+    assertEquals("EARLIER_FAILED NOT_APPLIED", failure(behind));
+  }
+
+  @Test
+  void throwsTheErrorOfABlockingWaitUnwrapped() {
+    var error =
+        assertThrows(
+            CallException.class,
+            () -> producer.awaitReply(RECEIPT, "s", Serde.string(), Duration.ofMillis(1)));
+    assertEquals(RECEIPT, error.receipt());
+  }
+
+  @Test
+  void givesItsIdAfterAnInterrupt() throws Exception {
+    call(Duration.ofSeconds(30));
+    Thread.currentThread().interrupt();
+    var error =
+        assertThrows(
+            SeriatimException.class, () -> producer.call(request(""), "s", Serde.string()));
+    assertTrue(Thread.interrupted());
+    assertEquals("CANCELLED UNKNOWN", error.code() + " " + error.outcome());
+    assertTrue(error.sendId().isPresent());
+  }
+
   private CompletableFuture<String> call(Duration timeout) throws Exception {
-    var started = async(() -> producer.call(request("ask"), "s", Serde.string(), timeout));
+    var started = async(() -> producer.callAsync(request("ask"), "s", Serde.string(), timeout));
     var check = nextWait();
     assertEquals(0, check.request().getReceiptsCount());
     check.answer().onCompleted();

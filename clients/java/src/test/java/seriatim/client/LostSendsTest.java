@@ -2,6 +2,8 @@ package seriatim.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static seriatim.client.FakeNode.async;
@@ -81,7 +83,7 @@ class LostSendsTest extends WithFakeNode {
     var key = new GroupKey("t", "g");
     assertEquals("DEADLINE", refusal(() -> producer.queues.askWhenIdle(key, 0, () -> 0)));
     request.conflict(5);
-    producer.flush();
+    assertEquals("SEQUENCE_CONFLICT", refusal(producer::flush));
     assertEquals("EARLIER_FAILED", refusal(() -> producer.send(request("2"))));
 
     var last = async(() -> producer.lastSequence("t", "g"));
@@ -151,6 +153,38 @@ class LostSendsTest extends WithFakeNode {
   void buildsNoProducerOnAClosedClient() {
     client.close();
     assertEquals("CLOSED", refusal(client.producerBuilder()::build));
+  }
+
+  @Test
+  void reportsAConflictOnlyForTheWaitingForm() throws Exception {
+    Producer producer = client.producer();
+    var tried = producer.trySend(request("1").withExpectedSequence(3));
+    var flush = new FutureTask<Void>(producer::flush, null);
+    FakeNode.startUntilBlocked(flush);
+    node.nextProduce().conflict(5);
+    assertNull(flush.get());
+    assertEquals("SEQUENCE_CONFLICT NOT_APPLIED", failure(tried));
+    producer.send(request("2").withExpectedSequence(3));
+    node.nextProduce().conflict(5);
+    assertEquals("SEQUENCE_CONFLICT", refusal(producer::close));
+  }
+
+  @Test
+  void closesQuietlyIfTheCallbackOfAReleasedSendGetsTheError() throws Exception {
+    Producer producer = client.producer();
+    var seen = producer.send("t", "g", Message.of("")).handle((receipts, error) -> error);
+    producer.queues.close();
+    node.nextProduce().refuse("UNKNOWN_TOPIC");
+    producer.close();
+    assertInstanceOf(SeriatimException.class, seen.get());
+  }
+
+  @Test
+  void haltsANamedProducerAfterARefusalAtTheCall() {
+    Producer producer = client.producerBuilder().name("n").build();
+    assertEquals("MESSAGE_TOO_LARGE", refusal(() -> producer.send(request("x".repeat(9 << 20)))));
+    var error = assertThrows(SeriatimException.class, () -> producer.send(request("2")));
+    assertTrue(error.getMessage().matches("EARLIER_FAILED.*resumeGroup.*MESSAGE_TOO_LARGE.*"));
   }
 
   private Producer withLoss() throws InterruptedException {

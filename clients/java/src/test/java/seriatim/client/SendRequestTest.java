@@ -103,7 +103,7 @@ class SendRequestTest extends WithFakeNode {
     var known = producer.trySend(SendRequest.of("t", "other", Message.of("")));
     node.nextProduce().refuse("UNKNOWN_TOPIC");
     assertEquals("UNKNOWN_TOPIC NOT_APPLIED", failure(known));
-    var conditional = producer.send(request("").withExpectedSequence(3));
+    var conditional = producer.trySend(request("").withExpectedSequence(3));
     producer.queues.close();
     node.nextProduce().conflict(5);
     producer.close();

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
@@ -28,6 +29,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.logging.Logger;
 import org.junit.jupiter.api.Test;
 import seriatim.client.serde.Deserializer;
 import seriatim.client.serde.JsonSerde;
@@ -319,6 +321,56 @@ class TaskTest extends WithFakeNode {
     assertTrue(work.next().getStop());
     work.responses().onCompleted();
     assertNull(closed.get());
+  }
+
+  @Test
+  void warnsOfALostTaskAndOfAHandlerThatKeepsRunning() throws Exception {
+    var lines = new LinkedBlockingQueue<String>();
+    var logger = Logger.getLogger("seriatim.client");
+    logger.setFilter(
+        entry -> entry.getMessage().contains("stubborn") && lines.add(entry.getMessage()));
+    try {
+      client
+          .worker("t", "s")
+          .taskTimeout(Duration.ofMillis(1))
+          .stuckAfterMs(0)
+          .start(this::waitForFinish);
+      var work = node.nextStream();
+      work.give(1, "stubborn", 1);
+      take(begun);
+      work.responses().onNext(WorkResponse.newBuilder().addLostTasks(1).build());
+      assertTrue(take(lines).contains("time limit"));
+      assertTrue(take(lines).contains("holds its slot"));
+    } finally {
+      logger.setFilter(null);
+      finishes.release();
+    }
+  }
+
+  @Test
+  void closesFromItsOwnHandlerWithoutWaiting() throws Exception {
+    var self = new CompletableFuture<Worker>();
+    self.complete(client.worker("t", "s").start(task -> self.get().close()));
+    var work = node.nextStream();
+    work.give(1, "g", 1);
+    var request = work.next();
+    request = request.getResultsCount() > 0 ? request : work.next();
+    assertEquals(TASK_OUTCOME_DONE, request.getResults(0).getOutcome());
+  }
+
+  @Test
+  void givesATypedHandlerItsValue() throws Exception {
+    var values = new LinkedBlockingQueue<Integer>();
+    client.worker(new Topic<>("t", NUMBER), "s").start((task, value) -> values.add(value));
+    var work = node.nextStream();
+    work.give(task(1, "g", 1).setMessages(0, Message.of("7").toWire("g")));
+    assertEquals(7, take(values));
+  }
+
+  @Test
+  void refusesCountsThatNoNodeTakes() {
+    assertEquals("INVALID_ARGUMENT", refusal(() -> client.worker("t", "s").concurrency(-1)));
+    assertEquals("INVALID_ARGUMENT", refusal(() -> client.worker("t", "s").messagesPerTask(1_025)));
   }
 
   private void waitForFinish(Task task) {

@@ -25,7 +25,7 @@ final class Sends {
 
   static CompletableFuture<Map<String, ?>> call(Producer producer, Command command) {
     return producer
-        .call(
+        .callAsync(
             request(command, List.of(command.value())),
             command.subscription(),
             Serde.string(),
@@ -44,7 +44,7 @@ final class Sends {
             place.sequence(),
             place.routeEpoch());
     return producer
-        .awaitReply(
+        .awaitReplyAsync(
             receipt, command.subscription(), Serde.string(), Duration.ofMillis(command.timeoutMs()))
         .thenApply(reply -> Map.of("reply", reply));
   }

@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import seriatim.client.Producer;
 import seriatim.client.SendRequest;
 import seriatim.client.SeriatimClient;
@@ -50,11 +49,11 @@ final class Shop {
   }
 
   Worker startWorker() {
-    return client.worker(CUSTOMERS.name(), CHECKOUT).concurrency(16).start(this::handle);
+    return client.worker(CUSTOMERS, CHECKOUT).concurrency(16).start(this::handle);
   }
 
   /** A repeat with the same key stores nothing, and gets the first answer. */
-  CompletableFuture<Answer> request(String customer, String key, Event event) {
+  Answer request(String customer, String key, Event event) {
     return producer.call(
         SendRequest.of(CUSTOMERS, customer, event).withId(key),
         CHECKOUT,
@@ -63,8 +62,7 @@ final class Shop {
   }
 
   /** The broker commits a step's state, timer, update and reply together. */
-  private void handle(Task task) {
-    Event event = task.value(CUSTOMERS.serde());
+  private void handle(Task task, Event event) {
     Customer customer = task.state(STATE).orElse(Customer.NEW);
     // The group's own updates come here too, and need nothing.
     if (event instanceof Event.Place place) {

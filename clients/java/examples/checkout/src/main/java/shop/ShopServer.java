@@ -13,7 +13,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executors;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -88,8 +87,8 @@ public final class ShopServer {
         route(exchange);
       } catch (JacksonException error) {
         refuse(exchange, 400, error.getOriginalMessage());
-      } catch (SeriatimException | CompletionException thrown) {
-        fail(exchange, SeriatimException.find(thrown).orElseThrow(() -> thrown));
+      } catch (SeriatimException error) {
+        fail(exchange, error);
       }
     }
   }
@@ -122,8 +121,7 @@ public final class ShopServer {
       refuse(exchange, 413, "Send at most " + BODY_BYTES_MAX + " bytes.");
     } else if (JSON.readTree(body) instanceof ObjectNode fields) {
       Answer answer =
-          shop.request(customer, key, JSON.treeToValue(fields.put("type", type), Event.class))
-              .join();
+          shop.request(customer, key, JSON.treeToValue(fields.put("type", type), Event.class));
       respond(exchange, answer.ok() ? 200 : 409, answer);
     } else {
       refuse(exchange, 400, "Send a JSON object.");

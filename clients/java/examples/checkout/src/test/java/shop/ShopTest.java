@@ -72,7 +72,7 @@ class ShopTest {
   }
 
   private Answer request(String key, Event event) {
-    return shop.request("ann", key, event).join();
+    return shop.request("ann", key, event);
   }
 
   private Optional<Customer> state() {

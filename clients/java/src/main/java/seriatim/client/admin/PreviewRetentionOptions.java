@@ -14,7 +14,7 @@ public final class PreviewRetentionOptions {
 
   /** The topic's limits after the change, as in TopicInfo. 0: no limit. */
   public PreviewRetentionOptions retention(Duration value) {
-    wire.setRetentionMs(WireValues.millis(value));
+    wire.setRetentionMs(WireValues.retentionMillis(value));
     return this;
   }
 

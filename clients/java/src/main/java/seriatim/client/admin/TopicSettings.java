@@ -34,7 +34,7 @@ public final class TopicSettings {
 
   /** The time after which records are removed; 0: never. */
   public TopicSettings retention(Duration value) {
-    wire.setRetentionMs(WireValues.millis(value));
+    wire.setRetentionMs(WireValues.retentionMillis(value));
     changed.add("retention_ms");
     return this;
   }

@@ -21,7 +21,14 @@ final class WireValues {
   /** Rounds up, because 0 often means "for ever". */
   static long millis(Duration time) {
     require(!time.isNegative() && time.compareTo(Duration.ofMillis(MILLIS_MAX)) <= 0, time);
+    requireZeroOrAtLeast(time, 1);
     return time.plusNanos(999_999).toMillis();
+  }
+
+  static long retentionMillis(Duration time) {
+    long millis = millis(time);
+    requireZeroOrAtLeast(time, 1_000);
+    return millis;
   }
 
   static long millis(Instant time) {
@@ -69,6 +76,13 @@ final class WireValues {
 
   static String describe(String name, MessageOrBuilder wire) {
     return name + "[" + TextFormat.shortDebugString(wire) + "]";
+  }
+
+  private static void requireZeroOrAtLeast(Duration time, long leastMs) {
+    if (!time.isZero() && time.toMillis() < leastMs) {
+      throw new SeriatimException(
+          ErrorCode.INVALID_ARGUMENT, time + " is below " + leastMs + " ms: check its unit");
+    }
   }
 
   private static void require(boolean inRange, Object value) {

@@ -41,7 +41,8 @@ public final class Values {
     }
   }
 
-  private static boolean isPassing(Throwable error) {
+  /** Tells whether the error comes from the network, and not from the bytes. */
+  public static boolean isPassing(Throwable error) {
     return error instanceof SocketException
         || error instanceof UnknownHostException
         || error instanceof InterruptedIOException

@@ -1,0 +1,75 @@
+package seriatim.client;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.JsonDeserializer;
+import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import seriatim.client.serde.JsonSerde;
+import seriatim.client.serde.Serde;
+
+class JsonSerdeTest {
+  record Order(String item, int cents) {
+    Order {
+      if (cents < 0) {
+        throw new IllegalStateException("no refunds");
+      }
+    }
+  }
+
+  record Secret(@JsonDeserialize(using = KeyService.class) String text) {}
+
+  static final class KeyService extends JsonDeserializer<String> {
+    @Override
+    public String deserialize(JsonParser parser, DeserializationContext context)
+        throws IOException {
+      throw parser.getText().equals("later")
+          ? new PostponeException(Duration.ofSeconds(1), "busy")
+          : new IllegalStateException("away");
+    }
+  }
+
+  @Test
+  void changesNoValueAndNamesTheField() {
+    assertTrue(refusal("{'item':'mug','cents':14.99}").contains("field cents"));
+    assertTrue(refusal("{'item':'mug','cents':null}").contains("field cents"));
+    assertTrue(refusal("{'item':'mug','cents':'14'}").contains("field cents"));
+    assertTrue(refusal("{'item':'mug'}").contains("field cents"));
+    assertTrue(refusal("{'item':5,'cents':14}").contains("field item"));
+    assertEquals(14.0, read(Double.class, "14"));
+  }
+
+  @Test
+  void keepsTheTextOfAConstructor() {
+    assertTrue(refusal("{'item':'mug','cents':-1}").contains("no refunds"));
+  }
+
+  @Test
+  void keepsThePassingErrorsOfAFieldsDeserializer() {
+    assertThrows(PostponeException.class, () -> read(Secret.class, "{'text':'later'}"));
+    assertThrows(IllegalStateException.class, () -> read(Secret.class, "{'text':''}"));
+  }
+
+  @Test
+  void writesOnlyFiniteNumbers() {
+    Serde<Object> any = JsonSerde.of(Object.class);
+    assertThrows(SeriatimException.class, () -> Message.of(any, List.of(Double.NaN)));
+    assertThrows(SeriatimException.class, () -> Message.of(any, Float.POSITIVE_INFINITY));
+    assertEquals("[0.1,0.1]", Message.of(any, List.of(0.1, 0.1f)).text());
+  }
+
+  private static String refusal(String json) {
+    return assertThrows(SeriatimException.class, () -> read(Order.class, json)).getMessage();
+  }
+
+  private static <T> T read(Class<T> type, String json) {
+    return Message.of(json.replace("'", "\"")).decode(JsonSerde.of(type));
+  }
+}
