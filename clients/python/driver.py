@@ -216,6 +216,7 @@ class Driver:
     def __init__(self) -> None:
         self.client: Any = None  # A Client or an AsyncClient.
         self.worker: Worker | None = None
+        self.is_closing = False
         self.handlers = Handlers()
         self.tasks: set[asyncio.Task[Any]] = set()
 
@@ -241,6 +242,7 @@ class Driver:
                 status = self.worker.status
                 write(id=command["id"], ok=True, state=status.state, missingPartitions=status.missing_partitions)
             case "close":
+                self.is_closing = True
                 self.ask(command, self.close_producer, lambda lost: {"lost": lost})
             case _:
                 self.ask(command, *self.question(command))
@@ -271,12 +273,9 @@ class Driver:
         )
 
     def close_producer(self) -> Any:
-        """It flushes first, because `close` leaves out what a callback of `submit` has read."""
-
         async def close_async() -> bool:
             try:
-                async with self.producer:
-                    await self.producer.flush_async()
+                await self.producer.close_async()
             except SendsLostError:
                 return True
             return False
@@ -284,8 +283,7 @@ class Driver:
         if ASYNCIO:
             return close_async()
         try:
-            with self.producer:
-                self.producer.flush()
+            self.producer.close()
         except SendsLostError:
             return True
         return False
@@ -305,8 +303,7 @@ class Driver:
             except SeriatimError as error:
                 future = Future()
                 future.set_exception(error)
-            future.add_done_callback(lambda _: answer(command, future.result, fields_of))
-            write(event="queued", id=command["id"])
+            self.answer_later(command, future, fields_of)
 
     async def send_waiting(self, command: Command) -> None:
         try:
@@ -314,7 +311,16 @@ class Driver:
         except SeriatimError as error:
             future = Future()
             future.set_exception(error)
-        future.add_done_callback(lambda _: answer(command, future.result, receipts_fields))
+        self.answer_later(command, future, receipts_fields)
+
+    def answer_later(self, command: Command, future: Any, fields_of: Callable[[Any], Command]) -> None:
+        """`close` leaves out what a program watches or reads. The base class leaves no mark."""
+        base: Any = asyncio.Future if asyncio.isfuture(future) else Future
+
+        def result() -> Any:
+            return base.result(future) if self.is_closing else future.result()
+
+        base.add_done_callback(future, lambda _: answer(command, result, fields_of))
         write(event="queued", id=command["id"])
 
     @staticmethod

@@ -1,6 +1,8 @@
 import asyncio
 import concurrent.futures
+import contextvars
 import pickle
+import signal
 import threading
 
 import pytest
@@ -220,7 +222,7 @@ def test_a_producer_that_is_made_while_its_client_closes_takes_no_send(node):
     asyncio.run(main())
 
 
-@pytest.mark.parametrize("reader", ["callback", "waiter", "nobody, but a conflict"])
+@pytest.mark.parametrize("reader", ["callback", "queue", "waiter", "nobody, but a conflict"])
 def test_close_is_silent_about_what_a_released_program_has_got(node, client, reader):
     producer = Producer(client)
     node.refused["g"] = "SEQUENCE_CONFLICT" if "conflict" in reader else "TOO_MANY_GROUPS"
@@ -228,6 +230,8 @@ def test_close_is_silent_about_what_a_released_program_has_got(node, client, rea
         future = producer.submit("t", "g", "a")
         if reader == "callback":
             future.add_done_callback(lambda future: future.exception())
+        if reader == "queue":
+            future.add_done_callback([].append)
         future._has_waiter = reader == "waiter"  # Its thread has not woken yet.
         closed = producer._pipeline.flush(closes=True)
     closed.ended.result(WAIT)
@@ -260,3 +264,69 @@ signal.raise_signal(signal.SIGTERM)
 """)
     assert child.wait(WAIT) == 7
     assert b"1 of the sends failed" in child.stderr.read()
+
+
+def test_close_works_where_a_signal_has_the_number_0_as_on_windows(node, client, monkeypatch):
+    future = Producer(client).submit("t", "g", "a")
+    with monkeypatch.context() as patch:
+        patch.setattr(signal, "Signals", [0])
+        client.close()
+    assert future.result(0)[0].sequence == 1
+
+
+def test_an_ordinary_call_of_a_signal_handler_raises_the_loss(node, client):
+    def shutdown(*_):
+        client.close()
+
+    node.refused["g"] = "TOO_MANY_GROUPS"
+    client.topic("t").enqueue("g", b"a")
+    before = signal.signal(signal.SIGTERM, shutdown)
+    try:
+        with pytest.raises(SendsLostError):
+            shutdown()
+    finally:
+        signal.signal(signal.SIGTERM, before)
+
+
+@pytest.mark.parametrize("end", ["flush_async", "close_async"])
+@pytest.mark.parametrize("use", ["callback", "late callback", "removed callback", "cancel"])
+def test_an_unread_failure_of_send_async_reaches_flush_and_reaches_close_if_dropped(node, client, use, end):
+    async def main():
+        producer = Producer(client)
+        future = producer.send_async("t", "g", "a")
+        if use in ("callback", "removed callback"):
+            future.add_done_callback(id)
+        if use == "removed callback":
+            future.remove_done_callback(id)
+        if use == "cancel":
+            future.cancel()
+        await asyncio.wrap_future(producer._pipeline.flush().ended)
+        if use == "late callback":
+            future.add_done_callback(id)
+        try:
+            await getattr(producer, end)()
+        except SendsLostError as error:
+            return error.lost
+        return 0
+
+    node.refused["g"] = "TOO_MANY_GROUPS"
+    assert asyncio.run(main()) == (1 if end == "flush_async" or use == "removed callback" else 0)
+
+
+def test_a_callback_of_send_async_has_the_context_of_the_code_that_adds_it(node, client):
+    async def main():
+        tenant, seen = contextvars.ContextVar("tenant", default=None), asyncio.Future()
+        future = Producer(client).send_async("t", "g", "a")
+        tenant.set("a")
+        future.add_done_callback(lambda _: seen.set_result(tenant.get()))
+        return await seen
+
+    assert asyncio.run(main()) == "a"
+
+
+def test_a_halted_named_producer_says_where_to_go_on(node, client):
+    producer = Producer(client, name="importer")
+    with pytest.raises(SeriatimError, match="MESSAGE_TOO_LARGE"):
+        producer.enqueue("t", "g", bytes(2 << 20))
+    with pytest.raises(SeriatimError, match="`positions` and go on from its count"):
+        producer.enqueue("t", "g", "b")

@@ -3,7 +3,6 @@
 import contextlib
 import inspect
 import itertools
-import signal
 import traceback
 from collections.abc import Callable, Iterator
 from types import FrameType
@@ -51,9 +50,7 @@ def _handles_signal(frame: FrameType) -> bool:
     names, rest, _, values = inspect.getargvalues(frame)
     more = values.get(rest or "")
     arguments = (*map(values.get, names), *(more if isinstance(more, tuple) else ()))
-    if frame.f_back and any(one is frame.f_back for one in arguments):
-        return True
-    return any(getattr(signal.getsignal(one), "__code__", None) is frame.f_code for one in signal.Signals)
+    return frame.f_back is not None and any(one is frame.f_back for one in arguments)
 
 
 def _takes_locks(frame: FrameType) -> bool:

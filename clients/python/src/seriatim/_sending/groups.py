@@ -59,8 +59,8 @@ class Groups:
             self.halt_if_named(send.key, cause)
         if not is_halted:
             return SeriatimError("EARLIER_FAILED", str(cause))
-        remedy = "positions" if self._is_named else "resume_group"
-        return SeriatimError("EARLIER_FAILED", f"group {send.key[1]!r} is halted until you call `{remedy}`: {cause}")
+        remedy = "`positions` and go on from its count" if self._is_named else "`resume_group`"
+        return SeriatimError("EARLIER_FAILED", f"group {send.key[1]!r} is halted until you call {remedy}: {cause}")
 
     def halt_if_named(self, key: tuple[str, str], error: SeriatimError) -> None:
         """A named producer's count must stay its place in the input."""

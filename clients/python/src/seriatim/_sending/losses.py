@@ -41,6 +41,7 @@ class Loss:
     is_enqueued: bool  # The other forms are older than the report of `close`.
     failed: int = 0
     unseen: int = 0  # The program has not read the results of so many.
+    dropped: int = 0  # So many of the unseen ones have no watcher either.
     is_told: bool = False  # A flush has raised it.
 
 
@@ -58,7 +59,7 @@ class Flush:
     def count(self, loss: Loss, *, has_waited: bool) -> int:
         """Says how many of these sends it reports."""
         if self.owner is None and not loss.is_enqueued:
-            return 0 if loss.first.code == "SEQUENCE_CONFLICT" else loss.unseen
+            return 0 if loss.first.code == "SEQUENCE_CONFLICT" else loss.dropped
         # A program that reads a conflict has expected it.
         return loss.failed if has_waited and loss.first.code not in CONDITION_FAILED else loss.unseen
 
@@ -83,17 +84,21 @@ class Losses:
             for flush in flushes:
                 flush.pending.append(loss)
         loss.failed += 1
-        loss.unseen += 1
+        was_unseen = was_dropped = False
 
-        def see() -> None:
+        def recount() -> None:
+            nonlocal was_unseen, was_dropped
             with self._lock:
-                if future._on_seen:
-                    future._on_seen = None
-                    loss.unseen -= 1
+                is_unseen = not future._is_seen
+                is_dropped = is_unseen and not future._watchers
+                loss.unseen += is_unseen - was_unseen
+                loss.dropped += is_dropped - was_dropped
+                was_unseen, was_dropped = is_unseen, is_dropped
+                if not is_unseen:
+                    future._on_change = None
 
-        future._on_seen = see
-        if future._is_seen:
-            see()
+        future._on_change = recount
+        recount()
         return loss
 
     def so_far(self, owner: Owner | None) -> list[Loss]:
