@@ -239,8 +239,12 @@ func (p *Producer) reasonToRefuse(s *submission) *Error {
 	for i := range s.details {
 		key := s.groupKey(i)
 		if reason := p.halted[key]; reason != nil {
+			remedy := "call ResumeGroup"
+			if p.name != nil {
+				remedy = "call Progress, and go on from its count"
+			}
 			failure := refusal(ErrEarlierFailed,
-				"the group %q is halted until ResumeGroup, because an earlier send got %v", key.name, reason,
+				"the group %q is halted (%s), because an earlier send got %v", key.name, remedy, reason,
 			).after(reason)
 			failure.Halted = true
 			return failure

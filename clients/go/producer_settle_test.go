@@ -189,7 +189,7 @@ func TestASendThatIsRefusedAtTheCallHaltsANamedProducersGroup(t *testing.T) {
 	_, err = p.Send("t", messages("c", strings.Repeat("d", 2<<20)))
 	failsWith(t, err, ErrMessageTooLarge, NotApplied)
 	_, err = p.Send("t", messages("a", "e"))
-	equal(t, strings.Contains(failsWith(t, err, ErrEarlierFailed, NotApplied).Message, "ResumeGroup"), true)
+	equal(t, strings.Contains(failsWith(t, err, ErrEarlierFailed, NotApplied).Message, "call Progress"), true)
 	_, err = numbers.submitValues(t.Context(), formCall, "call", []float64{math.Inf(1)}, nil)
 	failsWith(t, err, ErrInvalidMessage, NotApplied)
 	equal(t, numbers.HaltedGroups(), []string{"a", "b", "c", "d", "e"})

@@ -32,7 +32,7 @@ final class Flushes {
     }
   }
 
-  void settled(PendingSend send, boolean closed) {
+  void settled(PendingSend send, boolean concernsClose) {
     unsettled--;
     boolean isFlushed = false;
     for (Flush flush : running) {
@@ -53,7 +53,7 @@ final class Flushes {
     if (mayBeUnseen) {
       send.lossesOfThread.add(send);
     }
-    if (closed && !send.isWatched() || mayBeUnseen && !isFlushed) {
+    if (concernsClose || mayBeUnseen && !isFlushed) {
       unreported.add(send);
     }
   }

@@ -1,8 +1,10 @@
 package seriatim.client;
 
 import java.util.ArrayDeque;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
@@ -69,7 +71,7 @@ final class HandlerPool {
   /** Cancels the stream's handlers, and drops the deliveries that have not started. */
   synchronized void endStream() {
     outbox = null;
-    unanswered.values().forEach(delivery -> cancel(delivery, "its stream has ended"));
+    cancel(unanswered.values(), "its stream has ended");
     unanswered.clear();
     ready.forEach(delivery -> admitted.remove(delivery.orderKey));
     ready.clear();
@@ -167,7 +169,7 @@ final class HandlerPool {
       return;
     }
     cancel(
-        delivery,
+        List.of(delivery),
         delivery.hasReachedTimeLimit() ? "it has reached its time limit" : "its lease is lost");
     if (delivery.thread == null) {
       giveBack(delivery);
@@ -175,15 +177,23 @@ final class HandlerPool {
   }
 
   /** A logger may block, so it runs on another thread. */
-  private void cancel(Delivery delivery, String why) {
-    if (delivery.thread != null && !delivery.isCancelled()) {
-      Threads.POOL.execute(
-          () -> {
-            log.warn(() -> delivery.describe() + " is cancelled: " + why);
-            Threads.after(settings.stuckAfterMs(), () -> warnIfRunning(delivery));
-          });
+  private void cancel(Collection<Delivery> deliveries, String why) {
+    List<Delivery> running =
+        deliveries.stream().filter(one -> one.thread != null && !one.isCancelled()).toList();
+    deliveries.forEach(Delivery::cancel);
+    if (running.isEmpty()) {
+      return;
     }
-    delivery.cancel();
+    try {
+      Threads.POOL.execute(() -> warnOfCancelled(running, why));
+    } catch (OutOfMemoryError ignored) {
+      // Without a thread for the warnings, the worker must still go on.
+    }
+  }
+
+  private void warnOfCancelled(List<Delivery> deliveries, String why) {
+    deliveries.forEach(delivery -> log.warn(() -> delivery.describe() + " is cancelled: " + why));
+    Threads.after(settings.stuckAfterMs(), () -> deliveries.forEach(this::warnIfRunning));
   }
 
   private void warnIfRunning(Delivery delivery) {

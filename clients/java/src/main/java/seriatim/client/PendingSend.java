@@ -64,9 +64,13 @@ final class PendingSend {
     return caller.kind() == Caller.Kind.CALLING;
   }
 
-  /** Tells whether a callback or a waiter of a released method will get the result. */
+  /**
+   * Tells whether the future of a released method has a callback or a waiter, or its program has
+   * ended it. A future loses its dependents once it is done, so the order of the checks matters.
+   */
   boolean isWatched() {
-    return caller.kind() == Caller.Kind.RELEASED && caller.future().getNumberOfDependents() > 0;
+    return caller.kind() == Caller.Kind.RELEASED
+        && (caller.future().getNumberOfDependents() > 0 || isDone());
   }
 
   boolean isDone() {

@@ -505,6 +505,8 @@ final class SendQueues {
   }
 
   private void settle(PendingSend send, Runnable tellCaller) {
+    // Ask before the callback thread can complete the future.
+    boolean concernsClose = closed && !send.isWatched();
     buffer.settled(send);
     completions.add(
         send.caller.future(),
@@ -512,7 +514,7 @@ final class SendQueues {
           buffer.completed(send);
           tellCaller.run();
         });
-    flushes.settled(send, closed);
+    flushes.settled(send, concernsClose);
   }
 
   private void endRun(GroupQueue group) {
@@ -549,9 +551,10 @@ final class SendQueues {
     if (cause == null) {
       return earlierFailed(failed.get(key).get(0).error);
     }
+    String remedy = isNamed ? "call lastSequence, and go on from that count" : "call resumeGroup";
     String text =
-        "the group %s of %s is halted until resumeGroup, after %s"
-            .formatted(key.group(), key.topic(), cause.getMessage());
+        "the group %s of %s is halted (%s), after %s"
+            .formatted(key.group(), key.topic(), remedy, cause.getMessage());
     return new SeriatimException(ErrorCode.EARLIER_FAILED, text, false, cause);
   }
 

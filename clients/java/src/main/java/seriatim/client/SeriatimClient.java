@@ -114,6 +114,11 @@ public final class SeriatimClient implements AutoCloseable {
     return new MessageReader.Builder(this, topic);
   }
 
+  /** Begins a reader that also gives the topic's values. */
+  public <T> TypedReader.Builder<T> reader(Topic<T> topic) {
+    return new TypedReader.Builder<>(reader(topic.name()), topic.serde());
+  }
+
   /**
    * Creates a topic, unless it exists.
    *

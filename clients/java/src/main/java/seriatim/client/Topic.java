@@ -5,7 +5,7 @@ import seriatim.client.serde.Serde;
 
 /**
  * The name of a topic, with the type of its values. Keep it in a constant, so that the compiler
- * checks what you send, emit and handle.
+ * checks what you send, emit, handle and read.
  *
  * @param <T> the type of the values
  * @param name the topic's name

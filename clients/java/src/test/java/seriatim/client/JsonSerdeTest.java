@@ -4,11 +4,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
+import com.fasterxml.jackson.databind.node.DoubleNode;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -23,6 +27,10 @@ class JsonSerdeTest {
       }
     }
   }
+
+  record Id(@JsonFormat(shape = JsonFormat.Shape.STRING) long value) {}
+
+  record Sparse(@JsonInclude(JsonInclude.Include.NON_DEFAULT) int count) {}
 
   record Secret(@JsonDeserialize(using = KeyService.class) String text) {}
 
@@ -63,6 +71,32 @@ class JsonSerdeTest {
     assertThrows(SeriatimException.class, () -> Message.of(any, List.of(Double.NaN)));
     assertThrows(SeriatimException.class, () -> Message.of(any, Float.POSITIVE_INFINITY));
     assertEquals("[0.1,0.1]", Message.of(any, List.of(0.1, 0.1f)).text());
+  }
+
+  @Test
+  void writesOnlyFiniteNumbersInArraysAndTrees() {
+    Serde<Object> any = JsonSerde.of(Object.class);
+    for (Object value :
+        List.of(
+            new double[] {1, Double.NaN},
+            new float[] {Float.NaN},
+            DoubleNode.valueOf(Double.NaN))) {
+      assertThrows(SeriatimException.class, () -> Message.of(any, value));
+    }
+    assertEquals("[0.1]", Message.of(any, new double[] {0.1}).text());
+  }
+
+  @Test
+  void writesOnlyWhatItCanReadBack() {
+    assertThrows(SeriatimException.class, () -> Message.of(JsonSerde.of(Id.class), new Id(1)));
+    Serde<Sparse> sparse = JsonSerde.of(Sparse.class);
+    assertThrows(SeriatimException.class, () -> Message.of(sparse, new Sparse(0)));
+    assertEquals(new Sparse(1), Message.of(sparse, new Sparse(1)).decode(sparse));
+  }
+
+  @Test
+  void readsADecimalFromText() {
+    assertEquals(new BigDecimal("12.50"), read(BigDecimal.class, "'12.50'"));
   }
 
   private static String refusal(String json) {

@@ -1,5 +1,6 @@
 package seriatim.client;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -180,11 +181,33 @@ class LostSendsTest extends WithFakeNode {
   }
 
   @Test
+  void closesQuietlyIfTheProgramHasEndedTheFutureOfAReleasedSend() throws Exception {
+    Producer producer = client.producer();
+    producer.send("t", "g", Message.of("")).cancel(false);
+    producer.queues.close();
+    node.nextProduce().refuse("UNKNOWN_TOPIC");
+    assertDoesNotThrow(() -> producer.close());
+  }
+
+  @Test
+  void countsExactlyTheReleasedSendsWithoutACallback() throws Exception {
+    Producer producer = client.producer();
+    for (int i = 0; i < 4_000; i++) {
+      producer.send("t", "g", Message.of("")).handle((receipts, error) -> error);
+      producer.send("t", "g", Message.of(""));
+    }
+    producer.queues.close();
+    node.nextProduce().refuse("UNKNOWN_TOPIC");
+    assertEquals(4_000, assertThrows(LostSendsException.class, producer::close).count());
+  }
+
+  @Test
   void haltsANamedProducerAfterARefusalAtTheCall() {
     Producer producer = client.producerBuilder().name("n").build();
     assertEquals("MESSAGE_TOO_LARGE", refusal(() -> producer.send(request("x".repeat(9 << 20)))));
     var error = assertThrows(SeriatimException.class, () -> producer.send(request("2")));
-    assertTrue(error.getMessage().matches("EARLIER_FAILED.*resumeGroup.*MESSAGE_TOO_LARGE.*"));
+    assertTrue(
+        error.getMessage().matches("EARLIER_FAILED.*lastSequence.*count.*MESSAGE_TOO_LARGE.*"));
   }
 
   private Producer withLoss() throws InterruptedException {

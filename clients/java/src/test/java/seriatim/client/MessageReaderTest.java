@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.Test;
+import seriatim.client.serde.JsonSerde;
 import seriatim.proto.v1.BrokerGrpc;
 import seriatim.proto.v1.FetchFrom;
 import seriatim.proto.v1.FetchRequest;
@@ -92,6 +93,22 @@ class MessageReaderTest extends WithFakeNode {
     assertEquals("INVALID_ARGUMENT", refusal(client.reader("t").from(ReadFrom.last(1))::open));
     assertEquals("INVALID_ARGUMENT", refusal(client.reader("t").from(ReadFrom.offset(1))::open));
     assertEquals("INVALID_ARGUMENT", refusal(() -> GroupPosition.parse("17")));
+  }
+
+  @Test
+  void givesTheValuesOfATopicAndGoesOnBehindAnInvalidOne() throws Exception {
+    var numbers = new Topic<>("t", JsonSerde.of(Integer.class));
+    try (var reader = client.reader(numbers).group("g").untilEnd().open()) {
+      var fetch = nextFetch();
+      fetch.answer().onNext(response(10, 1));
+      fetch.reply(
+          response(11, 2).toBuilder().setMessages(0, numbers.message(7).toWire("g")).build());
+      var invalid = reader.iterator().next();
+      assertEquals(new GroupPosition(2, 1), invalid.message().position());
+      assertEquals("INVALID_MESSAGE", refusal(invalid::value));
+      assertEquals(List.of(7), reader.stream().map(TypedReader.Entry::value).toList());
+      assertTrue(reader.hasEnded());
+    }
   }
 
   private static CompletableFuture<List<GroupPosition>> readAll(MessageReader.Builder settings) {

@@ -28,8 +28,11 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.logging.Logger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import seriatim.client.serde.Deserializer;
 import seriatim.client.serde.JsonSerde;
@@ -344,6 +347,46 @@ class TaskTest extends WithFakeNode {
     } finally {
       logger.setFilter(null);
       finishes.release();
+    }
+  }
+
+  @Test
+  void cancelsAllHandlersIfTheWarningsGetNoThread() throws Exception {
+    int count = 64;
+    var interrupted = new Semaphore(0);
+    client
+        .worker("t", "s")
+        .concurrency(count)
+        .start(
+            task -> {
+              begun.add(task.message().sequence());
+              try {
+                finishes.acquire();
+              } catch (InterruptedException expected) {
+                interrupted.release();
+              }
+            });
+    var work = node.nextStream();
+    for (int id = 1; id <= count; id++) {
+      work.give(id, "g" + id, 1);
+      take(begun);
+    }
+    var pool = (ThreadPoolExecutor) Threads.POOL;
+    var factory = pool.getThreadFactory();
+    pool.setThreadFactory(
+        action -> {
+          if (Stream.of(new Throwable().getStackTrace())
+              .anyMatch(frame -> frame.getClassName().equals(HandlerPool.class.getName()))) {
+            throw new OutOfMemoryError("unable to create native thread");
+          }
+          return factory.newThread(action);
+        });
+    try {
+      work.responses().onError(io.grpc.Status.UNAVAILABLE.asException());
+      assertTrue(interrupted.tryAcquire(count, 10, TimeUnit.SECONDS));
+    } finally {
+      pool.setThreadFactory(factory);
+      finishes.release(count);
     }
   }
 

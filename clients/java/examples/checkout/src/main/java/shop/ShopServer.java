@@ -19,11 +19,11 @@ import java.util.regex.Pattern;
 import seriatim.client.CallException;
 import seriatim.client.ErrorCode;
 import seriatim.client.GroupPosition;
-import seriatim.client.MessageReader;
 import seriatim.client.ReadFrom;
 import seriatim.client.SeriatimClient;
 import seriatim.client.SeriatimException;
 import seriatim.client.StoredMessage;
+import seriatim.client.TypedReader;
 import seriatim.client.Worker;
 import seriatim.client.admin.DeleteGroupOptions;
 
@@ -139,14 +139,15 @@ public final class ShopServer {
     exchange.getResponseHeaders().set("Cache-Control", "no-store");
     exchange.sendResponseHeaders(200, 0);
     write(exchange, "retry: 1000");
-    try (MessageReader reader =
-        client.reader(Shop.CUSTOMERS.name()).group(customer).from(start).open()) {
+    try (TypedReader<Event> reader =
+        client.reader(Shop.CUSTOMERS).group(customer).from(start).open()) {
       while (!reader.hasEnded()) {
-        Optional<StoredMessage> next = reader.poll(KEEP_ALIVE);
+        Optional<TypedReader.Entry<Event>> next = reader.poll(KEEP_ALIVE);
         if (next.isEmpty()) {
           write(exchange, ": still here");
-        } else if (next.get().decode(Shop.CUSTOMERS.serde()) instanceof Event.Update) {
-          write(exchange, "id: " + next.get().position() + "\ndata: " + next.get().text());
+        } else if (next.get().value() instanceof Event.Update) {
+          StoredMessage message = next.get().message();
+          write(exchange, "id: " + message.position() + "\ndata: " + message.text());
         }
       }
     } catch (SeriatimException error) {

@@ -9,7 +9,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import seriatim.client.MessageReader;
+import seriatim.client.TypedReader;
 import seriatim.client.testing.SeriatimExtension;
 import seriatim.client.testing.TestBroker;
 
@@ -82,10 +82,10 @@ class ShopTest {
   /** Returns what the page would show. */
   private List<Order.Status> statuses() {
     broker.drain();
-    try (MessageReader reader =
-        broker.client().reader("customers").group("ann").untilEnd().open()) {
+    try (TypedReader<Event> reader =
+        broker.client().reader(Shop.CUSTOMERS).group("ann").untilEnd().open()) {
       return reader.stream()
-          .map(message -> message.decode(Shop.CUSTOMERS.serde()))
+          .map(TypedReader.Entry::value)
           .filter(Event.Update.class::isInstance)
           .map(event -> ((Event.Update) event).status())
           .toList();

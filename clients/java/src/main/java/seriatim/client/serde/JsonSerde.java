@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
+import com.fasterxml.jackson.databind.ObjectWriter;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.cfg.CoercionAction;
 import com.fasterxml.jackson.databind.cfg.CoercionInputShape;
@@ -13,7 +14,9 @@ import com.fasterxml.jackson.databind.exc.InvalidDefinitionException;
 import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import com.fasterxml.jackson.databind.exc.ValueInstantiationException;
 import com.fasterxml.jackson.databind.type.LogicalType;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -33,7 +36,6 @@ public final class JsonSerde {
           .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
           .disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT)
           .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
-          .registerModule(FiniteNumbers.module())
           .disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS)
           // The repeat of a send with an id must have the same bytes, also in another process.
           .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS);
@@ -47,13 +49,18 @@ public final class JsonSerde {
     for (LogicalType type : List.of(LogicalType.Integer, LogicalType.Float, LogicalType.Boolean)) {
       MAPPER.coercionConfigFor(type).setCoercion(CoercionInputShape.String, CoercionAction.Fail);
     }
+    // Other languages write a decimal as text, to keep its digits.
+    MAPPER
+        .coercionConfigFor(BigDecimal.class)
+        .setCoercion(CoercionInputShape.String, CoercionAction.TryConvert);
   }
 
   private JsonSerde() {}
 
   /**
    * Returns the serde of a class. It ignores unknown fields, and finds Jackson's modules. It
-   * refuses a value of another type, a record that lacks a primitive field, NaN and infinity.
+   * refuses a value of another type, a record that lacks a primitive field, NaN and infinity. It
+   * reads back what it writes, so a value that it can't read is never stored.
    */
   public static <T> Serde<T> of(Class<T> type) {
     return of(type, MAPPER);
@@ -66,14 +73,34 @@ public final class JsonSerde {
 
   /** Returns the serde of a class, with your own mapper. */
   public static <T> Serde<T> of(Class<T> type, ObjectMapper mapper) {
-    return Serde.of(
-        mapper.writerFor(type)::writeValueAsBytes, deserializer(mapper.readerFor(type)));
+    return serde(mapper.writerFor(type), mapper.readerFor(type));
   }
 
   /** Returns the serde of a generic type, with your own mapper. */
   public static <T> Serde<T> of(TypeReference<T> type, ObjectMapper mapper) {
-    return Serde.of(
-        mapper.writerFor(type)::writeValueAsBytes, deserializer(mapper.readerFor(type)));
+    return serde(mapper.writerFor(type), mapper.readerFor(type));
+  }
+
+  private static <T> Serde<T> serde(ObjectWriter writer, ObjectReader reader) {
+    Deserializer<T> deserializer = deserializer(reader);
+    return Serde.of(value -> readable(write(writer, value), deserializer), deserializer);
+  }
+
+  private static byte[] write(ObjectWriter writer, Object value) throws IOException {
+    var bytes = new ByteArrayOutputStream();
+    try (var out = new FiniteNumbers(writer.createGenerator(bytes))) {
+      writer.writeValue(out, value);
+    }
+    return bytes.toByteArray();
+  }
+
+  private static byte[] readable(byte[] bytes, Deserializer<?> deserializer) throws IOException {
+    try {
+      deserializer.deserialize(bytes);
+      return bytes;
+    } catch (IOException error) {
+      throw new IOException("its JSON can't be read back: " + error.getMessage(), error);
+    }
   }
 
   private static <T> Deserializer<T> deserializer(ObjectReader reader) {

@@ -1,0 +1,140 @@
+package seriatim.client;
+
+import java.time.Duration;
+import java.util.Iterator;
+import java.util.Optional;
+import java.util.function.LongConsumer;
+import java.util.stream.Stream;
+import seriatim.client.serde.Deserializer;
+
+/**
+ * A {@link MessageReader} that also gives the values of a {@link Topic}.
+ *
+ * @param <T> the type of the topic's values
+ */
+public final class TypedReader<T> implements Iterable<TypedReader.Entry<T>>, AutoCloseable {
+  private final MessageReader reader;
+  private final Deserializer<T> deserializer;
+
+  private TypedReader(MessageReader reader, Deserializer<T> deserializer) {
+    this.reader = reader;
+    this.deserializer = deserializer;
+  }
+
+  /** See {@link MessageReader#poll}. */
+  public Optional<Entry<T>> poll(Duration timeout) {
+    return reader.poll(timeout).map(this::entry);
+  }
+
+  /** See {@link MessageReader#hasEnded}. */
+  public boolean hasEnded() {
+    return reader.hasEnded();
+  }
+
+  /** See {@link MessageReader#iterator}. */
+  @Override
+  public Iterator<Entry<T>> iterator() {
+    Iterator<StoredMessage> messages = reader.iterator();
+    return new Iterator<>() {
+      @Override
+      public boolean hasNext() {
+        return messages.hasNext();
+      }
+
+      @Override
+      public Entry<T> next() {
+        return entry(messages.next());
+      }
+    };
+  }
+
+  /** See {@link MessageReader#stream}. */
+  public Stream<Entry<T>> stream() {
+    return reader.stream().map(this::entry);
+  }
+
+  /** Ends the read. */
+  @Override
+  public void close() {
+    reader.close();
+  }
+
+  private Entry<T> entry(StoredMessage message) {
+    return new Entry<>(message, deserializer);
+  }
+
+  /**
+   * A stored message and its value.
+   *
+   * @param <T> the type of the value
+   */
+  public static final class Entry<T> {
+    private final StoredMessage message;
+    private final Deserializer<T> deserializer;
+
+    private Entry(StoredMessage message, Deserializer<T> deserializer) {
+      this.message = message;
+      this.deserializer = deserializer;
+    }
+
+    /** Returns the message, with its position and headers. */
+    public StoredMessage message() {
+      return message;
+    }
+
+    /** Decodes the value. Invalid bytes throw INVALID_MESSAGE, and the reader can go on. */
+    public T value() {
+      return message.decode(deserializer);
+    }
+  }
+
+  /**
+   * The settings of a reader.
+   *
+   * @param <T> the type of the topic's values
+   */
+  public static final class Builder<T> {
+    private final MessageReader.Builder settings;
+    private final Deserializer<T> deserializer;
+
+    Builder(MessageReader.Builder settings, Deserializer<T> deserializer) {
+      this.settings = settings;
+      this.deserializer = deserializer;
+    }
+
+    /** See {@link MessageReader.Builder#group}. */
+    public Builder<T> group(String value) {
+      settings.group(value);
+      return this;
+    }
+
+    /** See {@link MessageReader.Builder#partition}. */
+    public Builder<T> partition(int value) {
+      settings.partition(value);
+      return this;
+    }
+
+    /** See {@link MessageReader.Builder#from}. */
+    public Builder<T> from(ReadFrom value) {
+      settings.from(value);
+      return this;
+    }
+
+    /** See {@link MessageReader.Builder#untilEnd}. */
+    public Builder<T> untilEnd() {
+      settings.untilEnd();
+      return this;
+    }
+
+    /** See {@link MessageReader.Builder#onRemoved}. */
+    public Builder<T> onRemoved(LongConsumer value) {
+      settings.onRemoved(value);
+      return this;
+    }
+
+    /** See {@link MessageReader.Builder#open}. */
+    public TypedReader<T> open() {
+      return new TypedReader<>(settings.open(), deserializer);
+    }
+  }
+}
