@@ -266,6 +266,20 @@ signal.raise_signal(signal.SIGTERM)
     assert b"1 of the sends failed" in child.stderr.read()
 
 
+def test_close_only_logs_in_a_signal_handler_that_deletes_its_arguments(node, program):
+    node.refused["g"] = "TOO_MANY_GROUPS"
+    child = program("""
+Producer(client).submit("t", "g", "a")
+def end(number, frame):
+    del number, frame
+    client.close()
+    sys.exit(7)
+signal.signal(signal.SIGTERM, end)
+signal.raise_signal(signal.SIGTERM)
+""")
+    assert child.wait(WAIT) == 7
+
+
 def test_close_works_where_a_signal_has_the_number_0_as_on_windows(node, client, monkeypatch):
     future = Producer(client).submit("t", "g", "a")
     with monkeypatch.context() as patch:

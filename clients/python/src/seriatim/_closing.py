@@ -3,6 +3,7 @@
 import contextlib
 import inspect
 import itertools
+import signal
 import traceback
 from collections.abc import Callable, Iterator
 from types import FrameType
@@ -48,6 +49,9 @@ def keeping(raised: object) -> Iterator[None]:
 def _handles_signal(frame: FrameType) -> bool:
     """A signal handler gets the frame that it has interrupted, which is also its caller."""
     names, rest, _, values = inspect.getargvalues(frame)
+    if any(name not in values for name in (*names, rest) if name):  # It has deleted its arguments.
+        handlers = map(signal.getsignal, signal.valid_signals())
+        return any(getattr(handler, "__code__", None) is frame.f_code for handler in handlers)
     more = values.get(rest or "")
     arguments = (*map(values.get, names), *(more if isinstance(more, tuple) else ()))
     return frame.f_back is not None and any(one is frame.f_back for one in arguments)

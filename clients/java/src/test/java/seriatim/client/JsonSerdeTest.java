@@ -66,6 +66,13 @@ class JsonSerdeTest {
   }
 
   @Test
+  void writesAValueWhileItsDeserializerIsAway() {
+    Serde<Secret> secrets = JsonSerde.of(Secret.class);
+    assertEquals("{\"text\":\"later\"}", Message.of(secrets, new Secret("later")).text());
+    assertEquals("{\"text\":\"now\"}", Message.of(secrets, new Secret("now")).text());
+  }
+
+  @Test
   void writesOnlyFiniteNumbers() {
     Serde<Object> any = JsonSerde.of(Object.class);
     assertThrows(SeriatimException.class, () -> Message.of(any, List.of(Double.NaN)));

@@ -71,12 +71,12 @@ public final class JsonSerde {
     return of(type, MAPPER);
   }
 
-  /** Returns the serde of a class, with your own mapper. */
+  /** Returns the serde of a class, with your own mapper. It refuses NaN and infinity too. */
   public static <T> Serde<T> of(Class<T> type, ObjectMapper mapper) {
     return serde(mapper.writerFor(type), mapper.readerFor(type));
   }
 
-  /** Returns the serde of a generic type, with your own mapper. */
+  /** Returns the serde of a generic type, with your own mapper. It refuses NaN and infinity too. */
   public static <T> Serde<T> of(TypeReference<T> type, ObjectMapper mapper) {
     return serde(mapper.writerFor(type), mapper.readerFor(type));
   }
@@ -100,6 +100,14 @@ public final class JsonSerde {
       return bytes;
     } catch (IOException error) {
       throw new IOException("its JSON can't be read back: " + error.getMessage(), error);
+    } catch (PostponeException passing) {
+      return bytes;
+    } catch (IllegalStateException error) {
+      // With a cause, a field's deserializer has failed for the moment. The value is not to blame.
+      if (error.getCause() == null) {
+        throw error;
+      }
+      return bytes;
     }
   }
 
