@@ -154,7 +154,7 @@ export const consumerMutants: readonly Mutant[] = [
       },
       {
         file: 'broker/src/partition/leader/dispatch/lease-recovery.ts',
-        find: 'const end = (rows.delayedAt.get(key) ?? clock.now()) + rows.delay(row);',
+        find: 'const end = (rows.delayedAt.get(key) ?? now) + rows.delay(row);',
         replace: 'const end = clock.now() + rows.delay(row) - (clock.wallTime() % 2 ** 32);',
       },
     ],

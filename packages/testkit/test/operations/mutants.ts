@@ -556,7 +556,7 @@ export const mutants: readonly OperationMutant[] = [
     seed: 1,
     edits: edit(
       'broker/src/partition/leader/sleep/scheduled-wakes.ts',
-      'void repeat(LOOK_MILLISECONDS, () => this.#wakeForTimers());',
+      'void repeat(LOOK_MILLISECONDS, () => this.wakeForTimers());',
       '',
     ),
   },
@@ -565,7 +565,7 @@ export const mutants: readonly OperationMutant[] = [
     rule: 'left over',
     actions: 'send,idle,move',
     seed: 1,
-    edits: edit('broker/src/partition/leader/sleep/scheduled-wakes.ts', 'await this.#reviewMoved();', ''),
+    edits: edit('broker/src/partition/leader/sleep/scheduled-wakes.ts', 'await this.reviewMoved();', ''),
   },
   {
     name: 'the list of states leaves out sleeping groups',
