@@ -167,10 +167,13 @@ export class ShardRunner implements Shard {
     return answer;
   }
 
+  leads(): boolean {
+    return !this.#closed && this.#confirmed;
+  }
+
   leadsForSure(): boolean {
     return (
-      !this.#closed &&
-      this.#confirmed &&
+      this.leads() &&
       !this.#host.mayHavePaused() &&
       this.#core.confirmedWithin(this.#confirmationTicks - this.#host.unconfirmedTicks(this))
     );

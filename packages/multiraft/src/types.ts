@@ -62,6 +62,11 @@ export interface Shard {
    */
   leadsForSure(): boolean;
   /**
+   * True when this replica leads and its no-op is applied. It may have been replaced since. Unlike
+   * {@link leadsForSure}, this also holds while a replica that was ordered to campaign is down.
+   */
+  leads(): boolean;
+  /**
    * Campaigns (with a pre-vote) now instead of at its election timeout: for the preferred leader of
    * a new shard.
    */

@@ -89,7 +89,7 @@ export async function answerCut(
   deadline: number,
 ): Promise<readonly ShardPosition[]> {
   if (phase === 'pause') pause.begin();
-  const led = [...host.shards()].filter((shard) => shard.leadsForSure());
+  const led = [...host.shards()].filter((shard) => shard.leads());
   const positions = led.map(positionOf);
   if (phase !== 'confirm') return positions;
   pause.end();

@@ -174,7 +174,7 @@ async function readLog(ports: BackupPorts, request: ReadShardLogRequest): Promis
 const hasShard = (state: MetaState, shard: ShardId): boolean =>
   shard === META_SHARD || state.shardOwner(shard) !== undefined;
 
-const leads = ({ host }: BackupPorts, shard: ShardId): boolean => host.get(shard)?.leadsForSure() === true;
+const leads = ({ host }: BackupPorts, shard: ShardId): boolean => host.get(shard)?.leads() === true;
 
 const notLeader = ({ node }: BackupPorts, shard: number): RefusalError =>
   new RefusalError('NOT_LEADER', `node ${node} does not lead shard ${shard}; try again`);
