@@ -305,6 +305,15 @@ groups:
           summary: Node {{ $labels.instance }} sees a wrong clock. Messages may stay longer than their retention.
           runbook_url: docs/operating/runbooks/nodes.md#18-a-clock-is-wrong
 
+      # One long stall leaves the range before the alert fires.
+      - alert: SeriatimEventLoopStalls
+        expr: rate(seriatim_stall_seconds_total[5m]) > 0.05
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Node {{ $labels.instance }} stalls again and again. Kind of work: {{ $labels.kind }}."
+          runbook_url: docs/operating/runbooks/nodes.md#23-a-node-stalls
+
       # A replica that is behind still has timers that have fired, so the lowest value counts. Held
       # timers count too, so that nobody forgets to release them.
       - alert: SeriatimTimersOverdue

@@ -411,6 +411,24 @@ tests:
               summary: Node 3 sees a wrong clock. Messages may stay longer than their retention.
               runbook_url: docs/operating/runbooks/nodes.md#18-a-clock-is-wrong
 
+  - name: a node that stalls again and again, but not one that was stopped once
+    interval: 1m
+    input_series:
+      - series: 'seriatim_stall_seconds_total{job="seriatim", instance="1", kind="timers"}'
+        values: "0+6x15 90x10"
+      - series: 'seriatim_stall_seconds_total{job="seriatim", instance="2", kind="no-cpu"}'
+        values: "0 0 50x24"
+    alert_rule_test:
+      - { alertname: SeriatimEventLoopStalls, eval_time: 9m, exp_alerts: [] }
+      - alertname: SeriatimEventLoopStalls
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: seriatim, instance: "1", kind: timers }
+            exp_annotations:
+              summary: "Node 1 stalls again and again. Kind of work: timers."
+              runbook_url: docs/operating/runbooks/nodes.md#23-a-node-stalls
+      - { alertname: SeriatimEventLoopStalls, eval_time: 21m, exp_alerts: [] }
+
   - name: timers that do not fire, but neither a replica that is behind nor a burst
     interval: 1m
     input_series:

@@ -82,6 +82,9 @@ tests:
         values: "0 2 4x300"
       - series: 'seriatim_fsync_duration_seconds_count{job="seriatim", instance="1"}'
         values: "0 2 4x300"
+      # A few short stalls in each minute.
+      - series: 'seriatim_stall_seconds_total{job="seriatim", instance="3", kind="garbage-collection"}'
+        values: "0+0.3x300"
       # A certificate with 15 days left.
       - series: 'seriatim_certificate_remaining_seconds{job="seriatim", instance="3"}'
         values: "1296000-60x300"

@@ -63,6 +63,7 @@ export class Checkpoints {
 
   async #write(runner: ShardRunner): Promise<void> {
     try {
+      this.#clock.work?.begin('images');
       const meta = runner.appliedMeta;
       const chunks = runner.spec.stateMachine.image();
       await this.#store.checkpoint(runner.id, runner.replica, meta, inTurns(chunks, this.#clock));

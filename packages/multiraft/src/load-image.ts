@@ -28,6 +28,7 @@ export async function loadImage(
   const chunks: Uint8Array[] = [];
   for await (const chunk of image.chunks) chunks.push(chunk);
   if (!isWanted()) return;
+  clock.work?.begin('images');
   const slices = stateMachine.restoreInSteps?.(handedOut(chunks)) ?? [stateMachine.restore(chunks)];
   for await (const _ of inTurns(slices, clock)) if (!isWanted()) return;
 }
@@ -35,10 +36,13 @@ export async function loadImage(
 /** Yields all items, and lets other events run in between when they take long. */
 export async function* inTurns<T>(items: Iterable<T>, clock: Clock): AsyncGenerator<T> {
   let begun = clock.now();
+  clock.work?.begin('images');
   for (const item of items) {
     yield item;
+    clock.work?.begin('images');
     if (clock.now() - begun < TURN_MILLISECONDS) continue;
     await new Promise<void>((resolve) => clock.soon(resolve));
+    clock.work?.begin('images');
     begun = clock.now();
   }
 }

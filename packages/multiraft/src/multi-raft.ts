@@ -301,6 +301,7 @@ export class MultiRaft implements ShardHost, RunnerHost {
 
   /** Processes each replica that is awake once. What they wake comes in the next turn. */
   #turn(): void {
+    this.clock.work?.begin('replication');
     const awake = this.#awake;
     this.#awake = [];
     for (const runner of awake) {
@@ -312,9 +313,12 @@ export class MultiRaft implements ShardHost, RunnerHost {
       }
     }
     this.#outbox.flush();
+    // The promises that the turn has settled belong to all kinds of work.
+    this.clock.work?.begin('other');
   }
 
   #tick(count: number): void {
+    this.clock.work?.begin('replication');
     this.#ticksPassed += count;
     this.#quiescence.tick(count);
     for (const runner of this.#quiescence.ticking) {

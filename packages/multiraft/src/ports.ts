@@ -26,6 +26,32 @@ export interface Clock {
   after(milliseconds: number, run: () => void): () => void;
   /** Calls `run` once after the events that are ready now. */
   soon(run: () => void): void;
+  /** Only the clock of a real node has it. Nothing may depend on it but reports of stalls. */
+  readonly work?: WorkMarks | undefined;
+}
+
+/** The kinds of work that an operator is told about. Work without a mark is `other`. */
+export const WORK_KINDS = [
+  'requests',
+  'replication',
+  'applying',
+  'timers',
+  'sleep',
+  'images',
+  'backup',
+  'admin',
+  'other',
+] as const;
+export type WorkKind = (typeof WORK_KINDS)[number];
+
+/** Notes what the event loop works on, so that the node can name the cause of a stall. */
+export interface WorkMarks {
+  readonly current: WorkKind;
+  /**
+   * The mark lasts until the next one, or until the current callback and its promise reactions have
+   * ended. So work that waits for an event must be marked again afterwards.
+   */
+  begin(kind: WorkKind): void;
 }
 
 /**

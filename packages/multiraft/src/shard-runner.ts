@@ -314,7 +314,9 @@ export class ShardRunner implements Shard {
   /** Applies as many waiting entries as one turn may. The next turn continues. */
   #applySlice(): void {
     if (this.#restoring || this.#backlog.empty) return;
+    this.#host.clock.work?.begin('applying');
     this.#apply(this.#backlog.takeSlice());
+    this.#host.clock.work?.begin('replication');
     if (!this.#backlog.empty) this.#host.wake(this);
   }
 

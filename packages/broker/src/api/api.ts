@@ -1,3 +1,4 @@
+import type { WorkKind } from '@seriatim/multiraft';
 import { type MethodName, RefusalError, type SmallCalls, toRefusal } from '@seriatim/protocol';
 import type { WorkHost, WorkStreams } from '@seriatim/work';
 import { CALL_RULES, type CallRule } from '../access/call-rules.ts';
@@ -40,6 +41,21 @@ const REFUSED_WHILE_CLOSING: ReadonlySet<MethodName> = new Set<MethodName>([
   'MoveGroups',
   'PinGroup',
 ]);
+/** The kind of work of each call that is not administrative. */
+const WORK_OF_CALL: Readonly<Partial<Record<MethodName, WorkKind>>> = {
+  GetCapabilities: 'requests',
+  DescribeCluster: 'requests',
+  InitProducer: 'requests',
+  OpenWriter: 'requests',
+  Fetch: 'requests',
+  GetState: 'requests',
+  Call: 'requests',
+  AwaitReplies: 'requests',
+  AwaitRepliesStream: 'requests',
+  TakeCut: 'backup',
+  ReadShardLog: 'backup',
+  ReadShardImage: 'backup',
+};
 /** Fields of requests that the audit log leaves out. */
 const CONFIDENTIAL: ReadonlySet<string> = new Set(['tokenHash', 'replacement']);
 /** Characters of `who` that are kept beside the identity's name. Both fit into 256 bytes. */
@@ -144,6 +160,7 @@ export class Api {
     }
     const { audited } = CALL_RULES[name];
     const answer = async () => {
+      this.#context.clock.work?.begin(WORK_OF_CALL[name] ?? 'admin');
       // It may run again after a catch-up, and the rule may then need more.
       this.#check(name, caller, request);
       if (REFUSED_WHILE_CLOSING.has(name)) this.#checkOpen();
@@ -171,6 +188,7 @@ export class Api {
     responseBytesMax: () => number,
   ): AsyncGenerator<unknown> {
     const { catchUp, clock } = this.#context;
+    clock.work?.begin(WORK_OF_CALL[name] ?? 'admin');
     this.#check(name, caller, request);
     const isRead = name === 'Fetch';
     if (isRead) this.heapGuard.admitStream(this.#openStreams);
@@ -202,6 +220,7 @@ export class Api {
   ): Promise<Buffer> {
     this.#checkOpen();
     const { catchUp, clock, onProduced } = this.#context;
+    clock.work?.begin('requests');
     const start = clock.now();
     let isCounted = false;
     const admit = (topic: string, messages: number): void => {

@@ -157,6 +157,7 @@ async function readLog(ports: BackupPorts, request: ReadShardLogRequest): Promis
   const notYet = () => new RefusalError('NOT_READY', `shard ${shard} has not applied entry ${first} yet`);
   if (last < first) throw notYet();
   const read = await storage.store.read(shard, first, PIECE_BYTES);
+  ports.clock.work?.begin('backup');
   if (read.type === 'compacted') {
     const kept = partitions.get(shard)?.state.firstIndex;
     if (kept === undefined && shard !== META_SHARD) throw notLeader(ports, shard);

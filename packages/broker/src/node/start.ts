@@ -15,6 +15,8 @@ import { keepReserveWhenRoom, releaseReserve } from './disk/disk-reserve.ts';
 import { openStorage } from './disk/open-storage.ts';
 import { NodeMetrics } from './metrics/metrics.ts';
 import { openPage, type Page } from './metrics/node-page.ts';
+import { StallRecord } from './metrics/stall-record.ts';
+import { THIS_PROCESS, WatchedClock } from './metrics/watched-clock.ts';
 import { openPeerLinks } from './peers.ts';
 import { watchReadiness } from './readiness.ts';
 import { openSecurity, type Security } from './security.ts';
@@ -33,6 +35,11 @@ export interface TestParts extends Pick<Machine, 'links' | 'openClock'> {
   readonly serve: (grpc: GrpcServer, node: OpenNode) => () => void;
 }
 
+interface WatchedOptions extends NodeOptions {
+  readonly clock: WatchedClock;
+  readonly stalls: StallRecord;
+}
+
 /** Name of the file with the process id, in the data directory. */
 export const PID_FILE = 'node.pid';
 const INDEX_DIRECTORY = 'group-index';
@@ -43,13 +50,18 @@ const READY_LOOK_MILLISECONDS = 20;
  * Starts a node; resolves when it takes requests. Rejects, with everything stopped again, when it
  * can't.
  */
-export async function startNode(options: NodeOptions, test?: TestParts): Promise<RunningNode> {
+export async function startNode(given: NodeOptions, test?: TestParts): Promise<RunningNode> {
+  const stalls = new StallRecord(given.clock, given.log);
+  const clock = new WatchedClock(given.clock, THIS_PROCESS, (kind, time) => stalls.add(kind, time));
+  const options = { ...given, clock, stalls };
   const stops = new StopList((part, error) => options.log.warn({ part, err: error }, 'stopping failed'));
   try {
     const security = await openSecurity(options, stops);
     const page = await openPage(options, stops, security);
     const node = await openNode(options, stops, await openMachine(options, stops, page, security, test));
     await serve(options, stops, page, security, node, test);
+    // The result of a user's test must not depend on the load of the machine.
+    if (test === undefined) stalls.start();
     return { stop: () => stops.stop() };
   } catch (error) {
     await stops.stop();
@@ -58,7 +70,7 @@ export async function startNode(options: NodeOptions, test?: TestParts): Promise
 }
 
 async function openMachine(
-  options: NodeOptions,
+  options: WatchedOptions,
   stops: StopList,
   page: Page,
   security: Security,
@@ -105,6 +117,7 @@ async function openMachine(
     tls: security.tls,
     admitRelayed: security.guard.admitRelayed,
     busyMilliseconds: () => performance.eventLoopUtilization().active,
+    recentStalls: () => options.stalls.recent(),
     onClock: (time) => security.audit.stampWith(time),
     tell: (state) => {
       page.notReady = state;
@@ -114,7 +127,7 @@ async function openMachine(
 }
 
 async function serve(
-  options: NodeOptions,
+  options: WatchedOptions,
   stops: StopList,
   page: Page,
   security: Security,
@@ -124,7 +137,7 @@ async function serve(
   const { config, clock, log } = options;
   const { api, clusterId, context, isNew, meta, state, storage } = node;
   security.guard.cluster = { state, storedId: clusterId, isNew };
-  const heap = new HeapWatch();
+  const heap = new HeapWatch((start, milliseconds) => clock.collected(start, milliseconds));
   stops.add('heap watch', () => heap.stop());
   api.heapGuard.watch(heap);
   const grpc = new GrpcServer({
@@ -137,7 +150,7 @@ async function serve(
   const { messageBytesMax } = config.limits;
   const http = new HttpApi({ api, clock, messageBytesMax, unsent: grpc.unsent });
   page.api = http;
-  page.metrics = new NodeMetrics({ ...node, security, grpc }, clock);
+  page.metrics = new NodeMetrics({ ...node, security, grpc, stalls: options.stalls }, clock);
   if (test === undefined) await grpc.listen();
   stops.add('grpc', test?.serve(grpc, node) ?? (() => grpc.close()));
   stops.add('clients', async () => {

@@ -15,6 +15,7 @@ import type { AdmitRelayed } from '../access/caller.ts';
 import { isRemovedAtLeader } from '../backup/service.ts';
 import type { PeerCalls } from '../contracts/cluster.ts';
 import { Fitness } from '../contracts/fitness.ts';
+import type { RecentStalls } from '../contracts/stalls.ts';
 import { MetaState } from '../meta/state.ts';
 import { SharedLeaderDirectory } from '../peer/leader-directory.ts';
 import { observedHost } from '../peer/observed-host.ts';
@@ -76,6 +77,8 @@ export interface Machine extends PartitionPorts {
   readonly onClock?: (clock: Clock) => void;
   /** Milliseconds for which the event loop has worked since the start. */
   readonly busyMilliseconds?: () => number;
+  /** The recent long stalls of the event loop. */
+  readonly recentStalls?: () => readonly RecentStalls[];
   /** Told what a start waits for. */
   readonly tell?: (state: string) => void;
   /** Told how long each produce request took that was not refused. */
@@ -130,6 +133,7 @@ export async function openNode(options: NodeOptions, stops: StopList, machine: M
       clock: clock.health(),
       isDiskStalled: base.fitness.trouble === 'stalled-disk',
       paths: paths.reports(),
+      stalls: machine.recentStalls?.(),
     }),
     diskHasRoom: () => store.status() === 'ok',
     awaitsRepair: (shard) => store.awaitsRepair(shard),

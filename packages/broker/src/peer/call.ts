@@ -3,7 +3,7 @@
  * {@link servePeer} answers it. Both take their types from the declaration.
  */
 import { DecodeError } from '@seriatim/bytes';
-import type { NodeId } from '@seriatim/multiraft';
+import type { NodeId, WorkKind } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { PeerCalls } from '../contracts/cluster.ts';
 import type { Codec } from './codec.ts';
@@ -41,6 +41,28 @@ export const CALL_KINDS = {
   askReplies: 118,
   tellReplies: 119,
 } as const;
+
+/** The kind of work of the calls that serve only one purpose. */
+export const WORK_OF_PEER_CALL: Readonly<Record<number, WorkKind>> = {
+  [CALL_KINDS.append]: 'requests',
+  [CALL_KINDS.readRange]: 'requests',
+  [CALL_KINDS.openWriter]: 'requests',
+  [CALL_KINDS.relay]: 'requests',
+  [CALL_KINDS.changes]: 'requests',
+  [CALL_KINDS.askReplies]: 'requests',
+  [CALL_KINDS.tellReplies]: 'requests',
+  [CALL_KINDS.screenGroups]: 'sleep',
+  [CALL_KINDS.findGroups]: 'sleep',
+  [CALL_KINDS.cut]: 'backup',
+  [CALL_KINDS.shardLog]: 'backup',
+  [CALL_KINDS.shardImage]: 'backup',
+  [CALL_KINDS.partitionStatus]: 'admin',
+  [CALL_KINDS.administration]: 'admin',
+  [CALL_KINDS.report]: 'admin',
+  [CALL_KINDS.retentionPreview]: 'admin',
+  [CALL_KINDS.listGroups]: 'admin',
+  [CALL_KINDS.listTimers]: 'admin',
+};
 
 /** One kind of call, and how its request and its answer travel. */
 export interface PeerCall<Request, Answer> {

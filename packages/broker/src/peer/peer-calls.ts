@@ -2,6 +2,7 @@ import { ByteReader, ByteWriter } from '@seriatim/bytes';
 import { type Clock, FRAME_BROKER, type NodeId, type PeerTransport } from '@seriatim/multiraft';
 import { ERRORS, type ErrorCode, RefusalError } from '@seriatim/protocol';
 import type { PeerCalls } from '../contracts/cluster.ts';
+import { WORK_OF_PEER_CALL } from './call.ts';
 
 /** Kind of a frame that asks. */
 export const FRAME_CALL: number = FRAME_BROKER;
@@ -172,6 +173,7 @@ export class FramedPeerCalls implements PeerCalls {
       const message = `${handled} requests of node ${from} are being handled, that is the limit`;
       this.#refuse(from, id, new RefusalError('OVERLOADED', message));
     } else {
+      this.#clock.work?.begin(WORK_OF_PEER_CALL[kind] ?? 'other');
       void this.#answer(handler, from, id, frame.subarray(CALL_HEAD_BYTES), deadline);
     }
   }

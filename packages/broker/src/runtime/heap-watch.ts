@@ -17,10 +17,12 @@ export class HeapWatch {
   /** At any other moment, the used bytes include garbage. */
   #bytesAfterCollection = 0;
 
-  /** Begins to watch. Call {@link stop} at the end. */
-  constructor() {
+  /** Begins to watch. Call {@link stop} at the end. `start` is a time of `performance.now`. */
+  constructor(onCollection?: (start: number, milliseconds: number) => void) {
     this.#observer = new PerformanceObserver((list) => {
-      if (!list.getEntries().some(isFullCollection)) return;
+      const entries = list.getEntries();
+      for (const { startTime, duration } of entries) onCollection?.(startTime, duration);
+      if (!entries.some(isFullCollection)) return;
       this.#bytesAfterCollection = getHeapStatistics().used_heap_size;
     });
     this.#observer.observe({ entryTypes: ['gc'] });

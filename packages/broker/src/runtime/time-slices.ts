@@ -32,10 +32,17 @@ export class TimeSlices {
     return now >= this.#end;
   }
 
-  /** Resolves in a later turn. Walks that wait take turns. */
+  /** Resolves in a later turn. Walks that wait take turns, and keep their kind of work. */
   next(): Promise<void> {
     this.#end ??= this.#begin(this.#clock.now());
-    return new Promise((resolve) => this.#waiting.push(resolve));
+    const { work } = this.#clock;
+    const kind = work?.current ?? 'other';
+    return new Promise((resolve) =>
+      this.#waiting.push(() => {
+        work?.begin(kind);
+        resolve();
+      }),
+    );
   }
 
   /**

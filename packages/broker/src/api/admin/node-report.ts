@@ -4,6 +4,7 @@ import type { PathReport } from '../../contracts/cluster.ts';
 import type { ClockHealth } from '../../contracts/node-time.ts';
 import type { KeptMessages, StuckGroups, SubscriptionFigures } from '../../contracts/repair.ts';
 import type { SleepDamage } from '../../contracts/sleep-damage.ts';
+import type { RecentStalls } from '../../contracts/stalls.ts';
 import type { OutboxFigures } from '../../contracts/steps.ts';
 import { partitionStatus } from '../../partition-calls/status.ts';
 import { CALL_KINDS, type PeerCall } from '../../peer/call.ts';
@@ -34,6 +35,8 @@ export interface NodeHealth {
   readonly isDiskStalled?: boolean;
   /** Leaves out peers whose state has just changed. Nodes of earlier releases do not report it. */
   readonly paths?: readonly PathReport[];
+  /** Nodes of earlier releases do not report them. */
+  readonly stalls?: readonly RecentStalls[] | undefined;
 }
 
 /** A node's part of an overview: its health, and the partitions that it leads. */

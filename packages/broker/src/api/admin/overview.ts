@@ -22,6 +22,7 @@ import { isBehindCutLink, linkFindings } from './link-findings.ts';
 import { type NodeReport, sumFigures } from './node-report.ts';
 import { leftOutboxFindings, outboxFindings, sendingTopicFindings } from './outbox-findings.ts';
 import { sleepFindings } from './sleep-findings.ts';
+import { stallFindings } from './stall-findings.ts';
 
 const NO_FIGURES: SubscriptionFigures = {
   id: 0,
@@ -69,6 +70,7 @@ export function overviewOf(
   for (const summary of nodes) {
     const report = reports.find(({ node }) => node === summary.id);
     if (report !== undefined) findings.push(...nodeFindings(summary, report, timeMs));
+    findings.push(...stallFindings(summary.id, report?.stalls ?? []));
   }
   findings.push(...clusterFindings(nodes, state), ...sendingTopicFindings(led, state));
   const subscriptions: SubscriptionSummary[] = [];

@@ -108,6 +108,7 @@ export class PlacementWatcher {
     this.#scheduled = true;
     this.#options.clock.soon(() => {
       this.#scheduled = false;
+      this.#options.clock.work?.begin('admin');
       this.#reconcile();
     });
   }

@@ -52,6 +52,7 @@ export interface NodeClockOptions {
  * towards younger. Decision 032 gives the reasons.
  */
 export class NodeClock implements NodeTime {
+  readonly work: Clock['work'];
   readonly #options: NodeClockOptions;
   readonly #machine: Clock;
   readonly #clocks: PeerClocks;
@@ -82,6 +83,7 @@ export class NodeClock implements NodeTime {
   constructor(options: NodeClockOptions) {
     this.#options = options;
     this.#machine = options.clock;
+    this.work = options.clock.work;
     this.#origin = options.clock.wallTime() - options.clock.now();
     // This comes first, so that a peer has the gaps before it has the time.
     this.#peerGaps = new PeerGaps(

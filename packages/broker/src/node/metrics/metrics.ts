@@ -21,12 +21,14 @@ import {
   type Sample,
   type Series,
 } from './pulled-metrics.ts';
+import type { StallRecord } from './stall-record.ts';
 import { subscriptionMetrics } from './subscription-metrics.ts';
 
 /** Where the values come from. */
 interface MetricSources extends OpenNode {
   readonly security: Security;
   readonly grpc: GrpcServer;
+  readonly stalls: StallRecord;
 }
 
 /** Milliseconds between two looks at the event loop's delay. */
@@ -65,6 +67,7 @@ export class NodeMetrics {
       ...routingMetrics(sources),
       ...shardMetrics(sources),
       ...fitnessMetrics(sources),
+      ...stallMetrics(sources),
       ...timerMetrics(sources),
       ...idMetrics(sources),
       ...trafficMetrics(sources),
@@ -96,6 +99,7 @@ export class NodeMetrics {
     const slices = timeSlices(this.#clock, 'metrics');
     let body = '';
     for (const { name } of this.#registry.getMetricsAsArray()) {
+      this.#clock.work?.begin('admin');
       if (slices.over) await slices.next();
       body += `${await this.#registry.getSingleMetricAsString(name)}\n`;
     }
@@ -209,6 +213,19 @@ const fitnessMetrics = ({ fitness }: MetricSources): PulledMetric[] => [
     ),
   ),
 ];
+
+function stallMetrics({ stalls }: MetricSources): PulledMetric[] {
+  const of = (figure: 'count' | 'milliseconds', unit = 1): Series =>
+    by(['kind'], () => [...stalls.totals].map(([kind, total]) => [{ kind }, total[figure] / unit]));
+  return [
+    counter('seriatim_stalls_total', 'Stalls of the event loop, by the kind of work.', of('count')),
+    counter(
+      'seriatim_stall_seconds_total',
+      'Time of the stalls of the event loop.',
+      of('milliseconds', 1_000),
+    ),
+  ];
+}
 
 function timerMetrics(sources: MetricSources): PulledMetric[] {
   const of = (figure: 'pending' | 'bytes' | 'fired' | 'overdueMilliseconds', unit = 1): Series =>

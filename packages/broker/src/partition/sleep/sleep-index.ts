@@ -229,6 +229,7 @@ export class SleepIndex {
     while (index > 0 && !this.hasEnded) {
       try {
         const command = await this.#options.readCommand(index);
+        this.#options.clock.work?.begin('sleep');
         this.#hindrance = null;
         return command;
       } catch (error) {

@@ -21,7 +21,7 @@ const PARKED: SubscriptionFigures = {
 };
 
 /** The findings when, of three nodes, only node 1 answers. It leads `led` of two partitions. */
-function findingsWith(led: number, metaLeader: number | undefined, isDiskStalled = false): string[] {
+function findingsWith(led: number, metaLeader: number | undefined, more: Partial<NodeReport> = {}): string[] {
   const meta = new FakeMetaShard(3);
   registerNodes(meta, 3);
   meta.apply(topicCommand('t', 2, 3));
@@ -35,7 +35,7 @@ function findingsWith(led: number, metaLeader: number | undefined, isDiskStalled
     freeBytes: 1,
     freeBytesMin: 0,
     lastSyncMilliseconds: 0,
-    isDiskStalled,
+    ...more,
     hasStalePeers: false,
     segmentsToRepair: 0,
     certificateExpiresAt: null,
@@ -70,7 +70,14 @@ test('does not know the rates while one partition has not measured them', () => 
 });
 
 test('names a disk whose write has not ended', () => {
-  expect(findingsWith(2, 1, true)).toContain(
+  expect(findingsWith(2, 1, { isDiskStalled: true })).toContain(
     'warning: The disk of node 1 has finished no write for more than a second.',
+  );
+});
+
+test('names the stalls of a node, also those of a kind that only a later release has', () => {
+  const stalls = [{ kind: 'newer', count: 1, milliseconds: 3_000, longestMilliseconds: 3_000 }];
+  expect(findingsWith(2, 1, { stalls })).toContainEqual(
+    expect.stringMatching(/^warning: Node 1 stalled 1 time .* unknown kind \(newer\)\. That took 3 s/),
   );
 });

@@ -238,6 +238,7 @@ export class Appender {
     this.#flushScheduled = true;
     this.#term.soon(() => {
       this.#flushScheduled = false;
+      this.#options.clock.work?.begin('requests');
       this.#flush();
     });
   }

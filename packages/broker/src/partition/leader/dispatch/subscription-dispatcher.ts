@@ -279,6 +279,7 @@ export class SubscriptionDispatcher {
     this.#pumpScheduled = true;
     this.#term.soon(() => {
       this.#pumpScheduled = false;
+      this.clock.work?.begin('requests');
       this.#pump();
     });
   }

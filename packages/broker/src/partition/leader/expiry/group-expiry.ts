@@ -99,6 +99,7 @@ export class GroupExpiry {
 
   async #round(): Promise<void> {
     const { acrossTerms, clock, onCleanup, state } = this.#options;
+    clock.work?.begin('sleep');
     const began = clock.now();
     acrossTerms.expiryRoundAt = began;
     // Routes that wait for their removal would be found again.

@@ -102,10 +102,11 @@ export class IdleGroups {
   }
 
   async #makeRoom(): Promise<void> {
-    const { term } = this.#options;
+    const { clock, term } = this.#options;
     this.#isMakingRoom = true;
     for (let wait = PAUSE_MILLISECONDS_MIN; this.#needsRoom; ) {
       await term.pause(wait);
+      clock.work?.begin('sleep');
       const returned = this.#hasManyWoken ? await this.#returnWoken() : 0;
       const slept = this.#isActive && this.#isNearlyFull ? await this.#sleepEarly() : 0;
       wait = returned + slept > 0 ? PAUSE_MILLISECONDS_MIN : Math.min(2 * wait, PAUSE_MILLISECONDS_MAX);
@@ -166,6 +167,7 @@ export class IdleGroups {
   /** The groups in memory that pass a test. A group may come twice. */
   async #all(passes: GroupTest): Promise<GroupNumber[]> {
     const { clock, state } = this.#options;
+    clock.work?.begin('sleep');
     const groups: GroupNumber[] = [];
     await timeSlices(clock).each(
       () => state.records.end,
@@ -182,6 +184,7 @@ export class IdleGroups {
     const slices = timeSlices(this.#options.clock);
     let count = 0;
     while (groups.length > 0 && this.#isActive) {
+      this.#options.clock.work?.begin('sleep');
       const commands: Promise<number>[] = [];
       while (groups.length > 0 && commands.length < COMMANDS_AT_ONCE / this.#options.partitionCount()) {
         if (slices.over) await slices.next();
@@ -189,6 +192,7 @@ export class IdleGroups {
           this.#propose(groups.splice(-COMMAND_GROUPS_MAX).filter(isDue).filter(this.#freeTest())),
         );
       }
+      this.#options.clock.work?.begin('other');
       for (const slept of await Promise.all(commands)) count += slept;
     }
     return count;

@@ -75,9 +75,12 @@ export class TimerFiring {
       const time = holdsTimers() ? null : agreedTime(clock);
       const { firstDue } = state.timers;
       let wait = LOOK_MILLISECONDS;
-      if (time !== null && firstDue <= time)
-        wait = await (this.#knowsSettings ? this.#fire(time) : this.#catchUp());
-      else if (time !== null) {
+      if (time !== null && firstDue <= time) {
+        clock.work?.begin('timers');
+        const firing = this.#knowsSettings ? this.#fire(time) : this.#catchUp();
+        clock.work?.begin('other');
+        wait = await firing;
+      } else if (time !== null) {
         wait = Math.min(wait, firstDue - time);
         this.#awaited = firstDue;
       }
