@@ -17,6 +17,9 @@ import { type JournalLimits, journalLimits } from './journal-limits.ts';
 import { journalFileName } from './journal-scan.ts';
 import { SPARE_SUFFIX, SpareFiles } from './spare-files.ts';
 
+/** A start waits until its first file is filled with zeros, so that file is small. */
+const START_FILE_BYTES_MAX = 4 * 1024 * 1024;
+
 /** Options of a journal that continues after a replay. */
 export interface JournalOptions {
   readonly files: FileSystem;
@@ -315,7 +318,9 @@ export class Journal {
 
   async #create(): Promise<WritableJournalFile> {
     const { files, directory, journal, salt } = this.#options;
-    const head = { file: this.#nextFile++, journal, bytes: this.#limits.fileBytes };
+    const { fileBytes } = this.#limits;
+    const bytes = this.#current === null ? Math.min(fileBytes, START_FILE_BYTES_MAX) : fileBytes;
+    const head = { file: this.#nextFile++, journal, bytes };
     const reused = await this.#spares.reuse(head);
     if (reused !== null) this.#reusedFiles++;
     return reused ?? createJournalFile(files, directory, { ...head, salt: salt(), isReused: false });
@@ -323,7 +328,9 @@ export class Journal {
 
   /** Makes the next file while this one fills, so that no flush waits for it. */
   #prepareAhead(file: WritableJournalFile): void {
-    if (this.#coming !== null || file.extent.bytes * 2 < Math.min(file.bytes, this.#limits.fileBytes)) return;
+    const { fileBytes } = this.#limits;
+    const freeBytes = Math.min(file.bytes, fileBytes) - file.extent.bytes;
+    if (this.#coming !== null || freeBytes * 2 > fileBytes) return;
     const coming = this.#create();
     coming.catch((error: unknown) => this.#fail(error));
     this.#coming = coming;

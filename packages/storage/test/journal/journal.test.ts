@@ -1,4 +1,4 @@
-import { cpSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ShardId } from '@seriatim/multiraft';
 import type { Entry, Index, Term } from '@seriatim/raft';
@@ -81,6 +81,17 @@ describe('Journal', () => {
     await Promise.all(Array.from({ length: 50 }, (_, i) => put(journal, entries(1, 1), (i + 1) as ShardId)));
     expect(journal.statistics().flushes).toBe(before + 1);
     await journal.close();
+  });
+
+  test('starts with a small file, and makes the next one of full size at once', async () => {
+    const directory = temporaryDirectory();
+    const journalFileBytes = 10 * 2 ** 20;
+    const journal = await begin(directory, { config: { ...defaultStorageConfig, journalFileBytes } });
+    await put(journal, entries(1, 3));
+    await journal.close();
+    const sizes = [1, 2].map((file) => statSync(join(directory, journalFileName(file))).size);
+    expect(sizes).toEqual([4 * 2 ** 20, journalFileBytes]);
+    expect(await replay(directory)).toMatchObject({ type: 'sound', leftover: [2], nextFile: 2 });
   });
 
   test('calls back in the order of the writes, never inside the call', async () => {
