@@ -5,7 +5,8 @@ import { partitionStatuses } from '../partition-calls/status.ts';
 import type { Logger } from '../runtime/log.ts';
 import type { Page } from './metrics/node-page.ts';
 
-const LOOK_MILLISECONDS = 250;
+/** The pause between two looks doubles, because a node without data is ready almost at once. */
+const LOOK_MILLISECONDS = { min: 4, max: 250 };
 /** Time between two log lines about what the node waits for. */
 const LOG_MILLISECONDS = 10_000;
 const NOT_WHOLE = 'new replicas of this node are being filled';
@@ -31,6 +32,7 @@ export function watchReadiness(
   const { clock } = ports;
   const goals: Goals = new Map();
   let loggedAt = clock.now();
+  let pauseMilliseconds = LOOK_MILLISECONDS.min;
   let stopped = false;
   let cancel = (): void => {};
   const look = async (): Promise<void> => {
@@ -42,7 +44,8 @@ export function watchReadiness(
       loggedAt = clock.now();
       log.info({ reason }, 'the node serves, but /readyz waits for its replicas');
     }
-    cancel = clock.after(LOOK_MILLISECONDS, look);
+    cancel = clock.after(pauseMilliseconds, look);
+    pauseMilliseconds = Math.min(2 * pauseMilliseconds, LOOK_MILLISECONDS.max);
   };
   void look();
   return () => {

@@ -44,7 +44,7 @@ interface WatchedOptions extends NodeOptions {
 export const PID_FILE = 'node.pid';
 const INDEX_DIRECTORY = 'group-index';
 
-const READY_LOOK_MILLISECONDS = 20;
+const READY_LOOK_MILLISECONDS = 5;
 
 /**
  * Starts a node; resolves when it takes requests. Rejects, with everything stopped again, when it
