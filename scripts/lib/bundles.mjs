@@ -14,6 +14,12 @@ export const SCOPE = '@seriatim/';
 export const INLINED = 'get-east-asian-width';
 
 /**
+ * The bundled packages of other projects, with their licence files. A node uses a small part of
+ * zod, and would load about 100 files for it. zod stays a dependency, because our types name it.
+ */
+const LICENSES = { [INLINED]: 'license', zod: 'LICENSE' };
+
+/**
  * @typedef {object} Manifest
  * @property {string} name
  * @property {string} version
@@ -71,15 +77,17 @@ export async function bundle(name, build) {
   /** @type {Files} */
   const files = new Map([[`${name}/package.json`, `${JSON.stringify(manifest)}\n`]]);
   for (const path of assetsOf(name)) files.set(`${name}/${path}`, read(name, path));
-  if (INLINED in dependencies)
-    files.set(`${name}/LICENSE-${INLINED}`, read(name, `node_modules/${INLINED}/license`));
+  for (const [inlined, license] of Object.entries(LICENSES)) {
+    if (inlined in dependencies)
+      files.set(`${name}/LICENSE-${inlined}`, read(name, `node_modules/${inlined}/${license}`));
+  }
   for (const module of modulesOf(name)) {
     const path = `${name}/${module}.d.ts`;
     files.set(path, withRelativeImports(path, read(name, `${module}.d.ts`)));
   }
   for (const { fileName, code } of await chunksOf(name)) {
     const path = `${name}/${fileName}`;
-    files.set(path, loadedOnce(path, build, withRealTimers(withRelativeImports(path, code))));
+    files.set(path, loadedOnce(path, build, withRealTimers(withRelativeImports(path, asAscii(code)))));
   }
   return files;
 }
@@ -135,7 +143,7 @@ async function chunksOf(name) {
     cwd: home,
     input: Object.fromEntries(entries.map((path) => [path.slice(0, -'.js'.length), join(home, path)])),
     platform: 'node',
-    external: (id) => !id.startsWith('.') && !isAbsolute(id) && id !== INLINED,
+    external: (id) => !id.startsWith('.') && !isAbsolute(id) && !Object.hasOwn(LICENSES, id),
     plugins: [
       {
         // Each module keeps the URL of its compiled file. `__dirname` would depend on the folder of
@@ -166,7 +174,7 @@ async function chunksOf(name) {
  * @param {string} text
  */
 const withRelativeImports = (path, text) =>
-  text.replace(/(?<=(?:from |import\(|require(?:\.resolve)?\()["'])@seriatim\/[\w/]+/g, (specifier) =>
+  text.replace(/(?<=(?:from |import\(|require(?:\.resolve)?\()["'])@seriatim\/[\w/-]+/g, (specifier) =>
     `./${posix.relative(posix.dirname(path), bundlePathOf(specifier))}`.replace(/^\.\/\.\./, '..'),
   );
 
@@ -176,6 +184,13 @@ const withRelativeImports = (path, text) =>
  * @param {string} code
  */
 const withRealTimers = (code) => code.replace(/require\("node:timers(?:\/promises)?"\)/g, '({ ...$& })');
+
+/**
+ * One other character would make Node decode the whole file slowly, and keep two bytes for each.
+ * @param {string} code
+ */
+const asAscii = (code) =>
+  code.replace(/[\x80-\uffff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
 
 /**
  * A project can install several packages that carry this bundle. The first copy that loads gives

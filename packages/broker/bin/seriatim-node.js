@@ -5,4 +5,10 @@
 // CommonJS on purpose: libuv reads the size of its pool when the pool is first
 // used, and Node's loader of ES modules uses it.
 process.env.UV_THREADPOOL_SIZE ??= '8';
-import('../dist/node/program/main.js').then(({ main }) => main(process.argv.slice(2)));
+// V8 has made its heap, and reads this option no more. While it is set, Node rejects the compiled
+// code of its own modules, and compiles them again.
+require('node:v8').setFlagsFromString('--initial-old-space-size=0');
+const PROGRAM = '../dist/node/program/main.js';
+// `require` is faster, but some versions of Node can't use it for ES modules.
+const loading = process.features.require_module ? Promise.resolve(require(PROGRAM)) : import(PROGRAM);
+loading.then(({ main }) => main(process.argv.slice(2)));

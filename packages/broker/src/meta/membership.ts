@@ -1,7 +1,7 @@
 /** Which nodes belong to the cluster, and which replicas each shard shall have. */
 import { META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
 import type { Configuration, ConfigurationChange, ReplicaId } from '@seriatim/raft';
-import { z } from 'zod';
+import * as z from 'zod';
 import type { PartitionView, ReplicaPlacement } from '../contracts/cluster.ts';
 
 /** Most nodes of a cluster. */

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import type { Server } from 'node:net';
-import { z } from 'zod';
+import * as z from 'zod';
 
 /** An address to listen at or to dial. */
 export interface HostPort {

@@ -13,7 +13,8 @@ const BY_PATH: ReadonlyMap<string | undefined, Method> = new Map(
 );
 
 /** Health, reflection and unknown paths share a name. So clients can't invent labels of metrics. */
-const OTHER: Method = { name: 'other', requestStream: false, responseStream: false };
+export const OTHER_METHOD = 'other';
+const OTHER: Method = { name: OTHER_METHOD, requestStream: false, responseStream: false };
 
 /** The method that a call's path names. */
 export const methodAt = (path: string | undefined): Method => BY_PATH.get(path) ?? OTHER;

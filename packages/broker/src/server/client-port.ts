@@ -28,10 +28,9 @@ import { type HostPort, listenAt } from '../net/address.ts';
 import { type ConnectionLimits, ConnectionTable } from '../net/connection-table.ts';
 import { connectionKey, TlsGate, type TlsOptions } from '../net/tls-gate.ts';
 import { ArrivingRequests, type Inflow } from './arriving-requests.ts';
-import { methodAt, refuseCall } from './call-headers.ts';
+import { methodAt, OTHER_METHOD, refuseCall } from './call-headers.ts';
 import { CancelBudget, FloodingAddresses, RESET_OPTIONS } from './cancel-budget.ts';
 import { CompressedRequests } from './compressed-requests.ts';
-import { checkFirstCall } from './first-call.ts';
 import { type Keepalive, Pings } from './pings.ts';
 import { SignsOfLife } from './signs-of-life.ts';
 
@@ -62,6 +61,8 @@ const STREAM_HEADER = 'seriatim-stream';
 /** What the port needs. */
 export interface ClientPortOptions {
   readonly grpc: Server;
+  /** Gets the path of each admitted call that is not part of the API. The call waits for it. */
+  readonly prepare: (path: string) => Promise<void>;
   readonly clock: Clock;
   readonly connections: ConnectionLimits;
   /** Most bytes of requests that are still arriving. Above it, the oldest are reset. */
@@ -168,6 +169,8 @@ export class ClientPort {
             gate.authenticated(secure);
             this.#table.take(secure);
           };
+          // Loaded late, because a node without TLS does not need its library.
+          const { checkFirstCall } = await import('./first-call.ts');
           if (await checkFirstCall(secure, onAuthenticated, options)) this.#accept(secure);
         });
       },
@@ -292,6 +295,7 @@ export class ClientPort {
       await new Promise<void>((resolve) => clock.soon(resolve));
       if (stream.destroyed || stream.closed) return;
       const caller = await guard.identify(socket, headers.authorization, name, headers[CLUSTER_HEADER]);
+      if (name === OTHER_METHOD) await this.#options.prepare(headers[':path'] ?? '');
       if (stream.destroyed || stream.closed) return;
       const release = caller.hold(name, responseStream ? 'streams' : 'requestsInFlight');
       const id = String(++this.#lastCall);

@@ -8,7 +8,6 @@ import {
   type ServiceDefinition,
   type UntypedServiceImplementation,
 } from '@grpc/grpc-js';
-import { ReflectionService } from '@grpc/reflection';
 import type { Clock } from '@seriatim/multiraft';
 import {
   type CallRequest,
@@ -22,8 +21,6 @@ import {
   streamHandler,
   unaryHandler,
 } from '@seriatim/protocol';
-import { reflectedFiles } from '@seriatim/protocol/reflection';
-import { HealthImplementation } from 'grpc-health-check';
 import type { Caller } from '../access/caller.ts';
 import type { Guard } from '../access/guard.ts';
 import type { Api, ProduceName } from '../api/api.ts';
@@ -40,6 +37,7 @@ import type { Keepalive } from './pings.ts';
 import { type AnswerRequest, serveProduceStream } from './produce-stream.ts';
 import { serveRequestsInTurn } from './requests-in-turn.ts';
 import { serveResponseStream } from './response-stream.ts';
+import { StandardServices } from './standard-services.ts';
 import { typedStatusInterceptor } from './typed-status.ts';
 import { type StreamControl, UnsentBytes } from './unsent-bytes.ts';
 
@@ -92,8 +90,6 @@ export interface GrpcServerOptions {
 
 /** A client gets this long to take the final status of a stream, milliseconds. */
 const STREAM_END_MILLISECONDS = 250;
-/** What a health check can ask for: each service, and the empty name for the whole node. */
-const HEALTH_NAMES = new Set(['', ...Object.values(METHODS).map(({ path }) => path.split('/')[1] ?? '')]);
 
 /**
  * Serves the API over gRPC, with health checks and reflection. Produce requests, consumer
@@ -105,7 +101,7 @@ export class GrpcServer {
   readonly #options: GrpcServerOptions;
   readonly #server: Server;
   readonly #port: ClientPort;
-  readonly #health = new HealthImplementation();
+  readonly #standard: StandardServices;
   readonly #streams = new Set<AbortController>();
   readonly #unsent: UnsentBytes;
   #bytesInFlight = 0;
@@ -130,11 +126,10 @@ export class GrpcServer {
     });
     const names = Object.keys(METHODS) as MethodName[];
     this.#server.addService(METHODS, Object.fromEntries(names.map((name) => [name, this.#handlerOf(name)])));
-    this.serve(false);
-    this.#health.addToServer(this.#server);
-    new ReflectionService(reflectedFiles).addToServer(this.#server);
+    this.#standard = new StandardServices(this.#server);
     this.#port = new ClientPort({
       grpc: this.#server,
+      prepare: (path) => this.#standard.prepare(path),
       clock: options.clock,
       connections: limits.connections,
       arrivingBytesMax: limits.requestBytesInFlightMax,
@@ -164,7 +159,7 @@ export class GrpcServer {
 
   /** Sets what health checks answer. */
   serve(serving: boolean): void {
-    for (const name of HEALTH_NAMES) this.#health.setStatus(name, serving ? 'SERVING' : 'NOT_SERVING');
+    this.#standard.serve(serving);
   }
 
   /** Calls being handled, streams included. */

@@ -183,8 +183,8 @@ describe('wrong input over gRPC', () => {
 describe('the gRPC server', () => {
   const services = [...new Set(Object.values(METHODS).map(({ path }) => path.split('/')[1] ?? ''))];
 
-  test.each(['', ...services])('answers the health check of "%s"', async (service) => {
-    const bytes = await new Promise<Buffer>((resolve, reject) => {
+  const check = (service: string): Promise<Buffer> =>
+    new Promise<Buffer>((resolve, reject) => {
       client.makeUnaryRequest(
         '/grpc.health.v1.Health/Check',
         same,
@@ -193,7 +193,16 @@ describe('the gRPC server', () => {
         (error, response) => (error === null && response !== undefined ? resolve(response) : reject(error)),
       );
     });
-    expect([...bytes]).toEqual([8, 1]);
+
+  test.each(['', ...services])('answers the health check of "%s"', async (service) => {
+    expect([...(await check(service))]).toEqual([8, 1]);
+  });
+
+  test('answers the first health checks together, and follows later changes', async () => {
+    server.serve(false);
+    expect((await Promise.all([check(''), check('')])).map((bytes) => bytes[1])).toEqual([2, 2]);
+    server.serve(true);
+    expect([...(await check(''))]).toEqual([8, 1]);
   });
 
   const reflect = (question: Buffer): Promise<string> =>

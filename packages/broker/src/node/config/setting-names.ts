@@ -1,5 +1,5 @@
 /** The flag, the variable and the kind of each setting. They follow from the schema. */
-import { z } from 'zod';
+import * as z from 'zod';
 import { settingsSchema } from './settings.ts';
 
 /** Names of a setting in the three sources. */

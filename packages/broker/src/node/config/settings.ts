@@ -3,7 +3,7 @@
  * keeps both equal.
  */
 
-import { z } from 'zod';
+import * as z from 'zod';
 import { NODES_MAX } from '../../meta/membership.ts';
 import { NODE_ID_MAX } from '../../meta/model.ts';
 import { addressSchema } from '../../net/address.ts';
