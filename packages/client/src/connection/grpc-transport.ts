@@ -61,12 +61,6 @@ const PREPARE_MILLISECONDS = 10_000;
 /** A read that waits for its partition's leader delays the opening of other reads this long. */
 const READ_OPENING_MILLISECONDS = 250;
 
-/**
- * Produce requests up to this size share one stream. A larger request gets its own gRPC call, so
- * that small requests do not wait behind it. The cost of that call is small per message.
- */
-const STREAMED_BYTES_MAX = 16 * 1024;
-
 /** Connects over gRPC. Throws INVALID_ARGUMENT if the token or a file can't be used. */
 export function grpcTransport(options: SuppliedSecurity): BrokerTransport {
   const credentials = credentialsOf(options);
@@ -132,7 +126,7 @@ class GrpcConnection implements BrokerConnection {
   }
 
   orderedProduce(request: Buffer, timeoutMilliseconds: number): Promise<Buffer> {
-    if (!this.#streams || request.length > STREAMED_BYTES_MAX || !this.#usable) {
+    if (!this.#streams || !this.#produceStream.takes(request.length) || !this.#usable) {
       return this.#unary(brokerService.OrderedProduce, request, timeoutMilliseconds);
     }
     return this.#produceStream.call(request, timeoutMilliseconds).catch((error: unknown) => {

@@ -7,6 +7,13 @@ import type { ClientDuplexStream } from '@grpc/grpc-js';
 import { decodeProduceReply, encodeProduceCall, RefusalError } from '@seriatim/protocol';
 import { SupplierError } from './token-supplier.ts';
 
+/** Requests up to this size always share the stream. */
+const SMALL_BYTES_MAX = 16 * 1024;
+/**
+ * The stream takes a request up to this size while it has no other one. So a small request waits
+ * behind few bytes. Above this size, a call of its own costs little for each message.
+ */
+const ALONE_BYTES_MAX = 128 * 1024;
 /** How often to look for calls that got no answer in time, milliseconds. */
 const SWEEP_MILLISECONDS = 100;
 /** Added to a call's timeout, so that the node's more detailed timeout error arrives first. */
@@ -48,6 +55,11 @@ export class ProduceStream {
 
   constructor(options: ProduceStreamOptions) {
     this.#options = options;
+  }
+
+  /** False if a request of this size needs a gRPC call of its own now. */
+  takes(bytes: number): boolean {
+    return bytes <= (this.#calls.size === 0 ? ALONE_BYTES_MAX : SMALL_BYTES_MAX);
   }
 
   /** Resolves with an OrderedProduceResponse. The request is copied before this returns. */

@@ -61,6 +61,17 @@ describe('a produce stream', () => {
     expect(await two).toBe('second');
   });
 
+  it('takes a request above 16 KiB only while it has no other one, and none above 128 KiB', async () => {
+    const { stream, streams, send } = opened();
+    const taken = () => [16, 17, 128, 129].filter((kibibytes) => stream.takes(kibibytes * 1024));
+    expect(taken()).toEqual([16, 17, 128]);
+    const one = send('one');
+    expect(taken()).toEqual([16]);
+    streams[0]?.answer(1, Buffer.from('first'));
+    await one;
+    expect(taken()).toEqual([16, 17, 128]);
+  });
+
   it('leaves what was not answered unknown when it breaks, whatever the reason, and opens again for the next call', async () => {
     const { streams, send } = opened();
     const one = send('one');
