@@ -12,8 +12,11 @@ import { SpreadTrial } from './spread-trial.ts';
 const LOOK_MILLISECONDS = 1_000;
 /** Below this load per second, a topic is idle: its messages have nothing to share. */
 const LOAD_MIN = loadOf(0, 100);
-/** Most load per second of all gathered topics together. A topic joins them only up to half. */
-const LOAD_MAX = loadOf(5_000_000, 25_000);
+/**
+ * Most load per second of all gathered topics together. A topic joins them only up to half. This
+ * protects the node's network link, and {@link BUSY_MAX} protects its event loop.
+ */
+const LOAD_MAX = loadOf(20_000_000, 100_000);
 /** The node is too busy if its event loop works for more than this part of the time. */
 const BUSY_MAX = 0.9;
 /** Most gathered partitions. All of them elect new leaders when this node fails. */

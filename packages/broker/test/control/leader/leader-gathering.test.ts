@@ -39,8 +39,14 @@ function watching(...sizes: number[]) {
 
 test('gathers a topic after three seconds of light load, and moves no leader meanwhile', () => {
   const { pass } = watching(8, 8, 8);
-  expect(pass(2, [500, 5, 100_000])).toEqual(['stay', 'spread', 'spread']);
-  expect(pass(1, [500, 5, 100_000])).toEqual(['here', 'spread', 'spread']);
+  expect(pass(2, [500, 5, 200_000])).toEqual(['stay', 'spread', 'spread']);
+  expect(pass(1, [500, 5, 200_000])).toEqual(['here', 'spread', 'spread']);
+});
+
+test('many callers that wait for their receipts are gathered, and stay so at twice the rate', () => {
+  const { pass } = watching(8);
+  expect(pass(3, [30_000], { busyPart: 0.7 })).toEqual(['here']);
+  expect(pass(60, [60_000], { busyPart: 0.7 })).toEqual(['here']);
 });
 
 test('short bursts gather nothing', () => {
@@ -58,8 +64,8 @@ test('few large messages are a heavy load', () => {
 test('spreads the heaviest topic after two seconds of too much load', () => {
   const { pass } = watching(8, 8);
   pass(3, [500, 500]);
-  expect(pass(1, [500, 100_000])).toEqual(['here', 'here']);
-  expect(pass(1, [500, 100_000])).toEqual(['here', 'spread']);
+  expect(pass(1, [500, 200_000])).toEqual(['here', 'here']);
+  expect(pass(1, [500, 200_000])).toEqual(['here', 'spread']);
 });
 
 test('a busy node spreads all topics, and gathers none', () => {
@@ -108,14 +114,14 @@ test('a busy node that took its topic back gathers no other topic', () => {
 test('too much load spreads a topic that has returned to its busy node', () => {
   const { pass } = spreadByBusyNode();
   expect(pass(5, [2_500], { busyPart: 0.7 })).toEqual(['here']);
-  expect(pass(2, [100_000], { busyPart: 0.95 })).toEqual(['spread']);
+  expect(pass(2, [200_000], { busyPart: 0.95 })).toEqual(['spread']);
 });
 
 test('each overload keeps a topic spread for twice as long', () => {
   const { pass } = watching(8);
   pass(3, [500]);
   for (const seconds of [60, 120, 240]) {
-    pass(2, [100_000]);
+    pass(2, [200_000]);
     expect(pass(seconds - 1, [500])).toEqual(['spread']);
     expect(pass(3, [500])).toEqual(['here']);
   }
@@ -125,7 +131,7 @@ test('hourly bursts do not prolong that time', () => {
   const { pass } = watching(8);
   for (let hour = 0; hour < 3; hour++) {
     pass(3_600, [500]);
-    expect(pass(2, [100_000])).toEqual(['spread']);
+    expect(pass(2, [200_000])).toEqual(['spread']);
     expect(pass(62, [500])).toEqual(['here']);
   }
 });
