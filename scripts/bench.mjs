@@ -18,6 +18,7 @@ const BENCHMARKS = {
   'partial-failures': 'test/failover/partial-failures-main.ts',
   peers: 'test/peers/run.ts',
   sleep: 'test/costs/sleep.ts',
+  stalls: 'test/peers/stalls/run-main.ts',
   steps: 'test/steps/costs.ts',
   timers: 'test/costs/timers.ts',
 };

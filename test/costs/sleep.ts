@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- sleep [--groups N]`: lets N groups pass through one topic without retention,
- * wakes some, reads all with a new subscription, and restarts nodes.
+ * wakes some, reads all with a new subscription, and restarts a node.
  * `--against PROGRAM` compares the rates with another build of `seriatim-node` instead.
  * It needs Linux, because it reads /proc.
  */
@@ -19,8 +19,6 @@ const STEP = 2_000_000;
 const WAKINGS = 2_000;
 const KNOWN_GROUPS = 10_000;
 const ROUNDS = 3;
-/** The metric of the event loop includes the time between two of its samples. */
-const SAMPLE_MILLISECONDS = 50;
 const VALUE = randomBytes(100);
 
 const { values } = parseArgs({
@@ -67,38 +65,28 @@ async function passThrough(nodes: ProcessCluster, groups: number): Promise<void>
     await watched(nodes, `${to} groups`, () => send(nodes, from, to, nameOf));
   }
   await wake(nodes, groups);
-  await restart(nodes, 'one node', () => nodes.kill(nodes.node(1)), groups);
+  await restartOneNode(nodes, groups);
   await watched(nodes, 'a new subscription', () => consume(nodes, groups + 1));
-  await restart(nodes, 'all nodes', () => nodes.killAll(), groups + 1);
 }
 
 /** Measures the time until all nodes are ready, and have stored an old and a new group. */
-async function restart(
-  nodes: ProcessCluster,
-  name: string,
-  kill: () => Promise<void>,
-  fresh: number,
-): Promise<void> {
-  await kill();
+async function restartOneNode(nodes: ProcessCluster, fresh: number): Promise<void> {
+  await nodes.kill(nodes.node(1));
   const start = performance.now();
   await nodes.startAll();
   const messages = [fresh % STEP, fresh].map((number) => ({ group: nameOf(number), value: VALUE }));
   await nodes.cluster.producer({ timeoutMilliseconds: 300_000 }).send(TOPIC, messages);
-  console.log(`restart after a kill of ${name}: ${secondsSince(start).toFixed(1)} s`);
+  console.log(`restart after a kill of one node: ${secondsSince(start).toFixed(1)} s`);
 }
 
 /** Prints the rate of some work, and the figures of the worst node. */
 async function watched(nodes: ProcessCluster, name: string, work: () => Promise<number>): Promise<void> {
-  await scrape(nodes);
   const { result: rate, peaks } = await withPeaks(nodes, work);
   const peak = Math.max(...peaks);
   const metrics = (await scrape(nodes)).join('');
   const highest = (metric: string): number => Math.max(0, ...valuesOf(metrics, metric));
-  const delay = Math.round(1_000 * highest('nodejs_eventloop_lag_p99_seconds') - SAMPLE_MILLISECONDS);
   const refused = highest('seriatim_unrouted_groups_total');
-  console.log(
-    `${name}: ${rate} a second, peak ${megabytes(peak)}, loop delay p99 ${delay} ms, ${refused} refused`,
-  );
+  console.log(`${name}: ${rate} a second, peak ${megabytes(peak)}, ${refused} refused`);
 }
 
 /** Returns messages a second. */

@@ -4,10 +4,11 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { clientEndpoints, localNodes } from '../../scripts/lib/local-cluster.mjs';
+import { clientEndpoints, localNodes, type NodePorts } from '../../scripts/lib/local-cluster.mjs';
 import { until } from '../../scripts/lib/node-process.mjs';
 import { freePortRange } from '../support/free-ports.ts';
 import { repository } from '../support/source-files.ts';
+import { poll } from './processes.ts';
 import type { Sandbox } from './sandbox.ts';
 
 export interface Processes {
@@ -22,7 +23,21 @@ const NODES = [0, 1, 2];
 const START_MILLISECONDS_MAX = 60_000;
 const CLIENTS = join(repository, 'test/peers/clients');
 /** Without the condition `seriatim-source`, so that a clone's library loads its compiled files. */
-const NODE_CLIENT = [process.execPath, '--import', 'tsx', join(CLIENTS, 'client-main.ts')];
+export const clientCommand = (file: string): string[] => [
+  process.execPath,
+  '--import',
+  'tsx',
+  join(CLIENTS, file),
+];
+const NODE_CLIENT = clientCommand('client-main.ts');
+/**
+ * Each batch costs a sync on each replica. Which size is faster depends on the load and the
+ * machine, so each has a client. A batch gets the time to fill, as far as the load allows.
+ */
+const KAFKA_BATCHES = [
+  { name: 'Kafka, 256 KiB', bytes: 256 * 1024, lingerMilliseconds: 50 },
+  { name: 'Kafka, 1 MB', bytes: 1_000_000, lingerMilliseconds: 20 },
+];
 /** The heap and the collector of Kafka's own start scripts. */
 const KAFKA_JVM_FLAGS = [
   '-Xms1G',
@@ -37,8 +52,13 @@ const local = (port: number): string => `127.0.0.1:${port}`;
 
 /** The node's program in a clone: the bundle that users install, if that release has one. */
 export function nodeProgramOf(clone: string): string {
+  return programOf(clone, 'broker/bin/seriatim-node.js');
+}
+
+/** `path` begins with the folder of a package. */
+export function programOf(clone: string, path: string): string {
   const program = ['dist/node_modules/@seriatim', 'packages']
-    .map((folder) => join(clone, folder, 'broker/bin/seriatim-node.js'))
+    .map((folder) => join(clone, folder, path))
     .find(existsSync);
   if (program === undefined || !existsSync(join(clone, 'packages/client/dist/index.js'))) {
     throw new Error(`${clone} is not a built clone of Seriatim. In a clone, run \`npm run setup\`.`);
@@ -46,32 +66,64 @@ export function nodeProgramOf(clone: string): string {
   return program;
 }
 
+/** Free ports for this many nodes of Seriatim. */
+export async function nodePorts(count: number = REPLICAS): Promise<NodePorts[]> {
+  const first = await freePortRange(3 * count);
+  return Array.from({ length: count }, (_, node) => ({
+    client: first + node,
+    peer: first + count + node,
+    http: first + 2 * count + node,
+  }));
+}
+
+/** Nodes of Seriatim. Their data is in the folder `name` of the sandbox. */
+export interface NodesPlan {
+  readonly name: string;
+  readonly clone: string;
+  readonly ports: readonly NodePorts[];
+  /** Options of Node, beside those of the program. */
+  readonly flags?: readonly string[];
+  readonly settings?: object;
+}
+
+/** Starts the processes, and does not wait for them. */
+export function spawnNodes(sandbox: Sandbox, plan: NodesPlan): ChildProcess[] {
+  const { name, clone, ports, flags = [], settings = {} } = plan;
+  const program = nodeProgramOf(clone);
+  // The program's first line has options for Node.
+  const ownFlags = /^#!.*/.exec(readFileSync(program, 'utf8'))?.[0].match(/--\S+/g) ?? [];
+  return localNodes(join(sandbox.directory, name), ports, () => settings).map((node) => {
+    mkdirSync(node.directory, { recursive: true });
+    writeFileSync(node.configFile, JSON.stringify(node.settings));
+    const command = [process.execPath, ...ownFlags, ...flags, program, '--config', node.configFile];
+    return sandbox.start(`${name}-${node.id}`, 'server', command);
+  });
+}
+
+/** The page of a node at `path`; undefined if the node does not answer with success. */
+export async function pageOf({ http }: NodePorts, path: string): Promise<string | undefined> {
+  const response = await fetch(`http://${local(http)}${path}`).catch(() => undefined);
+  const text = await response?.text();
+  return response?.ok ? text : undefined;
+}
+
+export async function untilReady({ name, ports }: NodesPlan, pauseMilliseconds = 50): Promise<void> {
+  for (const node of ports) {
+    const isReady = async (): Promise<boolean> => (await pageOf(node, '/readyz')) !== undefined;
+    await poll(`the start of ${name}`, pauseMilliseconds, isReady);
+  }
+}
+
 export async function startSeriatim(
   sandbox: Sandbox,
   name: string,
   clone: string,
-  moreFlags: readonly string[] = [],
+  flags: readonly string[] = [],
 ): Promise<Processes> {
-  const program = nodeProgramOf(clone);
-  // The program's first line has options for Node.
-  const flags = /^#!.*/.exec(readFileSync(program, 'utf8'))?.[0].match(/--\S+/g) ?? [];
-  const first = await freePortRange(9);
-  const ports = NODES.map((node) => ({
-    client: first + node,
-    peer: first + 3 + node,
-    http: first + 6 + node,
-  }));
-  const servers = localNodes(join(sandbox.directory, name), ports).map((node) => {
-    mkdirSync(node.directory, { recursive: true });
-    writeFileSync(node.configFile, JSON.stringify(node.settings));
-    const command = [process.execPath, ...flags, ...moreFlags, program, '--config', node.configFile];
-    return sandbox.start(`${name}-${node.id}`, 'server', command);
-  });
-  for (const { http } of ports) {
-    const isReady = async (): Promise<boolean> => (await fetch(`http://${local(http)}/readyz`)).ok;
-    await until(`the start of ${name}`, START_MILLISECONDS_MAX, isReady);
-  }
-  const endpoints = clientEndpoints(ports);
+  const plan = { name, clone, flags, ports: await nodePorts() };
+  const servers = spawnNodes(sandbox, plan);
+  await untilReady(plan);
+  const endpoints = clientEndpoints(plan.ports);
   const client = [...NODE_CLIENT, endpoints.join(','), clone];
   return { servers, endpoints, client: sandbox.start(`${name}-client`, 'client', client) };
 }
@@ -101,8 +153,11 @@ export async function startNats(sandbox: Sandbox, program: string): Promise<Proc
   return { servers, endpoints, client: sandbox.start('nats-client', 'client', client) };
 }
 
-/** The client waits for the brokers by itself. It also sets how topics and producers sync. */
-export async function startKafka(sandbox: Sandbox, java: readonly string[]): Promise<Processes> {
+/**
+ * Returns the same brokers with each client, by its name. A client waits for the brokers by itself.
+ * It also sets how topics and producers sync.
+ */
+export async function startKafka(sandbox: Sandbox, java: readonly string[]): Promise<Map<string, Processes>> {
   const first = await freePortRange(6);
   const endpoints = NODES.map((node) => local(first + node));
   const controllers = NODES.map((node) => local(first + 3 + node));
@@ -134,6 +189,14 @@ export async function startKafka(sandbox: Sandbox, java: readonly string[]): Pro
     return sandbox.start(name, 'server', [...java, ...KAFKA_JVM_FLAGS, 'kafka.Kafka', file]);
   };
   const servers = await Promise.all(NODES.map(startNode));
-  const client = [...java, '-Xmx1G', join(CLIENTS, 'KafkaClient.java'), endpoints.join(',')];
-  return { servers, endpoints, client: sandbox.start('kafka-client', 'client', client) };
+  const program = [...java, '-Xmx1G', join(CLIENTS, 'KafkaClient.java'), endpoints.join(',')];
+  return new Map(
+    KAFKA_BATCHES.map(({ name, bytes, lingerMilliseconds }) => {
+      const command = [...program, String(bytes), String(lingerMilliseconds)];
+      return [
+        name,
+        { servers, endpoints, client: sandbox.start(`kafka-client-${bytes}`, 'client', command) },
+      ];
+    }),
+  );
 }

@@ -12,13 +12,13 @@ const rounds = (...rates: number[]): Figures[] =>
   }));
 
 describe('the report', () => {
-  it("gives the median of the rounds' ratios for each rival that ran, and counts short turns", () => {
+  it('gives the ratio of the medians for each rival that ran, and counts short turns', () => {
     const results = new Map<Client, Figures[]>([
       ['java', rounds(1000, 2000, 9000)],
       ['jnats', rounds(500, 4000, 3000)],
     ]);
     expect(report('produce', results).split('\n').slice(2)).toEqual([
-      '| java | 2,000 | 1,000 to 9,000 | 2.00 (0.50 to 3.00) of jnats | 4 | 8 | 5 |',
+      '| java | 2,000 | 1,000 to 9,000 | 0.67 of jnats | 4 | 8 | 5 |',
       '| jnats (1 of 3 turns ended early) | 3,000 | 500 to 4,000 |  | 4 | 8 | 5 |',
     ]);
   });

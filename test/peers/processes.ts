@@ -10,6 +10,7 @@ const ANSWER_MILLISECONDS_MAX = 120_000;
 const IDLE_CORES_MAX = 0.4;
 const PAUSE_MILLISECONDS = 200;
 const PAUSES_MAX = 15;
+const POLL_MILLISECONDS_MAX = 600_000;
 
 /** A client process that answers each line with one line. */
 export class Dialogue {
@@ -31,6 +32,19 @@ export class Dialogue {
       throw new Error(`${this.#name} did not finish within ${ANSWER_MILLISECONDS_MAX / 1000} s: ${text}`);
     });
     return line;
+  }
+}
+
+/** Asks until the answer is true. Each question costs the nodes time, so mind the pause. */
+export async function poll(
+  what: string,
+  pauseMilliseconds: number,
+  isDone: () => Promise<boolean>,
+): Promise<void> {
+  const end = performance.now() + POLL_MILLISECONDS_MAX;
+  while (!(await isDone())) {
+    if (performance.now() > end) throw new Error(`${what} took more than ${POLL_MILLISECONDS_MAX / 1000} s.`);
+    await sleep(pauseMilliseconds);
   }
 }
 

@@ -1,6 +1,10 @@
-/** The benchmark's tables, in Markdown. */
+/** The tables of the benchmarks, in Markdown. */
 import { median } from '../../packages/cli/src/bench/bench-report.ts';
 import type { Row } from './rows.ts';
+
+/** The names of the two builds of Seriatim. All other systems are peers. */
+export const OWN = 'Seriatim';
+export const OTHER = 'other clone';
 
 /** What one system did with one row in one round. */
 export interface Figures {
@@ -16,45 +20,74 @@ export interface Figures {
 /** The rounds of a row, in their order, by the name of the system. */
 export type Results = ReadonlyMap<Row, ReadonlyMap<string, readonly Figures[]>>;
 
-type Cell = (values: readonly number[], own: readonly number[] | undefined) => string;
+/** A line of a table. Each list has the figures of the rounds, and may be empty. */
+export interface Line {
+  readonly title: string;
+  readonly own: readonly number[];
+  /** A peer's figures, or those of Seriatim under another load. */
+  readonly against?: { readonly name: string; readonly values: readonly number[] } | undefined;
+  readonly other: readonly number[];
+}
 
-const TABLES: readonly (readonly [title: string, figure: keyof Figures, cell: Cell])[] = [
-  ['Messages per second', 'result', withRatio(median)],
-  ['CPU per message, µs', 'cpuMicrosPerMessage', withRatio(median)],
-  // Journal files and images are written in large steps, and a median would drop those rounds.
-  ['Bytes written per byte and replica, mean', 'diskBytesPerByte', withRatio(mean)],
-  ['Leading nodes at the end, by round', 'leaders', (values) => values.join(' ')],
-];
-
-/** A ratio is the figure of the first system divided by the figure of the column's system. */
-export function report(systems: readonly string[], results: Results): string {
-  const tables = TABLES.flatMap(([title, figure, cell]) => {
-    const lines = [...results].flatMap(([row, rounds]) => {
-      const columns = systems.map((system) => (rounds.get(system) ?? []).flatMap((one) => one[figure] ?? []));
-      if (columns.every((values) => values.length === 0)) return [];
-      const cells = columns.map((values, index) =>
-        values.length === 0 ? '' : cell(values, index === 0 ? undefined : columns[0]),
-      );
-      return [line([row.title, ...cells])];
-    });
-    if (lines.length === 0) return [];
-    return [[line([title, ...systems]), `|${'---|'.repeat(systems.length + 1)}`, ...lines].join('\n')];
+/** One figure of each row. Of a peer's settings, those with the best result count. */
+export function linesOf(results: Results, figure: keyof Figures): Line[] {
+  return [...results].map(([{ title }, rounds]) => {
+    const valuesOf = (system: string, wanted = figure): number[] =>
+      (rounds.get(system) ?? []).flatMap((one) => one[wanted] ?? []);
+    const [peer] = [...rounds.keys()]
+      .filter((system) => system !== OWN && system !== OTHER)
+      .sort((a, b) => median(valuesOf(b, 'result')) - median(valuesOf(a, 'result')));
+    const against = peer === undefined ? undefined : { name: peer, values: valuesOf(peer) };
+    return { title, own: valuesOf(OWN), against, other: valuesOf(OTHER) };
   });
-  return tables.join('\n\n');
+}
+
+/** Leaves out lines and columns without figures. No text if nothing is left. */
+export function table(heading: string, all: readonly Line[], average = median): string {
+  const lines = all.filter(({ own }) => own.length > 0);
+  if (lines.length === 0) return '';
+  const hasAgainst = lines.some(({ against }) => against !== undefined);
+  const hasOther = lines.some(({ other }) => other.length > 0);
+  const cell = (values: readonly number[]): string => `${shown(average(values))} (${range(values)})`;
+  const head = [
+    heading,
+    OWN,
+    ...(hasAgainst ? ['Against', 'Ratio'] : []),
+    ...(hasOther ? [OTHER, 'Ratio'] : []),
+  ];
+  const body = lines.map(({ title, own, against, other }) => {
+    const beside = (values: readonly number[] = [], prefix = ''): string[] =>
+      values.length === 0 ? ['', ''] : [prefix + cell(values), ratio(average(own), average(values))];
+    return line([
+      title,
+      cell(own),
+      ...(hasAgainst ? beside(against?.values, `${against?.name}: `) : []),
+      ...(hasOther ? beside(other) : []),
+    ]);
+  });
+  return [line(head), `|${'---|'.repeat(head.length)}`, ...body].join('\n');
+}
+
+/** The tables that explain the results. */
+export function costTables(results: Results): string[] {
+  return [
+    table('CPU per message, µs', linesOf(results, 'cpuMicrosPerMessage')),
+    // Journal files and images are written in large steps, and a median would drop those rounds.
+    table('Bytes written per byte and replica, mean', linesOf(results, 'diskBytesPerByte'), mean),
+    table('Leading nodes at the end of a turn', linesOf(results, 'leaders')),
+  ];
 }
 
 /** Three significant digits. */
 export const shown = (value: number): string =>
   value.toLocaleString('en-US', { maximumSignificantDigits: 3 });
 
-/** Each ratio compares turns of one round, so that a slow minute of the machine cancels out. */
-function withRatio(average: (values: readonly number[]) => number): Cell {
-  return (values, own) => {
-    if (own === undefined) return shown(average(values));
-    const ratios = values.map((value, round) => (own[round] ?? Number.NaN) / value);
-    return `${shown(average(values))} (${average(ratios).toFixed(2)})`;
-  };
-}
+/** The quotient of two figures as {@link shown} writes them, so that a reader can check it. */
+export const ratio = (own: number, other: number): string =>
+  (Number(own.toPrecision(3)) / Number(other.toPrecision(3))).toFixed(2);
+
+export const range = (values: readonly number[]): string =>
+  `${shown(Math.min(...values))} to ${shown(Math.max(...values))}`;
 
 function mean(values: readonly number[]): number {
   return values.reduce((sum, value) => sum + value, 0) / values.length;

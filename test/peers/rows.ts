@@ -16,6 +16,8 @@ export interface Row {
   readonly load: Load;
   /** The faster peer for this load. */
   readonly peer: Peer;
+  /** The row gets a new topic, which has {@link HEAVY_LOAD} and a pause first. */
+  readonly followsLoad?: boolean;
 }
 
 /** The size of a message, unless a row names another one. */
@@ -24,12 +26,23 @@ export const PARTITIONS = 8;
 export const KNOWN_GROUPS = 10_000;
 const BULK_MESSAGES_PER_CALL = 250;
 
-function callers(count: number, groups: CallersLoad['groups']): Row {
+/** Enough to make a topic spread its leaders over the nodes. */
+export const HEAVY_LOAD: CallersLoad = {
+  type: 'callers',
+  callers: 16,
+  messagesPerCall: BULK_MESSAGES_PER_CALL,
+  groups: 'known',
+  bytes: 100,
+  seconds: 4,
+};
+export const AFTER_LOAD_SECONDS = 10;
+
+function callers(count: number, groups: CallersLoad['groups'], seconds = 1): Row {
   return {
     name: `${count}-${groups}`,
     title: `${count} ${count === 1 ? 'caller' : 'callers'}, ${groups} groups`,
     kind: count > 16 ? 'busy' : 'light',
-    load: { type: 'callers', callers: count, messagesPerCall: 1, groups, bytes: MESSAGE_BYTES, seconds: 1 },
+    load: { type: 'callers', callers: count, messagesPerCall: 1, groups, bytes: MESSAGE_BYTES, seconds },
     peer: 'NATS',
   };
 }
@@ -52,8 +65,14 @@ export const ROWS: readonly Row[] = [
     name: 'p99',
     title: 'p99 at 500 messages/s, in ms',
     kind: 'light',
-    load: { type: 'rate', perSecond: 500, bytes: 100, seconds: 2.5 },
+    load: { type: 'rate', perSecond: 500, bytes: 100, seconds: 4 },
     peer: 'NATS',
+  },
+  {
+    ...callers(16, 'known', 2),
+    name: 'after-load',
+    title: '16 callers, 10 s after a heavy load',
+    followsLoad: true,
   },
   callers(256, 'known'),
   bulk('bulk-100', 'bulk, 100 B', 100, 32_000),
@@ -69,5 +88,6 @@ export const ROWS: readonly Row[] = [
 
 /** The rows that warm up their kind. The others make too few calls for a compiler to notice. */
 export const WARM_UP_ROWS: readonly Row[] = ROWS.filter(
-  ({ load }) => load.type === 'consume' || (load.type === 'callers' && load.callers > 1),
+  ({ load, followsLoad }) =>
+    !followsLoad && (load.type === 'consume' || (load.type === 'callers' && load.callers > 1)),
 );

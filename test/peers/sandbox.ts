@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, statfsSync } from 'node:fs';
+import { closeSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync, statfsSync } from 'node:fs';
 import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { endWithStarter } from '../../scripts/lib/node-process.mjs';
@@ -47,6 +47,7 @@ export class Sandbox {
     closeSync(log);
     this.#children.add(child);
     child.once('exit', (code, signal) => {
+      this.#children.delete(child);
       if (this.#stopped.has(child) || (role === 'tool' && code === 0)) return;
       const tail = readFileSync(logFile, 'utf8').trimEnd().split('\n').slice(-LOG_LINES_MAX);
       console.error(
@@ -57,10 +58,21 @@ export class Sandbox {
     return child;
   }
 
-  /** Lets a process end in order, so that it can write a profile. */
-  async stop(child: ChildProcess): Promise<void> {
+  /** Kills all processes, and removes their data. */
+  async clear(): Promise<void> {
+    await Promise.all([...this.#children].map((child) => this.stop(child, 'SIGKILL')));
+    for (const name of readdirSync(this.directory)) this.remove(name);
+  }
+
+  /** Removes a folder of {@link directory}. */
+  remove(name: string): void {
+    rmSync(join(this.directory, name), { recursive: true, force: true, maxRetries: REMOVE_RETRIES_MAX });
+  }
+
+  /** By default, the process ends in order, so that it can write a profile. */
+  async stop(child: ChildProcess, signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
     this.#stopped.add(child);
-    child.kill('SIGTERM');
+    child.kill(signal);
     await once(child, 'exit');
   }
 }

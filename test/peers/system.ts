@@ -1,15 +1,27 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Answer, Command } from './clients/commands.ts';
 import { type Processes, REPLICAS } from './clusters.ts';
 import type { Disk } from './disk.ts';
 import { awaitIdle, cpuMicrosOfAll, Dialogue } from './processes.ts';
 import type { Figures } from './report.ts';
-import { KNOWN_GROUPS, MESSAGE_BYTES, PARTITIONS, type Row, WARM_UP_ROWS } from './rows.ts';
+import {
+  AFTER_LOAD_SECONDS,
+  HEAVY_LOAD,
+  KNOWN_GROUPS,
+  MESSAGE_BYTES,
+  PARTITIONS,
+  type Row,
+  WARM_UP_ROWS,
+} from './rows.ts';
 
 const BACKLOG_GROUPS = 100_000;
 /** A system has been idle before its turn, so its load runs this long before the clock starts. */
 const LEAD_IN_SECONDS = 0.2;
 /** A light load calls each function seldom, so compilers need longer to notice it. */
 const LIGHT_WARM_UP_FACTOR = 2;
+
+/** Two systems can share their servers, so the names of topics are counted for all. */
+let heavyTopics = 0;
 
 /** A running cluster with its client process: one column of the table. */
 export class System {
@@ -19,7 +31,6 @@ export class System {
   readonly #disk: Disk;
   /** Heavy loads fill the disk, so their topic is deleted again and again. */
   #heavyTopic: string | undefined;
-  #heavyTopics = 0;
 
   constructor(name: string, processes: Processes, disk: Disk) {
     this.name = name;
@@ -51,6 +62,10 @@ export class System {
   async measure(row: Row): Promise<Figures> {
     const { load } = row;
     const topic = await this.#open(row);
+    if (row.followsLoad) {
+      await this.#ask({ ...HEAVY_LOAD, topic });
+      await sleep((AFTER_LOAD_SECONDS - LEAD_IN_SECONDS) * 1000);
+    }
     const diskBytesBefore = row.kind === 'bulk' ? await this.#disk.settle() : 0;
     const leadIn = 'seconds' in load ? await this.#ask({ ...load, topic, seconds: LEAD_IN_SECONDS }) : {};
     const { messages = 0, p99Milliseconds, seconds, cpuMicros } = await this.#timed({ ...load, topic });
@@ -77,10 +92,10 @@ export class System {
   }
 
   /** Each kind has its own topic, because a topic's load can decide where its leaders are. */
-  async #open({ kind }: Row): Promise<string> {
+  async #open({ kind, followsLoad }: Row): Promise<string> {
     let topic: string = kind;
-    if (kind === 'bulk') {
-      this.#heavyTopic ??= `heavy-${++this.#heavyTopics}`;
+    if (kind === 'bulk' || followsLoad) {
+      this.#heavyTopic ??= `heavy-${++heavyTopics}`;
       topic = this.#heavyTopic;
     }
     const groups = kind === 'consume' ? BACKLOG_GROUPS : KNOWN_GROUPS;

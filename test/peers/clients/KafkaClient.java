@@ -22,28 +22,32 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 public final class KafkaClient {
   private static final short REPLICAS = 3;
   private static final int GROUP_STEP = 7919;
-  private static final int BATCH_BYTES = 256 * 1024;
-  /** Long enough for batches of small messages to fill. Each batch costs a sync on each replica. */
-  private static final int LINGER_MILLISECONDS = 50;
+  /** A request has a batch for each partition that its broker leads. */
+  private static final int REQUEST_BYTES_MAX = 4 * 1024 * 1024;
   /** Shorter than the wait for an answer in system.ts, so that Kafka says why a send is stuck. */
   private static final int DELIVERY_MILLISECONDS_MAX = 40_000;
   private static final long BUFFER_BYTES = 128L * 1024 * 1024;
 
   private final String servers;
+  private final int batchBytes;
+  private final int lingerMilliseconds;
   private final Admin admin;
   private final Map<String, Topic> topics = new HashMap<>();
 
-  private KafkaClient(String servers) {
+  private KafkaClient(String servers, int batchBytes, int lingerMilliseconds) {
     this.servers = servers;
+    this.batchBytes = batchBytes;
+    this.lingerMilliseconds = lingerMilliseconds;
     admin = Admin.create(Map.of("bootstrap.servers", servers));
   }
 
-  /** Takes the addresses of the brokers, separated by commas. */
+  /** Takes the addresses of the brokers, separated by commas, then batch.size and linger.ms. */
   public static void main(String[] arguments) throws Exception {
     // Kafka logs to standard output, which must carry only answers.
     PrintStream answers = System.out;
     System.setOut(System.err);
-    KafkaClient client = new KafkaClient(arguments[0]);
+    KafkaClient client =
+        new KafkaClient(arguments[0], Integer.parseInt(arguments[1]), Integer.parseInt(arguments[2]));
     while (client.admin.describeCluster().nodes().get().size() < REPLICAS) {
       Thread.sleep(100);
     }
@@ -90,8 +94,9 @@ public final class KafkaClient {
     Map<String, Object> settings = Map.of(
         "bootstrap.servers", servers,
         "acks", "all",
-        "batch.size", BATCH_BYTES,
-        "linger.ms", LINGER_MILLISECONDS,
+        "batch.size", batchBytes,
+        "linger.ms", lingerMilliseconds,
+        "max.request.size", REQUEST_BYTES_MAX,
         "buffer.memory", BUFFER_BYTES,
         "delivery.timeout.ms", DELIVERY_MILLISECONDS_MAX,
         "send.buffer.bytes", -1);

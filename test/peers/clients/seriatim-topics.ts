@@ -6,11 +6,12 @@ import type { CreateTopic } from './topic.ts';
 
 const HANDLERS = 256;
 
+export const libraryOf = (clone: string): Promise<ClientLibrary> =>
+  import(pathToFileURL(join(clone, 'packages/client/dist/index.js')).href);
+
 /** Makes topics with the client library of `clone`, in its default settings. */
 export async function seriatimTopics(endpoints: readonly string[], clone: string): Promise<CreateTopic> {
-  const library: ClientLibrary = await import(
-    pathToFileURL(join(clone, 'packages/client/dist/index.js')).href
-  );
+  const library = await libraryOf(clone);
   const cluster = new library.Cluster({ endpoints });
   const admin = benchAdmin(library, cluster);
 

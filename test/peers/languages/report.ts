@@ -1,6 +1,6 @@
 /** The table of one load, in Markdown. */
 import { median } from '../../../packages/cli/src/bench/bench-report.ts';
-import { line, shown } from '../report.ts';
+import { line, range, ratio, shown } from '../report.ts';
 import { type Client, type Load, RIVALS } from './options.ts';
 
 /** What one client did in one turn. CPU times are microseconds per message. */
@@ -13,7 +13,7 @@ export interface Figures {
   readonly endedEarly: boolean;
 }
 
-const COLUMNS = ['Messages/s', 'Range', 'Ratio (range)', 'Client, µs', 'Nodes, µs', 'Busiest node, µs'];
+const COLUMNS = ['Messages/s', 'Range', 'Ratio', 'Client, µs', 'Nodes, µs', 'Busiest node, µs'];
 
 /** `results` has each client's rounds, in their order. */
 export function report(load: Load, results: ReadonlyMap<Client, readonly Figures[]>): string {
@@ -26,8 +26,8 @@ export function report(load: Load, results: ReadonlyMap<Client, readonly Figures
     return line([
       early === 0 ? client : `${client} (${early} of ${rounds.length} turns ended early)`,
       shown(median(rates)),
-      range(rates, shown),
-      rivals.map((rival) => `${ratio(rates, ratesOf(rival))} of ${rival}`).join(', '),
+      range(rates),
+      rivals.map((rival) => `${ratio(median(rates), median(ratesOf(rival)))} of ${rival}`).join(', '),
       shown(median(rounds.map(({ clientMicros }) => clientMicros))),
       shown(median(rounds.map(({ nodeMicros }) => nodeMicros.reduce((sum, micros) => sum + micros)))),
       shown(median(rounds.map(({ nodeMicros }) => Math.max(...nodeMicros)))),
@@ -35,13 +35,3 @@ export function report(load: Load, results: ReadonlyMap<Client, readonly Figures
   });
   return [line([load, ...COLUMNS]), `|${'---|'.repeat(COLUMNS.length + 1)}`, ...lines].join('\n');
 }
-
-/** Each ratio compares turns of one round, so that a slow minute of the machine cancels out. */
-function ratio(own: readonly number[], rival: readonly number[]): string {
-  const ratios = own.map((rate, round) => rate / (rival[round] ?? Number.NaN));
-  const fixed = (value: number): string => value.toFixed(2);
-  return `${fixed(median(ratios))} (${range(ratios, fixed)})`;
-}
-
-const range = (values: readonly number[], show: (value: number) => string): string =>
-  `${show(Math.min(...values))} to ${show(Math.max(...values))}`;

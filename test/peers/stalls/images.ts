@@ -1,0 +1,49 @@
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { pageOf } from '../clusters.ts';
+import type { Phase } from '../own/bystander.ts';
+import type { Client, Deployment } from '../own/deployment.ts';
+import { poll } from '../processes.ts';
+import { TOPIC } from './data-sets.ts';
+
+const LOOK_MILLISECONDS = 10;
+/** Each node asks once a second whether an image is due, so the others begin within this time. */
+const CALM_MILLISECONDS = 1_500;
+
+/**
+ * Makes the nodes write an image of a topic with one partition, and tells when they did. No call
+ * asks for an image. So the log gets large messages, which stop when the first image begins.
+ */
+export async function provokeImage(deployment: Deployment, client: Client): Promise<Phase> {
+  const imageFiles = await imageFilesOf(deployment);
+  const untilCalm = async (): Promise<number> => {
+    let [seen, busyAt] = [imageFiles(), Date.now()];
+    while (Date.now() - busyAt < CALM_MILLISECONDS) {
+      await sleep(LOOK_MILLISECONDS);
+      const files = imageFiles();
+      if (files !== seen || files.includes('.new')) [seen, busyAt] = [files, Date.now()];
+    }
+    return busyAt;
+  };
+  await untilCalm();
+  const before = imageFiles();
+  await poll('Waiting for an image', LOOK_MILLISECONDS, async () => {
+    if (imageFiles() !== before) return true;
+    await client('addBallast', TOPIC);
+    return false;
+  });
+  return [Date.now(), await untilCalm()];
+}
+
+/** Gives a function that lists the topic's image files on all nodes, also the unfinished ones. */
+async function imageFilesOf({ directory, plan: { ports } }: Deployment): Promise<() => string> {
+  const pages = await Promise.all(ports.map((node) => pageOf(node, '/metrics')));
+  const shard = new RegExp(`shard="(\\d+)",topic="${TOPIC}"`).exec(pages.join())?.[1];
+  if (shard === undefined) throw new Error(`The metrics name no shard of the topic ${TOPIC}.`);
+  return () =>
+    ports
+      .flatMap((_, index) => readdirSync(join(directory, `node-${index + 1}`, 'images')))
+      .filter((name) => name.startsWith(`${shard}.`))
+      .join();
+}

@@ -1,0 +1,170 @@
+/** The rows of `npm run bench -- stalls`, which have millions of items. */
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { programOf } from '../clusters.ts';
+import { Bystander, millisecondsOf, type Phase, timed } from '../own/bystander.ts';
+import { type Client, memoryLines, memoryPerItem } from '../own/deployment.ts';
+import type { OwnRow, Setting } from '../own/own-row.ts';
+import { poll } from '../processes.ts';
+import { dataSet, type Recipe, TOPIC } from './data-sets.ts';
+import { provokeImage } from './images.ts';
+
+const COUNT_PAUSE_MILLISECONDS = 250;
+const AWAKE: Recipe = { name: 'awake' };
+const ONE_PARTITION: Recipe = { name: 'one-partition', topic: { partitions: 1 } };
+const TIMERS: Recipe = { name: 'timers', hasTimers: true };
+/** The older groups sleep to make space for the newer ones. */
+const ASLEEP: Recipe = { name: 'asleep', topic: { groupsMax: 500_000 } };
+
+const sleep: OwnRow = {
+  name: 'sleep',
+  items: 1_000_000,
+  lines: (count) => ({
+    results: [[`another topic's p99 while ${count()} groups go to sleep, in ms`, 'during', 'quiet']],
+    perItem: [
+      [`${count()} sleeping groups: time to put one to sleep, in µs`, 'micros'],
+      ...memoryLines(`${count()} sleeping groups`),
+    ],
+  }),
+  async open(setting) {
+    const data = await dataSet(setting, AWAKE);
+    return {
+      async turn() {
+        const { deployment, client, bystander } = await startCopy(setting, AWAKE);
+        const areAsleep = async (): Promise<boolean> => {
+          const { sleeping, routes } = await client('count', TOPIC);
+          return sleeping >= setting.items && routes === 0;
+        };
+        const { p99, phase } = await watchPhase(bystander, async () => {
+          await client('alter', TOPIC, { groupTtl: '2s', cleanupInterval: '1s' });
+          return timed(() => poll('Putting the groups to sleep', COUNT_PAUSE_MILLISECONDS, areAsleep));
+        });
+        const memory = memoryPerItem(data.emptyMemory, await deployment.memory(), setting.items);
+        await deployment.destroy();
+        return { ...p99, micros: (1000 * millisecondsOf(phase)) / setting.items, ...memory };
+      },
+    };
+  },
+};
+
+const image: OwnRow = {
+  name: 'image',
+  items: 1_000_000,
+  lines: (count) => ({
+    results: [
+      [`another topic's p99 while an image of ${count()} groups is written, in ms`, 'during', 'quiet'],
+      ['the time until all nodes have written it, in s', 'seconds'],
+    ],
+  }),
+  async open(setting) {
+    const { deployment, client, bystander } = await startCopy(setting, ONE_PARTITION);
+    // The nodes wrote their last images at different places of the log, and with fewer groups.
+    await provokeImage(deployment, client);
+    return {
+      async turn() {
+        const { p99, phase } = await watchPhase(bystander, () => provokeImage(deployment, client));
+        return { ...p99, seconds: millisecondsOf(phase) / 1000 };
+      },
+      close: () => deployment.destroy(),
+    };
+  },
+};
+
+const backup: OwnRow = {
+  name: 'backup',
+  items: 1_000_000,
+  lines: (count) => ({
+    results: [
+      [`another topic's p99 while a backup of ${count()} groups runs, in ms`, 'during', 'quiet'],
+      ['the time of that backup, in s', 'seconds'],
+    ],
+  }),
+  async open(setting) {
+    const { build, sandbox } = setting;
+    const { deployment, bystander } = await startCopy(setting, AWAKE);
+    const create = [
+      'backup',
+      'create',
+      join(sandbox.directory, 'backup'),
+      '--endpoints',
+      deployment.endpoints,
+    ];
+    const command = [process.execPath, programOf(build.clone, 'cli/bin/seriatim.js'), ...create];
+    return {
+      async turn() {
+        const run = () => timed(() => once(sandbox.start('backup', 'tool', command), 'exit'));
+        const { p99, phase } = await watchPhase(bystander, run);
+        sandbox.remove('backup');
+        return { ...p99, seconds: millisecondsOf(phase) / 1000 };
+      },
+      close: () => deployment.destroy(),
+    };
+  },
+};
+
+/** `serve` resolves when the cluster has shown that it works with all its data. */
+function restart(
+  noun: 'timers' | 'groups',
+  items: number,
+  recipe: Recipe,
+  serve: (client: Client, items: number) => Promise<void>,
+): OwnRow {
+  return {
+    name: `restart-${noun}`,
+    items,
+    lines: (count) => ({
+      results: [[`restart of all nodes with ${count()} ${noun}, in s`, 'seconds']],
+      perItem: [
+        [`${count()} ${noun}: time to store one, in µs (measured once)`, 'fillMicros'],
+        [`${count()} ${noun}: time of the restart, in µs`, 'micros'],
+        ...memoryLines(`${count()} ${noun}`),
+      ],
+    }),
+    async open(setting) {
+      const data = await dataSet(setting, recipe);
+      const microsEach = (milliseconds: number): number => (1000 * milliseconds) / setting.items;
+      return {
+        async turn() {
+          const deployment = await data.copy();
+          const client = await deployment.client();
+          const milliseconds = millisecondsOf(
+            await timed(() => deployment.start().then(() => serve(client, setting.items))),
+          );
+          const memory = memoryPerItem(data.emptyMemory, await deployment.memory(), setting.items);
+          await deployment.destroy();
+          const fillMicros = microsEach(data.fillMilliseconds);
+          return { seconds: milliseconds / 1000, micros: microsEach(milliseconds), fillMicros, ...memory };
+        },
+      };
+    },
+  };
+}
+
+async function listAllTimers(client: Client, timers: number): Promise<void> {
+  const listed = await client('countTimers', TOPIC);
+  if (listed !== timers) throw new Error(`The nodes list ${listed} of ${timers} timers.`);
+}
+
+async function sendToOldAndNewGroup(client: Client, groups: number): Promise<void> {
+  for (const group of [0, groups]) await client('fill', TOPIC, group, group + 1, null);
+}
+
+async function startCopy(setting: Setting, recipe: Recipe) {
+  const deployment = await (await dataSet(setting, recipe)).copy();
+  await deployment.start();
+  const client = await deployment.client();
+  return { deployment, client, bystander: await Bystander.start(deployment, setting.warmUpFactor) };
+}
+
+async function watchPhase(bystander: Bystander, work: () => Promise<Phase>) {
+  const { p99, phases } = await bystander.watch(async () => ({ during: await work() }));
+  return { p99, phase: phases.during };
+}
+
+export const ROWS: readonly OwnRow[] = [
+  sleep,
+  image,
+  backup,
+  restart('timers', 1_000_000, TIMERS, listAllTimers),
+  restart('groups', 20_000_000, ASLEEP, sendToOldAndNewGroup),
+];
