@@ -5,6 +5,7 @@
  */
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { isBuiltin } from 'node:module';
 import { isAbsolute, join, posix, relative, sep } from 'node:path';
 import { root } from './prepare.mjs';
 
@@ -14,10 +15,10 @@ export const SCOPE = '@seriatim/';
 export const INLINED = 'get-east-asian-width';
 
 /**
- * The bundled packages of other projects, with their licence files. A node uses a small part of
- * zod, and would load about 100 files for it. zod stays a dependency, because our types name it.
+ * The bundled packages of other projects. A node would load about 100 files for each of the last
+ * two. They stay dependencies, because our types name them.
  */
-const LICENSES = { [INLINED]: 'license', zod: 'LICENSE' };
+const BUNDLED = [INLINED, 'prom-client', 'zod'];
 
 /**
  * @typedef {object} Manifest
@@ -72,20 +73,17 @@ export function fingerprintOf(names) {
  * @returns {Promise<Files>}
  */
 export async function bundle(name, build) {
-  const { version, dependencies = {} } = manifestOf(name);
+  const { version } = manifestOf(name);
   const manifest = { name: SCOPE + name, version, type: 'commonjs' };
   /** @type {Files} */
   const files = new Map([[`${name}/package.json`, `${JSON.stringify(manifest)}\n`]]);
   for (const path of assetsOf(name)) files.set(`${name}/${path}`, read(name, path));
-  for (const [inlined, license] of Object.entries(LICENSES)) {
-    if (inlined in dependencies)
-      files.set(`${name}/LICENSE-${inlined}`, read(name, `node_modules/${inlined}/${license}`));
-  }
   for (const module of modulesOf(name)) {
     const path = `${name}/${module}.d.ts`;
     files.set(path, withRelativeImports(path, read(name, `${module}.d.ts`)));
   }
-  for (const { fileName, code } of await chunksOf(name)) {
+  for (const { fileName, code, moduleIds } of await chunksOf(name)) {
+    for (const [file, text] of licensesOf(moduleIds)) files.set(`${name}/${file}`, text);
     const path = `${name}/${fileName}`;
     files.set(path, loadedOnce(path, build, withRealTimers(withRelativeImports(path, asAscii(code)))));
   }
@@ -143,7 +141,10 @@ async function chunksOf(name) {
     cwd: home,
     input: Object.fromEntries(entries.map((path) => [path.slice(0, -'.js'.length), join(home, path)])),
     platform: 'node',
-    external: (id) => !id.startsWith('.') && !isAbsolute(id) && !Object.hasOwn(LICENSES, id),
+    external: (id, importer = root) =>
+      foreignFolderOf(importer) !== undefined
+        ? isBuiltin(id)
+        : !id.startsWith('.') && !isAbsolute(id) && !BUNDLED.includes(id),
     plugins: [
       {
         // Each module keeps the URL of its compiled file. `__dirname` would depend on the folder of
@@ -166,6 +167,28 @@ async function chunksOf(name) {
   });
   await bundler.close();
   return output.filter((chunk) => chunk.type === 'chunk');
+}
+
+/**
+ * The folder of another project's package that has this file, relative to the clone.
+ * @param {string} path
+ */
+const foreignFolderOf = (path) =>
+  /^(?:.*\/)?node_modules\/(?:@[^/]+\/)?[^/]+/.exec(relative(root, path).replaceAll(sep, '/'))?.[0];
+
+/**
+ * The licences of the other projects that have code in a chunk.
+ * @param {readonly string[]} paths of the chunk's modules
+ * @returns {[string, string][]}
+ */
+function licensesOf(paths) {
+  const folders = new Set(paths.filter(isAbsolute).flatMap((path) => foreignFolderOf(path) ?? []));
+  return [...folders].map((folder) => {
+    const file = readdirSync(join(root, folder)).find((one) => /^licen[cs]e/i.test(one));
+    if (file === undefined) throw new Error(`${folder} has no licence file, so it can't be bundled`);
+    const name = folder.replace(/.*node_modules\/@?/, '').replace('/', '-');
+    return [`LICENSE-${name}`, readFileSync(join(root, folder, file), 'utf8')];
+  });
 }
 
 /**

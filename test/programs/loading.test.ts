@@ -12,9 +12,10 @@ it('loads only the libraries that each node needs', () => {
   const program = JSON.stringify(join(BROKER, 'dist/node/program/main.js'));
   const { stdout } = node('-p', `require(${program}); Object.keys(require.cache).join('\\n')`);
   const loaded = new Set(stdout.replaceAll('\\', '/').match(/(?<=node_modules\/)(@[^/]+\/)?[^/]+/g));
-  const late = ['@grpc/proto-loader', '@grpc/reflection', 'grpc-health-check', 'hpack.js', 'zod'];
+  const late = ['@grpc/proto-loader', '@grpc/reflection', 'grpc-health-check', 'hpack.js'];
+  const bundled = ['prom-client', 'zod'];
   expect(loaded).toContain('@grpc/grpc-js');
-  expect(late.filter((name) => loaded.has(name))).toEqual([]);
+  expect([...late, ...bundled].filter((name) => loaded.has(name))).toEqual([]);
 });
 
 it('keeps the messages of the bundled zod, and characters outside ASCII', () => {
