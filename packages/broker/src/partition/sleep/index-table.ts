@@ -37,6 +37,7 @@ export interface IndexKey {
 /** Takes the hashes of names. */
 interface NameSink {
   add(bucket: number, key: number): void;
+  addAll(bucket: number, keys: readonly number[]): void;
 }
 
 export const nameBucket = (bytes: Uint8Array, start: number, end: number): number =>
@@ -130,7 +131,9 @@ export class IndexTable {
     this.records = 0;
     for (let bucket = 0; bucket < NAME_BUCKETS; bucket++) {
       const count = reader.varint();
-      for (let at = 0; at < count; at++) filter.add(bucket, reader.u32() | 0);
+      const keys: number[] = [];
+      for (let at = 0; at < count; at++) keys.push(reader.u32() | 0);
+      filter.addAll(bucket, keys);
       this.records += count;
     }
     return true;

@@ -51,6 +51,8 @@ export class NameFilter {
   readonly #place: number;
   /** Null: it is closed, and all names pass. */
   #shared: SharedFilter | null;
+  /** This replica's part of {@link SharedFilter.coming}. */
+  #coming = 0;
 
   constructor(shared: SharedFilter, onClose: () => void) {
     this.#shared = shared;
@@ -58,8 +60,28 @@ export class NameFilter {
     this.#onClose = onClose;
   }
 
+  /**
+   * Says about how many names the filter will have, so that it need not grow in many small steps.
+   * Call it with 0 when they are added.
+   */
+  expect(size: number): void {
+    const coming = Math.max(0, size - this.size);
+    if (this.#shared !== null) this.#shared.coming += coming - this.#coming;
+    this.#coming = coming;
+  }
+
   add(bucket: number, key: number): void {
-    if (this.#shared?.add(this.#place, bucket, key)) this.size++;
+    if (!this.#shared?.add(this.#place, bucket, key)) return;
+    this.size++;
+    if (this.#coming === 0) return;
+    this.#coming--;
+    this.#shared.coming--;
+  }
+
+  /** Like {@link add} for each key, but much faster in a filter that exceeds the CPU's caches. */
+  addAll(bucket: number, keys: readonly number[]): void {
+    this.#shared?.prefetch(bucket, keys);
+    for (const key of keys) this.add(bucket, key);
   }
 
   mayHave(bucket: number, key: number): boolean {
@@ -84,6 +106,7 @@ export class NameFilter {
 
   close(): void {
     if (this.#shared === null) return;
+    this.expect(0);
     this.#shared.freePlace(this.#place);
     this.#shared = null;
     this.#onClose();
@@ -95,6 +118,10 @@ export class NameFilter {
  * its entries its present *colour*. Entries of a dropped colour leave when their bucket is full.
  */
 class SharedFilter {
+  /** The entries that replicas have announced, and have not added yet. */
+  coming = 0;
+  /** Keeps the compiler from leaving out the reads of {@link prefetch}. */
+  prefetched = 0;
   readonly #load: (typeof LOADS)[Kind];
   readonly #buckets = new Array<Int32Array>(NAME_BUCKETS).fill(NO_ENTRIES);
   readonly #counts = new Int32Array(NAME_BUCKETS);
@@ -154,6 +181,17 @@ class SharedFilter {
     return before !== entry;
   }
 
+  /**
+   * Reads the first slot of each key. No branch depends on these reads, so the CPU waits for the
+   * memory once for many of them.
+   */
+  prefetch(bucket: number, keys: readonly number[]): void {
+    const entries = this.#buckets[bucket] as Int32Array;
+    let bits = 0;
+    for (const key of keys) bits |= entries[firstSlot(entries, hashOf(key))] as number;
+    this.prefetched = bits;
+  }
+
   /** The places that may have a key. */
   placesOf(bucket: number, key: number): readonly number[] {
     const entries = this.#buckets[bucket] as Int32Array;
@@ -182,14 +220,14 @@ class SharedFilter {
     return positions;
   }
 
-  /** Makes room for at least one more entry. */
+  /** Makes room for at least one more entry, and for its share of those that are coming. */
   #rebuild(bucket: number): void {
     const old = this.#buckets[bucket] as Int32Array;
     let count = 0;
     for (const entry of old) {
       if (entry !== FREE && this.#dropped[entry & (2 * PLACES - 1)] === 0) old[count++] = entry;
     }
-    const entries = new Int32Array(Math.ceil((count + 4) / this.#load.min));
+    const entries = new Int32Array(Math.ceil((count + 4 + this.coming / NAME_BUCKETS) / this.#load.min));
     for (const entry of old.subarray(0, count)) entries[slotFor(entries, entry)] = entry;
     this.#buckets[bucket] = entries;
     this.#counts[bucket] = count;

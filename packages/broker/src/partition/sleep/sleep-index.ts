@@ -146,6 +146,7 @@ export class SleepIndex {
 
   /** Walks the chain of sleep commands backwards. It jumps over each table that the store has. */
   async #build(last: number): Promise<void> {
+    this.#filter.expect(this.#options.state.sleep.count);
     const heads = await this.#heads();
     let table = new IndexTable();
     for (let command = await this.#read(last); command !== null; ) {
@@ -166,6 +167,7 @@ export class SleepIndex {
       }
       command = await this.#read(isStored ? head.previous : command.previous);
     }
+    this.#filter.expect(0);
     void this.#complete(table);
     this.#phase = this.hasEnded ? 'ended' : 'built';
     this.#built.wake();

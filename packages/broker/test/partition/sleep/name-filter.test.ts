@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { TopicId } from '../../../src/contracts/cluster.ts';
 import type { IndexKey } from '../../../src/partition/sleep/index-table.ts';
 import { type NameFilter, NameFilters } from '../../../src/partition/sleep/name-filter.ts';
@@ -29,6 +29,34 @@ describe('a filter of names', () => {
       passed += filter.candidates(absent).length;
     }
     expect(passed).toBeLessThan(3);
+  });
+
+  it('makes each bucket once for the names that its replicas expect', () => {
+    const filters = new NameFilters();
+    const open = (): NameFilter => filters.open(TOPIC, 'asleep');
+    const [one, two, closed] = [open(), open(), open()];
+    for (const filter of [one, two, closed]) filter.expect(1_024_000);
+    closed.close();
+    const lengths: number[] = [];
+    class Counted extends Int32Array {
+      constructor(length: number) {
+        super(length);
+        lengths.push(length);
+      }
+      static get [Symbol.species]() {
+        return Object.getPrototypeOf(Counted);
+      }
+    }
+    vi.stubGlobal('Int32Array', Counted);
+    onTestFinished(() => void vi.unstubAllGlobals());
+    const names = Array.from({ length: 1_000 }, (_, at) => ({ bucket: 5, key: Math.imul(at, 0x9e3779b1) }));
+    addAll(one, names);
+    two.addAll(
+      5,
+      names.map(({ key }) => key),
+    );
+    expect(lengths).toEqual([Math.ceil(2_004 / 0.78)]);
+    expect([one.candidates(names).length, two.candidates(names).length]).toEqual([1_000, 1_000]);
   });
 
   it('finds a name that is added between two questions about the same list', () => {
