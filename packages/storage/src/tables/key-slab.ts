@@ -4,7 +4,7 @@
  * emptiest page move to other pages. So one removal copies at most one page, which takes well under
  * a millisecond.
  */
-import { invariant } from '../runtime/invariant.ts';
+import { bug } from '../runtime/invariant.ts';
 import { Column, SharedPages } from './shared-pages.ts';
 
 const PAGE_BITS = 16;
@@ -75,10 +75,10 @@ export class KeySlab {
   /** Stores the key of a number that has none. */
   add(number: number, bytes: Uint8Array, start: number, end: number): void {
     const length = end - start;
-    invariant(length > 0 && length <= KEY_BYTES_MAX, `a key has 1 to ${KEY_BYTES_MAX} bytes, not ${length}`);
+    if (length <= 0 || length > KEY_BYTES_MAX) bug(`a key has 1 to ${KEY_BYTES_MAX} bytes, not ${length}`);
     this.#at.reserve(number + 1);
     this.#end = Math.max(this.#end, number + 1);
-    invariant(this.#at.get(number) === 0, `number ${number} has a key already`);
+    if (this.#at.get(number) !== 0) bug(`number ${number} has a key already`);
     const at = this.#place(RECORD_HEADER_BYTES + length);
     const target = this.#bytes.change(at >>> PAGE_BITS);
     const position = at & PAGE_MASK;
@@ -97,7 +97,7 @@ export class KeySlab {
 
   /** Forgets the key of a number. */
   remove(number: number): void {
-    invariant(this.has(number), `number ${number} has no key`);
+    if (!this.has(number)) bug(`number ${number} has no key`);
     const length = this.length(number);
     const pageNumber = (this.#at.get(number) - 1) >>> PAGE_BITS;
     const page = this.#usageOf(pageNumber);
@@ -134,7 +134,7 @@ export class KeySlab {
 
   /** A view of a number's key, valid until the next change of the slab. */
   view(number: number): Uint8Array {
-    invariant(this.has(number), `number ${number} has no key`);
+    if (!this.has(number)) bug(`number ${number} has no key`);
     const at = this.#at.get(number) - 1;
     const position = (at & PAGE_MASK) + RECORD_HEADER_BYTES;
     const page = this.#bytes.pages[at >>> PAGE_BITS] as Uint8Array;
@@ -143,7 +143,7 @@ export class KeySlab {
 
   #usageOf(pageNumber: number): Usage {
     const usage = this.#usage[pageNumber];
-    invariant(usage !== undefined, `no page ${pageNumber}`);
+    if (usage === undefined) bug(`no page ${pageNumber}`);
     return usage;
   }
 

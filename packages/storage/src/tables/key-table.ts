@@ -1,5 +1,5 @@
 import { randomInt } from 'node:crypto';
-import { invariant } from '../runtime/invariant.ts';
+import { bug } from '../runtime/invariant.ts';
 import { GroupSlots, hashBytes } from './group-slots.ts';
 import { KeySlab, type KeySnapshot } from './key-slab.ts';
 
@@ -68,13 +68,13 @@ export class KeyTable {
 
   /** Keeps a number's key, but `find` no longer finds it. Another number may get the same key. */
   unlist(number: number): void {
-    invariant(this.#slab.has(number), `number ${number} has no key`);
+    if (!this.#slab.has(number)) bug(`number ${number} has no key`);
     this.#slots.remove(number);
     this.#unlisted.add(number);
   }
 
   remove(number: number): void {
-    invariant(this.#slab.has(number), `number ${number} has no key`);
+    if (!this.#slab.has(number)) bug(`number ${number} has no key`);
     if (!this.#unlisted.delete(number)) this.#slots.remove(number);
     this.#slab.remove(number);
     this.#size--;

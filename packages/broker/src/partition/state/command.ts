@@ -150,9 +150,10 @@ export function encodeForget(groups: readonly GroupEnd[], kind: number = COMMAND
 /** Throws a DecodeError for bytes that end early. */
 export function decodeForget(data: Uint8Array): GroupEnd[] {
   const reader = new ByteReader(data, 2);
-  return Array.from({ length: reader.count() }, () => ({
-    group: reader.varint() as GroupNumber,
-    routeEpoch: reader.varint(),
-    lastSequence: reader.varint(),
-  }));
+  const ends: GroupEnd[] = [];
+  for (let left = reader.count(); left > 0; left--) {
+    const group = reader.varint() as GroupNumber;
+    ends.push({ group, routeEpoch: reader.varint(), lastSequence: reader.varint() });
+  }
+  return ends;
 }

@@ -43,7 +43,7 @@ import {
   type StateTables,
 } from './image-sections.ts';
 import { ReplyTable } from './replies/reply-table.ts';
-import { mustHold } from './shard-fault.ts';
+import { mustHold, ShardFault } from './shard-fault.ts';
 import { SleepSummary } from './sleep-summary.ts';
 import { StepsState } from './steps/steps-state.ts';
 import { SubscriptionsState } from './subscription-state.ts';
@@ -218,10 +218,8 @@ function* readItems(reader: ChunkReader, names: GroupNames): Generator<void, Ima
     const { bytes } = reader;
     const group = (version >= SLEEP_SECTION.since && length > 0 ? reader.varint() : row) as GroupNumber;
     const hasMoved = length > 0 && left.has(group);
-    mustHold(
-      length === 0 || hasMoved || names.find(bytes, start, start + length) < 0,
-      `partition image: it has the name of group ${group} twice`,
-    );
+    if (length > 0 && !hasMoved && names.find(bytes, start, start + length) >= 0)
+      throw new ShardFault(`partition image: it has the name of group ${group} twice`);
     if (length > 0) names.add(row, group, bytes, start, start + length);
     if (hasMoved) {
       names.unlist(group);
