@@ -8,8 +8,7 @@ import { readIdentity } from './data-directory/identity.ts';
 import { IMAGES_DIRECTORY, JOURNAL_DIRECTORY, SEGMENTS_DIRECTORY } from './data-directory/set-aside.ts';
 import { namesIn, readWholeFile } from './files/file-operations.ts';
 import type { FileSystem } from './files/ports.ts';
-import { imageNameOf, readFooter, soundChunks } from './images/image-file.ts';
-import type { ImageFooter } from './images/image-format.ts';
+import { imageNameOf, readFooter, type StoredImage, soundChunks } from './images/image-file.ts';
 import { decodeRecords, type JournalRecord } from './journal/journal-format.ts';
 import {
   journalFileName,
@@ -123,7 +122,7 @@ function indexLine(name: string, bytes: Uint8Array, shard: ShardId): string {
   return ` index ${name} last ${last} offsets ${firstOffset} to ${endOffset} timestamps ${firstTimestamp} to ${lastTimestamp}`;
 }
 
-async function* imageLines(files: FileSystem, directory: string, footer: ImageFooter): DumpLines {
+async function* imageLines(files: FileSystem, directory: string, footer: StoredImage): DumpLines {
   const { shard, generation, replica, meta, segments, chunkCount } = footer;
   const { voters, outgoing, learners } = meta.configuration;
   yield `shard ${shard} generation ${generation} replica ${replica} index ${meta.index} term ${meta.term} chunks ${chunkCount} ` +

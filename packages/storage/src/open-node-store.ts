@@ -286,6 +286,7 @@ class StoreOpening {
       this.#journals,
       identity.journal,
       (shard, index) => index > imageIndex(shard),
+      this.#config.journalFileBytes,
     );
     if (replayed.type === 'lost') return replayed.reason;
     if (replayed.lastFrame < identity.lastFrame) {

@@ -117,9 +117,9 @@ class NodeFile implements OpenFile {
     return this.#lastWrite;
   }
 
-  read(position: number, length: number): Promise<Uint8Array> {
+  read(position: number, length: number, memory?: Uint8Array): Promise<Uint8Array> {
     return translated(`read ${this.#path}`, async () => {
-      const bytes = Buffer.allocUnsafeSlow(length);
+      const bytes = memory !== undefined && memory.length >= length ? memory : Buffer.allocUnsafeSlow(length);
       let done = 0;
       while (done < length) {
         const { bytesRead } = await this.#handle.read(bytes, done, length - done, position + done);

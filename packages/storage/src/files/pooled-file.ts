@@ -59,8 +59,8 @@ export class PooledFile implements OpenFile, Evictable {
     return this.#change((handle) => handle.preallocate(length));
   }
 
-  read(position: number, length: number): Promise<Uint8Array> {
-    return this.#call(async () => (await this.#opened()).read(position, length));
+  read(position: number, length: number, memory?: Uint8Array): Promise<Uint8Array> {
+    return this.#call(async () => (await this.#opened()).read(position, length, memory));
   }
 
   size(): Promise<number> {

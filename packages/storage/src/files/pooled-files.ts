@@ -93,7 +93,7 @@ function withLimitedReads(files: FileSystem, readsMax: number): FileSystem {
     let closed: Promise<void> | undefined;
     return {
       write: (position, parts) => file.write(position, parts),
-      read: (position, length) => file.read(position, length),
+      read: (position, length, memory) => file.read(position, length, memory),
       sync: () => file.sync(),
       size: () => file.size(),
       truncate: (length) => file.truncate(length),

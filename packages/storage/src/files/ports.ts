@@ -35,9 +35,9 @@ export interface OpenFile {
   write(position: number, parts: readonly Uint8Array[]): Promise<void>;
   /**
    * Bytes from `position` on: `length` of them, fewer only at the end of the file. The result
-   * belongs to the caller.
+   * belongs to the caller. It may be a view of `memory`, which saves new memory for each read.
    */
-  read(position: number, length: number): Promise<Uint8Array>;
+  read(position: number, length: number, memory?: Uint8Array): Promise<Uint8Array>;
   /**
    * fdatasync: everything written, truncated and preallocated before is durable when it resolves
    * (the name is not).

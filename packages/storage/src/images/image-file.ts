@@ -26,6 +26,8 @@ import {
  * duration of one sync.
  */
 const BATCH_BYTES = 1024 * 1024;
+/** One read gives several chunks. */
+const READ_BYTES = 8 * (CHUNK_HEADER_BYTES + CHUNK_BYTES_MAX);
 const IMAGE_SUFFIX = '.image';
 
 /** The shard, replica and log position that an image belongs to. */
@@ -155,7 +157,7 @@ export async function readFooter(
 export async function* readChunks(
   files: FileSystem,
   directory: string,
-  footer: ImageFooter,
+  footer: StoredImage,
 ): AsyncIterable<Uint8Array> {
   for await (const chunk of soundChunks(files, directory, footer)) {
     if (chunk === null) {
@@ -169,20 +171,24 @@ export async function* readChunks(
 export async function* soundChunks(
   files: FileSystem,
   directory: string,
-  footer: ImageFooter,
+  footer: StoredImage,
 ): AsyncIterable<Uint8Array | null> {
   const file = await openImage(files, join(directory, imageFileName(footer)));
   let position = 0;
+  let bytes: Uint8Array = new Uint8Array(0);
   let checksum = 0;
   try {
     for (let number = 0; number < footer.chunkCount; number++) {
-      const bytes = await file.read(position, CHUNK_HEADER_BYTES + CHUNK_BYTES_MAX);
+      const left = Math.max(0, footer.bytes - position);
+      if (bytes.length < Math.min(left, CHUNK_HEADER_BYTES + CHUNK_BYTES_MAX))
+        bytes = await file.read(position, Math.min(left, READ_BYTES));
       const found = decodeChunk(footer, number, bytes);
       if (found === null) {
         yield null;
         return;
       }
       position += CHUNK_HEADER_BYTES + found.chunk.length;
+      bytes = bytes.subarray(CHUNK_HEADER_BYTES + found.chunk.length);
       checksum = addChecksum(checksum, found.checksum);
       yield found.chunk;
     }

@@ -48,16 +48,19 @@ export interface LostJournal {
 
 /**
  * Reads the journal in `directory`. `keep` says whether an entry is still wanted (it is above the
- * shard's image).
+ * shard's image). Files of up to `fileBytes` are read into the same memory.
  */
 export async function replayJournal(
   files: FileSystem,
   directory: string,
   journal: number,
   keep: (shard: ShardId, index: Index) => boolean,
+  fileBytes = 0,
 ): Promise<ReplayedJournal | LostJournal> {
   const numbers = await listJournalFiles(files, directory);
   const replay = new Replay(keep);
+  // New memory for each file would cost more than reading it. Kept entries are copies.
+  const memory = Buffer.allocUnsafeSlow(numbers.length > 1 ? fileBytes : 0);
   for (const [i, number] of numbers.entries()) {
     const lost = (reason: string): LostJournal => ({
       type: 'lost',
@@ -65,7 +68,7 @@ export async function replayJournal(
     });
     const isLast = i === numbers.length - 1;
     if (i > 0 && number !== (numbers[i - 1] ?? 0) + 1) return lost(`file ${number - 1} is missing`);
-    const scanned = await scanJournalFile(files, directory, number, replay.mayFollow);
+    const scanned = await scanJournalFile(files, directory, number, replay.mayFollow, memory);
     if (typeof scanned === 'string') return lost(scanned);
     if (scanned.head.journal !== journal || scanned.head.file !== number)
       return lost('belongs to another journal');

@@ -61,15 +61,17 @@ export async function listJournalFiles(files: FileSystem, directory: string): Pr
 
 /**
  * Reads one file and splits it into frames. Returns a text if its head can't be used. `next` lists
- * the numbers that its first frame may have; an empty list allows any.
+ * the numbers that its first frame may have; an empty list allows any. The frames may overwrite
+ * `memory`.
  */
 export async function scanJournalFile(
   files: FileSystem,
   directory: string,
   file: number,
   next: readonly number[],
+  memory?: Uint8Array,
 ): Promise<ScannedFile | string> {
-  const bytes = await readWholeFile(files, join(directory, journalFileName(file)));
+  const bytes = await readWholeFile(files, join(directory, journalFileName(file)), memory);
   const head = decodeHead(bytes);
   if (typeof head === 'string') return head;
   return scanFrames(bytes, head, next);

@@ -94,8 +94,13 @@ export function encodeSegmentRecord(
   writer.raw(entry.data);
 }
 
-/** Reads the record at `position`. Its data may be kept: see {@link ownBytes}. */
-export function decodeSegmentRecord(bytes: Uint8Array, position: number, shard: ShardId): DecodedRecord {
+/** Reads the record at `position`. By default, its data may be kept: see {@link ownBytes}. */
+export function decodeSegmentRecord(
+  bytes: Uint8Array,
+  position: number,
+  shard: ShardId,
+  keep: (data: Uint8Array) => Uint8Array = ownBytes,
+): DecodedRecord {
   const left = bytes.length - position;
   if (left < RECORD_HEADER_BYTES) return { type: 'short', bytes: RECORD_HEADER_BYTES };
   const header = bytes.subarray(position);
@@ -125,7 +130,7 @@ export function decodeSegmentRecord(bytes: Uint8Array, position: number, shard: 
   return {
     type: isSound ? 'record' : 'damagedData',
     record: {
-      entry: { index, term, type, data: isSound ? ownBytes(data) : data.subarray(0, 0) },
+      entry: { index, term, type, data: isSound ? keep(data) : data.subarray(0, 0) },
       description,
     },
     end: position + bytesNeeded,

@@ -231,7 +231,13 @@ export class SegmentIndex {
 const positionOf = (point: SeekPoint | undefined): number => point?.position ?? SEGMENT_HEAD_BYTES;
 
 /** Length of the bounds, which {@link SegmentIndex.encode} writes before the seek points. */
-const BOUNDS_BYTES = 4 * 3 + 8 * 9 + 4 * 2;
+export const BOUNDS_BYTES: number = 4 * 3 + 8 * 9 + 4 * 2;
+
+/** How many bytes {@link SegmentIndex.decode} needs of an index file that begins with `start`. */
+export function bytesBeforeGroups(start: Uint8Array): number {
+  if (start.length < BOUNDS_BYTES) return BOUNDS_BYTES;
+  return BOUNDS_BYTES + new ByteReader(start, BOUNDS_BYTES - 8).u32() * 32 + 4;
+}
 
 /**
  * Positions of a group from the index file of the segment with `head`; null when its group index is
@@ -241,9 +247,8 @@ export function groupPositionsIn(file: Uint8Array, head: SegmentHead, group: num
   if (file.length < BOUNDS_BYTES) return null;
   const view = new DataView(file.buffer, file.byteOffset, file.byteLength);
   if (view.getUint32(8, true) !== head.shard || view.getFloat64(12, true) !== head.first) return null;
-  const pointCount = view.getUint32(BOUNDS_BYTES - 8, true);
   const length = view.getUint32(BOUNDS_BYTES - 4, true);
-  const from = BOUNDS_BYTES + pointCount * 32 + 4;
+  const from = bytesBeforeGroups(file);
   const groups = file.subarray(from, from + length);
   if (groups.length < length || file.length < from + length + 4) return null;
   if (view.getUint32(from + length, true) !== crc32(groups)) return null;

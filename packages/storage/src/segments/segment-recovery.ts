@@ -7,12 +7,15 @@
 import { join } from 'node:path/posix';
 import type { LogPosition, ShardId } from '@seriatim/multiraft';
 import type { Index, Term } from '@seriatim/raft';
-import { ifMissing, ifUnreadable, readWholeFile, unlinkIfThere } from '../files/file-operations.ts';
-import { type FileSystem, StorageError } from '../files/ports.ts';
+import { ifMissing, ifUnreadable, reading, unlinkIfThere } from '../files/file-operations.ts';
+import { type FileSystem, type OpenFile, StorageError } from '../files/ports.ts';
 import type { StorageConfig } from '../runtime/config.ts';
 import { INDEX_SUFFIX, SEGMENT_SUFFIX, type Segment, segmentName } from './segment.ts';
 import { decodeSegmentHead, decodeSegmentRecord, SEGMENT_HEAD_BYTES } from './segment-format.ts';
-import { SegmentIndex } from './segment-index.ts';
+import { BOUNDS_BYTES, bytesBeforeGroups, SegmentIndex } from './segment-index.ts';
+
+/** A segment is read in pieces of this size, which share their memory. */
+const PIECE_BYTES = 1024 * 1024;
 
 /** A shard's segments without a gap. All are closed, except perhaps the last. */
 export interface RecoveredSegments {
@@ -198,9 +201,11 @@ function firstIndexes(names: readonly string[]): number[] {
  */
 async function byIndexFile(place: SegmentPlace, first: number, to: Index): Promise<Found | null> {
   const { files, directory, shard, config } = place;
-  const bytes = await readWholeFile(files, join(directory, segmentName(first, INDEX_SUFFIX))).catch(
-    ifUnreadable(null),
-  );
+  const bytes = await reading(files, join(directory, segmentName(first, INDEX_SUFFIX)), async (file) => {
+    // The group index is most of the file. A look-up reads and checks it.
+    const length = bytesBeforeGroups(await file.read(0, BOUNDS_BYTES));
+    return file.read(0, Math.min(length, await file.size()));
+  }).catch(ifUnreadable(null));
   const index = bytes === null ? null : SegmentIndex.decode(bytes, shard, config.segmentIndexStrideBytes);
   if (index === null || index.head.first !== first || index.last > to) return null;
   const segment = { index, directory, written: index.bytes, handle: null, closed: true, groupsInFile: true };
@@ -214,16 +219,28 @@ async function byIndexFile(place: SegmentPlace, first: number, to: Index): Promi
  * Reads a segment record by record, up to `to` or until the next record can't be found. Returns
  * null if no record was found.
  */
-async function byReading(
+function byReading(
   place: SegmentPlace,
   first: number,
   to: Index,
   before: Segment | undefined,
 ): Promise<Found | null> {
-  const { files, directory, shard, config } = place;
+  const path = join(place.directory, segmentName(first, SEGMENT_SUFFIX));
+  const read = (file: OpenFile): Promise<Found | null> => readRecords(place, file, first, to, before);
+  return reading(place.files, path, read).catch(ifUnreadable(null));
+}
+
+async function readRecords(
+  { directory, shard, config }: SegmentPlace,
+  file: OpenFile,
+  first: number,
+  to: Index,
+  before: Segment | undefined,
+): Promise<Found | null> {
   const path = join(directory, segmentName(first, SEGMENT_SUFFIX));
-  const bytes = await readWholeFile(files, path).catch(ifUnreadable(null));
-  if (bytes === null) return null;
+  const size = await file.size();
+  let bytes = await file.read(0, Math.min(size, PIECE_BYTES));
+  let from = 0;
   let damage = '';
   let head = decodeSegmentHead(bytes);
   if (head?.first !== first || head.shard !== shard) {
@@ -233,16 +250,22 @@ async function byReading(
     head = { shard, first: first as Index, previousTerm: before?.index.lastTerm ?? (0 as Term) };
   }
   const index = new SegmentIndex(head, config.segmentIndexStrideBytes);
-  for (let at = SEGMENT_HEAD_BYTES; index.last < to && at < bytes.length; ) {
-    const decoded = decodeSegmentRecord(bytes, at, shard);
+  for (let at = SEGMENT_HEAD_BYTES; index.last < to && at < size; ) {
+    // The index keeps no data, so a view is enough.
+    const decoded = decodeSegmentRecord(bytes, at - from, shard, (data) => data);
+    if (decoded.type === 'short' && at + decoded.bytes <= size) {
+      from = at;
+      bytes = await file.read(from, Math.max(decoded.bytes, PIECE_BYTES), bytes);
+      if (bytes.length >= decoded.bytes) continue;
+    }
     if (decoded.type !== 'record') damage ||= `${path}: entry ${index.last + 1} at ${at} damaged`;
     if (decoded.type === 'damaged' || decoded.type === 'short') break;
     if (decoded.record.entry.index !== index.last + 1) {
       damage ||= `${path}: another entry at ${at}, expected ${index.last + 1}`;
       break;
     }
-    index.add(decoded.record, decoded.end);
-    at = decoded.end;
+    at = from + decoded.end;
+    index.add(decoded.record, at);
   }
   if (index.last < first) return null;
   const segment = {

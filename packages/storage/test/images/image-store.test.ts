@@ -7,6 +7,7 @@ import { nodeFileSystem } from '../../src/files/node-file-system.ts';
 import { StorageError } from '../../src/files/ports.ts';
 import { ImageStore } from '../../src/images/image-store.ts';
 import { configuration, REPLICA, SHARD, temporaryDirectory } from '../support/fixture.ts';
+import { watchedReads } from '../support/watched-reads.ts';
 
 const files = nodeFileSystem();
 const meta = (index: number) => ({ index: index as Index, term: 2 as Term, configuration });
@@ -108,6 +109,15 @@ describe('ImageStore', () => {
         },
       });
     },
+  });
+
+  test('reads several chunks at a time, whatever their sizes', async () => {
+    const watched = watchedReads('.image');
+    const { images } = await ImageStore.open(watched.files, temporaryDirectory());
+    const chunks = Array.from({ length: 40 }, (_, at) => String(at % 10).repeat(65_536 - (at % 3) * 30_000));
+    await put(images, 5, chunks);
+    expect((await text(images)) === `5:${chunks.join('')}`).toBe(true);
+    expect(watched.reads.length).toBeLessThanOrEqual(4);
   });
 
   test('a disk that fails for a moment costs no image', async () => {

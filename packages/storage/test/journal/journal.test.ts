@@ -11,6 +11,7 @@ import { type LostJournal, type ReplayedJournal, replayJournal } from '../../src
 import { journalFileName, listJournalFiles } from '../../src/journal/journal-scan.ts';
 import { defaultStorageConfig } from '../../src/runtime/config.ts';
 import { entries, REPLICA, SHARD, temporaryDirectory } from '../support/fixture.ts';
+import { memoriesOf, watchedReads } from '../support/watched-reads.ts';
 
 const JOURNAL = 4711;
 const files = nodeFileSystem();
@@ -92,6 +93,18 @@ describe('Journal', () => {
     const sizes = [1, 2].map((file) => statSync(join(directory, journalFileName(file))).size);
     expect(sizes).toEqual([4 * 2 ** 20, journalFileBytes]);
     expect(await replay(directory)).toMatchObject({ type: 'sound', leftover: [2], nextFile: 2 });
+  });
+
+  test('gives the same entries when the replay reads all files into the same memory', async () => {
+    const directory = temporaryDirectory();
+    const journal = await begin(directory);
+    for (let i = 1; i <= 20; i++) await put(journal, entries(i, i, 1_000));
+    await journal.close();
+    const watched = watchedReads('.journal');
+    const replayed = await replayJournal(watched.files, directory, JOURNAL, () => true, 8_192);
+    expect(picture(replayed)).toBe(picture(await replay(directory)));
+    expect(watched.reads.length).toBeGreaterThan(3);
+    expect(memoriesOf(watched.reads)).toBe(1);
   });
 
   test('calls back in the order of the writes, never inside the call', async () => {
