@@ -28,7 +28,7 @@ describe('the report', () => {
       '|---|---|---|---|---|---|',
       '| a row | 2,000 (1,000 to 9,000) | NATS: 3,000 (500 to 4,000) | 0.67 | 100 (50 to 200) | 20.00 |',
     ]);
-    expect(speedOf({ Seriatim: rounds(5) })[2]).toBe('| a row | 5 (5 to 5) |');
+    expect(speedOf({ Seriatim: rounds(0.348) })[2]).toBe('| a row | 0.348 (0.348 to 0.348) |');
   });
 
   it("takes the peer's settings with the best median, and not the best of each round", () => {

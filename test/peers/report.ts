@@ -1,5 +1,4 @@
 /** The tables of the benchmarks, in Markdown. */
-import { median } from '../../packages/cli/src/bench/bench-report.ts';
 import type { Row } from './rows.ts';
 
 /** The names of the two builds of Seriatim. All other systems are peers. */
@@ -88,6 +87,12 @@ export const ratio = (own: number, other: number): string =>
 
 export const range = (values: readonly number[]): string =>
   `${shown(Math.min(...values))} to ${shown(Math.max(...values))}`;
+
+/** Not rounded, because some figures are far below 1. */
+function median(values: readonly number[]): number {
+  const sorted = Float64Array.from(values).sort();
+  return ((sorted[(sorted.length - 1) >> 1] ?? 0) + (sorted[sorted.length >> 1] ?? 0)) / 2;
+}
 
 function mean(values: readonly number[]): number {
   return values.reduce((sum, value) => sum + value, 0) / values.length;
