@@ -10,7 +10,13 @@ const ENTRY_BYTES = 512;
 
 /** Committed entries of one replica that wait to be applied, in order. */
 export class ApplyBacklog {
+  readonly #isCostly: (entry: Entry) => boolean;
   #entries: readonly Entry[] = [];
+
+  /** See StateMachine.isCostly. */
+  constructor(isCostly: (entry: Entry) => boolean = () => false) {
+    this.#isCostly = isCostly;
+  }
 
   get empty(): boolean {
     return this.#entries.length === 0;
@@ -24,7 +30,8 @@ export class ApplyBacklog {
   takeSlice(): readonly Entry[] {
     let count = 0;
     for (let bytes = 0; count < this.#entries.length && bytes < SLICE_BYTES_MAX; count++) {
-      bytes += (this.#entries[count]?.data.length ?? 0) + ENTRY_BYTES;
+      const entry = this.#entries[count] as Entry;
+      bytes += this.#isCostly(entry) ? SLICE_BYTES_MAX : entry.data.length + ENTRY_BYTES;
     }
     const slice = count === this.#entries.length ? this.#entries : this.#entries.slice(0, count);
     this.#entries = this.#entries.slice(count);

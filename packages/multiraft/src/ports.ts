@@ -250,6 +250,8 @@ export interface StateMachine {
    * state that may be large.
    */
   restoreInSteps?(chunks: Iterable<Uint8Array>): Iterable<void>;
+  /** True for a small entry that takes milliseconds to apply. It ends the entries of its turn. */
+  isCostly?(entry: Entry): boolean;
   /** For the segments' indexes; null for an entry without records. */
   describe(entry: Entry): EntryDescription | null;
   /**

@@ -26,6 +26,12 @@ describe('a backlog of committed entries', () => {
     expect(slices).toBe(5);
   });
 
+  it('ends a slice after a costly entry', () => {
+    const backlog = new ApplyBacklog(({ index }) => index === 2 || index === 3);
+    backlog.add(entries(1, 5, 10));
+    expect([1, 2, 3].map(() => indexes(backlog.takeSlice()))).toEqual([[1, 2], [3], [4, 5]]);
+  });
+
   it('gives an entry that is larger than a slice by itself, and nothing when it is empty', () => {
     const backlog = new ApplyBacklog();
     backlog.add(entries(1, 2, 4 * 1024 * 1024));

@@ -10,6 +10,7 @@ import { FormerGroups } from './former-groups.ts';
 import { type GroupKey, type GroupNumber, groupOfKey, NO_GROUP, UNGROUPED_KEY } from './group-key.ts';
 import { GroupNames } from './group-names.ts';
 import { GroupRecords } from './group-records.ts';
+import { COMMAND_CHECK_IDS } from './ids/id-commands.ts';
 import { IdTable } from './ids/id-table.ts';
 import { readImage, writeImage } from './image-codec.ts';
 import { MemoryTail } from './memory-tail.ts';
@@ -151,6 +152,11 @@ export class PartitionState implements StateMachine, CommandTarget {
     }
     if (this.nextOffset === before) return;
     this.listeners.notify((listener) => listener.advanced?.());
+  }
+
+  /** After an outage, hundreds of these commands come together. Each has thousands of ids. */
+  isCostly({ type, data }: Entry): boolean {
+    return type === 'command' && data[1] === COMMAND_CHECK_IDS;
   }
 
   image(): Iterable<Uint8Array> {
