@@ -7,6 +7,8 @@ import { lockDirectory, nodeFileSystem, readSmallFile, writeSmallFile } from '@s
 import { joinParts, splitParts } from './parts.ts';
 
 const VERSION = 1;
+/** A node's journal may be on the same disk, and then waits for each sync of this many bytes. */
+const SYNC_BYTES = 1024 * 1024;
 /** Only files with such names are ever removed. */
 const OWN_FILE = /^\d+-[0-9a-f]{64}\.(?:image|segment)(?:\.new)?$/;
 
@@ -128,7 +130,7 @@ export class BackupDirectory {
     const path = join(this.#shards, name);
     this.#created.add(`${path}.new`);
     if (!existsSync(path)) this.#created.add(path);
-    await writeFile(`${path}.new`, bytes, { flush: true });
+    await writeInPieces(`${path}.new`, bytes);
     await rename(`${path}.new`, path);
     this.#sound.add(name);
     return { name, bytes: bytes.length };
@@ -158,6 +160,12 @@ export class BackupDirectory {
       throw error;
     }
   }
+}
+
+async function writeInPieces(path: string, bytes: Uint8Array): Promise<void> {
+  await writeFile(path, bytes.subarray(0, SYNC_BYTES), { flush: true });
+  for (let at = SYNC_BYTES; at < bytes.length; at += SYNC_BYTES)
+    await writeFile(path, bytes.subarray(at, at + SYNC_BYTES), { flag: 'a', flush: true });
 }
 
 export const filesOf = ({ meta, partitions }: Manifest): readonly BackupFile[] => [
