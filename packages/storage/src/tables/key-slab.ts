@@ -67,7 +67,7 @@ export class KeySlab {
     const record = this.#at.get(number) - 1;
     const page = this.#bytes.pages[record >>> PAGE_BITS] as Uint8Array;
     const from = (record & PAGE_MASK) + RECORD_HEADER_BYTES;
-    const end = at + this.length(number);
+    const end = at + ((page[from - 2] as number) | ((page[from - 1] as number) << 8));
     for (let to = at; to < end; to++) target[to] = page[from + to - at] as number;
     return end;
   }

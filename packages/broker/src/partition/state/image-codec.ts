@@ -71,7 +71,6 @@ export const IMAGE_CHUNK_BYTES_MAX: number = 64 * 1024;
 const CUT_BYTES = IMAGE_CHUNK_BYTES_MAX - 8 * 1024;
 
 const ITEMS_AT_ONCE = 512;
-const NO_NAME = new Uint8Array(0);
 
 /** The parts of the state that are single numbers. */
 export interface StateNumbers {
@@ -105,7 +104,9 @@ export function writeImage(state: StateNumbers & StateTables): Iterable<Uint8Arr
     }
     for (let row = 0; row < rows; row++) {
       const isUsed = names.keys.has(row);
-      writer.delimited(isUsed ? names.keys.view(row) : NO_NAME);
+      const length = isUsed ? names.keys.length(row) : 0;
+      writer.varint(length).reserve(length);
+      if (isUsed) writer.length = names.keys.copyTo(row, writer.bytes, writer.length);
       if (version >= SLEEP_SECTION.since && isUsed)
         writer.varint(groupOfKey(names.numbers.get(row) as GroupKey));
       if (writer.length >= CUT_BYTES) yield* cut(writer);
