@@ -2,6 +2,10 @@
 import { inTurns } from './load-image.ts';
 import type { Clock, LogStore, ShardId } from './ports.ts';
 import type { ShardRunner } from './shard-runner.ts';
+import type { BackgroundSlices } from './types.ts';
+
+/** An image that has been due for this long is written at full speed: the journal waits for it. */
+const PACED_MILLISECONDS_MAX = 20_000;
 
 /**
  * Runs at most one checkpoint per shard at a time, and none while the state is being replaced. A
@@ -12,13 +16,22 @@ export class Checkpoints {
   readonly #clock: Clock;
   readonly #store: LogStore;
   readonly #onFault: (runner: ShardRunner, error: unknown) => void;
+  readonly #background: BackgroundSlices | undefined;
+  /** The replicas that wait for a checkpoint, each with the time at which it must hurry. */
+  readonly #due = new Map<ShardRunner, number>();
   readonly #running = new Map<ShardId, Promise<void>>();
   readonly #holds = new Map<ShardId, number>();
 
-  constructor(clock: Clock, store: LogStore, onFault: (runner: ShardRunner, error: unknown) => void) {
+  constructor(
+    clock: Clock,
+    store: LogStore,
+    onFault: (runner: ShardRunner, error: unknown) => void,
+    background?: BackgroundSlices,
+  ) {
     this.#clock = clock;
     this.#store = store;
     this.#onFault = onFault;
+    this.#background = background;
   }
 
   /** Prevents new checkpoints while the stored image is in use; {@link release} ends that. */
@@ -36,11 +49,11 @@ export class Checkpoints {
     return this.#running.has(shard);
   }
 
-  /** Starts a checkpoint if the store says that one is due and the image is not in use. */
+  /** Queues a checkpoint if the store says that one is due and the image is not in use. */
   review(runner: ShardRunner): void {
-    if (this.#holds.has(runner.id) || !this.#store.checkpointDue(runner.id)) return;
-    // Errors are handled where they happen; nobody waits for this one.
-    void this.run(runner);
+    if (!this.#due.has(runner) && this.#isDue(runner))
+      this.#due.set(runner, this.#clock.now() + PACED_MILLISECONDS_MAX);
+    this.#startDue();
   }
 
   /**
@@ -48,12 +61,7 @@ export class Checkpoints {
    * it failed.
    */
   run(runner: ShardRunner): Promise<void> {
-    const running = this.#running.get(runner.id);
-    if (running !== undefined) return running;
-    if (runner.closed || runner.restoring || runner.appliedMeta.index === 0) return Promise.resolve();
-    const started = this.#write(runner).finally(() => this.#running.delete(runner.id));
-    this.#running.set(runner.id, started);
-    return started;
+    return this.#running.get(runner.id) ?? this.#start(runner, this.#clock.now());
   }
 
   /** Resolves when no checkpoint of this shard is under way. */
@@ -61,12 +69,46 @@ export class Checkpoints {
     return this.#running.get(shard) ?? Promise.resolve();
   }
 
-  async #write(runner: ShardRunner): Promise<void> {
+  #isDue({ closed, id }: ShardRunner): boolean {
+    return !closed && !this.#running.has(id) && !this.#holds.has(id) && this.#store.checkpointDue(id);
+  }
+
+  /**
+   * Paced images are written one at a time. The syncs of many would take all threads of the pool,
+   * and the journal would wait for them.
+   */
+  #startDue(): void {
+    for (const [runner, hurryAt] of this.#due) {
+      if (this.#running.size > 0 && this.#slicesUntil(hurryAt) !== undefined) return;
+      this.#due.delete(runner);
+      // Errors are handled where they happen; nobody waits for this one.
+      if (this.#isDue(runner)) void this.#start(runner, hurryAt);
+    }
+  }
+
+  /** Undefined: the image is written at full speed now. */
+  #slicesUntil(hurryAt: number): BackgroundSlices | undefined {
+    return this.#background?.isPaced && this.#clock.now() < hurryAt ? this.#background : undefined;
+  }
+
+  #start(runner: ShardRunner, hurryAt: number): Promise<void> {
+    if (runner.closed || runner.restoring || runner.appliedMeta.index === 0) return Promise.resolve();
+    const started = this.#write(runner, hurryAt).finally(() => {
+      this.#running.delete(runner.id);
+      this.#startDue();
+    });
+    this.#running.set(runner.id, started);
+    return started;
+  }
+
+  async #write(runner: ShardRunner, hurryAt: number): Promise<void> {
     try {
       this.#clock.work?.begin('images');
       const meta = runner.appliedMeta;
-      const chunks = runner.spec.stateMachine.image();
-      await this.#store.checkpoint(runner.id, runner.replica, meta, inTurns(chunks, this.#clock));
+      // The closing of a replica waits for its image.
+      const pacedBy = () => (runner.closed ? undefined : this.#slicesUntil(hurryAt));
+      const chunks = inTurns(runner.spec.stateMachine.image(), this.#clock, pacedBy);
+      await this.#store.checkpoint(runner.id, runner.replica, meta, chunks);
     } catch (error) {
       this.#onFault(runner, error);
     }

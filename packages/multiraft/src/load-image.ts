@@ -1,7 +1,7 @@
 /** Brings the store's newest image into a state machine. */
 import type { SnapshotMeta } from '@seriatim/raft';
 import type { Clock, LogStore } from './ports.ts';
-import type { ShardSpec } from './types.ts';
+import type { BackgroundSlices, ShardSpec } from './types.ts';
 
 /** Time for images in one turn of the event loop. */
 const TURN_MILLISECONDS = 4;
@@ -33,15 +33,24 @@ export async function loadImage(
   for await (const _ of inTurns(slices, clock)) if (!isWanted()) return;
 }
 
-/** Yields all items, and lets other events run in between when they take long. */
-export async function* inTurns<T>(items: Iterable<T>, clock: Clock): AsyncGenerator<T> {
+/**
+ * Yields all items, and lets other events run in between when they take long. While `pacedBy`
+ * returns slices, these decide that.
+ */
+export async function* inTurns<T>(
+  items: Iterable<T>,
+  clock: Clock,
+  pacedBy: () => BackgroundSlices | undefined = () => undefined,
+): AsyncGenerator<T> {
   let begun = clock.now();
   clock.work?.begin('images');
   for (const item of items) {
     yield item;
     clock.work?.begin('images');
-    if (clock.now() - begun < TURN_MILLISECONDS) continue;
-    await new Promise<void>((resolve) => clock.soon(resolve));
+    const slices = pacedBy();
+    const isOver = slices?.over ?? clock.now() - begun >= TURN_MILLISECONDS;
+    if (!isOver) continue;
+    await (slices?.next() ?? new Promise<void>((resolve) => clock.soon(resolve)));
     clock.work?.begin('images');
     begun = clock.now();
   }

@@ -92,7 +92,7 @@ export class MultiRaft implements ShardHost, RunnerHost {
     this.#stall = new DiskStall(clock);
     this.#outbox = new Outbox(transport, () => this.#stall.flushMilliseconds());
     const onFault = (runner: ShardRunner, error: unknown): void => this.fault(runner, error);
-    this.#checkpoints = new Checkpoints(clock, store, onFault);
+    this.#checkpoints = new Checkpoints(clock, store, onFault, options.background);
     const shared = { clock, transport, store, checkpoints: this.#checkpoints, throttle: this.throttle };
     const isReceiving = (shard: ShardId): boolean => this.#images.receiver.isReceiving(shard);
     const find = (shard: ShardId): ShardRunner | undefined => this.#runners.get(shard);

@@ -158,6 +158,15 @@ export interface WatchedPeers {
   isUp(node: NodeId): boolean;
 }
 
+/** Shares the event loop between the background work of a node and its clients. */
+export interface BackgroundSlices {
+  /** True while background work rests between its slices, so that clients do not wait for it. */
+  readonly isPaced: boolean;
+  /** True when the work has to wait for {@link next}. */
+  readonly over: boolean;
+  next(): Promise<void>;
+}
+
 export interface HostOptions {
   readonly node: NodeId;
   readonly clock: Clock;
@@ -165,6 +174,8 @@ export interface HostOptions {
   readonly store: LogStore;
   /** Default: the node takes everything. */
   readonly intake?: Intake | undefined;
+  /** For the writing of images. Default: it never rests. */
+  readonly background?: BackgroundSlices | undefined;
   /** The host notices which of these nodes are silent. Default: it watches none. */
   readonly peers?: WatchedPeers | undefined;
   /** Uniform in [0, 1), seeded by the caller. */

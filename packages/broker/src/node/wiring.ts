@@ -21,9 +21,11 @@ import { SharedLeaderDirectory } from '../peer/leader-directory.ts';
 import { observedHost } from '../peer/observed-host.ts';
 import { defaultPeerCallLimits, FramedPeerCalls } from '../peer/peer-calls.ts';
 import { PeerPaths } from '../peer/peer-paths.ts';
+import { BackgroundPace } from '../runtime/background-pace.ts';
 import type { Logger } from '../runtime/log.ts';
 import { RepeatLog } from '../runtime/repeat-log.ts';
 import type { StopList } from '../runtime/stop-list.ts';
+import { paceBackground, timeSlices } from '../runtime/time-slices.ts';
 import { NodeClock, type NodeClockOptions } from './clock/node-clock.ts';
 import { timeStore } from './clock/time-store.ts';
 import { type NodeConfig, splitAddress } from './config/config.ts';
@@ -221,12 +223,14 @@ async function openConsensus(
 ): Promise<Pick<OpenNode, 'host' | 'faults'> & { readonly silenceOf: (node: NodeId) => number }> {
   stops.add('clock', () => clock.stop());
   await clock.start(timeStore(storage));
+  paceBackground(clock, new BackgroundPace(clock));
   const faults = new Map<ShardId, Error>();
   const raft = new MultiRaft({
     node,
     clock,
     transport: paths,
     store: storage.store,
+    background: timeSlices(clock, 'images'),
     intake: new RecordGate(clock, () => storage.store.status() === 'stop'),
     peers: { all: () => members.peers(), isUp: (peer) => paths.isHeard(peer) },
     random,

@@ -25,6 +25,7 @@ import type { ReplyQuestion, ReplySink } from '../contracts/replies.ts';
 import type { FoundGroups, GroupPage } from '../contracts/sleep.ts';
 import type { SleepDamage } from '../contracts/sleep-damage.ts';
 import type { PartitionAdministration } from '../contracts/subscription.ts';
+import { type TimeSlices, timeSlices } from '../runtime/time-slices.ts';
 import { refusalWithoutLeader } from './leader/append/appender.ts';
 import { defaultSubscriptionLimits, type SubscriptionLimits } from './leader/dispatch/limits.ts';
 import { Leader } from './leader/leader.ts';
@@ -80,6 +81,20 @@ export async function openPartition(options: PartitionOptions): Promise<OpenPart
   const partition = new LocalPartition(options);
   await partition.open();
   return partition;
+}
+
+/** Tells the pace of the node's background work what a replica stores. */
+function reportLoad(state: PartitionState, slices: TimeSlices): void {
+  let reported = 0;
+  let newGroups = 0;
+  state.listen({
+    groupAdded: () => void newGroups++,
+    advanced: () => {
+      slices.pace?.note(state.traffic.load - reported, newGroups);
+      reported = state.traffic.load;
+      newGroups = 0;
+    },
+  });
 }
 
 const refuse = (): Promise<never> => Promise.reject(notLeading());
@@ -138,6 +153,7 @@ class LocalPartition implements OpenPartition {
         this.#followLeadership();
       },
     });
+    reportLoad(state, timeSlices(clock, 'background'));
   }
 
   async open(): Promise<void> {

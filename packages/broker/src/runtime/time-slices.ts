@@ -2,10 +2,13 @@
  * Keeps long walks over many rows from blocking the event loop. All walks of one kind share
  * {@link SLICE_MILLISECONDS} of a turn. Everything else runs between two turns.
  */
+import type { BackgroundPace } from './background-pace.ts';
 import type { Time } from './time.ts';
 
 /** Time that all walks of one kind together may use in one turn of the event loop. */
 const SLICE_MILLISECONDS = 5;
+/** The same for walks that rest between their slices. */
+const PACED_SLICE_MILLISECONDS = 1;
 /** Rows that {@link TimeSlices.each} handles between two looks at the clock. */
 const ROWS_AT_ONCE = 1_024;
 /** Waiting walks that can share the slice of one turn. */
@@ -16,20 +19,38 @@ const WALKS_PER_TURN_MAX = 64;
  * Data that it read before the `await` may be out of date afterwards.
  */
 export class TimeSlices {
+  /** Null: the walks never rest. See {@link paceBackground}. */
+  pace: BackgroundPace | null = null;
   readonly #clock: Time;
   readonly #waiting: (() => void)[] = [];
   /** When this turn's slice ends; null if no walk has begun in this turn. */
   #end: number | null = null;
+  /** When a walk last asked whether the slice is over. Later time in the turn is not the walks'. */
+  #askedAt = 0;
+  /** See {@link charge}. */
+  #charged = 0;
 
   constructor(clock: Time) {
     this.#clock = clock;
+  }
+
+  /** True while the walks rest between their slices. They should then take small steps. */
+  get isPaced(): boolean {
+    return this.pace?.isNeeded ?? false;
   }
 
   /** True when the walk has to wait for its next turn. */
   get over(): boolean {
     const now = this.#clock.now();
     this.#end ??= this.#begin(now);
-    return now >= this.#end;
+    this.#askedAt = now;
+    return now + this.#charged >= this.#end;
+  }
+
+  /** Adds the time of work that this slice causes elsewhere, if the walks rest. */
+  charge(milliseconds: number): void {
+    this.#askedAt = this.#clock.now();
+    if (this.isPaced) this.#charged += milliseconds;
   }
 
   /** Resolves in a later turn. Walks that wait take turns, and keep their kind of work. */
@@ -58,11 +79,7 @@ export class TimeSlices {
   }
 
   #begin(now: number): number {
-    this.#clock.soon(() => {
-      const wake = this.#waiting.shift();
-      this.#end = wake === undefined ? null : this.#begin(this.#clock.now());
-      wake?.();
-    });
+    this.#clock.soon(() => this.#finish(now));
     // Thousands of readers need little time each, so further walks get what the first one leaves.
     // Each has its own task, because a walk runs only after the task that wakes it.
     for (let left = Math.min(this.#waiting.length, WALKS_PER_TURN_MAX) - 1; left > 0; left--) {
@@ -70,15 +87,29 @@ export class TimeSlices {
         if (this.#waiting.length > 0 && !this.over) this.#waiting.shift()?.();
       });
     }
-    return now + SLICE_MILLISECONDS;
+    return now + (this.isPaced ? PACED_SLICE_MILLISECONDS : SLICE_MILLISECONDS);
+  }
+
+  #finish(begunAt: number): void {
+    const milliseconds = Math.max(0, this.#askedAt - begunAt) + this.#charged;
+    this.#charged = 0;
+    this.#end = Number.NEGATIVE_INFINITY;
+    if (this.pace === null) this.#resume();
+    else this.pace.rest(milliseconds, () => this.#resume());
+  }
+
+  #resume(): void {
+    const wake = this.#waiting.shift();
+    this.#end = wake === undefined ? null : this.#begin(this.#clock.now());
+    wake?.();
   }
 }
 
 /**
  * Walks of one kind do not wait for those of another: a thousand long lists must not stop readers
- * and producers.
+ * and producers. The kinds `background` and `images` can rest.
  */
-type WalkKind = 'lists' | 'records' | 'metrics';
+type WalkKind = 'lists' | 'records' | 'metrics' | 'background' | 'images';
 
 const ofClock = new WeakMap<Time, Readonly<Record<WalkKind, TimeSlices>>>();
 
@@ -90,8 +121,15 @@ export function timeSlices(clock: Time, kind: WalkKind = 'lists'): TimeSlices {
       lists: new TimeSlices(clock),
       records: new TimeSlices(clock),
       metrics: new TimeSlices(clock),
+      background: new TimeSlices(clock),
+      images: new TimeSlices(clock),
     };
     ofClock.set(clock, slices);
   }
   return slices[kind];
+}
+
+/** Lets the work rest that no producer or consumer waits for. */
+export function paceBackground(clock: Time, pace: BackgroundPace): void {
+  for (const kind of ['background', 'images'] as const) timeSlices(clock, kind).pace = pace;
 }

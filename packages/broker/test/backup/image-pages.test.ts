@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { ManualClock } from '../../../testkit/test/support/manual-clock.ts';
+import { MANUAL_TURNS, ManualClock, settle } from '../../../testkit/test/support/manual-clock.ts';
 import { collectPages, ImagePages } from '../../src/backup/image-pages.ts';
 
 function open(length: number) {
@@ -16,9 +16,33 @@ it.each([1, 8, 20])('hands out an image of %i chunks', async (length) => {
   expect(await collectPages(read)).toEqual(chunks);
 });
 
+it('makes the chunks of a page in several turns if they take long', async () => {
+  const clock = new ManualClock(MANUAL_TURNS);
+  let made = 0;
+  function* image(): Generator<Uint8Array> {
+    for (; made < 3; clock.time += 5) yield Buffer.of(made++);
+  }
+  const pages = new ImagePages(clock);
+  const collected = collectPages((page) => pages.read({ image }, { shard: 2, reader: '', page }));
+  await settle();
+  expect(made).toBe(2);
+  for (let turn = 0; turn < 3; turn++) {
+    clock.turn();
+    await settle();
+  }
+  expect(await collected).toEqual([0, 1, 2].map((byte) => Buffer.of(byte)));
+});
+
 it('gives no image if the answer with a page was lost', async () => {
   const { read } = open(30);
   expect(await collectPages((page) => read(page).then(() => read(page)))).toBeNull();
+});
+
+it('counts the readers whose pages are being made', async () => {
+  const { read } = open(20);
+  const first = [...'abcdefgh'].map((reader) => read(0, reader));
+  await expect(read(0)).rejects.toMatchObject({ code: 'OVERLOADED' });
+  await Promise.all(first);
 });
 
 it('refuses a ninth reader until the others have expired', async () => {

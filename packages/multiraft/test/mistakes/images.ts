@@ -168,8 +168,8 @@ export const imageMistakes: readonly Mistake[] = [
       },
       {
         file: 'checkpoints.ts',
-        find: 'if (this.#holds.has(runner.id) || !this',
-        replace: 'if (!this',
+        find: ' && !this.#holds.has(id)',
+        replace: '',
       },
     ],
   },

@@ -14,6 +14,7 @@
  */
 import { ByteReader, ByteWriter, crc32, DecodeError } from '@seriatim/bytes';
 import { hashBytes, type IndexChange } from '@seriatim/storage';
+import type { TimeSlices } from '../../runtime/time-slices.ts';
 import type { GroupNumber } from '../state/group-key.ts';
 import type { SleepCommand } from '../state/sleep-record.ts';
 import { PointerLists } from './pointer-lists.ts';
@@ -144,12 +145,13 @@ export class IndexTable {
     return `${this.#key(shard, 'names')}/`;
   }
 
-  /** The changes that store the table. Call {@link stored} when they are written. */
-  encode(shard: number): IndexChange[] {
+  /** The changes that store a complete table. Call {@link stored} when they are written. */
+  async encode(shard: number, slices: TimeSlices): Promise<IndexChange[]> {
     const changes: IndexChange[] = [];
     const pointers = new ByteWriter(1_024);
     const write = (key: number, index: number): unknown => pointers.u32(key >>> 0).varint(this.last - index);
     for (let bucket = 0; bucket < BUCKETS; bucket++) {
+      if (slices.over) await slices.next();
       pointers.reset();
       this.#pointers?.each(bucket, write);
       if (pointers.length === 0) continue;
@@ -157,7 +159,7 @@ export class IndexTable {
       const value = new ByteWriter(16 + pointers.length).varint(this.last).delimited(pointers.view());
       changes.push([this.#key(shard, bucket), value.view()]);
     }
-    changes.push([this.namesKey(shard), this.#encodeNames()]);
+    changes.push([this.namesKey(shard), await this.#encodeNames(slices)]);
     const head = new ByteWriter(32 + 4 * BUCKETS).varint(this.last).varint(this.previous);
     for (const checksum of [this.commandChecksum, ...this.#checksums]) head.u32(checksum);
     return [...changes, [this.#key(shard, 'head'), head.u32(crc32(head.view())).view()]];
@@ -196,9 +198,10 @@ export class IndexTable {
     return crc32(new Uint8Array(this.#checksums.buffer));
   }
 
-  #encodeNames(): Uint8Array {
+  async #encodeNames(slices: TimeSlices): Promise<Uint8Array> {
     const writer = new ByteWriter(8 + 2 * NAME_BUCKETS + 4 * this.records).u32(this.#contentChecksum);
     for (let bucket = 0; bucket < NAME_BUCKETS; bucket++) {
+      if (slices.over) await slices.next();
       const keys: number[] = [];
       this.#pointers?.each(bucket, (key) => keys.push(key));
       writer.varint(keys.length);

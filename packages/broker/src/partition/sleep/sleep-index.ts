@@ -262,8 +262,10 @@ export class SleepIndex {
   /** Stores the complete tables. If that fails, they stay in memory until the next call. */
   store(): Promise<void> {
     this.#storing = this.#storing.then(async () => {
+      const { clock, shardId } = this.#options;
       for (const table of this.#unstored) {
-        if (!(await this.#write(table.encode(this.#options.shardId)))) return;
+        const slices = timeSlices(clock, this.#phase === 'building' ? 'records' : 'background');
+        if (!(await this.#write(await table.encode(shardId, slices)))) return;
         table.stored();
         this.#storedTables++;
       }

@@ -48,7 +48,7 @@ type Routing = 'catchUp' | 'movesOf' | 'routeCount' | 'routeEpochOf';
 export interface GroupExpiryOptions extends Pick<LeaderContext, Shared | Routing>, LeaderKeepReasonsOptions {
   readonly appender: Pick<Appender, 'commitChange' | 'timers'>;
   readonly remover: RouteRemover;
-  readonly idleGroups: Pick<IdleGroups, 'check' | 'round'>;
+  readonly idleGroups: Pick<IdleGroups, 'check' | 'round' | 'slices'>;
   readonly unusedRoutes: Pick<UnusedRoutes, 'search'>;
 }
 
@@ -108,7 +108,7 @@ export class GroupExpiry {
     const unused: GroupNumber[] = [];
     const idle = await this.#idleLimit();
     const isUnused = this.#unused(idle);
-    await timeSlices(clock).each(
+    await this.#options.idleGroups.slices.each(
       () => state.records.end,
       (row) => {
         const group = state.names.groupIn(row);

@@ -1,5 +1,5 @@
 import { GROUP_IDLE_MILLISECONDS_MIN, type TopicSettings } from '@seriatim/protocol';
-import { timeSlices } from '../../../runtime/time-slices.ts';
+import { type TimeSlices, timeSlices } from '../../../runtime/time-slices.ts';
 import type { GroupNumber } from '../../state/group-key.ts';
 import type { Appender } from '../append/appender.ts';
 import type { RouteRemover } from '../routes/route-remover.ts';
@@ -22,6 +22,10 @@ const PAUSE_MILLISECONDS_MIN = 50;
 const PAUSE_MILLISECONDS_MAX = 800;
 /** Shared by a topic's partitions; each gets at least one. More would block event loops. */
 const COMMANDS_AT_ONCE = 24;
+/** Groups in a command while the work is paced. No other topic waits much longer than it takes. */
+const PACED_GROUPS_MAX = 256;
+/** Committing a command and removing its routes cost all replicas this many times its making. */
+const APPLY_FACTOR = 10;
 /** The woken groups are looked at again when there are at least this many more. */
 const WOKEN_GROUPS_GROWTH = 8_192;
 /** A topic's background work stops while this many groups that it woke can't sleep again. */
@@ -50,6 +54,11 @@ export class IdleGroups {
 
   constructor(options: IdleGroupsOptions) {
     this.#options = options;
+  }
+
+  /** The slices for a clean-up. It never rests while groups wait for a place in memory. */
+  get slices(): TimeSlices {
+    return timeSlices(this.#options.clock, this.#isNearlyFull || this.#hasManyWoken ? 'lists' : 'background');
   }
 
   /** Call it when the term is confirmed. */
@@ -139,7 +148,7 @@ export class IdleGroups {
 
   /** Lets the groups sleep again that were woken for a subscription, an operator or a timer. */
   async #returnWoken(): Promise<number> {
-    const { clock, partitionCount, settings, sleep } = this.#options;
+    const { partitionCount, settings, sleep } = this.#options;
     const woken = [...sleep.woken.keys()];
     const areTooMany = woken.length > (WOKEN_PART_MAX * settings().groupsMax) / partitionCount();
     const isRead = readTest(this.#options.state);
@@ -149,7 +158,7 @@ export class IdleGroups {
     const isDue: GroupTest = (group) =>
       sleep.isUnchanged(group) || (sleep.woken.has(group) && isIdle(group) && !isInUse(group));
     const groups: GroupNumber[] = [];
-    await timeSlices(clock).each(
+    await this.slices.each(
       () => woken.length,
       (at) => {
         const group = woken[at] as GroupNumber;
@@ -169,7 +178,7 @@ export class IdleGroups {
     const { clock, state } = this.#options;
     clock.work?.begin('sleep');
     const groups: GroupNumber[] = [];
-    await timeSlices(clock).each(
+    await this.slices.each(
       () => state.records.end,
       (row) => {
         const group = state.names.groupIn(row);
@@ -181,18 +190,20 @@ export class IdleGroups {
 
   /** Returns how many groups went. `isDue` is asked again at the moment of each proposal. */
   async #putToSleep(groups: GroupNumber[], isDue: GroupTest): Promise<number> {
-    const slices = timeSlices(this.#options.clock);
+    const { clock } = this.#options;
     let count = 0;
     while (groups.length > 0 && this.#isActive) {
-      this.#options.clock.work?.begin('sleep');
+      clock.work?.begin('sleep');
       const commands: Promise<number>[] = [];
       while (groups.length > 0 && commands.length < COMMANDS_AT_ONCE / this.#options.partitionCount()) {
+        const { slices } = this;
         if (slices.over) await slices.next();
-        commands.push(
-          this.#propose(groups.splice(-COMMAND_GROUPS_MAX).filter(isDue).filter(this.#freeTest())),
-        );
+        const begun = clock.now();
+        const some = groups.splice(slices.isPaced ? -PACED_GROUPS_MAX : -COMMAND_GROUPS_MAX);
+        commands.push(this.#propose(some.filter(isDue).filter(this.#freeTest())));
+        slices.charge(APPLY_FACTOR * (clock.now() - begun));
       }
-      this.#options.clock.work?.begin('other');
+      clock.work?.begin('other');
       for (const slept of await Promise.all(commands)) count += slept;
     }
     return count;

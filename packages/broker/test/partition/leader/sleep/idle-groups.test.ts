@@ -1,6 +1,9 @@
 import { GROUP_IDLE_MILLISECONDS_MIN, type TopicSettings } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
 import type { SubscriptionId } from '../../../../src/contracts/subscription.ts';
+import { BackgroundPace } from '../../../../src/runtime/background-pace.ts';
+import { timeSlices } from '../../../../src/runtime/time-slices.ts';
+import { batch } from '../../batches.ts';
 import type { Setup } from '../../setup.ts';
 import {
   answered,
@@ -68,6 +71,58 @@ describe('an idle group', () => {
     }
     await pass(setup, 2 * IDLE);
     expect(awake(setup, 'ab')).toBe('b');
+  });
+});
+
+describe('many idle groups', () => {
+  const GROUPS = 600;
+
+  /** Returns the sizes of the sleep commands. Background work that rests never goes on. */
+  async function commandsWith(pacing: 'none' | 'short rests' | 'endless rest', groupsMax = 2 * GROUPS) {
+    const setup = await withGroups('', { routeCount: () => GROUPS }, { groupsMax });
+    const runs = Array.from({ length: GROUPS }, (_, at) => ({ group: `g${at}`, values: [':x'] }));
+    await answered(setup, setup.partition.append(batch(runs, { id: 0, epoch: 0 }), deadline(setup)));
+    const sizes: number[] = [];
+    setup.partition.state.listen({ slept: ({ records }) => sizes.push(records.length) });
+    class Pace extends BackgroundPace {
+      override get isNeeded(): boolean {
+        return pacing !== 'none';
+      }
+      override rest(_milliseconds: number, resume: () => void): void {
+        if (pacing !== 'endless rest') resume();
+      }
+    }
+    timeSlices(setup.clock, 'background').pace = new Pace(setup.clock);
+    await pass(setup, IDLE);
+    return sizes;
+  }
+
+  it('sleep in smaller commands while background work is paced', async () => {
+    expect(await commandsWith('none')).toEqual([512, 88]);
+    expect(await commandsWith('short rests')).toEqual([256, 256, 88]);
+  });
+
+  it('count as a heavy load while they come into memory', async () => {
+    const setup = await withGroups('');
+    const pace = new BackgroundPace(setup.clock);
+    timeSlices(setup.clock, 'background').pace = pace;
+    const isPacedAfter = async (groups: number): Promise<boolean> => {
+      const runs = Array.from({ length: groups }, (_, at) => ({ group: `g${at}`, values: [':x'] }));
+      await answered(setup, setup.partition.append(batch(runs, { id: 0, epoch: 0 }), deadline(setup)));
+      const { isNeeded } = pace;
+      await pass(setup, 1_000);
+      return isNeeded;
+    };
+    expect([await isPacedAfter(1), await isPacedAfter(2_000), await isPacedAfter(2_000)]).toEqual([
+      true,
+      false,
+      true,
+    ]);
+  });
+
+  it('wait for a rest, but not in a nearly full topic', async () => {
+    expect(await commandsWith('endless rest')).toEqual([]);
+    expect(await commandsWith('endless rest', GROUPS)).toEqual([512, 88]);
   });
 });
 

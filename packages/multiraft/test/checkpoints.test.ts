@@ -1,0 +1,85 @@
+import { describe, expect, it } from 'vitest';
+import { MANUAL_TURNS, ManualClock, settle } from '../../testkit/test/support/manual-clock.ts';
+import { Checkpoints } from '../src/checkpoints.ts';
+import type { LogStore, ShardId } from '../src/ports.ts';
+import type { ShardRunner } from '../src/shard-runner.ts';
+
+/** Three shards whose images of two chunks are due. Each slice has time for one chunk. */
+function setUp(isPaced: boolean) {
+  const clock = new ManualClock(MANUAL_TURNS);
+  const waiting: (() => void)[] = [];
+  const slices = { isPaced, over: true, next: () => new Promise<void>((resolve) => waiting.push(resolve)) };
+  /** The shard of each chunk that was written. */
+  const written: number[] = [];
+  const complete = new Set<ShardId>();
+  const store: Pick<LogStore, 'checkpoint' | 'checkpointDue'> = {
+    checkpointDue: (shard) => !complete.has(shard),
+    async checkpoint(shard, _replica, _meta, chunks) {
+      for await (const _ of chunks) written.push(shard);
+      complete.add(shard);
+    },
+  };
+  const checkpoints = new Checkpoints(clock, store as LogStore, () => expect.fail('a fault'), slices);
+  const spec = { stateMachine: { image: () => [Buffer.of(1), Buffer.of(2)] } };
+  const runners = [1, 2, 3].map((id) => ({ id, spec, closed: false, appliedMeta: { index: 1 } }));
+  const runner = (id: number) => runners[id - 1] as unknown as ShardRunner;
+  const review = async (): Promise<void> => {
+    for (const { id } of runners) checkpoints.review(runner(id));
+    await settle();
+  };
+  const giveSlices = async (count: number): Promise<void> => {
+    for (let left = count; left > 0; left--) {
+      waiting.shift()?.();
+      await settle();
+    }
+  };
+  return { checkpoints, clock, complete, giveSlices, review, runner, slices, written };
+}
+
+describe('images that are due', () => {
+  it('are written one after the other, a slice at a time, while background work is paced', async () => {
+    const { giveSlices, review, written } = setUp(true);
+    await review();
+    await review();
+    expect(written).toEqual([1]);
+    await giveSlices(2);
+    expect(written).toEqual([1, 1, 2]);
+    await giveSlices(4);
+    expect(written).toEqual([1, 1, 2, 2, 3, 3]);
+  });
+
+  it('are written together and without a rest otherwise', async () => {
+    const { review, written } = setUp(false);
+    await review();
+    expect(written).toEqual([1, 2, 3, 1, 2, 3]);
+  });
+
+  it.each(['the pacing ends', 'they have waited for 20 s'])('hurry when %s', async (cause) => {
+    const { clock, complete, giveSlices, review, slices } = setUp(true);
+    await review();
+    clock.advance(19_999);
+    await review();
+    expect(complete.size).toBe(0);
+    if (cause === 'the pacing ends') slices.isPaced = false;
+    else clock.advance(1);
+    await review();
+    await giveSlices(1);
+    expect(complete.size).toBe(3);
+  });
+
+  it('are left out if the stored image has come into use while they waited', async () => {
+    const { checkpoints, giveSlices, review, written } = setUp(true);
+    await review();
+    checkpoints.hold(2 as ShardId);
+    await giveSlices(6);
+    expect(written).toEqual([1, 1, 3, 3]);
+  });
+
+  it('do not delay an image that another replica needs', async () => {
+    const { checkpoints, giveSlices, review, runner, written } = setUp(true);
+    await review();
+    await checkpoints.run(runner(3));
+    await giveSlices(6);
+    expect(written).toEqual([1, 3, 3, 1, 2, 2]);
+  });
+});
