@@ -36,7 +36,7 @@ export function ticks(milliseconds: number, config: HostConfig): number {
 /** The part of the host's configuration that a core sees. */
 export function raftConfig(
   config: HostConfig,
-  { replica, followersRead }: Pick<ShardSpec, 'replica' | 'followersRead'>,
+  { replica, followersRead, conditionOf }: Pick<ShardSpec, 'replica' | 'followersRead' | 'conditionOf'>,
   random: () => number,
 ): RaftConfig {
   return {
@@ -55,6 +55,7 @@ export function raftConfig(
     uncommittedBytesMax: config.uncommittedBytesMax,
     cacheBytesMax: config.cacheBytesMax,
     random,
+    conditionOf,
   };
 }
 

@@ -158,6 +158,10 @@ export class ShardRunner implements Shard {
     this.#ask((core) => core.campaign());
   }
 
+  reviewCondition(): void {
+    this.#ask((core) => core.reviewCondition());
+  }
+
   /** Asks the core for something between two turns; undefined: this replica is closed. */
   #ask<T>(run: (core: Raft) => T): T | undefined {
     if (this.#closed) return undefined;

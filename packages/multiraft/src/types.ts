@@ -6,6 +6,7 @@ import type {
   Index,
   Pace,
   ProposeResult,
+  RaftConfig,
   RaftStatus,
   Refusal,
   ReplicaId,
@@ -71,6 +72,8 @@ export interface Shard {
    * a new shard.
    */
   readonly campaign?: () => void;
+  /** Call it when {@link ShardSpec.conditionOf} has decided about an entry, to save a tick. */
+  readonly reviewCondition?: () => void;
   status(): RaftStatus;
   /**
    * How far another member is, also while it receives an image. Undefined unless this replica leads
@@ -105,6 +108,8 @@ export interface ShardSpec {
    * one. Asked often; must be quick.
    */
   readonly locate: (replica: ReplicaId) => NodeId | undefined;
+  /** See {@link RaftConfig.conditionOf}. */
+  readonly conditionOf?: RaftConfig['conditionOf'];
   /** As found on disk by the log store; null for a new replica. */
   readonly recovered: RecoveredShard | null;
 }

@@ -1,3 +1,4 @@
+import { releasedUpTo } from './conditions.ts';
 import type { Core, Leading } from './core.ts';
 import { matchOf } from './leading.ts';
 import { continueMembershipChange } from './membership.ts';
@@ -26,7 +27,8 @@ export function commitTo(core: Core, index: Index): boolean {
 export function advanceCommit(core: Core, leading: Leading): void {
   const { log } = core;
   const before = log.commit;
-  const index = quorumValue(core.configuration, (replica) => matchOf(core, leading, replica)) as Index;
+  const stored = quorumValue(core.configuration, (replica) => matchOf(core, leading, replica)) as Index;
+  const index = releasedUpTo(core, leading, stored);
   if (index <= before || log.term(index) !== core.term) {
     return;
   }

@@ -5,6 +5,7 @@ import { Outbox } from './outbox.ts';
 import { ZERO_INDEX } from './position.ts';
 import type { Progress } from './progress.ts';
 import type {
+  Condition,
   Configuration,
   EntriesWanted,
   Entry,
@@ -51,6 +52,8 @@ export interface Leading {
   raceFrom: Index;
   /** All members wait for the entries up to this index, and for their commit. */
   awaited: Index;
+  /** The condition of the entry that keeps a quorum's entries from being committed; null: none. */
+  held: Exclude<Condition, 'met'> | null;
   /** Newest round; its heartbeats may still be in the outbox. */
   round: number;
   /** The newest round's heartbeats have not left yet, so that a new read can join it. */

@@ -1,3 +1,5 @@
+import { advanceCommit } from './commitment.ts';
+import { dropFailed } from './conditions.ts';
 import { votersOf } from './configuration.ts';
 import { type Core, drawElectionTimeout } from './core.ts';
 import { appendAsLeader, newLeading } from './leading.ts';
@@ -122,6 +124,20 @@ export function handleTimeoutNow(core: Core, message: TimeoutNow): void {
   }
 }
 
+/**
+ * Asks again for the condition that holds a leader's commits back. If it has failed, the leader
+ * campaigns as in a transfer, so that voters don't wait for a timeout.
+ */
+export function reviewCondition(core: Core): void {
+  if (core.leading === null || core.leading.held === null) {
+    return;
+  }
+  advanceCommit(core, core.leading);
+  if (core.leading?.held === 'failed') {
+    beginCampaign(core, true);
+  }
+}
+
 /** Counts a candidate's own vote as soon as it is durable. */
 export function countOwnVote(core: Core): void {
   if (core.role === 'candidate' && core.hardStateDurable && !core.votes.has(core.id)) {
@@ -192,6 +208,7 @@ function becomeLeader(core: Core): void {
   core.role = 'leader';
   core.leader = core.id;
   core.votes.clear();
+  dropFailed(core);
   const leading = newLeading(core);
   core.leading = leading;
   appendAsLeader(core, leading, 'noop', NO_DATA);

@@ -16,6 +16,7 @@ export function newLeading(core: Core): Leading {
     sendDue: false,
     raceFrom: shift(log.last, 1),
     awaited: 0 as Index,
+    held: null,
     round: 0,
     roundJoinable: false,
     roundStarts: [],

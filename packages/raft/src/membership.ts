@@ -1,3 +1,4 @@
+import { dropFailed } from './conditions.ts';
 import {
   beginChange,
   changeFault,
@@ -63,6 +64,8 @@ export function continueMembershipChange(core: Core, leading: Leading): void {
  */
 export function forceVoters(core: Core, voters: readonly ReplicaId[]): void {
   becomeFollower(core, (core.term + LOST_TERMS) as Term, NO_REPLICA);
+  // Otherwise the election would drop the new entry too.
+  dropFailed(core);
   const data = encodeConfiguration({ ...EMPTY_CONFIGURATION, voters });
   core.configurations.append(core.log.append(core.term, 'configuration', data));
 }

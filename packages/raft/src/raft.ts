@@ -7,6 +7,7 @@ import {
   handleVoteRequest,
   handleVoteResponse,
   ignoresCampaign,
+  reviewCondition,
   tickElection,
 } from './election.ts';
 import { handleAppendRequest, handleHeartbeatRequest } from './follower.ts';
@@ -67,7 +68,13 @@ export class Raft {
       tickElection(core);
     } else {
       tickLeader(core, core.leading);
+      reviewCondition(core);
     }
+  }
+
+  /** An open {@link Condition} may be decided now. Without this call, the next tick finds out. */
+  reviewCondition(): void {
+    reviewCondition(this.#core);
   }
 
   /**

@@ -309,7 +309,15 @@ export interface RaftConfig {
   readonly deferredBytesMax: number;
   /** Uniform in [0, 1), seeded by the caller. */
   readonly random: () => number;
+  /** Whether an entry may be committed. Asked for each entry; must be quick. Default: `met`. */
+  readonly conditionOf?: ((entry: Entry) => Condition) | undefined;
 }
+
+/**
+ * The condition of an entry, as one replica knows it. `open` must become one of the others in time.
+ * Those are final, and the same on all replicas. An entry without a condition has `met`.
+ */
+export type Condition = 'met' | 'open' | 'failed';
 
 /**
  * Who waits for an entry. `all`: every member gets it at once, and is told at once that it is
