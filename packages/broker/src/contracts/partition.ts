@@ -19,6 +19,11 @@ export interface Partition {
   /** Never rejects; answers by `deadline` (monotonic milliseconds). */
   append(batch: AppendBatch, deadline: number): Promise<AppendAnswer>;
   /**
+   * Like {@link append}, for new groups whose route is proposed but not committed. The batch is
+   * committed only if that route is. Null: this replica has done nothing, so wait for the route.
+   */
+  appendAhead(batch: AppendBatch, routeEpoch: number, deadline: number): Promise<AppendAnswer> | null;
+  /**
    * Fences lower epochs with a command in the log. Resolves with the producer's position in each
    * group, in the order asked. Rejects with a RefusalError by `deadline`: PRODUCER_FENCED,
    * STALE_ROUTE, NOT_LEADER, OVERLOADED; NOT_COMMITTED with outcome unknown.

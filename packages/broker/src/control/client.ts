@@ -48,6 +48,14 @@ export interface MetaClientOptions extends MetaAccess {
 /** Pause before the leader is asked again when nothing changed meanwhile. */
 export const RETRY_MILLISECONDS = 50;
 
+/** How a command is proposed. It counts only if this node leads meta. */
+export interface Proposing {
+  /** Default: `all`. */
+  readonly pace?: Pace;
+  /** Called in the step in which the local replica accepts the command, for each attempt. */
+  readonly onAccepted?: (index: Index) => void;
+}
+
 type Attempt =
   | { readonly type: 'applied'; readonly applied: AppliedCommand }
   /** `unknown`: the command may still be applied. Otherwise it certainly was not. */
@@ -75,14 +83,14 @@ export class MetaClient {
    * Resolves with the answer of the command once the local replica has applied it. Rejects with a
    * {@link RefusalError} by `deadline`: NO_META_LEADER (never proposed), NOT_COMMITTED (outcome
    * unknown), DEADLINE (applied, but not here yet) or OVERLOADED. An answer of type `refused` is
-   * returned, not thrown: see {@link submitChecked}. `pace` counts only if this node leads meta.
+   * returned, not thrown: see {@link submitChecked}.
    */
   async submit<Command extends MetaCommand>(
     command: Command,
     deadline: number,
-    pace: Pace = 'all',
+    proposing: Proposing = {},
   ): Promise<MetaResult<Command>> {
-    const { index, result } = await this.#propose(encodeCommand(command), deadline, pace);
+    const { index, result } = await this.#propose(encodeCommand(command), deadline, proposing);
     await untilApplied(this.#options, index, deadline, () => {
       const { reason } = this.#options.fitness;
       const message = `applied by the cluster at ${index}, but ${reason ?? 'not on this node yet'}`;
@@ -110,7 +118,7 @@ export class MetaClient {
     this.#options.leader.changes.wake();
   }
 
-  async #propose(data: Uint8Array, deadline: number, pace: Pace): Promise<AppliedCommand> {
+  async #propose(data: Uint8Array, deadline: number, proposing: Proposing): Promise<AppliedCommand> {
     const { clock, fitness } = this.#options;
     if (this.#underWay >= this.#commandsMax) {
       throw new RefusalError(
@@ -123,7 +131,7 @@ export class MetaClient {
     this.#underWay += 1;
     try {
       while (clock.now() < deadline && this.#mayWait) {
-        const attempt = await this.#attempt(data, deadline, pace);
+        const attempt = await this.#attempt(data, deadline, proposing);
         if (attempt.type === 'applied') return attempt.applied;
         unknown ||= attempt.unknown;
         reason = attempt.reason;
@@ -149,9 +157,9 @@ export class MetaClient {
     return !this.#stopped && this.#options.fitness.trouble === null;
   }
 
-  async #attempt(data: Uint8Array, deadline: number, pace: Pace): Promise<Attempt> {
+  async #attempt(data: Uint8Array, deadline: number, proposing: Proposing): Promise<Attempt> {
     const { state, node } = this.#options;
-    if (state.leadership.leads) return this.#proposeHere(data, deadline, pace);
+    if (state.leadership.leads) return this.#proposeHere(data, deadline, proposing);
     const leader = this.#options.leader.node;
     if (leader === undefined)
       return { type: 'failed', unknown: false, reason: 'the meta shard has no leader' };
@@ -181,7 +189,7 @@ export class MetaClient {
   }
 
   /** Proposes a command in one synchronous step, then waits for its outcome. */
-  async #proposeHere(data: Uint8Array, deadline: number, pace: Pace): Promise<Attempt> {
+  async #proposeHere(data: Uint8Array, deadline: number, proposing: Proposing): Promise<Attempt> {
     const { clock, state, shard } = this.#options;
     const replica = shard();
     if (replica === undefined)
@@ -197,13 +205,14 @@ export class MetaClient {
           resolve({ type: 'failed', unknown, reason: `the proposal's fate is ${settled.type}` });
         }
       };
-      const proposed = replica.propose(data, settle, pace);
+      const proposed = replica.propose(data, settle, proposing.pace ?? 'all');
       if (proposed.type === 'refused') {
         resolve({ type: 'failed', unknown: false, reason: `the meta leader refused: ${proposed.reason}` });
         return;
       }
       at = proposed;
       state.expect(proposed.index, proposed.term);
+      proposing.onAccepted?.(proposed.index);
     });
     return before(clock, deadline, fate, () => new RefusalError('NOT_COMMITTED', 'no quorum in time')).catch(
       (): Attempt => ({ type: 'failed', unknown: true, reason: 'no quorum confirmed it in time' }),
@@ -217,7 +226,7 @@ export class MetaClient {
     if (!this.#options.state.leadership.leads) {
       throw new RefusalError('NOT_LEADER', `node ${this.#options.node} does not lead the meta shard`);
     }
-    const attempt = await this.#proposeHere(ownBytes(body), deadline, 'all');
+    const attempt = await this.#proposeHere(ownBytes(body), deadline, {});
     if (attempt.type === 'applied') return attempt.applied;
     throw new RefusalError(attempt.unknown ? 'NOT_COMMITTED' : 'NOT_LEADER', attempt.reason, {
       outcome: attempt.unknown ? 'unknown' : 'not-applied',

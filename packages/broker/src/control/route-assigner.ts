@@ -1,8 +1,10 @@
 import { RefusalError } from '@seriatim/protocol';
+import type { Index } from '@seriatim/raft';
 import type { SleepProgress, TopicId } from '../contracts/cluster.ts';
 import type { FindSleeping, PlacedGroup } from '../contracts/sleep.ts';
 import { groupColumns } from '../meta/command-codec.ts';
 import { TOGETHER_LEVEL } from '../meta/model.ts';
+import type { NextRoute } from '../meta/next-route.ts';
 import { before, pause } from '../runtime/deadline.ts';
 import { type AwakeGroups, REFUSAL_WAIT_MILLISECONDS } from './awake-groups.ts';
 import type { ControlContext } from './context.ts';
@@ -27,6 +29,9 @@ export interface RouteAssignerOptions extends Pick<ControlContext, 'clock' | 'st
   readonly waitingGroupsMax?: number;
 }
 
+/** Gets the route that all groups of a call will have if their command is committed. */
+type OnProposed = (route: NextRoute) => void;
+
 /** The groups of one topic in a command, and their SleepSearch. */
 interface TopicGroups {
   readonly names: Uint8Array[];
@@ -49,6 +54,8 @@ class Gathering {
   bytes = 0;
   /** The latest deadline of the requests that wait for it. */
   deadline = 0;
+  /** Only set while the gathering has all groups of one call, and serves no other call. */
+  onProposed: OnProposed | undefined;
   /** Ends the wait of all callers; with an error when the command failed. */
   settle: (error: Error | null) => void = () => {};
 
@@ -89,9 +96,26 @@ export class RouteAssigner {
    * Resolves when the local meta state has the routes. A sleeping group gets its old route back. A
    * group of a full topic gets none, so look up each group afterwards. Rejects with a
    * {@link RefusalError} (nothing applied) by `deadline`.
+   *
+   * It calls `onProposed` at most once, before it settles: in the step in which this node proposes
+   * the routes, if it leads the whole topic and can foretell them.
    */
-  assign(topic: TopicId, groups: readonly Uint8Array[], deadline: number): Promise<void> {
-    return this.#route(topic, groups, deadline, 'all');
+  async assign(
+    topic: TopicId,
+    groups: readonly Uint8Array[],
+    deadline: number,
+    onProposed?: OnProposed,
+  ): Promise<void> {
+    let listener = onProposed;
+    const once: OnProposed = (route) => {
+      listener?.(route);
+      listener = undefined;
+    };
+    try {
+      await this.#route(topic, groups, deadline, 'all', once);
+    } finally {
+      listener = undefined;
+    }
   }
 
   /**
@@ -113,6 +137,7 @@ export class RouteAssigner {
     groups: readonly Uint8Array[],
     deadline: number,
     which: 'all' | 'sleeping',
+    onProposed?: OnProposed,
   ): Promise<void> {
     const { awakeGroups, clock, state } = this.#options;
     const late = (): Error =>
@@ -127,8 +152,11 @@ export class RouteAssigner {
         left = found.map(({ at }) => left[at] as Uint8Array);
         search = { ...search, found: new Map(found.entries()) };
       }
-      for (const { settled } of this.#gather(topic, left, search, deadline))
-        await before(clock, deadline, settled, late);
+      const isFirst = this.#waiting === 0;
+      const gatherings = this.#gather(topic, left, search, deadline);
+      const isAlone = isFirst && gatherings.size === 1 && left.length === groups.length;
+      for (const gathering of gatherings) gathering.onProposed = isAlone ? onProposed : undefined;
+      for (const { settled } of gatherings) await before(clock, deadline, settled, late);
       const view = state.topicById(topic);
       if (view === undefined) throw new RefusalError('UNKNOWN_TOPIC', 'the topic was deleted');
       if (!left.some(hasNoRoute)) return;
@@ -233,12 +261,17 @@ export class RouteAssigner {
     const { leadsAll = () => false, state } = this.#options;
     const isLocal = topics.every(({ topic }) => leadsAll(topic));
     const together = isLocal && gathering.groups > 1 && state.featureLevel >= TOGETHER_LEVEL;
+    const command = { type: 'assignRoutes', ...groups, together } as const;
+    const onAccepted = (index: Index): void => {
+      const route = gathering.onProposed === undefined ? null : state.nextRoute(command, index);
+      if (route !== null) gathering.onProposed?.(route);
+    };
     let failure: Error | null = null;
     let deadline: number;
     do {
       ({ deadline } = gathering);
       failure = await this.#options
-        .submit({ type: 'assignRoutes', ...groups, together }, deadline, isLocal ? 'quorum' : 'all')
+        .submit(command, deadline, isLocal ? { pace: 'quorum', onAccepted } : {})
         .then(() => null, notStored);
       // A request that joined meanwhile may have more time.
     } while (failure !== null && gathering.deadline > deadline);

@@ -56,6 +56,8 @@ export class MetaTables {
   generationOffset: number | undefined;
   /** Set by a restore, until the first node has registered and raised the fencing tokens. */
   isRestored: true | undefined;
+  /** The route epochs at which the latest terms of the meta shard began. No route has them. */
+  termStarts: readonly number[] = [];
   readonly next: NextIds = {
     topic: 1,
     shard: FIRST_SHARD,

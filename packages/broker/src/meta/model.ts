@@ -76,6 +76,8 @@ export const FOLLOWING_LEVEL = 9;
 export const QUEUE_IDS_LEVEL = 9;
 /** Sends have ids, topics have `idWindowMs`, and receipts have route epochs. */
 export const IDS_LEVEL = 9;
+/** A new group's first messages are replicated together with its route. */
+export const AWAIT_ROUTE_LEVEL = 9;
 /** Most partitions of one topic. */
 export const PARTITIONS_MAX = 1024;
 /** Partitions of a topic for which none are asked. */

@@ -51,12 +51,17 @@ export class PartitionChooser {
 
   /** Chooses the partition for a new group and counts it there. */
   choose(name: Uint8Array): number {
-    if (this.#least.length === 0) this.#findLeast();
-    const at = jumpHash(crc32(name), this.#least.length);
+    const at = this.#placeAmongLeast(name);
     const partition = this.#least[at] ?? 0;
     this.#least.splice(at, 1);
     this.#loads[partition] = (this.#loads[partition] ?? 0) + 1;
     return partition;
+  }
+
+  /** The partition that {@link choose} would give now. */
+  peek(name: Uint8Array): number {
+    const at = this.#placeAmongLeast(name);
+    return this.#least[at] ?? 0;
   }
 
   /** Adds empty partitions: new groups go there until all have the same load. */
@@ -75,6 +80,11 @@ export class PartitionChooser {
   remove(partition: number): void {
     this.#loads[partition] = Math.max(0, (this.#loads[partition] ?? 0) - 1);
     this.#least = [];
+  }
+
+  #placeAmongLeast(name: Uint8Array): number {
+    if (this.#least.length === 0) this.#findLeast();
+    return jumpHash(crc32(name), this.#least.length);
   }
 
   #findLeast(): void {

@@ -111,6 +111,21 @@ export class RouteTable {
     return areFew ? loads.indexOf(least) : undefined;
   }
 
+  /** The partition that {@link assign} would choose for a new group now. */
+  partitionFor(name: Uint8Array): number {
+    return this.#chooser.peek(name);
+  }
+
+  /** True if {@link assign} would give each of these groups a new route. */
+  takesAll(names: readonly Uint8Array[]): boolean {
+    return (
+      this.count + names.length <= this.#groupsMax &&
+      names.every(
+        (name) => name.length > 0 && name.length <= GROUP_BYTES_MAX && this.find(name, 0, name.length) < 0,
+      )
+    );
+  }
+
   /**
    * Gives the group `bytes[start, end)` a route with this epoch, unless it has one. `place`: the
    * partition that it must go to.

@@ -1,7 +1,7 @@
 /** The meta shard's state machine, and the view of it that every node reads. */
 
 import type { EntryDescription, Leadership, NodeId, ShardId, StateMachine } from '@seriatim/multiraft';
-import type { Entry, Index, ReplicaId, Term } from '@seriatim/raft';
+import type { Condition, Entry, Index, ReplicaId, Term } from '@seriatim/raft';
 import type { MetaView, ReplicaPlacement, SleepProgress, TopicId, WriterView } from '../contracts/cluster.ts';
 import type {
   ActionRecord,
@@ -11,11 +11,12 @@ import type {
 } from '../contracts/subscription.ts';
 import type { AccessTable } from './access-table.ts';
 import { decodeCommand } from './command-codec.ts';
-import { executeCommand, type MetaResult } from './execute.ts';
+import { executeCommand, type MetaCommand, type MetaResult } from './execute.ts';
 import { readImage, writeImage } from './image.ts';
 import type { Membership } from './membership.ts';
 import { MetaTables, type ShardOwner } from './meta-tables.ts';
 import {
+  AWAIT_ROUTE_LEVEL,
   type GroupColumns,
   heldReplicas,
   type MoveGroupsOperation,
@@ -25,6 +26,7 @@ import {
   type SubscriptionRecord,
   type TopicRecord,
 } from './model.ts';
+import { type NextRoute, nextRoute } from './next-route.ts';
 import type { Repair } from './repair.ts';
 
 /** Leadership until this replica hears of a leader. */
@@ -34,6 +36,12 @@ const NOBODY: Leadership = {
   leads: false,
   confirmed: false,
 };
+
+/**
+ * The state remembers the starts of this many terms. A partition asks for one at its next commit,
+ * and has the same voters as the meta shard. So it never falls this far behind.
+ */
+const TERM_STARTS_MAX = 1_000;
 
 /** Commands that change nothing that {@link MetaView.onChange} reports. */
 const QUIET: ReadonlySet<string> = new Set([
@@ -83,8 +91,13 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
           for (const listener of this.#routeListeners) listener(command.topics);
       }
       this.#applied = entry.index;
+      if (entry.type === 'noop' && this.featureLevel >= AWAIT_ROUTE_LEVEL) this.#noteTermStart();
     }
     this.#afterChange(changed);
+  }
+
+  #noteTermStart(): void {
+    this.#tables.termStarts = [...this.#tables.termStarts, this.routeEpochMax].slice(-TERM_STARTS_MAX);
   }
 
   /** {@inheritDoc StateMachine.image} */
@@ -144,6 +157,22 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   /** A new route, and a move that begins, get a higher epoch from now on. */
   get routeEpochMax(): number {
     return this.#applied + this.#tables.next.epochOffset;
+  }
+  /**
+   * The route that a command gives all its groups, if it is proposed at `index`. Null unless that
+   * is certain: see {@link nextRoute}.
+   */
+  nextRoute(command: Extract<MetaCommand, { type: 'assignRoutes' }>, index: Index): NextRoute | null {
+    if (index !== this.#applied + 1 || this.featureLevel < AWAIT_ROUTE_LEVEL) return null;
+    return nextRoute(this.#tables, command, index);
+  }
+  /**
+   * Whether the command of a {@link nextRoute} is committed. It was proposed right after a
+   * committed entry, so only the no-op of a later leader can have taken its place.
+   */
+  routeCondition(epoch: number): Condition {
+    if (epoch > this.routeEpochMax) return 'open';
+    return this.#tables.termStarts.includes(epoch) ? 'failed' : 'met';
   }
   /** Who leads the meta shard, as this replica sees it. */
   get leadership(): Leadership {

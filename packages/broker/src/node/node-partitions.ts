@@ -21,6 +21,7 @@ import {
   TIMERS_LEVEL,
 } from '../meta/model.ts';
 import {
+  awaitedRoute,
   defaultPartitionConfig,
   NameFilters,
   type OpenPartition,
@@ -227,6 +228,10 @@ export class NodePartitions implements LocalPartitions {
           replica: wanted.replica,
           initial: wanted.initial,
           followersRead: false,
+          conditionOf: (entry) => {
+            const epoch = awaitedRoute(entry);
+            return epoch === null ? 'met' : state.routeCondition(epoch);
+          },
           locate: (replica) => state.partitionNode(shard, replica),
           recovered: found?.replica === wanted.replica ? found : null,
         }),

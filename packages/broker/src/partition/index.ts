@@ -7,4 +7,5 @@ export { type OpenPartition, openPartition, type PartitionOptions } from './open
 export type { RecordSource } from './read/record-source.ts';
 export { shardPrefix } from './sleep/index-table.ts';
 export { NameFilters } from './sleep/name-filter.ts';
+export { awaitedRoute } from './state/await-route.ts';
 export { defaultPartitionConfig, type PartitionConfig } from './state/config.ts';

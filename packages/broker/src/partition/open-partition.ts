@@ -247,6 +247,10 @@ class LocalPartition implements OpenPartition {
     );
   }
 
+  appendAhead(batch: AppendBatch, routeEpoch: number, deadline: number): Promise<AppendAnswer> | null {
+    return this.#leader?.appendAhead(batch, routeEpoch, deadline) ?? null;
+  }
+
   openWriter(opening: WriterOpening, deadline: number): Promise<readonly WriterPosition[]> {
     return this.#leader?.openWriter(opening, deadline) ?? Promise.reject(notLeading());
   }

@@ -8,6 +8,7 @@ import { MetaClient } from '../../src/control/client.ts';
 import { MetaLeader } from '../../src/control/meta-leader.ts';
 import { RouteAssigner, type RouteAssignerOptions } from '../../src/control/route-assigner.ts';
 import { decodeCommand, groupColumns } from '../../src/meta/command-codec.ts';
+import { AWAIT_ROUTE_LEVEL } from '../../src/meta/model.ts';
 import { FakeLeaders, FakeMetaShard, FakeNetwork, registerNodes, topicCommand, utf8 } from '../meta/fakes.ts';
 
 let clock: ManualClock;
@@ -34,11 +35,11 @@ function newAssigner(limits: Partial<RouteAssignerOptions> = {}): RouteAssigner 
       refusal: () => new RefusalError('TOO_MANY_GROUPS', 'the topic is full'),
     },
     findSleeping: () => Promise.reject(new Error('no group sleeps')),
-    submit: (command, deadline) => {
+    submit: (command, deadline, proposing) => {
       if (command.type === 'assignRoutes') {
         sent.push(command.topics.reduce((sum, { ends }) => sum + ends.length, 0));
       }
-      return client.submit(command, deadline);
+      return client.submit(command, deadline, proposing);
     },
     ...limits,
   });
@@ -59,6 +60,44 @@ const names = (from: number, to: number): Uint8Array[] =>
   Array.from({ length: to - from }, (_, at) => utf8(`g${from + at}`));
 const assign = (groups: readonly Uint8Array[], milliseconds = 1_000): Promise<unknown> =>
   assigner.assign(topic, groups, clock.now() + milliseconds).catch((error: unknown) => error);
+
+describe('a route that is only proposed', () => {
+  let told: string[];
+  const listen = (group: string, milliseconds = 1_000): Promise<unknown> =>
+    assigner
+      .assign(topic, [utf8(group)], clock.now() + milliseconds, ({ epoch }) => told.push(`${group} ${epoch}`))
+      .catch((error: unknown) => error);
+
+  beforeEach(() => {
+    registerNodes(meta, 3, AWAIT_ROUTE_LEVEL);
+    meta.apply({ type: 'raiseFeatureLevel', level: AWAIT_ROUTE_LEVEL });
+    assigner = newAssigner({ leadsAll: () => true });
+    told = [];
+  });
+
+  test('is told before its commit, and only once if the command is repeated', async () => {
+    const epoch = meta.log.length + 1;
+    meta.held = true;
+    const assigned = listen('a');
+    await settle();
+    expect(told).toEqual([`a ${epoch}`]);
+    meta.lead(1);
+    await clock.pass(100);
+    await assigned;
+    expect([told.length, meta.state(1).routeCount(topic)]).toEqual([1, 1]);
+  });
+
+  test('is not told to calls that share a command, so that neither overtakes the other', async () => {
+    await Promise.all([listen('a'), listen('a')]);
+    expect([told, meta.state(1).routeCount(topic)]).toEqual([[], 1]);
+  });
+
+  test('is not told by a node that leads only a part of the topic', async () => {
+    assigner = newAssigner();
+    await listen('a');
+    expect([told, meta.state(1).routeCount(topic)]).toEqual([[], 1]);
+  });
+});
 
 describe('route assigner', () => {
   test('puts the groups of one turn into one command, each once', async () => {

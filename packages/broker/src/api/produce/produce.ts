@@ -9,7 +9,9 @@ import {
 } from '@seriatim/protocol';
 import type { Origin } from '../../access/caller.ts';
 import { type AppendReceipt, RUN_REFUSED, RUN_STORED, type TopicView } from '../../contracts/cluster.ts';
+import { hasVotersOfMeta } from '../../meta/membership.ts';
 import { HANDLER_TIMERS_LEVEL, IDS_LEVEL } from '../../meta/model.ts';
+import type { NextRoute } from '../../meta/next-route.ts';
 import { appendToLeader } from '../../partition-calls/partition-appender.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import { catchUpIfPossible } from '../admin/catch-up-if-possible.ts';
@@ -194,11 +196,16 @@ export class ProduceHandler {
       return walked.buffer.subarray(walked.groupStarts[message] ?? 0, walked.groupEnds[message] ?? 0);
     });
     let failure: unknown = null;
+    let ahead = null as Promise<void> | null;
     try {
-      await this.#context.assigner.assign(topic.id, names, deadline);
+      await this.#context.assigner.assign(topic.id, names, deadline, (route) => {
+        ahead = this.#appendAhead(sending, unrouted, topic, route);
+      });
     } catch (error) {
       failure = unassigned(error);
     }
+    // Only the partition knows the outcome of these runs, whatever became of the route.
+    if (ahead !== null) return ahead;
     // Look even after a failure. Some groups may have a route by now, from this or another request.
     const routed = routeAgain(this.#context.state, walked, topic, runs, unrouted);
     // A new route may lead to a partition that the topic has got meanwhile.
@@ -210,6 +217,32 @@ export class ProduceHandler {
       answer.unrouted(left, refusal);
     }
     await this.#appendRuns(sending, routed, grown);
+  }
+
+  /**
+   * Appends runs whose route is only proposed, so that both share their flushes. Null: they must
+   * wait for the route. See docs/decisions/cluster/055-a-first-message-travels-with-its-route.md.
+   */
+  #appendAhead(
+    { walked, runs, retries, answer, deadline }: Sending,
+    unrouted: readonly number[],
+    topic: TopicView,
+    { partition, epoch, index }: NextRoute,
+  ): Promise<void> | null {
+    const { node, partitions, state } = this.#context;
+    const shard = topic.partitions[partition]?.shard;
+    const replica = shard === undefined ? undefined : partitions.get(shard);
+    if (replica === undefined || retries !== null || !hasVotersOfMeta(state, replica.shard.id)) return null;
+    const routed = {
+      ...runs,
+      partition: runs.partition.map(() => partition),
+      routeEpoch: runs.routeEpoch.map(() => epoch),
+    };
+    const [planned] = planBatches(walked, routed, unrouted, topic.partitions, walked);
+    const appended = planned && replica.appendAhead(planned.batch, epoch, deadline);
+    if (!planned || !appended) return null;
+    state.whenApplied(index, () => replica.shard.reviewCondition?.());
+    return appended.then((receipt) => answer.add(planned, { answer: receipt, leader: node }));
   }
 
   async #appendRuns(sending: Sending, routed: readonly number[], topic: TopicView): Promise<void> {

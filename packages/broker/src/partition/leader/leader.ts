@@ -69,6 +69,7 @@ export class Leader {
   readonly replyWaits: ReplyWaits;
   readonly #options: LeaderOptions;
   readonly #replyExpirer: ReplyExpirer;
+  readonly #appender: Appender;
   readonly #sleep: GroupSleep;
   readonly #opener: WriterOpener;
   readonly #cleaner: StepCleaner;
@@ -126,6 +127,7 @@ export class Leader {
     this.outboxes = outboxes;
     this.idleGroups = idleGroups;
     this.#options = options;
+    this.#appender = appender;
     this.#sleep = sleep;
     this.#firing = firing;
     this.#wakes = wakes;
@@ -145,6 +147,11 @@ export class Leader {
   /** See Partition.append. */
   append(batch: AppendBatch, deadline: number): Promise<AppendAnswer> {
     return this.#sleep.append(batch, deadline);
+  }
+
+  /** See Partition.appendAhead. */
+  appendAhead(batch: AppendBatch, routeEpoch: number, deadline: number): Promise<AppendAnswer> | null {
+    return this.#appender.appendAhead(batch, routeEpoch, deadline);
   }
 
   /** See Partition.openWriter. */

@@ -3,6 +3,7 @@ import type { Entry } from '@seriatim/raft';
 import { applyAppend } from './apply-append.ts';
 import { applyRemoveBefore } from './apply-retention.ts';
 import { applyPosition, applyStanding, applySteps } from './apply-subscription.ts';
+import { COMMAND_AWAIT_ROUTE, decodeAwaitRoute } from './await-route.ts';
 import {
   COMMAND_APPEND,
   COMMAND_DROP_TIMERS,
@@ -372,6 +373,14 @@ export const COMMANDS: readonly CommandRow[] = [
     hasRecords: false,
     decode: ({ data }) => decodeReviewMovedIds(data),
     apply: applyReviewMovedIds,
+  }),
+  row({
+    kind: COMMAND_AWAIT_ROUTE,
+    name: 'awaitRoute',
+    level: 9,
+    hasRecords: false,
+    decode: ({ data }) => decodeAwaitRoute(data),
+    apply: () => {},
   }),
 ];
 

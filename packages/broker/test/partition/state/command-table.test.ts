@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import {
+  AWAIT_ROUTE_LEVEL,
   DELETE_GROUP_LEVEL,
   IDS_LEVEL,
   LASTING_SLEEP_LEVEL,
@@ -33,6 +34,7 @@ const GATES: [number, string[]][] = [
   [REPLIES_LEVEL, ['repliedSteps', 'expireReplies', 'carryReplies']],
   [STUCK_SENDS_LEVEL, ['carrySends', 'releaseMarksExcept', 'stuck']],
   [LASTING_SLEEP_LEVEL, ['lastingSleep', 'lastingWake']],
+  [AWAIT_ROUTE_LEVEL, ['awaitRoute']],
 ];
 
 it('has one row for each kind, and one sample for each row', () => {

@@ -1,6 +1,7 @@
 /** Samples of each command, and of each part of a group. golden-bytes.json has their bytes. */
 import type { Entry, Index, Term } from '@seriatim/raft';
 import { AppendBuilder } from '../../../src/partition/leader/append/append-builder.ts';
+import { encodeAwaitRoute } from '../../../src/partition/state/await-route.ts';
 import {
   COMMAND_DROP_TIMERS,
   COMMAND_END,
@@ -267,6 +268,7 @@ export const COMMAND_SAMPLES: Record<string, Uint8Array[]> = {
       { group: 0, routeEpoch: 2, stamp: EXPIRED, isHeld: false, isChecked: false },
     ]),
   ],
+  awaitRoute: [encodeAwaitRoute(300)],
 };
 
 /** The last command of a log, and the image after it. */

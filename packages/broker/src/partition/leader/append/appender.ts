@@ -2,6 +2,7 @@ import type { Fate } from '@seriatim/multiraft';
 import type { ProposeResult, Refusal } from '@seriatim/raft';
 import type { AppendAnswer, AppendBatch, OldRoute } from '../../../contracts/cluster.ts';
 import { canStamp } from '../../../contracts/node-time.ts';
+import { encodeAwaitRoute } from '../../state/await-route.ts';
 import { encodeOpenWriter } from '../../state/command.ts';
 import type { PartitionConfig } from '../../state/config.ts';
 import type { GroupNumber } from '../../state/group-key.ts';
@@ -123,6 +124,21 @@ export class Appender {
    */
   appendNow(batch: AppendBatch, deadline: number): Promise<AppendAnswer> {
     return this.#term.isConfirmed ? this.#accept(batch, deadline, true) : Promise.resolve(notLeader());
+  }
+
+  /**
+   * See Partition.appendAhead. It takes only a batch that it can store at once. A refusal of a run
+   * could be wrong, because it would be given before the route is certain.
+   */
+  appendAhead(batch: AppendBatch, routeEpoch: number, deadline: number): Promise<AppendAnswer> | null {
+    const { entriesInFlightMax, unansweredBytesMax } = this.#config;
+    const isBusy =
+      this.#queue.length > 0 ||
+      this.#flights.size >= entriesInFlightMax ||
+      this.#options.acrossTerms.answers.bytes + batch.body.length > unansweredBytesMax;
+    if (isBusy || !this.#term.isConfirmed || !this.#planner.beginsAll(batch)) return null;
+    if (this.#term.propose(encodeAwaitRoute(routeEpoch)).type === 'refused') return null;
+    return this.appendNow(batch, deadline);
   }
 
   #accept(batch: AppendBatch, deadline: number, atOnce: boolean): Promise<AppendAnswer> {

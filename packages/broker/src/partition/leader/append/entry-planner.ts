@@ -228,6 +228,15 @@ export class EntryPlanner {
     return this.#forgotten.splice(0);
   }
 
+  /** True if each run of a batch would be stored now, and would begin its group here. */
+  beginsAll(batch: AppendBatch): boolean {
+    const checker = this.#checker;
+    for (let run = 0; run < batch.runs; run++) {
+      if (checker.check(batch, run, this.#nextGroup) !== VERDICT_TAKE || !checker.isNew) return false;
+    }
+    return batch.timers === undefined;
+  }
+
   /** Adds a batch to the entry; what becomes of each run is noted in `pending`. */
   plan(pending: PendingBatch): void {
     const batch = pending.batch;

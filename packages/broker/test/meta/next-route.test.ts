@@ -1,0 +1,80 @@
+import type { Index, Term } from '@seriatim/raft';
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { routeOf, type TopicId } from '../../src/contracts/cluster.ts';
+import { groupColumns } from '../../src/meta/command-codec.ts';
+import { AWAIT_ROUTE_LEVEL } from '../../src/meta/model.ts';
+import { MetaState } from '../../src/meta/state.ts';
+import { FakeMetaShard, registerNodes, topicCommand, utf8 } from './fakes.ts';
+
+/** A topic with 800 groups, and space for 20 more. */
+function filled(level = AWAIT_ROUTE_LEVEL) {
+  const meta = new FakeMetaShard(1);
+  const state = meta.state(1);
+  registerNodes(meta, 3, level);
+  meta.apply({ type: 'raiseFeatureLevel', level });
+  meta.apply(topicCommand('orders', 4, 3, 820));
+  const topic = state.topic('orders')?.id as TopicId;
+  const command = (groups: readonly string[], together = false) =>
+    ({ type: 'assignRoutes', topics: [groupColumns(topic, groups.map(utf8))], together }) as const;
+  meta.apply(command(Array.from({ length: 800 }, (_, at) => `old ${at}`)));
+  const next = (): Index => (state.appliedIndex + 1) as Index;
+  const beginTerm = (): void => {
+    meta.log.push({ index: next(), term: 1 as Term, type: 'noop', data: new Uint8Array(0) });
+    meta.commit();
+  };
+  return { meta, state, topic, command, next, beginTerm };
+}
+
+test('a foretold route is the one that each group of the command gets', () => {
+  const groups = fc.uniqueArray(fc.nat(40).map(String), { minLength: 1, maxLength: 5 });
+  const kind = fc.constantFrom('plain', 'together', 'pinned', 'asleep', 'outdated');
+  const foretold = new Set<string>();
+  const property = fc.property(
+    fc.array(fc.tuple(groups, kind), { minLength: 10, maxLength: 20 }),
+    (steps) => {
+      const { meta, state, topic, command, next } = filled();
+      for (const [at, [names, how]] of steps.entries()) {
+        if (how === 'pinned') meta.apply({ type: 'pinGroup', topic, group: `${names[0]}`, partition: 3 });
+        if (how === 'outdated') {
+          const { topics } = command([`old ${at}`]);
+          const epochs = [routeOf(state, topic, `old ${at}`)?.epoch ?? 0];
+          meta.apply({ type: 'sleepRoutes', topics, epochs, partition: 0, sleepIndex: 1 });
+        }
+        const since = how === 'outdated' ? 1 : state.routeEpochMax;
+        const found = how === 'asleep' ? { 0: [2, 1] as const } : {};
+        const assign = { ...command(names, how !== 'plain'), searches: [{ since, found }] };
+        const route = state.nextRoute(assign, next());
+        meta.apply(assign);
+        if (route === null) continue;
+        foretold.add(`${how} ${names.length > 1 ? 'several' : 'one'}`);
+        for (const name of names)
+          expect(routeOf(state, topic, name)).toMatchObject({
+            partition: route.partition,
+            epoch: route.epoch,
+          });
+      }
+    },
+  );
+  fc.assert(property, { numRuns: 30 });
+  expect([...foretold].sort()).toEqual(['plain one', 'together one', 'together several']);
+});
+
+test('nothing is foretold behind a command that is not applied, or below the feature level', () => {
+  const { state, command, next } = filled();
+  expect(state.nextRoute(command(['a']), next())).toMatchObject({ epoch: next() });
+  expect(state.nextRoute(command(['a']), (next() + 1) as Index)).toBeNull();
+  const old = filled(AWAIT_ROUTE_LEVEL - 1);
+  expect(old.state.nextRoute(old.command(['a']), old.next())).toBeNull();
+});
+
+test('a route fails if a new term takes its index, and an image keeps each verdict', () => {
+  const { meta, state, command, next, beginTerm } = filled();
+  const epochs = [next(), next() + 1, next() + 2];
+  meta.apply(command(['a']));
+  beginTerm();
+  const copy = new MetaState();
+  copy.restore([...state.image()]);
+  for (const one of [state, copy])
+    expect(epochs.map((epoch) => one.routeCondition(epoch))).toEqual(['met', 'failed', 'open']);
+});

@@ -1,0 +1,47 @@
+/** Without each guard of decision 055, a first message can outlive its route. */
+import { expect, test } from 'vitest';
+import { inTurn } from '../mutants/in-turn.ts';
+import { mutantLoader } from '../mutants/mistakes.ts';
+import { sendThroughFaults } from './scenarios.ts';
+
+const SEEDS = Array.from({ length: 10 }, (_, at) => at + 1);
+
+const mutants = [
+  {
+    name: 'a message does not wait for its route',
+    file: 'partition/leader/append/appender.ts',
+    find: "if (this.#term.propose(encodeAwaitRoute(routeEpoch)).type === 'refused') return null;",
+    replace: '',
+  },
+  {
+    name: 'an undecided route counts as committed',
+    file: 'meta/state.ts',
+    find: "if (epoch > this.routeEpochMax) return 'open';",
+    replace: '',
+  },
+  {
+    name: 'an overwritten route counts as committed',
+    file: 'meta/state.ts',
+    find: "includes(epoch) ? 'failed' : 'met'",
+    replace: "includes(epoch) ? 'met' : 'met'",
+  },
+] as const;
+
+const load = mutantLoader<typeof import('./scenarios.ts')>(
+  'broker',
+  '../testkit/test/first-messages/scenarios.ts',
+  [{ mutants }],
+);
+
+test.each(SEEDS)('first messages are stored once through faults (seed %i)', async (seed) => {
+  expect(await sendThroughFaults(seed)).toBeGreaterThan(0);
+});
+
+test.each(inTurn(mutants))('the scenario of first messages notices that $name', async (mutant) => {
+  const scenarios = await load(mutant);
+  const search = async (): Promise<void> => {
+    for (const seed of SEEDS) await scenarios.sendThroughFaults(seed);
+  };
+  // If leaders disagree about a route, one drops committed entries, and the partition stands still.
+  await expect(search()).rejects.toThrow(/the messages of|not settled within/);
+});
