@@ -46,6 +46,8 @@ export interface Leading {
   /** Bytes proposed and not yet committed. */
   uncommittedBytes: number;
   heartbeatElapsed: number;
+  /** The value of `heartbeatElapsed` at which spare members get their entries. */
+  readonly spareTick: number;
   /** Something may have to be sent to members. */
   sendDue: boolean;
   /** Only the answer to this entry or a later one can make a member spare. */

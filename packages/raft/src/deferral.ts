@@ -28,16 +28,25 @@ export function noteMatch(core: Core, leading: Leading, progress: Progress): voi
 }
 
 /**
- * One tick of a leader. If an entry is not committed, a needed member may be stuck, so the spare
- * ones get it too. Once per election timeout no member is spare. The next entry then shows who
- * answers first.
+ * The tick between two heartbeats in which a new leader's spare members get their entries. All
+ * leaders of a node send their heartbeats in one tick. If they also sent these entries together,
+ * the burst would delay the entries that somebody waits for.
+ */
+export function drawSpareTick({ config }: Core): number {
+  return Math.floor(config.random() * (config.heartbeatTicks - 1));
+}
+
+/**
+ * One tick of a leader. The spare members get their entries once per heartbeat. They also get them
+ * if an entry is not committed, because a needed member may be stuck. Once per election timeout no
+ * member is spare. The next entry then shows who answers first.
  */
 export function tickDeferral(core: Core, leading: Leading): void {
   const { commit, last } = core.log;
   const races = core.now % core.config.electionTimeoutTicks === 0;
   if (races) {
     leading.raceFrom = shift(last, 1);
-  } else if (commit === last) {
+  } else if (commit === last && leading.heartbeatElapsed !== leading.spareTick) {
     return;
   }
   for (const progress of leading.progress.values()) {

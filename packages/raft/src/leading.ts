@@ -1,5 +1,6 @@
 import { membersOf } from './configuration.ts';
 import type { Core, Leading } from './core.ts';
+import { drawSpareTick } from './deferral.ts';
 import { higher, lower, shift } from './position.ts';
 import { Progress } from './progress.ts';
 import type { Entry, EntryType, Index, Pace, ReplicaId } from './types.ts';
@@ -13,6 +14,7 @@ export function newLeading(core: Core): Leading {
     noop: shift(log.last, 1),
     uncommittedBytes: log.bytes(shift(log.commit, 1), log.last),
     heartbeatElapsed: 0,
+    spareTick: drawSpareTick(core),
     sendDue: false,
     raceFrom: shift(log.last, 1),
     awaited: 0 as Index,

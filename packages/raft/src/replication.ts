@@ -63,7 +63,6 @@ export function handleHeartbeatResponse(
 ): void {
   progress.heardAt = core.now;
   progress.declines = message.declines;
-  progress.sendUpTo = core.log.last;
   leading.sendDue = true;
   if (message.round > progress.probeRound) {
     progress.waiting = false;

@@ -304,7 +304,7 @@ export interface RaftConfig {
   readonly commitToldAtOnce: boolean;
   /**
    * Most bytes of entries that wait for a member which the quorum does not need. It gets them in
-   * one append, after the next heartbeat at the latest. 0: all members get each entry at once.
+   * one append, within `heartbeatTicks`. 0: all members get each entry at once.
    */
   readonly deferredBytesMax: number;
   /** Uniform in [0, 1), seeded by the caller. */

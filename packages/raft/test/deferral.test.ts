@@ -26,7 +26,7 @@ test.each([
   [2, [2, 2]],
   [3, [2, 2, 0]],
   [5, [2, 2, 2, 0, 0]],
-])('of %i replicas, a quorum gets entries at once, and the others after a heartbeat', (voters, atOnce) => {
+])('of %i replicas, a quorum gets entries at once, and the others a little later', (voters, atOnce) => {
   const network = led(voters);
   network.propose(1, 'a');
   network.propose(1, 'b');
@@ -35,6 +35,24 @@ test.each([
   network.tick(settings.heartbeatTicks);
   expect(stored(network)).toEqual(atOnce.map(() => 2));
 });
+
+test.each([
+  [0, 1],
+  [0.5, 2],
+  [0.99, 3],
+])(
+  'with the random number %f, a spare follower gets its entries %i ticks after a heartbeat',
+  (random, ticks) => {
+    const network = new Network(3, { ...settings, random: () => random });
+    network.elect(1);
+    network.tick(settings.heartbeatTicks - 1);
+    network.propose(1, 'a');
+    network.tick(ticks);
+    expect(stored(network)).toEqual([1, 1, 0]);
+    network.tick();
+    expect(stored(network)).toEqual([1, 1, 1]);
+  },
+);
 
 test('a spare follower takes the place of a stuck one after one tick', () => {
   const network = led();
