@@ -39,8 +39,10 @@ interface StrictMessage {
  * The decoder throws a RefusalError INVALID_REQUEST that names the message, the field and the byte.
  */
 export function strictDecoder<T>(message: string, decode: (bytes: Buffer) => T): (bytes: Buffer) => T {
-  const strict = strictMessage(messageType(message), '');
+  let strict: StrictMessage | undefined;
   return (bytes) => {
+    // Made at the first use, because modules make their decoders while they load.
+    strict ??= strictMessage(messageType(message), '');
     try {
       check(strict, new WireReader(bytes));
       return decode(bytes);
