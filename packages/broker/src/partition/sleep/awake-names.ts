@@ -65,6 +65,7 @@ export class AwakeNames {
   async #renew(filter: NameFilter): Promise<void> {
     const { clock, state } = this.#options;
     await filter.renew(async () => {
+      if (this.#phase === 'filling') filter.expect(state.names.size);
       // A command may be half applied now.
       await timeSlices(clock).next();
       await timeSlices(clock).each(
@@ -76,6 +77,7 @@ export class AwakeNames {
           filter.add(nameBucket(name, 0, name.length), nameHash(name, 0, name.length));
         },
       );
+      filter.expect(0);
       return true;
     });
     if (this.#filter === filter) this.#phase = 'complete';
