@@ -47,7 +47,7 @@ describe('the recovery of a large segment', () => {
     expect([index?.last, damage, reads.length, memoriesOf(reads)]).toEqual([7, [], 3, 1]);
   });
 
-  // The first piece ends in the data, the groups and the header of the second record, and before it.
+  // The first piece ends in the second record's data, groups or header, or just before it.
   test.each([200, 60, 20, 0])('finds a record that begins %i bytes before a piece ends', async (bytes) => {
     const { directory, index } = written([PIECE_BYTES - 128 - bytes, 1.5 * PIECE_BYTES, 10, 10]);
     const found = await recovered(directory, 4);
