@@ -42,6 +42,6 @@ test.each(inTurn(mutants))('the scenario of first messages notices that $name', 
   const search = async (): Promise<void> => {
     for (const seed of SEEDS) await scenarios.sendThroughFaults(seed);
   };
-  // If leaders disagree about a route, one drops committed entries, and the partition stands still.
-  await expect(search()).rejects.toThrow(/the messages of|not settled within/);
+  // If leaders disagree about a route, one drops committed entries. Replicas then differ, or stop.
+  await expect(search()).rejects.toThrow(/the messages of|has another state|not settled within/);
 });
