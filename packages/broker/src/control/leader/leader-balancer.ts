@@ -52,6 +52,8 @@ interface ShardMemory {
   since: number;
   pause: number;
   notBefore: number;
+  /** The node of the last hand-over that was asked for. */
+  target: NodeId | null;
 }
 
 /** Remembers since when nodes are up and who led, and says which leaders should move now. */
@@ -104,8 +106,14 @@ export class LeaderBalancer {
         continue;
       }
       if (alive(preferred.node)) this.#spread = false;
+      // The last hand-over has lasted, and now another node is wanted. That is no reason to pause.
+      if (leader.node === memory.target) {
+        memory.pause = this.#config.backOffMilliseconds;
+        memory.notBefore = 0;
+      }
       const due = now >= memory.notBefore && now - memory.since >= this.#config.leaderMilliseconds;
       if (!due || !settled(preferred.node) || transfers.length >= this.#config.transfersMax) continue;
+      memory.target = preferred.node;
       memory.notBefore = now + memory.pause;
       memory.pause = Math.min(memory.pause * 2, this.#config.backOffMillisecondsMax);
       transfers.push({ shard, from: leader.node, to: preferred.node, replica: preferred.replica });
@@ -128,7 +136,7 @@ export class LeaderBalancer {
     const known = this.#shards.get(shard);
     if (known === undefined) {
       const pause = this.#config.backOffMilliseconds;
-      const memory = { leader, term, since: now, pause, notBefore: 0 };
+      const memory = { leader, term, since: now, pause, notBefore: 0, target: null };
       this.#shards.set(shard, memory);
       return memory;
     }

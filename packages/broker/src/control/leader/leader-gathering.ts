@@ -6,6 +6,7 @@
 import type { NodeId, ShardId } from '@seriatim/multiraft';
 import type { PartitionView, TopicId } from '../../contracts/cluster.ts';
 import { loadOf } from '../../contracts/traffic.ts';
+import { GatheringBan } from './gathering-ban.ts';
 import { SpreadTrial } from './spread-trial.ts';
 
 /** Shortest time between two looks at the load. */
@@ -26,10 +27,6 @@ const LIGHT_LOOKS = 3;
 const HEAVY_LOOKS = 2;
 /** An idle topic stays gathered for this time, so that pauses in its load move no leaders. */
 const IDLE_MILLISECONDS = 600_000;
-/** A topic that was too heavy stays spread for this time. It doubles with each quick repetition. */
-const BAN_MILLISECONDS = { first: 60_000, max: 86_400_000 };
-/** After a topic was gathered for this time, its next ban is short again. */
-const CALM_MILLISECONDS = 600_000;
 
 /** What the choice needs to know of this node. */
 export interface GatheringOptions {
@@ -55,8 +52,8 @@ interface Watched {
   lightLooks: number;
   activeAt: number;
   gatheredAt: number;
-  ban: number;
-  bannedUntil: number;
+  /** That of its last overload. */
+  ban: GatheringBan | null;
 }
 
 /** Watches the load of topics. It is not replicated: a new leader of meta begins with none. */
@@ -94,12 +91,13 @@ export class LeaderGathering {
     this.#busyMilliseconds = busyMilliseconds;
     this.#lookedAt = now;
     this.#measure(topics, now, passed);
+    for (const { ban, load } of this.#watched.values()) ban?.look(now, load, busyPart);
     const isBusy = busyPart > BUSY_MAX;
     const isSpreadingHarmful = this.#undoHarmfulSpread(now, busyPart);
     this.#shed(now, isBusy && !isSpreadingHarmful);
     for (const topic of this.#watched.values()) {
       if (this.#gathered.has(topic)) continue;
-      const isLight = !isBusy && now >= topic.bannedUntil && topic.load >= LOAD_MIN && this.#hasRoom(topic);
+      const isLight = !isBusy && !topic.ban?.holds(now) && topic.load >= LOAD_MIN && this.#hasRoom(topic);
       topic.lightLooks = isLight ? topic.lightLooks + 1 : 0;
       if (topic.lightLooks >= LIGHT_LOOKS) this.#gather(topic, now);
     }
@@ -112,8 +110,8 @@ export class LeaderGathering {
     for (const { id, partitions } of topics) {
       const applied = this.#appliedLoad(partitions);
       if (applied === undefined) continue;
-      const unseen = { id, partitions: 0, applied, load: 0, lightLooks: 0, activeAt: now, bannedUntil: now };
-      const topic = before.get(id) ?? { ...unseen, gatheredAt: now, ban: BAN_MILLISECONDS.first };
+      const unseen = { id, partitions: 0, applied, load: 0, lightLooks: 0, activeAt: now, gatheredAt: now };
+      const topic = before.get(id) ?? { ...unseen, ban: null };
       topic.partitions = partitions.length;
       topic.load = (Math.max(0, applied - topic.applied) * 1_000) / passed;
       topic.applied = applied;
@@ -159,11 +157,13 @@ export class LeaderGathering {
     for (const topic of [...this.#gathered].sort((left, right) => right.load - left.load)) {
       // Consumers can keep the node busy, and their work is not part of the load.
       if (!isBusy && !isOverLimits()) return;
+      const overload = {
+        load: topic.load,
+        isBusyOnly: !isOverLimits(),
+        gatheredMilliseconds: now - topic.gatheredAt,
+      };
       this.#release(topic);
-      if (topic.load < LOAD_MIN) continue;
-      if (now - topic.gatheredAt >= CALM_MILLISECONDS) topic.ban = BAN_MILLISECONDS.first;
-      topic.bannedUntil = now + topic.ban;
-      topic.ban = Math.min(2 * topic.ban, BAN_MILLISECONDS.max);
+      if (topic.load >= LOAD_MIN) topic.ban = new GatheringBan(now, overload, topic.ban);
     }
   }
 

@@ -1,5 +1,5 @@
 /** Looks that pass while leaders move, and looks that then measure the spread topics. */
-const MOVING_LOOKS = 2;
+export const MOVING_LOOKS = 2;
 const MEASURING_LOOKS = 3;
 /** Spreading did harm if the load fell below this part, while the node still had much to do. */
 const LOAD_PART_MIN = 0.75;

@@ -90,6 +90,15 @@ describe('leader balancer', () => {
     expect(pingPong.length).toBeLessThanOrEqual(4 * 3);
   });
 
+  test('does not pause longer when hand-overs last, but the wanted node changes', () => {
+    allLedBy(1);
+    pass(10_000, obey);
+    for (let change = 0; change < 6; change++) {
+      partitions = partitions.map((one) => ({ ...one, replicas: [...one.replicas].reverse() }));
+      expect(pass(3_000, obey)).toHaveLength(6);
+    }
+  });
+
   test('is quick again after a calm time with the preferred leader', () => {
     allLedBy(1);
     pass(60_000);

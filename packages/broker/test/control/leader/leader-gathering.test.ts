@@ -92,7 +92,7 @@ test('a topic that carries much less while it is spread returns to its busy node
 
 test.each([
   ['its load stays', 7_000, 0.95],
-  ['its load falls, and the node has little to do', 2_500, 0.3],
+  ['its load falls, and the node has little to do', 2_500, 0.4],
 ])('a topic of a busy node stays spread if %s', (_, rate, busyPart) => {
   const { pass } = spreadByBusyNode();
   for (let second = 0; second < 50; second++) expect(pass(1, [rate], { busyPart })).toEqual(['spread']);
@@ -117,22 +117,66 @@ test('too much load spreads a topic that has returned to its busy node', () => {
   expect(pass(2, [200_000], { busyPart: 0.95 })).toEqual(['spread']);
 });
 
-test('each overload keeps a topic spread for twice as long', () => {
+/** The fewest messages per second, in steps of 1,000, at which a gathered topic is spread. */
+const OVERLOAD = (() => {
+  const { pass } = watching(8);
+  pass(3, [500]);
+  let rate = 1_000;
+  while (pass(2, [rate])[0] === 'here') rate += 1_000;
+  return rate;
+})();
+/** What callers just above the limit can be left with while their topic is spread. */
+const SLOWED = 0.4 * OVERLOAD;
+
+test('each overload near the limit keeps a topic spread for twice as long', () => {
   const { pass } = watching(8);
   pass(3, [500]);
   for (const seconds of [60, 120, 240]) {
-    pass(2, [200_000]);
-    expect(pass(seconds - 1, [500])).toEqual(['spread']);
-    expect(pass(3, [500])).toEqual(['here']);
+    pass(2, [OVERLOAD]);
+    expect(pass(seconds - 1, [SLOWED], { busyPart: 0.2 })).toEqual(['spread']);
+    expect(pass(3, [SLOWED])).toEqual(['here']);
   }
+});
+
+test('a topic returns four seconds after its load has clearly fallen', () => {
+  const { pass } = watching(8);
+  pass(3, [500]);
+  expect(pass(10, [OVERLOAD])).toEqual(['spread']);
+  expect(pass(3, [4_000], { busyPart: 0.6 })).toEqual(['stay']);
+  expect(pass(1, [4_000], { busyPart: 0.6 })).toEqual(['here']);
+});
+
+test.each([
+  [0.9, 0.55, 'here'],
+  [0.35, 0.3, 'here'],
+  [0.55, 0.5, 'spread'],
+  [1, 0.7, 'spread'],
+])('a busy node whose work falls from %d to %d at the same load wants its topic %s', (from, to, place) => {
+  const { pass } = spreadByBusyNode();
+  expect(pass(10, [7_000], { busyPart: from })).toEqual(['spread']);
+  expect(pass(4, [7_000], { busyPart: to })).toEqual([place]);
+});
+
+test('a pause does not end the ban for the work that follows it', () => {
+  const { pass } = spreadByBusyNode();
+  pass(10, [0], { busyPart: 0 });
+  expect(pass(40, [7_000], { busyPart: 0.5 })).toEqual(['spread']);
+});
+
+test.each([3, 10, 60])('an hour of waves with pauses of %i s gathers a topic at most 6 times', (light) => {
+  const { pass } = watching(8);
+  let places = `${pass(3, [500])}`;
+  for (let second = 0; second < 3_600; second++)
+    places += pass(1, [second % (10 + light) < 10 ? OVERLOAD : 500]);
+  expect(places.match(/stayhere/g)?.length).toBeLessThanOrEqual(6);
 });
 
 test('hourly bursts do not prolong that time', () => {
   const { pass } = watching(8);
   for (let hour = 0; hour < 3; hour++) {
     pass(3_600, [500]);
-    expect(pass(2, [200_000])).toEqual(['spread']);
-    expect(pass(62, [500])).toEqual(['here']);
+    expect(pass(2, [OVERLOAD])).toEqual(['spread']);
+    expect(pass(62, [SLOWED])).toEqual(['here']);
   }
 });
 
