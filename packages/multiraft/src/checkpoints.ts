@@ -5,7 +5,7 @@ import type { ShardRunner } from './shard-runner.ts';
 import type { BackgroundSlices } from './types.ts';
 
 /** An image that has been due for this long is written at full speed: the journal waits for it. */
-const PACED_MILLISECONDS_MAX = 20_000;
+const PACED_MILLISECONDS_MAX = 30_000;
 
 /**
  * Runs at most one checkpoint per shard at a time, and none while the state is being replaced. A
@@ -108,7 +108,7 @@ export class Checkpoints {
       // The closing of a replica waits for its image.
       const pacedBy = () => (runner.closed ? undefined : this.#slicesUntil(hurryAt));
       const chunks = inTurns(runner.spec.stateMachine.image(), this.#clock, pacedBy);
-      await this.#store.checkpoint(runner.id, runner.replica, meta, chunks);
+      await this.#store.checkpoint(runner.id, runner.replica, meta, chunks, () => pacedBy() !== undefined);
     } catch (error) {
       this.#onFault(runner, error);
     }

@@ -45,9 +45,12 @@ export async function* inTurns<T>(
   let begun = clock.now();
   clock.work?.begin('images');
   for (const item of items) {
+    const givenAt = clock.now();
     yield item;
     clock.work?.begin('images');
     const slices = pacedBy();
+    // Without this, the rests would overlap the writes, and the disk would never be free.
+    slices?.charge(clock.now() - givenAt);
     const isOver = slices?.over ?? clock.now() - begun >= TURN_MILLISECONDS;
     if (!isOver) continue;
     await (slices?.next() ?? new Promise<void>((resolve) => clock.soon(resolve)));

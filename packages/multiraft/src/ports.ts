@@ -141,13 +141,15 @@ export interface LogStore {
   /**
    * Writes a state image in this order: sync the segments, write the chunks and the footer, drop
    * the older image. Then deletes the journal files that nothing needs any more. Chunks are at most
-   * 64 KiB each, and each is taken only when it is written.
+   * 64 KiB each, and each is taken only when it is written. While `isPaced` returns true, the store
+   * prefers short syncs to speed.
    */
   checkpoint(
     shard: ShardId,
     replica: ReplicaId,
     meta: SnapshotMeta,
     chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
+    isPaced?: () => boolean,
   ): Promise<void>;
   /** True when the journal holds so much of this shard above its image that a checkpoint is due. */
   checkpointDue(shard: ShardId): boolean;

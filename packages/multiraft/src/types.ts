@@ -170,6 +170,8 @@ export interface BackgroundSlices {
   /** True when the work has to wait for {@link next}. */
   readonly over: boolean;
   next(): Promise<void>;
+  /** Adds the time of work outside the event loop, which needs a rest too. */
+  charge(milliseconds: number): void;
 }
 
 export interface HostOptions {

@@ -5,17 +5,28 @@ import type { LogStore, ShardId } from '../src/ports.ts';
 import type { ShardRunner } from '../src/shard-runner.ts';
 
 /** Three shards whose images of two chunks are due. Each slice has time for one chunk. */
-function setUp(isPaced: boolean) {
+function setUp(isPaced: boolean, writeMilliseconds = 0) {
   const clock = new ManualClock(MANUAL_TURNS);
   const waiting: (() => void)[] = [];
-  const slices = { isPaced, over: true, next: () => new Promise<void>((resolve) => waiting.push(resolve)) };
+  const charged: number[] = [];
+  const slices = {
+    isPaced,
+    over: true,
+    next: () => new Promise<void>((resolve) => waiting.push(resolve)),
+    charge: (milliseconds: number) => void charged.push(milliseconds),
+  };
   /** The shard of each chunk that was written. */
   const written: number[] = [];
+  const toldPaced: unknown[] = [];
   const complete = new Set<ShardId>();
   const store: Pick<LogStore, 'checkpoint' | 'checkpointDue'> = {
     checkpointDue: (shard) => !complete.has(shard),
-    async checkpoint(shard, _replica, _meta, chunks) {
-      for await (const _ of chunks) written.push(shard);
+    async checkpoint(shard, _replica, _meta, chunks, isPacedNow) {
+      for await (const _ of chunks) {
+        written.push(shard);
+        toldPaced.push(isPacedNow?.());
+        clock.time += writeMilliseconds;
+      }
       complete.add(shard);
     },
   };
@@ -33,7 +44,7 @@ function setUp(isPaced: boolean) {
       await settle();
     }
   };
-  return { checkpoints, clock, complete, giveSlices, review, runner, slices, written };
+  return { charged, toldPaced, checkpoints, clock, complete, giveSlices, review, runner, slices, written };
 }
 
 describe('images that are due', () => {
@@ -48,16 +59,25 @@ describe('images that are due', () => {
     expect(written).toEqual([1, 1, 2, 2, 3, 3]);
   });
 
+  it('rest for the time of their writes too, and ask the store for short syncs', async () => {
+    const { charged, giveSlices, review, slices, toldPaced } = setUp(true, 3);
+    await review();
+    slices.isPaced = false;
+    await giveSlices(1);
+    expect(charged).toEqual([3]);
+    expect(toldPaced.slice(0, 2)).toEqual([true, false]);
+  });
+
   it('are written together and without a rest otherwise', async () => {
     const { review, written } = setUp(false);
     await review();
     expect(written).toEqual([1, 2, 3, 1, 2, 3]);
   });
 
-  it.each(['the pacing ends', 'they have waited for 20 s'])('hurry when %s', async (cause) => {
+  it.each(['the pacing ends', 'they have waited for 30 s'])('hurry when %s', async (cause) => {
     const { clock, complete, giveSlices, review, slices } = setUp(true);
     await review();
-    clock.advance(19_999);
+    clock.advance(29_999);
     await review();
     expect(complete.size).toBe(0);
     if (cause === 'the pacing ends') slices.isPaced = false;

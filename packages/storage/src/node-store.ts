@@ -229,6 +229,7 @@ export class NodeStore implements LogStore {
     replica: ReplicaId,
     meta: SnapshotMeta,
     chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
+    isPaced: () => boolean = () => false,
   ): Promise<void> {
     const stored = this.#shards.get(shard);
     if (stored?.replica !== replica || meta.index <= this.#coveredByImage(stored)) return;
@@ -243,7 +244,7 @@ export class NodeStore implements LogStore {
     const endOffset = this.segments.endOffset(shard);
     const writer = this.#parts.images.write({ shard, replica, meta });
     try {
-      for await (const chunk of chunks) await this.#guard(() => writer.add(chunk));
+      for await (const chunk of chunks) await this.#guard(() => writer.add(chunk, isPaced()));
     } catch (error) {
       // An error of `chunks` comes from the state machine, not from the disk.
       await this.#guard(() => writer.abort());

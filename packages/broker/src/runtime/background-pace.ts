@@ -15,7 +15,7 @@ const REST_FACTOR = 4;
 /** Timers can't wait for less. */
 const REST_MILLISECONDS_MIN = 1;
 /** A slice can seem long because the process was paused. */
-const REST_MILLISECONDS_MAX = 100;
+const REST_MILLISECONDS_MAX = 250;
 
 /**
  * Decides when the background work of a node rests. A send needs about ten turns of the event

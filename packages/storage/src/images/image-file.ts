@@ -28,6 +28,8 @@ import {
 const BATCH_BYTES = 1024 * 1024;
 /** One read gives several chunks. */
 const READ_BYTES = 8 * (CHUNK_HEADER_BYTES + CHUNK_BYTES_MAX);
+/** The same for a paced image. The journal's write waits for a sync on the same disk. */
+const PACED_BATCH_BYTES = 256 * 1024;
 const IMAGE_SUFFIX = '.image';
 
 /** The shard, replica and log position that an image belongs to. */
@@ -78,7 +80,7 @@ export class ImageFileWriter {
   }
 
   /** Adds the next chunk, which must not change any more. */
-  async add(chunk: Uint8Array): Promise<void> {
+  async add(chunk: Uint8Array, isPaced = false): Promise<void> {
     invariant(
       chunk.length <= CHUNK_BYTES_MAX,
       `image chunk of ${chunk.length} bytes, at most ${CHUNK_BYTES_MAX}`,
@@ -87,7 +89,7 @@ export class ImageFileWriter {
     this.#checksum = addChecksum(this.#checksum, checksum);
     this.#parts.push(encodeChunkHeader(chunk.length, checksum), chunk);
     this.#bytes += CHUNK_HEADER_BYTES + chunk.length;
-    if (this.#bytes >= BATCH_BYTES) await this.#flush();
+    if (this.#bytes >= (isPaced ? PACED_BATCH_BYTES : BATCH_BYTES)) await this.#flush();
   }
 
   /** Makes the image durable under its name. */

@@ -61,6 +61,18 @@ describe('ImageStore', () => {
     expect(readdirSync(directory)).toEqual(['7.1.image']);
   });
 
+  test.each([
+    { isPaced: true, isWritten: true },
+    { isPaced: false, isWritten: false },
+  ])('256 KiB of an image are written at once only if it is paced: %o', async ({ isPaced, isWritten }) => {
+    const directory = temporaryDirectory();
+    const { images } = await ImageStore.open(files, directory);
+    const writer = images.write({ shard: SHARD, replica: REPLICA, meta: meta(9) });
+    for (let i = 0; i < 4; i++) await writer.add(Buffer.alloc(64 * 1024), isPaced);
+    expect(readdirSync(directory)).toEqual(isWritten ? ['7.1.image.new'] : []);
+    await writer.abort();
+  });
+
   test('complete but not yet adopted, the newer one is taken', async () => {
     const directory = temporaryDirectory();
     const { images } = await ImageStore.open(files, directory);
