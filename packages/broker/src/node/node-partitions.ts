@@ -195,6 +195,7 @@ export class NodePartitions implements LocalPartitions {
       },
       partitionOf: (group) => services.partitionOf(wanted.topic.id, group),
       partitionCount: () => state.loads(wanted.topic.id).length,
+      ledCount: () => this.#ledCount(wanted.topic.id),
       canSleep: () => state.featureLevel >= SLEEP_LEVEL,
       canSleepLasting: () => state.featureLevel >= LASTING_SLEEP_LEVEL,
       indexStore: this.#indexStore,
@@ -238,6 +239,11 @@ export class NodePartitions implements LocalPartitions {
     });
     this.#recovered.delete(shard);
     this.#open.set(shard, opened);
+  }
+
+  #ledCount(topic: TopicId): number {
+    const partitions = this.#context.state.topicById(topic)?.partitions ?? [];
+    return partitions.filter(({ shard }) => this.#open.get(shard)?.leader?.leads).length;
   }
 
   async #forwardedPosition(

@@ -47,6 +47,7 @@ export const ALONE = {
   routeEpochOf: () => 0,
   partitionOf: async () => -1,
   partitionCount: () => 1,
+  ledCount: () => 1,
   canSleep: () => false,
   canSleepLasting: () => false,
   knowsIds: () => true,

@@ -43,6 +43,8 @@ export interface NodeServices {
   /** The partition of a group, awake or asleep; -1: it has none. Rejects with a RefusalError. */
   readonly partitionOf: (group: string) => Promise<number>;
   readonly partitionCount: () => number;
+  /** How many of the topic's partitions this node leads. Default: all. */
+  readonly ledCount?: () => number;
   /**
    * Removes these routes of the topic. A route that has a newer epoch now stays. `sleepIndex` is 0
    * if none of the groups exists. Otherwise, replicas that have applied this index find them.

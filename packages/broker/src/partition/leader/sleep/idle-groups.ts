@@ -24,8 +24,10 @@ const PAUSE_MILLISECONDS_MAX = 800;
 const COMMANDS_AT_ONCE = 24;
 /** Groups in a command while the work is paced. No other topic waits much longer than it takes. */
 const PACED_GROUPS_MAX = 256;
-/** Committing a command and removing its routes cost all replicas this many times its making. */
-const APPLY_FACTOR = 10;
+/** Committing a command and removing its routes cost a replica this many times its making. */
+const APPLY_FACTOR = 3;
+/** A node usually has the replicas of up to this many nodes' leaders. */
+const LEADING_NODES_MAX = 3;
 /** The woken groups are looked at again when there are at least this many more. */
 const WOKEN_GROUPS_GROWTH = 8_192;
 /** A topic's background work stops while this many groups that it woke can't sleep again. */
@@ -34,7 +36,7 @@ const UNASKED_GROUPS_MAX = 500_000;
 const WOKEN_PART_MAX = 0.25;
 
 type Shared = 'acrossTerms' | 'term' | 'canSleep' | 'clock' | 'clockTrusted' | 'settings' | 'state';
-type Routing = 'partitionCount' | 'routeCount' | 'routeEpochOf' | 'routes';
+type Routing = 'ledCount' | 'partitionCount' | 'routeCount' | 'routeEpochOf' | 'routes';
 type GroupTest = (group: GroupNumber) => boolean;
 
 export interface IdleGroupsOptions extends Pick<LeaderContext, Shared | Routing>, SleepReasonsOptions {
@@ -96,6 +98,12 @@ export class IdleGroups {
     if (sleep.woken.size < WOKEN_GROUPS_GROWTH) return false;
     const unaskedMax = Math.max(UNASKED_GROUPS_MAX / partitionCount(), 2 * WOKEN_GROUPS_GROWTH);
     return sleep.woken.size >= this.#wokenMax || sleep.unasked.size >= unaskedMax;
+  }
+
+  /** About how many nodes lead the topic. This node applies the commands of all of them. */
+  get #leadingNodes(): number {
+    const { partitionCount, ledCount = partitionCount } = this.#options;
+    return Math.min(partitionCount() / Math.max(1, ledCount()), LEADING_NODES_MAX);
   }
 
   get #isActive(): boolean {
@@ -201,7 +209,7 @@ export class IdleGroups {
         const begun = clock.now();
         const some = groups.splice(slices.isPaced ? -PACED_GROUPS_MAX : -COMMAND_GROUPS_MAX);
         commands.push(this.#propose(some.filter(isDue).filter(this.#freeTest())));
-        slices.charge(APPLY_FACTOR * (clock.now() - begun));
+        slices.charge(APPLY_FACTOR * this.#leadingNodes * (clock.now() - begun));
       }
       clock.work?.begin('other');
       for (const slept of await Promise.all(commands)) count += slept;

@@ -120,6 +120,23 @@ describe('many idle groups', () => {
     ]);
   });
 
+  it.each([
+    { led: 8, charged: 3 },
+    { led: 4, charged: 6 },
+    { led: 1, charged: 9 },
+  ])('rest for the commands of other leaders too: %o', async ({ led, charged }) => {
+    const setup = await withGroups('a', { partitionCount: () => 8, ledCount: () => led });
+    const charges: number[] = [];
+    timeSlices(setup.clock, 'background').charge = (milliseconds) => void charges.push(milliseconds);
+    const propose = setup.shard.propose.bind(setup.shard);
+    setup.shard.propose = (...proposal) => {
+      setup.clock.time++;
+      return propose(...proposal);
+    };
+    await sleep(setup);
+    expect(charges).toEqual([charged]);
+  });
+
   it('wait for a rest, but not in a nearly full topic', async () => {
     expect(await commandsWith('endless rest')).toEqual([]);
     expect(await commandsWith('endless rest', GROUPS)).toEqual([512, 88]);
