@@ -4,7 +4,7 @@ import type { Clock } from '@seriatim/multiraft';
 const IDLE_MILLISECONDS = 500;
 /** A heavy load, for each millisecond: about 40,000 small messages or 8 MB in a second. */
 const HEAVY_LOAD = 8 * 1024;
-/** The load of a group that comes into memory. Paced work lets about 4,000 sleep in a second. */
+/** The load of a group that comes into memory. So 4,000 in a second are a heavy load. */
 const GROUP_LOAD = 2 * 1024;
 /** A burst is no heavy load while it is smaller than a heavy load of this duration. */
 const BURST_MILLISECONDS = 300;
