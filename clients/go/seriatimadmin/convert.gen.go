@@ -81,6 +81,7 @@ func (in *DescribeClusterRequest) encode(e *encoder) *pb.DescribeClusterRequest 
 	}
 	out := &pb.DescribeClusterRequest{}
 	out.NodesOnly = in.NodesOnly
+	out.LeadersOf = in.LeadersOf
 	return out
 }
 

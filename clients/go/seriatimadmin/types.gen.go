@@ -383,6 +383,11 @@ type GetCapabilitiesResponse struct {
 type DescribeClusterRequest struct {
 	// True: leave the partitions out. The node then answers from its memory and asks no other node.
 	NodesOnly bool
+
+	// With NodesOnly: gives the partitions of these topics all the same, and skips unknown names.
+	// Nobody asks their leaders, so they are `silent` and their watermarks are 0. A node of a
+	// release before feature level 9 refuses this field.
+	LeadersOf []string
 }
 
 // DescribeClusterResponse is the response of [Client.DescribeCluster].

@@ -605,7 +605,11 @@ func (x *GetCapabilitiesResponse) GetGroupBytesMax() uint32 {
 type DescribeClusterRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// True: leave the partitions out. The node then answers from its memory and asks no other node.
-	NodesOnly     bool `protobuf:"varint,1,opt,name=nodes_only,json=nodesOnly,proto3" json:"nodes_only,omitempty"`
+	NodesOnly bool `protobuf:"varint,1,opt,name=nodes_only,json=nodesOnly,proto3" json:"nodes_only,omitempty"`
+	// With `nodes_only`: gives the partitions of these topics all the same, and skips unknown names.
+	// Nobody asks their leaders, so they are `silent` and their watermarks are 0. A node of a release
+	// before feature level 9 refuses this field.
+	LeadersOf     []string `protobuf:"bytes,2,rep,name=leaders_of,json=leadersOf,proto3" json:"leaders_of,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -645,6 +649,13 @@ func (x *DescribeClusterRequest) GetNodesOnly() bool {
 		return x.NodesOnly
 	}
 	return false
+}
+
+func (x *DescribeClusterRequest) GetLeadersOf() []string {
+	if x != nil {
+		return x.LeadersOf
+	}
+	return nil
 }
 
 type DescribeClusterResponse struct {
@@ -4959,10 +4970,12 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x11message_bytes_max\x18\x04 \x01(\rR\x0fmessageBytesMax\x12*\n" +
 	"\x11request_bytes_max\x18\x05 \x01(\rR\x0frequestBytesMax\x120\n" +
 	"\x14request_messages_max\x18\x06 \x01(\rR\x12requestMessagesMax\x12&\n" +
-	"\x0fgroup_bytes_max\x18\a \x01(\rR\rgroupBytesMax\"7\n" +
+	"\x0fgroup_bytes_max\x18\a \x01(\rR\rgroupBytesMax\"V\n" +
 	"\x16DescribeClusterRequest\x12\x1d\n" +
 	"\n" +
-	"nodes_only\x18\x01 \x01(\bR\tnodesOnly\"\xeb\x01\n" +
+	"nodes_only\x18\x01 \x01(\bR\tnodesOnly\x12\x1d\n" +
+	"\n" +
+	"leaders_of\x18\x02 \x03(\tR\tleadersOf\"\xeb\x01\n" +
 	"\x17DescribeClusterResponse\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12+\n" +

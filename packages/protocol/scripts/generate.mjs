@@ -29,6 +29,7 @@ const WITH_RAW_MESSAGE = new Set(['TimerChange', 'Emit']);
 /** Fields that a request got after its release. Programs that leave them out must still compile. */
 const OPTIONAL = new Set([
   'DeleteTopicRequest.discardEmits',
+  'DescribeClusterRequest.leadersOf',
   'ListRoutesRequest.awakeOnly',
   'CreateTopicRequest.holdTimers',
   'CreateTopicRequest.idWindowMs',

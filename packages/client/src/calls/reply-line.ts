@@ -182,9 +182,10 @@ export class ReplyLine {
   #retry({ address }: NodeLink, waits: readonly ReplyWait[], problem: CallProblem, pauseMin: number): void {
     for (const wait of waits) this.#pause(wait, problem, pauseMin);
     if (BUSY_CODES.has(problem.code)) return;
-    for (const { order } of waits)
+    for (const { order } of waits) {
       this.#cluster.view.forgetLeader(order.topic, order.receipt.partition, address);
-    void this.#cluster.refresh();
+      void this.#cluster.refresh(order.topic);
+    }
   }
 
   #pause(wait: ReplyWait, obstacle: CallProblem, pauseMin: number): void {

@@ -35,8 +35,9 @@ import { ClusterIdentity } from './cluster-identity.ts';
 import { ClusterView } from './cluster-view.ts';
 import type { SecurityOptions, SuppliedSecurity, TlsFiles } from './credentials.ts';
 import { grpcTransport } from './grpc-transport.ts';
-import { discoverNodes } from './node-discovery.ts';
+import { describeLeaders, discoverNodes } from './node-discovery.ts';
 import { NodeLink } from './node-link.ts';
+import { RefreshRounds } from './refresh-rounds.ts';
 import type { TokenSupplier } from './token-supplier.ts';
 
 /** How to reach a cluster. */
@@ -126,8 +127,6 @@ const ATTEMPT_TIMEOUT_MILLISECONDS = 10_000;
 const HINTS_IN_A_ROW_MAX = 2;
 /** See {@link ClusterOptions.quiet}. */
 const NOTICE_MILLISECONDS = 3_000;
-/** Minimum time between two DescribeCluster calls. */
-const REFRESH_PAUSE_MILLISECONDS = 100;
 /** For this long, the client prefers other nodes to one that could not reach the cluster. */
 const UNFIT_MILLISECONDS = 5_000;
 
@@ -149,6 +148,7 @@ export class ClusterConnection {
   readonly #transport: BrokerTransport;
   readonly #links = new Map<string, NodeLink>();
   readonly #stopDiscovery: () => void;
+  readonly #refreshes: RefreshRounds;
   readonly #closeListeners = new Set<() => void>();
   #turn = 0;
   /**
@@ -158,8 +158,6 @@ export class ClusterConnection {
   #owesRotation: boolean;
   /** The last node that could not reach the cluster. */
   #unfit = { address: '', until: 0 };
-  #refreshing: Promise<void> | null = null;
-  #refreshedAt = Number.NEGATIVE_INFINITY;
   #closed = false;
   /** True until a node answers, or the client has written that no node answers. */
   #owesNotice: boolean;
@@ -175,6 +173,11 @@ export class ClusterConnection {
     this.identity = new ClusterIdentity(this, () => {
       this.#closeLinks();
       this.view.clear();
+    });
+    this.#refreshes = new RefreshRounds({
+      clock: this.clock,
+      sleep: (pause) => this.sleep(pause),
+      describe: (topics) => this.#describe(topics),
     });
     this.#stopDiscovery = discoverNodes(this);
   }
@@ -245,24 +248,18 @@ export class ClusterConnection {
   }
 
   /**
-   * Updates the view, at most once per 100 ms. Overlapping calls share a request. Never rejects.
+   * Updates the view of the nodes, and of the leaders of a topic or of all topics. Overlapping
+   * calls share a request. Never rejects.
    */
-  refresh(): Promise<void> {
-    if (this.#closed) return Promise.resolve();
-    this.#refreshing ??= this.#describe().finally(() => {
-      this.#refreshing = null;
-    });
-    return this.#refreshing;
+  refresh(topic?: string): Promise<void> {
+    return this.#closed ? Promise.resolve() : this.#refreshes.join(topic);
   }
 
-  async #describe(): Promise<void> {
-    const pause = this.#refreshedAt + REFRESH_PAUSE_MILLISECONDS - this.clock.now();
-    if (pause > 0) await this.sleep(pause);
-    this.#refreshedAt = this.clock.now();
+  async #describe(topics: readonly string[] | null): Promise<void> {
     const link = this.pick();
     this.lockedOut = null;
     try {
-      const description = await link.connection.call('DescribeCluster', { nodesOnly: false }, 1000);
+      const description = await describeLeaders(link.connection, topics);
       this.learn(description);
       link.succeeded();
       if (isMinority(description.nodes.map(({ alive }) => alive))) this.#leave(link);

@@ -1,4 +1,4 @@
-import { type DescribeClusterResponse, RefusalError } from '@seriatim/protocol';
+import { type DescribeClusterRequest, type DescribeClusterResponse, RefusalError } from '@seriatim/protocol';
 import { isRetryable, UnreachableError } from '../contracts/error.ts';
 import type { BrokerConnection, ClientClock } from '../contracts/ports.ts';
 import type { NodeLink } from './node-link.ts';
@@ -50,16 +50,35 @@ async function round(cluster: DiscoveredCluster): Promise<void> {
 }
 
 /** Asks a node for its cluster and the cluster's nodes. */
-export async function describeNodes(
+export function describeNodes(
   connection: BrokerConnection,
   timeoutMilliseconds: number = ANSWER_MILLISECONDS,
   signal?: AbortSignal,
 ): Promise<DescribeClusterResponse> {
+  return describe(connection, { nodesOnly: true }, timeoutMilliseconds, signal);
+}
+
+/** Like {@link describeNodes}, with the leaders of these topics; null: of all topics. */
+export function describeLeaders(
+  connection: BrokerConnection,
+  topics: readonly string[] | null,
+): Promise<DescribeClusterResponse> {
+  const request = topics === null ? { nodesOnly: false } : { nodesOnly: true, leadersOf: topics };
+  return describe(connection, request, ANSWER_MILLISECONDS);
+}
+
+async function describe(
+  connection: BrokerConnection,
+  request: DescribeClusterRequest,
+  timeoutMilliseconds: number,
+  signal?: AbortSignal,
+): Promise<DescribeClusterResponse> {
   try {
-    return await connection.call('DescribeCluster', { nodesOnly: true }, timeoutMilliseconds, signal);
+    return await connection.call('DescribeCluster', request, timeoutMilliseconds, signal);
   } catch (error) {
-    if (!(error instanceof RefusalError) || error.code !== 'INVALID_REQUEST') throw error;
-    // An older node refuses the field `nodesOnly`.
+    if (!request.nodesOnly || !(error instanceof RefusalError) || error.code !== 'INVALID_REQUEST')
+      throw error;
+    // An older node refuses the fields `nodesOnly` and `leadersOf`.
     return connection.call('DescribeCluster', { nodesOnly: false }, timeoutMilliseconds, signal);
   }
 }

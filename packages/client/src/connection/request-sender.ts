@@ -191,6 +191,7 @@ export function refreshWithin(
   cluster: ClusterConnection,
   milliseconds: number,
   signal: AbortSignal | undefined,
+  topic?: string,
 ): Promise<void> {
   if (milliseconds <= 0 || signal?.aborted === true) return Promise.resolve();
   return new Promise((resolve) => {
@@ -201,6 +202,6 @@ export function refreshWithin(
     };
     const cancel = cluster.clock.schedule(Math.min(milliseconds, DEFAULT_TIMEOUT_MILLISECONDS), done);
     signal?.addEventListener('abort', done, { once: true });
-    void cluster.refresh().then(done);
+    void cluster.refresh(topic).then(done);
   });
 }

@@ -133,6 +133,7 @@ export class ConsumerStreams implements StreamOwner {
     this.#listener = listener;
     this.#nodes = new StreamNodes(cluster, demand, config.creditBytes);
     this.#newLeaders = new NewLeaders(cluster, {
+      topic: identity.topic,
       leaderOf: (partition) => this.#leader(partition),
       connectionTo: (node) => this.#nodes.linkToName(node).connection,
       openFor: (node) => openOf(identity, node, [], []),
@@ -309,7 +310,7 @@ export class ConsumerStreams implements StreamOwner {
     if (this.#relays) this.#endSilent();
     if (this.#closed) return;
     if (!this.#cluster.closed) this.#openMissing();
-    await this.#cluster.refresh();
+    await this.#cluster.refresh(this.#identity.topic);
     if (this.#closed || this.#restartInNewCluster()) return;
     if (!this.#cluster.closed) this.#openMissing();
     this.#report();

@@ -19,6 +19,7 @@ const ATTACH_MILLISECONDS = 100;
 
 /** How a consumer reaches a partition's leader. */
 export interface LeaderAccess {
+  readonly topic: string;
   leaderOf(partition: number): NodeName | undefined;
   connectionTo(node: NodeName): BrokerConnection;
   /** An `open` that names no lease. */
@@ -80,7 +81,7 @@ export class NewLeaders {
       const leaders = new Set([...this.#partitions].map((partition) => this.#access.leaderOf(partition)));
       for (const node of leaders) if (node !== undefined && !this.#isCancelled) await this.#visit(node);
       if (this.#partitions.size === 0) return;
-      await this.#cluster.refresh();
+      await this.#cluster.refresh(this.#access.topic);
     }
   }
 

@@ -57,7 +57,7 @@ export class ProducerLanes {
     if (topic === undefined) {
       topic = new TopicLanes(name, this.#cluster.backoff, this.#cluster.clock);
       this.topics.set(name, topic);
-      void this.#cluster.refresh();
+      void this.#cluster.refresh(name);
     }
     return topic;
   }

@@ -91,7 +91,7 @@ export class Settlement {
         if (error !== undefined) {
           if (error.partition !== NO_PARTITION) run.lane.partition = error.partition;
           view.learnLeader(topic.name, error.partition, error.leaderAddress);
-          if (error.leaderAddress === '') void this.#cluster.refresh();
+          if (error.leaderAddress === '') void this.#cluster.refresh(topic.name);
         }
         if (run.probing && error?.code === 'SEQUENCE_CONFLICT') this.#missing(request, run, settings);
         else this.#refused(request, run, error ?? NO_REASON);
@@ -113,7 +113,7 @@ export class Settlement {
     }
     countLosses(request, error);
     this.#cluster.refused(link, error);
-    if (reached === undefined) void this.#cluster.refresh();
+    if (reached === undefined) void this.#cluster.refresh(topic.name);
     for (const run of runs) {
       run.inFlight = false;
       // A broker refuses the whole request if one message is invalid. So each run is tried alone,

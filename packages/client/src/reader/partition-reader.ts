@@ -116,7 +116,7 @@ export class PartitionReader {
         const limit = patience ? BEHIND_MILLISECONDS : timeoutMilliseconds;
         const over = clock.now() + pause - progressAt > limit;
         if (over || !(patience || isRetryable(error.code))) throw this.#failed(error);
-        if (error.leaderAddress === undefined || partition === undefined) void this.#cluster.refresh();
+        if (error.leaderAddress === undefined || partition === undefined) void this.#cluster.refresh(topic);
         else view.learnLeader(topic, partition, error.leaderAddress);
         if (error instanceof UnreachableError && partition !== undefined)
           view.forgetLeader(topic, partition, link.address);

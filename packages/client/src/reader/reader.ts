@@ -167,7 +167,8 @@ export class Reader extends ClusterClient {
     const lookups = PartitionLookups.of(this.cluster);
     const { begun } = lookups;
     try {
-      await refreshWithin(this.cluster, options.timeoutMilliseconds ?? DEFAULT_TIMEOUT_MILLISECONDS, signal);
+      const milliseconds = options.timeoutMilliseconds ?? DEFAULT_TIMEOUT_MILLISECONDS;
+      await refreshWithin(this.cluster, milliseconds, signal, options.topic);
       return isWholeTopic ? await lookups.find({ ...options, signal }, begun) : [options.partition];
     } catch (error) {
       if (stopped.aborted) return [];

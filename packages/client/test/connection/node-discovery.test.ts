@@ -105,3 +105,26 @@ it('asks only for nodes, about every 10 s, until it is closed', async () => {
   await clock.pass(60_000);
   expect(requests).toEqual([]);
 });
+
+it('asks only for the leaders of the topics that it uses, and gathers repeated questions', async () => {
+  const { clock, cluster, requests, become } = setUp('n:1');
+  await become([1], 1);
+  const refresh = async (...topics: string[]): Promise<unknown> => {
+    requests.length = 0;
+    await clock.until(Promise.all(topics.map((topic) => cluster.refresh(topic))));
+    return requests.filter(({ nodesOnly }) => nodesOnly).map(({ leadersOf }) => leadersOf);
+  };
+  const began = clock.now();
+  expect(await refresh('a', 'a', 'b', 'c')).toEqual([['a'], ['b', 'c']]);
+  expect(clock.now() - began).toBeLessThan(100);
+  expect(await refresh('a', 'c')).toEqual([['a', 'c']]);
+  expect(clock.now() - began).toBeGreaterThanOrEqual(100);
+});
+
+it('asks an older node for the leaders of all topics', async () => {
+  const { clock, cluster, requests, become } = setUp('n:1');
+  await become([1]);
+  requests.length = 0;
+  await clock.until(cluster.refresh('a'));
+  expect(requests).toEqual([{ nodesOnly: true, leadersOf: ['a'] }, { nodesOnly: false }]);
+});

@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { crc32 } from 'node:zlib';
 import {
+  type DescribeClusterRequest,
   type DescribeClusterResponse,
   decodeMessage,
   encodeFetchResponse,
@@ -223,7 +224,10 @@ export class FakeBroker {
     return records.filter((record) => record.group === group).sort((a, b) => a.sequence - b.sequence);
   }
 
-  describe(): DescribeClusterResponse {
+  describe(
+    { nodesOnly, leadersOf = [] }: DescribeClusterRequest = { nodesOnly: false },
+  ): DescribeClusterResponse {
+    const topics = [...this.topics].filter(([name]) => !nodesOnly || leadersOf.includes(name));
     return {
       clusterId: 'fake',
       metaIndex: 1,
@@ -234,7 +238,7 @@ export class FakeBroker {
         pid: process.pid,
       })),
       meta: { leader: 1, term: 1 },
-      partitions: [...this.topics].flatMap(([topic, { partitions }]) =>
+      partitions: topics.flatMap(([topic, { partitions }]) =>
         partitions.map(({ leader, records }, partition) => ({
           topic,
           partition,

@@ -41,9 +41,10 @@ export async function serveFake(
       requestTypes: Object.values(REQUEST_TYPES),
       version: 'fake',
     })),
-    DescribeCluster: unaryHandler(async ({ nodesOnly }: DescribeClusterRequest) => {
-      if (nodesOnly && broker.refusesNodesOnly) throw new RefusalError('INVALID_REQUEST', 'unknown field');
-      return broker.describe();
+    DescribeCluster: unaryHandler(async (request: DescribeClusterRequest) => {
+      if (request.nodesOnly && broker.refusesNodesOnly)
+        throw new RefusalError('INVALID_REQUEST', 'unknown field');
+      return broker.describe(request);
     }),
     ListTopics: unaryHandler(async () => {
       if (broker.stalled) await new Promise(() => {});

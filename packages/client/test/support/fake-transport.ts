@@ -110,7 +110,7 @@ export class FakeTransport implements BrokerTransport {
     this.#requireUp(address);
     const broker = this.#broker;
     const answers: { readonly [N in keyof SmallCalls]?: (request: SmallCalls[N][0]) => SmallCalls[N][1] } = {
-      DescribeCluster: () => broker.describe(),
+      DescribeCluster: (asked) => broker.describe(asked),
       InitProducer: () => broker.initProducer(),
       OpenWriter: (opening) => broker.openWriter(opening),
       GetCapabilities: () => ({ ...CAPABILITIES, requestTypes: broker.requestTypes }),

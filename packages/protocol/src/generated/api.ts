@@ -1105,6 +1105,12 @@ export interface DescribeClusterRequest {
    * True: leave the partitions out. The node then answers from its memory and asks no other node.
    */
   readonly nodesOnly: boolean;
+  /**
+   * With `nodes_only`: gives the partitions of these topics all the same, and skips unknown names.
+   * Nobody asks their leaders, so they are `silent` and their watermarks are 0. A node of a release
+   * before feature level 9 refuses this field.
+   */
+  readonly leadersOf?: readonly string[];
 }
 
 export interface DescribeClusterResponse {

@@ -101,15 +101,20 @@ class Admin:
             "Broker", "GetCapabilities", fields, types.GetCapabilitiesResponse, timeout, repeatable=True
         )
 
-    def describe_cluster(self, *, nodes_only: bool = False, timeout: Duration = 30) -> types.DescribeClusterResponse:
+    def describe_cluster(
+        self, *, nodes_only: bool = False, leaders_of: Sequence[str] = (), timeout: Duration = 30
+    ) -> types.DescribeClusterResponse:
         """Gives the nodes, the leader of the meta shard, and every partition with its leader, as
         the answering node knows them. It also works without a leader.
 
         Args:
             nodes_only: True: leave the partitions out. The node then answers from its memory and
                 asks no other node.
+            leaders_of: With `nodes_only`: gives the partitions of these topics all the same, and
+                skips unknown names. Nobody asks their leaders, so they are `silent` and their
+                watermarks are 0. A node of a release before feature level 9 refuses this field.
         """
-        fields: dict[str, object] = {"nodes_only": nodes_only}
+        fields: dict[str, object] = {"nodes_only": nodes_only, "leaders_of": leaders_of}
         return self._invoker.call(
             "Broker", "DescribeCluster", fields, types.DescribeClusterResponse, timeout, repeatable=True
         )

@@ -364,14 +364,23 @@ class DescribeClusterRequest(google.protobuf.message.Message):
     DESCRIPTOR: google.protobuf.descriptor.Descriptor
 
     NODES_ONLY_FIELD_NUMBER: builtins.int
+    LEADERS_OF_FIELD_NUMBER: builtins.int
     nodes_only: builtins.bool
     """True: leave the partitions out. The node then answers from its memory and asks no other node."""
+    @property
+    def leaders_of(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]:
+        """With `nodes_only`: gives the partitions of these topics all the same, and skips unknown names.
+        Nobody asks their leaders, so they are `silent` and their watermarks are 0. A node of a release
+        before feature level 9 refuses this field.
+        """
+
     def __init__(
         self,
         *,
         nodes_only: builtins.bool = ...,
+        leaders_of: collections.abc.Iterable[builtins.str] | None = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["nodes_only", b"nodes_only"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["leaders_of", b"leaders_of", "nodes_only", b"nodes_only"]) -> None: ...
 
 global___DescribeClusterRequest = DescribeClusterRequest
 

@@ -22,10 +22,12 @@ const IN_FLIGHT_ENTRIES_MAX = 64;
  * ask the leaders for the rest.
  */
 export const DESCRIBE_HANDLERS: Handlers<'DescribeCluster' | 'DescribeTopic' | 'GetRoute'> = {
-  async DescribeCluster(context, { nodesOnly }, _deadline, caller) {
+  async DescribeCluster(context, { nodesOnly, leadersOf = [] }, _deadline, caller) {
     const { state, leaders } = context;
-    const topics = nodesOnly ? [] : state.topics();
-    const shards = topics.flatMap((topic) => topic.partitions.map((partition) => partition.shard));
+    const topics = nodesOnly
+      ? [...new Set(leadersOf)].sort().flatMap((name) => state.topic(name) ?? [])
+      : state.topics();
+    const shards = nodesOnly ? [] : topics.flatMap((topic) => topic.partitions.map(({ shard }) => shard));
     const statuses = await partitionStatuses(context, shards);
     const meta = leaders.leader(META_SHARD);
     const partitions = topics.flatMap((topic) => {

@@ -278,6 +278,15 @@ describe('descriptions', () => {
     expect(turns).toBe(10);
   });
 
+  test('name the leaders of some topics without asking them', async () => {
+    const cluster = await filled(2);
+    const partitionsOf = async (...leadersOf: string[]) =>
+      (await cluster.clients[1]?.call('DescribeCluster', { nodesOnly: true, leadersOf }))?.partitions;
+    const unasked = { topic: 'orders', leader: 1, silent: true, highWatermark: 0 };
+    expect(await partitionsOf('orders', 'unknown', 'orders')).toMatchObject([unasked]);
+    expect(await partitionsOf('unknown')).toEqual([]);
+  });
+
   test('show the cluster and the state of each replica', async () => {
     const cluster = await filled(2);
     const shown = await cluster.clients[1]?.call('DescribeCluster', { nodesOnly: false });

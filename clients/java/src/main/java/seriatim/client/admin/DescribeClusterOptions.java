@@ -1,6 +1,8 @@
 // Generated from proto/ by scripts/generate-clients.mjs. Do not edit.
 package seriatim.client.admin;
 
+import java.util.List;
+
 /** The optional values of {@link Admin#describeCluster}. Each has a default. */
 public final class DescribeClusterOptions {
   private final seriatim.proto.v1.DescribeClusterRequest.Builder wire;
@@ -15,6 +17,17 @@ public final class DescribeClusterOptions {
    */
   public DescribeClusterOptions nodesOnly(boolean value) {
     wire.setNodesOnly(value);
+    return this;
+  }
+
+  /**
+   * With {@code nodesOnly}: gives the partitions of these topics all the same, and skips unknown
+   * names. Nobody asks their leaders, so they are {@code silent} and their watermarks are 0. A node
+   * of a release before feature level 9 refuses this field.
+   */
+  public DescribeClusterOptions leadersOf(List<String> value) {
+    wire.clearLeadersOf();
+    wire.addAllLeadersOf(WireValues.texts(value));
     return this;
   }
 
