@@ -21,7 +21,7 @@ export interface StorageConfig {
   readonly segmentBytes: number;
   /** Entries are written to a segment once this many bytes wait. */
   readonly segmentPieceBytes: number;
-  /** Entries are written to a segment after this time at the latest. */
+  /** Entries are written to a segment after this time, unless their shard is still nearly empty. */
   readonly segmentDelayMilliseconds: number;
   /** Bytes of all shards that wait for a write to a segment. Above it, the journal waits too. */
   readonly segmentBacklogBytesMax: number;

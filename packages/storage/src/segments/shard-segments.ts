@@ -19,6 +19,9 @@ import {
 import { SegmentTail } from './segment-tail.ts';
 import type { WriteBacklog } from './write-backlog.ts';
 
+/** A shard without records gets its first file when its entries have this many bytes. */
+const FIRST_FILE_BYTES_MIN = 4_096;
+
 /** What a shard's segments need. */
 export interface ShardSegmentsOptions extends SegmentPlace {
   readonly clock: Clock;
@@ -145,7 +148,7 @@ export class ShardSegments {
     }
     const { segmentPieceBytes, segmentDelayMilliseconds } = this.options.config;
     if (this.#piece.totalBytes >= segmentPieceBytes) void this.#writePiece();
-    else if (this.#piece.totalBytes > 0 && this.#cancelTimer === null) {
+    else if (this.#piece.totalBytes > 0 && this.#cancelTimer === null && this.#isWorthWriting) {
       this.#cancelTimer = this.options.clock.after(segmentDelayMilliseconds, () => void this.#writePiece());
     }
   }
@@ -250,13 +253,24 @@ export class ShardSegments {
   /** Writes what waits (unsynced) and closes the files. */
   async close(): Promise<void> {
     if (this.#closed) return;
-    void this.#writePiece();
+    if (this.#isWorthWriting) void this.#writePiece();
     this.#closed = true;
     await this.#serial.settled();
     for (const segment of this.segments) {
       await segment.handle?.close().catch(this.options.onFault);
       segment.handle = null;
     }
+  }
+
+  /**
+   * False for the first few entries of a shard without records. They wait for its first record or
+   * checkpoint, because the first file costs a directory, a sync and a descriptor.
+   */
+  get #isWorthWriting(): boolean {
+    const [oldest, next] = this.segments;
+    if (oldest === undefined || next !== undefined || oldest.written > 0) return true;
+    const { bytes, firstOffset, head } = oldest.index;
+    return head.first > 1 || firstOffset >= 0 || bytes >= FIRST_FILE_BYTES_MIN;
   }
 
   #beginBehind({ index, term }: LogPosition): void {

@@ -277,3 +277,25 @@ describe('ShardSegments', () => {
     expect(damaged).toBeGreaterThan(20);
   });
 });
+
+describe('a new shard', () => {
+  async function filesAfter(...steps: ((segments: ShardSegments) => unknown)[]): Promise<number> {
+    const directory = temporaryDirectory();
+    const segments = ShardSegments.fresh({ ...optionsFor(directory), config: defaultStorageConfig });
+    segments.append(entries(1, 2, 100), () => null);
+    for (const step of steps) await step(segments);
+    clock.advance(defaultStorageConfig.segmentDelayMilliseconds);
+    await segments.close();
+    return readdirSync(directory, { recursive: true }).length;
+  }
+
+  test('has no file for its first few entries without records', async () => {
+    expect(await filesAfter()).toBe(0);
+  });
+
+  test('gets its directory and file with a record, with more entries, or at a sync', async () => {
+    expect(await filesAfter((segments) => segments.append(entries(3, 3, 100), describeEntry))).toBe(2);
+    expect(await filesAfter((segments) => segments.append(entries(3, 50, 100), () => null))).toBe(2);
+    expect(await filesAfter((segments) => segments.sync())).toBe(2);
+  });
+});
