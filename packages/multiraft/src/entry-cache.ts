@@ -14,8 +14,15 @@ export interface EntryHolder {
   release(index: Index): void;
 }
 
+/** What one shard holds. `holder` is null after the shard was closed. */
+interface Account {
+  holder: EntryHolder | null;
+  slices: number;
+  bytes: number;
+}
+
 interface Slice {
-  readonly holder: EntryHolder;
+  readonly account: Account;
   readonly last: Index;
   readonly bytes: number;
 }
@@ -30,6 +37,9 @@ export class EntryCache {
   /** In the order of application; those before `#first` were released. */
   #slices: Slice[] = [];
   #first = 0;
+  readonly #accounts = new Map<EntryHolder, Account>();
+  /** Slices from `#first` on whose shard was closed. */
+  #closedSlices = 0;
   #bytes = 0;
 
   constructor(bytesMax: number) {
@@ -47,7 +57,10 @@ export class EntryCache {
     if (last === undefined) return;
     let bytes = 0;
     for (const { data } of entries) bytes += data.length + ENTRY_BYTES;
-    this.#slices.push({ holder, last: last.index, bytes });
+    const account = this.#accounts.get(holder) ?? this.#openAccount(holder);
+    account.slices += 1;
+    account.bytes += bytes;
+    this.#slices.push({ account, last: last.index, bytes });
     this.#bytes += bytes;
     while (this.#bytes > this.#bytesMax) this.#releaseOldest();
     if (this.#first < COMPACT_MIN || this.#first * 2 < this.#slices.length) return;
@@ -57,15 +70,35 @@ export class EntryCache {
 
   /** The shard was closed: what it held is gone. */
   remove(holder: EntryHolder): void {
-    this.#slices = this.#slices.slice(this.#first).filter((slice) => slice.holder !== holder);
+    const account = this.#accounts.get(holder);
+    if (account === undefined) return;
+    this.#accounts.delete(holder);
+    account.holder = null;
+    this.#bytes -= account.bytes;
+    this.#closedSlices += account.slices;
+    if (this.#closedSlices * 2 < this.#slices.length) return;
+    this.#slices = this.#slices.slice(this.#first).filter((slice) => slice.account.holder !== null);
     this.#first = 0;
-    this.#bytes = this.#slices.reduce((sum, { bytes }) => sum + bytes, 0);
+    this.#closedSlices = 0;
+  }
+
+  #openAccount(holder: EntryHolder): Account {
+    const account = { holder, slices: 0, bytes: 0 };
+    this.#accounts.set(holder, account);
+    return account;
   }
 
   #releaseOldest(): void {
     const oldest = this.#slices[this.#first++];
     if (oldest === undefined) return;
-    this.#bytes -= oldest.bytes;
-    oldest.holder.release(oldest.last);
+    const { account, bytes, last } = oldest;
+    if (account.holder === null) {
+      this.#closedSlices -= 1;
+      return;
+    }
+    account.slices -= 1;
+    account.bytes -= bytes;
+    this.#bytes -= bytes;
+    account.holder.release(last);
   }
 }

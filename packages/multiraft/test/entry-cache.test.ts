@@ -61,3 +61,17 @@ describe('the applied entries of a node', () => {
     expect(cache.bytes).toBe(0);
   });
 });
+
+it('neither counts nor releases the entries of a closed shard while older ones leave', () => {
+  const cache = new EntryCache(4.5 * MEBIBYTE);
+  const [closed, open] = [new Shard(), new Shard()];
+  closed.apply(cache, MEBIBYTE);
+  const entryBytes = cache.bytes;
+  for (let count = 0; count < 3; count++) open.apply(cache, MEBIBYTE);
+  cache.remove(closed);
+  expect(cache.bytes).toBe(3 * entryBytes);
+  for (let count = 0; count < 3; count++) open.apply(cache, MEBIBYTE);
+  expect([closed.entries.length, open.entries.length, cache.bytes]).toEqual([1, 4, 4 * entryBytes]);
+  cache.remove(open);
+  expect(cache.bytes).toBe(0);
+});
