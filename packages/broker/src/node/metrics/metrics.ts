@@ -7,6 +7,8 @@ import { RefusalError } from '@seriatim/protocol';
 import { Counter, collectDefaultMetrics, Registry } from 'prom-client';
 import type { TopicView } from '../../contracts/cluster.ts';
 import { TROUBLES } from '../../contracts/fitness.ts';
+import type { Partition } from '../../contracts/partition.ts';
+import { inSlices } from '../../runtime/in-slices.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import type { GrpcServer } from '../../server/grpc-server.ts';
 import type { Security } from '../security.ts';
@@ -14,12 +16,14 @@ import type { OpenNode } from '../wiring.ts';
 import { Durations } from './durations.ts';
 import {
   by,
+  byEach,
   counter,
   gauge,
   type Labels,
   type PulledMetric,
   type Sample,
   type Series,
+  textInSteps,
 } from './pulled-metrics.ts';
 import type { StallRecord } from './stall-record.ts';
 import { subscriptionMetrics } from './subscription-metrics.ts';
@@ -37,6 +41,7 @@ const LOOP_MILLISECONDS = 50;
 /** Registers all metrics of a node; `scrape` gives them as text. */
 export class NodeMetrics {
   readonly #registry = new Registry();
+  readonly #pulled: readonly PulledMetric[];
   readonly #clock: Clock;
   readonly #refused: Counter<'method' | 'code'>;
   readonly #fsync: Durations;
@@ -63,7 +68,7 @@ export class NodeMetrics {
       buckets: [0.001, 0.002, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10],
       registers: [this.#registry],
     });
-    const pulled = [
+    this.#pulled = [
       ...routingMetrics(sources),
       ...shardMetrics(sources),
       ...fitnessMetrics(sources),
@@ -76,7 +81,6 @@ export class NodeMetrics {
       ...timeMetrics(sources),
       ...subscriptionMetrics(sources),
     ];
-    for (const metric of pulled) this.#registry.registerMetric(metric);
   }
 
   /** A call was refused. */
@@ -103,6 +107,11 @@ export class NodeMetrics {
       if (slices.over) await slices.next();
       body += `${await this.#registry.getSingleMetricAsString(name)}\n`;
     }
+    for (const metric of this.#pulled) {
+      this.#clock.work?.begin('admin');
+      if (slices.over) await slices.next();
+      body += `${await inSlices(this.#clock, textInSteps(metric))}\n`;
+    }
     return { contentType: this.#registry.contentType, body };
   }
 }
@@ -118,19 +127,17 @@ function routingMetrics({ api, leaders, meta, partitions, state }: MetricSources
     });
   const leadersOf = ({ name: topic, partitions }: TopicView): Sample[] =>
     partitions.map(({ partition, shard }) => [{ topic, partition }, leader(shard)]);
+  const byTopic = (samplesOf: (topic: TopicView) => Sample[]): Series =>
+    byEach(['topic', 'partition'], () => state.topics(), samplesOf);
   return [
     gauge('seriatim_total_mapped_groups', 'Message groups that have a route, all topics.', () =>
       state.topics().reduce((sum, topic) => sum + state.routeCount(topic.id), 0),
     ),
-    gauge(
-      'seriatim_partition_loads',
-      'Message groups routed to a partition.',
-      by(['topic', 'partition'], () => state.topics().flatMap(loadsOf)),
-    ),
+    gauge('seriatim_partition_loads', 'Message groups routed to a partition.', byTopic(loadsOf)),
     gauge(
       'seriatim_sleeping_groups',
       'Message groups that sleep in a partition with a replica on this node.',
-      by(['topic', 'partition'], () => state.topics().flatMap(sleepingOf)),
+      byTopic(sleepingOf),
     ),
     gauge(
       'seriatim_groups_max',
@@ -140,10 +147,10 @@ function routingMetrics({ api, leaders, meta, partitions, state }: MetricSources
     gauge(
       'seriatim_partition_leader',
       'Node that leads a partition, as this node knows; 0: none.',
-      by(['topic', 'partition'], () => [
-        [{ topic: '', partition: 'meta' }, leader(META_SHARD)],
-        ...state.topics().flatMap(leadersOf),
-      ]),
+      by(['topic', 'partition'], function* () {
+        yield [{ topic: '', partition: 'meta' }, leader(META_SHARD)];
+        yield* byTopic(leadersOf).samples();
+      }),
     ),
     counter(
       'seriatim_unrouted_groups_total',
@@ -164,12 +171,16 @@ function routingMetrics({ api, leaders, meta, partitions, state }: MetricSources
 }
 
 function shardMetrics(sources: MetricSources): PulledMetric[] {
-  const { host, partitions } = sources;
+  const { host } = sources;
   const labels = ['shard', 'topic', 'partition'];
   const byShard = (value: (status: ReturnType<Shard['status']>) => number): Series =>
-    by(labels, () => [...host.shards()].map((shard) => [shardLabels(sources, shard), value(shard.status())]));
-  const byPartition = (figure: 'highWatermark' | 'lowWatermark' | 'appendedBytes'): Series =>
-    by(labels, () => [...partitions.all()].map((one) => [shardLabels(sources, one.shard), one[figure]]));
+    byEach(
+      labels,
+      () => host.shards(),
+      (shard) => [[shardLabels(sources, shard), value(shard.status())]],
+    );
+  const of = (figure: 'highWatermark' | 'lowWatermark' | 'appendedBytes'): Series =>
+    byPartition(sources, (one) => one[figure]);
   const leads = byShard(({ role }) => Number(role === 'leader'));
   const term = byShard((status) => status.term);
   const commit = byShard((status) => status.commit);
@@ -182,14 +193,18 @@ function shardMetrics(sources: MetricSources): PulledMetric[] {
     gauge(
       'seriatim_follower_lag',
       'Log entries a follower lacks, as its leader sees it.',
-      by([...labels, 'replica'], () => [...host.shards()].flatMap((shard) => followerLag(sources, shard))),
+      byEach(
+        [...labels, 'replica'],
+        () => host.shards(),
+        (shard) => followerLag(sources, shard),
+      ),
     ),
-    gauge('seriatim_high_watermark', 'First offset not yet readable here.', byPartition('highWatermark')),
-    gauge('seriatim_low_watermark', 'First offset still stored here.', byPartition('lowWatermark')),
+    gauge('seriatim_high_watermark', 'First offset not yet readable here.', of('highWatermark')),
+    gauge('seriatim_low_watermark', 'First offset still stored here.', of('lowWatermark')),
     counter(
       'seriatim_partition_appended_bytes_total',
       'Bytes appended to a partition while this node led it.',
-      byPartition('appendedBytes'),
+      of('appendedBytes'),
     ),
     gauge(
       'seriatim_entry_cache_bytes',
@@ -229,12 +244,7 @@ function stallMetrics({ stalls }: MetricSources): PulledMetric[] {
 
 function timerMetrics(sources: MetricSources): PulledMetric[] {
   const of = (figure: 'pending' | 'bytes' | 'fired' | 'overdueMilliseconds', unit = 1): Series =>
-    by(['shard', 'topic', 'partition'], () =>
-      [...sources.partitions.all()].map((one) => [
-        shardLabels(sources, one.shard),
-        one.timerFigures()[figure] / unit,
-      ]),
-    );
+    byPartition(sources, (one) => one.timerFigures()[figure] / unit);
   const overdue = of('overdueMilliseconds', 1_000);
   return [
     gauge('seriatim_pending_timers', 'Timers of a partition that have not fired yet.', of('pending')),
@@ -245,10 +255,7 @@ function timerMetrics(sources: MetricSources): PulledMetric[] {
 }
 
 function idMetrics(sources: MetricSources): PulledMetric[] {
-  const of = (figure: 'count' | 'bytes'): Series =>
-    by(['shard', 'topic', 'partition'], () =>
-      [...sources.partitions.all()].map((one) => [shardLabels(sources, one.shard), one.idFigures()[figure]]),
-    );
+  const of = (figure: 'count' | 'bytes'): Series => byPartition(sources, (one) => one.idFigures()[figure]);
   return [
     gauge('seriatim_remembered_ids', 'Ids of sends that a partition remembers.', of('count')),
     gauge('seriatim_remembered_id_bytes', 'Memory of the ids that a partition remembers.', of('bytes')),
@@ -358,6 +365,13 @@ const timeMetrics = ({ clock, members, paths }: MetricSources): PulledMetric[] =
   ),
 ];
 
+const byPartition = (sources: MetricSources, value: (partition: Partition) => number): Series =>
+  byEach(
+    ['shard', 'topic', 'partition'],
+    () => sources.partitions.all(),
+    (one) => [[shardLabels(sources, one.shard), value(one)]],
+  );
+
 function shardLabels({ state }: MetricSources, shard: Shard): Labels {
   if (shard.id === META_SHARD) return { shard: shard.id, topic: '', partition: 'meta' };
   const owner = state.shardOwner(shard.id);
@@ -370,7 +384,7 @@ function followerLag(sources: MetricSources, shard: Shard): Sample[] {
   return status.progress
     .filter((progress) => progress.replica !== status.replica)
     .map((progress) => [
-      { ...shardLabels(sources, shard), replica: progress.replica },
+      { replica: progress.replica, ...shardLabels(sources, shard) },
       Math.max(0, status.last - progress.match),
     ]);
 }

@@ -104,20 +104,21 @@ function bySubscription(
   figure: (standing: SubscriptionStanding) => number | undefined,
   combine = (a: number, b: number): number => a + b,
 ): Series {
-  return by(['topic', 'subscription'], () => {
+  return by(['topic', 'subscription'], function* () {
     const sums = new Map<SubscriptionId, number>();
-    for (const partition of partitions.all()) {
+    for (const partition of [...partitions.all()]) {
       for (const standing of partition.dispatch.standings()) {
         const value = figure(standing);
         if (value === undefined) continue;
         sums.set(standing.subscription, combine(sums.get(standing.subscription) ?? 0, value));
       }
+      yield null;
     }
-    return [...sums].flatMap(([id, sum]): Sample[] => {
+    for (const [id, sum] of sums) {
       const subscription = state.subscriptionById(id);
       const topic = subscription === undefined ? undefined : state.topicById(subscription.topic);
-      if (subscription === undefined || topic === undefined) return [];
-      return [[{ topic: topic.name, subscription: subscription.name }, sum]];
-    });
+      if (subscription === undefined || topic === undefined) continue;
+      yield [{ topic: topic.name, subscription: subscription.name }, sum];
+    }
   });
 }
