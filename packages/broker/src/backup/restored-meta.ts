@@ -115,8 +115,7 @@ function chosenTopics(old: MetaTables, names: readonly string[]): readonly Topic
 
 function placedAgain(tables: MetaTables, topic: TopicRecord, { nodes, labels }: RestoreOrder): TopicRecord {
   const count = Math.min(topic.replicas, nodes.length);
-  const existing = [...tables.partitions()].map(({ replicas }) => replicas);
-  const rows = placeReplicas(nodes, existing, placedPartitions(topic).length, count, labels);
+  const rows = placeReplicas(nodes, tables.counts, placedPartitions(topic).length, count, labels);
   const placed = placedPartitions(topic).map(({ partition, shard }) => {
     const replicas = (rows[partition] ?? []).map((node) => tables.newReplica(node));
     return { partition, shard, replicas, founders: replicas.map(({ replica }) => replica) };

@@ -2,7 +2,7 @@
 
 import type { NodeId, ShardId } from '@seriatim/multiraft';
 import type { ReplicaId } from '@seriatim/raft';
-import type { PartitionView, ReplicaPlacement, TopicId } from '../contracts/cluster.ts';
+import type { ReplicaPlacement, TopicId } from '../contracts/cluster.ts';
 import { AccessTable } from './access-table.ts';
 import type { Member, Membership } from './membership.ts';
 import {
@@ -21,6 +21,7 @@ import {
   type WriterRecord,
 } from './model.ts';
 import type { Repair } from './repair.ts';
+import { ReplicaCounts } from './replica-counts.ts';
 import type { RouteTable } from './route-table.ts';
 import { SubscriptionTable } from './subscription-table.ts';
 
@@ -74,6 +75,10 @@ export class MetaTables {
   /** Deleted topics that still send their outboxes. Their shards have owners, but no routes. */
   readonly sendingTopics: Map<TopicId, TopicRecord> = new Map();
   readonly owners: Map<ShardId, ShardOwner> = new Map();
+  /** Counts the replicas of the partitions in {@link owners}. */
+  readonly counts: ReplicaCounts = new ReplicaCounts();
+  /** Shards that were placed, moved or removed. The reader empties this set. */
+  readonly changedShards: Set<ShardId> = new Set();
   readonly operations: Map<number, Operation> = new Map();
   readonly routes: Map<TopicId, RouteTable> = new Map();
   /** Named producers. */
@@ -130,7 +135,17 @@ export class MetaTables {
   putTopic(topic: TopicRecord): void {
     (topic.isSending ? this.sendingTopics : this.topics).set(topic.id, topic);
     if (!topic.isSending) this.topicsByName.set(topic.name, topic);
-    for (const partition of placedPartitions(topic)) this.owners.set(partition.shard, { topic, partition });
+    for (const partition of placedPartitions(topic)) this.#setOwner(partition.shard, { topic, partition });
+  }
+
+  #setOwner(shard: ShardId, owner: ShardOwner | undefined): void {
+    const before = this.owners.get(shard)?.partition;
+    if (owner === undefined) this.owners.delete(shard);
+    else this.owners.set(shard, owner);
+    if (before === owner?.partition) return;
+    if (before !== undefined) this.counts.remove(before.replicas);
+    if (owner !== undefined) this.counts.add(owner.partition.replicas);
+    this.changedShards.add(shard);
   }
 
   /** Forgets a topic with its routes and subscriptions; its name is free again. */
@@ -139,7 +154,7 @@ export class MetaTables {
     this.sendingTopics.delete(topic.id);
     this.topicsByName.delete(topic.name);
     this.routes.delete(topic.id);
-    for (const partition of placedPartitions(topic)) this.owners.delete(partition.shard);
+    for (const partition of placedPartitions(topic)) this.#setOwner(partition.shard, undefined);
     for (const subscription of this.subscriptions.of(topic.id)) this.subscriptions.drop(subscription);
   }
 
@@ -171,11 +186,6 @@ export class MetaTables {
   /** The topics that have replicas on nodes: also deleted ones that are still sending. */
   placedTopics(): TopicRecord[] {
     return [...this.topics.values(), ...this.sendingTopics.values()];
-  }
-
-  /** Every partition of every topic. */
-  *partitions(): Iterable<PartitionView> {
-    for (const topic of this.placedTopics()) yield* placedPartitions(topic);
   }
 
   /**

@@ -143,10 +143,8 @@ export interface TopicRecord extends TopicView {
 }
 
 /** All partitions that are placed on nodes, with those that are being added. */
-export const placedPartitions = ({ partitions, adding = [] }: TopicRecord): readonly PartitionRecord[] => [
-  ...partitions,
-  ...adding,
-];
+export const placedPartitions = ({ partitions, adding }: TopicRecord): readonly PartitionRecord[] =>
+  adding === undefined ? partitions : [...partitions, ...adding];
 
 /** A named producer: the same id for ever, and the epoch of its newest instance. */
 export interface WriterRecord extends WriterView {

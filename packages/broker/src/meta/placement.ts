@@ -2,6 +2,7 @@
  * Where the replicas of a new topic go. Pure: every replica of the meta shard computes the same.
  */
 import type { NodeId } from '@seriatim/multiraft';
+import type { ReplicaCounts } from './replica-counts.ts';
 
 /** Nodes with the same label may fail together. A node without a label shares it with nobody. */
 export interface Labels {
@@ -26,9 +27,6 @@ interface Burden extends Labels {
   preferred: number;
 }
 
-/** Replicas as placed: the first is the preferred leader. */
-export type Placed = readonly { readonly node: NodeId }[];
-
 /**
  * Chooses nodes for `partitions` × `replicas`. The first node of each row is its preferred leader:
  * the node with the fewest preferred leaderships; the others are the nodes with the fewest
@@ -36,28 +34,25 @@ export type Placed = readonly { readonly node: NodeId }[];
  * leader spreads over the others. Above all, a row prefers different machines and zones.
  *
  * @param nodes all candidates, at least `replicas`.
- * @param existing the partitions that exist already.
+ * @param existing counts the partitions that exist already.
  */
 export function placeReplicas(
   nodes: readonly NodeId[],
-  existing: Iterable<Placed>,
+  existing: ReplicaCounts,
   partitions: number,
   replicas: number,
   labels?: ReadonlyMap<NodeId, Labels>,
 ): NodeId[][] {
   const ring = [...nodes].sort((left, right) => left - right);
   const burdens = ring.map(
-    (node, place): Burden => ({ ...labels?.get(node), node, place, replicas: 0, preferred: 0 }),
+    (node, place): Burden => ({
+      ...labels?.get(node),
+      node,
+      place,
+      replicas: existing.replicas.get(node) ?? 0,
+      preferred: existing.preferred.get(node) ?? 0,
+    }),
   );
-  const byNode = new Map(burdens.map((burden) => [burden.node, burden]));
-  for (const row of existing) {
-    for (const [position, { node }] of row.entries()) {
-      const burden = byNode.get(node);
-      if (burden === undefined) continue;
-      burden.replicas += 1;
-      if (position === 0) burden.preferred += 1;
-    }
-  }
   const placed: NodeId[][] = [];
   for (let partition = 0; partition < partitions; partition++) {
     placed.push(placeRow(burdens, replicas, partition));

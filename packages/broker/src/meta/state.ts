@@ -66,6 +66,7 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   /** Answers wanted by proposers on this node; others are not kept. */
   readonly #wanted = new Map<Index, { readonly term: Term; result: MetaResult | null }>();
   readonly #changeListeners: (() => void)[] = [];
+  readonly #placementListeners: ((shard: ShardId) => void)[] = [];
   readonly #routeListeners: ((topics: readonly GroupColumns[] | null) => void)[] = [];
   readonly #subscriptionListeners: ((topic: TopicId) => void)[] = [];
   readonly #leadershipListeners: (() => void)[] = [];
@@ -113,8 +114,9 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   /** {@inheritDoc StateMachine.restoreInSteps} */
   *restoreInSteps(chunks: Iterable<Uint8Array>): Generator<void, void> {
     const { tables, applied } = yield* readImage(chunks);
-    // Subscriptions that are not in the image were deleted, so their topics have changed too.
+    // Subscriptions and shards that are not in the image were deleted, so they have changed too.
     for (const record of this.#tables.subscriptions.all()) tables.subscriptions.changed(record.topic);
+    for (const shard of this.#tables.owners.keys()) tables.changedShards.add(shard);
     this.#tables = tables;
     this.#applied = applied;
     this.#afterChange(true);
@@ -137,6 +139,7 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
       this.#topics = null;
       this.#nodes = null;
     }
+    if (changed) this.#tellPlacement();
     if (this.#waits.length > 0) {
       const reached = this.#waits.filter(({ index }) => index <= this.#applied);
       this.#waits = this.#waits.filter(({ index }) => index > this.#applied);
@@ -146,6 +149,12 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
     for (const topic of this.#tables.subscriptions.takeChanged()) {
       for (const listener of this.#subscriptionListeners) listener(topic);
     }
+  }
+
+  #tellPlacement(): void {
+    const { changedShards } = this.#tables;
+    for (const shard of changedShards) for (const listener of this.#placementListeners) listener(shard);
+    changedShards.clear();
   }
 
   // --- For the control plane
@@ -306,6 +315,11 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   /** Like {@link topics}, with the deleted topics whose shards still send their outboxes. */
   placedTopics(): readonly TopicRecord[] {
     return this.#tables.sendingTopics.size === 0 ? this.topics() : this.#tables.placedTopics();
+  }
+  /** Calls `listener` now for each placed shard, and later for each whose placement changes. */
+  watchPlacement(listener: (shard: ShardId) => void): void {
+    this.#placementListeners.push(listener);
+    for (const shard of this.#tables.owners.keys()) listener(shard);
   }
   /** The next shard id: those below it were given out. */
   get nextShard(): number {

@@ -47,6 +47,10 @@ export class SharedLeaderDirectory implements LeaderDirectory {
   readonly #own = new Map<ShardId, Own>();
   readonly #heard = new Map<ShardId, Claim>();
   readonly #listeners = new Set<(shard: ShardId) => void>();
+  /** The full list of this node; null after a change. */
+  #ownList: Uint8Array | null = null;
+  /** Each peer's last full list, until `#heard` changes. The same list again tells nothing. */
+  readonly #heardLists = new Map<NodeId, Uint8Array>();
   #cancel: (() => void) | null = null;
 
   /** `peers`: the other nodes, asked before each announcement. */
@@ -105,7 +109,8 @@ export class SharedLeaderDirectory implements LeaderDirectory {
   observed(shard: ShardId, leadership: Leadership, locate: Own['locate']): void {
     const led = this.#own.get(shard)?.leadership.leads ?? false;
     this.#own.set(shard, { leadership, locate });
-    if (led !== leadership.leads) this.#announce(CHANGE, [shard], this.#peers());
+    if (led || leadership.leads) this.#ownList = null;
+    if (led !== leadership.leads) this.#send(this.#frame(CHANGE, [shard]), this.#peers());
     this.#tell(shard);
   }
 
@@ -113,31 +118,42 @@ export class SharedLeaderDirectory implements LeaderDirectory {
   closed(shard: ShardId): void {
     const led = this.#own.get(shard)?.leadership.leads ?? false;
     this.#own.delete(shard);
-    if (led) this.#announce(CHANGE, [shard], this.#peers());
+    if (led) {
+      this.#ownList = null;
+      this.#send(this.#frame(CHANGE, [shard]), this.#peers());
+    }
     this.#tell(shard);
   }
 
   #announceAll(to: Iterable<NodeId>): void {
-    const led = [...this.#own].filter(([, own]) => own.leadership.leads);
-    this.#announce(
-      ALL,
-      led.map(([shard]) => shard),
-      to,
-    );
+    this.#ownList ??= this.#frame(ALL, this.#led());
+    this.#send(this.#ownList, to);
   }
 
-  #announce(kind: number, shards: readonly ShardId[], to: Iterable<NodeId>): void {
+  #led(): readonly ShardId[] {
+    const led: ShardId[] = [];
+    for (const [shard, { leadership }] of this.#own) if (leadership.leads) led.push(shard);
+    return led;
+  }
+
+  #frame(kind: number, shards: readonly ShardId[]): Uint8Array {
     const frame = new ByteWriter(HEAD_BYTES + shards.length * ROW_BYTES).u8(FRAME_LEADERS).u8(kind);
     for (const shard of shards) {
       const leadership = this.#own.get(shard)?.leadership;
       frame.u32(shard).f64(leadership?.leads === true ? leadership.term : NOT_LED);
     }
-    for (const node of to) if (node !== this.#node) this.#transport.send(node, 'control', [frame.view()]);
+    return frame.view();
+  }
+
+  #send(frame: Uint8Array, to: Iterable<NodeId>): void {
+    for (const node of to) if (node !== this.#node) this.#transport.send(node, 'control', [frame]);
   }
 
   #onAnnouncement(from: NodeId, frame: Uint8Array): void {
     const kind = frame[1];
     if ((kind !== ALL && kind !== CHANGE) || (frame.length - HEAD_BYTES) % ROW_BYTES !== 0) return;
+    const last = this.#heardLists.get(from);
+    if (last !== undefined && Buffer.compare(last, frame) === 0) return;
     const led = new Map<ShardId, number>();
     const reader = new ByteReader(frame, HEAD_BYTES);
     while (!reader.done) led.set(reader.u32() as ShardId, reader.f64());
@@ -153,8 +169,10 @@ export class SharedLeaderDirectory implements LeaderDirectory {
       }
       if (known !== undefined && known.term >= term) continue;
       this.#heard.set(shard, { node: from, term });
+      this.#heardLists.clear();
       this.#tell(shard);
     }
+    if (kind === ALL) this.#heardLists.set(from, new Uint8Array(frame));
   }
 
   #forget(node: NodeId): void {
@@ -163,6 +181,7 @@ export class SharedLeaderDirectory implements LeaderDirectory {
 
   #drop(shard: ShardId): void {
     this.#heard.delete(shard);
+    this.#heardLists.clear();
     this.#tell(shard);
   }
 

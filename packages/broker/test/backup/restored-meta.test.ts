@@ -36,7 +36,7 @@ function withTopic(): MetaTables {
 
 it('puts the replicas of a partition on different machines', () => {
   const { tables } = restore('a', [11, 12, 13, 21, 22, 23, 31, 32, 33], withTopic());
-  const machines = [...tables.partitions()].map(({ replicas }) =>
+  const machines = [...tables.owners.values()].map(({ partition: { replicas } }) =>
     replicas.map(({ node }) => String(node)[0]),
   );
   expect(machines.map((row) => row.sort().join(''))).toEqual(Array(8).fill('123'));

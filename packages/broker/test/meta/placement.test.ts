@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { placeReplicas } from '../../src/meta/placement.ts';
+import { ReplicaCounts } from '../../src/meta/replica-counts.ts';
 import { ids } from './fakes.ts';
 
 describe('placement', () => {
@@ -21,7 +22,7 @@ describe('placement', () => {
       fc.property(shape, ({ nodes, topics }) => {
         const all: { node: number }[][] = [];
         for (const { partitions, replicas } of topics) {
-          const rows = placeReplicas(ids(nodes), all as never, partitions, replicas);
+          const rows = placeReplicas(ids(nodes), new ReplicaCounts(all as never), partitions, replicas);
           expect(rows).toHaveLength(partitions);
           for (const row of rows) {
             expect(row).toHaveLength(replicas);
@@ -37,7 +38,7 @@ describe('placement', () => {
   });
 
   test('three nodes, three replicas: each leads a third, and the followers of one leader differ', () => {
-    const rows = placeReplicas(ids(3), [], 12, 3);
+    const rows = placeReplicas(ids(3), new ReplicaCounts(), 12, 3);
     for (const node of ids(3)) {
       const led = rows.filter((row) => row[0] === node);
       expect(led).toHaveLength(4);

@@ -76,3 +76,20 @@ describe('SharedLeaderDirectory', () => {
     expect(two.leader(1 as ShardId)).toEqual({ node: 3, term: 5 });
   });
 });
+
+it('an unchanged list brings back the leaders that a node has forgotten', () => {
+  const { clock, one, two, lead, states } = pair();
+  lead(1, true);
+  one.start();
+  clock.advance(2_000);
+  states.get(2 as NodeId)?.(1 as NodeId, 'refused');
+  expect(two.leader(1 as ShardId)).toBeUndefined();
+  clock.advance(1_000);
+  expect(two.leader(1 as ShardId)).toEqual({ node: 1, term: 1 });
+  lead(1, true, 2);
+  clock.advance(1_000);
+  expect(two.leader(1 as ShardId)).toEqual({ node: 1, term: 2 });
+  one.closed(1 as ShardId);
+  clock.advance(1_000);
+  expect(two.leader(1 as ShardId)).toBeUndefined();
+});

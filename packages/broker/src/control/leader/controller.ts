@@ -1,13 +1,14 @@
-import type { NodeId } from '@seriatim/multiraft';
+import type { NodeId, ShardId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { PartitionView } from '../../contracts/cluster.ts';
 import type { MetaCommand } from '../../meta/execute.ts';
 import { memberOf } from '../../meta/membership.ts';
-import { FEATURE_LEVEL, placedPartitions } from '../../meta/model.ts';
+import { FEATURE_LEVEL, type PartitionRecord, placedPartitions, type TopicRecord } from '../../meta/model.ts';
 import { pauseUnless, Waiters } from '../../runtime/deadline.ts';
+import { inSlices } from '../../runtime/in-slices.ts';
 import type { ControlContext } from '../context.ts';
-import { LeaderBalancer } from './leader-balancer.ts';
-import { type GatheringOptions, LeaderGathering } from './leader-gathering.ts';
+import { LeaderBalancer, type LeaderTransfer } from './leader-balancer.ts';
+import { type GatheringOptions, LeaderGathering, type TopicPartitions } from './leader-gathering.ts';
 import type { NodeBalancer } from './node-balancer.ts';
 import type { TrafficBalancer } from './traffic-balancer.ts';
 import { UnsteadyNodes } from './unsteady-nodes.ts';
@@ -28,8 +29,8 @@ type Context = Pick<
 const ROUND_MILLISECONDS = 200;
 const SETTLED_MILLISECONDS = 1_000;
 /**
- * Shortest pause between two rounds: each walks all partitions, and a thousand of them may change
- * leaders within a second.
+ * Shortest pause between two rounds: each walks all restless partitions, and a thousand of them may
+ * change leaders within a second.
  */
 const PAUSE_MILLISECONDS_MIN = 20;
 /** Time that one question or command of a round may take. */
@@ -45,6 +46,8 @@ export class Controller {
   readonly #balancer = new LeaderBalancer();
   readonly #unsteady: UnsteadyNodes;
   readonly #changes = new Waiters();
+  /** The partitions whose leaders may be in the wrong place. A round looks at no others. */
+  readonly #restless = new Set<ShardId>();
   /** Exists only while this node leads meta. */
   #gathering: LeaderGathering | null = null;
   #hasChanged = false;
@@ -59,6 +62,8 @@ export class Controller {
     context.state.onLeadershipChange(changed);
     context.state.onChange(changed);
     context.leaders.onChange(changed);
+    context.leaders.onChange((shard) => this.#watch(shard));
+    context.state.watchPlacement((shard) => this.#watch(shard));
   }
 
   /** Runs until `signal` aborts. */
@@ -74,14 +79,15 @@ export class Controller {
           onEvent(`meta controller: ${error.code} ${error.message}`);
         });
         await pauseUnless(clock, PAUSE_MILLISECONDS_MIN, signal);
-        pause = this.#balancer.spread ? SETTLED_MILLISECONDS : ROUND_MILLISECONDS;
+        pause =
+          this.#balancer.spread && !this.#context.nodes.owesPlan ? SETTLED_MILLISECONDS : ROUND_MILLISECONDS;
       } else this.#gathering = null;
       if (!this.#hasChanged && !signal.aborted) await this.#changes.wait(clock, pause);
     }
   }
 
   async #round(): Promise<void> {
-    const { alive, ask, clock, cluster, fitness, leaders, onEvent, state, traffic } = this.#context;
+    const { alive, ask, clock, cluster, fitness, onEvent, state, traffic } = this.#context;
     if (state.clusterId === '') {
       const nodes = [...cluster.nodes].sort((left, right) => left - right);
       await this.#submit({ type: 'form', clusterId: cluster.id, nodes });
@@ -95,7 +101,8 @@ export class Controller {
     await this.#unsteady.review();
     const isWell = (node: NodeId): boolean =>
       alive(node) && !fitness.isSilent(node) && !this.#unsteady.has(node);
-    const transfers = this.#balancer.round(clock.now(), this.#wantedLeaders(), leaders, isWell);
+    await this.#lookAtLoad();
+    const transfers = this.#chooseTransfers(isWell);
     await Promise.all(
       transfers.map(async ({ shard, replica, from, to }) => {
         if (!(await this.#unsteady.mayLead(to))) return;
@@ -107,25 +114,50 @@ export class Controller {
     await traffic.round();
   }
 
-  /** The partitions whose leaders may move, each with the replica that shall lead first. */
-  #wantedLeaders(): readonly PartitionView[] {
-    const { clock, gathering, leaders, node, state } = this.#context;
-    const topics = state.placedTopics().map((topic) => ({
-      id: topic.id,
-      partitions: placedPartitions(topic).filter(({ leaving }) => leaving === undefined),
-    }));
+  /** Lets the next round look at a shard, if its leader may move. */
+  #watch(shard: ShardId): void {
+    const partition = this.#context.state.shardOwner(shard)?.partition;
+    if (partition !== undefined && mayMove(partition)) {
+      this.#restless.add(shard);
+      return;
+    }
+    this.#restless.delete(shard);
+    this.#balancer.forget(shard);
+  }
+
+  async #lookAtLoad(): Promise<void> {
+    const { clock, gathering, node, state } = this.#context;
     const isActive = (memberOf(state.membership, node)?.state ?? 'active') === 'active';
     if (gathering === undefined || !isActive) this.#gathering = null;
     else this.#gathering ??= new LeaderGathering(gathering);
-    this.#gathering?.look(clock.now(), topics);
-    return topics.flatMap(({ id, partitions }) => {
-      const place = this.#gathering?.placeOf(id) ?? 'spread';
-      if (place === 'spread') return partitions;
-      return partitions.map((partition) => {
-        const wanted = place === 'here' ? node : leaders.leader(partition.shard)?.node;
-        return { ...partition, replicas: partition.replicas.filter((placed) => placed.node === wanted) };
-      });
-    });
+    if (this.#gathering === null || !this.#gathering.isDue(clock.now())) return;
+    await inSlices(clock, this.#gathering.lookInSteps(clock.now(), movableTopics(state.placedTopics())));
+    for (const topic of state.placedTopics()) {
+      if (this.#gathering.placeOf(topic.id) === 'spread') continue;
+      for (const { shard } of placedPartitions(topic)) this.#watch(shard);
+    }
+  }
+
+  /** Looks at the restless partitions, and lets those rest whose leaders are where they belong. */
+  #chooseTransfers(isWell: (node: NodeId) => boolean): readonly LeaderTransfer[] {
+    const { clock, leaders, node, state } = this.#context;
+    const spread: PartitionView[] = [];
+    // These stay restless, because nothing reports the end of a gathering.
+    const others: PartitionView[] = [];
+    for (const shard of this.#restless) {
+      const owner = state.shardOwner(shard);
+      if (owner === undefined) continue;
+      const { partition, topic } = owner;
+      const place = this.#gathering?.placeOf(topic.id) ?? 'spread';
+      if (place === 'spread') spread.push(partition);
+      else {
+        const wanted = place === 'here' ? node : leaders.leader(shard)?.node;
+        others.push({ ...partition, replicas: partition.replicas.filter((one) => one.node === wanted) });
+      }
+    }
+    const transfers = this.#balancer.round(clock.now(), [...others, ...spread], leaders, isWell);
+    for (const one of spread) if (this.#balancer.isAtRest(one, leaders)) this.#restless.delete(one.shard);
+    return transfers;
   }
 
   async #submit(command: MetaCommand): Promise<void> {
@@ -133,4 +165,11 @@ export class Controller {
     const answer = await submit(command, clock.now() + CALL_MILLISECONDS);
     if (answer.type === 'refused') onEvent(`meta controller: ${command.type} was refused: ${answer.message}`);
   }
+}
+
+/** A leader stays where it is while a replica of its partition moves. */
+const mayMove = ({ leaving }: PartitionRecord): boolean => leaving === undefined;
+
+function* movableTopics(topics: readonly TopicRecord[]): Iterable<TopicPartitions> {
+  for (const topic of topics) yield { id: topic.id, partitions: placedPartitions(topic).filter(mayMove) };
 }

@@ -59,7 +59,8 @@ interface ShardMemory {
 /** Remembers since when nodes are up and who led, and says which leaders should move now. */
 export class LeaderBalancer {
   readonly #config: BalanceConfig;
-  readonly #upSince = new Map<NodeId, number>();
+  /** Of each node that a round has met; null while it is down. */
+  readonly #upSince = new Map<NodeId, number | null>();
   readonly #shards = new Map<ShardId, ShardMemory>();
   #spread = false;
 
@@ -86,15 +87,14 @@ export class LeaderBalancer {
   ): LeaderTransfer[] {
     const transfers: LeaderTransfer[] = [];
     this.#spread = true;
-    const seen = new Set<ShardId>();
     const up = new Map<NodeId, boolean>();
     const settled = (node: NodeId): boolean => {
       const known = up.get(node) ?? this.#isSettled(node, now, alive(node));
       up.set(node, known);
       return known;
     };
+    for (const node of this.#upSince.keys()) settled(node);
     for (const { shard, replicas } of partitions) {
-      seen.add(shard);
       for (const { node } of replicas) settled(node);
       const leader = leaders.leader(shard);
       const preferred = replicas[0];
@@ -118,13 +118,26 @@ export class LeaderBalancer {
       memory.pause = Math.min(memory.pause * 2, this.#config.backOffMillisecondsMax);
       transfers.push({ shard, from: leader.node, to: preferred.node, replica: preferred.replica });
     }
-    for (const shard of this.#shards.keys()) if (!seen.has(shard)) this.#shards.delete(shard);
     return transfers;
+  }
+
+  /**
+   * True if the last round found the leader where it belongs, and has no back-off left to end.
+   * Rounds can leave the partition out until its leader or its placement changes.
+   */
+  isAtRest({ shard, replicas }: PartitionView, leaders: LeaderDirectory): boolean {
+    const isCalm = this.#shards.get(shard)?.pause === this.#config.backOffMilliseconds;
+    return isCalm && leaders.leader(shard)?.node === replicas[0]?.node;
+  }
+
+  /** Call it for a shard that was removed, or whose leader may not move for now. */
+  forget(shard: ShardId): void {
+    this.#shards.delete(shard);
   }
 
   #isSettled(node: NodeId, now: number, alive: boolean): boolean {
     if (!alive) {
-      this.#upSince.delete(node);
+      this.#upSince.set(node, null);
       return false;
     }
     const since = this.#upSince.get(node) ?? now;

@@ -82,15 +82,19 @@ export class LeaderGathering {
     return watched.lightLooks > 0 ? 'stay' : 'spread';
   }
 
-  /** Looks at the load, unless it did so lately. `now` is in monotonic milliseconds. */
-  look(now: number, topics: readonly TopicPartitions[]): void {
+  /** True if it is time for the next look. `now` is in monotonic milliseconds. */
+  isDue(now: number): boolean {
+    return now - this.#lookedAt >= LOOK_MILLISECONDS;
+  }
+
+  /** Looks at the load. It takes one step for each topic. */
+  *lookInSteps(now: number, topics: Iterable<TopicPartitions>): Generator<void, void> {
     const passed = now - this.#lookedAt;
-    if (passed < LOOK_MILLISECONDS) return;
     const busyMilliseconds = this.#options.busyMilliseconds();
     const busyPart = (busyMilliseconds - this.#busyMilliseconds) / passed;
     this.#busyMilliseconds = busyMilliseconds;
     this.#lookedAt = now;
-    this.#measure(topics, now, passed);
+    yield* this.#measure(topics, now, passed);
     for (const { ban, load } of this.#watched.values()) ban?.look(now, load, busyPart);
     const isBusy = busyPart > BUSY_MAX;
     const isSpreadingHarmful = this.#undoHarmfulSpread(now, busyPart);
@@ -104,10 +108,11 @@ export class LeaderGathering {
   }
 
   /** Watches only the topics that have all their partitions on this node. */
-  #measure(topics: readonly TopicPartitions[], now: number, passed: number): void {
+  *#measure(topics: Iterable<TopicPartitions>, now: number, passed: number): Generator<void, void> {
     const before = this.#watched;
     this.#watched = new Map();
     for (const { id, partitions } of topics) {
+      yield;
       const applied = this.#appliedLoad(partitions);
       if (applied === undefined) continue;
       const unseen = { id, partitions: 0, applied, load: 0, lightLooks: 0, activeAt: now, gatheredAt: now };

@@ -1,32 +1,59 @@
-import { META_SHARD, type NodeId } from '@seriatim/multiraft';
+import { META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
 import type { MetaCommand } from '../../meta/execute.ts';
 import { hasMembers, isSameSet, type Membership, wantedMembers } from '../../meta/membership.ts';
+import { inSlices } from '../../runtime/in-slices.ts';
 import type { ControlContext } from '../context.ts';
 import { fillingNodes } from './filling.ts';
-import { chooseVoters, nextChange, type PlannedChange, type PlannedNode } from './plan.ts';
+import {
+  chooseVoters,
+  nextChange,
+  type PlanFacts,
+  type PlannedChange,
+  type PlannedNode,
+  planInSteps,
+} from './plan.ts';
 
 /** A node gets replicas after it has been up for this long. */
 const UP_MILLISECONDS = 2_000;
 /** A moving partition gives up a replica whose node has been down for this long. */
 const DOWN_MILLISECONDS = 60_000;
 const CALL_MILLISECONDS = 5_000;
+/**
+ * A plan walks all topics. If it finds nothing and nothing moves, the next one waits this long for
+ * each topic. So planning takes the same part of the time in a cluster of any size.
+ */
+const REST_MILLISECONDS_PER_TOPIC = 1;
+
+interface IdlePlan {
+  /** The states of the nodes, and the running moves. */
+  readonly key: string;
+  /** True if a replica moved, or a partition lacked a leader. */
+  dependsOnLeaders: boolean;
+}
 
 /** Spreads replicas and meta voters over the active nodes, and removes the nodes that leave. */
 export class NodeBalancer {
   readonly #context: ControlContext;
   readonly #seen = new Map<NodeId, { readonly isUp: boolean; readonly since: number }>();
   readonly #full = new Set<NodeId>();
-  /** The states of the nodes when planning last found nothing to do. */
-  #idleWith = '';
+  /** The last plan, while it has found nothing to do and what it has read still holds. */
+  #idle: IdlePlan | null = null;
+  #restsUntil = 0;
 
   constructor(context: ControlContext) {
     this.#context = context;
-    const changed = (): void => {
-      this.#idleWith = '';
-    };
-    context.state.onChange(changed);
-    context.leaders.onChange(changed);
+    context.state.watchPlacement(() => {
+      this.#idle = null;
+    });
+    context.leaders.onChange(() => {
+      if (this.#idle?.dependsOnLeaders) this.#idle = null;
+    });
     context.state.onLeadershipChange(() => this.#seen.clear());
+  }
+
+  /** True if something has changed that no plan has seen. */
+  get owesPlan(): boolean {
+    return this.#idle === null && this.#context.state.membership !== null;
   }
 
   /** Makes the next changes. Only the meta leader calls this. */
@@ -35,7 +62,7 @@ export class NodeBalancer {
     const { membership } = state;
     if (membership === null) return;
     const nodes = this.#nodes((id) => this.#health(id));
-    const change = this.#nextChange(nodes);
+    const change = await this.#plan(nodes);
     const stamp = { token: token(), time: clock.wallTime() };
     if (change !== undefined) await this.#submit({ ...change, ...stamp });
     this.#watchDisks();
@@ -51,7 +78,7 @@ export class NodeBalancer {
     const voters = this.#voters();
     return (
       state.replicaMoves().length === 0 &&
-      this.#nextChange(nodes) === undefined &&
+      nextChange(this.#facts(nodes)) === undefined &&
       this.#hasWantedMembers() &&
       isSameSet(voters, chooseVoters(nodes, voters, state.placedTopics()))
     );
@@ -82,18 +109,40 @@ export class NodeBalancer {
     if (done && empty !== undefined) await this.#submit({ type: 'forgetNode', version, node: empty.id });
   }
 
-  #nextChange(nodes: readonly PlannedNode[]): PlannedChange | undefined {
+  async #plan(nodes: readonly PlannedNode[]): Promise<PlannedChange | undefined> {
+    const { clock } = this.#context;
+    const key = this.#keyOf(nodes);
+    if (this.#idle?.key === key) return undefined;
+    this.#idle = null;
+    if (clock.now() < this.#restsUntil) return undefined;
+    const facts = this.#facts(nodes);
+    // Set before the first step, so that a change between two steps ends it.
+    const idle = { key, dependsOnLeaders: facts.moving.size > 0 };
+    this.#idle = idle;
+    const isLed = (shard: ShardId): boolean => {
+      const hasLeader = facts.isLed(shard);
+      idle.dependsOnLeaders ||= !hasLeader;
+      return hasLeader;
+    };
+    const change = await inSlices(clock, planInSteps({ ...facts, isLed }));
+    if (change !== undefined) this.#idle = null;
+    else if (facts.moving.size === 0)
+      this.#restsUntil = clock.now() + facts.topics.length * REST_MILLISECONDS_PER_TOPIC;
+    return change;
+  }
+
+  #keyOf(nodes: readonly PlannedNode[]): string {
+    return JSON.stringify([nodes, this.#context.state.replicaMoves().map(({ id }) => id)]);
+  }
+
+  #facts(nodes: readonly PlannedNode[]): PlanFacts {
     const { leaders, state } = this.#context;
-    const key = JSON.stringify(nodes);
-    if (key === this.#idleWith) return undefined;
-    const change = nextChange({
+    return {
       nodes,
       topics: state.placedTopics(),
       moving: new Map(state.replicaMoves().map(({ shard, to }) => [shard, to])),
       isLed: (shard) => leaders.leader(shard) !== undefined,
-    });
-    if (change === undefined) this.#idleWith = key;
-    return change;
+    };
   }
 
   #hasWantedMembers(): boolean {

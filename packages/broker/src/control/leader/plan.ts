@@ -3,6 +3,7 @@ import type { NodeId, ShardId } from '@seriatim/multiraft';
 import { META_VOTERS_MAX } from '../../meta/membership.ts';
 import { type PartitionRecord, placedPartitions, type TopicRecord } from '../../meta/model.ts';
 import { isLess, type Labels, least, overlap } from '../../meta/placement.ts';
+import { ReplicaCounts } from '../../meta/replica-counts.ts';
 
 /** Most replicas that move at the same time in a cluster. The others wait. */
 const MOVES_MAX = 2;
@@ -44,31 +45,61 @@ const NO_GAIN = [0, 0, 0, 0, 0];
 
 /** Returns the most useful change, or undefined if none is useful and allowed now. */
 export function nextChange(facts: PlanFacts): PlannedChange | undefined {
+  const steps = planInSteps(facts);
+  let step = steps.next();
+  while (step.done !== true) step = steps.next();
+  return step.value;
+}
+
+/** Like {@link nextChange}, in a few steps for each topic. */
+export function* planInSteps(facts: PlanFacts): Generator<void, PlannedChange | undefined> {
   const { topics, moving, isLed } = facts;
   const nodes = new Map(facts.nodes.map((node) => [node.id, node]));
-  const partitions = topics.flatMap(placedPartitions);
+  const takers = facts.nodes.filter((node) => takesReplicas(node) && !node.isFull);
   // A move that is stuck must not block the others.
   const running = [...moving].filter(([shard, to]) => {
     const target = nodes.get(to);
     return isLed(shard) && target?.health !== 'down' && !target?.isFull;
   });
-  const inCluster = countReplicas(partitions);
-  function* useful(): ReturnType<typeof movesOf> {
-    for (const topic of topics) {
-      const counts = [inCluster, countReplicas(placedPartitions(topic))];
-      for (const partition of placedPartitions(topic)) {
-        const target = moving.get(partition.shard);
-        if (!isLed(partition.shard) || (target === undefined && running.length >= MOVES_MAX)) continue;
-        yield* movesOf({ nodes, counts, target, wanted: topic.replicas }, partition);
-      }
+  const inCluster = new ReplicaCounts();
+  for (const topic of topics) {
+    for (const { replicas } of placedPartitions(topic)) inCluster.add(replicas);
+    yield;
+  }
+  function* useful(topic: TopicRecord): ReturnType<typeof movesOf> {
+    let counts: PartitionFacts['counts'] | undefined;
+    for (const partition of placedPartitions(topic)) {
+      const free = takers.filter(({ id }) => partition.replicas.every(({ node }) => node !== id));
+      if (free.length === 0) continue;
+      const target = moving.get(partition.shard);
+      if (!isLed(partition.shard) || (target === undefined && running.length >= MOVES_MAX)) continue;
+      counts ??= [inCluster.replicas, countReplicas(placedPartitions(topic))];
+      yield* movesOf({ nodes, free, counts, target, wanted: topic.replicas }, partition);
     }
   }
-  const best = least(useful(), ({ cost }) => cost);
-  return best?.move ?? (moving.size === 0 ? nextLeader(nodes, partitions) : undefined);
+  let best: UsefulMove | undefined;
+  for (const topic of topics) {
+    for (const one of useful(topic)) if (best === undefined || isLess(one.cost, best.cost)) best = one;
+    yield;
+  }
+  if (best !== undefined || moving.size > 0) return best?.move;
+  for (const topic of topics) {
+    const change = nextLeader(nodes, inCluster.preferred, placedPartitions(topic));
+    if (change !== undefined) return change;
+    yield;
+  }
+  return undefined;
+}
+
+interface UsefulMove {
+  readonly move: Move;
+  readonly cost: readonly number[];
 }
 
 interface PartitionFacts {
   readonly nodes: ReadonlyMap<NodeId, PlannedNode>;
+  /** The nodes that could take a replica of this partition. */
+  readonly free: readonly PlannedNode[];
   /** Replicas on each node: of all topics, and of this topic. */
   readonly counts: readonly ReadonlyMap<NodeId, number>[];
   /** The target of this partition's running move. */
@@ -81,15 +112,8 @@ interface PartitionFacts {
  * urgency, replicas that share a machine, replicas that share a zone, imbalance of all replicas,
  * imbalance of the topic's replicas. Each move lowers the sum, so moves never go in circles.
  */
-function* movesOf(
-  facts: PartitionFacts,
-  { shard, replicas }: PartitionRecord,
-): Generator<{ readonly move: Move; readonly cost: readonly number[] }> {
+function* movesOf(facts: PartitionFacts, { shard, replicas }: PartitionRecord): Generator<UsefulMove> {
   const holders = replicas.flatMap(({ node }) => facts.nodes.get(node) ?? []);
-  const free = [...facts.nodes.values()].filter(
-    (node) => takesReplicas(node) && !node.isFull && !holders.includes(node),
-  );
-  if (free.length === 0) return;
   const isCalm = facts.target === undefined && holders.every(takesReplicas);
   const lacks = facts.target === undefined && holders.length < facts.wanted;
   for (const from of lacks ? [undefined] : holders) {
@@ -97,7 +121,7 @@ function* movesOf(
     if (urgency === 0 && !isCalm) continue;
     const others = holders.filter((node) => node !== from && node.isActive);
     const [machines, zones] = overlap(from ?? {}, others);
-    for (const to of free) {
+    for (const to of facts.free) {
       const shared = overlap(to, others);
       const imbalances = facts.counts.map(
         (count) => (count.get(to.id) ?? 0) + 1 - (from === undefined ? 0 : (count.get(from.id) ?? 0)),
@@ -121,9 +145,9 @@ function urgencyOf(from: PlannedNode | undefined, target: NodeId | undefined): n
 /** Gives a partition another preferred leader, if that spreads the leaders more evenly. */
 function nextLeader(
   nodes: ReadonlyMap<NodeId, PlannedNode>,
+  led: ReadonlyMap<NodeId, number>,
   partitions: readonly PartitionRecord[],
 ): PlannedChange | undefined {
-  const led = countReplicas(partitions.map(({ replicas }) => ({ replicas: replicas.slice(0, 1) })));
   for (const { shard, replicas } of partitions) {
     const [own = 0] = replicas.map(({ node }) => led.get(node) ?? 0);
     const better = replicas.find(
@@ -139,10 +163,7 @@ const takesReplicas = (node: PlannedNode | undefined): boolean =>
 
 /** How many replicas each node has. */
 export function countReplicas(partitions: readonly Pick<PartitionRecord, 'replicas'>[]): Map<NodeId, number> {
-  const counts = new Map<NodeId, number>();
-  for (const { replicas } of partitions)
-    for (const { node } of replicas) counts.set(node, (counts.get(node) ?? 0) + 1);
-  return counts;
+  return new ReplicaCounts(partitions.map(({ replicas }) => replicas)).replicas;
 }
 
 /**

@@ -2,7 +2,7 @@
 import { META_SHARD, type ShardId } from '@seriatim/multiraft';
 import type { Configuration, ReplicaId } from '@seriatim/raft';
 import type { ShardOwner } from '../../meta/meta-tables.ts';
-import { FIRST_REPLICA, heldReplicas, placedPartitions } from '../../meta/model.ts';
+import { FIRST_REPLICA, heldReplicas } from '../../meta/model.ts';
 import { pause, Waiters } from '../../runtime/deadline.ts';
 import type { ControlContext } from '../context.ts';
 
@@ -59,8 +59,8 @@ export class PlacementWatcher {
   readonly #busy = new Set<ShardId>();
   readonly #failed = new Set<ShardId>();
   readonly #idle = new Waiters();
-  /** The last result of `#wanted`; null when the placement may have changed since. */
-  #placed: ReadonlyMap<ShardId, LocalReplica> | null = null;
+  /** Every shard for which this node may differ from the placement. No other one is looked at. */
+  readonly #unsettled: Set<ShardId>;
   /** Null until the start. */
   #opener: OpenReplica | null = null;
   #stopped = false;
@@ -70,10 +70,9 @@ export class PlacementWatcher {
     this.#options = options;
     this.#files = new Map(options.found);
     this.#files.delete(META_SHARD);
-    options.state.onChange(() => {
-      this.#placed = null;
-      this.#schedule();
-    });
+    this.#unsettled = new Set(this.#files.keys());
+    options.state.watchPlacement((shard) => this.#unsettled.add(shard));
+    options.state.onChange(() => this.#schedule());
   }
 
   /** Begins; to be called once the local meta replica is open. */
@@ -90,7 +89,8 @@ export class PlacementWatcher {
   /** How many replicas the placement wants here that are not open. */
   missing(): number {
     let missing = 0;
-    for (const shard of this.#wanted().keys()) if (!this.#open.has(shard)) missing += 1;
+    for (const shard of this.#unsettled)
+      if (!this.#open.has(shard) && this.#wanted(shard) !== undefined) missing += 1;
     return missing;
   }
 
@@ -116,39 +116,35 @@ export class PlacementWatcher {
   #reconcile(): void {
     const open = this.#opener;
     if (this.#stopped || open === null) return;
-    const wanted = this.#wanted();
-    const here = new Map([...this.#files, ...this.#open]);
-    const { isCurrent, metaReplica, node, state } = this.#options;
+    const { metaReplica, node, state } = this.#options;
     const own = state.metaReplicas.find((placed) => placed.node === node)?.replica ?? 0;
     if (own > metaReplica) {
       this.#stopped = true;
       this.#options.onReplaced();
       return;
     }
-    for (const [shard, replica] of here) {
-      // A node that was removed keeps its files: after a recovery they may be the only copy.
-      const hasMoved =
-        own === metaReplica && replica < state.nextReplica && wanted.get(shard)?.replica !== replica;
-      if (this.#isFree(shard) && (hasMoved || this.#isDeleted(shard)))
-        this.#begin(shard, () => this.#drop(shard));
+    for (const shard of this.#unsettled) {
+      if (this.#busy.size >= PARALLEL_MAX) return;
+      if (!this.#busy.has(shard) && !this.#failed.has(shard)) this.#settle(shard, own === metaReplica, open);
     }
-    for (const [shard, replica] of wanted) {
-      if (this.#isFull) return;
-      if (!this.#isFree(shard) || this.#open.has(shard)) continue;
+  }
+
+  /** Begins the next step for a shard, if it needs one and can take it now. */
+  #settle(shard: ShardId, isMember: boolean, open: OpenReplica): void {
+    const { isCurrent, state } = this.#options;
+    const wanted = this.#wanted(shard);
+    const here = this.#open.get(shard) ?? this.#files.get(shard);
+    if (here !== undefined && here !== wanted?.replica) {
+      // A node that was removed keeps its files: after a recovery they may be the only copy.
+      const hasMoved = isMember && here < state.nextReplica;
+      if (hasMoved || this.#isDeleted(shard)) this.#begin(shard, () => this.#drop(shard));
+    } else if (wanted === undefined || this.#open.has(shard)) {
+      this.#unsettled.delete(shard);
+    } else if (here !== undefined || isCurrent()) {
       // An old meta state may name a replica that has moved away. That replica must not begin
       // again with an empty log, because it would forget its votes and entries.
-      const stored = this.#files.get(shard);
-      if (stored === undefined ? !isCurrent() : stored !== replica.replica) continue;
-      this.#begin(shard, () => this.#openReplica(replica, open));
+      this.#begin(shard, () => this.#openReplica(wanted, open));
     }
-  }
-
-  get #isFull(): boolean {
-    return this.#busy.size >= PARALLEL_MAX;
-  }
-
-  #isFree(shard: ShardId): boolean {
-    return !this.#isFull && !this.#busy.has(shard) && !this.#failed.has(shard);
   }
 
   /** True when the shard's topic was deleted. */
@@ -160,38 +156,24 @@ export class PlacementWatcher {
   }
 
   /**
-   * Replicas placed on this node. Leaves out those from before this node lost its disk, because
-   * each of them will be replaced.
+   * The shard's replica that is placed on this node. Leaves out one from before this node lost its
+   * disk, because it will be replaced.
    */
-  #wanted(): ReadonlyMap<ShardId, LocalReplica> {
-    this.#placed ??= this.#place();
-    return this.#placed;
-  }
-
-  #place(): ReadonlyMap<ShardId, LocalReplica> {
+  #wanted(shard: ShardId): LocalReplica | undefined {
     const { metaReplica, node, state } = this.#options;
+    const owner = state.shardOwner(shard);
+    if (owner === undefined) return undefined;
+    const { partition } = owner;
     const replicaMin = metaReplica >= FIRST_REPLICA ? metaReplica : 0;
-    const wanted = new Map<ShardId, LocalReplica>();
-    for (const topic of state.placedTopics()) {
-      for (const partition of placedPartitions(topic)) {
-        const placed = heldReplicas(partition).find((candidate) => candidate.node === node);
-        if (placed === undefined || placed.replica < replicaMin) continue;
-        const founder = partition.founders.includes(placed.replica);
-        wanted.set(partition.shard, {
-          topic,
-          partition,
-          replica: placed.replica,
-          initial: {
-            voters: founder ? partition.founders : [],
-            outgoing: [],
-            learners: [],
-            learnersNext: [],
-          },
-          place: partition.replicas.indexOf(placed),
-        });
-      }
-    }
-    return wanted;
+    const placed = heldReplicas(partition).find((candidate) => candidate.node === node);
+    if (placed === undefined || placed.replica < replicaMin) return undefined;
+    const founder = partition.founders.includes(placed.replica);
+    return {
+      ...owner,
+      replica: placed.replica,
+      initial: { voters: founder ? partition.founders : [], outgoing: [], learners: [], learnersNext: [] },
+      place: partition.replicas.indexOf(placed),
+    };
   }
 
   #begin(shard: ShardId, work: () => Promise<void>): void {

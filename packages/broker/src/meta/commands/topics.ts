@@ -73,10 +73,9 @@ function newPartitions(
   first: number,
   end: number,
 ): readonly PartitionRecord[] {
-  const placed = [...tables.partitions()].map((partition) => partition.replicas);
   // Nodes of earlier versions ignore labels, and all nodes must compute the same placement.
   const labels = tables.membership === null ? undefined : tables.nodes;
-  const rows = placeReplicas(candidates(tables, wanted), placed, end - first, wanted.replicas, labels);
+  const rows = placeReplicas(candidates(tables, wanted), tables.counts, end - first, wanted.replicas, labels);
   return rows.map((nodes, at) => newPartition(tables, nodes, first + at));
 }
 

@@ -9,6 +9,7 @@ import {
 } from '@seriatim/multiraft';
 import { quorumValue, type ReplicaId } from '@seriatim/raft';
 import type { NodeStore } from '@seriatim/storage';
+import { inSlices } from '../../runtime/in-slices.ts';
 import type { Logger } from '../../runtime/log.ts';
 import { handOver, isLed } from '../hand-over.ts';
 
@@ -42,6 +43,7 @@ export class FullDiskWatch {
   /** Partitions that are led here, and have no majority of replicas with room. */
   #short = new Set<ShardId>();
   #status: keyof typeof NEWS = 'ok';
+  #isWalking = false;
   #isRemoving = false;
   #declinesAlways = false;
   #cancel: () => void = () => {};
@@ -52,18 +54,11 @@ export class FullDiskWatch {
 
   /** Looks now, and again until {@link stop}. */
   start(): void {
-    const { clock, host, log, store } = this.#options;
+    const { clock, log, store } = this.#options;
     const status = store.status();
     if (status !== this.#status) log[status === 'ok' ? 'info' : 'warn'](NEWS[status]);
     this.#status = status;
-    const isFull = status !== 'ok';
-    for (const shard of host.shards()) {
-      // A learner that declines can't catch up, but a node can't work without the meta state.
-      const lacksRoom = isFull && !(shard.id === META_SHARD && shard.status().role === 'learner');
-      shard.decline?.(lacksRoom || this.#declinesAlways);
-      if (isFull && isLed(shard)) handOver(shard);
-    }
-    this.#reviewFollowers();
+    if (!this.#isWalking) void inSlices(clock, this.#walk());
     if (status === 'stop') void this.#removeAhead();
     this.#cancel = clock.after(LOOK_MILLISECONDS, () => this.start());
   }
@@ -103,12 +98,28 @@ export class FullDiskWatch {
     return quorumValue(status.configuration, (voter) => Number(hasRoom(voter))) > 0;
   }
 
-  /** A follower declines for other reasons too, so only its node can say that its disk is full. */
-  #reviewFollowers(): void {
-    const { clock, hasRoom, host } = this.#options;
+  /** Takes one step for each shard. */
+  *#walk(): Generator<void, void> {
+    this.#isWalking = true;
     const declining = new Set<NodeId>();
-    const short = [...host.shards()].filter((shard) => this.#isShort(shard, declining));
-    this.#short = new Set(short.map(({ id }) => id));
+    const short = new Set<ShardId>();
+    for (const shard of this.#options.host.shards()) {
+      const isFull = this.#status !== 'ok';
+      // A learner that declines can't catch up, but a node can't work without the meta state.
+      const lacksRoom = isFull && !(shard.id === META_SHARD && shard.status().role === 'learner');
+      shard.decline?.(lacksRoom || this.#declinesAlways);
+      if (isFull && isLed(shard)) handOver(shard);
+      if (this.#isShort(shard, declining)) short.add(shard.id);
+      yield;
+    }
+    this.#short = short;
+    this.#isWalking = false;
+    this.#askNodes(declining);
+  }
+
+  /** A follower declines for other reasons too, so only its node can say that its disk is full. */
+  #askNodes(declining: ReadonlySet<NodeId>): void {
+    const { clock, hasRoom } = this.#options;
     for (const node of this.#fullNodes) if (!declining.has(node)) this.#fullNodes.delete(node);
     for (const node of declining) {
       hasRoom(node, clock.now() + ANSWER_MILLISECONDS).then(

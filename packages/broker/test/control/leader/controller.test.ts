@@ -1,5 +1,5 @@
-import type { NodeId } from '@seriatim/multiraft';
-import { beforeEach, describe, expect, test } from 'vitest';
+import { META_SHARD, type NodeId } from '@seriatim/multiraft';
+import { beforeEach, describe, expect, test, vi } from 'vitest';
 import type { TopicView } from '../../../src/contracts/cluster.ts';
 import { CALL_KINDS } from '../../../src/peer/call.ts';
 import { FakeCluster } from '../cluster.ts';
@@ -280,5 +280,45 @@ describe('admin', () => {
     );
     await cluster.clock.pass(700);
     for (const outcome of await Promise.all(asked)) expect(outcome).toMatchObject({ code: 'NO_META_LEADER' });
+  });
+});
+
+describe('with many topics, the control plane', () => {
+  /** Creates topics, and returns how often a node has looked up a leader for the last one. */
+  async function lookUpsOfLast(from: number, to: number): Promise<number> {
+    const lookUps = vi.spyOn(cluster.leaders, 'leader');
+    for (let number = from; number < to; number++) {
+      // The fake's own elections would look at all shards.
+      cluster.electionsHeld = true;
+      const creation = createTopic(1, `t${number}`, 3);
+      lookUps.mockClear();
+      await cluster.clock.pass(50);
+      for (const { replicas, shard } of cluster.meta.state(1).topic(`t${number}`)?.partitions ?? [])
+        cluster.leaders.set(shard, replicas[0]?.node ?? null);
+      await cluster.clock.pass(100);
+      await creation;
+    }
+    const { length } = lookUps.mock.calls;
+    lookUps.mockRestore();
+    return length;
+  }
+
+  test('does as much for a late topic as for an early one, and looks at no partition while idle', async () => {
+    const early = await lookUpsOfLast(0, 3);
+    expect(await lookUpsOfLast(3, 40)).toBeLessThanOrEqual(1.5 * early);
+    await cluster.clock.pass(3_000);
+    const lookUps = vi.spyOn(cluster.leaders, 'leader');
+    await cluster.clock.pass(3_000);
+    expect(lookUps.mock.calls.filter(([shard]) => shard !== META_SHARD)).toEqual([]);
+  });
+
+  test('brings a leader back that has left after a long rest', async () => {
+    await lookUpsOfLast(0, 3);
+    await cluster.clock.pass(5_000);
+    const [partition] = cluster.meta.state(1).topic('t1')?.partitions ?? [];
+    if (partition === undefined) throw new Error('no partition');
+    cluster.leaders.set(partition.shard, partition.replicas[1]?.node ?? null);
+    await cluster.clock.pass(3_000);
+    expect(cluster.leaders.leader(partition.shard)?.node).toBe(partition.replicas[0]?.node);
   });
 });

@@ -22,7 +22,7 @@ function watching(...sizes: number[]) {
     appliedLoad: (shard) => applied.get(shard) ?? 0,
     busyMilliseconds: () => busy,
   });
-  gathering.look(now, topics);
+  Array.from(gathering.lookInSteps(now, topics));
   /** Lets time pass with these messages per second, and returns the places of the topics. */
   const pass = (seconds: number, rates: number[], { busyPart = 0.3, bytes = 200 } = {}) => {
     for (let second = 0; second < seconds; second++) {
@@ -30,7 +30,7 @@ function watching(...sizes: number[]) {
         applied.set(100 * id, (applied.get(100 * id) ?? 0) + loadOf(rate * bytes, rate));
       busy += 1_000 * busyPart;
       now += 1_000;
-      gathering.look(now, topics);
+      Array.from(gathering.lookInSteps(now, topics));
     }
     return topics.map(({ id }) => gathering.placeOf(id));
   };

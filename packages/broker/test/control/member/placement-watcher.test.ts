@@ -1,6 +1,6 @@
 import type { NodeId, ShardId } from '@seriatim/multiraft';
 import type { ReplicaId } from '@seriatim/raft';
-import { beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test, vi } from 'vitest';
 import { ManualClock, REAL_TURNS, settle } from '../../../../testkit/test/support/manual-clock.ts';
 import { type LocalReplica, PlacementWatcher } from '../../../src/control/member/placement-watcher.ts';
 import type { PartitionRecord, TopicRecord } from '../../../src/meta/model.ts';
@@ -196,4 +196,31 @@ describe('placement watcher', () => {
     await clock.pass(100);
     expect({ log, files, replaced }).toEqual({ log: [], files: kept, replaced: 2 });
   });
+});
+
+test('the watcher looks only at the shards that have changed', async () => {
+  meta.apply(topicCommand('old', 20, 3));
+  const watcher = watch(1);
+  await clock.pass(100);
+  const lookUps = vi.spyOn(meta.state(1), 'shardOwner');
+  meta.apply(topicCommand('new', 2, 3));
+  meta.apply({ type: 'alterTopic', name: 'old', settings: { retentionMs: 5 } });
+  expect(watcher.missing()).toBe(2);
+  await clock.pass(100);
+  expect(opened.size).toBe(22);
+  expect([...new Set(lookUps.mock.calls.flat())]).toEqual(shards('new', 1));
+});
+
+test('the watcher follows an image that has other topics', async () => {
+  meta.apply(topicCommand('gone', 2, 3));
+  watch(1);
+  await clock.pass(100);
+  const ahead = new FakeMetaShard(1);
+  registerNodes(ahead, 3);
+  ahead.apply(topicCommand('gone', 2, 3));
+  ahead.apply({ type: 'deleteTopic', name: 'gone', token: 'd', time: 1 });
+  ahead.apply(topicCommand('new', 3, 3));
+  meta.state(1).restore([...ahead.state(1).image()]);
+  await clock.pass(100);
+  expect([...files.keys()]).toEqual(shards('new', 1));
 });
