@@ -148,11 +148,15 @@ class NodeFile implements OpenFile {
     return translated(`truncate ${this.#path}`, () => this.#handle.truncate(length));
   }
 
-  /** Node has no fallocate, so zeros are written. */
+  /**
+   * Node has no fallocate, so zeros are written. Each piece goes to the disk while the next one is
+   * written. One large sync would hold up the flushes of the journal.
+   */
   preallocate(length: number): Promise<void> {
     return translated(`preallocate ${this.#path}`, async () => {
       for (let at = (await this.#handle.stat()).size; at < length; at += zeros.length) {
-        await this.write(at, [zeros.subarray(0, Math.min(zeros.length, length - at))]);
+        const piece = zeros.subarray(0, Math.min(zeros.length, length - at));
+        await Promise.all([this.sync(), this.write(at, [piece])]);
       }
     });
   }

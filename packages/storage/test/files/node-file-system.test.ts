@@ -40,3 +40,11 @@ test('a file closes after a running sync, and after the write that follows the s
   expect([ended, await fs.readFile(path, 'utf8')]).toEqual([['write', 'close'], 'late']);
   await expect(file.sync()).rejects.toMatchObject({ code: 'closed' });
 });
+
+test('zeros are synced in pieces while a file is filled with them', async () => {
+  const file = await nodeFileSystem().create(join(temporaryDirectory(), 'file'));
+  const sync = vi.spyOn(file, 'sync');
+  await file.preallocate(2.5 * 2 ** 20);
+  expect([sync.mock.calls.length, await file.size()]).toEqual([3, 2.5 * 2 ** 20]);
+  await file.close();
+});
