@@ -4,6 +4,7 @@
  * emptiest page move to other pages. So one removal copies at most one page, which takes well under
  * a millisecond.
  */
+import type { ByteReader } from '@seriatim/bytes';
 import { bug } from '../runtime/invariant.ts';
 import { Column, SharedPages } from './shared-pages.ts';
 
@@ -139,6 +140,13 @@ export class KeySlab {
     const position = (at & PAGE_MASK) + RECORD_HEADER_BYTES;
     const page = this.#bytes.pages[at >>> PAGE_BITS] as Uint8Array;
     return page.subarray(position, position + this.length(number));
+  }
+
+  /** Like {@link view}, but points `reader` at the key, which allocates nothing. */
+  open(number: number, reader: ByteReader): void {
+    const at = this.#at.get(number) - 1;
+    const position = (at & PAGE_MASK) + RECORD_HEADER_BYTES;
+    reader.open(this.#bytes.pages[at >>> PAGE_BITS] as Uint8Array, position, position + this.length(number));
   }
 
   #usageOf(pageNumber: number): Usage {

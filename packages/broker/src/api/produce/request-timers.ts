@@ -45,7 +45,7 @@ export function timersOfRuns(
     const changes = found.changes.map((change) => {
       const preceding = placeInRequest.get(change) ?? 0;
       while ((messages[place + 1] ?? preceding) < preceding) place++;
-      return { ...change, place };
+      return { place, ...change };
     });
     return { ...found, changes };
   });

@@ -2,6 +2,7 @@ import type { Entry } from '@seriatim/raft';
 import { AppendHeader } from '../state/append-header.ts';
 import { skipMessages } from '../state/field-walk.ts';
 import { type GroupKey, type GroupNumber, keyOfGroup, NO_GROUP, UNGROUPED_KEY } from '../state/group-key.ts';
+import { readTimers } from '../state/timers/timer-list.ts';
 import { type TimerEvent, timerEventsOf } from './timer-events.ts';
 
 /** Messages of one group that lie next to each other in an entry, or a part of them. */
@@ -38,7 +39,7 @@ export class RunCursor implements RecordRun {
   end = 0;
   timerEvents: readonly TimerEvent[] | undefined;
   readonly #withTimers: boolean;
-  #timers: ReturnType<AppendHeader['timerChanges']> = null;
+  #hasTimers = false;
   readonly #header = new AppendHeader();
   #run = 0;
   #nextOffset = 0;
@@ -53,7 +54,7 @@ export class RunCursor implements RecordRun {
     this.#header.read(entry.data);
     this.data = entry.data;
     this.timestamp = this.#header.timestamp;
-    if (this.#withTimers) this.#timers = this.#header.timerChanges(entry.data);
+    if (this.#withTimers) this.#hasTimers = this.#header.findTimerChanges(entry.data);
     this.#run = 0;
     this.#nextOffset = this.#header.baseOffset;
   }
@@ -80,8 +81,9 @@ export class RunCursor implements RecordRun {
     this.end = header.bodyEnd[run] as number;
     this.#nextOffset += this.count;
     if (this.#withTimers) {
-      const changes = this.#timers?.get(run)?.changes;
-      this.timerEvents = changes && timerEventsOf(changes, this, header.producer[run] === 0);
+      const changes = this.#hasTimers ? header.changesOf(this.data, run) : null;
+      this.timerEvents =
+        changes === null ? undefined : timerEventsOf(readTimers(changes), this, header.producer[run] === 0);
     }
     return true;
   }

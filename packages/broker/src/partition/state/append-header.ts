@@ -1,20 +1,13 @@
 /** The parsed header of an append command, in columns. The layout is in command.ts. */
 import { ByteReader } from '@seriatim/bytes';
 import { RUN_ID_WORDS } from '../../contracts/ids.ts';
-import type { Timer } from '../../contracts/timers.ts';
 import { COMMAND_APPEND, commandKind } from './command.ts';
 import { type GroupKey, type GroupNumber, groupOfKey, NO_GROUP } from './group-key.ts';
 import { mustHold } from './shard-fault.ts';
-import { readTimers } from './timers/timer-list.ts';
+import { ListOutline } from './timers/timer-list.ts';
 
 /** An id with the number of its run. */
 export const LOGGED_ID_BYTES: number = 4 + 4 * RUN_ID_WORDS;
-
-interface LoggedChanges {
-  /** Messages that count for the run's producer, but are not stored. */
-  readonly placeholders: number;
-  readonly changes: readonly Timer[];
-}
 
 /**
  * Holds one parsed header. {@link read} fills the arrays, and the next read overwrites them. Items
@@ -44,6 +37,10 @@ export class AppendHeader {
   checksum: number[] = [];
   /** End of the run in the entry's data. */
   bodyEnd: number[] = [];
+  /** Where the run's timer changes begin; 0: it has none. */
+  changesStart: number[] = [];
+  /** Messages that count for the run's producer, but are not stored. */
+  placeholders: number[] = [];
   newGroups = 0;
   newGroup: GroupNumber[] = [];
   /** Where the new group's name lies in the entry's data. */
@@ -52,6 +49,7 @@ export class AppendHeader {
 
   readonly #producers: number[] = [];
   readonly #epochs: number[] = [];
+  readonly #outline = new ListOutline();
   readonly #reader: ByteReader = new ByteReader(new Uint8Array(0));
 
   /**
@@ -80,28 +78,40 @@ export class AppendHeader {
   }
 
   /**
-   * Parses the timer changes of the command that was read last, by run; null: it has none. Calls
-   * `onMark` for each run that comes from an outbox.
+   * Finds the timer changes of the command that was read last, and fills {@link changesStart} and
+   * {@link placeholders}. False: it has none, and these are not filled. Calls `onMark` for each run
+   * that comes from an outbox.
    */
-  timerChanges(
+  findTimerChanges(
     data: Uint8Array,
     onMark?: (source: string, group: GroupNumber, position: number) => void,
-  ): ReadonlyMap<number, LoggedChanges> | null {
-    if (this.timersStart === this.bodyStart) return null;
-    const found = new Map<number, LoggedChanges>();
+  ): boolean {
+    if (this.timersStart === this.bodyStart) return false;
+    for (let run = 0; run < this.runs; run++) {
+      this.changesStart[run] = 0;
+      this.placeholders[run] = 0;
+    }
     const reader = new ByteReader(data, this.timersStart, this.bodyStart);
     while (!reader.done) {
       const run = reader.varint();
       if (run === this.runs) break;
       mustHold(run < this.runs && this.group[run] !== NO_GROUP, 'append command: timers have no group');
-      found.set(run, { placeholders: reader.varint(), changes: readTimers(reader) });
+      this.placeholders[run] = reader.varint();
+      this.changesStart[run] = reader.position;
+      this.#outline.read(reader);
     }
     for (let source = ''; onMark !== undefined && !reader.done; ) {
       const packed = reader.varint();
       if (packed % 2 === 1) source = reader.string();
       onMark(source, this.group[packed >>> 1] as GroupNumber, reader.varint());
     }
-    return found;
+    return true;
+  }
+
+  /** After {@link findTimerChanges} has found some: a reader at a run's changes, or null. */
+  changesOf(data: Uint8Array, run: number): ByteReader | null {
+    const start = this.changesStart[run] as number;
+    return start === 0 ? null : new ByteReader(data, start, this.bodyStart);
   }
 
   #readTables(reader: ByteReader): void {

@@ -23,7 +23,7 @@ export function applyAppend(state: CommandTarget, header: AppendHeader, entry: E
     state.addGroup(group, entry.data, start, end);
   }
   const groups: GroupNumber[] = [];
-  const timers = header.timerChanges(entry.data, (...mark) => state.steps.marks.raise(...mark));
+  const hasTimers = header.findTimerChanges(entry.data, (...mark) => state.steps.marks.raise(...mark));
   let offset = base;
   for (let run = 0; run < header.runs; run++) {
     const group = header.group[run] as GroupNumber;
@@ -35,10 +35,11 @@ export function applyAppend(state: CommandTarget, header: AppendHeader, entry: E
         throw new ShardFault(`entry ${entry.index} names unknown group ${group}`);
       }
       if (count > 0 && state.records.lastOffset(group) < base) groups.push(group);
-      const logged = timers?.get(run);
-      applyRun(state, header, entry.index, group, run, offset, logged?.placeholders ?? 0);
-      if (logged !== undefined) {
-        state.timers.change(group, logged.changes);
+      const changes = hasTimers ? header.changesOf(entry.data, run) : null;
+      const placeholders = changes === null ? 0 : (header.placeholders[run] as number);
+      applyRun(state, header, entry.index, group, run, offset, placeholders);
+      if (changes !== null) {
+        state.timers.change(group, changes);
         state.timersChanged(group);
       }
     }

@@ -94,8 +94,11 @@ export class PendingTimers {
     const { definitions, keepsHandlerTimers } = this.#options;
     const hasOrigins = keepsHandlerTimers();
     const wasDeleted = (id: number): boolean => definitions.wasDeleted(id as SubscriptionId);
+    // V8 would make new hidden classes for each object that spreads `place` and adds fields.
     const changes = storedChanges(before, wanted, {
-      ...place,
+      sequence: place.sequence,
+      offset: place.offset,
+      timestamp: place.timestamp,
       start: this.#start ?? 0,
       hasOrigins,
       wasDeleted,

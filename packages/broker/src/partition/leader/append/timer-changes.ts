@@ -1,7 +1,13 @@
 /** Turns the changes that a run asks for into those that the log stores. */
 import type { RunTimers } from '../../../contracts/cluster.ts';
 import { ALL_NAMES, ownerOf, PRODUCER, type Timer, type WantedChange } from '../../../contracts/timers.ts';
-import { isPending, NO_MESSAGE, producerOrigin, timerId } from '../../state/timers/timer-list.ts';
+import {
+  isPending,
+  isSameTimer,
+  NO_MESSAGE,
+  producerOrigin,
+  timerId,
+} from '../../state/timers/timer-list.ts';
 
 /** What the leader has decided for a run. */
 export interface RunPlace {
@@ -25,11 +31,17 @@ interface Run extends RunPlace {
  * has a removal for each of these. `before` are the group's timers.
  */
 export function storedChanges(before: readonly Timer[], wanted: RunTimers, run: Run): Timer[] {
+  if (wanted.byLeader && !wanted.timersOnly) {
+    const timerOf = (change: WantedChange): Timer =>
+      before.find((timer) => isSameTimer(timer, change)) ?? removal(change);
+    return wanted.changes.map((change, at) => firing(timerOf(change), run, at));
+  }
+  const [only] = wanted.changes;
+  // Most changes meet no timer but the one that they replace.
+  if (wanted.changes.length === 1 && only !== undefined && only.name !== ALL_NAMES) {
+    if (before.every((timer) => isSameTimer(timer, only))) return [ownChange(only, run)];
+  }
   const timers = new Map(before.map((timer) => [timerId(timer), timer]));
-  if (wanted.byLeader && !wanted.timersOnly)
-    return wanted.changes.map((change, at) =>
-      firing(timers.get(timerId(change)) ?? removal(change), run, at),
-    );
   const owners = new Set(before.map(ownerOf));
   const changes: Timer[] = [];
   const store = (change: Timer): void => {
@@ -92,8 +104,10 @@ function ownChange(change: WantedChange, run: Run): Timer {
 
 /** A producer's timer ends when it fires. A removal for the sequence 0 belongs to no message. */
 function firing(timer: Timer, { sequence, offset }: Run, at: number): Timer {
-  if (ownerOf(timer) === PRODUCER) return { ...removal(timer), origin: timer.origin && producerOrigin(0) };
-  return { ...timer, message: NO_MESSAGE, fired: { sequence: sequence + at, offset: offset + at } };
+  const { name, due, origin } = timer;
+  if (ownerOf(timer) === PRODUCER)
+    return { name, due: 0, message: NO_MESSAGE, origin: origin && producerOrigin(0) };
+  return { name, due, message: NO_MESSAGE, origin, fired: { sequence: sequence + at, offset: offset + at } };
 }
 
 function removal({ name, origin }: Pick<Timer, 'name' | 'origin'>): Timer {

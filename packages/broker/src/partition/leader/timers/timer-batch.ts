@@ -1,9 +1,8 @@
-import { crc32 } from '@seriatim/bytes';
+import { ByteWriter, crc32 } from '@seriatim/bytes';
 import type { ShardId } from '@seriatim/multiraft';
-import { encodeGroupField, WireWriter } from '@seriatim/protocol';
 import type { AppendBatch } from '../../../contracts/cluster.ts';
 import { removalOf, type Timer } from '../../../contracts/timers.ts';
-import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
+import type { GroupNumber } from '../../state/group-key.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
 import { writeFired } from '../../state/timers/fired-message.ts';
 import { PHASE_ARRIVED } from '../../state/timers/timer-table.ts';
@@ -16,19 +15,20 @@ export function timerBatch(
   groups: ReadonlyMap<GroupNumber, readonly Timer[]>,
   action: 'fire' | 'cancel',
 ): AppendBatch {
-  const body = new WireWriter(256 * groups.size);
+  const body = new ByteWriter(256 * groups.size);
   const runs = [...groups].map(([group, timers]) => {
     const start = body.length;
-    const field = encodeGroupField(state.nameOf(keyOfGroup(group)));
+    const groupName = state.names.view(group);
     let nameEnd = 0;
     // A run that only removes timers needs one placeholder.
     const messages = action === 'fire' ? timers : timers.slice(0, 1);
     for (const timer of messages) {
-      const size = writeFired(body, field, timer);
-      nameEnd ||= body.length - size + field.length;
+      const end = writeFired(body, groupName, timer);
+      nameEnd ||= end;
     }
     const changes = timers.map(({ name, origin }) => removalOf(name, origin));
-    return { group, start, end: body.length, nameEnd, changes, count: messages.length };
+    const nameStart = nameEnd - groupName.length;
+    return { group, start, end: body.length, nameStart, nameEnd, changes, count: messages.length };
   });
   return {
     // The batch never leaves its partition.
@@ -36,7 +36,7 @@ export function timerBatch(
     producerId: 0,
     producerEpoch: 0,
     runs: runs.length,
-    groupStart: runs.map(({ group, nameEnd }) => nameEnd - state.names.view(group).length),
+    groupStart: runs.map(({ nameStart }) => nameStart),
     groupEnd: runs.map(({ nameEnd }) => nameEnd),
     routeEpoch: runs.map(({ group }) => state.records.routeEpoch(group)),
     count: runs.map(({ count }) => count),

@@ -9,6 +9,7 @@
  */
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
 import { ownerOf, PRODUCER, type Timer, type TimerOrigin } from '../../../contracts/timers.ts';
+import { NEVER } from './due-tree.ts';
 
 const FLAG_IN_ORDER = 1;
 const FLAG_FIRED = 2;
@@ -22,6 +23,11 @@ export function producerOrigin(sequence: number): TimerOrigin {
 /** Identifies a timer within its group. */
 export const timerId = (timer: Pick<Timer, 'name' | 'origin'>): string => `${ownerOf(timer)} ${timer.name}`;
 
+/** The same as equal {@link timerId}s, without making the texts. */
+export function isSameTimer(a: Pick<Timer, 'name' | 'origin'>, b: Pick<Timer, 'name' | 'origin'>): boolean {
+  return a.name === b.name && ownerOf(a) === ownerOf(b);
+}
+
 export const isPending = ({ fired }: Timer): boolean => fired === undefined;
 
 /** A change with `fired` only says so. The timer keeps its message and its place in the list. */
@@ -29,9 +35,7 @@ export function withChanges(timers: readonly Timer[], changes: readonly Timer[])
   const [only] = changes;
   // Most groups have one timer, which needs no map and no sort.
   if (changes.length === 1 && only !== undefined && isPending(only)) {
-    const isReplaced = (timer: Timer): boolean =>
-      timer.name === only.name && ownerOf(timer) === ownerOf(only);
-    if (timers.every(isReplaced)) return only.due > 0 ? [only] : [];
+    if (timers.every((timer) => isSameTimer(timer, only))) return only.due > 0 ? [only] : [];
   }
   const byId = new Map<string, Timer>();
   for (const timer of timers) byId.set(timerId(timer), timer);
@@ -41,7 +45,10 @@ export function withChanges(timers: readonly Timer[], changes: readonly Timer[])
     if (isPending(change)) {
       byId.delete(id);
       if (change.due > 0) byId.set(id, change);
-    } else if (before !== undefined) byId.set(id, { ...before, fired: change.fired });
+    } else if (before !== undefined) {
+      const { name, due, message, origin } = before;
+      byId.set(id, { name, due, message, origin, fired: change.fired });
+    }
   }
   // The sort is stable, so equal times keep the order in which they were set.
   return [...byId.values()].sort((a, b) => a.due - b.due);
@@ -102,4 +109,67 @@ function readWithOrigin(reader: ByteReader): Timer {
     if ((flags & FLAG_FIRED) !== 0) fired = { sequence: reader.varint(), offset: reader.varint() };
   }
   return { name: reader.string(), due: reader.varint(), message: reader.delimited(), origin, fired };
+}
+
+/**
+ * The sums of an encoded list. Reading them allocates nothing, so a replica can apply most changes
+ * without decoding a timer. The next {@link read} overwrites the fields.
+ */
+export class ListOutline {
+  timers = 0;
+  pending = 0;
+  /** The {@link timerBytes} of the pending timers. */
+  bytes = 0;
+  /** Of the first pending timer. */
+  firstDue: number = NEVER;
+  hasOrigin = false;
+  /** The owner of the last timer, and where its name lies. */
+  #owner = PRODUCER;
+  #nameStart = 0;
+  #nameBytes = 0;
+
+  /** Moves `reader` past a list. The reader must have the whole list in its bytes. */
+  read(reader: ByteReader): this {
+    this.timers = reader.varint();
+    this.pending = 0;
+    this.bytes = 0;
+    this.firstDue = NEVER;
+    this.hasOrigin = false;
+    for (let left = this.timers; left > 0; left--) this.#readTimer(reader);
+    return this;
+  }
+
+  /** True if both lists have one timer, with the same owner and name. Each comes with its bytes. */
+  isSameTimer(bytes: Uint8Array, other: ListOutline, otherBytes: Uint8Array): boolean {
+    if (this.timers !== 1 || other.timers !== 1) return false;
+    if (this.#owner !== other.#owner || this.#nameBytes !== other.#nameBytes) return false;
+    for (let at = 0; at < this.#nameBytes; at++)
+      if (bytes[this.#nameStart + at] !== otherBytes[other.#nameStart + at]) return false;
+    return true;
+  }
+
+  #readTimer(reader: ByteReader): void {
+    let hasFired = false;
+    this.#owner = PRODUCER;
+    this.#nameBytes = reader.varint();
+    if (this.#nameBytes === 0) {
+      this.hasOrigin = true;
+      this.#owner = reader.varint();
+      skipVarints(reader, this.#owner === PRODUCER ? 1 : 3);
+      hasFired = this.#owner !== PRODUCER && (reader.u8() & FLAG_FIRED) !== 0;
+      if (hasFired) skipVarints(reader, 2);
+      this.#nameBytes = reader.varint();
+    }
+    this.#nameStart = reader.advance(this.#nameBytes);
+    const due = reader.varint();
+    const messageBytes = reader.varint();
+    reader.advance(messageBytes);
+    if (hasFired) return;
+    if (this.pending++ === 0) this.firstDue = due;
+    this.bytes += this.#nameBytes + messageBytes;
+  }
+}
+
+function skipVarints(reader: ByteReader, count: number): void {
+  for (let left = count; left > 0; left--) reader.varint();
 }

@@ -1,4 +1,4 @@
-import { ByteReader, ByteWriter } from '@seriatim/bytes';
+import { ByteReader, ByteWriter, DecodeError } from '@seriatim/bytes';
 import { KEY_BYTES_MAX, KeySlab, PagedMap } from '@seriatim/storage';
 import type { Timer } from '../../../contracts/timers.ts';
 import { invariant } from '../../../runtime/invariant.ts';
@@ -6,7 +6,7 @@ import type { GroupNumber } from '../group-key.ts';
 import type { GroupNames } from '../group-names.ts';
 import { mustHold } from '../shard-fault.ts';
 import { DueTree, NEVER } from './due-tree.ts';
-import { isPending, listWeight, readTimers, timerBytes, withChanges, writeTimers } from './timer-list.ts';
+import { ListOutline, listWeight, NO_MESSAGE, readTimers, withChanges, writeTimers } from './timer-list.ts';
 
 /** An append has changed the timers last, so the group's route leads here. */
 export const PHASE_ACTIVE = 0;
@@ -35,6 +35,9 @@ export class TimerTable {
   readonly #large = new PagedMap<Uint8Array>();
   readonly #dues = new DueTree();
   readonly #writer = new ByteWriter(256);
+  readonly #reader = new ByteReader(NO_MESSAGE);
+  readonly #stored = new ListOutline();
+  readonly #change = new ListOutline();
   #records = 0;
 
   constructor(names: GroupNames) {
@@ -52,7 +55,7 @@ export class TimerTable {
   }
 
   phaseOf(group: GroupNumber): number | undefined {
-    return this.#record(this.#names.rowOf(group))?.[0];
+    return this.#open(group)?.u8();
   }
 
   /** When the first pending timer of a group in memory is due; infinity: it has none. */
@@ -62,19 +65,25 @@ export class TimerTable {
 
   /** The bytes of a group's list. */
   bytesOf(group: GroupNumber): number {
-    return this.#record(this.#names.rowOf(group))?.length ?? 0;
+    return this.#open(group)?.remaining ?? 0;
   }
 
   /** The {@link listWeight} of a group's record. */
   weightOf(group: GroupNumber): number {
-    const record = this.#record(this.#names.rowOf(group));
-    return record === undefined ? 0 : listWeight(new ByteReader(record, 1).varint(), record.length);
+    const record = this.#open(group);
+    if (record === null) return 0;
+    const bytes = record.remaining;
+    record.advance(1);
+    return listWeight(record.varint(), bytes);
   }
 
   /** A copy of the group's timers, pending and fired. */
   of(group: GroupNumber): readonly Timer[] {
-    const record = this.#record(this.#names.rowOf(group));
-    return record === undefined ? [] : readTimers(new ByteReader(Buffer.from(record), 1));
+    const record = this.#open(group);
+    if (record === null) return [];
+    const copy = Buffer.allocUnsafe(record.remaining);
+    copy.set(record.view(record.remaining));
+    return readTimers(new ByteReader(copy, 1));
   }
 
   /** The groups with a timer that is due by `time`, earliest first. Change nothing meanwhile. */
@@ -88,25 +97,32 @@ export class TimerTable {
       if (this.#dues.get(row) !== NEVER) yield this.#names.groupIn(row);
   }
 
-  change(group: GroupNumber, changes: readonly Timer[]): void {
-    this.#put(group, withChanges(this.take(group), changes), PHASE_ACTIVE);
+  /** Applies the list of changes at the reader's position. */
+  change(group: GroupNumber, changes: ByteReader): void {
+    const { bytes, position } = changes;
+    const change = this.#change.read(changes);
+    if (!this.#replacesAll(group, change, bytes)) {
+      changes.position = position;
+      this.set(group, withChanges(this.of(group), readTimers(changes)), PHASE_ACTIVE);
+      return;
+    }
+    // Most groups have one timer. The change is then the new list, byte for byte.
+    this.#remove(group);
+    if (change.firstDue === 0) return;
+    this.#writer.reset();
+    this.#writer.u8(PHASE_ACTIVE).raw(bytes, position, changes.position);
+    this.#store(group, change, PHASE_ACTIVE);
   }
 
   set(group: GroupNumber, timers: readonly Timer[], phase: number): void {
-    this.take(group);
+    this.#remove(group);
     this.#put(group, timers, phase);
   }
 
   /** Removes and returns all timers of a group. */
   take(group: GroupNumber): readonly Timer[] {
     const timers = this.of(group);
-    if (timers.length === 0) return timers;
-    const row = this.#names.rowOf(group);
-    this.#count(timers, this.phaseOf(group), -1);
-    this.#dues.set(row, NEVER);
-    this.withFired.delete(group);
-    if (this.#small.has(row)) this.#small.remove(row);
-    else this.#large.delete(row);
+    this.#remove(group);
     return timers;
   }
 
@@ -135,37 +151,91 @@ export class TimerTable {
       mustHold(group >= 0, 'partition image: timers belong to no group');
       const phase = reader.u8();
       mustHold(phase <= PHASE_LEFT, 'partition image: timers have an unknown phase');
-      this.#put(group, readTimers(reader), phase);
+      this.#readList(group, reader, phase);
       yield;
     }
   }
 
-  #record(row: number): Uint8Array | undefined {
-    return this.#small.has(row) ? this.#small.view(row) : this.#large.get(row);
+  #readList(group: GroupNumber, reader: ByteReader, phase: number): void {
+    const { bytes, position, end } = reader;
+    const list = this.#reader;
+    list.open(bytes, position, end);
+    try {
+      this.#change.read(list);
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      // The list goes on in the image's next chunk, which only `reader` can load.
+      this.#put(group, readTimers(reader), phase);
+      return;
+    }
+    reader.position = list.position;
+    this.#writer.reset();
+    this.#writer.u8(phase).raw(bytes, position, list.position);
+    if (this.#change.timers > 0) this.#store(group, this.#change, phase);
+  }
+
+  /** A reader at the start of a group's record, valid until the next call. Null: it has none. */
+  #open(group: GroupNumber): ByteReader | null {
+    const row = this.#names.rowOf(group);
+    if (this.#small.has(row)) {
+      this.#small.open(row, this.#reader);
+      return this.#reader;
+    }
+    const large = this.#large.get(row);
+    if (large === undefined) return null;
+    this.#reader.open(large);
+    return this.#reader;
+  }
+
+  /** True if a change concerns the only timer of a group, or the group has none. */
+  #replacesAll(group: GroupNumber, change: ListOutline, bytes: Uint8Array): boolean {
+    if (change.timers !== 1 || change.pending !== 1) return false;
+    const record = this.#open(group);
+    if (record === null) return true;
+    record.advance(1);
+    return change.isSameTimer(bytes, this.#stored.read(record), record.bytes);
   }
 
   #put(group: GroupNumber, timers: readonly Timer[], phase: number): void {
     if (timers.length === 0) return;
-    const row = this.#names.rowOf(group);
-    invariant(row >= 0, 'only a group in memory can have timers');
     const writer = this.#writer;
     writer.reset();
     writeTimers(writer.u8(phase), timers);
-    if (writer.length <= KEY_BYTES_MAX) this.#small.add(row, writer.bytes, 0, writer.length);
-    else this.#large.set(row, writer.copy());
-    this.#count(timers, phase, 1);
-    this.hasSeenOrigin ||= timers.some(({ origin }) => origin !== undefined);
-    if (phase === PHASE_LEFT) return;
-    this.#dues.set(row, timers.find(isPending)?.due ?? NEVER);
-    if (!timers.every(isPending)) this.withFired.add(group);
+    this.#reader.open(writer.bytes, 1, writer.length);
+    this.#store(group, this.#stored.read(this.#reader), phase);
   }
 
-  #count(timers: readonly Timer[], phase: number | undefined, sign: 1 | -1): void {
+  /** Stores the record that the writer holds. */
+  #store(group: GroupNumber, list: ListOutline, phase: number): void {
+    const row = this.#names.rowOf(group);
+    invariant(row >= 0, 'only a group in memory can have timers');
+    const writer = this.#writer;
+    if (writer.length <= KEY_BYTES_MAX) this.#small.add(row, writer.bytes, 0, writer.length);
+    else this.#large.set(row, writer.copy());
+    this.#count(list, phase, 1);
+    this.hasSeenOrigin ||= list.hasOrigin;
+    if (phase === PHASE_LEFT) return;
+    this.#dues.set(row, list.firstDue);
+    if (list.pending < list.timers) this.withFired.add(group);
+  }
+
+  #remove(group: GroupNumber): void {
+    const record = this.#open(group);
+    if (record === null) return;
+    const row = this.#names.rowOf(group);
+    const phase = record.u8();
+    this.#count(this.#stored.read(record), phase, -1);
+    this.#dues.set(row, NEVER);
+    this.withFired.delete(group);
+    if (this.#small.has(row)) this.#small.remove(row);
+    else this.#large.delete(row);
+  }
+
+  #count({ pending, bytes }: ListOutline, phase: number, sign: 1 | -1): void {
     this.#records += sign;
     if (phase === PHASE_LEFT) return;
-    const pending = timers.filter(isPending);
-    this.count += sign * pending.length;
+    this.count += sign * pending;
     invariant(this.count >= 0, 'no more timers are removed than were added');
-    this.bytes += sign * timerBytes(pending);
+    this.bytes += sign * bytes;
   }
 }
