@@ -33,6 +33,7 @@ import {
 } from '../partition/index.ts';
 import type { Logger } from '../runtime/log.ts';
 import { RepeatLog } from '../runtime/repeat-log.ts';
+import { TimerPace } from '../runtime/timer-pace.ts';
 
 /** Above all positions of an outbox. */
 const POSITION_MAX = 2 ** 52;
@@ -114,11 +115,11 @@ export class NodePartitions implements LocalPartitions {
   /** Each is used once. */
   readonly #recovered: Map<ShardId, RecoveredShard>;
   readonly #open = new Map<ShardId, OpenPartition>();
-  /** When the timers that all partitions have fired are within `timersPerSecondMax` again. */
-  #pacedUntil = 0;
+  readonly #timerPace: TimerPace;
 
   constructor(context: Context) {
     this.#context = context;
+    this.#timerPace = new TimerPace(context.clock, context.timersPerSecondMax);
     this.#warnings = new RepeatLog(
       (event, fields) => context.log.warn(fields, event),
       () => context.clock.now(),
@@ -169,11 +170,7 @@ export class NodePartitions implements LocalPartitions {
       keepsHandlerTimers: () => state.featureLevel >= HANDLER_TIMERS_LEVEL,
       knowsIds: () => state.featureLevel >= IDS_LEVEL,
       askHandlerTimers: services.askHandlerTimers,
-      paceTimers: (count) => {
-        this.#pacedUntil =
-          Math.max(this.#pacedUntil, clock.now()) + (1_000 * count) / this.#context.timersPerSecondMax;
-        return this.#pacedUntil;
-      },
+      timerPace: this.#timerPace,
       diskHasRoom: () => space.hasRoom(shard),
       diskHasReserve: () => space.hasReserve(),
       majorityHasRoom: () => space.majorityHasRoom(shard),
@@ -239,6 +236,11 @@ export class NodePartitions implements LocalPartitions {
     });
     this.#recovered.delete(shard);
     this.#open.set(shard, opened);
+    opened.state.listen({
+      advanced: () => {
+        if (opened.state.timers.firstDue > clock.wallTime()) this.#timerPace.noteTraffic();
+      },
+    });
   }
 
   #ledCount(topic: TopicId): number {

@@ -64,7 +64,7 @@ export const ALONE = {
   },
   onCleanup: () => {},
   holdsTimers: () => false,
-  paceTimers: () => 0,
+  timerPace: { sliceTimers: 128, fired: () => 0 },
   diskHasReserve: () => true,
   canCarrySends: () => true,
 } satisfies Partial<PartitionOptions>;

@@ -8,6 +8,7 @@ import type { FoundGroups } from '../../contracts/sleep.ts';
 import type { EmitWriter, ForwardedPosition, PartitionSteps } from '../../contracts/steps.ts';
 import type { SubscriptionDefinitions } from '../../contracts/subscription.ts';
 import type { Timer } from '../../contracts/timers.ts';
+import type { TimerPace } from '../../runtime/timer-pace.ts';
 import type { PartitionConfig } from './config.ts';
 import type { PartitionState } from './partition-state.ts';
 
@@ -85,8 +86,8 @@ export interface NodeServices {
     question: { readonly topic: TopicId; readonly group: string; readonly subscription: number },
     deadline: number,
   ) => Promise<readonly Timer[]>;
-  /** Counts timers that fire now. Returns the monotonic time from which the next ones may fire. */
-  readonly paceTimers: (count: number) => number;
+  /** All partitions of a node share it. */
+  readonly timerPace: Pick<TimerPace, 'fired' | 'sliceTimers'>;
   /** False while this node's disk is too full. Appends are then refused with DISK_FULL. */
   readonly diskHasRoom: () => boolean;
   /** False below the disk's lower limit. Steps go on until then, as retention waits for them. */

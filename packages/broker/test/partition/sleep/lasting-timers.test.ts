@@ -144,7 +144,8 @@ it('a timer that is due within a minute keeps its group awake', async () => {
 
 it('a backlog of sleeping timers wakes no faster than it fires', async () => {
   let isSlow = true;
-  const setup = await lastingLeader({ paceTimers: () => setup.clock.time + (isSlow ? 1_000 : 0) });
+  const fired = (): number => setup.clock.time + (isSlow ? 1_000 : 0);
+  const setup = await lastingLeader({ timerPace: { sliceTimers: 128, fired } });
   await commit(setup, manyGroups(6_000, set('t', HOUR)));
   await sleep(setup);
   await passUntil(setup, setup.clock.wall + 2 * HOUR, 0);

@@ -10,8 +10,7 @@ import { succeeds } from '../term/refusals.ts';
 import { mayChangeTimers, timerBatch } from './timer-batch.ts';
 import type { TimerClearings } from './timer-clearings.ts';
 
-/** An entry takes no further group when it has this many timers, or lists of this weight. */
-const SLICE_TIMERS = 128;
+/** An entry takes no further group when it has lists of this weight. */
 const SLICE_WEIGHT = 256;
 /** The pause after an entry that was not full. Timers that become due meanwhile share one entry. */
 const GATHER_MILLISECONDS = 10;
@@ -23,7 +22,7 @@ const ANSWER_MILLISECONDS = 5_000;
 export interface TimerFiringOptions
   extends Pick<
     LeaderContext,
-    'acrossTerms' | 'term' | 'catchUp' | 'clock' | 'holdsTimers' | 'paceTimers' | 'routeEpochOf' | 'state'
+    'acrossTerms' | 'term' | 'catchUp' | 'clock' | 'holdsTimers' | 'routeEpochOf' | 'state' | 'timerPace'
   > {
   readonly appender: Pick<Appender, 'appendNow' | 'isClosing' | 'timers'>;
   readonly clearings: TimerClearings;
@@ -99,9 +98,11 @@ export class TimerFiring {
 
   /** Fires one slice of the timers that are due at `time`. Returns the pause until the next one. */
   async #fire(time: number): Promise<number> {
-    const { clock, appender, clearings, paceTimers, state } = this.#options;
+    const { clock, appender, clearings, state, timerPace } = this.#options;
     if (!(clearings.learn() || (await succeeds(clearings.catchUp(clock.now() + ANSWER_MILLISECONDS)))))
       return RETRY_MILLISECONDS;
+    const begunAt = clock.now();
+    const { sliceTimers } = timerPace;
     const cleared = new Map<GroupNumber, readonly Timer[]>();
     const slice = new Map<GroupNumber, readonly Timer[]>();
     let count = 0;
@@ -117,13 +118,14 @@ export class TimerFiring {
       if (ended.length > 0) cleared.set(group, ended);
       count += due.length;
       weight += state.timers.weightOf(group);
-      isFull = count >= SLICE_TIMERS || weight >= SLICE_WEIGHT;
+      isFull = count >= sliceTimers || weight >= SLICE_WEIGHT;
       if (isFull) break;
     }
     if (count === 0) return GATHER_MILLISECONDS;
     if (cleared.size > 0) return (await this.#append(cleared, 'cancel')) ? 0 : RETRY_MILLISECONDS;
-    const next = Math.max(paceTimers(count), clock.now() + (isFull ? 0 : GATHER_MILLISECONDS));
-    const isStored = await this.#append(slice, 'fire');
+    const stored = this.#append(slice, 'fire');
+    const next = Math.max(timerPace.fired(count, begunAt), begunAt + (isFull ? 0 : GATHER_MILLISECONDS));
+    const isStored = await stored;
     if (isStored) this.#options.acrossTerms.timersFired += count;
     return Math.max(next - clock.now(), isStored ? 0 : RETRY_MILLISECONDS);
   }

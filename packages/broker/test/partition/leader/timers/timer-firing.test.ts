@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { bytesOf, field } from '../../../../../protocol/test/request-bytes.ts';
 import type { Offset } from '../../../../src/contracts/cluster.ts';
+import { TimerPace } from '../../../../src/runtime/timer-pace.ts';
 import { replay, type Setup } from '../../setup.ts';
 import {
   cancel,
@@ -229,13 +230,13 @@ describe('a due timer', () => {
 
 describe('the pace', () => {
   /** The node allows one timer in 10 ms. */
-  async function paced(): Promise<Setup> {
-    let until = 0;
-    const paceTimers = (count: number): number => {
-      until = Math.max(until, setup.clock.now()) + 10 * count;
-      return until;
-    };
-    const setup = await leading({}, {}, {}, { paceTimers });
+  async function paced(hasTraffic = false): Promise<Setup> {
+    const timerPace: TimerPace = new TimerPace({ now: () => setup.clock.now() }, 100);
+    const setup = await leading({}, {}, {}, { timerPace });
+    // The first half second of a pace is like one with traffic.
+    timerPace.fired(0, setup.clock.now());
+    await tick(setup, 500);
+    if (hasTraffic) timerPace.noteTraffic();
     return setup;
   }
 
@@ -253,6 +254,12 @@ describe('the pace', () => {
     await commit(setup, [...manyGroups(299, set('t', 50)), { changes: [set('t', 49)] }]);
     expect(await firedAfter(setup, 50, 1_279, 1, 1_280)).toEqual([128, 128, 256, 300]);
     expect((await stored(setup))[0]).toBe('a!t');
+  });
+
+  test('begins with small slices beside other traffic', async () => {
+    const setup = await paced(true);
+    await commit(setup, manyGroups(200, set('t', 50)));
+    expect(await firedAfter(setup, 50, 160)).toEqual([16, 48]);
   });
 
   test('pauses for 10 ms only after a slice that was not full', async () => {
