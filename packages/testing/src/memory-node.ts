@@ -15,6 +15,12 @@ const MEBIBYTE = 1024 * 1024;
  */
 const COLLECTING_MILLISECONDS_MAX = 10;
 
+/**
+ * Emits wait for the common command, so each hop takes virtual time. Otherwise the clock would
+ * hardly move during an endless cycle of emits, and no time limit could end the cycle.
+ */
+const SUBSCRIPTION_LIMITS = { ...broker.defaultSubscriptionLimits, urgentEmitsMin: Number.MAX_SAFE_INTEGER };
+
 /** A real node without sockets, from its start until it is killed. */
 export interface MemoryNode extends Pick<broker.OpenNode, 'api' | 'caller'> {
   /** Aborts when the node is killed. */
@@ -54,7 +60,13 @@ export async function startMemoryNode(
   const storage = new broker.NodeStorage(DIRECTORY, opened, files);
   // Nobody runs this list: without timers, a node does nothing and holds no resources.
   const stops = new broker.StopList(() => {});
-  const machine = { storage, links: broker.NO_LINKS, random, token: () => `${random()}` };
+  const machine = {
+    storage,
+    links: broker.NO_LINKS,
+    random,
+    token: () => `${random()}`,
+    subscriptionLimits: SUBSCRIPTION_LIMITS,
+  };
   const { api, caller, meta, partitions, state } = await broker.openNode(options, stops, machine);
   while (!meta.ready) await new Promise<void>((resolve) => clock.after(1, resolve));
   const firstDue = (dueIn: (state: broker.PartitionState) => number): number => {

@@ -31,7 +31,7 @@ const SLOW_BYTES_PER_MILLISECOND = 50;
 const UNANNOUNCED_MILLISECONDS = 4_000;
 /** The consumer's credit is this part of the bytes that open tasks may have. */
 const CREDIT_PART = 4;
-/** The results of several round trips to the worker share a request, unless one has a reply. */
+/** Results of several round trips to the worker share a request. Replies and emits go earlier. */
 const LINGER_MILLISECONDS = 10;
 /** After a crash, messages that were on their way get this long to arrive and be given back. */
 const ARRIVAL_MILLISECONDS = 100;

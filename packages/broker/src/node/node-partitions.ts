@@ -61,7 +61,7 @@ export interface DiskSpace {
 }
 
 /** What a machine or a simulation can give to all partitions. */
-export interface PartitionPorts extends Pick<PartitionOptions, 'watchTerm'> {
+export interface PartitionPorts extends Pick<PartitionOptions, 'subscriptionLimits' | 'watchTerm'> {
   /** Where the index of sleeping groups is kept. Default: in memory. */
   readonly indexStore?: IndexStore;
   /** See PartitionConfig. Simulations need small tables. */
@@ -178,6 +178,7 @@ export class NodePartitions implements LocalPartitions {
       definitions: state,
       deadLetters,
       emits,
+      subscriptionLimits: this.#context.subscriptionLimits,
       watchTerm: this.#context.watchTerm,
       sessionSilence: services.sessionSilence,
       forwardedPosition: (...question) => this.#forwardedPosition(services, ...question),

@@ -59,7 +59,7 @@ export interface PartitionOptions extends NodeServices {
   readonly nameFilters: NameFilters;
   /** Opens the shard around the state machine: `spec => host.open(...)`. */
   readonly openShard: (stateMachine: StateMachine) => Promise<Shard>;
-  readonly subscriptionLimits?: SubscriptionLimits;
+  readonly subscriptionLimits?: SubscriptionLimits | undefined;
   /** For simulations: it gets the ports of each new term, and returns those that the term uses. */
   readonly watchTerm?: ((ports: TermPorts) => TermPorts) | undefined;
 }

@@ -41,7 +41,7 @@ export const replyMistakes: readonly Mistake<Library>[] = [
       expect([callers.map(({ text }) => text), setup.shard.proposed - before]).toEqual([[...'ABC'], 2]);
     },
     mutants: [
-      { file: PROGRESS, find: ' > 0 && this.#flights.length === 0', replace: ' > 0' },
+      { file: PROGRESS, find: 'isAwaited && this.#flights.length === 0', replace: 'isAwaited' },
       { file: PROGRESS, find: 'else if (this.#isUrgent) this.#flushSoon();', replace: '' },
     ],
   },

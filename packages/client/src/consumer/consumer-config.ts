@@ -40,7 +40,8 @@ export interface ConsumerConfig {
   readonly groupMessagesMax: number;
   /**
    * How long settlements are collected before they are sent; 0: until the end of the event loop's
-   * turn. `flush` sends them at once. Default: 2.
+   * turn. `flush` sends them at once. Unless you set this, a step with emits waits only while
+   * earlier emits have no answer. Default: 2.
    */
   readonly lingerMilliseconds: number;
   /**
@@ -61,6 +62,12 @@ export interface ConsumerConfig {
   readonly pollMilliseconds: number;
   /** The consumer fails after this time without any stream; 0: it retries forever. Default: 0. */
   readonly timeoutMilliseconds: number;
+}
+
+/** What a consumer's streams go by. */
+export interface StreamConfig extends ConsumerConfig {
+  /** False if the application has chosen the linger, which then holds for steps with emits too. */
+  hurriesEmits: boolean;
 }
 
 /** The defaults. */

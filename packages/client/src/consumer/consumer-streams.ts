@@ -18,7 +18,7 @@ import type { NodeName } from '../connection/cluster-view.ts';
 import { isRetryable, SeriatimError, toSeriatimError, UnreachableError } from '../contracts/error.ts';
 import type { BrokerConnection, TimerKind } from '../contracts/ports.ts';
 import { Backoff } from '../runtime/backoff.ts';
-import type { ConsumerConfig } from './consumer-config.ts';
+import type { StreamConfig } from './consumer-config.ts';
 import type { Demand } from './demand.ts';
 import type { Lease } from './lease.ts';
 import type { LeaseRegistry } from './lease-registry.ts';
@@ -92,7 +92,7 @@ export interface ConsumerStreamsListener extends DeliveryListener {
  */
 export class ConsumerStreams implements StreamOwner {
   readonly #cluster: ClusterConnection;
-  readonly #config: ConsumerConfig;
+  readonly #config: StreamConfig;
   readonly #identity: ConsumerIdentity;
   readonly #leases: LeaseRegistry;
   readonly #listener: ConsumerStreamsListener;
@@ -120,7 +120,7 @@ export class ConsumerStreams implements StreamOwner {
 
   constructor(
     cluster: ClusterConnection,
-    config: ConsumerConfig,
+    config: StreamConfig,
     identity: ConsumerIdentity,
     leases: LeaseRegistry,
     demand: Demand,

@@ -15,6 +15,7 @@ import {
   type MessageOptions,
   RUN_OPTIONS,
   type RunOptions,
+  type StreamConfig,
   type TaskOptions,
 } from './consumer-config.ts';
 import { type ConsumerEvents, lostChannel, refusedChannel, streamErrorChannel } from './consumer-events.ts';
@@ -39,14 +40,19 @@ import { SuspectGate } from './suspect-gate.ts';
 const DEFAULT_CONCURRENCY = 16;
 const DEFAULT_CLOSE_MILLISECONDS = 10_000;
 
-const parts = new WeakMap<
-  Consumer,
-  { intake: Intake; reporter: EventReporter; suspects: SuspectGate; identity: { session: string } }
->();
+interface Parts {
+  readonly config: StreamConfig;
+  readonly identity: { session: string };
+  readonly intake: Intake;
+  readonly reporter: EventReporter;
+  readonly suspects: SuspectGate;
+}
+
+const parts = new WeakMap<Consumer, Parts>();
 
 /** For a consumer that only passes messages on, so that none of them can cause its crash. */
 export function trustSuspects(consumer: Consumer, canPostpone: boolean): void {
-  const { suspects } = parts.get(consumer) as NonNullable<ReturnType<typeof parts.get>>;
+  const { suspects } = parts.get(consumer) as Parts;
   suspects.policy = canPostpone ? 'clear' : 'pass';
 }
 
@@ -62,14 +68,15 @@ export interface Embedded {
 
 /**
  * Prepares a consumer to run inside a node, for a remote worker. It then writes nothing to stderr.
- * Its session begins with `sessionPrefix`.
+ * Its session begins with `sessionPrefix`. The node's linger does not delay emits.
  */
 export function embed(
   consumer: Consumer,
   sessionPrefix: string,
   onStepBytes?: Intake['onStepBytes'],
 ): Embedded {
-  const { intake, reporter, identity } = parts.get(consumer) as NonNullable<ReturnType<typeof parts.get>>;
+  const { config, intake, reporter, identity } = parts.get(consumer) as Parts;
+  config.hurriesEmits = true;
   identity.session = sessionPrefix + identity.session;
   reporter.isQuiet = true;
   intake.isRemote = true;
@@ -134,7 +141,8 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
       steps = false,
       ...limits
     } = CONSUMER_OPTIONS(options, 'options');
-    const config = { ...DEFAULT_CONSUMER_CONFIG, ...limits };
+    const hurriesEmits = limits.lingerMilliseconds === undefined;
+    const config = { ...DEFAULT_CONSUMER_CONFIG, ...limits, hurriesEmits };
     const { clock } = sharedCluster(cluster, 'cluster');
     const session = randomWord(clock);
     const name = given ?? `consumer-${session.slice(0, 8)}`;
@@ -156,7 +164,13 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
       groupMessagesMax: config.groupMessagesMax,
       steps,
     };
-    parts.set(this, { intake: this.#intake, reporter: this.#reporter, suspects: this.#suspects, identity });
+    parts.set(this, {
+      config,
+      intake: this.#intake,
+      reporter: this.#reporter,
+      suspects: this.#suspects,
+      identity,
+    });
     this.#streams = new ConsumerStreams(cluster, config, identity, this.#leases, demand, this.#listener());
     this.#keeper = new LeaseKeeper(config, this.#leases, this.#intake);
   }

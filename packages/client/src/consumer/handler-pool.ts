@@ -324,6 +324,7 @@ export class HandlerPool {
     }
     last.handled();
     if (step?.effects?.replies?.length) lease.stream?.hurry();
+    else if (step?.effects?.emits.length) lease.stream?.emitted();
   }
 
   #failed(group: PooledGroup, task: Task, thrown: unknown): void {

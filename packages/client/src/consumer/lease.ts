@@ -25,6 +25,8 @@ export interface LeaseStream {
   begin(lease: Lease): void;
   /** Sends what it has collected without lingering, because a caller waits for a reply. */
   hurry(): void;
+  /** A step with emits is finished. The next handler waits for them. */
+  emitted(): void;
 }
 
 /** The handling of a suspect. */

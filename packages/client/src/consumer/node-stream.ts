@@ -22,7 +22,7 @@ import {
 } from '@seriatim/protocol';
 import type { BrokerConnection, ClientClock, ConsumeCall, ConsumeListener } from '../contracts/ports.ts';
 import { AnswerWait } from './answer-wait.ts';
-import type { ConsumerConfig } from './consumer-config.ts';
+import type { StreamConfig } from './consumer-config.ts';
 import type { FailedEvent } from './consumer-events.ts';
 import type { CreditAccount } from './credit.ts';
 import { bytesOf, DeliveredRun, type Delivery, groupAt } from './delivery.ts';
@@ -75,7 +75,7 @@ export interface NodeStreamOptions {
   readonly subscription: string;
   readonly connection: BrokerConnection;
   readonly clock: ClientClock;
-  readonly config: Pick<ConsumerConfig, 'lingerMilliseconds' | 'unansweredRowsMax'>;
+  readonly config: Pick<StreamConfig, 'hurriesEmits' | 'lingerMilliseconds' | 'unansweredRowsMax'>;
   readonly leases: LeaseRegistry;
   readonly account: CreditAccount;
   readonly listener: DeliveryListener;
@@ -149,6 +149,12 @@ export class NodeStream implements LeaseStream, ConsumeListener {
 
   hurry(): void {
     this.#sendSoon();
+  }
+
+  emitted(): void {
+    if (!this.#options.config.hurriesEmits) return;
+    this.#ledger.emitted();
+    this.#schedule();
   }
 
   /** Sends the collected settlements, and new credit if it is due. */
@@ -406,7 +412,8 @@ export class NodeStream implements LeaseStream, ConsumeListener {
   #schedule(): void {
     if (this.#over || this.#soon) return;
     const { clock, config } = this.#options;
-    if (config.lingerMilliseconds === 0 || this.#ledger.gathered >= LINGER_ROWS_MAX) this.#sendSoon();
+    const isDue = this.#ledger.hasDueEmits || this.#ledger.gathered >= LINGER_ROWS_MAX;
+    if (isDue || config.lingerMilliseconds === 0) this.#sendSoon();
     else this.#cancelTimer ??= clock.schedule(config.lingerMilliseconds, () => this.flush(), 'pause');
   }
 

@@ -60,6 +60,9 @@ export class SettlementLedger {
   #sent: (SentRow | null)[] = [];
   #head = 0;
   #firstRow = 1;
+  #hasUnsentEmits = false;
+  /** The number of the last sent row that has emits. */
+  #lastEmitRow = 0;
 
   /** Settlements of a lease that `stream` no longer has are not sent. */
   constructor(stream: LeaseStream, unansweredRowsMax: number) {
@@ -88,6 +91,16 @@ export class SettlementLedger {
     this.#beginnings.add(lease);
   }
 
+  /** One of the collected acknowledgements has emits. */
+  emitted(): void {
+    this.#hasUnsentEmits = true;
+  }
+
+  /** Emits are collected only behind earlier emits that have no answer yet. */
+  get hasDueEmits(): boolean {
+    return this.#hasUnsentEmits && this.#lastEmitRow < this.#firstRow;
+  }
+
   /** True if there are settlements to send, and the limit of unanswered rows allows it. */
   get ready(): boolean {
     return this.gathered > 0 && this.unanswered < this.#unansweredRowsMax;
@@ -108,6 +121,7 @@ export class SettlementLedger {
    */
   take(now: number): SettleColumns {
     const columns = new SettleColumns();
+    this.#hasUnsentEmits = false;
     const hasSpace = (): boolean => this.#hasSpace(columns);
     for (const [lease, milliseconds] of this.#extensions) {
       if (!hasSpace()) return columns;
@@ -198,6 +212,7 @@ export class SettlementLedger {
         if (!this.#hasSpace(columns)) return false;
         columns.steps.push(step);
         columns.stepBytes += step.bytes;
+        if (step.effects?.emits.length) this.#lastEmitRow = this.#firstRow + this.unanswered;
         this.#addAck(columns, lease, step.lastSequence);
       }
     } else if (lease.ackTo > lease.ackSent) this.#addAck(columns, lease, lease.ackTo);

@@ -1,4 +1,5 @@
 import { Buffer } from 'node:buffer';
+import type { NodeId } from '@seriatim/multiraft';
 import {
   type Effects,
   encodeGroupField,
@@ -158,4 +159,22 @@ it('tells the consumer when a refused step parks its group', () =>
     await sleep(5_000);
     await consumer.close();
     expect(told).toEqual(['failed', 'failed', 'parked']);
+  }));
+
+it('steps, emits and calls go on while the node to which their leader began to hand over is down', () =>
+  withWorkScene(STEPS, async ({ cluster, node, leader, follower, worker, simulation, sleep, until }) => {
+    const [leading, lost] = [leader(), follower() as NodeId];
+    const id = node(leading).state.topic(NAMES.topic)?.partitions[0]?.shard;
+    const { shard } = node(leading).partitions.get(id);
+    expect(shard.transfer(node(lost).partitions.get(id).shard.replica)).toBeNull();
+    simulation.world.kill(lost);
+    await sleep(10_000);
+
+    const one = worker(leading);
+    const effects = { ...NONE, emits: [EMIT], replies: [{ sequence: 0, value: state }] };
+    one.onTask = (task) => one.answer(task, task.group === 'a' ? { effects } : {});
+    const reply = await cluster.producer().call(NAMES.topic, NAMES.subscription, { group: 'a', value: 'y' });
+    await until(() => one.tasks.length === 2);
+    expect([`${reply}`, one.seen]).toEqual(['kept', ['y#1', 'x#1']]);
+    expect([shard.status().role, shard.leadsForSure()]).toEqual(['leader', false]);
   }));

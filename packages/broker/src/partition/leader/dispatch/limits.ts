@@ -50,6 +50,8 @@ export const defaultSubscriptionLimits = {
    * propose at the same moments, so that one flush of the journal stores all their commands.
    */
   progressMilliseconds: 10,
+  /** With this many emits, a command is proposed earlier: as soon as no other is in flight. */
+  urgentEmitsMin: 1,
   /**
    * Progress commands that are proposed but not applied. At this limit the changed rows are
    * collected, at most one per group, until a command has been applied.

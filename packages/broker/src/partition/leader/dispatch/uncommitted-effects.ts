@@ -30,6 +30,8 @@ interface Unproposed {
   /** Null: none, as in most steps. */
   replies: StoredReply[] | null;
   bytes: number;
+  /** How many of the sends are emits. */
+  emits: number;
 }
 
 /** The effects that a dispatcher has accepted, until the commands with their rows are applied. */
@@ -37,6 +39,8 @@ export class UncommittedEffects {
   unproposedBytes = 0;
   /** A caller may wait for each of these. */
   unproposedReplies = 0;
+  /** Another handler may wait for each of these. */
+  unproposedEmits = 0;
   readonly #options: UncommittedEffectsOptions;
   /** Names this dispatcher in its sends. */
   readonly source: string;
@@ -78,7 +82,7 @@ export class UncommittedEffects {
   ): void {
     if (stored === null && sends.length + replies.length === 0) return;
     const known = this.#unproposed.get(key);
-    const effects = known ?? { value: null, sends: [], replies: null, bytes: ITEM_BYTES };
+    const effects = known ?? { value: null, sends: [], replies: null, bytes: ITEM_BYTES, emits: 0 };
     if (known === undefined) this.#unproposed.set(key, effects);
     else this.unproposedBytes -= known.bytes;
     if (stored !== null) {
@@ -90,6 +94,9 @@ export class UncommittedEffects {
       const group = isTimers ? this.#options.state.nameOf(key) : target;
       effects.sends.push({ key, topic, group, isTimers, bytes });
       effects.bytes += bytes.length + group.length + ITEM_BYTES;
+      if (isTimers) continue;
+      effects.emits++;
+      this.unproposedEmits++;
     }
     for (const reply of replies) {
       effects.replies ??= [];
@@ -116,8 +123,9 @@ export class UncommittedEffects {
     const result = this.#propose(inner, all, settle);
     if (result.type === 'refused') return result;
     for (const key of keys) this.#unproposed.delete(key);
-    for (const { bytes, replies } of all) {
+    for (const { bytes, emits, replies } of all) {
       this.unproposedBytes -= bytes;
+      this.unproposedEmits -= emits;
       this.unproposedReplies -= replies?.length ?? 0;
     }
     return result;
@@ -135,7 +143,7 @@ export class UncommittedEffects {
     const sends = timerSends.map((send) => ({ ...send, key, group: this.#options.state.nameOf(key) }));
     const result = this.#propose(
       inner,
-      [{ value, sends, replies: null, bytes: stored?.length ?? 0 }],
+      [{ value, sends, replies: null, bytes: stored?.length ?? 0, emits: 0 }],
       settle,
     );
     if (result.type === 'accepted' && value !== null) this.#values.set(key, value);

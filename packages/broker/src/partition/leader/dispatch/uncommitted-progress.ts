@@ -91,9 +91,11 @@ export class UncommittedProgress {
     return this.#flights.length > 0;
   }
 
-  /** A caller waits for a reply, so replies are collected only behind a command in flight. */
+  /** Somebody waits for replies and emits, so they gather only behind a command in flight. */
   get #isUrgent(): boolean {
-    return this.effects.unproposedReplies > 0 && this.#flights.length === 0;
+    const { unproposedEmits, unproposedReplies } = this.effects;
+    const isAwaited = unproposedReplies > 0 || unproposedEmits >= this.#options.limits.urgentEmitsMin;
+    return isAwaited && this.#flights.length === 0;
   }
 
   get takesEffects(): boolean {

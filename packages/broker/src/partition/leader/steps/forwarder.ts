@@ -124,6 +124,8 @@ export class Forwarder implements EmitSender {
     queues.setPace(queue, 'flowing');
     if (queue.sends.length === 0) queues.remove(queue);
     else this.#sendSoon(queue);
+    // No further answer can come that the ready queues could share their batches with.
+    if (this.#inFlight.size === 0 && this.#ready.length > 0) term.soon(() => this.#send());
   }
 
   /** The sends that no target is known to have. */

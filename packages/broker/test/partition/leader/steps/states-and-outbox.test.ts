@@ -3,7 +3,7 @@ import { encodeStoredState, RefusalError } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
 import { PartitionState } from '../../../../src/partition/state/partition-state.ts';
 import { batch } from '../../batches.ts';
-import { replay } from '../../setup.ts';
+import { replay, settle } from '../../setup.ts';
 import { nextLeader, pass, pin, produce, progress, turn } from '../dispatch/subscribed.ts';
 import { texts, withSteps } from './stepper.ts';
 
@@ -164,13 +164,68 @@ describe('a state', () => {
   });
 });
 
+describe('a step', () => {
+  it('with an emit reaches its target without a timer', async () => {
+    const { setup, one, runs } = await withSteps();
+    await produce(setup, 'a1');
+    one.step('A', ['x1']);
+    await turn(setup);
+    expect(texts(runs)).toEqual(['x1']);
+  });
+
+  it('with an emit waits behind a command in flight, and shares the next one', async () => {
+    const { setup, one, runs } = await withSteps();
+    await produce(setup, 'a1 b1 c1');
+    const before = setup.shard.proposed;
+    for (const send of ['x1', 'y1', 'z1']) {
+      one.step('A', [send]);
+      setup.clock.turn();
+    }
+    await turn(setup);
+    expect([texts(runs), setup.shard.proposed - before]).toEqual([['x1', 'y1', 'z1'], 2]);
+  });
+
+  it('with only a state and timers waits for the common command', async () => {
+    const { setup, one } = await withSteps();
+    await produce(setup, 'a1 b1');
+    one.step('A', ['x1']);
+    await turn(setup);
+    const before = setup.shard.proposed;
+    one.step('B', ['T1']);
+    await turn(setup);
+    expect(setup.shard.proposed - before).toBe(0);
+    await progress(setup);
+    expect(setup.shard.proposed - before).toBe(1);
+  });
+});
+
 describe('an outbox', () => {
+  it('sends the next runs without a timer when the last run in flight is answered', async () => {
+    const { setup, one, runs } = await withSteps();
+    await produce(setup, 'a1 a2');
+    for (const sends of [
+      ['x1', 'y1'],
+      ['x2', 'y2'],
+    ]) {
+      one.step('A', sends);
+      await turn(setup);
+    }
+    runs[0].done(1);
+    await turn(setup);
+    expect(texts(runs)).toEqual(['x1', 'y1']);
+    runs[1].done(2);
+    await turn(setup);
+    expect(texts(runs)).toEqual(['x1', 'y1', 'x2', 'y2']);
+  });
+
   it('is sent after the commit, and again by a new leader from the mark on', async () => {
     const { setup, one, runs, call } = await withSteps();
     await produce(setup, 'a1');
     one.step('A', ['x1', 'x2']);
-    await turn(setup);
-    expect(runs).toEqual([]);
+    setup.clock.advance(10);
+    setup.clock.turn();
+    await settle();
+    expect([runs, setup.shard.log.length - setup.shard.committed]).toEqual([[], 1]);
     await progress(setup);
     await nextLeader(setup);
     runs[1].done(1);
@@ -243,7 +298,8 @@ describe('an outbox', () => {
   it('does not confirm a step that a reset has made void', async () => {
     const { setup, one, runs } = await withSteps();
     await produce(setup, 'a1');
-    one.step('A', ['x1']);
+    // An emit would be committed before the reset. A timer waits for the common command.
+    one.step('A', ['T1']);
     await pin(setup, 1, 2, { kind: 1, offset: 0, time: 0 });
     await progress(setup);
     expect([runs, one.answered, one.events.at(-1)]).toEqual([[], 0, { type: 'leadership-ended' }]);
