@@ -16,6 +16,8 @@ import type { SendCall } from './send-call.ts';
 const ELECTION_CODES: ReadonlySet<string> = new Set(['NO_LEADER', 'NOT_LEADER', 'PEER_UNREACHABLE']);
 /** A killed leader is replaced within this time. Until then, the pauses stay short. */
 const ELECTION_MILLISECONDS = 300;
+/** A queue with more lanes than this has a backlog. */
+const BACKLOG_LANES = 32;
 
 /** Consecutive messages of one call that belong to the lane's group. */
 export interface Segment {
@@ -253,6 +255,10 @@ export class LaneQueue {
   /** Number of requests in flight. After a failure, the next request waits until it is 0. */
   inFlight = 0;
   refusal: RunRefusal | null = null;
+  /** Of several queues with a backlog, the one with the lowest number fills the next request. */
+  lastTurn = 0;
+  /** True if it took more than an equal share of its last request. */
+  exceededShare = false;
 
   constructor(partition: number, backoff: BackoffConfig, clock: ClientClock) {
     this.partition = partition;
@@ -262,6 +268,11 @@ export class LaneQueue {
 
   get empty(): boolean {
     return this.#head === this.#lanes.length;
+  }
+
+  /** True if it has many lanes, or lanes with many messages. */
+  get hasBacklog(): boolean {
+    return this.exceededShare || this.#lanes.length - this.#head > BACKLOG_LANES;
   }
 
   /** True if its lanes may be sent now. */

@@ -42,6 +42,7 @@ export class RequestFormer {
   #identity: ProducerIdentity | null = null;
   #bytesInFlight = 0;
   #turn = 0;
+  #queueTurns = 0;
   /** True if a lane needs a new identity. */
   identitySpoiled = false;
 
@@ -159,20 +160,27 @@ export class RequestFormer {
   }
 
   /**
-   * Takes an equal share from each queue first, and then fills the rest. Returns the queues that it
-   * used.
+   * Takes an equal share from each queue without a backlog first. The others take turns to fill the
+   * rest, because each partition in a request costs a log entry on all replicas. Returns the queues
+   * that it used.
    */
   #fill(queues: readonly LaneQueue[], builder: RequestBuilder): ReadonlySet<LaneQueue> {
     const { requestBytesTarget } = this.#config;
     const share = requestBytesTarget / queues.length;
-    const used = new Set<LaneQueue>();
-    queues.forEach((queue, index) => {
-      if (this.#fillFrom(queue, builder, share * (index + 1))) used.add(queue);
-    });
-    for (const queue of queues) {
-      if (this.#fillFrom(queue, builder, requestBytesTarget)) used.add(queue);
-    }
-    return used;
+    const light = queues.filter((queue) => !queue.hasBacklog);
+    const heavy = queues.filter((queue) => queue.hasBacklog);
+    heavy.sort((one, other) => one.lastTurn - other.lastTurn);
+    const taken = new Map<LaneQueue, number>();
+    const take = (queue: LaneQueue, bytesMax: number): void => {
+      const before = builder.bytes - (taken.get(queue) ?? 0);
+      if (this.#fillFrom(queue, builder, bytesMax)) taken.set(queue, builder.bytes - before);
+    };
+    for (const [index, queue] of light.entries()) take(queue, share * (index + 1));
+    for (const queue of [...heavy, ...light]) take(queue, requestBytesTarget);
+    for (const [queue, bytes] of taken) queue.exceededShare = bytes > share;
+    const served = heavy.find((queue) => taken.has(queue));
+    if (served !== undefined) served.lastTurn = ++this.#queueTurns;
+    return new Set(taken.keys());
   }
 
   #fillFrom(queue: LaneQueue, builder: RequestBuilder, bytesMax: number): boolean {

@@ -78,3 +78,45 @@ test('a producer finds the winner of a quick election at once, and asks rarely i
   await clock.pass(1_000);
   expect(broker.requests.length).toBeLessThanOrEqual(10);
 });
+
+/** Sends to known groups of partitions with one leader. Gives the partitions of each request. */
+async function partitionsOfRequests(loads: readonly (readonly [groups: number, messagesEach: number])[]) {
+  const options = { partitions: 9, requestBytesTarget: 2_000, requestsPerNodeMax: 1 };
+  const { clock, broker, producer } = setUp(options);
+  const all = messagesOf(2_700, 2_700);
+  const known = await clock.until(producer.sendSettled('t', all));
+  const partitionOf = (group: string): number => known.receipt(Number(group.slice(1))).partition;
+  const messages = loads.flatMap(([groups, messagesEach], at) =>
+    all
+      .filter(({ group }) => partitionOf(group) === 3 * at)
+      .slice(0, groups)
+      .flatMap(({ group }) => new Array(messagesEach).fill({ group, value: Buffer.alloc(100) })),
+  );
+  // The last small request of each partition ends its backlog.
+  for (const group of new Set(messages.map((message) => message.group)))
+    await clock.until(producer.send('t', { group, value: '' }));
+  broker.requests.length = 0;
+  await clock.until(producer.send('t', messages));
+  return broker.requests.map(({ walked: { buffer, groupStarts, groupEnds } }) => {
+    const groups = [...groupStarts].map((start, at) => buffer.toString('utf8', start, groupEnds[at]));
+    return [...new Set(groups.map(partitionOf))].sort().join();
+  });
+}
+
+test('partitions with a backlog take turns to fill a request, and delay no other partition', async () => {
+  const [first, ...later] = await partitionsOfRequests([
+    [100, 1],
+    [100, 1],
+    [2, 1],
+  ]);
+  expect(['0,6', '3,6']).toContain(first);
+  expect(later.slice(0, 4)).toEqual(first === '0,6' ? ['3', '0', '3', '0'] : ['0', '3', '0', '3']);
+});
+
+test('a few busy groups take turns with a partition of many groups', async () => {
+  const partitions = await partitionsOfRequests([
+    [4, 200],
+    [200, 1],
+  ]);
+  expect(partitions.slice(0, 9).filter((one) => one === '3').length).toBeGreaterThanOrEqual(4);
+});
