@@ -56,6 +56,10 @@ export interface Leading {
   awaited: Index;
   /** The condition of the entry that keeps a quorum's entries from being committed; null: none. */
   held: Exclude<Condition, 'met'> | null;
+  /** The last entry that was held, and the tick at which that began. */
+  heldAt: { readonly index: Index; readonly tick: number };
+  /** No condition counts for the entries up to this index. */
+  readonly unconditional: Index;
   /** Newest round; its heartbeats may still be in the outbox. */
   round: number;
   /** The newest round's heartbeats have not left yet, so that a new read can join it. */
@@ -130,6 +134,8 @@ export class Core {
   awaitsImage: boolean;
   /** Leaders should not transfer leadership to this replica. */
   declines = false;
+  /** The last entry whose open condition held this replica as a leader for an election timeout. */
+  stuckOn: Entry | null = null;
   /** An accepted image that the next Ready carries. */
   snapshot: SnapshotMeta | null = null;
   readonly readOutcomes: ReadOutcome[] = [];
@@ -173,6 +179,14 @@ export class Core {
   /** True when this replica counts in quorums. */
   get isVoter(): boolean {
     return isVoter(this.configurations.current, this.id);
+  }
+
+  /** True when this replica takes no leadership from a transfer. Its heartbeat answers say so. */
+  get isDeclining(): boolean {
+    // A learner that declines would get no old entries.
+    const isStuck =
+      this.stuckOn !== null && this.isVoter && this.config.conditionOf?.(this.stuckOn) === 'open';
+    return this.awaitsImage || this.declines || isStuck;
   }
 
   /** True when the current term and vote would survive a crash. */

@@ -7,6 +7,7 @@ import { ZERO_INDEX } from './position.ts';
 import { voteResult } from './quorum.ts';
 import { beginRound } from './read-index.ts';
 import { becomeFollower } from './roles.ts';
+import { transferToBest } from './transfer.ts';
 import type { Term, TimeoutNow, VoteRequest, VoteResponse } from './types.ts';
 import { NO_REPLICA } from './types.ts';
 
@@ -118,7 +119,7 @@ export function handleVoteResponse(core: Core, message: VoteResponse): void {
  * can have been on its way since before that.
  */
 export function handleTimeoutNow(core: Core, message: TimeoutNow): void {
-  const mayLead = core.isVoter && !core.awaitsImage && !core.declines;
+  const mayLead = core.isVoter && !core.isDeclining;
   if (core.role === 'follower' && mayLead && core.leader === message.from) {
     beginCampaign(core, true);
   }
@@ -126,15 +127,20 @@ export function handleTimeoutNow(core: Core, message: TimeoutNow): void {
 
 /**
  * Asks again for the condition that holds a leader's commits back. If it has failed, the leader
- * campaigns as in a transfer, so that voters don't wait for a timeout.
+ * campaigns as in a transfer, so that voters don't wait for a timeout. If it has been open for an
+ * election timeout, the leader hands over.
  */
 export function reviewCondition(core: Core): void {
   if (core.leading === null || core.leading.held === null) {
     return;
   }
   advanceCommit(core, core.leading);
-  if (core.leading?.held === 'failed') {
+  const { leading, config, now } = core;
+  if (leading?.held === 'failed') {
     beginCampaign(core, true);
+  } else if (leading?.held === 'open' && now - leading.heldAt.tick >= config.electionTimeoutTicks) {
+    core.stuckOn = core.log.entry(leading.heldAt.index);
+    transferToBest(core, leading);
   }
 }
 

@@ -40,7 +40,7 @@ export function handleHeartbeatRequest(core: Core, message: HeartbeatRequest): v
     to: message.from,
     term: core.term,
     round: message.round,
-    declines: core.awaitsImage || core.declines,
+    declines: core.isDeclining,
   });
 }
 

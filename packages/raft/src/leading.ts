@@ -1,3 +1,4 @@
+import { lastUnconditional } from './conditions.ts';
 import { membersOf } from './configuration.ts';
 import type { Core, Leading } from './core.ts';
 import { drawSpareTick } from './deferral.ts';
@@ -19,6 +20,8 @@ export function newLeading(core: Core): Leading {
     raceFrom: shift(log.last, 1),
     awaited: 0 as Index,
     held: null,
+    heldAt: { index: 0 as Index, tick: 0 },
+    unconditional: lastUnconditional(core),
     round: 0,
     roundJoinable: false,
     roundStarts: [],

@@ -1,4 +1,3 @@
-import { dropFailed } from './conditions.ts';
 import {
   beginChange,
   changeFault,
@@ -60,12 +59,11 @@ export function continueMembershipChange(core: Core, leading: Leading): void {
 /**
  * Makes `voters` the only members, after a majority is lost for ever. Committed entries that this
  * replica lacks are lost. The new entry has the highest term, so only this replica can win the next
- * election. The other replicas must never return.
+ * election. It keeps its whole log, whatever the conditions of the entries are. The other replicas
+ * must never return.
  */
 export function forceVoters(core: Core, voters: readonly ReplicaId[]): void {
   becomeFollower(core, (core.term + LOST_TERMS) as Term, NO_REPLICA);
-  // Otherwise the election would drop the new entry too.
-  dropFailed(core);
   const data = encodeConfiguration({ ...EMPTY_CONFIGURATION, voters });
   core.configurations.append(core.log.append(core.term, 'configuration', data));
 }

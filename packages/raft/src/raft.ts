@@ -400,7 +400,7 @@ function answerStale(core: Core, message: Message): void {
         ...envelope,
         type: 'heartbeatResponse',
         round: 0,
-        declines: core.awaitsImage || core.declines,
+        declines: core.isDeclining,
       });
       return;
     case 'appendRequest':

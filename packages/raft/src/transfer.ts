@@ -23,6 +23,13 @@ export function beginTransfer(core: Core, to: ReplicaId): Refusal | null {
   return null;
 }
 
+/** Begins a transfer to the most advanced voter that can lead, unless one is under way. */
+export function transferToBest(core: Core, leading: Leading): void {
+  const members = [...leading.progress.values()].sort((left, right) => right.match - left.match);
+  const best = members.find(({ replica }) => transferRefusal(core, replica) === null);
+  if (best !== undefined) beginTransfer(core, best.replica);
+}
+
 /** Why a transfer to this replica would be refused now, or null. */
 export function transferRefusal(core: Core, to: ReplicaId): Refusal | null {
   const { leading } = core;

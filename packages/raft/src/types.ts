@@ -314,8 +314,9 @@ export interface RaftConfig {
 }
 
 /**
- * The condition of an entry, as one replica knows it. `open` must become one of the others in time.
- * Those are final, and the same on all replicas. An entry without a condition has `met`.
+ * The condition of an entry, as one replica knows it. A leader hands over if it stays `open`. The
+ * others are final, and the same on all replicas until a forced change of the voters. An entry
+ * without a condition has `met`.
  */
 export type Condition = 'met' | 'open' | 'failed';
 

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { Condition } from '../src/index.ts';
+import type { Condition, Entry } from '../src/index.ts';
 import { Network } from './network.ts';
-import { replicaId, text } from './replica.ts';
+import { config, configurationOf, Replica, replicaId, text } from './replica.ts';
 
 /** Replica 1 leads. A command without a condition in the map has none. */
 function led(isKnown: () => boolean = () => true) {
@@ -55,15 +55,116 @@ test.each([
   expect(states()).toEqual([state, state, state]);
 });
 
-test('a forced change of the voters outlasts an entry whose condition has failed', () => {
-  const { conditions, network } = led();
-  network.propose(1, 'a', 'if');
-  network.cut([2]);
+test('a change of members is dropped with the entry before it', () => {
+  const { conditions, network, states } = led();
+  const { raft } = network.get(1);
+  network.propose(1, 'if');
+  expect(raft.proposeChange({ voters: [1, 2].map(replicaId), learners: [] }).type).toBe('accepted');
+  network.settle();
   conditions.set('if', 'failed');
-  network.get(2).raft.force([replicaId(2)]);
-  network.tick(3, [2]);
-  network.propose(2, 'b');
-  expect(network.get(2).state).toEqual(['a', 'b']);
+  network.tick(3);
+  network.propose(1, 'a');
+  expect(states()).toEqual(['a', 'a', 'a']);
+  for (const replica of network.replicas.values())
+    expect(replica.raft.status().configuration).toMatchObject({ voters: [1, 2, 3], outgoing: [] });
+});
+
+/** Replica 1 leads. Only the replicas in `knowing` know that the condition of `if` is met. */
+function knownTo(knowing: ReadonlySet<number>): Network {
+  const network = new Network(0);
+  for (const id of [1, 2, 3]) {
+    const conditionOf = ({ data }: Entry): Condition =>
+      text(data) !== 'if' || knowing.has(id) ? 'met' : 'open';
+    network.replicas.set(
+      replicaId(id),
+      new Replica(id, network, { conditionOf }, configurationOf([1, 2, 3])),
+    );
+  }
+  network.elect(1);
+  return network;
+}
+
+test('a leader that stays held hands over, and declines until it knows the condition', () => {
+  const knowing = new Set([2, 3]);
+  const network = knownTo(knowing);
+  network.propose(1, 'if', 'b');
+  network.tick(config.electionTimeoutTicks - 1);
+  expect(network.leader()?.id).toBe(1);
+  network.tick(1);
+  expect(network.leader()?.id).toBe(2);
+  expect(network.get(1).state).toEqual(['if', 'b']);
+  network.tick(10 * config.electionTimeoutTicks);
+  expect(network.get(2).raft.transfer(replicaId(1))).toBe('notConfirmed');
+  const { term } = network.get(2).raft.status();
+  network.get(1).raft.step({ type: 'timeoutNow', from: replicaId(2), to: replicaId(1), term });
+  expect(network.get(1).raft.status().role).toBe('follower');
+  knowing.add(1);
+  network.tick(config.heartbeatTicks);
+  expect(network.get(2).raft.transfer(replicaId(1))).toBeNull();
+});
+
+test('if no replica knows a condition, each leads once, and the first that learns it takes over', () => {
+  const knowing = new Set<number>();
+  const network = knownTo(knowing);
+  const { term } = network.get(1).raft.status();
+  network.propose(1, 'if');
+  network.tick(10 * config.electionTimeoutTicks);
+  expect(network.get(3).raft.status()).toMatchObject({ role: 'leader', term: term + 2 });
+  knowing.add(2);
+  network.tick(2 * config.heartbeatTicks);
+  expect(network.leader()?.id).toBe(2);
+  expect(network.get(3).state).toEqual(['if']);
+});
+
+test('a leader stays while one entry after the other holds it for a short time', () => {
+  const { conditions, network } = led();
+  const { term } = network.get(1).raft.status();
+  for (let at = 0; at < 5; at++) {
+    conditions.set(`c${at}`, 'open');
+    network.propose(1, `c${at}`);
+    conditions.set(`c${at - 1}`, 'met');
+    network.tick(config.electionTimeoutTicks - 1);
+  }
+  expect(network.get(1).raft.status()).toMatchObject({ role: 'leader', term });
+});
+
+test.each(['open', 'failed'] as const)(
+  'a forced change keeps an entry whose condition is %s',
+  (condition) => {
+    const { conditions, network } = led();
+    network.propose(1, 'a', 'if', 'b');
+    network.cut([2]);
+    conditions.set('if', condition);
+    network.get(2).raft.force([replicaId(2)]);
+    network.settle();
+    network.get(2).restart();
+    network.tick(3, [2]);
+    conditions.set('later', 'open');
+    network.propose(2, 'c', 'later');
+    expect(network.get(2).state).toEqual(['a', 'if', 'b', 'c']);
+  },
+);
+
+test('survivors have equal logs after a forced change, though only one knew of a commit', () => {
+  let condition: Condition = 'open';
+  const network = new Network(5, { conditionOf: ({ data }) => (text(data) === 'if' ? condition : 'met') });
+  network.elect(1);
+  network.propose(1, 'if', 'b');
+  network.cut([2]);
+  condition = 'met';
+  network.tick(1, [1]);
+  const survivors = [network.get(2), network.get(3)];
+  expect(survivors.map(({ state }) => state)).toEqual([[], ['if', 'b']]);
+  network.cut([2, 3]);
+  condition = 'failed';
+  network.get(2).raft.force([2, 3].map(replicaId));
+  network.tick(5 * config.electionTimeoutTicks, [2, 3]);
+  network.propose(2, 'c');
+  for (const { state, raft, disk } of survivors) {
+    expect(state).toEqual(['if', 'b', 'c']);
+    expect(raft.status().configuration.voters).toEqual([2, 3]);
+    expect(disk.entries).toEqual(network.get(2).disk.entries);
+  }
 });
 
 test('through any faults, replicas agree, and apply only entries whose conditions are met', () => {

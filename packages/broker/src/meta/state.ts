@@ -177,7 +177,8 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   }
   /**
    * Whether the command of a {@link nextRoute} is committed. It was proposed right after a
-   * committed entry, so only the no-op of a later leader can have taken its place.
+   * committed entry, so only the no-op of a later leader can have taken its place. A recovery can
+   * also replace committed entries, so a recovered partition does not ask about its older entries.
    */
   routeCondition(epoch: number): Condition {
     if (epoch > this.routeEpochMax) return 'open';

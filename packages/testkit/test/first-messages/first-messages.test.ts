@@ -7,7 +7,11 @@ describe('the first message of a group', () => {
   });
 
   it('waits for its route while a node of an earlier release may lead its partition', async () => {
-    expect(await syncsOfNewGroup(8)).toBe(2);
+    expect(await syncsOfNewGroup({ olderLevel: 8 })).toBe(2);
+  });
+
+  it('waits for its route if its partition has other voters than the meta shard', async () => {
+    expect(await syncsOfNewGroup({ isUnreplicated: true })).toBe(2);
   });
 
   it('is stored once and in one place when routes get lost', async () => {

@@ -1,4 +1,4 @@
-/** Without each guard of decision 055, a first message can outlive its route. */
+/** Takes out guards of decision 055. Without the first three, a message can outlive its route. */
 import { expect, test } from 'vitest';
 import { inTurn } from '../mutants/in-turn.ts';
 import { mutantLoader } from '../mutants/mistakes.ts';
@@ -27,14 +27,26 @@ const mutants = [
   },
 ] as const;
 
+const anyVoters = {
+  name: 'a partition with other voters waits for the meta shard',
+  file: 'api/produce/produce.ts',
+  find: ' || !hasVotersOfMeta(state, replica.shard.id)',
+  replace: '',
+} as const;
+
 const load = mutantLoader<typeof import('./scenarios.ts')>(
   'broker',
   '../testkit/test/first-messages/scenarios.ts',
-  [{ mutants }],
+  [{ mutants: [...mutants, anyVoters] }],
 );
 
 test.each(SEEDS)('first messages are stored once through faults (seed %i)', async (seed) => {
   expect(await sendThroughFaults(seed)).toBeGreaterThan(0);
+});
+
+test('the count of syncs notices that the voters are not compared', async () => {
+  const scenarios = await load(anyVoters);
+  expect(await scenarios.syncsOfNewGroup({ isUnreplicated: true })).toBe(1);
 });
 
 test.each(inTurn(mutants))('the scenario of first messages notices that $name', async (mutant) => {

@@ -70,6 +70,19 @@ class Scene extends FaultyCluster {
     return leader;
   }
 
+  /** Resolves with a way to send to a new topic whose only replica is on the meta leader's node. */
+  async createUnreplicated(): Promise<(group: string) => Promise<unknown>> {
+    const node = await this.gather();
+    for (let at = 0; ; at++) {
+      const name = `single-${at}`;
+      await this.#client.admin.topics.create({ name, partitions: 1, replicas: 1 });
+      const send = (group: string) => this.#producer.send(name, { group, value: group });
+      await send('neighbour');
+      const [partition] = this.world.nodes.get(node)?.state.topic(name)?.partitions ?? [];
+      if (partition?.replicas[0]?.node === node) return send;
+    }
+  }
+
   /** The replica of a shard on this node hears nothing from its present leader for a while. */
   deafen(node: NodeId, shard: ShardId, milliseconds: number): void {
     const leader = this.leaderOf(shard)?.replica.replica;
@@ -154,22 +167,27 @@ export async function sendThroughFaults(seed: number): Promise<number> {
 }
 
 /** How many syncs in a row the quickest of some new groups waits for. */
-export async function syncsOfNewGroup(olderLevel?: number): Promise<number> {
+export async function syncsOfNewGroup(
+  options: { olderLevel?: number; isUnreplicated?: boolean } = {},
+): Promise<number> {
   const syncMilliseconds = 40;
   const scene = new Scene(new Random(1));
   const syncs: number[] = [];
   const play = async (): Promise<void> => {
     await scene.gather();
+    const send = options.isUnreplicated
+      ? await scene.createUnreplicated()
+      : (group: string) => scene.send(group);
     for (const node of scene.ids)
       scene.world.disk(node).speed = { ...FAST_DISK, syncMin: syncMilliseconds, syncMax: syncMilliseconds };
     for (let at = 0; at < 5; at++) {
       await scene.scheduler.sleep(500);
       const start = scene.scheduler.now;
-      await scene.send(`group ${at}`);
+      await send(`group ${at}`);
       syncs.push(Math.floor((scene.scheduler.now - start) / syncMilliseconds));
     }
   };
-  scene.world.olderLevel = olderLevel;
+  scene.world.olderLevel = options.olderLevel;
   await scene.form();
   await scene.finish(play(), SCENARIO_MILLISECONDS_MAX);
   return Math.min(...syncs);
