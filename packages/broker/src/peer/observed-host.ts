@@ -24,11 +24,12 @@ export function observedHost(host: ShardHost, listener: LeadershipListener): Sha
   return {
     open: (spec: ShardSpec): Promise<Shard> => {
       const stateMachine = spec.stateMachine;
-      const observed: StateMachine = {
+      const observed: Required<StateMachine> = {
         apply: (entries) => stateMachine.apply(entries),
         image: () => stateMachine.image(),
         restore: (chunks) => stateMachine.restore(chunks),
         restoreInSteps: (chunks) => stateMachine.restoreInSteps?.(chunks) ?? [stateMachine.restore(chunks)],
+        isCostly: (entry) => stateMachine.isCostly?.(entry) ?? false,
         release: (index) => stateMachine.release?.(index),
         prepareTransfer: (ready) => stateMachine.prepareTransfer?.(ready),
         describe: (entry) => stateMachine.describe(entry),
