@@ -3,7 +3,8 @@ import { RefusalError } from '@seriatim/protocol';
 import type { PartitionView } from '../../contracts/cluster.ts';
 import type { MetaCommand } from '../../meta/execute.ts';
 import { memberOf } from '../../meta/membership.ts';
-import { FEATURE_LEVEL, type PartitionRecord, placedPartitions, type TopicRecord } from '../../meta/model.ts';
+import { FEATURE_LEVEL, type PartitionRecord, placedPartitions } from '../../meta/model.ts';
+import type { MetaState } from '../../meta/state.ts';
 import { pauseUnless, Waiters } from '../../runtime/deadline.ts';
 import { inSlices } from '../../runtime/in-slices.ts';
 import type { ControlContext } from '../context.ts';
@@ -131,7 +132,7 @@ export class Controller {
     if (gathering === undefined || !isActive) this.#gathering = null;
     else this.#gathering ??= new LeaderGathering(gathering);
     if (this.#gathering === null || !this.#gathering.isDue(clock.now())) return;
-    await inSlices(clock, this.#gathering.lookInSteps(clock.now(), movableTopics(state.placedTopics())));
+    await inSlices(clock, this.#gathering.lookInSteps(clock.now(), movableTopics(state)));
     for (const topic of state.placedTopics()) {
       if (this.#gathering.placeOf(topic.id) === 'spread') continue;
       for (const { shard } of placedPartitions(topic)) this.#watch(shard);
@@ -170,6 +171,9 @@ export class Controller {
 /** A leader stays where it is while a replica of its partition moves. */
 const mayMove = ({ leaving }: PartitionRecord): boolean => leaving === undefined;
 
-function* movableTopics(topics: readonly TopicRecord[]): Iterable<TopicPartitions> {
-  for (const topic of topics) yield { id: topic.id, partitions: placedPartitions(topic).filter(mayMove) };
+function* movableTopics(state: MetaState): Iterable<TopicPartitions> {
+  for (const topic of state.placedTopics()) {
+    const partitions = placedPartitions(topic).filter(mayMove);
+    yield { id: topic.id, partitions, subscriptions: state.subscriptions(topic.id).length };
+  }
 }

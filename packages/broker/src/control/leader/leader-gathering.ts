@@ -14,10 +14,12 @@ const LOOK_MILLISECONDS = 1_000;
 /** Below this load per second, a topic is idle: its messages have nothing to share. */
 const LOAD_MIN = loadOf(0, 100);
 /**
- * Most load per second of all gathered topics together. A topic joins them only up to half. This
- * protects the node's network link, and {@link BUSY_MAX} protects its event loop.
+ * Most load per second that this node sends for all gathered topics: half of a gigabit link. A
+ * topic joins them only up to half of that. {@link BUSY_MAX} protects the event loop.
  */
-const LOAD_MAX = loadOf(20_000_000, 100_000);
+const SENT_MAX = 60_000_000;
+/** Each load counts at least this often, because the node also has to receive it. */
+const COPIES_MIN = 2;
 /** The node is too busy if its event loop works for more than this part of the time. */
 const BUSY_MAX = 0.9;
 /** Most gathered partitions. All of them elect new leaders when this node fails. */
@@ -41,6 +43,8 @@ export interface GatheringOptions {
 export interface TopicPartitions {
   readonly id: TopicId;
   readonly partitions: readonly PartitionView[];
+  /** How many subscriptions it has. */
+  readonly subscriptions: number;
 }
 
 interface Watched {
@@ -49,6 +53,8 @@ interface Watched {
   applied: number;
   /** Load per second between the last two looks. */
   load: number;
+  /** That load, once for each follower and each subscription. */
+  sent: number;
   lightLooks: number;
   activeAt: number;
   gatheredAt: number;
@@ -111,14 +117,16 @@ export class LeaderGathering {
   *#measure(topics: Iterable<TopicPartitions>, now: number, passed: number): Generator<void, void> {
     const before = this.#watched;
     this.#watched = new Map();
-    for (const { id, partitions } of topics) {
+    for (const { id, partitions, subscriptions } of topics) {
       yield;
       const applied = this.#appliedLoad(partitions);
       if (applied === undefined) continue;
       const unseen = { id, partitions: 0, applied, load: 0, lightLooks: 0, activeAt: now, gatheredAt: now };
-      const topic = before.get(id) ?? { ...unseen, ban: null };
+      const topic = before.get(id) ?? { sent: 0, ban: null, ...unseen };
       topic.partitions = partitions.length;
       topic.load = (Math.max(0, applied - topic.applied) * 1_000) / passed;
+      const followers = (partitions[0]?.replicas.length ?? 1) - 1;
+      topic.sent = topic.load * Math.max(COPIES_MIN, followers + subscriptions);
       topic.applied = applied;
       if (topic.load >= LOAD_MIN) topic.activeAt = now;
       this.#watched.set(id, topic);
@@ -154,12 +162,12 @@ export class LeaderGathering {
       if (!this.#watched.has(topic.id) || now - topic.activeAt > IDLE_MILLISECONDS) this.#release(topic);
     }
     const isOverLimits = (): boolean =>
-      this.#sum('load') > LOAD_MAX || this.#sum('partitions') > PARTITIONS_MAX;
+      this.#sum('sent') > SENT_MAX || this.#sum('partitions') > PARTITIONS_MAX;
     this.#heavyLooks = isBusy || isOverLimits() ? this.#heavyLooks + 1 : 0;
     if (this.#heavyLooks < HEAVY_LOOKS || this.#gathered.size === 0) return;
     if (!isOverLimits())
       this.#lastSpread = { topics: [...this.#gathered], trial: new SpreadTrial(this.#sum('load')) };
-    for (const topic of [...this.#gathered].sort((left, right) => right.load - left.load)) {
+    for (const topic of [...this.#gathered].sort((left, right) => right.sent - left.sent)) {
       // Consumers can keep the node busy, and their work is not part of the load.
       if (!isBusy && !isOverLimits()) return;
       const overload = {
@@ -182,14 +190,16 @@ export class LeaderGathering {
     topic.lightLooks = 0;
   }
 
-  #hasRoom({ load, partitions }: Watched): boolean {
-    return this.#sum('load') + load <= LOAD_MAX / 2 && this.#sum('partitions') + partitions <= PARTITIONS_MAX;
+  #hasRoom({ sent, partitions }: Watched): boolean {
+    return this.#sum('sent') + sent <= SENT_MAX / 2 && this.#sum('partitions') + partitions <= PARTITIONS_MAX;
   }
 
-  #sum(field: 'load' | 'partitions'): number {
+  #sum(field: Summed): number {
     return sumOf([...this.#gathered], field);
   }
 }
 
-const sumOf = (topics: readonly Watched[], field: 'load' | 'partitions'): number =>
+type Summed = 'load' | 'sent' | 'partitions';
+
+const sumOf = (topics: readonly Watched[], field: Summed): number =>
   topics.reduce((sum, topic) => sum + topic[field], 0);

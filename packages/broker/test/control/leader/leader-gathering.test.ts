@@ -8,6 +8,7 @@ import { LeaderGathering } from '../../../src/control/leader/leader-gathering.ts
 function watching(...sizes: number[]) {
   const topics = sizes.map((length, id) => ({
     id: id as TopicId,
+    subscriptions: 0,
     partitions: Array.from({ length }, (_, partition) => ({
       partition,
       shard: (100 * id + partition) as ShardId,
@@ -47,6 +48,31 @@ test('many callers that wait for their receipts are gathered, and stay so at twi
   const { pass } = watching(8);
   expect(pass(3, [30_000], { busyPart: 0.7 })).toEqual(['here']);
   expect(pass(60, [60_000], { busyPart: 0.7 })).toEqual(['here']);
+});
+
+test('a topic with three replicas and no subscription joins with 50,000 small messages a second', () => {
+  expect(watching(8).pass(3, [50_000], { busyPart: 0.7 })).toEqual(['here']);
+});
+
+test.each([
+  [3, 0, 1_800],
+  [3, 2, 900],
+  [5, 0, 900],
+  [3, 10, 300],
+  [1, 0, 1_800],
+])('%i replicas and %i subscriptions stay gathered up to %i messages of 16 KiB', (replicas, count, rate) => {
+  const { pass, topics } = watching(8);
+  const nodes = Array.from({ length: replicas }, (_, at) => at + 1);
+  for (const topic of topics) {
+    topic.subscriptions = count;
+    for (const partition of topic.partitions)
+      partition.replicas = nodes.map((node) => ({ node: node as NodeId, replica: node as never }));
+  }
+  const large = { bytes: 16_384 };
+  expect(pass(3, [0.6 * rate], large)).toEqual(['spread']);
+  expect(pass(3, [0.5 * rate], large)).toEqual(['here']);
+  expect(pass(10, [rate], large)).toEqual(['here']);
+  expect(pass(2, [1.1 * rate], large)).toEqual(['spread']);
 });
 
 test('short bursts gather nothing', () => {
