@@ -19,6 +19,11 @@ import { SPARE_SUFFIX, SpareFiles } from './spare-files.ts';
 
 /** A start waits until its first file is filled with zeros, so that file is small. */
 const START_FILE_BYTES_MAX = 4 * 1024 * 1024;
+/**
+ * A file is at most this many times as large as the one before. So its zeros have the same head
+ * start as those of a full-sized file, which is made while half a file is still free.
+ */
+const FILE_GROWTH = 2;
 
 /** Options of a journal that continues after a replay. */
 export interface JournalOptions {
@@ -318,8 +323,8 @@ export class Journal {
 
   async #create(): Promise<WritableJournalFile> {
     const { files, directory, journal, salt } = this.#options;
-    const { fileBytes } = this.#limits;
-    const bytes = this.#current === null ? Math.min(fileBytes, START_FILE_BYTES_MAX) : fileBytes;
+    const bytesMax = this.#current === null ? START_FILE_BYTES_MAX : FILE_GROWTH * this.#current.bytes;
+    const bytes = Math.min(this.#limits.fileBytes, bytesMax);
     const head = { file: this.#nextFile++, journal, bytes };
     const reused = await this.#spares.reuse(head);
     if (reused !== null) this.#reusedFiles++;

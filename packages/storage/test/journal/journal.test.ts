@@ -84,14 +84,13 @@ describe('Journal', () => {
     await journal.close();
   });
 
-  test('starts with a small file, and makes the next one of full size at once', async () => {
+  test('starts with a small file, and makes one of twice the size at once', async () => {
     const directory = temporaryDirectory();
-    const journalFileBytes = 10 * 2 ** 20;
-    const journal = await begin(directory, { config: { ...defaultStorageConfig, journalFileBytes } });
+    const journal = await begin(directory, { config: defaultStorageConfig });
     await put(journal, entries(1, 3));
     await journal.close();
     const sizes = [1, 2].map((file) => statSync(join(directory, journalFileName(file))).size);
-    expect(sizes).toEqual([4 * 2 ** 20, journalFileBytes]);
+    expect(sizes).toEqual([4 * 2 ** 20, 8 * 2 ** 20]);
     expect(await replay(directory)).toMatchObject({ type: 'sound', leftover: [2], nextFile: 2 });
   });
 
@@ -105,6 +104,15 @@ describe('Journal', () => {
     expect(picture(replayed)).toBe(picture(await replay(directory)));
     expect(watched.reads.length).toBeGreaterThan(3);
     expect(memoriesOf(watched.reads)).toBe(1);
+  });
+
+  test('lets its files grow up to the full size', async () => {
+    const directory = temporaryDirectory();
+    const journalFileBytes = 10 * 2 ** 20;
+    const journal = await begin(directory, { config: { ...defaultStorageConfig, journalFileBytes } });
+    for (let index = 1; index <= 7; index++) await put(journal, entries(index, index, 2 ** 20));
+    await journal.close();
+    expect(statSync(join(directory, journalFileName(3))).size).toBe(journalFileBytes);
   });
 
   test('calls back in the order of the writes, never inside the call', async () => {
