@@ -169,7 +169,7 @@ export class ClientPort {
             gate.authenticated(secure);
             this.#table.take(secure);
           };
-          // Loaded late, because a node without TLS does not need its library.
+          // `listen` has loaded it.
           const { checkFirstCall } = await import('./first-call.ts');
           if (await checkFirstCall(secure, onAuthenticated, options)) this.#accept(secure);
         });
@@ -179,6 +179,8 @@ export class ClientPort {
 
   /** Rejects when the address is taken. Resolves with the port. */
   async listen(address: HostPort): Promise<number> {
+    // Only TLS needs this module and its library. If it can't be loaded, the start must fail.
+    if (this.#gate !== null) await import('./first-call.ts');
     const port = await listenAt(this.#listener, address);
     this.start();
     return port;

@@ -11,8 +11,8 @@ const HEALTH_NAMES = new Set(['', ...Object.values(METHODS).map(({ path }) => pa
  */
 export class StandardServices {
   readonly #server: Server;
-  #addingHealth: Promise<void> | null = null;
-  #addingReflection: Promise<void> | null = null;
+  /** The services that have joined the server, or are joining it. */
+  readonly #added = new Map<string, Promise<void>>();
   #health: HealthImplementation | null = null;
   #isServing = false;
 
@@ -20,21 +20,29 @@ export class StandardServices {
     this.#server = server;
   }
 
-  /** Resolves when the server has the service of this path, if that is one of the two. */
+  /**
+   * Resolves when the server has the service of this path, if that is one of the two. After a
+   * failure, the next call tries again.
+   */
   async prepare(path: string): Promise<void> {
-    if (path.startsWith('/grpc.health.')) {
-      this.#addingHealth ??= this.#addHealth();
-      await this.#addingHealth;
-    } else if (path.startsWith('/grpc.reflection.')) {
-      this.#addingReflection ??= this.#addReflection();
-      await this.#addingReflection;
-    }
+    if (path.startsWith('/grpc.health.')) await this.#once('health', () => this.#addHealth());
+    else if (path.startsWith('/grpc.reflection.'))
+      await this.#once('reflection', () => this.#addReflection());
   }
 
   /** Sets what health checks answer. */
   serve(isServing: boolean): void {
     this.#isServing = isServing;
     for (const name of HEALTH_NAMES) this.#health?.setStatus(name, isServing ? 'SERVING' : 'NOT_SERVING');
+  }
+
+  #once(service: string, add: () => Promise<void>): Promise<void> {
+    const known = this.#added.get(service);
+    if (known !== undefined) return known;
+    const adding = add();
+    this.#added.set(service, adding);
+    adding.catch(() => this.#added.delete(service));
+    return adding;
   }
 
   async #addHealth(): Promise<void> {
