@@ -39,6 +39,8 @@ export class WatchedClock implements Clock {
   readonly #times: WorkTimes;
   readonly #collections: (readonly [start: number, end: number])[] = [];
   #lookedAt: number;
+  /** The time before this moment is part of no further stall. */
+  #countsFrom: number;
   #cpu: { readonly at: number; readonly milliseconds: number };
 
   constructor(
@@ -52,6 +54,7 @@ export class WatchedClock implements Clock {
     this.#times = new WorkTimes(machine, watched);
     this.work = this.#times;
     this.#lookedAt = machine.now();
+    this.#countsFrom = this.#lookedAt;
     this.#cpu = { at: this.#lookedAt, milliseconds: watched.cpuMilliseconds() };
   }
 
@@ -84,10 +87,14 @@ export class WatchedClock implements Clock {
   #look(due: number): void {
     const now = this.now();
     // Timers that have waited together show one stall.
-    const start = Math.max(due, this.#lookedAt);
-    if (now - start >= STALL_MILLISECONDS) this.#report(start, now);
-    this.#times.clear(now);
+    const start = Math.max(due, this.#countsFrom);
+    const wasDue = due <= this.#lookedAt;
     this.#lookedAt = now;
+    if (now - start >= STALL_MILLISECONDS) this.#report(start, now);
+    // Short timers that run one after the other can add up to a stall.
+    else if (wasDue) return;
+    this.#times.clear(now);
+    this.#countsFrom = now;
     if (now - this.#cpu.at >= CPU_SAMPLE_MILLISECONDS)
       this.#cpu = { at: now, milliseconds: this.#process.cpuMilliseconds() };
   }

@@ -114,6 +114,26 @@ test('sees a timer that runs for long, and forgets the work and CPU time before 
   expect(loop.stalls).toEqual(['sleep 300', 'replication 60', 'no-cpu 60']);
 });
 
+test('adds up short timers that are due together', () => {
+  const loop = new Loop();
+  for (let timer = 0; timer < 8; timer++) loop.clock.after(10, () => loop.work('sleep', 40));
+  loop.spend(10, 0);
+  for (const _ of [1, 2]) loop.turn();
+  expect(loop.stalls).toEqual(Array(4).fill('sleep 80'));
+});
+
+test('does not add up short timers that did not wait for each other', () => {
+  const loop = new Loop();
+  const fire = (run: () => void): void => {
+    loop.clock.after(10, run);
+    loop.spend(10, 0);
+    for (const _ of [1, 2]) loop.turn();
+  };
+  for (const _ of [1, 2, 3]) fire(() => loop.work('sleep', 40));
+  fire(() => loop.spend(60, 0));
+  expect(loop.stalls).toEqual(['no-cpu 60']);
+});
+
 test('takes no wait for a stall, and plans no event of its own', () => {
   const loop = new Loop();
   loop.clock.after(5_000, () => loop.work('replication', 1));
