@@ -391,6 +391,7 @@ export class MultiRaft implements ShardHost, RunnerHost {
     if (this.#stopped) return;
     switch (frame[0]) {
       case FRAME_RAFT:
+        this.clock.work?.begin('replication');
         this.#read(decodeRaftFrame, frame, (messages) => this.#receiveMessages(from, messages));
         return;
       case FRAME_HEARTBEAT:

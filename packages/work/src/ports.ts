@@ -43,6 +43,8 @@ export interface Admission {
 export interface WorkHost {
   /** The node's id. */
   readonly node: number;
+  /** Called before each request of the worker is handled. */
+  onRequest?(): void;
   /** Rejects if the worker can't start. */
   admit(open: WorkOpen): Promise<Admission>;
   answer<Name extends keyof SmallCalls>(

@@ -90,6 +90,7 @@ export class WorkSession {
   /** Handles one request. An invalid one ends the stream. */
   take(bytes: Buffer): void {
     if (this.#state === 'leaving' || this.#state === 'over') return;
+    this.#options.host.onRequest?.();
     try {
       const request = decodeWorkRequest(bytes);
       const { open, results, stop, progress = [] } = request;

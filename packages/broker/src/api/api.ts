@@ -257,6 +257,7 @@ export class Api {
   work(caller: Caller, wire: ConsumeWire, headers: WorkerHeaders): ConsumeEnd {
     const host: WorkHost = {
       node: this.#context.node,
+      onRequest: () => this.#context.clock.work?.begin('requests'),
       admit: async (open) => {
         this.#check('Work', caller, open);
         this.heapGuard.admitStream(this.#openStreams);

@@ -115,6 +115,7 @@ export class ConsumeSession implements ConsumerStream {
   /** Handles one request. An invalid one ends the stream. */
   take(bytes: Buffer): void {
     if (this.#over || this.#leaving) return;
+    this.#context.clock.work?.begin('requests');
     try {
       this.#handle(decodeConsumeRequest(bytes));
     } catch (refusal) {

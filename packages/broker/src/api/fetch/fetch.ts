@@ -62,6 +62,7 @@ export async function* fetchRecords(
         confirm,
       });
       if (answer === null) return false;
+      context.clock.work?.begin('requests');
       if (slices.over) await slices.next();
       const { highWatermark } = answer;
       const hasLeft = answer.stay?.isOver === true;

@@ -28,6 +28,15 @@ async function endOfUnknown(catchUp: (cluster: FakeCluster) => Promise<void>): P
   return refusal instanceof RefusalError ? refusal.code : `no refusal: ${String(refusal)}`;
 }
 
+it('marks the work for each request', async () => {
+  const { cluster, open, send } = setUp();
+  await open();
+  const marks: string[] = [];
+  Object.assign(cluster.clock, { work: { current: 'other', begin: (kind: string) => marks.push(kind) } });
+  send({ creditMessages: 1 });
+  expect(marks).toEqual(['requests']);
+});
+
 describe('a subscription that this node has not heard of', () => {
   it('is said not to exist only when the node is up to date', async () => {
     expect(await endOfUnknown(async () => {})).toBe('UNKNOWN_TOPIC');

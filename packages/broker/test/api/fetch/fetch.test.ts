@@ -84,6 +84,16 @@ describe('Fetch', () => {
     expect(values(await read(cluster, { from: FETCH_FROM_EARLIEST, offset: 99 }))).toHaveLength(10);
   });
 
+  test('marks its work again after each read', async () => {
+    const cluster = await filled(1);
+    const marks: string[] = [];
+    const responses = cluster.client.fetch({ ...whole, responseBytes: 40 }, new AbortController().signal);
+    Object.assign(cluster.clock, { work: { current: 'other', begin: (kind: string) => marks.push(kind) } });
+    const marked: boolean[] = [];
+    for await (const _ of responses) marked.push(marks.splice(0).includes('requests'));
+    expect(marked.slice(0, 3)).toEqual([true, true, true]);
+  });
+
   test('begins at the next record if retention removes the earliest one during the read', async () => {
     const cluster = await filled(1);
     const [partition] = cluster.partitions as [FakePartition];
