@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ClusterAdmin } from '@seriatim/client';
-import type { Cause, RepairInfo } from '@seriatim/protocol';
+import type { Cause, Finding, RepairInfo } from '@seriatim/protocol';
 import { count, fromNow } from '@seriatim/protocol/words';
 import { type ActorCommandOptions, actorOf, say, withAdmin } from '../options/clients.ts';
 import { type CommonOptions, UsageError } from '../options/usage.ts';
@@ -14,6 +14,7 @@ import { noneText, noteSilent, reading, unknownField } from './outage.ts';
 const LOOK_MILLISECONDS = 250;
 /** Columns that the progress bar and its figures need at most. */
 const BAR_COLUMNS = 49;
+const STALLS_RUNBOOK = 23;
 
 /** Options of `group resolve --cause`. */
 interface RepairOptions extends ResolveCommandOptions {
@@ -45,16 +46,21 @@ const REPAIRS: Columns<RepairInfo> = {
   Note: (repair) => prose(withoutStack(repair.note)),
 };
 
-/** `doctor`. Returns true if nothing is wrong. */
+/** A reported stall is over, and an ordinary import or a pause of the machine can cause one. */
+const isNote = ({ runbook }: Finding): boolean => runbook === STALLS_RUNBOOK;
+
+/** `doctor`. Returns true if nothing is wrong now. */
 export function doctor(terminal: Terminal, options: CommonOptions): Promise<boolean> {
   return reading(terminal, options, async (admin, call, outage) => {
     const { findings, nodes, topics, subscriptions } = await admin.cluster.overview(undefined, call);
     const silent = topics.reduce((sum, topic) => sum + topic.silentPartitions, 0);
     if (options.json) await writeJson(terminal, { findings, ...unknownField(outage, silent) });
     else {
-      for (const { critical, problem, advice, runbook } of findings) {
+      for (const finding of findings) {
+        const { critical, problem, advice, runbook } = finding;
+        const level = isNote(finding) ? 'Note' : 'Warning';
         await writeLines(terminal, [
-          `${critical ? 'CRITICAL' : 'Warning'}: ${problem}`,
+          `${critical ? 'CRITICAL' : level}: ${problem}`,
           `  ${advice}`,
           `  Runbook ${runbook}: /runbooks#${runbook} on the HTTP port of each node`,
           '',
@@ -68,7 +74,7 @@ export function doctor(terminal: Terminal, options: CommonOptions): Promise<bool
       if (silent > 0)
         note(terminal, `The backlogs and parked groups of ${count(silent, 'partition')} are unknown.`);
     }
-    return findings.length === 0;
+    return findings.every(isNote);
   });
 }
 

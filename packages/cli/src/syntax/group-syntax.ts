@@ -123,7 +123,7 @@ export function addRepairCommands({ root, leaf, run }: CommandLine): void {
       .option(...WHY)
       .action(run(repairs, 'controlRepair', ({ id }) => ({ id: wholeNumber(1)(id), state })));
   }
-  leaf(root, 'doctor', 'Say what is wrong and what to do (if anything: exit code 1).').action(
+  leaf(root, 'doctor', 'Say what is wrong and what to do (exit code 1, except for stalls).').action(
     run(repairs, 'doctor'),
   );
 }
