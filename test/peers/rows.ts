@@ -16,7 +16,7 @@ export interface Row {
   readonly load: Load;
   /** The faster peer for this load. */
   readonly peer: Peer;
-  /** The row gets a new topic, which has {@link HEAVY_LOAD} and a pause first. */
+  /** The row gets a new topic, which has the row's load and then {@link HEAVY_LOAD} first. */
   readonly followsLoad?: boolean;
 }
 
@@ -26,15 +26,16 @@ export const PARTITIONS = 8;
 export const KNOWN_GROUPS = 10_000;
 const BULK_MESSAGES_PER_CALL = 250;
 
-/** Enough to make a topic spread its leaders over the nodes. */
+/** Enough to make a topic spread its leaders over the nodes, if it is repeated. */
 export const HEAVY_LOAD: CallersLoad = {
   type: 'callers',
   callers: 16,
   messagesPerCall: BULK_MESSAGES_PER_CALL,
   groups: 'known',
   bytes: 100,
-  seconds: 4,
+  seconds: 2,
 };
+/** The measurement ends this long after the heavy load. */
 export const AFTER_LOAD_SECONDS = 10;
 
 function callers(count: number, groups: CallersLoad['groups'], seconds = 1): Row {
@@ -71,7 +72,7 @@ export const ROWS: readonly Row[] = [
   {
     ...callers(16, 'known', 2),
     name: 'after-load',
-    title: '16 callers, 10 s after a heavy load',
+    title: '16 callers, 8 to 10 s after a heavy load',
     followsLoad: true,
   },
   callers(256, 'known'),

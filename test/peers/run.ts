@@ -70,9 +70,13 @@ async function measureRows(
     const rivals = started.map(([name, processes]) => new System(name, processes, disk));
     for (const rival of rivals) await warmUp(rival, WARM_UP_SECONDS[peer] / rivals.length);
     for (const clone of clones) await warmUp(clone, WARM_UP_SECONDS.Seriatim);
-    for (let round = 0; round < rounds; round++) {
-      await disk.settle();
-      await measureRound(round, [...clones, ...rivals], peerRows, results);
+    // A heavy load can spread the leaders of all topics, which would change the next round's rows.
+    const series = [peerRows.filter((row) => !row.followsLoad), peerRows.filter((row) => row.followsLoad)];
+    for (const together of series.filter(({ length }) => length > 0)) {
+      for (let round = 0; round < rounds; round++) {
+        await disk.settle();
+        await measureRound(round, [...clones, ...rivals], together, results);
+      }
     }
   }
   return results;

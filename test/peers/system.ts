@@ -1,6 +1,6 @@
-import { setTimeout as sleep } from 'node:timers/promises';
-import type { Answer, Command } from './clients/commands.ts';
+import type { Answer, CallersLoad, Command } from './clients/commands.ts';
 import { type Processes, REPLICAS } from './clusters.ts';
+import { progress } from './command.ts';
 import type { Disk } from './disk.ts';
 import { awaitIdle, cpuMicrosOfAll, Dialogue } from './processes.ts';
 import type { Figures } from './report.ts';
@@ -19,6 +19,8 @@ const BACKLOG_GROUPS = 100_000;
 const LEAD_IN_SECONDS = 0.2;
 /** A light load calls each function seldom, so compilers need longer to notice it. */
 const LIGHT_WARM_UP_FACTOR = 2;
+/** A load gathers or spreads the leaders of a topic in about 5 s. NATS never spreads them. */
+const MOVE_SECONDS_MAX = 16;
 
 /** Two systems can share their servers, so the names of topics are counted for all. */
 let heavyTopics = 0;
@@ -62,10 +64,7 @@ export class System {
   async measure(row: Row): Promise<Figures> {
     const { load } = row;
     const topic = await this.#open(row);
-    if (row.followsLoad) {
-      await this.#ask({ ...HEAVY_LOAD, topic });
-      await sleep((AFTER_LOAD_SECONDS - LEAD_IN_SECONDS) * 1000);
-    }
+    if (row.followsLoad && load.type === 'callers') await this.#interrupt(load, topic);
     const diskBytesBefore = row.kind === 'bulk' ? await this.#disk.settle() : 0;
     const leadIn = 'seconds' in load ? await this.#ask({ ...load, topic, seconds: LEAD_IN_SECONDS }) : {};
     const { messages = 0, p99Milliseconds, seconds, cpuMicros } = await this.#timed({ ...load, topic });
@@ -73,7 +72,7 @@ export class System {
       result: p99Milliseconds ?? messages / seconds,
       cpuMicrosPerMessage: cpuMicros / messages,
     };
-    const { leaders } = await this.#ask({ type: 'leaders', topic });
+    const leaders = await this.#leaders(topic);
     if (row.kind !== 'bulk' || load.type !== 'callers') return { ...figures, leaders };
 
     await this.#awaitIdle();
@@ -89,6 +88,28 @@ export class System {
   async deleteHeavyTopic(): Promise<void> {
     if (this.#heavyTopic !== undefined) await this.#ask({ type: 'delete', topic: this.#heavyTopic });
     this.#heavyTopic = undefined;
+  }
+
+  /** Gathers the leaders with `load`, spreads them with the heavy load, and runs `load` again. */
+  async #interrupt(load: CallersLoad, topic: string): Promise<void> {
+    const before = await this.#loadUntilLedBy(1, load, topic);
+    const after = await this.#loadUntilLedBy(REPLICAS, HEAVY_LOAD, topic);
+    progress(`Leading nodes: ${this.name} ${before} before the heavy load, and ${after} after it`);
+    await this.#ask({ ...load, topic, seconds: AFTER_LOAD_SECONDS - load.seconds - LEAD_IN_SECONDS });
+  }
+
+  /** Repeats `load` until so many nodes lead the topic, or the time is up. Tells how many lead. */
+  async #loadUntilLedBy(nodes: number, load: CallersLoad, topic: string): Promise<number | undefined> {
+    let leaders: number | undefined;
+    for (let seconds = 0; leaders !== nodes && seconds < MOVE_SECONDS_MAX; seconds += load.seconds) {
+      await this.#ask({ ...load, topic });
+      leaders = await this.#leaders(topic);
+    }
+    return leaders;
+  }
+
+  async #leaders(topic: string): Promise<number | undefined> {
+    return (await this.#ask({ type: 'leaders', topic })).leaders;
   }
 
   /** Each kind has its own topic, because a topic's load can decide where its leaders are. */
