@@ -11,10 +11,17 @@ import { provokeImage } from './images.ts';
 
 const COUNT_PAUSE_MILLISECONDS = 250;
 const AWAKE: Recipe = { name: 'awake' };
-const ONE_PARTITION: Recipe = { name: 'one-partition', topic: { partitions: 1 } };
+const ONE_PARTITION: Recipe = { name: 'one-partition', topic: () => ({ partitions: 1 }) };
 const TIMERS: Recipe = { name: 'timers', hasTimers: true };
+/** The same part of the groups is awake at each scale, so the costs of one can be compared. */
+const AWAKE_PART = 1 / 40;
+/** Each group stays awake for 2 s, so a lower limit would make the fill very slow. */
+const AWAKE_GROUPS_MIN = 20_000;
 /** The older groups sleep to make space for the newer ones. */
-const ASLEEP: Recipe = { name: 'asleep', topic: { groupsMax: 500_000 } };
+const ASLEEP: Recipe = {
+  name: 'asleep',
+  topic: (items) => ({ groupsMax: Math.max(AWAKE_GROUPS_MIN, Math.round(items * AWAKE_PART)) }),
+};
 
 const sleep: OwnRow = {
   name: 'sleep',
@@ -53,19 +60,27 @@ const image: OwnRow = {
   lines: (count) => ({
     results: [
       [`another topic's p99 while an image of ${count()} groups is written, in ms`, 'during', 'quiet'],
-      ['the time until all nodes have written it, in s', 'seconds'],
+      ['the time of that image, in s', 'seconds'],
+      ['the nodes that wrote it in that time', 'nodes'],
     ],
   }),
   async open(setting) {
-    const { deployment, client, bystander } = await startCopy(setting, ONE_PARTITION);
-    // The nodes wrote their last images at different places of the log, and with fewer groups.
-    await provokeImage(deployment, client);
+    await dataSet(setting, ONE_PARTITION);
     return {
       async turn() {
-        const { p99, phase } = await watchPhase(bystander, () => provokeImage(deployment, client));
-        return { ...p99, seconds: millisecondsOf(phase) / 1000 };
+        // Each turn has a copy of its own, so the large messages do not pile up on the disk.
+        const { deployment, client, bystander } = await startCopy(setting, ONE_PARTITION);
+        const waiting = new Set(deployment.plan.ports.keys());
+        let worst = { quiet: 0, during: 0, seconds: 0, nodes: 0 };
+        while (waiting.size > 0) {
+          const { size } = waiting;
+          const { p99, phase } = await watchPhase(bystander, () => provokeImage(deployment, client, waiting));
+          if (p99.during > worst.during)
+            worst = { ...p99, seconds: millisecondsOf(phase) / 1000, nodes: size - waiting.size };
+        }
+        await deployment.destroy();
+        return worst;
       },
-      close: () => deployment.destroy(),
     };
   },
 };
@@ -132,8 +147,8 @@ function restart(
           );
           const memory = memoryPerItem(data.emptyMemory, await deployment.memory(), setting.items);
           await deployment.destroy();
-          const fillMicros = microsEach(data.fillMilliseconds);
-          return { seconds: milliseconds / 1000, micros: microsEach(milliseconds), fillMicros, ...memory };
+          const figures = { seconds: milliseconds / 1000, micros: microsEach(milliseconds), ...memory };
+          return data.isOfBuild ? { ...figures, fillMicros: microsEach(data.fillMilliseconds) } : figures;
         },
       };
     },
