@@ -1,6 +1,7 @@
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } from 'node:http2';
 import { connect as connectTcp } from 'node:net';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import type { TlsOptions } from '../../src/net/tls-gate.ts';
 import { CANCELS_MAX, CANCELS_PER_SECOND } from '../../src/server/cancel-budget.ts';
 import { defaultGrpcLimits, GrpcServer } from '../../src/server/grpc-server.ts';
 import { FakeCluster } from '../api/fakes.ts';
@@ -57,6 +58,21 @@ test('lets a client send a megabyte before it hears from the server', async () =
   expect(client.remoteSettings.initialWindowSize).toBe(1024 * 1024);
   await expect.poll(() => client.state.remoteWindowSize).toBe(8 * 1024 * 1024);
   client.destroy();
+});
+
+test('a port with TLS does not begin to listen if its check of first calls cannot be loaded', async () => {
+  vi.doMock('../../src/server/first-call.ts', () => Promise.reject(new Error('EMFILE')));
+  onTestFinished(() => void vi.doUnmock('../../src/server/first-call.ts'));
+  const secure = new GrpcServer({
+    ...openAccess(cluster),
+    clock: cluster.clock,
+    listen: { host: '127.0.0.1', port: 0 },
+    limits: defaultGrpcLimits,
+    tls: { clock: cluster.clock, openFilesMax: 1_024 } as unknown as TlsOptions,
+    onFailure: () => undefined,
+  });
+  onTestFinished(() => secure.close());
+  await expect(secure.listen()).rejects.toMatchObject({ cause: { message: 'EMFILE' } });
 });
 
 const statusOf = (stream: ClientHttp2Stream): Promise<unknown> =>
