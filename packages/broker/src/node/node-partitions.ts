@@ -33,6 +33,7 @@ import {
 } from '../partition/index.ts';
 import type { Logger } from '../runtime/log.ts';
 import { RepeatLog } from '../runtime/repeat-log.ts';
+import { timeSlices } from '../runtime/time-slices.ts';
 import { TimerPace } from '../runtime/timer-pace.ts';
 
 /** Above all positions of an outbox. */
@@ -239,7 +240,8 @@ export class NodePartitions implements LocalPartitions {
     this.#open.set(shard, opened);
     opened.state.listen({
       advanced: () => {
-        if (opened.state.timers.firstDue > clock.wallTime()) this.#timerPace.noteTraffic();
+        const isLight = timeSlices(clock, 'background').isPaced;
+        if (isLight && opened.state.timers.firstDue > clock.wallTime()) this.#timerPace.noteTraffic();
       },
     });
   }

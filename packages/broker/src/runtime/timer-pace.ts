@@ -6,6 +6,10 @@ const SLICE_TIMERS = { min: 16, max: 128 };
 const SLICE_MILLISECONDS = 1.5;
 /** Beside other traffic, firing takes one of this many parts of the event loop's time. */
 const TIME_PARTS = 5;
+/** The part grows with `timersPerSecondMax`, and is the whole time at this value. */
+const WHOLE_TIME_PER_SECOND = 100_000;
+/** Timers that are this late no longer give way to other traffic, or they might never catch up. */
+const LATE_MILLISECONDS_MAX = 30_000;
 /** A slice can seem longer because of a collection, or because the process was paused. */
 const WORK_MILLISECONDS_MAX = 10;
 /** Other traffic counts for this time after its last message. */
@@ -24,6 +28,7 @@ export class TimerPace {
   #trafficUntil = 0;
   /** A node's first slices are its slowest, so they get the same care as beside traffic. */
   #hasBegun = false;
+  #hurriedUntil = 0;
   #shortSlice = SLICE_TIMERS.min;
 
   constructor(clock: Pick<Time, 'now'>, perSecondMax: number) {
@@ -33,22 +38,27 @@ export class TimerPace {
 
   /** An entry takes no further group when it has this many timers. */
   get sliceTimers(): number {
-    return this.#hasTraffic ? this.#shortSlice : SLICE_TIMERS.max;
+    return this.#givesWay ? this.#shortSlice : SLICE_TIMERS.max;
   }
 
-  /** Call it when a replica without due timers has stored messages. */
+  /** Call it when a replica without due timers has stored messages, while the load is light. */
   noteTraffic(): void {
     this.#trafficUntil = this.#clock.now() + TRAFFIC_MILLISECONDS;
   }
 
   /**
    * Counts a slice on which the event loop has worked since `begunAt`. Returns the time from which
-   * its partition may fire the next one. Both times are monotonic.
+   * its partition may fire the next one. Both times are monotonic. `lateMilliseconds` is about the
+   * partition's earliest timer.
    */
-  fired(count: number, begunAt: number): number {
+  fired(count: number, begunAt: number, lateMilliseconds = 0): number {
     const now = this.#clock.now();
+    if (!this.#hasBegun) this.noteTraffic();
+    this.#hasBegun = true;
+    if (lateMilliseconds >= LATE_MILLISECONDS_MAX) this.#hurriedUntil = now + TRAFFIC_MILLISECONDS;
     const work = Math.min(now - begunAt, WORK_MILLISECONDS_MAX);
-    const share = this.#hasTraffic ? TIME_PARTS * work : 0;
+    const parts = Math.min(TIME_PARTS, WHOLE_TIME_PER_SECOND / this.#perSecondMax);
+    const share = this.#givesWay ? parts * work : 0;
     const cost = Math.max(share, (1_000 * count) / this.#perSecondMax);
     this.#pacedUntil = Math.max(this.#pacedUntil, begunAt) + cost;
     if (count >= this.#shortSlice) {
@@ -58,9 +68,8 @@ export class TimerPace {
     return this.#pacedUntil;
   }
 
-  get #hasTraffic(): boolean {
-    if (!this.#hasBegun) this.noteTraffic();
-    this.#hasBegun = true;
-    return this.#clock.now() < this.#trafficUntil;
+  get #givesWay(): boolean {
+    const now = this.#clock.now();
+    return !this.#hasBegun || (now < this.#trafficUntil && now >= this.#hurriedUntil);
   }
 }

@@ -17,7 +17,7 @@ describe('on an idle node', () => {
   test('only the setting limits the timers of all partitions, after the first half second', () => {
     const { clock, fire, pace } = setUp(12_800);
     expect([pace.sliceTimers, fire(4)]).toEqual([16, 20]);
-    clock.time += 496;
+    clock.time += 500;
     expect([fire(4), fire(4), pace.sliceTimers]).toEqual([10, 16, 128]);
   });
 
@@ -40,6 +40,27 @@ describe('beside other traffic', () => {
     expect(fire(2, 16)).toBe(10);
     clock.time += 100;
     expect(fire(1, 128)).toBe(8);
+  });
+
+  test.each([
+    [20_000, 10],
+    [50_000, 4],
+    [100_000, 2],
+  ])('a setting of %i lets a slice of 2 ms begin every %i ms', (perSecondMax, milliseconds) => {
+    const { fire, pace } = setUp(perSecondMax);
+    pace.noteTraffic();
+    expect(fire(2, 16)).toBe(milliseconds);
+  });
+
+  test.each([
+    [29_999, 16, 10],
+    [30_000, 128, 1],
+  ])('timers that are %i ms late get slices of %i, after %i ms', (late, slice, milliseconds) => {
+    const { clock, pace } = setUp(16_000);
+    pace.noteTraffic();
+    const begunAt = clock.time;
+    clock.time += 2;
+    expect([pace.fired(16, begunAt, late) - begunAt, pace.sliceTimers]).toEqual([milliseconds, slice]);
   });
 
   test('a pause of the process delays the next slice only a little', () => {

@@ -102,6 +102,7 @@ export class TimerFiring {
     if (!(clearings.learn() || (await succeeds(clearings.catchUp(clock.now() + ANSWER_MILLISECONDS)))))
       return RETRY_MILLISECONDS;
     const begunAt = clock.now();
+    const late = time - state.timers.firstDue;
     const { sliceTimers } = timerPace;
     const cleared = new Map<GroupNumber, readonly Timer[]>();
     const slice = new Map<GroupNumber, readonly Timer[]>();
@@ -124,7 +125,8 @@ export class TimerFiring {
     if (count === 0) return GATHER_MILLISECONDS;
     if (cleared.size > 0) return (await this.#append(cleared, 'cancel')) ? 0 : RETRY_MILLISECONDS;
     const stored = this.#append(slice, 'fire');
-    const next = Math.max(timerPace.fired(count, begunAt), begunAt + (isFull ? 0 : GATHER_MILLISECONDS));
+    const pacedUntil = timerPace.fired(count, begunAt, late);
+    const next = Math.max(pacedUntil, begunAt + (isFull ? 0 : GATHER_MILLISECONDS));
     const isStored = await stored;
     if (isStored) this.#options.acrossTerms.timersFired += count;
     return Math.max(next - clock.now(), isStored ? 0 : RETRY_MILLISECONDS);
