@@ -12,16 +12,17 @@ const IDLE_MILLISECONDS = 30_000;
 
 interface OpenImage {
   readonly chunks: Iterator<Uint8Array>;
-  readonly nextPage: number;
-  readonly cancel: () => void;
+  /** The answer with page 0, until the reader asks for the next page. */
+  firstPage: Promise<Uint8Array> | null;
+  /** Null while a page is being made. */
+  nextPage: number | null;
+  cancel: () => void;
 }
 
 /** Hands out images of running states. A page has a flag that is 1 on the last one, then chunks. */
 export class ImagePages {
   readonly #clock: Clock;
-  /** The images that wait for the request of their next page. */
   readonly #open = new Map<string, OpenImage>();
-  #pagesBeingMade = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -34,22 +35,38 @@ export class ImagePages {
   ): Promise<Uint8Array> {
     const key = `${shard} ${reader}`;
     const open = this.#open.get(key);
+    // A reader may use any answer to a repeated request, so all need the same snapshot.
+    if (page === 0 && open?.firstPage) return open.firstPage;
     open?.cancel();
     this.#open.delete(key);
     if (page > 0 && open?.nextPage !== page) return new Uint8Array(0);
-    if (this.#open.size + this.#pagesBeingMade >= READERS_MAX) {
+    if (this.#open.size >= READERS_MAX) {
       throw new RefusalError(
         'OVERLOADED',
         `${READERS_MAX} backups read from this node, its limit; try again`,
       );
     }
     const chunks = open === undefined || page === 0 ? state.image()[Symbol.iterator]() : open.chunks;
-    this.#pagesBeingMade++;
-    const taken = await this.#take(chunks).finally(() => this.#pagesBeingMade--);
-    if (taken.length < PAGE_CHUNKS) return joinParts([Uint8Array.of(1), ...taken]);
-    const cancel = this.#clock.after(IDLE_MILLISECONDS, () => this.#open.delete(key));
-    this.#open.set(key, { chunks, nextPage: page + 1, cancel });
-    return joinParts([Uint8Array.of(0), ...taken]);
+    const image: OpenImage = { chunks, firstPage: null, nextPage: null, cancel: () => {} };
+    this.#open.set(key, image);
+    const answer = this.#make(key, image, page);
+    if (page === 0) image.firstPage = answer;
+    return answer;
+  }
+
+  /** Makes a page, and keeps the image open if another page follows. */
+  async #make(key: string, image: OpenImage, page: number): Promise<Uint8Array> {
+    const isOpen = (): boolean => this.#open.get(key) === image;
+    try {
+      const taken = await this.#take(image.chunks);
+      if (!isOpen()) return new Uint8Array(0);
+      if (taken.length < PAGE_CHUNKS) return joinParts([Uint8Array.of(1), ...taken]);
+      image.nextPage = page + 1;
+      image.cancel = this.#clock.after(IDLE_MILLISECONDS, () => this.#open.delete(key));
+      return joinParts([Uint8Array.of(0), ...taken]);
+    } finally {
+      if (isOpen() && image.nextPage === null) this.#open.delete(key);
+    }
   }
 
   /** The chunks of one page. Only the last page is not full. */
