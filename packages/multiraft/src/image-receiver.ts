@@ -92,6 +92,7 @@ export class ImageReceiver {
       // The sender started again, or there is a later leader: the old transfer will not continue.
       const superseded = stale !== undefined && (stale.node === from || stale.offer.term < offer.term);
       if (superseded && !stale.ending) this.#drop(stale);
+      if (checkpoints.isRunning(offer.shard)) checkpoints.hurry(runner);
       this.#answer(from, offer, false);
       return;
     }
@@ -212,7 +213,7 @@ export class ImageReceiver {
     const { runner } = transfer;
     if (runner.awaitsImage || !this.#host.store.checkpointDue(runner.id)) return;
     this.#drop(transfer);
-    void transfer.tail.then(() => this.#host.checkpoints.review(runner));
+    void transfer.tail.then(() => this.#host.checkpoints.hurry(runner));
   }
 
   #find(from: NodeId, id: number): Transfer | undefined {

@@ -153,6 +153,8 @@ export interface LogStore {
   ): Promise<void>;
   /** True when the journal holds so much of this shard above its image that a checkpoint is due. */
   checkpointDue(shard: ShardId): boolean;
+  /** True while the journal or the disk can't wait for the space that checkpoints set free. */
+  isShortOfSpace(): boolean;
   /** The newest complete image, chunk by chunk; null: there is none. */
   image(
     shard: ShardId,

@@ -272,6 +272,14 @@ export class NodeStore implements LogStore {
     );
   }
 
+  isShortOfSpace(): boolean {
+    const limits = journalLimits(this.#parts.config, this.#space.freeBytes);
+    // The spare files go well before the node refuses messages.
+    const isDiskShort = limits.withSparesBytes === 0;
+    // Images become due at the limit, so they get the time of one file.
+    return isDiskShort || this.#journal.fileBytes > limits.totalBytes + limits.fileBytes;
+  }
+
   /** Iterating over `chunks` throws a StorageError at a damaged chunk, and never yields it. */
   async image(
     shard: ShardId,

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { ShardId } from '@seriatim/multiraft';
 import type { Index, ReplicaId, Term } from '@seriatim/raft';
 import { describe, expect, test } from 'vitest';
+import { nodeFileSystem } from '../src/files/node-file-system.ts';
 import type { NodeStore } from '../src/node-store.ts';
 import { openNodeStore } from '../src/open-node-store.ts';
 import {
@@ -183,6 +184,33 @@ describe('NodeStore', () => {
       if (store.checkpointDue(SHARD))
         await store.checkpoint(SHARD, REPLICA, meta(index), [new Uint8Array(60_000)]);
     }
+    await store.close();
+  });
+
+  test('is short of space from one file above the journal limit until an image is written', async () => {
+    const { journalBytesMax = 0, journalFileBytes = 0 } = smallConfig;
+    const { store } = await openWhole(temporaryDirectory());
+    let index = 0;
+    while (store.statistics().journalFileBytes <= journalBytesMax + journalFileBytes) {
+      expect(store.isShortOfSpace()).toBe(false);
+      await write(store, [entry(++index, 1_000)], { term: 1 });
+      store.committed(SHARD, [entry(index, 1_000)], describeEntry);
+    }
+    expect(store.isShortOfSpace()).toBe(true);
+    await store.checkpoint(SHARD, REPLICA, meta(index), chunksOf('state'));
+    expect(store.isShortOfSpace()).toBe(false);
+    await store.close();
+  });
+
+  test.each([
+    { aboveRefusal: 65_536, isShort: false, status: 'ok' },
+    { aboveRefusal: 30_000, isShort: true, status: 'ok' },
+    { aboveRefusal: -1, isShort: true, status: 'refuse' },
+  ])('is short of space before its disk refuses: %o', async ({ aboveRefusal, isShort, status }) => {
+    const config = { ...smallConfig, freeBytesRefuse: 2 ** 20 };
+    const files = { ...nodeFileSystem(), freeBytes: async () => config.freeBytesRefuse + aboveRefusal };
+    const { store } = await openWhole(temporaryDirectory(), { config, files });
+    expect([store.isShortOfSpace(), store.status()]).toEqual([isShort, status]);
     await store.close();
   });
 

@@ -168,7 +168,7 @@ export const imageMistakes: readonly Mistake[] = [
       },
       {
         file: 'checkpoints.ts',
-        find: ' && !this.#holds.has(id)',
+        find: 'if (this.#holds.has(runner.id)) continue;',
         replace: '',
       },
     ],

@@ -71,6 +71,9 @@ export class ObservedStore implements LogStore {
     const mirror = this.#observer(shard).mirror(replica);
     mirror.image = Math.max(mirror.image, meta.index);
   }
+  isShortOfSpace(): boolean {
+    return this.#inner.isShortOfSpace();
+  }
   checkpointDue(shard: ShardId): boolean {
     return this.#inner.checkpointDue(shard);
   }

@@ -123,6 +123,10 @@ export class PlainLogStore implements LogStore {
     }
   }
 
+  isShortOfSpace(): boolean {
+    return false;
+  }
+
   checkpointDue(shard: ShardId): boolean {
     const state = this.#shards.get(shard);
     const last = state?.entries.at(-1)?.index ?? 0;
