@@ -166,6 +166,8 @@ it('steps, emits and calls go on while the node to which their leader began to h
     const [leading, lost] = [leader(), follower() as NodeId];
     const id = node(leading).state.topic(NAMES.topic)?.partitions[0]?.shard;
     const { shard } = node(leading).partitions.get(id);
+    // Only a target that has the whole log gets the order to campaign.
+    await until(() => shard.status().progress.every(({ match }) => match === shard.status().last));
     expect(shard.transfer(node(lost).partitions.get(id).shard.replica)).toBeNull();
     simulation.world.kill(lost);
     await sleep(10_000);
