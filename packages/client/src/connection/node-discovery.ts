@@ -58,13 +58,17 @@ export function describeNodes(
   return describe(connection, { nodesOnly: true }, timeoutMilliseconds, signal);
 }
 
-/** Like {@link describeNodes}, with the leaders of these topics; null: of all topics. */
+/**
+ * Like {@link describeNodes}, with the leaders of these topics; null: of all topics. Calls
+ * `onFallback` before it asks an older node for all topics instead.
+ */
 export function describeLeaders(
   connection: BrokerConnection,
   topics: readonly string[] | null,
+  onFallback: () => void,
 ): Promise<DescribeClusterResponse> {
   const request = topics === null ? { nodesOnly: false } : { nodesOnly: true, leadersOf: topics };
-  return describe(connection, request, ANSWER_MILLISECONDS);
+  return describe(connection, request, ANSWER_MILLISECONDS, undefined, onFallback);
 }
 
 async function describe(
@@ -72,6 +76,7 @@ async function describe(
   request: DescribeClusterRequest,
   timeoutMilliseconds: number,
   signal?: AbortSignal,
+  onFallback?: () => void,
 ): Promise<DescribeClusterResponse> {
   try {
     return await connection.call('DescribeCluster', request, timeoutMilliseconds, signal);
@@ -79,6 +84,7 @@ async function describe(
     if (!request.nodesOnly || !(error instanceof RefusalError) || error.code !== 'INVALID_REQUEST')
       throw error;
     // An older node refuses the fields `nodesOnly` and `leadersOf`.
+    onFallback?.();
     return connection.call('DescribeCluster', { nodesOnly: false }, timeoutMilliseconds, signal);
   }
 }

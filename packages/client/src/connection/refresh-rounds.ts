@@ -1,12 +1,15 @@
 import type { ClientClock } from '../contracts/ports.ts';
 
-/** Minimum time between two rounds, unless the second one has a topic that no round had before. */
+/** Minimum time between two rounds, unless the second one is urgent. */
 const PAUSE_MILLISECONDS = 100;
-/** No topic has this name. */
-const ALL_TOPICS = '';
+/** After a node has refused a list of topics, the rounds ask for all topics for this long. */
+const FALLBACK_MILLISECONDS = 600_000;
+const ALL_TOPICS = null;
+/** No topic has this name, so a refresh for it asks only for the nodes. */
+export const NO_TOPIC = '';
 
 interface Round {
-  readonly topics: Set<string>;
+  readonly topics: Set<string | typeof ALL_TOPICS>;
   done: Promise<void>;
 }
 
@@ -14,16 +17,20 @@ interface Round {
 export interface RefreshPorts {
   readonly clock: ClientClock;
   sleep(milliseconds: number): Promise<void>;
-  /** Asks a node for the leaders of these topics; null: of all topics. */
-  describe(topics: readonly string[] | null): Promise<void>;
+  /**
+   * Asks a node for the leaders of these topics; null: of all topics. Calls `onFallback` if the
+   * node is too old for a list of topics.
+   */
+  describe(topics: readonly string[] | null, onFallback: () => void): Promise<void>;
 }
 
 /** Gathers the topics whose leaders a client wants to know, and asks one question at a time. */
 export class RefreshRounds {
   readonly #ports: RefreshPorts;
-  readonly #askedBefore = new Set<string>();
+  readonly #askedBefore: Round['topics'] = new Set();
   #sent: Round | null = null;
   #sentAt = Number.NEGATIVE_INFINITY;
+  #fallbackUntil = Number.NEGATIVE_INFINITY;
   /** The round that still takes topics. */
   #waiting: Round | null = null;
 
@@ -32,7 +39,7 @@ export class RefreshRounds {
   }
 
   /** Resolves after a round that has asked for the topic. Without a topic, it asks for all. */
-  join(topic: string = ALL_TOPICS): Promise<void> {
+  join(topic: string | typeof ALL_TOPICS = ALL_TOPICS): Promise<void> {
     if (this.#sent?.topics.has(topic) || this.#sent?.topics.has(ALL_TOPICS)) return this.#sent.done;
     if (this.#waiting !== null) {
       this.#waiting.topics.add(topic);
@@ -49,16 +56,24 @@ export class RefreshRounds {
     const { topics } = round;
     if (this.#sent !== null) await this.#sent.done;
     const pause = this.#sentAt + PAUSE_MILLISECONDS - clock.now();
-    if (pause > 0 && [...topics].every((topic) => this.#askedBefore.has(topic)))
-      await this.#ports.sleep(pause);
-    for (const topic of topics) this.#askedBefore.add(topic);
+    if (clock.now() < this.#fallbackUntil) topics.add(ALL_TOPICS);
+    if (pause > 0 && !this.#isUrgent(round)) await this.#ports.sleep(pause);
+    const names = [...topics].filter((topic) => topic !== ALL_TOPICS);
+    for (const name of names) this.#askedBefore.add(name);
     this.#waiting = null;
     this.#sent = round;
     this.#sentAt = clock.now();
     try {
-      await this.#ports.describe(topics.has(ALL_TOPICS) ? null : [...topics]);
+      await this.#ports.describe(topics.has(ALL_TOPICS) ? null : names, () => {
+        this.#fallbackUntil = clock.now() + FALLBACK_MILLISECONDS;
+      });
     } finally {
       this.#sent = null;
     }
+  }
+
+  /** A new topic does not wait, unless the round asks for all topics, which is much more work. */
+  #isUrgent({ topics }: Round): boolean {
+    return !topics.has(ALL_TOPICS) && [...topics].some((topic) => !this.#askedBefore.has(topic));
   }
 }

@@ -15,6 +15,7 @@ import {
   timeoutIn,
 } from './cluster-connection.ts';
 import { describeNodes } from './node-discovery.ts';
+import { NO_TOPIC } from './refresh-rounds.ts';
 
 /** How long other nodes get to answer, if the first one is cut off. */
 const OTHER_VIEW_MILLISECONDS = 2_000;
@@ -119,7 +120,8 @@ export class RequestSender {
     const first = await cluster.retrying(name, options, (one) =>
       ask(one.connection, one.timeoutMilliseconds),
     );
-    if (first.isCutOff && view.candidates.length === 1) await refreshWithin(cluster, left(), signal);
+    if (first.isCutOff && view.candidates.length === 1)
+      await refreshWithin(cluster, left(), signal, NO_TOPIC);
     const asksOthers = first.isCutOff && left() > 0 && signal?.aborted !== true;
     const others = asksOthers ? view.candidates.map(askOther) : [];
     const answer = await Promise.any(others).catch(() => first.answer);
@@ -191,7 +193,7 @@ export function refreshWithin(
   cluster: ClusterConnection,
   milliseconds: number,
   signal: AbortSignal | undefined,
-  topic?: string,
+  topic: string,
 ): Promise<void> {
   if (milliseconds <= 0 || signal?.aborted === true) return Promise.resolve();
   return new Promise((resolve) => {

@@ -18,7 +18,7 @@ import {
   options as optionsOf,
   wholeNumber,
 } from '../contracts/arguments.ts';
-import { toSeriatimError } from '../contracts/error.ts';
+import { toSeriatimError, UnreachableError } from '../contracts/error.ts';
 import type { LegacyContent } from '../contracts/legacy.ts';
 import { type MessageInput, readMessages } from '../contracts/message-input.ts';
 import { topicName } from './producer-core.ts';
@@ -37,6 +37,8 @@ export interface PartitionReceipt {
   readonly timestamp: number;
 }
 
+/** A node passes a request on to the leader, so no answer shows that the leader has changed. */
+const REFRESH_MILLISECONDS = 5_000;
 const NO_GROUP: Buffer = Buffer.alloc(0);
 const WITHOUT_GROUP = { shared: { group: undefined } };
 const partitionNumber = wholeNumber(0, 0xffff_ffff);
@@ -51,6 +53,9 @@ const callOptions = optionsOf<CallOptions>({
  * are certainly not stored.
  */
 export class PartitionProducer extends ClusterClient {
+  /** When this producer last asked for the leaders of each topic. */
+  readonly #refreshedAt = new Map<string, number>();
+
   /**
    * Copies the messages before it returns. Throws a SeriatimError; with outcome `unknown` the
    * messages may be stored.
@@ -88,7 +93,9 @@ export class PartitionProducer extends ClusterClient {
     for (const message of messages) encodeMessage(writer, message, NO_GROUP, messageSize(message, 0));
     writeProduceRequest(writer, { topic, partition });
     const request = writer.take();
-    const { view } = this.cluster;
+    const leader = this.cluster.view.leader(topic, partition);
+    const age = this.cluster.clock.now() - (this.#refreshedAt.get(topic) ?? Number.NEGATIVE_INFINITY);
+    if (leader === undefined || age >= REFRESH_MILLISECONDS) this.#refresh(topic);
     const response = await this.cluster.retrying(
       'Produce',
       options,
@@ -96,6 +103,7 @@ export class PartitionProducer extends ClusterClient {
         try {
           return decodeProduceResponse(await connection.produce(request, timeoutMilliseconds));
         } catch (error) {
+          if (doubtsLeader(error)) this.#refresh(topic);
           // A RefusalError would be retried, so this throws another error.
           if (error instanceof RefusalError && error.outcome === 'unknown') {
             throw toSeriatimError(error, { topic, partition });
@@ -103,9 +111,19 @@ export class PartitionProducer extends ClusterClient {
           throw error;
         }
       },
-      view.leader(topic, partition),
+      leader,
     );
     const { baseOffset, messages: count, timestampMs: timestamp } = response;
     return { partition: response.partition, baseOffset, messages: count, timestamp };
   }
+
+  #refresh(topic: string): void {
+    this.#refreshedAt.set(topic, this.cluster.clock.now());
+    void this.cluster.refresh(topic);
+  }
+}
+
+function doubtsLeader(error: unknown): boolean {
+  if (error instanceof UnreachableError) return true;
+  return error instanceof RefusalError && (error.code === 'NO_LEADER' || Boolean(error.leaderAddress));
 }

@@ -128,3 +128,19 @@ it('asks an older node for the leaders of all topics', async () => {
   await clock.until(cluster.refresh('a'));
   expect(requests).toEqual([{ nodesOnly: true, leadersOf: ['a'] }, { nodesOnly: false }]);
 });
+
+it('remembers an older node for ten minutes, and keeps the pause for new topics meanwhile', async () => {
+  const { clock, cluster, requests, become } = setUp('n:1');
+  await become([1]);
+  await clock.until(cluster.refresh('a'));
+  requests.length = 0;
+  const began = clock.now();
+  for (const topic of ['b', 'c', 'd']) await clock.until(cluster.refresh(topic));
+  expect(requests).toEqual(new Array(3).fill({ nodesOnly: false }));
+  expect(clock.now() - began).toBeGreaterThanOrEqual(300);
+  await become([1], 1);
+  await clock.pass(600_000);
+  requests.length = 0;
+  await clock.until(cluster.refresh('a'));
+  expect(requests).toEqual([{ nodesOnly: true, leadersOf: ['a'] }]);
+});

@@ -47,3 +47,51 @@ describe('PartitionProducer', () => {
     expect(requests).toHaveLength(1);
   });
 });
+
+describe('a PartitionProducer among three nodes', () => {
+  function amongThree() {
+    const clock = new TestClock(2);
+    const broker = new FakeBroker(['n:1', 'n:2', 'n:3']);
+    broker.createTopic('t', 1, 3);
+    const fake = new FakeTransport(broker, clock);
+    const asked: string[] = [];
+    const refusals: Error[] = [];
+    const transport = {
+      connect: (address: string) => {
+        const connection = fake.connect(address);
+        const produce = async (bytes: Buffer, timeout: number): Promise<Buffer> => {
+          asked.push(address);
+          if (refusals.length > 0) throw refusals.pop();
+          return connection.produce(bytes, timeout);
+        };
+        return { ...connection, produce };
+      },
+    };
+    const producer = new Cluster({ endpoints: broker.addresses, transport, clock }).partitionProducer();
+    const send = (): Promise<unknown> => clock.until(producer.send('t', 0, MESSAGES));
+    /** Makes a node the leader, sends once, and returns the nodes that get the next three sends. */
+    const askedAfterMoveTo = async (address: string): Promise<string[]> => {
+      broker.partition('t', 0).leader = broker.addresses.indexOf(address);
+      await send();
+      await clock.pass(200);
+      asked.length = 0;
+      for (let count = 0; count < 3; count++) await send();
+      return [...new Set(asked)];
+    };
+    return { clock, refusals, askedAfterMoveTo };
+  }
+
+  it('learns the leader, and within 5 s a new one', async () => {
+    const { clock, askedAfterMoveTo } = amongThree();
+    expect(await askedAfterMoveTo('n:2')).toEqual(['n:2']);
+    await clock.pass(5_000);
+    expect(await askedAfterMoveTo('n:3')).toEqual(['n:3']);
+  });
+
+  it('asks for the new leader at once after a refusal', async () => {
+    const { refusals, askedAfterMoveTo } = amongThree();
+    await askedAfterMoveTo('n:2');
+    refusals.push(new RefusalError('NO_LEADER', 'no leader'));
+    expect(await askedAfterMoveTo('n:3')).toEqual(['n:3']);
+  });
+});
