@@ -4,9 +4,10 @@
  */
 import { cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ShardId } from '@seriatim/multiraft';
+import { META_SHARD, type ShardId } from '@seriatim/multiraft';
 import type { Index, Term } from '@seriatim/raft';
 import { describe, expect, test } from 'vitest';
+import { openNodeStore } from '../src/open-node-store.ts';
 import {
   describeEntry,
   entries,
@@ -14,6 +15,7 @@ import {
   openWhole,
   REPLICA,
   SHARD,
+  storeOptions,
   temporaryDirectory,
   write,
 } from './support/fixture.ts';
@@ -156,5 +158,35 @@ describe('A lost state', () => {
       commit: 100,
     });
     await again.store.close();
+  });
+});
+
+describe('A node with only a few entries without records', () => {
+  async function young(shard: ShardId): Promise<string> {
+    const directory = temporaryDirectory();
+    const { store } = await openWhole(directory);
+    await write(store, entries(1, 2), { shard, term: 1 });
+    store.committed(shard, entries(1, 2), () => null);
+    await store.close();
+    return directory;
+  }
+
+  test('makes no directory for a partition at its next start, but for its first record', async () => {
+    const directory = await young(SHARD);
+    const { store, recovered } = await openWhole(directory);
+    expect(recovered).toMatchObject([{ shard: SHARD, entries: entries(1, 2) }]);
+    expect(readdirSync(join(directory, 'segments'))).toEqual([]);
+    await write(store, [entry(3)]);
+    store.committed(SHARD, entries(1, 3), (one) => (one.index === 3 ? describeEntry(one) : null));
+    await store.close();
+    expect(readdirSync(join(directory, 'segments', String(SHARD)))).toHaveLength(1);
+  });
+
+  test('notices that its identity and its journal are gone', async () => {
+    const directory = await young(META_SHARD);
+    for (const name of ['identity', 'journal']) rmSync(join(directory, name), { recursive: true });
+    expect(await openNodeStore(storeOptions(directory))).toMatchObject({
+      reason: 'the identity file is missing, but other data is there',
+    });
   });
 });

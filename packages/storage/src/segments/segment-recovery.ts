@@ -7,7 +7,7 @@
 import { join } from 'node:path/posix';
 import type { LogPosition, ShardId } from '@seriatim/multiraft';
 import type { Index, Term } from '@seriatim/raft';
-import { ifMissing, ifUnreadable, reading, unlinkIfThere } from '../files/file-operations.ts';
+import { ifMissing, ifUnreadable, namesIn, reading, unlinkIfThere } from '../files/file-operations.ts';
 import { type FileSystem, type OpenFile, StorageError } from '../files/ports.ts';
 import type { StorageConfig } from '../runtime/config.ts';
 import { INDEX_SUFFIX, SEGMENT_SUFFIX, type Segment, segmentName } from './segment.ts';
@@ -50,13 +50,13 @@ interface Found {
 }
 
 /**
- * Recovers the segments in `place`; nothing above `end` stays. The directory is created when it is
- * missing.
+ * Recovers the segments in `place`; nothing above `end` stays. A missing directory is created only
+ * if there are entries to restore into it.
  */
 export async function recoverSegments(place: SegmentPlace, end: SegmentsEnd): Promise<RecoveredSegments> {
   const { files, directory } = place;
-  await files.makeDirectory(directory);
-  const names = await files.list(directory);
+  if (end.index > 0) await files.makeDirectory(directory);
+  const names = await namesIn(files, directory);
   for (const name of names) {
     if (name.endsWith('.new')) await files.unlink(join(directory, name));
   }

@@ -1,5 +1,5 @@
 import { PartsWriter } from '@seriatim/bytes';
-import type { Clock, EntryDescription, LogPosition } from '@seriatim/multiraft';
+import { type Clock, type EntryDescription, type LogPosition, META_SHARD } from '@seriatim/multiraft';
 import type { Entry, Index, Term } from '@seriatim/raft';
 import { invariant } from '../runtime/invariant.ts';
 import { Serial } from '../runtime/serial.ts';
@@ -19,7 +19,7 @@ import {
 import { SegmentTail } from './segment-tail.ts';
 import type { WriteBacklog } from './write-backlog.ts';
 
-/** A shard without records gets its first file when its entries have this many bytes. */
+/** A partition without records gets its first file when its entries have this many bytes. */
 const FIRST_FILE_BYTES_MIN = 4_096;
 
 /** What a shard's segments need. */
@@ -263,10 +263,12 @@ export class ShardSegments {
   }
 
   /**
-   * False for the first few entries of a shard without records. They wait for its first record or
-   * checkpoint, because the first file costs a directory, a sync and a descriptor.
+   * False for the first few entries of a partition without records. They wait for its first record
+   * or checkpoint, because the first file costs a directory, a sync and a descriptor.
    */
   get #isWorthWriting(): boolean {
+    // Its directory tells a node that has lost identity and journal from a node with a blank disk.
+    if (this.options.shard === META_SHARD) return true;
     const [oldest, next] = this.segments;
     if (oldest === undefined || next !== undefined || oldest.written > 0) return true;
     const { bytes, firstOffset, head } = oldest.index;
