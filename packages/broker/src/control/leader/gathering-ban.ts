@@ -34,8 +34,9 @@ export class GatheringBan {
   readonly #milliseconds: number;
   readonly #until: number;
   #looks = 0;
-  /** The most that the node has worked since the leaders moved. */
+  /** The most that the node has worked in each of two looks in a row, since the leaders moved. */
   #busyPartPeak = 0;
+  #busyPartBefore = 0;
   /** The last look that did not find the work clearly lower. */
   #heavyAt: number;
 
@@ -57,7 +58,11 @@ export class GatheringBan {
   /** Takes the topic's present load, and the part of the time that the node worked. */
   look(now: number, load: number, busyPart: number): void {
     const isMoving = ++this.#looks <= MOVING_LOOKS;
-    if (!isMoving) this.#busyPartPeak = Math.max(this.#busyPartPeak, busyPart);
+    if (!isMoving) {
+      // After a single busy look, such as for an image, a steady load must not count as fallen.
+      this.#busyPartPeak = Math.max(this.#busyPartPeak, Math.min(busyPart, this.#busyPartBefore));
+      this.#busyPartBefore = busyPart;
+    }
     if (isMoving || !this.#isClearlyLower(load, busyPart)) this.#heavyAt = now;
   }
 

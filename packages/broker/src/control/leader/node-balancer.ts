@@ -20,7 +20,8 @@ const DOWN_MILLISECONDS = 60_000;
 const CALL_MILLISECONDS = 5_000;
 /**
  * A plan walks all topics. If it finds nothing and nothing moves, the next one waits this long for
- * each topic. So planning takes the same part of the time in a cluster of any size.
+ * each topic. So planning takes the same part of the time in a cluster of any size. A change of a
+ * node or a move ends the wait.
  */
 const REST_MILLISECONDS_PER_TOPIC = 1;
 
@@ -38,7 +39,7 @@ export class NodeBalancer {
   readonly #full = new Set<NodeId>();
   /** The last plan, while it has found nothing to do and what it has read still holds. */
   #idle: IdlePlan | null = null;
-  #restsUntil = 0;
+  #rest = { key: '', until: 0 };
 
   constructor(context: ControlContext) {
     this.#context = context;
@@ -114,7 +115,7 @@ export class NodeBalancer {
     const key = this.#keyOf(nodes);
     if (this.#idle?.key === key) return undefined;
     this.#idle = null;
-    if (clock.now() < this.#restsUntil) return undefined;
+    if (this.#rest.key === key && clock.now() < this.#rest.until) return undefined;
     const facts = this.#facts(nodes);
     // Set before the first step, so that a change between two steps ends it.
     const idle = { key, dependsOnLeaders: facts.moving.size > 0 };
@@ -127,7 +128,7 @@ export class NodeBalancer {
     const change = await inSlices(clock, planInSteps({ ...facts, isLed }));
     if (change !== undefined) this.#idle = null;
     else if (facts.moving.size === 0)
-      this.#restsUntil = clock.now() + facts.topics.length * REST_MILLISECONDS_PER_TOPIC;
+      this.#rest = { key, until: clock.now() + facts.topics.length * REST_MILLISECONDS_PER_TOPIC };
     return change;
   }
 

@@ -179,7 +179,8 @@ export function chooseVoters(
   const active = nodes.filter(({ isActive }) => isActive);
   const ready = active.filter((node) => candidates.has(node)).length;
   // A draining node stays a voter while the topics need it, or while a third voter is not up yet.
-  const needed = [Math.min(active.length, 3), ...new Set(topics.map(({ replicas }) => replicas))];
+  const counts = candidates.size > ready ? new Set(topics.map(({ replicas }) => replicas)) : [];
+  const needed = [Math.min(active.length, 3), ...counts];
   const size = Math.min(META_VOTERS_MAX, Math.max(ready, ...needed));
   const chosen: PlannedNode[] = [];
   while (chosen.length < size) {

@@ -183,6 +183,13 @@ test.each([
   expect(pass(4, [7_000], { busyPart: to })).toEqual([place]);
 });
 
+test('one busy second does not make steady work count as fallen', () => {
+  const { pass } = spreadByBusyNode();
+  pass(10, [7_000], { busyPart: 0.55 });
+  pass(1, [7_000], { busyPart: 0.8 });
+  expect(pass(30, [7_000], { busyPart: 0.55 })).toEqual(['spread']);
+});
+
 test('a pause does not end the ban for the work that follows it', () => {
   const { pass } = spreadByBusyNode();
   pass(10, [0], { busyPart: 0 });
