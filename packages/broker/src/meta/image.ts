@@ -120,6 +120,7 @@ function documentOf(tables: MetaTables, applied: Index) {
     // Absent below feature level 9.
     sendingTopics: tables.sendingTopics.size === 0 ? undefined : [...tables.sendingTopics.values()],
     termStarts: tables.termStarts.length === 0 ? undefined : tables.termStarts,
+    appliedTerm: tables.appliedTerm,
     // Images store the sleep progress under this name.
     sleepMarks: progress.length === 0 ? undefined : Object.fromEntries(progress),
     operations: [...operations.values()],
@@ -139,6 +140,7 @@ function readDocument(document: Document): MetaTables {
   tables.generationOffset = document.generationOffset;
   tables.isRestored = document.isRestored;
   tables.termStarts = document.termStarts ?? [];
+  tables.appliedTerm = document.appliedTerm;
   // Older images have no membership, no repairs and no access table.
   tables.membership = document.membership ?? null;
   for (const repair of document.repairs ?? []) tables.repairs.set(repair.id, repair);

@@ -59,6 +59,8 @@ export class MetaTables {
   isRestored: true | undefined;
   /** The route epochs at which the latest terms of the meta shard began. No route has them. */
   termStarts: readonly number[] = [];
+  /** The term of the last entry. Absent below feature level 9. */
+  appliedTerm: number | undefined;
   readonly next: NextIds = {
     topic: 1,
     shard: FIRST_SHARD,

@@ -11,6 +11,7 @@ import type {
 } from '../contracts/subscription.ts';
 import type { AccessTable } from './access-table.ts';
 import { decodeCommand } from './command-codec.ts';
+import { LOST_IDS } from './commands/members.ts';
 import { executeCommand, type MetaCommand, type MetaResult } from './execute.ts';
 import { readImage, writeImage } from './image.ts';
 import type { Membership } from './membership.ts';
@@ -92,13 +93,20 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
           for (const listener of this.#routeListeners) listener(command.topics);
       }
       this.#applied = entry.index;
-      if (entry.type === 'noop' && this.featureLevel >= AWAIT_ROUTE_LEVEL) this.#noteTermStart();
+      if (this.featureLevel >= AWAIT_ROUTE_LEVEL) this.#noteTerm(entry);
     }
     this.#afterChange(changed);
   }
 
-  #noteTermStart(): void {
-    this.#tables.termStarts = [...this.#tables.termStarts, this.routeEpochMax].slice(-TERM_STARTS_MAX);
+  /** Keeps what {@link routeCondition} needs. */
+  #noteTerm({ type, term }: Entry): void {
+    const tables = this.#tables;
+    if (type === 'noop')
+      tables.termStarts = [...tables.termStarts, this.routeEpochMax].slice(-TERM_STARTS_MAX);
+    // Only a recovery begins a term with a configuration. It may have lost committed routes, and no
+    // later no-op may get one of their epochs.
+    if (type === 'configuration' && term > (tables.appliedTerm ?? term)) tables.next.epochOffset += LOST_IDS;
+    tables.appliedTerm = term;
   }
 
   /** {@inheritDoc StateMachine.image} */
@@ -177,8 +185,8 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   }
   /**
    * Whether the command of a {@link nextRoute} is committed. It was proposed right after a
-   * committed entry, so only the no-op of a later leader can have taken its place. A recovery can
-   * also replace committed entries, so a recovered partition does not ask about its older entries.
+   * committed entry, so only the no-op of a later leader can have taken its place. A route that
+   * a recovery has lost counts as committed, because its messages may have been acknowledged.
    */
   routeCondition(epoch: number): Condition {
     if (epoch > this.routeEpochMax) return 'open';

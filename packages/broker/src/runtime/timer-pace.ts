@@ -48,8 +48,8 @@ export class TimerPace {
 
   /**
    * Counts a slice on which the event loop has worked since `begunAt`. Returns the time from which
-   * its partition may fire the next one. Both times are monotonic. `lateMilliseconds` is about the
-   * partition's earliest timer.
+   * its partition may fire the next one. Both times are monotonic. `lateMilliseconds` is the age of
+   * the partition's backlog, or 0 if it has none.
    */
   fired(count: number, begunAt: number, lateMilliseconds = 0): number {
     const now = this.#clock.now();

@@ -78,3 +78,23 @@ test('a route fails if a new term takes its index, and an image keeps each verdi
   for (const one of [state, copy])
     expect(epochs.map((epoch) => one.routeCondition(epoch))).toEqual(['met', 'failed', 'open']);
 });
+
+test.each([
+  ['a recovery', 1_000, ['met', 'met', 'met', 'met']],
+  ['a change of members', 0, ['met', 'failed', 'failed', 'open']],
+])('the verdicts after %s, also from an image taken before it', (_, addedTerms, verdicts) => {
+  const { meta, state, next } = filled();
+  const copy = new MetaState();
+  copy.restore([...state.image()]);
+  const first = next();
+  const entries = (['configuration', 'noop', 'noop'] as const).map((type, at) => ({
+    index: (first + at) as Index,
+    term: (meta.term + addedTerms + at) as Term,
+    type,
+    data: new Uint8Array(0),
+  }));
+  for (const one of [state, copy]) {
+    one.apply(entries);
+    expect([0, 1, 2, 3].map((at) => one.routeCondition(first + at))).toEqual(verdicts);
+  }
+});

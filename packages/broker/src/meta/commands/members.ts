@@ -7,7 +7,7 @@ import { DONE, type Done, heldReplicas, type Refused, refused, type Stamp } from
 import { sendingAdvice } from '../sending-topic.ts';
 
 /** Lost nodes may have given out ids that no other node knows. New ids skip this many. */
-const LOST_IDS = 1_000_000;
+export const LOST_IDS = 1_000_000;
 
 /** Fencing tokens skip at least this many generations, even if the clock is behind. */
 const LOST_GENERATIONS = 1_000;

@@ -125,7 +125,7 @@ export class TimerFiring {
     if (count === 0) return GATHER_MILLISECONDS;
     if (cleared.size > 0) return (await this.#append(cleared, 'cancel')) ? 0 : RETRY_MILLISECONDS;
     const stored = this.#append(slice, 'fire');
-    const pacedUntil = timerPace.fired(count, begunAt, late);
+    const pacedUntil = timerPace.fired(count, begunAt, isFull ? late : 0);
     const next = Math.max(pacedUntil, begunAt + (isFull ? 0 : GATHER_MILLISECONDS));
     const isStored = await stored;
     if (isStored) this.#options.acrossTerms.timersFired += count;
