@@ -19,7 +19,7 @@ const REST_MILLISECONDS_MAX = 250;
 
 /**
  * Decides when the background work of a node rests. A send needs about ten turns of the event
- * loops, so even short slices delay it much if each turn has one. See decision 056.
+ * loops, so even short slices delay it much if each turn has one. See decision 052.
  */
 export class BackgroundPace {
   readonly #clock: Clock;

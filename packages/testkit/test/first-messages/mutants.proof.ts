@@ -1,4 +1,4 @@
-/** Takes out guards of decision 055. Without the first three, a message can outlive its route. */
+/** Takes out guards of decision 051. Without the first three, a message can outlive its route. */
 import { expect, test } from 'vitest';
 import { inTurn } from '../mutants/in-turn.ts';
 import { mutantLoader } from '../mutants/mistakes.ts';

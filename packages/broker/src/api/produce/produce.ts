@@ -221,7 +221,7 @@ export class ProduceHandler {
 
   /**
    * Appends runs whose route is only proposed, so that both share their flushes. Null: they must
-   * wait for the route. See docs/decisions/cluster/055-a-first-message-travels-with-its-route.md.
+   * wait for the route. See docs/decisions/cluster/051-a-first-message-travels-with-its-route.md.
    */
   #appendAhead(
     { walked, runs, retries, answer, deadline }: Sending,

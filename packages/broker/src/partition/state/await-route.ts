@@ -1,7 +1,7 @@
 /**
  * The command that holds a partition's log back until a route is committed in the meta shard. It
  * changes no state. After version and kind it has: v route epoch. See
- * docs/decisions/cluster/055-a-first-message-travels-with-its-route.md.
+ * docs/decisions/cluster/051-a-first-message-travels-with-its-route.md.
  */
 import { ByteReader } from '@seriatim/bytes';
 import type { Entry } from '@seriatim/raft';
