@@ -78,6 +78,8 @@ export const QUEUE_IDS_LEVEL = 9;
 export const IDS_LEVEL = 9;
 /** A new group's first messages are replicated together with its route. */
 export const AWAIT_ROUTE_LEVEL = 9;
+/** Lost nodes may have given out ids that no other node knows. New ids skip this many. */
+export const LOST_IDS = 1_000_000;
 /** Most partitions of one topic. */
 export const PARTITIONS_MAX = 1024;
 /** Partitions of a topic for which none are asked. */

@@ -11,7 +11,6 @@ import type {
 } from '../contracts/subscription.ts';
 import type { AccessTable } from './access-table.ts';
 import { decodeCommand } from './command-codec.ts';
-import { LOST_IDS } from './commands/members.ts';
 import { executeCommand, type MetaCommand, type MetaResult } from './execute.ts';
 import { readImage, writeImage } from './image.ts';
 import type { Membership } from './membership.ts';
@@ -20,6 +19,7 @@ import {
   AWAIT_ROUTE_LEVEL,
   type GroupColumns,
   heldReplicas,
+  LOST_IDS,
   type MoveGroupsOperation,
   type MoveReplicaOperation,
   type NodeRecord,

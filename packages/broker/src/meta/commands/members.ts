@@ -3,11 +3,8 @@ import type { NodeId, ShardId } from '@seriatim/multiraft';
 import type { ReplicaPlacement } from '../../contracts/cluster.ts';
 import { type Member, memberOf, NODES_MAX } from '../membership.ts';
 import type { MetaTables, NextIds } from '../meta-tables.ts';
-import { DONE, type Done, heldReplicas, type Refused, refused, type Stamp } from '../model.ts';
+import { DONE, type Done, heldReplicas, LOST_IDS, type Refused, refused, type Stamp } from '../model.ts';
 import { sendingAdvice } from '../sending-topic.ts';
-
-/** Lost nodes may have given out ids that no other node knows. New ids skip this many. */
-export const LOST_IDS = 1_000_000;
 
 /** Fencing tokens skip at least this many generations, even if the clock is behind. */
 const LOST_GENERATIONS = 1_000;
