@@ -120,6 +120,7 @@ function documentOf(tables: MetaTables, applied: Index) {
     // Absent below feature level 9.
     sendingTopics: tables.sendingTopics.size === 0 ? undefined : [...tables.sendingTopics.values()],
     termStarts: tables.termStarts.length === 0 ? undefined : tables.termStarts,
+    confirmedEpoch: tables.confirmedEpoch || undefined,
     appliedTerm: tables.appliedTerm,
     // Images store the sleep progress under this name.
     sleepMarks: progress.length === 0 ? undefined : Object.fromEntries(progress),
@@ -140,6 +141,7 @@ function readDocument(document: Document): MetaTables {
   tables.generationOffset = document.generationOffset;
   tables.isRestored = document.isRestored;
   tables.termStarts = document.termStarts ?? [];
+  tables.confirmedEpoch = document.confirmedEpoch ?? 0;
   tables.appliedTerm = document.appliedTerm;
   // Older images have no membership, no repairs and no access table.
   tables.membership = document.membership ?? null;

@@ -59,6 +59,8 @@ export class MetaTables {
   isRestored: true | undefined;
   /** The route epochs at which the latest terms of the meta shard began. No route has them. */
   termStarts: readonly number[] = [];
+  /** The starts of terms up to this epoch were committed by a majority, and not by a recovery. */
+  confirmedEpoch = 0;
   /** The term of the last entry. Absent below feature level 9. */
   appliedTerm: number | undefined;
   readonly next: NextIds = {

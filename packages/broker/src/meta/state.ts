@@ -47,6 +47,7 @@ const TERM_STARTS_MAX = 1_000;
 /** Commands that change nothing that {@link MetaView.onChange} reports. */
 const QUIET: ReadonlySet<string> = new Set([
   'assignRoutes',
+  'confirmTerms',
   'removeRoutes',
   'sleepRoutes',
   'openWriter',
@@ -103,9 +104,12 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
     const tables = this.#tables;
     if (type === 'noop')
       tables.termStarts = [...tables.termStarts, this.routeEpochMax].slice(-TERM_STARTS_MAX);
-    // Only a recovery begins a term with a configuration. It may have lost committed routes, and no
-    // later no-op may get one of their epochs.
-    if (type === 'configuration' && term > (tables.appliedTerm ?? term)) tables.next.epochOffset += LOST_IDS;
+    // Only a recovery begins a term with a configuration. It may have lost committed routes. So no
+    // later no-op may get one of their epochs, and an unconfirmed no-op before it proves nothing.
+    if (type === 'configuration' && term > (tables.appliedTerm ?? term)) {
+      tables.termStarts = tables.termStarts.filter((epoch) => epoch <= tables.confirmedEpoch);
+      tables.next.epochOffset += LOST_IDS;
+    }
     tables.appliedTerm = term;
   }
 
@@ -190,7 +194,12 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
    */
   routeCondition(epoch: number): Condition {
     if (epoch > this.routeEpochMax) return 'open';
-    return this.#tables.termStarts.includes(epoch) ? 'failed' : 'met';
+    if (!this.#tables.termStarts.includes(epoch)) return 'met';
+    return epoch <= this.#tables.confirmedEpoch ? 'failed' : 'open';
+  }
+  /** True while the last no-op waits for the command `confirmTerms`. */
+  get hasUnconfirmedTerm(): boolean {
+    return (this.#tables.termStarts.at(-1) ?? 0) > this.#tables.confirmedEpoch;
   }
   /** Who leads the meta shard, as this replica sees it. */
   get leadership(): Leadership {

@@ -1,8 +1,8 @@
-import type { Index, Term } from '@seriatim/raft';
+import type { Entry, Index, Term } from '@seriatim/raft';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { routeOf, type TopicId } from '../../src/contracts/cluster.ts';
-import { groupColumns } from '../../src/meta/command-codec.ts';
+import { encodeCommand, groupColumns } from '../../src/meta/command-codec.ts';
 import { AWAIT_ROUTE_LEVEL } from '../../src/meta/model.ts';
 import { MetaState } from '../../src/meta/state.ts';
 import { FakeMetaShard, registerNodes, topicCommand, utf8 } from './fakes.ts';
@@ -68,33 +68,60 @@ test('nothing is foretold behind a command that is not applied, or below the fea
   expect(old.state.nextRoute(old.command(['a']), old.next())).toBeNull();
 });
 
-test('a route fails if a new term takes its index, and an image keeps each verdict', () => {
+test('a route fails if a confirmed term takes its index, and an image keeps each verdict', () => {
   const { meta, state, command, next, beginTerm } = filled();
-  const epochs = [next(), next() + 1, next() + 2];
+  const epochs = [next(), next() + 1, next() + 3];
+  const expectVerdicts = (verdicts: readonly string[], hasUnconfirmedTerm: boolean): void => {
+    const copy = new MetaState();
+    copy.restore([...state.image()]);
+    for (const one of [state, copy]) {
+      expect(epochs.map((epoch) => one.routeCondition(epoch))).toEqual(verdicts);
+      expect(one.hasUnconfirmedTerm).toBe(hasUnconfirmedTerm);
+    }
+  };
   meta.apply(command(['a']));
   beginTerm();
-  const copy = new MetaState();
-  copy.restore([...state.image()]);
-  for (const one of [state, copy])
-    expect(epochs.map((epoch) => one.routeCondition(epoch))).toEqual(['met', 'failed', 'open']);
+  expectVerdicts(['met', 'open', 'open'], true);
+  meta.apply({ type: 'confirmTerms', epoch: state.routeEpochMax });
+  expectVerdicts(['met', 'failed', 'open'], false);
 });
 
+const TYPES = {
+  noop: 'noop',
+  command: 'command',
+  confirm: 'command',
+  change: 'configuration',
+  recovery: 'configuration',
+} as const;
+
 test.each([
-  ['a recovery', 1_000, ['met', 'met', 'met', 'met']],
-  ['a change of members', 0, ['met', 'failed', 'failed', 'open']],
-])('the verdicts after %s, also from an image taken before it', (_, addedTerms, verdicts) => {
+  ['a change of members', 'change noop noop confirm', 'met failed failed met'],
+  ['a recovery that commits stale no-ops', 'noop noop command recovery confirm', 'met met met met met'],
+  ['a recovery and an election', 'recovery noop noop confirm', 'met met met met'],
+  ['a recovery behind a confirmed no-op', 'noop confirm noop recovery', 'failed met met met'],
+])('the verdicts after %s never change, also from an image taken before it', (_, log, expected) => {
   const { meta, state, next } = filled();
   const copy = new MetaState();
   copy.restore([...state.image()]);
   const first = next();
-  const entries = (['configuration', 'noop', 'noop'] as const).map((type, at) => ({
-    index: (first + at) as Index,
-    term: (meta.term + addedTerms + at) as Term,
-    type,
-    data: new Uint8Array(0),
-  }));
+  let term: number = meta.term;
+  const entries = (log.split(' ') as (keyof typeof TYPES)[]).map((kind, at): Entry => {
+    if (kind === 'noop' || kind === 'recovery') term += 1;
+    const type = TYPES[kind];
+    return {
+      index: (first + at) as Index,
+      term: term as Term,
+      type,
+      data: encodeCommand({ type: 'confirmTerms', epoch: kind === 'confirm' ? first + at - 1 : 0 }),
+    };
+  });
   for (const one of [state, copy]) {
-    one.apply(entries);
-    expect([0, 1, 2, 3].map((at) => one.routeCondition(first + at))).toEqual(verdicts);
+    const verdicts = entries.map(() => new Set<string>());
+    for (const entry of entries) {
+      one.apply([entry]);
+      for (const [at, seen] of verdicts.entries()) seen.add(one.routeCondition(first + at));
+    }
+    const decided = verdicts.map((seen) => [...seen].filter((verdict) => verdict !== 'open').join('+'));
+    expect(decided.join(' ')).toBe(expected);
   }
 });

@@ -22,8 +22,8 @@ const mutants = [
   {
     name: 'an overwritten route counts as committed',
     file: 'meta/state.ts',
-    find: "includes(epoch) ? 'failed' : 'met'",
-    replace: "includes(epoch) ? 'met' : 'met'",
+    find: "confirmedEpoch ? 'failed' : 'open'",
+    replace: "confirmedEpoch ? 'met' : 'open'",
   },
 ] as const;
 

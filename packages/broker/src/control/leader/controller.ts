@@ -89,6 +89,8 @@ export class Controller {
 
   async #round(): Promise<void> {
     const { alive, ask, clock, cluster, fitness, onEvent, state, traffic } = this.#context;
+    // A partition may wait to learn that the no-op of this term has overwritten a route.
+    if (state.hasUnconfirmedTerm) await this.#submit({ type: 'confirmTerms', epoch: state.routeEpochMax });
     if (state.clusterId === '') {
       const nodes = [...cluster.nodes].sort((left, right) => left - right);
       await this.#submit({ type: 'form', clusterId: cluster.id, nodes });

@@ -150,3 +150,12 @@ export function sleepRoutes(
   };
   return DONE;
 }
+
+/**
+ * Notes that the proposer has applied the log up to `epoch`. Only this proves that a no-op has
+ * overwritten a route: a recovery also commits the no-ops that no majority had.
+ */
+export function confirmTerms(tables: MetaTables, { epoch }: { readonly epoch: number }): Done {
+  tables.confirmedEpoch = Math.max(tables.confirmedEpoch, epoch);
+  return DONE;
+}

@@ -1,4 +1,5 @@
 import { META_SHARD, type NodeId } from '@seriatim/multiraft';
+import type { Index, Term } from '@seriatim/raft';
 import { beforeEach, describe, expect, test, vi } from 'vitest';
 import type { TopicView } from '../../../src/contracts/cluster.ts';
 import { CALL_KINDS } from '../../../src/peer/call.ts';
@@ -54,6 +55,17 @@ describe('controller', () => {
     const state = upgraded.meta.state(2);
     expect(state.nodes().map(({ featureLevel }) => featureLevel)).toEqual([9, 9, 9]);
     expect(state.featureLevel).toBe(7);
+  });
+
+  test('confirms the no-op of a new term', async () => {
+    const { meta } = cluster;
+    const epoch = meta.state(2).routeEpochMax + 1;
+    const index = (meta.state(2).appliedIndex + 1) as Index;
+    meta.log.push({ index, term: meta.term as Term, type: 'noop', data: new Uint8Array(0) });
+    meta.commit();
+    expect(meta.state(2).routeCondition(epoch)).toBe('open');
+    await cluster.clock.pass(2_000);
+    expect(meta.state(2).routeCondition(epoch)).toBe('failed');
   });
 
   test('a topic is created through any node; the answer comes when every partition has a leader', async () => {
