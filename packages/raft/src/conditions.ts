@@ -53,6 +53,7 @@ export function dropFailed(core: Core): void {
   for (let index = shift(lastUnconditional(core), 1); index <= log.last; index = shift(index, 1)) {
     if (config.conditionOf?.(log.entry(index)) === 'failed') {
       core.truncateFrom(index);
+      return;
     }
   }
 }

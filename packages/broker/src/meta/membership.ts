@@ -69,11 +69,18 @@ export function wantedMembers(state: Placements, shard: ShardId): ConfigurationC
   return { voters, learners: ids(metaReplicas).filter((replica) => !voters.includes(replica)) };
 }
 
-/** True if the same nodes vote in a partition and in the meta shard. */
+/** True if the same nodes vote in a partition and in the meta shard, and no replica of it moves. */
 export function hasVotersOfMeta(state: Placements, shard: ShardId): boolean {
   const voters = wantedMembers(state, META_SHARD)?.voters ?? [];
   const nodes = state.metaReplicas.filter(({ replica }) => voters.includes(replica)).map(({ node }) => node);
-  return isSameSet(nodes, state.shardOwner(shard)?.partition.replicas.map(({ node }) => node) ?? []);
+  const { replicas = [], leaving } = state.shardOwner(shard)?.partition ?? {};
+  return (
+    leaving === undefined &&
+    isSameSet(
+      nodes,
+      replicas.map(({ node }) => node),
+    )
+  );
 }
 
 /** True if `found` has exactly the wanted voters and learners. */

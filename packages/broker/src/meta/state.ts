@@ -40,7 +40,7 @@ const NOBODY: Leadership = {
 
 /**
  * The state remembers the starts of this many terms. A partition asks for one at its next commit,
- * and has the same voters as the meta shard. So it never falls this far behind.
+ * so it must have a leader once during these elections of the meta shard.
  */
 const TERM_STARTS_MAX = 1_000;
 
@@ -189,8 +189,9 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   }
   /**
    * Whether the command of a {@link nextRoute} is committed. It was proposed right after a
-   * committed entry, so only the no-op of a later leader can have taken its place. A route that
-   * a recovery has lost counts as committed, because its messages may have been acknowledged.
+   * committed entry, so only the no-op of a later leader can have taken its place. The answer is
+   * open until that no-op is confirmed. A route that a recovery has lost counts as committed,
+   * because its messages may have been acknowledged.
    */
   routeCondition(epoch: number): Condition {
     if (epoch > this.routeEpochMax) return 'open';

@@ -80,8 +80,8 @@ export class Controller {
           onEvent(`meta controller: ${error.code} ${error.message}`);
         });
         await pauseUnless(clock, PAUSE_MILLISECONDS_MIN, signal);
-        pause =
-          this.#balancer.spread && !this.#context.nodes.owesPlan ? SETTLED_MILLISECONDS : ROUND_MILLISECONDS;
+        const isSettled = this.#balancer.spread && !this.#context.nodes.owesPlan && !state.hasUnconfirmedTerm;
+        pause = isSettled ? SETTLED_MILLISECONDS : ROUND_MILLISECONDS;
       } else this.#gathering = null;
       if (!this.#hasChanged && !signal.aborted) await this.#changes.wait(clock, pause);
     }

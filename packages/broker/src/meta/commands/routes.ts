@@ -153,7 +153,8 @@ export function sleepRoutes(
 
 /**
  * Notes that the proposer has applied the log up to `epoch`. Only this proves that a no-op has
- * overwritten a route: a recovery also commits the no-ops that no majority had.
+ * overwritten a route: a recovery also commits the no-ops that no majority had. The command's own
+ * index would not prove it, because a leader may accept it before its no-op is committed.
  */
 export function confirmTerms(tables: MetaTables, { epoch }: { readonly epoch: number }): Done {
   tables.confirmedEpoch = Math.max(tables.confirmedEpoch, epoch);

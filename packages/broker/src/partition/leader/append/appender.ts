@@ -136,7 +136,8 @@ export class Appender {
       this.#queue.length > 0 ||
       this.#flights.size >= entriesInFlightMax ||
       this.#options.acrossTerms.answers.bytes + batch.body.length > unansweredBytesMax;
-    if (isBusy || !this.#term.isConfirmed || !this.#planner.beginsAll(batch)) return null;
+    const mayStore = this.#term.isConfirmed && canStamp(this.#options.clock) && this.#options.diskHasRoom();
+    if (isBusy || !mayStore || !this.#planner.beginsAll(batch)) return null;
     if (this.#term.propose(encodeAwaitRoute(routeEpoch)).type === 'refused') return null;
     return this.appendNow(batch, deadline);
   }

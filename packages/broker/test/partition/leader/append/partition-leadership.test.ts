@@ -217,6 +217,15 @@ describe('a partition leader under load', () => {
     });
   });
 
+  it('takes no batch ahead of its route that a full disk would refuse', async () => {
+    const setup = await leading();
+    const first = batch([{ group: 'a', sequence: 1, values: ['1'] }], P1);
+    setup.diskHasRoom = false;
+    expect(setup.partition.appendAhead(first, 1, DEADLINE)).toBeNull();
+    setup.diskHasRoom = true;
+    expect(setup.partition.appendAhead(first, 1, DEADLINE)).not.toBeNull();
+  });
+
   it('refuses above the limit of unanswered bytes, and takes more when answers went out', async () => {
     const setup = await leading({ unansweredBytesMax: 1_000 });
     const big = [{ group: 'a', sequence: 1, values: ['v'.repeat(900)] }];
