@@ -1206,6 +1206,7 @@ func decodeOverview(
 	out.Subscriptions = decodeAll(in.Subscriptions, decodeSubscriptionSummary)
 	out.Causes = decodeAll(in.Causes, decodeCause)
 	out.Repairs = decodeAll(in.Repairs, decodeRepairInfo)
+	out.Notes = decodeAll(in.Notes, decodeFinding)
 	return out
 }
 

@@ -1013,6 +1013,9 @@ type Overview struct {
 	Causes []Cause
 
 	Repairs []RepairInfo
+
+	// What is over but worth knowing, such as the stalls of a node; at most 200.
+	Notes []Finding
 }
 
 // Finding is a part of a request or a response.

@@ -209,8 +209,10 @@ type Overview struct {
 	Topics        []*TopicSummary        `protobuf:"bytes,5,rep,name=topics,proto3" json:"topics,omitempty"`
 	Subscriptions []*SubscriptionSummary `protobuf:"bytes,6,rep,name=subscriptions,proto3" json:"subscriptions,omitempty"`
 	// The largest first; at most 200, and from each partition at most 50 of a subscription.
-	Causes        []*Cause      `protobuf:"bytes,7,rep,name=causes,proto3" json:"causes,omitempty"`
-	Repairs       []*RepairInfo `protobuf:"bytes,8,rep,name=repairs,proto3" json:"repairs,omitempty"`
+	Causes  []*Cause      `protobuf:"bytes,7,rep,name=causes,proto3" json:"causes,omitempty"`
+	Repairs []*RepairInfo `protobuf:"bytes,8,rep,name=repairs,proto3" json:"repairs,omitempty"`
+	// What is over but worth knowing, such as the stalls of a node; at most 200.
+	Notes         []*Finding `protobuf:"bytes,9,rep,name=notes,proto3" json:"notes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -297,6 +299,13 @@ func (x *Overview) GetCauses() []*Cause {
 func (x *Overview) GetRepairs() []*RepairInfo {
 	if x != nil {
 		return x.Repairs
+	}
+	return nil
+}
+
+func (x *Overview) GetNotes() []*Finding {
+	if x != nil {
+		return x.Notes
 	}
 	return nil
 }
@@ -1683,7 +1692,7 @@ const file_seriatim_v1_desk_proto_rawDesc = "" +
 	"\boverview\x18\x01 \x01(\v2\x15.seriatim.v1.OverviewR\boverview\"\x16\n" +
 	"\x14WatchOverviewRequest\"J\n" +
 	"\x15WatchOverviewResponse\x121\n" +
-	"\boverview\x18\x01 \x01(\v2\x15.seriatim.v1.OverviewR\boverview\"\xf3\x02\n" +
+	"\boverview\x18\x01 \x01(\v2\x15.seriatim.v1.OverviewR\boverview\"\x9f\x03\n" +
 	"\bOverview\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\rR\x04node\x12\x17\n" +
 	"\atime_ms\x18\x02 \x01(\x04R\x06timeMs\x120\n" +
@@ -1692,7 +1701,8 @@ const file_seriatim_v1_desk_proto_rawDesc = "" +
 	"\x06topics\x18\x05 \x03(\v2\x19.seriatim.v1.TopicSummaryR\x06topics\x12F\n" +
 	"\rsubscriptions\x18\x06 \x03(\v2 .seriatim.v1.SubscriptionSummaryR\rsubscriptions\x12*\n" +
 	"\x06causes\x18\a \x03(\v2\x12.seriatim.v1.CauseR\x06causes\x121\n" +
-	"\arepairs\x18\b \x03(\v2\x17.seriatim.v1.RepairInfoR\arepairs\"\x87\x01\n" +
+	"\arepairs\x18\b \x03(\v2\x17.seriatim.v1.RepairInfoR\arepairs\x12*\n" +
+	"\x05notes\x18\t \x03(\v2\x14.seriatim.v1.FindingR\x05notes\"\x87\x01\n" +
 	"\aFinding\x12\x1a\n" +
 	"\bcritical\x18\x01 \x01(\bR\bcritical\x12\x18\n" +
 	"\aproblem\x18\x02 \x01(\tR\aproblem\x12\x16\n" +
@@ -1870,31 +1880,32 @@ var file_seriatim_v1_desk_proto_depIdxs = []int32{
 	8,  // 5: seriatim.v1.Overview.subscriptions:type_name -> seriatim.v1.SubscriptionSummary
 	9,  // 6: seriatim.v1.Overview.causes:type_name -> seriatim.v1.Cause
 	16, // 7: seriatim.v1.Overview.repairs:type_name -> seriatim.v1.RepairInfo
-	22, // 8: seriatim.v1.StartRepairRequest.resolution:type_name -> seriatim.v1.GroupResolution
-	23, // 9: seriatim.v1.StartRepairRequest.replacement:type_name -> seriatim.v1.Message
-	16, // 10: seriatim.v1.StartRepairResponse.repair:type_name -> seriatim.v1.RepairInfo
-	16, // 11: seriatim.v1.ListRepairsResponse.repairs:type_name -> seriatim.v1.RepairInfo
-	22, // 12: seriatim.v1.RepairInfo.resolution:type_name -> seriatim.v1.GroupResolution
-	21, // 13: seriatim.v1.PreviewRetentionResponse.unsettled:type_name -> seriatim.v1.UnsettledMessages
-	0,  // 14: seriatim.v1.Desk.GetOverview:input_type -> seriatim.v1.GetOverviewRequest
-	2,  // 15: seriatim.v1.Desk.WatchOverview:input_type -> seriatim.v1.WatchOverviewRequest
-	10, // 16: seriatim.v1.Desk.StartRepair:input_type -> seriatim.v1.StartRepairRequest
-	12, // 17: seriatim.v1.Desk.ControlRepair:input_type -> seriatim.v1.ControlRepairRequest
-	14, // 18: seriatim.v1.Desk.ListRepairs:input_type -> seriatim.v1.ListRepairsRequest
-	17, // 19: seriatim.v1.Desk.FindOffset:input_type -> seriatim.v1.FindOffsetRequest
-	19, // 20: seriatim.v1.Desk.PreviewRetention:input_type -> seriatim.v1.PreviewRetentionRequest
-	1,  // 21: seriatim.v1.Desk.GetOverview:output_type -> seriatim.v1.GetOverviewResponse
-	3,  // 22: seriatim.v1.Desk.WatchOverview:output_type -> seriatim.v1.WatchOverviewResponse
-	11, // 23: seriatim.v1.Desk.StartRepair:output_type -> seriatim.v1.StartRepairResponse
-	13, // 24: seriatim.v1.Desk.ControlRepair:output_type -> seriatim.v1.ControlRepairResponse
-	15, // 25: seriatim.v1.Desk.ListRepairs:output_type -> seriatim.v1.ListRepairsResponse
-	18, // 26: seriatim.v1.Desk.FindOffset:output_type -> seriatim.v1.FindOffsetResponse
-	20, // 27: seriatim.v1.Desk.PreviewRetention:output_type -> seriatim.v1.PreviewRetentionResponse
-	21, // [21:28] is the sub-list for method output_type
-	14, // [14:21] is the sub-list for method input_type
-	14, // [14:14] is the sub-list for extension type_name
-	14, // [14:14] is the sub-list for extension extendee
-	0,  // [0:14] is the sub-list for field type_name
+	5,  // 8: seriatim.v1.Overview.notes:type_name -> seriatim.v1.Finding
+	22, // 9: seriatim.v1.StartRepairRequest.resolution:type_name -> seriatim.v1.GroupResolution
+	23, // 10: seriatim.v1.StartRepairRequest.replacement:type_name -> seriatim.v1.Message
+	16, // 11: seriatim.v1.StartRepairResponse.repair:type_name -> seriatim.v1.RepairInfo
+	16, // 12: seriatim.v1.ListRepairsResponse.repairs:type_name -> seriatim.v1.RepairInfo
+	22, // 13: seriatim.v1.RepairInfo.resolution:type_name -> seriatim.v1.GroupResolution
+	21, // 14: seriatim.v1.PreviewRetentionResponse.unsettled:type_name -> seriatim.v1.UnsettledMessages
+	0,  // 15: seriatim.v1.Desk.GetOverview:input_type -> seriatim.v1.GetOverviewRequest
+	2,  // 16: seriatim.v1.Desk.WatchOverview:input_type -> seriatim.v1.WatchOverviewRequest
+	10, // 17: seriatim.v1.Desk.StartRepair:input_type -> seriatim.v1.StartRepairRequest
+	12, // 18: seriatim.v1.Desk.ControlRepair:input_type -> seriatim.v1.ControlRepairRequest
+	14, // 19: seriatim.v1.Desk.ListRepairs:input_type -> seriatim.v1.ListRepairsRequest
+	17, // 20: seriatim.v1.Desk.FindOffset:input_type -> seriatim.v1.FindOffsetRequest
+	19, // 21: seriatim.v1.Desk.PreviewRetention:input_type -> seriatim.v1.PreviewRetentionRequest
+	1,  // 22: seriatim.v1.Desk.GetOverview:output_type -> seriatim.v1.GetOverviewResponse
+	3,  // 23: seriatim.v1.Desk.WatchOverview:output_type -> seriatim.v1.WatchOverviewResponse
+	11, // 24: seriatim.v1.Desk.StartRepair:output_type -> seriatim.v1.StartRepairResponse
+	13, // 25: seriatim.v1.Desk.ControlRepair:output_type -> seriatim.v1.ControlRepairResponse
+	15, // 26: seriatim.v1.Desk.ListRepairs:output_type -> seriatim.v1.ListRepairsResponse
+	18, // 27: seriatim.v1.Desk.FindOffset:output_type -> seriatim.v1.FindOffsetResponse
+	20, // 28: seriatim.v1.Desk.PreviewRetention:output_type -> seriatim.v1.PreviewRetentionResponse
+	22, // [22:29] is the sub-list for method output_type
+	15, // [15:22] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_seriatim_v1_desk_proto_init() }

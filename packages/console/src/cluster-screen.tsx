@@ -4,9 +4,9 @@ import { coverageOf, silentNodes } from './coverage.ts';
 import { failure, isStale, outage, overview } from './live.ts';
 import { Figure, FindingNotice, noneOf, Table, Unknown, UnknownValue } from './parts.tsx';
 
-/** The nodes, and the findings that `seriatim doctor` shows too. */
+/** The nodes, and the findings and notes that `seriatim doctor` shows too. */
 export function ClusterScreen({ overview: shown }: { overview: Overview }) {
-  const { nodes, findings } = shown;
+  const { nodes, findings, notes = [] } = shown;
   const coverage = coverageOf(shown.topics);
   const isComplete = !isStale.value && outage.value === '';
   const isHealthy = isComplete && silentNodes(shown).length === 0;
@@ -50,6 +50,10 @@ export function ClusterScreen({ overview: shown }: { overview: Overview }) {
       {isComplete && findings.length === 0 && (
         <p class={isHealthy ? 'notice good' : 'card muted'}>Nothing {isHealthy || 'else '}was found.</p>
       )}
+      {notes.length > 0 && <h2>Notes</h2>}
+      {notes.map((one) => (
+        <FindingNotice {...one} />
+      ))}
     </>
   );
 }

@@ -41,6 +41,7 @@ const OPTIONAL = new Set([
   'PartitionError.retryable',
   'CallError.retryable',
   'CallError.refusedRuns',
+  'Overview.notes',
   'WorkRequest.slots',
   'WorkRequest.takesAhead',
   'WorkRequest.progress',

@@ -14,7 +14,6 @@ import { noneText, noteSilent, reading, unknownField } from './outage.ts';
 const LOOK_MILLISECONDS = 250;
 /** Columns that the progress bar and its figures need at most. */
 const BAR_COLUMNS = 49;
-const STALLS_RUNBOOK = 23;
 
 /** Options of `group resolve --cause`. */
 interface RepairOptions extends ResolveCommandOptions {
@@ -46,35 +45,33 @@ const REPAIRS: Columns<RepairInfo> = {
   Note: (repair) => prose(withoutStack(repair.note)),
 };
 
-/** A reported stall is over, and an ordinary import or a pause of the machine can cause one. */
-const isNote = ({ runbook }: Finding): boolean => runbook === STALLS_RUNBOOK;
+const linesOf = (level: string, { problem, advice, runbook }: Finding): string[] => [
+  `${level}: ${problem}`,
+  `  ${advice}`,
+  `  Runbook ${runbook}: /runbooks#${runbook} on the HTTP port of each node`,
+  '',
+];
 
 /** `doctor`. Returns true if nothing is wrong now. */
 export function doctor(terminal: Terminal, options: CommonOptions): Promise<boolean> {
   return reading(terminal, options, async (admin, call, outage) => {
-    const { findings, nodes, topics, subscriptions } = await admin.cluster.overview(undefined, call);
+    const overview = await admin.cluster.overview(undefined, call);
+    const { findings, notes = [], nodes, topics, subscriptions } = overview;
     const silent = topics.reduce((sum, topic) => sum + topic.silentPartitions, 0);
-    if (options.json) await writeJson(terminal, { findings, ...unknownField(outage, silent) });
+    if (options.json) await writeJson(terminal, { findings, notes, ...unknownField(outage, silent) });
     else {
-      for (const finding of findings) {
-        const { critical, problem, advice, runbook } = finding;
-        const level = isNote(finding) ? 'Note' : 'Warning';
-        await writeLines(terminal, [
-          `${critical ? 'CRITICAL' : level}: ${problem}`,
-          `  ${advice}`,
-          `  Runbook ${runbook}: /runbooks#${runbook} on the HTTP port of each node`,
-          '',
-        ]);
-      }
+      for (const one of findings)
+        await writeLines(terminal, linesOf(one.critical ? 'CRITICAL' : 'Warning', one));
+      for (const one of notes) await writeLines(terminal, linesOf('Note', one));
       const serving = nodes.find(({ httpAddress }) => httpAddress !== '');
-      if (findings.length > 0 && serving !== undefined)
+      if (findings.length + notes.length > 0 && serving !== undefined)
         note(terminal, `Node ${serving.id} listens for HTTP on ${serving.httpAddress}.`);
       const checked = `${count(nodes.length, 'node')}, ${count(topics.length, 'topic')} and ${count(subscriptions.length, 'subscription')}`;
       note(terminal, `Checked ${checked}: ${count(findings.length, 'finding')}.`);
       if (silent > 0)
         note(terminal, `The backlogs and parked groups of ${count(silent, 'partition')} are unknown.`);
     }
-    return findings.every(isNote);
+    return findings.length === 0;
   });
 }
 

@@ -3164,6 +3164,8 @@ export interface Overview {
   /** The largest first; at most 200, and from each partition at most 50 of a subscription. */
   readonly causes: readonly Cause[];
   readonly repairs: readonly RepairInfo[];
+  /** What is over but worth knowing, such as the stalls of a node; at most 200. */
+  readonly notes?: readonly Finding[];
 }
 
 export interface Finding {

@@ -629,6 +629,8 @@ class Overview:
     causes: Sequence[Cause] = ()
     """The largest first; at most 200, and from each partition at most 50 of a subscription."""
     repairs: Sequence[RepairInfo] = ()
+    notes: Sequence[Finding] = ()
+    """What is over but worth knowing, such as the stalls of a node; at most 200."""
 
 
 @dataclass(frozen=True, kw_only=True)

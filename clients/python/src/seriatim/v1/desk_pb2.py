@@ -16,7 +16,7 @@ from seriatim.v1 import message_pb2 as seriatim_dot_v1_dot_message__pb2
 from seriatim.v1 import subscription_pb2 as seriatim_dot_v1_dot_subscription__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x16seriatim/v1/desk.proto\x12\x0bseriatim.v1\x1a\x19seriatim/v1/message.proto\x1a\x1eseriatim/v1/subscription.proto\"1\n\x12GetOverviewRequest\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\">\n\x13GetOverviewResponse\x12\'\n\x08overview\x18\x01 \x01(\x0b\x32\x15.seriatim.v1.Overview\"\x16\n\x14WatchOverviewRequest\"@\n\x15WatchOverviewResponse\x12\'\n\x08overview\x18\x01 \x01(\x0b\x32\x15.seriatim.v1.Overview\"\xac\x02\n\x08Overview\x12\x0c\n\x04node\x18\x01 \x01(\r\x12\x0f\n\x07time_ms\x18\x02 \x01(\x04\x12&\n\x08\x66indings\x18\x03 \x03(\x0b\x32\x14.seriatim.v1.Finding\x12\'\n\x05nodes\x18\x04 \x03(\x0b\x32\x18.seriatim.v1.NodeSummary\x12)\n\x06topics\x18\x05 \x03(\x0b\x32\x19.seriatim.v1.TopicSummary\x12\x37\n\rsubscriptions\x18\x06 \x03(\x0b\x32 .seriatim.v1.SubscriptionSummary\x12\"\n\x06\x63\x61uses\x18\x07 \x03(\x0b\x32\x12.seriatim.v1.Cause\x12(\n\x07repairs\x18\x08 \x03(\x0b\x32\x17.seriatim.v1.RepairInfo\"\\\n\x07\x46inding\x12\x10\n\x08\x63ritical\x18\x01 \x01(\x08\x12\x0f\n\x07problem\x18\x02 \x01(\t\x12\x0e\n\x06\x61\x64vice\x18\x03 \x01(\t\x12\x0f\n\x07runbook\x18\x04 \x01(\r\x12\r\n\x05topic\x18\x05 \x01(\t\"\xbb\x01\n\x0bNodeSummary\x12\n\n\x02id\x18\x01 \x01(\r\x12\x0f\n\x07\x61\x64\x64ress\x18\x02 \x01(\t\x12\x0f\n\x07\x61nswers\x18\x03 \x01(\x08\x12\x0f\n\x07version\x18\x04 \x01(\t\x12\x14\n\x0chttp_address\x18\x05 \x01(\t\x12\x12\n\nleads_meta\x18\x06 \x01(\x08\x12\x16\n\x0eled_partitions\x18\x07 \x01(\r\x12\x17\n\x0freplicas_behind\x18\x08 \x01(\r\x12\x12\n\nfree_bytes\x18\t \x01(\x04\"\x86\x01\n\x0cTopicSummary\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x12\n\npartitions\x18\x02 \x01(\r\x12\x19\n\x11silent_partitions\x18\x03 \x01(\r\x12\x10\n\x08messages\x18\x04 \x01(\x04\x12\x0e\n\x06groups\x18\x05 \x01(\x04\x12\x17\n\x0fsleeping_groups\x18\x06 \x01(\x04\"\xa9\x02\n\x13SubscriptionSummary\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\x0e\n\x06paused\x18\x03 \x01(\x08\x12\x11\n\tunsettled\x18\x04 \x01(\x04\x12\x1b\n\x13oldest_unsettled_ms\x18\x05 \x01(\x04\x12\x15\n\rgroups_parked\x18\x06 \x01(\x04\x12\x17\n\x0fparked_messages\x18\x07 \x01(\x04\x12\x0c\n\x04lost\x18\x08 \x01(\x04\x12\x11\n\tconsumers\x18\t \x01(\r\x12\x19\n\x11stored_per_second\x18\n \x01(\x04\x12\x1a\n\x12settled_per_second\x18\x0b \x01(\x04\x12\x15\n\rrates_unknown\x18\x0c \x01(\x08\x12\x16\n\x0egroups_blocked\x18\r \x01(\x04\"\x9c\x01\n\x05\x43\x61use\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x14\n\x0csubscription\x18\x02 \x01(\t\x12\n\n\x02id\x18\x03 \x01(\t\x12\x0c\n\x04text\x18\x04 \x01(\t\x12\x0e\n\x06groups\x18\x05 \x01(\x04\x12\x0f\n\x07waiting\x18\x06 \x01(\x04\x12\x10\n\x08\x66irst_ms\x18\x07 \x01(\x04\x12\x0f\n\x07last_ms\x18\x08 \x01(\x04\x12\x10\n\x08\x65xamples\x18\t \x03(\t\"\xf5\x01\n\x12StartRepairRequest\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\r\n\x05\x63\x61use\x18\x03 \x01(\t\x12\x30\n\nresolution\x18\x04 \x01(\x0e\x32\x1c.seriatim.v1.GroupResolution\x12\r\n\x05trial\x18\x05 \x01(\r\x12\x19\n\x11groups_per_second\x18\x06 \x01(\r\x12\x12\n\ngroups_max\x18\x07 \x01(\r\x12\x0b\n\x03who\x18\x08 \x01(\t\x12\x0b\n\x03why\x18\t \x01(\t\x12)\n\x0breplacement\x18\x0f \x01(\x0b\x32\x14.seriatim.v1.Message\">\n\x13StartRepairResponse\x12\'\n\x06repair\x18\x01 \x01(\x0b\x32\x17.seriatim.v1.RepairInfo\"Z\n\x14\x43ontrolRepairRequest\x12\r\n\x05topic\x18\x01 \x01(\t\x12\n\n\x02id\x18\x02 \x01(\x04\x12\r\n\x05state\x18\x03 \x01(\t\x12\x0b\n\x03who\x18\x04 \x01(\t\x12\x0b\n\x03why\x18\x05 \x01(\t\"\x17\n\x15\x43ontrolRepairResponse\"\x14\n\x12ListRepairsRequest\"?\n\x13ListRepairsResponse\x12(\n\x07repairs\x18\x01 \x03(\x0b\x32\x17.seriatim.v1.RepairInfo\"\xc5\x02\n\nRepairInfo\x12\n\n\x02id\x18\x01 \x01(\x04\x12\r\n\x05topic\x18\x02 \x01(\t\x12\x14\n\x0csubscription\x18\x03 \x01(\t\x12\r\n\x05\x63\x61use\x18\x04 \x01(\t\x12\x0c\n\x04text\x18\x05 \x01(\t\x12\x30\n\nresolution\x18\x06 \x01(\x0e\x32\x1c.seriatim.v1.GroupResolution\x12\r\n\x05state\x18\x07 \x01(\t\x12\x0c\n\x04note\x18\x08 \x01(\t\x12\x0e\n\x06groups\x18\t \x01(\r\x12\x11\n\tsucceeded\x18\n \x01(\r\x12\x0e\n\x06\x66\x61iled\x18\x0b \x01(\r\x12\x0f\n\x07pending\x18\x0c \x01(\r\x12\r\n\x05trial\x18\r \x01(\r\x12\x19\n\x11groups_per_second\x18\x0e \x01(\r\x12\x0b\n\x03who\x18\x0f \x01(\t\x12\x0b\n\x03why\x18\x10 \x01(\t\x12\x12\n\nstarted_ms\x18\x11 \x01(\x04\"F\n\x11\x46indOffsetRequest\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x11\n\tpartition\x18\x02 \x01(\r\x12\x0f\n\x07time_ms\x18\x03 \x01(\x04\"$\n\x12\x46indOffsetResponse\x12\x0e\n\x06offset\x18\x01 \x01(\x04\"~\n\x17PreviewRetentionRequest\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x14\n\x0cretention_ms\x18\x02 \x01(\x04\x12\x17\n\x0fretention_bytes\x18\x03 \x01(\x04\x12\x14\n\x0csubscription\x18\x04 \x01(\t\x12\x0f\n\x07\x64\x65leted\x18\x05 \x01(\x08\"_\n\x18PreviewRetentionResponse\x12\x10\n\x08messages\x18\x01 \x01(\x04\x12\x31\n\tunsettled\x18\x02 \x03(\x0b\x32\x1e.seriatim.v1.UnsettledMessages\";\n\x11UnsettledMessages\x12\x14\n\x0csubscription\x18\x01 \x01(\t\x12\x10\n\x08messages\x18\x02 \x01(\x04\x32\xde\x04\n\x04\x44\x65sk\x12P\n\x0bGetOverview\x12\x1f.seriatim.v1.GetOverviewRequest\x1a .seriatim.v1.GetOverviewResponse\x12X\n\rWatchOverview\x12!.seriatim.v1.WatchOverviewRequest\x1a\".seriatim.v1.WatchOverviewResponse0\x01\x12P\n\x0bStartRepair\x12\x1f.seriatim.v1.StartRepairRequest\x1a .seriatim.v1.StartRepairResponse\x12V\n\rControlRepair\x12!.seriatim.v1.ControlRepairRequest\x1a\".seriatim.v1.ControlRepairResponse\x12P\n\x0bListRepairs\x12\x1f.seriatim.v1.ListRepairsRequest\x1a .seriatim.v1.ListRepairsResponse\x12M\n\nFindOffset\x12\x1e.seriatim.v1.FindOffsetRequest\x1a\x1f.seriatim.v1.FindOffsetResponse\x12_\n\x10PreviewRetention\x12$.seriatim.v1.PreviewRetentionRequest\x1a%.seriatim.v1.PreviewRetentionResponseB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x16seriatim/v1/desk.proto\x12\x0bseriatim.v1\x1a\x19seriatim/v1/message.proto\x1a\x1eseriatim/v1/subscription.proto\"1\n\x12GetOverviewRequest\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\">\n\x13GetOverviewResponse\x12\'\n\x08overview\x18\x01 \x01(\x0b\x32\x15.seriatim.v1.Overview\"\x16\n\x14WatchOverviewRequest\"@\n\x15WatchOverviewResponse\x12\'\n\x08overview\x18\x01 \x01(\x0b\x32\x15.seriatim.v1.Overview\"\xd1\x02\n\x08Overview\x12\x0c\n\x04node\x18\x01 \x01(\r\x12\x0f\n\x07time_ms\x18\x02 \x01(\x04\x12&\n\x08\x66indings\x18\x03 \x03(\x0b\x32\x14.seriatim.v1.Finding\x12\'\n\x05nodes\x18\x04 \x03(\x0b\x32\x18.seriatim.v1.NodeSummary\x12)\n\x06topics\x18\x05 \x03(\x0b\x32\x19.seriatim.v1.TopicSummary\x12\x37\n\rsubscriptions\x18\x06 \x03(\x0b\x32 .seriatim.v1.SubscriptionSummary\x12\"\n\x06\x63\x61uses\x18\x07 \x03(\x0b\x32\x12.seriatim.v1.Cause\x12(\n\x07repairs\x18\x08 \x03(\x0b\x32\x17.seriatim.v1.RepairInfo\x12#\n\x05notes\x18\t \x03(\x0b\x32\x14.seriatim.v1.Finding\"\\\n\x07\x46inding\x12\x10\n\x08\x63ritical\x18\x01 \x01(\x08\x12\x0f\n\x07problem\x18\x02 \x01(\t\x12\x0e\n\x06\x61\x64vice\x18\x03 \x01(\t\x12\x0f\n\x07runbook\x18\x04 \x01(\r\x12\r\n\x05topic\x18\x05 \x01(\t\"\xbb\x01\n\x0bNodeSummary\x12\n\n\x02id\x18\x01 \x01(\r\x12\x0f\n\x07\x61\x64\x64ress\x18\x02 \x01(\t\x12\x0f\n\x07\x61nswers\x18\x03 \x01(\x08\x12\x0f\n\x07version\x18\x04 \x01(\t\x12\x14\n\x0chttp_address\x18\x05 \x01(\t\x12\x12\n\nleads_meta\x18\x06 \x01(\x08\x12\x16\n\x0eled_partitions\x18\x07 \x01(\r\x12\x17\n\x0freplicas_behind\x18\x08 \x01(\r\x12\x12\n\nfree_bytes\x18\t \x01(\x04\"\x86\x01\n\x0cTopicSummary\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x12\n\npartitions\x18\x02 \x01(\r\x12\x19\n\x11silent_partitions\x18\x03 \x01(\r\x12\x10\n\x08messages\x18\x04 \x01(\x04\x12\x0e\n\x06groups\x18\x05 \x01(\x04\x12\x17\n\x0fsleeping_groups\x18\x06 \x01(\x04\"\xa9\x02\n\x13SubscriptionSummary\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\x0e\n\x06paused\x18\x03 \x01(\x08\x12\x11\n\tunsettled\x18\x04 \x01(\x04\x12\x1b\n\x13oldest_unsettled_ms\x18\x05 \x01(\x04\x12\x15\n\rgroups_parked\x18\x06 \x01(\x04\x12\x17\n\x0fparked_messages\x18\x07 \x01(\x04\x12\x0c\n\x04lost\x18\x08 \x01(\x04\x12\x11\n\tconsumers\x18\t \x01(\r\x12\x19\n\x11stored_per_second\x18\n \x01(\x04\x12\x1a\n\x12settled_per_second\x18\x0b \x01(\x04\x12\x15\n\rrates_unknown\x18\x0c \x01(\x08\x12\x16\n\x0egroups_blocked\x18\r \x01(\x04\"\x9c\x01\n\x05\x43\x61use\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x14\n\x0csubscription\x18\x02 \x01(\t\x12\n\n\x02id\x18\x03 \x01(\t\x12\x0c\n\x04text\x18\x04 \x01(\t\x12\x0e\n\x06groups\x18\x05 \x01(\x04\x12\x0f\n\x07waiting\x18\x06 \x01(\x04\x12\x10\n\x08\x66irst_ms\x18\x07 \x01(\x04\x12\x0f\n\x07last_ms\x18\x08 \x01(\x04\x12\x10\n\x08\x65xamples\x18\t \x03(\t\"\xf5\x01\n\x12StartRepairRequest\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x0c\n\x04name\x18\x02 \x01(\t\x12\r\n\x05\x63\x61use\x18\x03 \x01(\t\x12\x30\n\nresolution\x18\x04 \x01(\x0e\x32\x1c.seriatim.v1.GroupResolution\x12\r\n\x05trial\x18\x05 \x01(\r\x12\x19\n\x11groups_per_second\x18\x06 \x01(\r\x12\x12\n\ngroups_max\x18\x07 \x01(\r\x12\x0b\n\x03who\x18\x08 \x01(\t\x12\x0b\n\x03why\x18\t \x01(\t\x12)\n\x0breplacement\x18\x0f \x01(\x0b\x32\x14.seriatim.v1.Message\">\n\x13StartRepairResponse\x12\'\n\x06repair\x18\x01 \x01(\x0b\x32\x17.seriatim.v1.RepairInfo\"Z\n\x14\x43ontrolRepairRequest\x12\r\n\x05topic\x18\x01 \x01(\t\x12\n\n\x02id\x18\x02 \x01(\x04\x12\r\n\x05state\x18\x03 \x01(\t\x12\x0b\n\x03who\x18\x04 \x01(\t\x12\x0b\n\x03why\x18\x05 \x01(\t\"\x17\n\x15\x43ontrolRepairResponse\"\x14\n\x12ListRepairsRequest\"?\n\x13ListRepairsResponse\x12(\n\x07repairs\x18\x01 \x03(\x0b\x32\x17.seriatim.v1.RepairInfo\"\xc5\x02\n\nRepairInfo\x12\n\n\x02id\x18\x01 \x01(\x04\x12\r\n\x05topic\x18\x02 \x01(\t\x12\x14\n\x0csubscription\x18\x03 \x01(\t\x12\r\n\x05\x63\x61use\x18\x04 \x01(\t\x12\x0c\n\x04text\x18\x05 \x01(\t\x12\x30\n\nresolution\x18\x06 \x01(\x0e\x32\x1c.seriatim.v1.GroupResolution\x12\r\n\x05state\x18\x07 \x01(\t\x12\x0c\n\x04note\x18\x08 \x01(\t\x12\x0e\n\x06groups\x18\t \x01(\r\x12\x11\n\tsucceeded\x18\n \x01(\r\x12\x0e\n\x06\x66\x61iled\x18\x0b \x01(\r\x12\x0f\n\x07pending\x18\x0c \x01(\r\x12\r\n\x05trial\x18\r \x01(\r\x12\x19\n\x11groups_per_second\x18\x0e \x01(\r\x12\x0b\n\x03who\x18\x0f \x01(\t\x12\x0b\n\x03why\x18\x10 \x01(\t\x12\x12\n\nstarted_ms\x18\x11 \x01(\x04\"F\n\x11\x46indOffsetRequest\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x11\n\tpartition\x18\x02 \x01(\r\x12\x0f\n\x07time_ms\x18\x03 \x01(\x04\"$\n\x12\x46indOffsetResponse\x12\x0e\n\x06offset\x18\x01 \x01(\x04\"~\n\x17PreviewRetentionRequest\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x14\n\x0cretention_ms\x18\x02 \x01(\x04\x12\x17\n\x0fretention_bytes\x18\x03 \x01(\x04\x12\x14\n\x0csubscription\x18\x04 \x01(\t\x12\x0f\n\x07\x64\x65leted\x18\x05 \x01(\x08\"_\n\x18PreviewRetentionResponse\x12\x10\n\x08messages\x18\x01 \x01(\x04\x12\x31\n\tunsettled\x18\x02 \x03(\x0b\x32\x1e.seriatim.v1.UnsettledMessages\";\n\x11UnsettledMessages\x12\x14\n\x0csubscription\x18\x01 \x01(\t\x12\x10\n\x08messages\x18\x02 \x01(\x04\x32\xde\x04\n\x04\x44\x65sk\x12P\n\x0bGetOverview\x12\x1f.seriatim.v1.GetOverviewRequest\x1a .seriatim.v1.GetOverviewResponse\x12X\n\rWatchOverview\x12!.seriatim.v1.WatchOverviewRequest\x1a\".seriatim.v1.WatchOverviewResponse0\x01\x12P\n\x0bStartRepair\x12\x1f.seriatim.v1.StartRepairRequest\x1a .seriatim.v1.StartRepairResponse\x12V\n\rControlRepair\x12!.seriatim.v1.ControlRepairRequest\x1a\".seriatim.v1.ControlRepairResponse\x12P\n\x0bListRepairs\x12\x1f.seriatim.v1.ListRepairsRequest\x1a .seriatim.v1.ListRepairsResponse\x12M\n\nFindOffset\x12\x1e.seriatim.v1.FindOffsetRequest\x1a\x1f.seriatim.v1.FindOffsetResponse\x12_\n\x10PreviewRetention\x12$.seriatim.v1.PreviewRetentionRequest\x1a%.seriatim.v1.PreviewRetentionResponseB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -33,41 +33,41 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _globals['_WATCHOVERVIEWRESPONSE']._serialized_start=237
   _globals['_WATCHOVERVIEWRESPONSE']._serialized_end=301
   _globals['_OVERVIEW']._serialized_start=304
-  _globals['_OVERVIEW']._serialized_end=604
-  _globals['_FINDING']._serialized_start=606
-  _globals['_FINDING']._serialized_end=698
-  _globals['_NODESUMMARY']._serialized_start=701
-  _globals['_NODESUMMARY']._serialized_end=888
-  _globals['_TOPICSUMMARY']._serialized_start=891
-  _globals['_TOPICSUMMARY']._serialized_end=1025
-  _globals['_SUBSCRIPTIONSUMMARY']._serialized_start=1028
-  _globals['_SUBSCRIPTIONSUMMARY']._serialized_end=1325
-  _globals['_CAUSE']._serialized_start=1328
-  _globals['_CAUSE']._serialized_end=1484
-  _globals['_STARTREPAIRREQUEST']._serialized_start=1487
-  _globals['_STARTREPAIRREQUEST']._serialized_end=1732
-  _globals['_STARTREPAIRRESPONSE']._serialized_start=1734
-  _globals['_STARTREPAIRRESPONSE']._serialized_end=1796
-  _globals['_CONTROLREPAIRREQUEST']._serialized_start=1798
-  _globals['_CONTROLREPAIRREQUEST']._serialized_end=1888
-  _globals['_CONTROLREPAIRRESPONSE']._serialized_start=1890
-  _globals['_CONTROLREPAIRRESPONSE']._serialized_end=1913
-  _globals['_LISTREPAIRSREQUEST']._serialized_start=1915
-  _globals['_LISTREPAIRSREQUEST']._serialized_end=1935
-  _globals['_LISTREPAIRSRESPONSE']._serialized_start=1937
-  _globals['_LISTREPAIRSRESPONSE']._serialized_end=2000
-  _globals['_REPAIRINFO']._serialized_start=2003
-  _globals['_REPAIRINFO']._serialized_end=2328
-  _globals['_FINDOFFSETREQUEST']._serialized_start=2330
-  _globals['_FINDOFFSETREQUEST']._serialized_end=2400
-  _globals['_FINDOFFSETRESPONSE']._serialized_start=2402
-  _globals['_FINDOFFSETRESPONSE']._serialized_end=2438
-  _globals['_PREVIEWRETENTIONREQUEST']._serialized_start=2440
-  _globals['_PREVIEWRETENTIONREQUEST']._serialized_end=2566
-  _globals['_PREVIEWRETENTIONRESPONSE']._serialized_start=2568
-  _globals['_PREVIEWRETENTIONRESPONSE']._serialized_end=2663
-  _globals['_UNSETTLEDMESSAGES']._serialized_start=2665
-  _globals['_UNSETTLEDMESSAGES']._serialized_end=2724
-  _globals['_DESK']._serialized_start=2727
-  _globals['_DESK']._serialized_end=3333
+  _globals['_OVERVIEW']._serialized_end=641
+  _globals['_FINDING']._serialized_start=643
+  _globals['_FINDING']._serialized_end=735
+  _globals['_NODESUMMARY']._serialized_start=738
+  _globals['_NODESUMMARY']._serialized_end=925
+  _globals['_TOPICSUMMARY']._serialized_start=928
+  _globals['_TOPICSUMMARY']._serialized_end=1062
+  _globals['_SUBSCRIPTIONSUMMARY']._serialized_start=1065
+  _globals['_SUBSCRIPTIONSUMMARY']._serialized_end=1362
+  _globals['_CAUSE']._serialized_start=1365
+  _globals['_CAUSE']._serialized_end=1521
+  _globals['_STARTREPAIRREQUEST']._serialized_start=1524
+  _globals['_STARTREPAIRREQUEST']._serialized_end=1769
+  _globals['_STARTREPAIRRESPONSE']._serialized_start=1771
+  _globals['_STARTREPAIRRESPONSE']._serialized_end=1833
+  _globals['_CONTROLREPAIRREQUEST']._serialized_start=1835
+  _globals['_CONTROLREPAIRREQUEST']._serialized_end=1925
+  _globals['_CONTROLREPAIRRESPONSE']._serialized_start=1927
+  _globals['_CONTROLREPAIRRESPONSE']._serialized_end=1950
+  _globals['_LISTREPAIRSREQUEST']._serialized_start=1952
+  _globals['_LISTREPAIRSREQUEST']._serialized_end=1972
+  _globals['_LISTREPAIRSRESPONSE']._serialized_start=1974
+  _globals['_LISTREPAIRSRESPONSE']._serialized_end=2037
+  _globals['_REPAIRINFO']._serialized_start=2040
+  _globals['_REPAIRINFO']._serialized_end=2365
+  _globals['_FINDOFFSETREQUEST']._serialized_start=2367
+  _globals['_FINDOFFSETREQUEST']._serialized_end=2437
+  _globals['_FINDOFFSETRESPONSE']._serialized_start=2439
+  _globals['_FINDOFFSETRESPONSE']._serialized_end=2475
+  _globals['_PREVIEWRETENTIONREQUEST']._serialized_start=2477
+  _globals['_PREVIEWRETENTIONREQUEST']._serialized_end=2603
+  _globals['_PREVIEWRETENTIONRESPONSE']._serialized_start=2605
+  _globals['_PREVIEWRETENTIONRESPONSE']._serialized_end=2700
+  _globals['_UNSETTLEDMESSAGES']._serialized_start=2702
+  _globals['_UNSETTLEDMESSAGES']._serialized_end=2761
+  _globals['_DESK']._serialized_start=2764
+  _globals['_DESK']._serialized_end=3370
 # @@protoc_insertion_point(module_scope)

@@ -91,6 +91,7 @@ class Overview(google.protobuf.message.Message):
     SUBSCRIPTIONS_FIELD_NUMBER: builtins.int
     CAUSES_FIELD_NUMBER: builtins.int
     REPAIRS_FIELD_NUMBER: builtins.int
+    NOTES_FIELD_NUMBER: builtins.int
     node: builtins.int
     """Id and time of the answering node."""
     time_ms: builtins.int
@@ -110,6 +111,10 @@ class Overview(google.protobuf.message.Message):
 
     @property
     def repairs(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___RepairInfo]: ...
+    @property
+    def notes(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___Finding]:
+        """What is over but worth knowing, such as the stalls of a node; at most 200."""
+
     def __init__(
         self,
         *,
@@ -121,8 +126,9 @@ class Overview(google.protobuf.message.Message):
         subscriptions: collections.abc.Iterable[global___SubscriptionSummary] | None = ...,
         causes: collections.abc.Iterable[global___Cause] | None = ...,
         repairs: collections.abc.Iterable[global___RepairInfo] | None = ...,
+        notes: collections.abc.Iterable[global___Finding] | None = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["causes", b"causes", "findings", b"findings", "node", b"node", "nodes", b"nodes", "repairs", b"repairs", "subscriptions", b"subscriptions", "time_ms", b"time_ms", "topics", b"topics"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["causes", b"causes", "findings", b"findings", "node", b"node", "nodes", b"nodes", "notes", b"notes", "repairs", b"repairs", "subscriptions", b"subscriptions", "time_ms", b"time_ms", "topics", b"topics"]) -> None: ...
 
 global___Overview = Overview
 

@@ -25,7 +25,7 @@ const WATCH_MILLISECONDS = 2_000;
 const SHARED_MILLISECONDS = 900;
 /** A node that takes longer for its report is shown as not answering. */
 const REPORT_MILLISECONDS = 2_000;
-/** Most findings, and most causes, in an overview. */
+/** Most findings, most notes and most causes in an overview. */
 const ITEMS_MAX = 200;
 
 /** Collects the reports of all nodes, and shares the overview between its callers. */
@@ -76,6 +76,7 @@ export class OverviewService {
       node,
       topics,
       findings: all.findings.filter(({ topic }) => topic === '' || isAbout(topic)).slice(0, ITEMS_MAX),
+      notes: all.notes.slice(0, ITEMS_MAX),
       subscriptions: all.subscriptions.filter(({ topic, name }) => isShown(topic, name)),
       causes: largestCauses(
         all.causes.filter(({ topic, subscription }) => isShown(topic, subscription)),

@@ -44,7 +44,7 @@ export function overviewOf(
   metaLeader: number | undefined,
   timeMs: number,
   fullTopics: ReadonlyMap<TopicId, AwakeExplanation> = new Map(),
-): Omit<Overview, 'node' | 'repairs'> {
+): Required<Omit<Overview, 'node' | 'repairs'>> {
   const led = new Map(
     reports.flatMap(({ partitions }) => partitions.map((one) => [one.shard, one] as const)),
   );
@@ -70,7 +70,6 @@ export function overviewOf(
   for (const summary of nodes) {
     const report = reports.find(({ node }) => node === summary.id);
     if (report !== undefined) findings.push(...nodeFindings(summary, report, timeMs));
-    findings.push(...stallFindings(summary.id, report?.stalls ?? []));
   }
   findings.push(...clusterFindings(nodes, state), ...sendingTopicFindings(led, state));
   const subscriptions: SubscriptionSummary[] = [];
@@ -112,5 +111,7 @@ export function overviewOf(
     return summary;
   });
   findings.sort((a, b) => Number(b.critical) - Number(a.critical));
-  return { timeMs, findings, nodes, topics, subscriptions, causes };
+  // Scripts take any finding for a fault, but an import or a pause of the machine can cause a stall.
+  const notes = reports.flatMap(({ node, stalls = [] }) => stallFindings(node, stalls));
+  return { timeMs, findings, notes, nodes, topics, subscriptions, causes };
 }

@@ -3,7 +3,7 @@ import { about, count } from '@seriatim/protocol/words';
 import { RECENT_STALLS_MILLISECONDS, type RecentStalls, type StallKind } from '../../contracts/stalls.ts';
 import { finding } from './findings.ts';
 
-/** The recent stalls of one kind get a finding if they took this long together. */
+/** The recent stalls of one kind get a note if they took this long together. */
 const STALLED_MILLISECONDS = 2_000;
 
 const WORDS: Readonly<Record<StallKind, readonly [cause: string, advice: string]>> = {

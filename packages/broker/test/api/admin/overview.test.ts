@@ -20,8 +20,8 @@ const PARKED: SubscriptionFigures = {
   causes: [],
 };
 
-/** The findings when, of three nodes, only node 1 answers. It leads `led` of two partitions. */
-function findingsWith(led: number, metaLeader: number | undefined, more: Partial<NodeReport> = {}): string[] {
+/** The overview when, of three nodes, only node 1 answers. It leads `led` of two partitions. */
+function overviewWith(led: number, metaLeader: number | undefined, more: Partial<NodeReport> = {}) {
   const meta = new FakeMetaShard(3);
   registerNodes(meta, 3);
   meta.apply(topicCommand('t', 2, 3));
@@ -42,7 +42,11 @@ function findingsWith(led: number, metaLeader: number | undefined, more: Partial
     partitions: topic.partitions.slice(0, led).map(({ shard }) => ({ shard, messages: 0, behind: [] })),
     subscriptions: [...state.subscriptions(topic.id)].map(({ id }) => ({ ...PARKED, id })),
   };
-  const { findings } = overviewOf(state, [report], metaLeader, 0);
+  return overviewOf(state, [report], metaLeader, 0);
+}
+
+function findingsWith(...cluster: Parameters<typeof overviewWith>): string[] {
+  const { findings } = overviewWith(...cluster);
   return findings.map(({ critical, problem }) => `${critical ? 'critical' : 'warning'}: ${problem}`);
 }
 
@@ -77,7 +81,14 @@ test('names a disk whose write has not ended', () => {
 
 test('names the stalls of a node, also those of a kind that only a later release has', () => {
   const stalls = [{ kind: 'newer', count: 1, milliseconds: 3_000, longestMilliseconds: 3_000 }];
-  expect(findingsWith(2, 1, { stalls })).toContainEqual(
-    expect.stringMatching(/^warning: Node 1 stalled 1 time .* unknown kind \(newer\)\. That took 3 s/),
-  );
+  expect(overviewWith(2, 1, { stalls }).notes.map(({ problem }) => problem)).toEqual([
+    expect.stringMatching(/^Node 1 stalled 1 time .* unknown kind \(newer\)\. That took 3 s/),
+  ]);
+});
+
+test('has no finding for a stall, because the doctor of each release exits with 1 for a finding', () => {
+  const stalls = [{ kind: 'no-cpu', count: 1, milliseconds: 3_000, longestMilliseconds: 3_000 }];
+  const { findings, notes } = overviewWith(2, 1, { stalls });
+  expect(notes).toHaveLength(1);
+  expect(findings).toEqual(overviewWith(2, 1).findings);
 });

@@ -53,6 +53,11 @@ public final class Overview {
     return WireValues.list(wire.getRepairsList(), RepairInfo::new);
   }
 
+  /** What is over but worth knowing, such as the stalls of a node; at most 200. */
+  public List<Finding> notes() {
+    return WireValues.list(wire.getNotesList(), Finding::new);
+  }
+
   @Override
   public boolean equals(Object other) {
     return other instanceof Overview that && wire.equals(that.wire);
