@@ -169,6 +169,18 @@ describe('a quiescent shard', () => {
     }
   });
 
+  it.each([1_000, 5_000])('stays so when all processes stand still together for %i ms', async (length) => {
+    const cluster = await quiescent(6);
+    const leaders = cluster.shards.map((shard) => cluster.leader(shard).shard);
+    let frames = 0;
+    for (const { process } of cluster.nodes.values()) {
+      process.pause(length);
+      frames += await raftFrames(cluster, 300);
+    }
+    expect(frames + (await raftFrames(cluster, length + 2_000))).toBe(0);
+    expect(leaders.filter((leader) => leader.leadsForSure())).toHaveLength(6);
+  });
+
   it('hands leadership over', async () => {
     const cluster = await quiescent();
     const { id, shard } = cluster.leader();
