@@ -2,6 +2,7 @@
  * Keeps long walks over many rows from blocking the event loop. All walks of one kind share
  * {@link SLICE_MILLISECONDS} of a turn. Everything else runs between two turns.
  */
+import type { Clock } from '@seriatim/multiraft';
 import type { BackgroundPace } from './background-pace.ts';
 import type { Time } from './time.ts';
 
@@ -11,6 +12,8 @@ const SLICE_MILLISECONDS = 5;
 const PACED_SLICE_MILLISECONDS = 1;
 /** Rows that {@link TimeSlices.each} handles between two looks at the clock. */
 const ROWS_AT_ONCE = 1_024;
+/** The same for the steps of {@link TimeSlices.run}. A step takes some microseconds. */
+const STEPS_AT_ONCE = 32;
 /** Waiting walks that can share the slice of one turn. */
 const WALKS_PER_TURN_MAX = 64;
 
@@ -20,7 +23,7 @@ const WALKS_PER_TURN_MAX = 64;
  */
 export class TimeSlices {
   /** Null: the walks never rest. See {@link paceBackground}. */
-  pace: BackgroundPace | null = null;
+  pace: Pick<BackgroundPace, 'isNeeded' | 'note' | 'rest'> | null = null;
   readonly #clock: Time;
   readonly #waiting: (() => void)[] = [];
   /** When this turn's slice ends; null if no walk has begun in this turn. */
@@ -78,6 +81,15 @@ export class TimeSlices {
     }
   }
 
+  /** Takes all steps, in as many turns as needed. A short walk ends before this method returns. */
+  async run<Result>(steps: Generator<void, Result>): Promise<Result> {
+    for (let count = 1; ; count++) {
+      const step = steps.next();
+      if (step.done === true) return step.value;
+      if (count % STEPS_AT_ONCE === 0 && this.over) await this.next();
+    }
+  }
+
   #begin(now: number): number {
     this.#clock.soon(() => this.#finish(now));
     // Thousands of readers need little time each, so further walks get what the first one leaves.
@@ -107,9 +119,9 @@ export class TimeSlices {
 
 /**
  * Walks of one kind do not wait for those of another: a thousand long lists must not stop readers
- * and producers. The kinds `background` and `images` can rest.
+ * and producers. `upkeep` is a node's regular walks over all topics or shards.
  */
-type WalkKind = 'lists' | 'records' | 'metrics' | 'background' | 'images';
+type WalkKind = 'lists' | 'records' | 'metrics' | 'upkeep' | 'background' | 'images';
 
 const ofClock = new WeakMap<Time, Readonly<Record<WalkKind, TimeSlices>>>();
 
@@ -121,6 +133,7 @@ export function timeSlices(clock: Time, kind: WalkKind = 'lists'): TimeSlices {
       lists: new TimeSlices(clock),
       records: new TimeSlices(clock),
       metrics: new TimeSlices(clock),
+      upkeep: new TimeSlices(clock),
       background: new TimeSlices(clock),
       images: new TimeSlices(clock),
     };
@@ -129,7 +142,16 @@ export function timeSlices(clock: Time, kind: WalkKind = 'lists'): TimeSlices {
   return slices[kind];
 }
 
-/** Lets the work rest that no producer or consumer waits for. */
-export function paceBackground(clock: Time, pace: BackgroundPace): void {
+/**
+ * Lets the work rest that no producer or consumer waits for. Scrapes and upkeep must end soon, so
+ * they rest only as long as they work, but under any load.
+ */
+export function paceBackground(clock: Clock, pace: BackgroundPace): void {
   for (const kind of ['background', 'images'] as const) timeSlices(clock, kind).pace = pace;
+  const rest = (workMilliseconds: number, resume: () => void): void => {
+    if (workMilliseconds < PACED_SLICE_MILLISECONDS / 2) resume();
+    else clock.after(PACED_SLICE_MILLISECONDS, resume);
+  };
+  for (const kind of ['metrics', 'upkeep'] as const)
+    timeSlices(clock, kind).pace = { isNeeded: true, note: () => {}, rest };
 }

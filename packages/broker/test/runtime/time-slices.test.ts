@@ -1,12 +1,15 @@
 import type { Clock } from '@seriatim/multiraft';
 import { expect, test } from 'vitest';
-import { timeSlices } from '../../src/runtime/time-slices.ts';
+import { BackgroundPace } from '../../src/runtime/background-pace.ts';
+import { paceBackground, timeSlices } from '../../src/runtime/time-slices.ts';
 
 /** An event loop by hand, and walks over rows of which each takes a millisecond. */
 class Loop implements Clock {
   time = 0;
   /** Names of the walks whose rows were read, turn by turn. */
   readonly turns: string[][] = [[]];
+  /** Milliseconds of each timer. It fires in the next turn. */
+  readonly rests: number[] = [];
   #soon: (() => void)[] = [];
 
   now(): number {
@@ -15,8 +18,10 @@ class Loop implements Clock {
   wallTime(): number {
     return this.time;
   }
-  after(): () => void {
-    throw new Error('no timers');
+  after(milliseconds: number, run: () => void): () => void {
+    this.rests.push(milliseconds);
+    this.soon(run);
+    return () => {};
   }
   soon(run: () => void): void {
     this.#soon.push(run);
@@ -58,6 +63,7 @@ test('all walks of a node together take one slice of a turn, and each has its tu
     '',
     '',
   ]);
+  expect(loop.rests).toEqual([]);
 });
 
 test('short walks that wait share the slice of a turn', async () => {
@@ -74,6 +80,25 @@ test('readers do not wait for lists', () => {
   expect(lists.over).toBe(false);
   loop.time += 5;
   expect([lists.over, timeSlices(loop, 'records').over]).toEqual([true, false]);
+});
+
+test.each(['upkeep', 'metrics'] as const)('a long walk of %s rests after each millisecond', async (kind) => {
+  const loop = new Loop();
+  paceBackground(loop, new BackgroundPace(loop));
+  function* walk(steps: number): Generator<void, string> {
+    for (let step = 0; step < steps; step++) {
+      loop.time += 1 / 64;
+      loop.turns.at(-1)?.push('step');
+      yield;
+    }
+    return 'end';
+  }
+  const result = timeSlices(loop, kind).run(walk(250));
+  await loop.run(7);
+  expect(await result).toBe('end');
+  // The first slice begins at the first look at the clock, after 32 steps.
+  expect(loop.turns.map(({ length }) => length)).toEqual([96, 0, 64, 0, 64, 0, 26, 0]);
+  expect(loop.rests).toEqual([1, 1, 1]);
 });
 
 test('a short walk is not interrupted', async () => {

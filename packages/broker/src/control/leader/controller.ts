@@ -6,7 +6,7 @@ import { memberOf } from '../../meta/membership.ts';
 import { FEATURE_LEVEL, type PartitionRecord, placedPartitions } from '../../meta/model.ts';
 import type { MetaState } from '../../meta/state.ts';
 import { pauseUnless, Waiters } from '../../runtime/deadline.ts';
-import { inSlices } from '../../runtime/in-slices.ts';
+import { timeSlices } from '../../runtime/time-slices.ts';
 import type { ControlContext } from '../context.ts';
 import { LeaderBalancer, type LeaderTransfer } from './leader-balancer.ts';
 import { type GatheringOptions, LeaderGathering, type TopicPartitions } from './leader-gathering.ts';
@@ -134,7 +134,7 @@ export class Controller {
     if (gathering === undefined || !isActive) this.#gathering = null;
     else this.#gathering ??= new LeaderGathering(gathering);
     if (this.#gathering === null || !this.#gathering.isDue(clock.now())) return;
-    await inSlices(clock, this.#gathering.lookInSteps(clock.now(), movableTopics(state)));
+    await timeSlices(clock, 'upkeep').run(this.#gathering.lookInSteps(clock.now(), movableTopics(state)));
     for (const topic of state.placedTopics()) {
       if (this.#gathering.placeOf(topic.id) === 'spread') continue;
       for (const { shard } of placedPartitions(topic)) this.#watch(shard);

@@ -1,7 +1,7 @@
 import { META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
 import type { MetaCommand } from '../../meta/execute.ts';
 import { hasMembers, isSameSet, type Membership, wantedMembers } from '../../meta/membership.ts';
-import { inSlices } from '../../runtime/in-slices.ts';
+import { timeSlices } from '../../runtime/time-slices.ts';
 import type { ControlContext } from '../context.ts';
 import { fillingNodes } from './filling.ts';
 import {
@@ -125,7 +125,7 @@ export class NodeBalancer {
       idle.dependsOnLeaders ||= !hasLeader;
       return hasLeader;
     };
-    const change = await inSlices(clock, planInSteps({ ...facts, isLed }));
+    const change = await timeSlices(clock, 'upkeep').run(planInSteps({ ...facts, isLed }));
     if (change !== undefined) this.#idle = null;
     else if (facts.moving.size === 0)
       this.#rest = { key, until: clock.now() + facts.topics.length * REST_MILLISECONDS_PER_TOPIC };

@@ -9,8 +9,8 @@ import {
 } from '@seriatim/multiraft';
 import { quorumValue, type ReplicaId } from '@seriatim/raft';
 import type { NodeStore } from '@seriatim/storage';
-import { inSlices } from '../../runtime/in-slices.ts';
 import type { Logger } from '../../runtime/log.ts';
+import { timeSlices } from '../../runtime/time-slices.ts';
 import { handOver, isLed } from '../hand-over.ts';
 
 const LOOK_MILLISECONDS = 1_000;
@@ -58,7 +58,7 @@ export class FullDiskWatch {
     const status = store.status();
     if (status !== this.#status) log[status === 'ok' ? 'info' : 'warn'](NEWS[status]);
     this.#status = status;
-    if (!this.#isWalking) void inSlices(clock, this.#walk());
+    if (!this.#isWalking) void timeSlices(clock, 'upkeep').run(this.#walk());
     if (status === 'stop') void this.#removeAhead();
     this.#cancel = clock.after(LOOK_MILLISECONDS, () => this.start());
   }

@@ -8,7 +8,6 @@ import { Counter, collectDefaultMetrics, Registry } from 'prom-client';
 import type { TopicView } from '../../contracts/cluster.ts';
 import { TROUBLES } from '../../contracts/fitness.ts';
 import type { Partition } from '../../contracts/partition.ts';
-import { inSlices } from '../../runtime/in-slices.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
 import type { GrpcServer } from '../../server/grpc-server.ts';
 import type { Security } from '../security.ts';
@@ -110,7 +109,7 @@ export class NodeMetrics {
     for (const metric of this.#pulled) {
       this.#clock.work?.begin('admin');
       if (slices.over) await slices.next();
-      body += `${await inSlices(this.#clock, textInSteps(metric))}\n`;
+      body += `${await slices.run(textInSteps(metric))}\n`;
     }
     return { contentType: this.#registry.contentType, body };
   }
