@@ -8,7 +8,7 @@ RUN install -d -o 10001 -g 10001 -m 0750 /var/lib/seriatim /var/lib/seriatim-sec
 COPY .image/broker /opt/seriatim/broker
 COPY .image/cli /opt/seriatim/cli
 RUN ln -s /opt/seriatim/cli/bin/seriatim.js /usr/local/bin/seriatim \
- && ln -s /opt/seriatim/broker/bin/seriatim-node.js /usr/local/bin/seriatim-node
+ && ln -s /opt/seriatim/broker/bundles/broker/bin/seriatim-node.js /usr/local/bin/seriatim-node
 
 ENV NODE_ENV=production
 USER 10001:10001

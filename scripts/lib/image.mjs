@@ -1,6 +1,8 @@
 /** The container image: production files of the broker and the CLI on a Node base image. */
-import { mkdirSync, rmSync } from 'node:fs';
+import { cpSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { withDependencies } from './bundles.mjs';
+import { BUNDLES } from './packages.mjs';
 import { pnpmCommand, root, run } from './prepare.mjs';
 
 /** What the image is called here and in docker-compose.yml. */
@@ -19,10 +21,15 @@ function collectFiles() {
       'deploy',
       '--legacy',
       '--prod',
+      // The bundles look for all packages of other projects in one folder.
+      '--config.shamefully-hoist=true',
       join(folder, name),
     ]);
     if (run(npx, args) !== 0) throw new Error(`pnpm could not collect the files of @seriatim/${name}`);
   }
+  // A node starts faster from its bundles.
+  for (const name of withDependencies(['broker']))
+    cpSync(join(root, BUNDLES + name), join(folder, 'broker', 'bundles', name), { recursive: true });
 }
 
 /**
