@@ -111,7 +111,7 @@ export function overviewOf(
     return summary;
   });
   findings.sort((a, b) => Number(b.critical) - Number(a.critical));
-  // Scripts take any finding for a fault, but an import or a pause of the machine can cause a stall.
+  // Scripts take any finding for a fault, but an ordinary import can cause a stall.
   const notes = reports.flatMap(({ node, stalls = [] }) => stallFindings(node, stalls));
   return { timeMs, findings, notes, nodes, topics, subscriptions, causes };
 }
