@@ -2,7 +2,8 @@
 import { META_SHARD, type NodeId, type ShardId } from '@seriatim/multiraft';
 import type { Configuration, ConfigurationChange, ReplicaId } from '@seriatim/raft';
 import * as z from 'zod';
-import type { PartitionView, ReplicaPlacement } from '../contracts/cluster.ts';
+import type { ReplicaPlacement } from '../contracts/cluster.ts';
+import type { PartitionRecord } from './model.ts';
 
 /** Most nodes of a cluster. */
 export const NODES_MAX = 64;
@@ -52,7 +53,7 @@ export const memberOf = (membership: Membership | null, node: NodeId): Member | 
 interface Placements {
   readonly membership: Membership | null;
   readonly metaReplicas: readonly ReplicaPlacement[];
-  shardOwner(shard: ShardId): { readonly partition: PartitionView } | undefined;
+  shardOwner(shard: ShardId): { readonly partition: PartitionRecord } | undefined;
 }
 
 /** The voters and learners that a shard shall have; null: the shard is gone. */
