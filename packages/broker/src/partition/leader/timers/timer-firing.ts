@@ -102,13 +102,14 @@ export class TimerFiring {
     if (!(clearings.learn() || (await succeeds(clearings.catchUp(clock.now() + ANSWER_MILLISECONDS)))))
       return RETRY_MILLISECONDS;
     const begunAt = clock.now();
-    const late = time - state.timers.firstDue;
     const { sliceTimers } = timerPace;
     const cleared = new Map<GroupNumber, readonly Timer[]>();
     const slice = new Map<GroupNumber, readonly Timer[]>();
     let count = 0;
     let weight = 0;
     let isFull = false;
+    // Only of the timers that fire: those of a group that moves can be late without a backlog.
+    let late = 0;
     for (const group of state.timers.dueGroups(time)) {
       if (!mayChangeTimers(this.#options, group)) continue;
       const due = appender.timers.of(group).filter((timer) => isPending(timer) && timer.due <= time);
@@ -117,6 +118,7 @@ export class TimerFiring {
       slice.set(group, due);
       const ended = due.filter((timer) => clearings.covers(timer));
       if (ended.length > 0) cleared.set(group, ended);
+      late = Math.max(late, time - (due[0]?.due ?? time));
       count += due.length;
       weight += state.timers.weightOf(group);
       isFull = count >= sliceTimers || weight >= SLICE_WEIGHT;

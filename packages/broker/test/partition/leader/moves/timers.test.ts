@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { RUN_DUPLICATE } from '../../../../src/contracts/cluster.ts';
 import type { SealedGroups } from '../../../../src/contracts/move.ts';
 import { COMMAND_DROP_TIMERS, encodeForget } from '../../../../src/partition/state/command.ts';
+import { TimerPace } from '../../../../src/runtime/timer-pace.ts';
 import type { Setup } from '../../setup.ts';
 import { deadline, pass } from '../../sleep/sleeping.ts';
 import { cancel, commit, done, leading, manyGroups, propose, set, stored, tick } from '../append/timing.ts';
@@ -82,6 +83,18 @@ describe('the timers of a group that moves', () => {
     for (const wait of [0, 500]) await tick(setup, wait, false);
     setup.shard.commit();
     expect(await stored(setup)).toEqual(['a!t']);
+  });
+
+  test('do not end the pace of other timers while they are overdue', async () => {
+    const { from } = await twoPartitions();
+    const timerPace: TimerPace = new TimerPace({ now: () => to.clock.now() }, 100);
+    const to = await leading({}, {}, {}, { routeEpochOf: () => 1, partition: 1, timerPace });
+    await install(to, 2, await seal(from));
+    await tick(to, 60_000);
+    await commit(to, manyGroups(200, set('t', 50)));
+    timerPace.noteTraffic();
+    await tick(to, 50);
+    expect([to.partition.timerFigures().fired, timerPace.sliceTimers]).toEqual([16, 32]);
   });
 
   test('stay for a repeated seal until the move is over', async () => {

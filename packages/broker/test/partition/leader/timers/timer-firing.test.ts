@@ -230,14 +230,14 @@ describe('a due timer', () => {
 
 describe('the pace', () => {
   /** The node allows one timer in 10 ms. */
-  async function paced(hasTraffic = false): Promise<Setup> {
+  async function paced(hasTraffic = false): Promise<Setup & { timerPace: TimerPace }> {
     const timerPace: TimerPace = new TimerPace({ now: () => setup.clock.now() }, 100);
     const setup = await leading({}, {}, {}, { timerPace });
     // The first half second of a pace is like one with traffic.
     timerPace.fired(0, setup.clock.now());
     await tick(setup, 500);
     if (hasTraffic) timerPace.noteTraffic();
-    return setup;
+    return Object.assign(setup, { timerPace });
   }
 
   async function firedAfter(setup: Setup, ...waits: number[]): Promise<number[]> {
@@ -260,6 +260,22 @@ describe('the pace', () => {
     const setup = await paced(true);
     await commit(setup, manyGroups(200, set('t', 50)));
     expect(await firedAfter(setup, 50, 160)).toEqual([16, 48]);
+  });
+
+  test.each([
+    ['keeps small slices if a backlog is less than 30 s late', 17, 29_999, 32],
+    ['takes whole slices if a backlog is 30 s late', 17, 30_000, 128],
+    ['keeps small slices if the late timers do not fill one', 15, 30_000, 16],
+  ])('beside other traffic %s', async (_, count, late, sliceTimers) => {
+    const setup = await paced();
+    await commit(setup, manyGroups(count, set('t', 50)));
+    Object.assign(setup.settings, { holdTimers: 1 });
+    await tick(setup, late + 50 - 1_000);
+    Object.assign(setup.settings, { holdTimers: 0 });
+    await tick(setup, 999);
+    setup.timerPace.noteTraffic();
+    expect(await firedAfter(setup, 0, 1)).toEqual([0, Math.min(count, 16)]);
+    expect(setup.timerPace.sliceTimers).toBe(sliceTimers);
   });
 
   test('pauses for 10 ms only after a slice that was not full', async () => {
