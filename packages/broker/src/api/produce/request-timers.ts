@@ -22,7 +22,8 @@ export function timersOfRuns(
   const byGroup = new Map<string, { readonly timersOnly: boolean; readonly changes: WantedChange[] }>();
   const placeInRequest = new Map<WantedChange, number>();
   for (const [at, change] of timers.entries()) {
-    placeInRequest.set(change, timerPlaces[at] ?? 0);
+    // A run with one message has only one place.
+    if (walked.count > runs.count) placeInRequest.set(change, timerPlaces[at] ?? 0);
     const { atMs, group, timersOnly } = change;
     const known = byGroup.get(group) ?? { timersOnly, changes: [] };
     if (known.timersOnly !== timersOnly) throw invalid(group, 'has changes with and without timers_only');
