@@ -25,6 +25,7 @@ import {
 import { Pulse } from './pulse.ts';
 import { Quiescence } from './quiescence.ts';
 import { replayLog } from './replay.ts';
+import { ReplayTurns } from './replay-turns.ts';
 import type { RunnerHost } from './runner-host.ts';
 import { ShardRunner } from './shard-runner.ts';
 import { SilentNodes } from './silent-nodes.ts';
@@ -49,6 +50,7 @@ export class MultiRaft implements ShardHost, RunnerHost {
   readonly store: LogStore;
   readonly cache: EntryCache;
   readonly throttle: Throttle;
+  readonly replays: ReplayTurns;
   readonly random: () => number;
   readonly #options: HostOptions;
   readonly #runners = new Map<ShardId, ShardRunner>();
@@ -86,6 +88,7 @@ export class MultiRaft implements ShardHost, RunnerHost {
     this.store = store;
     this.cache = new EntryCache(config.cacheBytesMax);
     this.throttle = new Throttle(clock, config.catchUpBytesPerSecondMax);
+    this.replays = new ReplayTurns(clock);
     this.random = options.random;
     this.#options = options;
     this.#heartbeatTicks = ticks(config.heartbeatMilliseconds, config);
@@ -138,6 +141,11 @@ export class MultiRaft implements ShardHost, RunnerHost {
   /** Replicas here that are quiescent now. */
   get quiescent(): number {
     return this.#runners.size - this.#quiescence.ticking.size;
+  }
+
+  /** True while a replica applies entries from before the node's start. */
+  get isReplaying(): boolean {
+    return [...this.#runners.values()].some((runner) => runner.replaying);
   }
 
   /** The nodes that have stopped answering: see {@link SilentNodes}. A change gives a new set. */

@@ -56,6 +56,8 @@ export class ShardRunner implements Shard {
   readonly #refused = new RefusedMembers();
   readonly #transfer: PlannedTransfer;
   readonly #confirmationTicks: number;
+  /** The entries up to this index were committed before the node started. */
+  readonly #replayEnd: number;
   #soft: SoftStatus;
   #confirmed = false;
   #appliedIndex: Index;
@@ -81,6 +83,7 @@ export class ShardRunner implements Shard {
     this.#transfer = new PlannedTransfer(this.#core, spec.stateMachine, (to) => this.transferAtOnce(to));
     this.#inbox = new Inbox(config.inboxMessagesMax, config.inboxBytesMax);
     this.#confirmationTicks = ticks(config.electionTimeoutMilliseconds / 2, config);
+    this.#replayEnd = spec.recovered?.commit ?? 0;
     this.#appliedIndex = restored.awaitsImage ? (0 as Index) : restored.snapshot.index;
     this.#appliedTerm = restored.snapshot.term;
     this.#appliedConfiguration = restored.snapshot.configuration;
@@ -102,6 +105,10 @@ export class ShardRunner implements Shard {
   /** True while an image replaces the state. */
   get restoring(): boolean {
     return this.#restoring;
+  }
+  /** True while entries from before the node's start wait to be applied. */
+  get replaying(): boolean {
+    return this.#appliedIndex < this.#replayEnd && !this.#backlog.empty;
   }
   /** The state is lost, and no image has come to replace it. */
   get awaitsImage(): boolean {
@@ -238,9 +245,15 @@ export class ShardRunner implements Shard {
       return;
     }
     for (const message of this.#inbox.take()) this.#core.step(message);
-    this.#applySlice();
+    if (this.replaying) this.#host.replays.add(this);
+    else this.#applySlice();
     this.#reads.issue((id) => this.#core.read(id) === null);
     while (!this.#closed && this.#core.hasReady()) this.#carryOut(this.#core.ready());
+  }
+
+  /** Applies one slice of the replay. {@link ReplayTurns} calls this. */
+  replay(bytesMax: number): void {
+    this.#guard(() => this.#applySlice(bytesMax));
   }
 
   /** A received image is durable: it replaces the log and the state. */
@@ -316,10 +329,10 @@ export class ShardRunner implements Shard {
   }
 
   /** Applies as many waiting entries as one turn may. The next turn continues. */
-  #applySlice(): void {
+  #applySlice(bytesMax?: number): void {
     if (this.#restoring || this.#backlog.empty) return;
     this.#host.clock.work?.begin('applying');
-    this.#apply(this.#backlog.takeSlice());
+    this.#apply(this.#backlog.takeSlice(bytesMax));
     this.#host.clock.work?.begin('replication');
     if (!this.#backlog.empty) this.#host.wake(this);
   }

@@ -3,7 +3,7 @@ import { SimulatedProcess } from '@seriatim/testkit';
 import { describe, expect, it } from 'vitest';
 import type { NodeId, ShardId } from '../src/ports.ts';
 import type { Fate } from '../src/types.ts';
-import { CACHE_BYTES, Cluster, NODES, replicaOf, SHARD, type Words } from './cluster.ts';
+import { CACHE_BYTES, Cluster, NODES, type Node, replicaOf, SHARD, type Words } from './cluster.ts';
 
 describe('MultiRaft', () => {
   it('elects a leader, replicates a command and settles it as applied', async () => {
@@ -24,6 +24,30 @@ describe('MultiRaft', () => {
     cluster.leader().shard.propose(Buffer.from('b'), () => undefined);
     await cluster.run(10);
     expect(cluster.followers().map(({ id }) => cluster.words(id))).toContainEqual(['a']);
+  });
+
+  it('replays the logs in small slices, one replica after the other', async () => {
+    const cluster = await Cluster.started({ shards: 4 });
+    for (const shard of cluster.shards)
+      for (let count = 0; count < 24; count++) await cluster.write('x'.repeat(100_000), shard);
+    await cluster.run(500);
+    const id = 1 as NodeId;
+    cluster.kill(id);
+    await cluster.start(id);
+    const { host, machines } = cluster.nodes.get(id) as Node;
+    const slices: [shard: ShardId, entries: number, isReplaying: boolean][] = [];
+    for (const [shard, machine] of machines) {
+      const apply = machine.apply.bind(machine);
+      machine.apply = (entries) => {
+        slices.push([shard, entries.length, host.isReplaying]);
+        apply(entries);
+      };
+    }
+    await cluster.run(500);
+    // The first slice of each replica has the usual size, so a short replay needs only one turn.
+    expect(slices.slice(4, 12)).toEqual([1, 2, 3, 4, 1, 2, 3, 4].map((shard) => [shard, 2, true]));
+    expect(cluster.shards.map((shard) => cluster.words(id, shard).length)).toEqual([24, 24, 24, 24]);
+    expect(host.isReplaying).toBe(false);
   });
 
   it('answers reads on the leader when a quorum confirms it, and refuses them on a follower', async () => {

@@ -10,6 +10,7 @@ const LOOK_MILLISECONDS = { min: 4, max: 250 };
 /** Time between two log lines about what the node waits for. */
 const LOG_MILLISECONDS = 10_000;
 const NOT_WHOLE = 'new replicas of this node are being filled';
+const REPLAYING = 'replicas of this node replay their logs';
 
 /**
  * The index that each replica must reach: the leader's last one at the first look. "In sync" alone
@@ -18,14 +19,15 @@ const NOT_WHOLE = 'new replicas of this node are being filled';
 type Goals = Map<ShardId, number | 'reached'>;
 
 /**
- * Keeps a started node not ready until each of its replicas has been in sync with its leader once.
- * An orchestrator stops the next node when this one is ready. The node then stays ready, so a
- * burst of load or a lost quorum can't take all nodes out of service. Returns a function that ends
- * the watch.
+ * Keeps a started node not ready until each of its replicas has replayed its log, and has been in
+ * sync with its leader once. An orchestrator stops the next node when this one is ready. The node
+ * then stays ready, so a burst of load or a lost quorum can't take all nodes out of service.
+ * Returns a function that ends the watch.
  */
 export function watchReadiness(
   ports: ApiContext,
   meta: { readonly isWhole: boolean },
+  isReplaying: () => boolean,
   page: Pick<Page, 'notReady'>,
   log: Pick<Logger, 'info'>,
 ): () => void {
@@ -36,7 +38,8 @@ export function watchReadiness(
   let stopped = false;
   let cancel = (): void => {};
   const look = async (): Promise<void> => {
-    const reason = meta.isWhole ? await whyBehind(ports, goals) : NOT_WHOLE;
+    const behind = meta.isWhole ? await whyBehind(ports, goals) : NOT_WHOLE;
+    const reason = behind ?? (isReplaying() ? REPLAYING : null);
     if (stopped) return;
     page.notReady = reason;
     if (reason === null) return log.info('all replicas are in sync');

@@ -164,7 +164,7 @@ async function serve(
   await untilReady(options, node);
   security.guard.lookUpIn({ identities: () => state.access, catchUp: context.catchUp });
   security.audit.storeWith((batch, events) => meta.access.record(batch, events));
-  stops.add('readiness', watchReadiness(context, meta, page, log));
+  stops.add('readiness', watchReadiness(context, meta, node.isReplaying, page, log));
   grpc.serve(true);
   log.info({ client: config.listen.client, bootNumber: storage.bootNumber, clusterId }, 'ready');
 }

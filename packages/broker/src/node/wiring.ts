@@ -102,6 +102,8 @@ interface Base extends Omit<NodeOptions, 'clock'>, Machine {
 /** A node that takes part in its cluster. It serves once `meta` is ready. */
 export interface OpenNode extends Base, ClusterPart, Services {
   readonly host: ShardHost;
+  /** True while a replica applies entries from before the node's start. */
+  readonly isReplaying: () => boolean;
   readonly state: MetaState;
   /** Why shards were closed. */
   readonly faults: ReadonlyMap<ShardId, Error>;
@@ -119,7 +121,7 @@ export async function openNode(options: NodeOptions, stops: StopList, machine: M
   // Only now: a node that must start over has got a new store.
   const { store } = storage;
   tell('the node is being registered and opens its replicas');
-  const { host, faults, silenceOf } = await openConsensus(base, stops);
+  const { host, faults, isReplaying, silenceOf } = await openConsensus(base, stops);
   const state = await openMeta(base, host, part);
   stops.add('meta retention', trimMetaLog(config, clock, store.segments));
   const services = openServices({
@@ -167,6 +169,7 @@ export async function openNode(options: NodeOptions, stops: StopList, machine: M
     ...part,
     ...services,
     host,
+    isReplaying,
     state,
     faults,
     declineLeaderships: () => disks.declineAlways(),
@@ -220,7 +223,9 @@ function openPaths(
 async function openConsensus(
   { clock, config, fitness, leaders, log, members, node, paths, random, storage }: Base,
   stops: StopList,
-): Promise<Pick<OpenNode, 'host' | 'faults'> & { readonly silenceOf: (node: NodeId) => number }> {
+): Promise<
+  Pick<OpenNode, 'host' | 'faults' | 'isReplaying'> & { readonly silenceOf: (node: NodeId) => number }
+> {
   stops.add('clock', () => clock.stop());
   await clock.start(timeStore(storage));
   paceBackground(clock, new BackgroundPace(clock));
@@ -247,7 +252,12 @@ async function openConsensus(
   });
   stops.add('consensus', () => raft.stop());
   watchFitness({ clock, fitness, leaders, log, members, paths }, raft);
-  return { host: observedHost(raft, leaders), faults, silenceOf: (peer) => raft.silenceMilliseconds(peer) };
+  return {
+    host: observedHost(raft, leaders),
+    faults,
+    isReplaying: () => raft.isReplaying,
+    silenceOf: (peer) => raft.silenceMilliseconds(peer),
+  };
 }
 
 async function openMeta(base: Base, host: ShardHost, part: ClusterPart): Promise<MetaState> {
