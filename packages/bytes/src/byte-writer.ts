@@ -83,7 +83,12 @@ export class ByteWriter {
     this.reserve(size);
     const { bytes, length } = this;
     if (size <= LOOP_BYTES_MAX) for (let n = 0; n < size; n++) bytes[length + n] = from[start + n] as number;
-    else bytes.set(size === from.length ? from : from.subarray(start, end), length);
+    // A plain view costs much less than `subarray` of a Buffer.
+    else
+      bytes.set(
+        size === from.length ? from : new Uint8Array(from.buffer, from.byteOffset + start, size),
+        length,
+      );
     this.length = length + size;
     return this;
   }

@@ -5,6 +5,10 @@ const REMEMBERED_BYTES_MIN = 16 * 1024;
 /** CRC-32's polynomial. As in all polynomials here, the highest bit stands for x^0. */
 const POLYNOMIAL = 0xedb8_8320;
 const X_TO_THE_8 = 0x0080_0000;
+/** Up to this length, a loop costs less than a view and a call into the runtime. */
+const LOOP_BYTES_MAX = 64;
+/** What each value of the lowest byte adds when it is shifted out. */
+const OF_BYTE = Int32Array.from({ length: 256 }, (_, byte) => multiply(byte, X_TO_THE_8));
 
 const remembered = new WeakMap<Uint8Array, number>();
 
@@ -22,6 +26,15 @@ export function crc32OfImmutable(bytes: Uint8Array, seed: number): number {
     if ((left & 1) === 1) shifted = multiply(shifted, power);
   }
   return (unseeded ^ shifted) >>> 0;
+}
+
+/** Gives the same result as `crc32` of `bytes[start, end)`, but faster if these are few. */
+export function crc32OfRange(bytes: Uint8Array, start: number, end: number): number {
+  if (end - start > LOOP_BYTES_MAX) return crc32(bytes.subarray(start, end));
+  let crc = -1;
+  for (let at = start; at < end; at++)
+    crc = (crc >>> 8) ^ (OF_BYTE[(crc ^ (bytes[at] as number)) & 0xff] as number);
+  return ~crc >>> 0;
 }
 
 /** Multiplies two polynomials, modulo {@link POLYNOMIAL}. */

@@ -4,5 +4,5 @@
 export { crc32 } from 'node:zlib';
 export { ByteReader, DecodeError, decodeOr } from './byte-reader.ts';
 export { ByteWriter } from './byte-writer.ts';
-export { crc32OfImmutable } from './checksum.ts';
+export { crc32OfImmutable, crc32OfRange } from './checksum.ts';
 export { PartsWriter } from './parts-writer.ts';

@@ -3,7 +3,7 @@
  * equals. The choice is pure, so that all replicas agree.
  */
 
-import { crc32 } from '@seriatim/bytes';
+import { crc32OfRange } from '@seriatim/bytes';
 
 const UINT32 = 0x1_0000_0000;
 
@@ -49,9 +49,9 @@ export class PartitionChooser {
     return this.#loads;
   }
 
-  /** Chooses the partition for a new group and counts it there. */
-  choose(name: Uint8Array): number {
-    const at = this.#placeAmongLeast(name);
+  /** Chooses the partition for the new group `bytes[start, end)`, and counts it there. */
+  choose(bytes: Uint8Array, start = 0, end: number = bytes.length): number {
+    const at = this.#placeAmongLeast(bytes, start, end);
     const partition = this.#least[at] ?? 0;
     this.#least.splice(at, 1);
     this.#loads[partition] = (this.#loads[partition] ?? 0) + 1;
@@ -82,9 +82,9 @@ export class PartitionChooser {
     this.#least = [];
   }
 
-  #placeAmongLeast(name: Uint8Array): number {
+  #placeAmongLeast(bytes: Uint8Array, start = 0, end: number = bytes.length): number {
     if (this.#least.length === 0) this.#findLeast();
-    return jumpHash(crc32(name), this.#least.length);
+    return jumpHash(crc32OfRange(bytes, start, end), this.#least.length);
   }
 
   #findLeast(): void {

@@ -136,7 +136,7 @@ export class RouteTable {
     if (before >= this.#groupsMax) return this.#table.find(bytes, start, end) >= 0 ? 'kept' : 'full';
     const row = this.#table.insert(bytes, start, end);
     if (this.#table.size === before) return 'kept';
-    const partition = place ?? this.#chooser.choose(bytes.subarray(start, end));
+    const partition = place ?? this.#chooser.choose(bytes, start, end);
     if (place !== undefined && epoch > this.#countedFrom) this.#chooser.add(place);
     this.#groups[partition] = (this.#groups[partition] ?? 0) + 1;
     this.#partitionColumn.set(row, partition);

@@ -90,7 +90,8 @@ export class KeySlab {
     target[position + 4] = length & 0xff;
     target[position + 5] = length >>> 8;
     const to = position + RECORD_HEADER_BYTES;
-    if (length > LOOP_BYTES_MAX) target.set(bytes.subarray(start, end), to);
+    if (length > LOOP_BYTES_MAX)
+      target.set(new Uint8Array(bytes.buffer, bytes.byteOffset + start, length), to);
     else for (let n = 0; n < length; n++) target[to + n] = bytes[start + n] as number;
     this.#at.set(number, at + 1);
     this.#keyBytes += length;

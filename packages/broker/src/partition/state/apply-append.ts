@@ -16,10 +16,9 @@ export function applyAppend(state: CommandTarget, header: AppendHeader, entry: E
     const group = header.newGroup[at] as GroupNumber;
     const start = header.nameStart[at] as number;
     const end = header.nameEnd[at] as number;
-    mustHold(
-      !state.names.has(group) && state.names.find(entry.data, start, end) < 0,
-      `entry ${entry.index} declares group ${group}, which is there already`,
-    );
+    if (state.names.has(group) || state.names.find(entry.data, start, end) >= 0) {
+      throw new ShardFault(`entry ${entry.index} declares group ${group}, which is there already`);
+    }
     state.addGroup(group, entry.data, start, end);
   }
   const groups: GroupNumber[] = [];
