@@ -23,11 +23,13 @@ import type { FileSystem } from './files/ports.ts';
 import { ImageStore } from './images/image-store.ts';
 import { Journal, type JournalOptions, removeLeftover } from './journal/journal.ts';
 import type { JournalShardState } from './journal/journal-format.ts';
+import { journalLimits } from './journal/journal-limits.ts';
 import { type ReplayedJournal, type ReplayedShard, replayJournal } from './journal/journal-replay.ts';
 import { listJournalFiles } from './journal/journal-scan.ts';
 import { convertLevelImages } from './legacy.ts';
 import { NodeStore } from './node-store.ts';
 import { type StorageConfig, storageConfig } from './runtime/config.ts';
+import { EarlySyncs } from './segments/early-syncs.ts';
 import {
   currentDirectory,
   directoryName,
@@ -253,6 +255,7 @@ class StoreOpening {
   readonly #journals: string;
   readonly #shardFiles: PooledFiles;
   readonly #backlog: WriteBacklog;
+  readonly #earlySyncs: EarlySyncs;
   /** The segment directory of each shard in the journal. */
   readonly #directories = new Map<ShardId, string>();
   readonly #interrupted = new Map<ShardId, InterruptedTransfer>();
@@ -269,6 +272,7 @@ class StoreOpening {
     this.#shardFiles =
       descriptorsMax === undefined ? { segments: files, images: files } : poolFiles(files, descriptorsMax);
     this.#backlog = new WriteBacklog(this.#config.segmentBacklogBytesMax);
+    this.#earlySyncs = new EarlySyncs(options.clock);
     this.#space = new FreeSpaceWatch(files, directory, clock, this.#config, (error) => this.#fault(error));
   }
 
@@ -351,13 +355,17 @@ class StoreOpening {
   /** Recovers all shards. Returns a text if the journal lacks entries that it must hold. */
   async #recover(replayed: ReplayedJournal, images: ImageStore): Promise<Recovery | string> {
     const recovery: Recovery = { recovered: [], warnings: [], resets: [], shards: new Map(), unsound: [] };
+    if (replayed.shards.size === 0) return recovery;
+    const { files, directory } = this.#options;
+    // On a nearly full disk, the journal's new file may need the space of the outdated segments.
+    const hasSpace = journalLimits(this.#config, await files.freeBytes(directory)).withSparesBytes > 0;
     for (const found of replayed.shards.values()) {
       const { shard, replica } = found;
       const footer = images.newest(shard);
       const image = footer?.meta ?? null;
       const base: LogPosition = image ?? { index: 0 as Index, term: 0 as Term };
       const hardState = { term: found.term, vote: found.vote };
-      const log = await this.#recoverLog(found, base, footer?.segments.endOffset);
+      const log = await this.#recoverLog(found, base, footer?.segments.endOffset, hasSpace);
       if (typeof log === 'string') {
         await Promise.all([...recovery.shards.values()].map(({ segments }) => segments.close()));
         return `shard ${shard}: ${log}`;
@@ -392,13 +400,14 @@ class StoreOpening {
   async #recoverLog(
     found: ReplayedShard,
     base: LogPosition,
-    endOffset?: number,
+    endOffset: number | undefined,
+    hasSpace: boolean,
   ): Promise<OpenedLog | string> {
     const { shard, entries } = found;
     const options = this.#segmentOptions(shard, this.#directories.get(shard) ?? directoryName(shard));
     const before = beforeJournal(found, base.index);
     if (before === base.index) {
-      return { ...(await ShardSegments.open(options, base, endOffset)), entries, lostTo: null };
+      return { ...(await ShardSegments.open(options, base, endOffset, hasSpace)), entries, lostTo: null };
     }
     // Terms never decrease along a log, and none is above the replica's own.
     const termMax = entries[0]?.term ?? found.term;
@@ -423,6 +432,7 @@ class StoreOpening {
       onFault: (error) => this.#fault(error),
       onWritten: (bytes) => this.#space.wrote(bytes),
       backlog: this.#backlog,
+      earlySyncs: this.#earlySyncs,
     };
   }
 

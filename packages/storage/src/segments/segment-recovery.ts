@@ -24,6 +24,8 @@ export interface RecoveredSegments {
   readonly unsound: readonly Segment[];
   /** What was found damaged, for people. */
   readonly damage: readonly string[];
+  /** First indexes of the segments above the end. Remove their files before writing any. */
+  readonly outdated: readonly number[];
 }
 
 /** The position of a shard's image, where its segments are truncated. */
@@ -50,8 +52,8 @@ interface Found {
 }
 
 /**
- * Recovers the segments in `place`; nothing above `end` stays. A missing directory is created only
- * if there are entries to restore into it.
+ * Recovers the segments in `place` up to `end`. A missing directory is created only if there are
+ * entries to restore into it.
  */
 export async function recoverSegments(place: SegmentPlace, end: SegmentsEnd): Promise<RecoveredSegments> {
   const { files, directory } = place;
@@ -61,7 +63,6 @@ export async function recoverSegments(place: SegmentPlace, end: SegmentsEnd): Pr
     if (name.endsWith('.new')) await files.unlink(join(directory, name));
   }
   const firsts = firstIndexes(names);
-  for (const first of firsts) if (first > end.index) await removeSegmentFiles(files, directory, first);
   const kept = firsts.filter((first) => first <= end.index);
   const segments: Segment[] = [];
   const unsound: Segment[] = [];
@@ -88,7 +89,7 @@ export async function recoverSegments(place: SegmentPlace, end: SegmentsEnd): Pr
     unsound.push(segment);
     damage.push(`${directory}: entries ${segment.index.head.first} to ${segment.index.last} are missing`);
   }
-  return { segments, unsound, damage };
+  return { segments, unsound, damage, outdated: firsts.filter((first) => first > end.index) };
 }
 
 /**

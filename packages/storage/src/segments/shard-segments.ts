@@ -3,6 +3,7 @@ import { type Clock, type EntryDescription, type LogPosition, META_SHARD } from 
 import type { Entry, Index, Term } from '@seriatim/raft';
 import { invariant } from '../runtime/invariant.ts';
 import { Serial } from '../runtime/serial.ts';
+import type { EarlySyncs } from './early-syncs.ts';
 import { SEGMENT_SUFFIX, type Segment, segmentPath, writeIndexFile } from './segment.ts';
 import { encodeSegmentHead, encodeSegmentRecord, type SegmentRecord } from './segment-format.ts';
 import { SegmentIndex } from './segment-index.ts';
@@ -29,6 +30,7 @@ export interface ShardSegmentsOptions extends SegmentPlace {
   /** Called with the number of bytes that were written to a file. */
   readonly onWritten: (bytes: number) => void;
   readonly backlog?: WriteBacklog;
+  readonly earlySyncs?: EarlySyncs;
 }
 
 /** Adjacent pieces of a segment that wait for their turn, up to the entry `last`. */
@@ -59,7 +61,10 @@ export class ShardSegments {
   #piecePosition = 0;
   /** The newest write, until it begins. */
   #queued: QueuedWrite | null = null;
+  /** First indexes of files from before the start, whose entries will be written again. */
+  #outdated: readonly number[] = [];
   #written: Index;
+  #unsyncedBytes = 0;
   #newNames = false;
   #cancelTimer: (() => void) | null = null;
   #closed = false;
@@ -87,18 +92,24 @@ export class ShardSegments {
   /**
    * Opens a shard's segments and truncates them to `base`, the position of its image. `endOffset`
    * is the offset after the last record there. The caller has the `unsound` segments restored.
+   * With `removesLater`, the files above `base` stay until the first write. Removing them can take
+   * seconds, which then pass while the shard replays its log.
    */
   static async open(
     options: ShardSegmentsOptions,
     base: LogPosition,
     endOffset = -1,
+    removesLater = false,
   ): Promise<{
     readonly opened: ShardSegments;
     readonly unsound: readonly Segment[];
     readonly damage: readonly string[];
   }> {
-    const { segments, unsound, damage } = await recoverSegments(options, { ...base, endOffset });
-    return { opened: new ShardSegments(options, base, segments), unsound, damage };
+    const { segments, unsound, damage, outdated } = await recoverSegments(options, { ...base, endOffset });
+    const opened = new ShardSegments(options, base, segments);
+    opened.#outdated = outdated;
+    if (!removesLater) await opened.#removeOutdated();
+    return { opened, unsound, damage };
   }
 
   /** Appends after the segments that {@link keepClosedSegments} keeps. Null if it keeps none. */
@@ -162,15 +173,16 @@ export class ShardSegments {
 
   /** Resolves when all writes to files that have begun are done, durable or not. */
   settled(): Promise<void> {
-    return this.#serial.run(async () => {});
+    return this.#run(async () => {});
   }
 
   /** Resolves when every entry appended so far is durable. */
   async sync(): Promise<void> {
     void this.#writePiece();
     const grown = this.segments[this.segments.length - 1];
-    await this.#serial.run(async () => {
+    await this.#run(async () => {
       if (grown?.handle) await grown.handle.sync();
+      this.#unsyncedBytes = 0;
       await this.#syncNames();
     });
   }
@@ -218,7 +230,7 @@ export class ShardSegments {
     if (newest === undefined || newest.closed) return;
     void this.#writePiece();
     newest.closed = true;
-    void this.#serial.run(() => this.#finish(newest));
+    void this.#run(() => this.#finish(newest));
   }
 
   /**
@@ -227,7 +239,7 @@ export class ShardSegments {
    */
   async change(segment: Segment, run: () => Promise<void>): Promise<boolean> {
     let isKept = false;
-    await this.#serial.run(async () => {
+    await this.#run(async () => {
       isKept = this.segments.includes(segment);
       if (isKept) await run();
     });
@@ -247,7 +259,7 @@ export class ShardSegments {
   async remove(): Promise<void> {
     await this.reset({ index: 0 as Index, term: 0 as Term });
     this.#closed = true;
-    await this.#serial.run(() => removeSegmentDirectory(this.options.files, this.options.directory));
+    await this.#run(() => removeSegmentDirectory(this.options.files, this.options.directory));
   }
 
   /** Writes what waits (unsynced) and closes the files. */
@@ -273,6 +285,18 @@ export class ShardSegments {
     if (oldest === undefined || next !== undefined || oldest.written > 0) return true;
     const { bytes, firstOffset, head } = oldest.index;
     return head.first > 1 || firstOffset >= 0 || bytes >= FIRST_FILE_BYTES_MIN;
+  }
+
+  /** Changes files after all earlier changes. */
+  #run(task: () => Promise<void>): Promise<void> {
+    if (this.#outdated.length > 0) void this.#serial.run(() => this.#removeOutdated());
+    return this.#serial.run(task);
+  }
+
+  async #removeOutdated(): Promise<void> {
+    const { files, directory } = this.options;
+    for (const first of this.#outdated) await removeSegmentFiles(files, directory, first);
+    this.#outdated = [];
   }
 
   #beginBehind({ index, term }: LogPosition): void {
@@ -324,7 +348,7 @@ export class ShardSegments {
     }
     const write = { segment, position: this.#piecePosition, parts: [...parts], bytes, last };
     this.#queued = write;
-    await this.#serial.run(() => this.#write(write));
+    await this.#run(() => this.#write(write));
   }
 
   async #write(write: QueuedWrite): Promise<void> {
@@ -338,12 +362,15 @@ export class ShardSegments {
     if (last <= this.#written || last >= this.#next) return; // reset meanwhile
     this.#written = last;
     this.tail.evict(last);
+    this.#unsyncedBytes += bytes;
+    if (await this.options.earlySyncs?.offer(handle, this.#unsyncedBytes)) this.#unsyncedBytes = 0;
   }
 
   async #create(segment: Segment): Promise<NonNullable<Segment['handle']>> {
     await this.options.files.makeDirectory(this.options.directory);
     const handle = await this.options.files.create(segmentPath(segment, SEGMENT_SUFFIX));
     segment.handle = handle;
+    this.#unsyncedBytes = 0;
     await handle.write(0, [encodeSegmentHead(segment.index.head)]);
     this.#newNames = true;
     return handle;
@@ -368,7 +395,7 @@ export class ShardSegments {
   }
 
   #removeFiles(removed: readonly Segment[]): Promise<void> {
-    return this.#serial.run(async () => {
+    return this.#run(async () => {
       for (const segment of removed) {
         await segment.handle?.close();
         segment.handle = null;
