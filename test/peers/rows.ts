@@ -32,7 +32,7 @@ export const HEAVY_LOAD: CallersLoad = {
   callers: 16,
   messagesPerCall: BULK_MESSAGES_PER_CALL,
   groups: 'known',
-  bytes: 100,
+  bytes: 2048,
   seconds: 2,
 };
 /** The measurement ends this long after the heavy load. */
