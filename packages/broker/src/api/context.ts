@@ -3,7 +3,6 @@ import type { AdmitRelayed, Caller } from '../access/caller.ts';
 import type { NodeContext } from '../contracts/context.ts';
 import type { ControlContext } from '../control/context.ts';
 import type { MetaService } from '../control/service.ts';
-import type { TimerIntake } from '../runtime/timer-intake.ts';
 import type { NodeHealth } from './admin/node-report.ts';
 
 /** The public methods of a part of `control`. A test can give any object that has them. */
@@ -21,8 +20,6 @@ export interface ApiContext extends NodeContext, Pick<ControlContext, 'state' | 
   readonly nodes: Part<'nodes'>;
   readonly limits: ProduceLimits;
   readonly admitRelayed: AdmitRelayed;
-  /** Without it, requests with many timers never give way. */
-  readonly timerIntake?: TimerIntake | undefined;
   /** What the node reports of itself. */
   readonly health: () => NodeHealth;
   /** Told how long each produce request took that was not refused. */

@@ -34,7 +34,6 @@ import {
 import type { Logger } from '../runtime/log.ts';
 import { RepeatLog } from '../runtime/repeat-log.ts';
 import { timeSlices } from '../runtime/time-slices.ts';
-import { TimerIntake } from '../runtime/timer-intake.ts';
 import { TimerPace } from '../runtime/timer-pace.ts';
 
 /** Above all positions of an outbox. */
@@ -107,7 +106,6 @@ export interface ReplicaServices extends Pick<ControlContext, 'catchUp'> {
  * where it no longer does.
  */
 export class NodePartitions implements LocalPartitions {
-  readonly timerIntake: TimerIntake;
   readonly #context: Context;
   readonly #config: PartitionConfig;
   readonly #indexStore: IndexStore;
@@ -123,7 +121,6 @@ export class NodePartitions implements LocalPartitions {
   constructor(context: Context) {
     this.#context = context;
     this.#timerPace = new TimerPace(context.clock, context.timersPerSecondMax);
-    this.timerIntake = new TimerIntake(context.clock, context.timersPerSecondMax);
     this.#warnings = new RepeatLog(
       (event, fields) => context.log.warn(fields, event),
       () => context.clock.now(),
@@ -241,11 +238,8 @@ export class NodePartitions implements LocalPartitions {
     });
     this.#recovered.delete(shard);
     this.#open.set(shard, opened);
-    let { nextOffset } = opened.state;
     opened.state.listen({
       advanced: () => {
-        this.timerIntake.noteStored(wanted.topic.name, opened.state.nextOffset - nextOffset);
-        ({ nextOffset } = opened.state);
         const isLight = timeSlices(clock, 'background').isPaced;
         if (isLight && opened.state.timers.firstDue > clock.wallTime()) this.#timerPace.noteTraffic();
       },

@@ -120,7 +120,6 @@ export function openServices(foundation: Foundation): Services {
     operations,
     router,
     subscriptions,
-    timerIntake: partitions.timerIntake,
   };
   const workers = new WorkStreams(clock, foundation.random);
   const api = new Api(context, serveBackups(context), workers);

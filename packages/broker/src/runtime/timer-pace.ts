@@ -7,7 +7,7 @@ const SLICE_MILLISECONDS = 1.5;
 /** Beside other traffic, firing takes one of this many parts of the event loop's time. */
 const TIME_PARTS = 5;
 /** The part grows with `timersPerSecondMax`, and is the whole time at this value. */
-export const WHOLE_TIME_PER_SECOND = 100_000;
+const WHOLE_TIME_PER_SECOND = 100_000;
 /** Timers that are this late no longer give way to other traffic, or they might never catch up. */
 const LATE_MILLISECONDS_MAX = 30_000;
 /** A slice can seem longer because of a collection, or because the process was paused. */

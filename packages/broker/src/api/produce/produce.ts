@@ -14,7 +14,6 @@ import { HANDLER_TIMERS_LEVEL, IDS_LEVEL } from '../../meta/model.ts';
 import type { NextRoute } from '../../meta/next-route.ts';
 import { appendToLeader } from '../../partition-calls/partition-appender.ts';
 import { timeSlices } from '../../runtime/time-slices.ts';
-import { PART_GROUPS } from '../../runtime/timer-intake.ts';
 import { catchUpIfPossible } from '../admin/catch-up-if-possible.ts';
 import type { ApiContext } from '../context.ts';
 import { FORWARDED_PRODUCE, forward, forwardingTarget } from '../forwarding.ts';
@@ -37,8 +36,6 @@ import { firstRunWithId } from './run-ids.ts';
 
 /** Runs that are copied into batches without a break: a few milliseconds of work. */
 const RUNS_AT_ONCE = 4_096;
-/** Routes in one part of a request that gives way. A route costs less than a timer. */
-const PART_ROUTES = 2 * PART_GROUPS;
 
 /** Counters for the metrics page. */
 export interface ProduceCounters {
@@ -60,8 +57,6 @@ interface Sending {
   readonly retries: Retries | null;
   readonly answer: ProduceAnswer;
   readonly deadline: number;
-  /** See TimerIntake.admit. */
-  readonly givesWayUntil: number | null;
 }
 
 /** Serves OrderedProduce and Produce. */
@@ -108,8 +103,6 @@ export class ProduceHandler {
     const retries = list?.length
       ? { list, unconfirmed: await catchUpIfPossible(this.#context, deadline) }
       : null;
-    const givesWayUntil = retries === null ? this.#givesWayUntil(walked, deadline) : null;
-    if (givesWayUntil !== null) await this.#context.timerIntake?.waitInLine(givesWayUntil);
     const topic = readyTopic(this.#context.state, walked.topic);
     this.#count(walked.count, bytes.length);
     const plain = this.#runs.build(walked, topic);
@@ -138,8 +131,8 @@ export class ProduceHandler {
       else routed.push(run);
     }
     if (unrouted.length > 0) this.#requireDisk(unrouted.length);
-    const sending = { walked, runs, retries, answer, deadline, givesWayUntil };
-    const known = this.#appendInParts(sending, routed, topic);
+    const sending = { walked, runs, retries, answer, deadline };
+    const known = this.#appendRuns(sending, routed, topic);
     if (unrouted.length > 0) await this.#assignAndAppend(sending, unrouted, topic);
     await known;
     const { reason, trouble } = this.#context.fitness;
@@ -177,12 +170,6 @@ export class ProduceHandler {
     });
   }
 
-  #givesWayUntil({ producerId, runLengths, timers, topic }: WalkedOrderedProduce, deadline: number): number | null {
-    // Without a producer's sequences, a later request could overtake one that gives way.
-    if (timers === undefined || producerId === 0) return null;
-    return this.#context.timerIntake?.admit(topic, runLengths.length, timers.length, deadline) ?? null;
-  }
-
   #requireFeatures(walked: WalkedOrderedProduce): void {
     const { runIdBounds, timers } = walked;
     const { state } = this.#context;
@@ -210,15 +197,10 @@ export class ProduceHandler {
     });
     let failure: unknown = null;
     let ahead = null as Promise<void> | null;
-    const appendAhead = (route: NextRoute): void => {
-      ahead = this.#appendAhead(sending, unrouted, topic, route);
-    };
-    // It appends all runs, and the route of one part is not that of the others.
-    const onProposed = sending.givesWayUntil === null ? appendAhead : undefined;
     try {
-      await this.#inParts(sending, names, PART_ROUTES, (part) =>
-        this.#context.assigner.assign(topic.id, part, deadline, onProposed),
-      );
+      await this.#context.assigner.assign(topic.id, names, deadline, (route) => {
+        ahead = this.#appendAhead(sending, unrouted, topic, route);
+      });
     } catch (error) {
       failure = unassigned(error);
     }
@@ -234,26 +216,7 @@ export class ProduceHandler {
       this.#countUnrouted(left.length, refusal);
       answer.unrouted(left, refusal);
     }
-    await this.#appendInParts(sending, routed, grown);
-  }
-
-  #appendInParts(sending: Sending, routed: number[], topic: TopicView): Promise<void> {
-    const { partition } = sending.runs;
-    // Each partition in a part costs a log entry.
-    if (sending.givesWayUntil !== null) routed.sort((a, b) => (partition[a] ?? 0) - (partition[b] ?? 0));
-    return this.#inParts(sending, routed, PART_GROUPS, (part) => this.#appendRuns(sending, part, topic));
-  }
-
-  /** A request that does not give way has one part. */
-  #inParts<T>(
-    { givesWayUntil }: Sending,
-    items: readonly T[],
-    partItems: number,
-    store: (part: readonly T[]) => Promise<void>,
-  ): Promise<void> {
-    const { timerIntake } = this.#context;
-    if (givesWayUntil === null || timerIntake === undefined) return store(items);
-    return timerIntake.inParts(items, partItems, givesWayUntil, store);
+    await this.#appendRuns(sending, routed, grown);
   }
 
   /**

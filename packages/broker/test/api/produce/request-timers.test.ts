@@ -1,8 +1,7 @@
 import { MESSAGE_STATUS_DUPLICATE, TIMER_MILLISECONDS_MAX } from '@seriatim/protocol';
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { encodeRequest } from '../../../../protocol/test/request-bytes.ts';
 import { ProduceHandler } from '../../../src/api/produce/produce.ts';
-import { TimerIntake } from '../../../src/runtime/timer-intake.ts';
 import { stored, tick } from '../../partition/leader/append/timing.ts';
 import { timerNodes } from '../timer-nodes.ts';
 
@@ -57,26 +56,6 @@ describe('a request with timers', () => {
     expect((await sendWith({})).statuses).toEqual([MESSAGE_STATUS_DUPLICATE]);
     for (const other of [{ afterMs: 501 }, { name: 'u' }, { timersOnly: false }, { message: null }])
       await expect(sendWith(other)).rejects.toMatchObject({ code: 'WRITER_UNKNOWN' });
-  });
-
-  test.each([
-    ['is stored in parts of 128 groups while it gives way', 9, [128, 22, 106, 44]],
-    ['never gives way without a producer', 0, [150, 150]],
-  ])('%s', async (_, producerId, runsOfBatches) => {
-    const { cluster, send, setups } = await timerNodes();
-    const timerIntake = new TimerIntake(cluster.clock, 1);
-    vi.spyOn(timerIntake, 'admit').mockImplementation((...request) => request[3]);
-    Object.assign(cluster.client.context, { timerIntake });
-    const appends = setups.map(({ partition }) => vi.spyOn(partition, 'append'));
-    const groups = Array.from({ length: 300 }, (_, at) => `g${at}`);
-    for (const [at, group] of groups.entries()) cluster.addRoute(group, at % 2);
-    const ones = groups.map(() => 1);
-    const head =
-      producerId === 0 ? {} : { producerId, producerEpoch: 1, runLengths: ones, runSequences: ones };
-    const timers = groups.map((group) => ({ ...only, group }));
-    expect((await send(groups, timers, head)).successfulMessages).toBe(300);
-    expect(appends.flatMap(({ mock }) => mock.calls.map(([{ runs }]) => runs))).toEqual(runsOfBatches);
-    expect(setups.map(({ partition }) => partition.timerFigures().pending)).toEqual([150, 150]);
   });
 
   test('repeats a run that first came in a request without timers', async () => {
