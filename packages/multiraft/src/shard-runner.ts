@@ -245,8 +245,8 @@ export class ShardRunner implements Shard {
       return;
     }
     for (const message of this.#inbox.take()) this.#core.step(message);
-    if (this.replaying) this.#host.replays.add(this);
-    else this.#applySlice();
+    if (!this.replaying) this.#applySlice();
+    else if (!this.#restoring) this.#host.replays.add(this);
     this.#reads.issue((id) => this.#core.read(id) === null);
     while (!this.#closed && this.#core.hasReady()) this.#carryOut(this.#core.ready());
   }

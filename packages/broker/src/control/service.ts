@@ -52,7 +52,10 @@ const REMOVE_MILLISECONDS = 5_000;
 /** What `control` needs of its node. `state` is the machine of the local meta replica. */
 export interface MetaServiceOptions
   extends Omit<ControlContext, 'leader' | 'shard' | 'submit' | 'submitChecked' | 'ask' | 'waits' | 'catchUp'>,
-    Pick<NodeAgentOptions, 'shard' | 'highWatermark' | 'diskHasRoom' | 'awaitsRepair' | 'repairedSegments'>,
+    Pick<
+      NodeAgentOptions,
+      'shard' | 'highWatermark' | 'diskHasRoom' | 'isReplaying' | 'awaitsRepair' | 'repairedSegments'
+    >,
     Omit<PlacementWatcherOptions, 'isCurrent' | 'onFailure'> {
   readonly findSleeping: FindSleeping;
   /** How this node is to be registered. */

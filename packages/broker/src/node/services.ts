@@ -30,7 +30,10 @@ import {
 /** What the services get from consensus and storage. */
 interface Foundation
   extends Pick<MetaServiceOptions, 'node' | 'clock' | 'calls' | 'leaders' | 'alive' | 'token' | 'state'>,
-    Pick<MetaServiceOptions, 'knownNodes' | 'bootNumber' | 'metaReplica' | 'diskHasRoom' | 'onReplaced'>,
+    Pick<
+      MetaServiceOptions,
+      'knownNodes' | 'bootNumber' | 'metaReplica' | 'diskHasRoom' | 'isReplaying' | 'onReplaced'
+    >,
     Pick<MetaServiceOptions, 'awaitsRepair' | 'repairedSegments' | 'olderLevel'>,
     Pick<ApiContext, 'fitness' | 'health' | 'onProduced'>,
     PartitionPorts,

@@ -140,6 +140,7 @@ export async function openNode(options: NodeOptions, stops: StopList, machine: M
       stalls: machine.recentStalls?.(),
     }),
     diskHasRoom: () => store.status() === 'ok',
+    isReplaying,
     awaitsRepair: (shard) => store.awaitsRepair(shard),
     repairedSegments: () => store.repairedSegments,
     onReplaced: () => void storage.endReplaced().then(onFault, onFault),

@@ -67,6 +67,7 @@ let wanted: ConfigurationChange;
 let onCatchUp: () => void;
 let shard: LedShard;
 let network: FakeNetwork;
+let isReplaying = false;
 let agent: NodeAgent;
 let asker: NodeAgent;
 
@@ -95,6 +96,7 @@ beforeEach(() => {
     node: 1 as NodeId,
     calls: network.callsOf(1),
     holds: (id) => id === SHARD,
+    isReplaying: () => isReplaying,
   });
   asker = new NodeAgent({ ...common, node: 2 as NodeId, calls: network.callsOf(2), holds: () => false });
 });
@@ -106,6 +108,13 @@ describe('node agent', () => {
     expect(agent.answer(question)).toMatchObject({ done: false, shards: [SHARD] });
     expect(await asker.ask(2 as NodeId, question, 5_000)).toMatchObject({ done: true, shards: [] });
     expect(network.calls).toBe(1);
+  });
+
+  test('wants no leaders while the node replays its logs', () => {
+    isReplaying = true;
+    expect(agent.answer({ type: 'steady' })).toMatchObject({ done: false });
+    isReplaying = false;
+    expect(agent.answer({ type: 'steady' })).toMatchObject({ done: true });
   });
 
   test('hands a leadership over only where it leads, and only to an active voter that is caught up', () => {
