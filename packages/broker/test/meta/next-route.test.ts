@@ -1,9 +1,11 @@
+import type { NodeId } from '@seriatim/multiraft';
 import type { Entry, Index, Term } from '@seriatim/raft';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { routeOf, type TopicId } from '../../src/contracts/cluster.ts';
 import { encodeCommand, groupColumns } from '../../src/meta/command-codec.ts';
-import { AWAIT_ROUTE_LEVEL } from '../../src/meta/model.ts';
+import { hasVotersOfMeta } from '../../src/meta/membership.ts';
+import { AWAIT_ROUTE_LEVEL, type PartitionRecord } from '../../src/meta/model.ts';
 import { MetaState } from '../../src/meta/state.ts';
 import { FakeMetaShard, registerNodes, topicCommand, utf8 } from './fakes.ts';
 
@@ -124,4 +126,18 @@ test.each([
     const decided = verdicts.map((seen) => [...seen].filter((verdict) => verdict !== 'open').join('+'));
     expect(decided.join(' ')).toBe(expected);
   }
+});
+
+test('a partition does not count as having the voters of the meta shard while a replica moves', () => {
+  const meta = new FakeMetaShard(1);
+  const state = meta.state(1);
+  meta.apply({ type: 'form', clusterId: 'c', nodes: [1, 2, 3] as NodeId[] });
+  registerNodes(meta, 3, AWAIT_ROUTE_LEVEL);
+  meta.apply(topicCommand('orders', 1, 3));
+  const partition = state.topic('orders')?.partitions[0] as PartitionRecord;
+  const { membership, metaReplicas } = state;
+  const hasThem = (one: PartitionRecord): boolean =>
+    hasVotersOfMeta({ membership, metaReplicas, shardOwner: () => ({ partition: one }) }, partition.shard);
+  expect(hasThem(partition)).toBe(true);
+  expect(hasThem({ ...partition, leaving: [] })).toBe(false);
 });
