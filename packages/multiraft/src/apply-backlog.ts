@@ -27,9 +27,9 @@ export class ApplyBacklog {
   }
 
   /** Takes what one turn may apply: at least one entry if there is one. */
-  takeSlice(bytesMax: number = SLICE_BYTES_MAX): readonly Entry[] {
+  takeSlice(): readonly Entry[] {
     let count = 0;
-    for (let bytes = 0; count < this.#entries.length && bytes < bytesMax; count++) {
+    for (let bytes = 0; count < this.#entries.length && bytes < SLICE_BYTES_MAX; count++) {
       const entry = this.#entries[count] as Entry;
       bytes += this.#isCostly(entry) ? SLICE_BYTES_MAX : entry.data.length + ENTRY_BYTES;
     }

@@ -25,7 +25,6 @@ import {
 import { Pulse } from './pulse.ts';
 import { Quiescence } from './quiescence.ts';
 import { replayLog } from './replay.ts';
-import { ReplayTurns } from './replay-turns.ts';
 import type { RunnerHost } from './runner-host.ts';
 import { ShardRunner } from './shard-runner.ts';
 import { SilentNodes } from './silent-nodes.ts';
@@ -50,7 +49,6 @@ export class MultiRaft implements ShardHost, RunnerHost {
   readonly store: LogStore;
   readonly cache: EntryCache;
   readonly throttle: Throttle;
-  readonly replays: ReplayTurns;
   readonly random: () => number;
   readonly #options: HostOptions;
   readonly #runners = new Map<ShardId, ShardRunner>();
@@ -88,7 +86,6 @@ export class MultiRaft implements ShardHost, RunnerHost {
     this.store = store;
     this.cache = new EntryCache(config.cacheBytesMax);
     this.throttle = new Throttle(clock, config.catchUpBytesPerSecondMax);
-    this.replays = new ReplayTurns(clock);
     this.random = options.random;
     this.#options = options;
     this.#heartbeatTicks = ticks(config.heartbeatMilliseconds, config);

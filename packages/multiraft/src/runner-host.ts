@@ -2,7 +2,6 @@ import type { Message, ReplicaId } from '@seriatim/raft';
 import type { DiskHealth } from './disk-stall.ts';
 import type { EntryCache } from './entry-cache.ts';
 import type { Clock, LogStore, NodeId } from './ports.ts';
-import type { ReplayTurns } from './replay-turns.ts';
 import type { ShardRunner } from './shard-runner.ts';
 import type { Throttle } from './throttle.ts';
 import type { HostConfig } from './types.ts';
@@ -15,7 +14,6 @@ export interface RunnerHost {
   readonly cache: EntryCache;
   /** Bounds what the node sends to learners that are far behind. */
   readonly throttle: Throttle;
-  readonly replays: ReplayTurns;
   readonly random: () => number;
   /** The replica has something to do: {@link ShardRunner.process} is called once, soon. */
   wake(runner: ShardRunner): void;

@@ -245,15 +245,9 @@ export class ShardRunner implements Shard {
       return;
     }
     for (const message of this.#inbox.take()) this.#core.step(message);
-    if (!this.replaying) this.#applySlice();
-    else if (!this.#restoring) this.#host.replays.add(this);
+    this.#applySlice();
     this.#reads.issue((id) => this.#core.read(id) === null);
     while (!this.#closed && this.#core.hasReady()) this.#carryOut(this.#core.ready());
-  }
-
-  /** Applies one slice of the replay. {@link ReplayTurns} calls this. */
-  replay(bytesMax: number): void {
-    this.#guard(() => this.#applySlice(bytesMax));
   }
 
   /** A received image is durable: it replaces the log and the state. */
@@ -329,10 +323,10 @@ export class ShardRunner implements Shard {
   }
 
   /** Applies as many waiting entries as one turn may. The next turn continues. */
-  #applySlice(bytesMax?: number): void {
+  #applySlice(): void {
     if (this.#restoring || this.#backlog.empty) return;
     this.#host.clock.work?.begin('applying');
-    this.#apply(this.#backlog.takeSlice(bytesMax));
+    this.#apply(this.#backlog.takeSlice());
     this.#host.clock.work?.begin('replication');
     if (!this.#backlog.empty) this.#host.wake(this);
   }

@@ -69,6 +69,8 @@ export interface NodeStoreOptions {
   readonly onSync?: (milliseconds: number) => void;
   /** While this returns a promise, the journal waits for it before it confirms a write. */
   readonly pause?: () => Promise<void> | null;
+  /** False for a store whose journal nobody waits for: see {@link EarlySyncs}. Default: true. */
+  readonly syncsEarly?: boolean;
   /** What differs from {@link defaultStorageConfig}. */
   readonly config?: Partial<StorageConfig>;
 }
@@ -255,7 +257,7 @@ class StoreOpening {
   readonly #journals: string;
   readonly #shardFiles: PooledFiles;
   readonly #backlog: WriteBacklog;
-  readonly #earlySyncs: EarlySyncs;
+  readonly #earlySyncs: EarlySyncs | undefined;
   /** The segment directory of each shard in the journal. */
   readonly #directories = new Map<ShardId, string>();
   readonly #interrupted = new Map<ShardId, InterruptedTransfer>();
@@ -272,7 +274,7 @@ class StoreOpening {
     this.#shardFiles =
       descriptorsMax === undefined ? { segments: files, images: files } : poolFiles(files, descriptorsMax);
     this.#backlog = new WriteBacklog(this.#config.segmentBacklogBytesMax);
-    this.#earlySyncs = new EarlySyncs(options.clock);
+    this.#earlySyncs = options.syncsEarly === false ? undefined : new EarlySyncs(options.clock);
     this.#space = new FreeSpaceWatch(files, directory, clock, this.#config, (error) => this.#fault(error));
   }
 
@@ -358,14 +360,14 @@ class StoreOpening {
     if (replayed.shards.size === 0) return recovery;
     const { files, directory } = this.#options;
     // On a nearly full disk, the journal's new file may need the space of the outdated segments.
-    const hasSpace = journalLimits(this.#config, await files.freeBytes(directory)).withSparesBytes > 0;
+    const removesLater = journalLimits(this.#config, await files.freeBytes(directory)).withSparesBytes > 0;
     for (const found of replayed.shards.values()) {
       const { shard, replica } = found;
       const footer = images.newest(shard);
       const image = footer?.meta ?? null;
       const base: LogPosition = image ?? { index: 0 as Index, term: 0 as Term };
       const hardState = { term: found.term, vote: found.vote };
-      const log = await this.#recoverLog(found, base, footer?.segments.endOffset, hasSpace);
+      const log = await this.#recoverLog(found, base, footer?.segments.endOffset, removesLater);
       if (typeof log === 'string') {
         await Promise.all([...recovery.shards.values()].map(({ segments }) => segments.close()));
         return `shard ${shard}: ${log}`;
@@ -401,13 +403,13 @@ class StoreOpening {
     found: ReplayedShard,
     base: LogPosition,
     endOffset: number | undefined,
-    hasSpace: boolean,
+    removesLater: boolean,
   ): Promise<OpenedLog | string> {
     const { shard, entries } = found;
     const options = this.#segmentOptions(shard, this.#directories.get(shard) ?? directoryName(shard));
     const before = beforeJournal(found, base.index);
     if (before === base.index) {
-      return { ...(await ShardSegments.open(options, base, endOffset, hasSpace)), entries, lostTo: null };
+      return { ...(await ShardSegments.open(options, base, endOffset, removesLater)), entries, lostTo: null };
     }
     // Terms never decrease along a log, and none is above the replica's own.
     const termMax = entries[0]?.term ?? found.term;

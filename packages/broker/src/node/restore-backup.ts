@@ -166,6 +166,7 @@ async function fillStore(
   onFault: (error: Error) => void,
 ): Promise<void> {
   const opened = await openNodeStore({
+    syncsEarly: false,
     directory,
     node: config.nodeId as NodeId,
     files: nodeFileSystem(),

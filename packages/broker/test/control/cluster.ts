@@ -102,6 +102,7 @@ export class FakeCluster {
       awaitsRepair: () => false,
       repairedSegments: () => 0,
       diskHasRoom: () => true,
+      isReplaying: () => false,
       cluster: { id: 'c', nodes: ids(nodes) },
       registration: { clientAddress: `c${node}`, peerAddress: `p${node}`, pid: node },
       bootNumber: 1,

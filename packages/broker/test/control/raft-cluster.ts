@@ -199,6 +199,7 @@ export class RaftCluster {
       awaitsRepair: () => false,
       repairedSegments: () => 0,
       diskHasRoom: () => true,
+      isReplaying: () => false,
       cluster: { id: 'c', nodes: ids(this.#size) },
       registration: { clientAddress: `c${id}`, peerAddress: `p${id}`, pid: boot },
       bootNumber: boot,

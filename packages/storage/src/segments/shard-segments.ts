@@ -30,7 +30,7 @@ export interface ShardSegmentsOptions extends SegmentPlace {
   /** Called with the number of bytes that were written to a file. */
   readonly onWritten: (bytes: number) => void;
   readonly backlog?: WriteBacklog;
-  readonly earlySyncs?: EarlySyncs;
+  readonly earlySyncs?: EarlySyncs | undefined;
 }
 
 /** Adjacent pieces of a segment that wait for their turn, up to the entry `last`. */
@@ -92,8 +92,8 @@ export class ShardSegments {
   /**
    * Opens a shard's segments and truncates them to `base`, the position of its image. `endOffset`
    * is the offset after the last record there. The caller has the `unsound` segments restored.
-   * With `removesLater`, the files above `base` stay until the first write. Removing them can take
-   * seconds, which then pass while the shard replays its log.
+   * With `removesLater`, the files above `base` stay until the first work on files. Removing them
+   * can take seconds, which then pass while the shard replays its log.
    */
   static async open(
     options: ShardSegmentsOptions,
@@ -287,7 +287,7 @@ export class ShardSegments {
     return head.first > 1 || firstOffset >= 0 || bytes >= FIRST_FILE_BYTES_MIN;
   }
 
-  /** Changes files after all earlier changes. */
+  /** Changes files after all earlier changes, and after the removal of the outdated ones. */
   #run(task: () => Promise<void>): Promise<void> {
     if (this.#outdated.length > 0) void this.#serial.run(() => this.#removeOutdated());
     return this.#serial.run(task);

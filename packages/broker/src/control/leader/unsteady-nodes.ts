@@ -7,8 +7,8 @@ const ANSWER_MILLISECONDS = 1_000;
 type Context = Pick<ControlContext, 'ask' | 'clock' | 'state'>;
 
 /**
- * The nodes that get no leaders, because they lacked a quorum or a working disk a moment ago. Each
- * node remembers that itself, so a new leader of meta learns it too.
+ * The nodes that get no leaders, because they replay their logs, or lacked a quorum or a working
+ * disk a moment ago. Each node knows that itself, so a new leader of meta learns it too.
  */
 export class UnsteadyNodes {
   readonly #context: Context;

@@ -89,7 +89,7 @@ export interface NodeAgentOptions
   /** The members that a shard shall have, as this node's meta state says. */
   readonly wanted: (id: ShardId) => ConfigurationChange | null;
   /** True while a replica applies entries from before the node's start. */
-  readonly isReplaying?: () => boolean;
+  readonly isReplaying: () => boolean;
   /** Brings this node's meta state up to date. */
   readonly catchUp: (deadline: number) => Promise<void>;
 }
@@ -158,7 +158,7 @@ export class NodeAgent {
         return this.#options.diskHasRoom() ? done('the disk has room') : pending('the disk is nearly full');
       case 'steady':
         // A leader serves only after its replay, so the partition would stop until then.
-        if (this.#options.isReplaying?.()) return pending('the node replays its logs');
+        if (this.#options.isReplaying()) return pending('the node replays its logs');
         return this.#options.fitness.isSteady
           ? done('the node is well')
           : pending('the node was unfit lately');

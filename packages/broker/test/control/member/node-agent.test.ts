@@ -86,6 +86,7 @@ beforeEach(() => {
     isRemoved: () => false,
     repairedSegments: () => 0,
     diskHasRoom: () => true,
+    isReplaying: () => isReplaying,
     fitness: new Fitness(clock),
     wanted: () => wanted,
     catchUp: async () => onCatchUp(),
@@ -96,7 +97,6 @@ beforeEach(() => {
     node: 1 as NodeId,
     calls: network.callsOf(1),
     holds: (id) => id === SHARD,
-    isReplaying: () => isReplaying,
   });
   asker = new NodeAgent({ ...common, node: 2 as NodeId, calls: network.callsOf(2), holds: () => false });
 });
