@@ -6,7 +6,8 @@ import { RepeatLog } from '../../runtime/repeat-log.ts';
 const KINDS: readonly StallKind[] = [...WORK_KINDS, 'garbage-collection', 'no-cpu'];
 /** Shorter stalls are only counted. This also bounds the list of recent stalls. */
 const LONG_MILLISECONDS = 100;
-const LOGGED_MILLISECONDS = 250;
+/** Each size has its own line in a minute, so a short stall hides no long one. */
+const LOGGED_MILLISECONDS = [250, 1_000, 5_000];
 /** A node that has just started catches up, with code that is not compiled yet. */
 const WARM_UP_MILLISECONDS = 30_000;
 
@@ -42,8 +43,9 @@ export class StallRecord {
     if (servedMilliseconds < 0 || total === undefined) return;
     total.count++;
     total.milliseconds += milliseconds;
-    if (milliseconds >= LOGGED_MILLISECONDS)
-      this.#log.note(kind, 'the event loop stalled', { kind, milliseconds: Math.round(milliseconds) });
+    const size = LOGGED_MILLISECONDS.findLast((min) => milliseconds >= min);
+    const fields = { kind, milliseconds: Math.round(milliseconds) };
+    if (size !== undefined) this.#log.note(`${kind} ${size}`, 'the event loop stalled', fields);
     if (milliseconds < LONG_MILLISECONDS || servedMilliseconds < WARM_UP_MILLISECONDS) return;
     this.#forgetOld();
     this.#long.push({ kind, milliseconds: Math.round(milliseconds), at });

@@ -58,3 +58,10 @@ test('logs one long stall of each kind in a minute', () => {
     { kind: 'sleep', milliseconds: 400, leftOut: 1 },
   ]);
 });
+
+test('logs a much longer stall although a short one has just been logged', () => {
+  const { record, lines, stall } = setUp();
+  record.start();
+  for (const time of [327, 3_000, 4_000, 12_000]) stall('no-cpu', time);
+  expect(lines).toEqual([327, 3_000, 12_000].map((milliseconds) => ({ kind: 'no-cpu', milliseconds })));
+});
