@@ -27,7 +27,13 @@ describe('every guarantee holds', { timeout: 600_000 }, () => {
   }
 
   test('while a replica leaves that has the last sound copy of some records', async () => {
-    const sum = await runSeeds([969_281_646]);
+    // About one seed in eight has that moment, and any change of timing moves it to other seeds.
+    const run = (seed: number) =>
+      runSeeds([seed], { damagesLeader: true, nodes: 5 }, ' --damage-leader --nodes 5');
+    let sum = await run(7);
+    for (let seed = 8; seed < 200 && sum(({ repairWaits }) => repairWaits) === 0; seed++)
+      sum = await run(seed);
+    expect(sum(({ repairWaits }) => repairWaits)).toBeGreaterThan(0);
     expect(sum(({ effects }) => effects.repairedSegments)).toBeGreaterThan(1);
   });
 

@@ -1,6 +1,7 @@
 /**
  * `npm run simulate -- raft [--seed N] [--count N] [--seconds N] [--nodes N] [--lose-states]
- * [--slow-catch-up] [--plain]`: Raft and the storage, while processes, disks and the network fail.
+ * [--slow-catch-up] [--damage-leader] [--plain]`: Raft and the storage, while processes, disks and
+ * the network fail.
  */
 import { readFlags, runSeeds, SEED_FLAGS } from '../seed-program.ts';
 import { simulate } from '../simulation/simulation.ts';
@@ -12,9 +13,12 @@ const values = readFlags({
   nodes: { type: 'string' },
   'lose-states': { type: 'boolean', default: false },
   'slow-catch-up': { type: 'boolean', default: false },
+  'damage-leader': { type: 'boolean', default: false },
   plain: { type: 'boolean', default: false },
 });
-const modes = (['lose-states', 'slow-catch-up', 'plain'] as const).filter((mode) => values[mode]);
+const modes = (['lose-states', 'slow-catch-up', 'damage-leader', 'plain'] as const).filter(
+  (mode) => values[mode],
+);
 const replayFlags = [
   `--seconds ${values.seconds}`,
   ...(values.nodes === undefined ? [] : [`--nodes ${values.nodes}`]),
@@ -29,6 +33,7 @@ const { failed, cpu } = await runSeeds({ ...values, verbose }, async (seed) => {
     storage: values.plain ? 'plain' : 'disk',
     losesStates: values['lose-states'],
     slowCatchUp: values['slow-catch-up'],
+    damagesLeader: values['damage-leader'],
     ...(values.nodes === undefined ? {} : { nodes: Number(values.nodes) }),
   });
   const stack = result.violation?.stack?.split('\n').slice(0, 6).join('\n');

@@ -55,6 +55,7 @@ const FAULTS: Readonly<Record<string, { readonly weight: number; readonly strike
   restoreOldCopy: { weight: 1, strike: restoreOldCopy },
   // Only where it is asked for: runs that lose a state every few seconds test little else.
   loseState: { weight: 0, strike: loseState },
+  moveFromDamagedLeader: { weight: 0, strike: moveFromDamagedLeader },
   longRetention: { weight: 0, strike: (targets) => retention(targets, 200) },
 };
 
@@ -295,6 +296,20 @@ function changeMembers({ random, shards, members }: FaultTargets): void {
   members.begin(random.pick(shards));
 }
 
+/** Damages the closed segments of a leader, from which a new member then gets its records. */
+function moveFromDamagedLeader({ members, shards, unlucky }: FaultTargets): void {
+  const { disk } = unlucky;
+  for (const shard of shards.filter((one) => unlucky.machine(one)?.leads === true)) {
+    for (const path of closedFiles(segmentPaths(disk, shard))) disk.damage(path);
+    members.begin(shard);
+  }
+}
+
+const segmentPaths = (disk: SimulatedDisk, shard: ShardId): string[] =>
+  disk
+    .paths('data/segments/')
+    .filter((path) => path.endsWith('.segment') && new RegExp(`/segments/${shard}[./]`).test(path));
+
 /** Damages a closed segment, image or journal file, whether the node runs or not. */
 function damageFile({ random, unlucky: { disk } }: FaultTargets): void {
   const kind = random.pick(['segments', 'segments', 'segments', 'segments', 'images', 'journal']);
@@ -323,9 +338,7 @@ function loseState(targets: FaultTargets): void {
   const { disk } = unlucky;
   const shard = random.pick(shards);
   const images = disk.paths(`data/images/${shard}.`);
-  const [oldest] = disk
-    .paths('data/segments/')
-    .filter((path) => path.endsWith('.segment') && new RegExp(`/segments/${shard}[./]`).test(path));
+  const [oldest] = segmentPaths(disk, shard);
   if (images.length === 0 || oldest === undefined) return;
   unlucky.crash('none');
   disk.isSpoiled = true;

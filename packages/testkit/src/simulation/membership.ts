@@ -26,6 +26,7 @@ export class MembershipOperator {
   /** Shards whose members are changing. True: a step was proposed and its fate is not known. */
   readonly #changing = new Map<ShardId, boolean>();
   completed = 0;
+  repairWaits = 0;
 
   constructor(scheduler: Scheduler, random: Random, directory: Directory, nodes: readonly SimulatedNode[]) {
     this.#scheduler = scheduler;
@@ -78,11 +79,9 @@ export class MembershipOperator {
       if (status.commit === status.last) this.#finish(shard, wanted);
     } else if (!added.every((replica) => learners.includes(replica))) {
       this.#change(shard, leader, { voters, learners: added });
-    } else if (
-      added.every((replica) => this.#isCaughtUp(status, replica)) &&
-      !this.#awaitsRepair(shard, leader)
-    ) {
-      this.#change(shard, leader, { voters: wanted, learners: [] });
+    } else if (added.every((replica) => this.#isCaughtUp(status, replica))) {
+      if (this.#awaitsRepair(shard, leader)) this.repairWaits += 1;
+      else this.#change(shard, leader, { voters: wanted, learners: [] });
     }
   }
 

@@ -31,6 +31,8 @@ export interface SimulationOptions {
   readonly losesStates?: boolean;
   /** Members change often, learners are throttled, and image transfers are interrupted. */
   readonly slowCatchUp?: boolean;
+  /** New members often get their records from a leader with damaged segments. */
+  readonly damagesLeader?: boolean;
 }
 
 /** What a run came to. `violation` is null when all guarantees held. */
@@ -45,6 +47,8 @@ export interface SimulationResult {
   /** Old entries that were read back from some store and were right. */
   readonly readBack: number;
   readonly memberChanges: number;
+  /** Looks at which a change of members waited for the repair of damaged records. */
+  readonly repairWaits: number;
   /** Image transfers that continued behind the records of an earlier one. */
   readonly resumedTransfers: number;
   /** Replicas found quiescent, summed over regular looks. */
@@ -134,6 +138,9 @@ class Simulation {
     this.#faults = new FaultInjector(this.#targets, FAULT_MILLISECONDS, {
       ...(options.losesStates === true ? { loseState: 4 } : {}),
       ...(options.slowCatchUp === true ? { changeMembers: 15, retention: 1, longRetention: 15 } : {}),
+      ...(options.damagesLeader === true
+        ? { moveFromDamagedLeader: 60, changeMembers: 0, retention: 0 }
+        : {}),
     });
   }
 
@@ -169,6 +176,7 @@ class Simulation {
       reads: this.#workload.reads,
       readBack: this.#workload.readBack,
       memberChanges: this.#members.completed,
+      repairWaits: this.#members.repairWaits,
       resumedTransfers: observers.reduce((sum, { resumedTransfers }) => sum + resumedTransfers, 0),
       quiescent: this.#quiescent,
       effects: this.#effects(),
