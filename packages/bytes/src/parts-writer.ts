@@ -1,8 +1,10 @@
 import { Buffer } from 'node:buffer';
 import { ByteWriter } from './byte-writer.ts';
 
-/** Numbers are written into slabs of this size, which are never reused. */
-const SLAB_BYTES = 16 * 1024;
+/** Numbers are written into slabs, which are never reused. They double up to this size. */
+const SLAB_BYTES_MAX = 16 * 1024;
+/** Each replica has a writer, and an idle one writes almost nothing. */
+const SLAB_BYTES_MIN = 512;
 /** Bytes up to this length are copied: a part of its own costs more than the copy. */
 const COPIED_BYTES_MAX = 2_048;
 
@@ -45,7 +47,8 @@ export class PartsWriter extends ByteWriter {
 
   protected override grow(count: number): void {
     this.#cut();
-    this.bytes = Buffer.allocUnsafeSlow(Math.max(SLAB_BYTES, count));
+    const doubled = Math.min(2 * this.bytes.length, SLAB_BYTES_MAX);
+    this.bytes = Buffer.allocUnsafeSlow(Math.max(SLAB_BYTES_MIN, doubled, count));
     this.length = 0;
     this.#start = 0;
   }

@@ -136,11 +136,13 @@ class LocalPartition implements OpenPartition {
     this.#waiters = new WatermarkWaiters(config.waitersMax);
     this.#changes = new ChangeLog(state, clock);
     this.#log = new LogReader(state, source, clock);
-    this.#damaged = new DamagedCommands({ ...options, state });
-    this.#sleeping = new SleepingGroups({ ...options, state, shardId: options.shard, source: this.#damaged });
-    this.#awake = new AwakeNames({ ...options, state });
+    // With a spread before the new fields, V8 makes hidden classes for each replica.
+    const parts = Object.assign({}, options, { state, shardId: options.shard, lifetime: this.#lifetime });
+    this.#damaged = new DamagedCommands(parts);
+    this.#sleeping = new SleepingGroups({ ...parts, source: this.#damaged });
+    this.#awake = new AwakeNames(parts);
     this.#acrossTerms = new AcrossTerms(clock);
-    this.#remover = new RouteRemover({ ...options, state, lifetime: this.#lifetime });
+    this.#remover = new RouteRemover(parts);
     this.dispatch = new ReplicaDispatch(this.#acrossTerms);
     state.listen({
       advanced: () => this.#waiters.advanced(state.nextOffset),

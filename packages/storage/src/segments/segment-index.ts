@@ -6,7 +6,7 @@ import { SEGMENT_HEAD_BYTES, type SegmentHead, type SegmentRecord } from './segm
 
 const INDEX_MAGIC = 0x58444e49; // "INDX"
 const INDEX_VERSION = 1;
-const POSTINGS_MIN = 256;
+const POSTINGS_MIN = 16;
 
 /** A position where reading can begin, and what is known about the entries before it. */
 interface SeekPoint {

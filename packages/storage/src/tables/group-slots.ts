@@ -5,7 +5,7 @@
  */
 import type { KeySlab } from './key-slab.ts';
 
-const SLOTS_MIN = 512;
+const SLOTS_MIN = 16;
 /**
  * Slots moved per change while growing. The old slots are all moved long before the new ones are
  * three quarters full.
@@ -45,7 +45,7 @@ export function hashBytes(bytes: Uint8Array, start: number, end: number, seed: n
  */
 export class GroupSlots {
   readonly #slab: KeySlab;
-  #hashes = new Uint32Array(256);
+  #hashes = new Uint32Array(SLOTS_MIN);
   #slots = new Int32Array(SLOTS_MIN);
   /** A byte of the hash for each slot; 0: it is empty. A search for a new key reads only these. */
   #tags = new Uint8Array(SLOTS_MIN);

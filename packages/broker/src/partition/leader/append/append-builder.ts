@@ -12,9 +12,9 @@ import { writeTimers } from '../../state/timers/timer-list.ts';
  * {@link finish}. Add the bodies in the order of their runs.
  */
 export class AppendBuilder {
-  readonly #producers = new ByteWriter(256);
-  readonly #names = new ByteWriter(1024);
-  readonly #rows = new ByteWriter(4096);
+  readonly #producers = new ByteWriter(64);
+  readonly #names = new ByteWriter(64);
+  readonly #rows = new ByteWriter(64);
   readonly #ids = new ByteWriter(64);
   readonly #timers = new ByteWriter(64);
   readonly #marks = new ByteWriter(64);

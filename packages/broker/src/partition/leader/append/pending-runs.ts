@@ -14,7 +14,7 @@ const PREVIOUS = 10;
 /** The newest earlier run of another group in the same slot. */
 const OTHER = 11;
 const STRIDE = 12;
-const CAPACITY_AT_FIRST = 256;
+const CAPACITY_AT_FIRST = 8;
 const NONE = -1;
 
 /**

@@ -1,6 +1,6 @@
 import { type GroupKey, NO_KEY } from '../../../state/group-key.ts';
 
-const CAPACITY_AT_FIRST = 1024;
+const CAPACITY_AT_FIRST = 16;
 
 /**
  * Tracks which records between the floor and the scan position are open, in a ring buffer by

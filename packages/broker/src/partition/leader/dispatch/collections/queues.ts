@@ -2,7 +2,7 @@ import type { GroupKey } from '../../../state/group-key.ts';
 
 /** A first-in, first-out queue of numbers, in a ring buffer that grows. */
 export class NumberQueue<T extends number = number> {
-  #ring: Float64Array = new Float64Array(64);
+  #ring: Float64Array = new Float64Array(8);
   #first = 0;
   #length = 0;
 

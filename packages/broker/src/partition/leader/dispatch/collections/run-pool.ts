@@ -10,7 +10,7 @@ export interface RunList {
   last: number;
 }
 
-const SLOTS_AT_FIRST = 256;
+const SLOTS_AT_FIRST = 8;
 /** A waiting run's bytes are copied after at least this many bytes of newer entries were read. */
 const ENTRY_BYTES_MAX = 4 * 1024 * 1024;
 const NO_BYTES = new Uint8Array(0);
