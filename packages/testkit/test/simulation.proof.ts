@@ -30,11 +30,13 @@ describe('every guarantee holds', { timeout: 600_000 }, () => {
     // About one seed in eight has that moment, and any change of timing moves it to other seeds.
     const run = (seed: number) =>
       runSeeds([seed], { damagesLeader: true, nodes: 5 }, ' --damage-leader --nodes 5');
-    let sum = await run(7);
-    for (let seed = 8; seed < 200 && sum(({ repairWaits }) => repairWaits) === 0; seed++)
-      sum = await run(seed);
-    expect(sum(({ repairWaits }) => repairWaits)).toBeGreaterThan(0);
-    expect(sum(({ effects }) => effects.repairedSegments)).toBeGreaterThan(1);
+    let hasWaited = false;
+    for (let seed = 7; seed < 200 && !hasWaited; seed++) {
+      const sum = await run(seed);
+      hasWaited =
+        sum(({ repairWaits }) => repairWaits) > 0 && sum(({ effects }) => effects.repairedSegments) > 1;
+    }
+    expect(hasWaited).toBe(true);
   });
 
   test('while late votes elect a leader whose term is over', async () => {

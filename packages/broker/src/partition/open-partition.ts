@@ -136,7 +136,7 @@ class LocalPartition implements OpenPartition {
     this.#waiters = new WatermarkWaiters(config.waitersMax);
     this.#changes = new ChangeLog(state, clock);
     this.#log = new LogReader(state, source, clock);
-    // With a spread before the new fields, V8 makes hidden classes for each replica.
+    // `Object.assign` shares one hidden class. A spread would make new ones for each replica.
     const parts = Object.assign({}, options, { state, shardId: options.shard, lifetime: this.#lifetime });
     this.#damaged = new DamagedCommands(parts);
     this.#sleeping = new SleepingGroups({ ...parts, source: this.#damaged });

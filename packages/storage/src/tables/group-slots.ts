@@ -83,7 +83,7 @@ export class GroupSlots {
   /** Adds a number whose key is not yet there. */
   add(number: number, hash: number): void {
     if (number >= this.#hashes.length) {
-      const grown = new Uint32Array(Math.max(number + 1, Math.ceil(this.#hashes.length * 1.25)));
+      const grown = new Uint32Array(Math.max(256, number + 1, Math.ceil(this.#hashes.length * 1.25)));
       grown.set(this.#hashes);
       this.#hashes = grown;
     }
