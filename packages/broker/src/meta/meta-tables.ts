@@ -57,7 +57,10 @@ export class MetaTables {
   generationOffset: number | undefined;
   /** Set by a restore, until the first node has registered and raised the fencing tokens. */
   isRestored: true | undefined;
-  /** The route epochs at which the latest terms of the meta shard began. No route has them. */
+  /**
+   * The route epochs at which the terms of the meta shard began, in rising order. No route has
+   * them. None expires, because a partition without a leader may ask for one at any later time.
+   */
   termStarts: readonly number[] = [];
   /** The starts of terms up to this epoch were committed by a majority, and not by a recovery. */
   confirmedEpoch = 0;

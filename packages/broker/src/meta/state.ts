@@ -38,12 +38,6 @@ const NOBODY: Leadership = {
   confirmed: false,
 };
 
-/**
- * The state remembers the starts of this many terms. A partition asks for one at its next commit,
- * so it must have a leader once during these elections of the meta shard.
- */
-const TERM_STARTS_MAX = 1_000;
-
 /** Commands that change nothing that {@link MetaView.onChange} reports. */
 const QUIET: ReadonlySet<string> = new Set([
   'assignRoutes',
@@ -102,8 +96,7 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   /** Keeps what {@link routeCondition} needs. */
   #noteTerm({ type, term }: Entry): void {
     const tables = this.#tables;
-    if (type === 'noop')
-      tables.termStarts = [...tables.termStarts, this.routeEpochMax].slice(-TERM_STARTS_MAX);
+    if (type === 'noop') tables.termStarts = [...tables.termStarts, this.routeEpochMax];
     // Only a recovery begins a term with a configuration. It may have lost committed routes. So no
     // later no-op may get one of their epochs, and an unconfirmed no-op before it proves nothing.
     if (type === 'configuration' && term > (tables.appliedTerm ?? term)) {
@@ -195,7 +188,7 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
    */
   routeCondition(epoch: number): Condition {
     if (epoch > this.routeEpochMax) return 'open';
-    if (!this.#tables.termStarts.includes(epoch)) return 'met';
+    if (this.#tables.termStarts.findLast((start) => start <= epoch) !== epoch) return 'met';
     return epoch <= this.#tables.confirmedEpoch ? 'failed' : 'open';
   }
   /** True while the last no-op waits for the command `confirmTerms`. */

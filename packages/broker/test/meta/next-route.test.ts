@@ -88,6 +88,20 @@ test('a route fails if a confirmed term takes its index, and an image keeps each
   expectVerdicts(['met', 'failed', 'open'], false);
 });
 
+test('a lost route stays lost after any number of elections, also in an image', () => {
+  const { meta, state, next, beginTerm } = filled();
+  const lost = next();
+  for (let terms = 0; terms < 2_500; terms++) beginTerm();
+  const confirmation = next();
+  meta.apply({ type: 'confirmTerms', epoch: state.routeEpochMax });
+  const copy = new MetaState();
+  copy.restore([...state.image()]);
+  for (const one of [state, copy]) {
+    const verdicts = [lost - 1, lost, confirmation].map((epoch) => one.routeCondition(epoch));
+    expect(verdicts).toEqual(['met', 'failed', 'met']);
+  }
+});
+
 const TYPES = {
   noop: 'noop',
   command: 'command',
