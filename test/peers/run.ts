@@ -31,7 +31,14 @@ async function benchmark(options: Options): Promise<string[]> {
   const own: OwnLines[] = [];
   for (const row of ownRows) {
     const measured = areRowsNamed || !row.isOwnYardstick ? builds : builds.slice(0, 1);
-    own.push(await measureOwnRow(row, { ...options, builds: measured, sandbox, disk }));
+    try {
+      own.push(await measureOwnRow(row, { ...options, builds: measured, sandbox, disk }));
+    } catch (error) {
+      // The other rows took up to half an hour, so their tables are still printed.
+      progress(`The row ${row.name} has failed: ${error instanceof Error ? error.message : error}`);
+      process.exitCode = 1;
+      await sandbox.clear();
+    }
   }
   const lines = [...linesOf(results, 'result'), ...own.flatMap(({ results }) => results)];
   return [
@@ -60,16 +67,13 @@ async function measureRows(
   for (const peer of PEERS) {
     const peerRows = rows.filter((row) => row.peer === peer);
     if (peerRows.length === 0) continue;
-    const warmUp = async (system: System, seconds: number): Promise<void> => {
-      for await (const [row, rate] of system.warmUp(peerRows, seconds * warmUpFactor)) {
-        progress(`Warm-up: ${row.title}: ${system.name} ${shown(rate)}`);
-      }
-    };
     if (starters.has(peer)) progress(`Starting ${peer}`);
     const started = [...((await starters.get(peer)?.(sandbox)) ?? [])];
     const rivals = started.map(([name, processes]) => new System(name, processes, disk));
-    for (const rival of rivals) await warmUp(rival, WARM_UP_SECONDS[peer] / rivals.length);
-    for (const clone of clones) await warmUp(clone, WARM_UP_SECONDS.Seriatim);
+    for (const rival of rivals) {
+      await warmUp([rival], peerRows, (WARM_UP_SECONDS[peer] * warmUpFactor) / rivals.length);
+    }
+    await warmUp(clones, peerRows, WARM_UP_SECONDS.Seriatim * warmUpFactor);
     // A heavy load can spread the leaders of all topics, which would change the next round's rows.
     const series = [peerRows.filter((row) => !row.followsLoad), peerRows.filter((row) => row.followsLoad)];
     for (const together of series.filter(({ length }) => length > 0)) {
@@ -80,6 +84,18 @@ async function measureRows(
     }
   }
   return results;
+}
+
+/** The systems take turns, because a cluster that waits after its warm-up is slower afterwards. */
+async function warmUp(systems: readonly System[], rows: readonly Row[], seconds: number): Promise<void> {
+  const warming = new Map(systems.map((system) => [system.name, system.warmUp(rows, seconds)]));
+  while (warming.size > 0) {
+    for (const [name, turns] of warming) {
+      const turn = await turns.next();
+      if (turn.done === true) warming.delete(name);
+      else progress(`Warm-up: ${turn.value[0].title}: ${name} ${shown(turn.value[1])}`);
+    }
+  }
 }
 
 /** Installs now, so that a missing tool is reported before anything runs. */

@@ -159,6 +159,8 @@ export class BenchRun {
 
   async #consume(stored: number): Promise<NonNullable<Report['consume']>> {
     const { followed, groups } = this.#load.shape;
+    // A new subscription scans the backlog. That must not overlap the read of another build.
+    await this.#run.awaitTurn();
     const check = this.#check ?? (await this.#subscribe('earliest'));
     for (const { end, isMeasured } of followed ? [] : roundsOf(stored, this.#run.options.rounds)) {
       const figuresOf = await this.#beginRound();
