@@ -238,10 +238,11 @@ export class NodePartitions implements LocalPartitions {
     });
     this.#recovered.delete(shard);
     this.#open.set(shard, opened);
+    const background = timeSlices(clock, 'background');
     opened.state.listen({
       advanced: () => {
-        const isLight = timeSlices(clock, 'background').isPaced;
-        if (isLight && opened.state.timers.firstDue > clock.wallTime()) this.#timerPace.noteTraffic();
+        if (background.isPaced && opened.state.timers.firstDue > clock.wallTime())
+          this.#timerPace.noteTraffic();
       },
     });
   }
