@@ -1,7 +1,7 @@
 /**
  * Game state: each game of noughts and crosses is a message group, and its board is the group's
  * state. A referee applies each move in a step, and emits the result when the game is over. Many
- * games are played at once. See docs/guides/steps.md.
+ * games are played at once. See docs/build/steps.md.
  *
  *   npm start -- --no-demo     (in another terminal)
  *   node examples/game.mjs

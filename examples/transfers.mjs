@@ -1,7 +1,7 @@
 /**
  * Account transfers: each account is a message group, and its balance is the group's state. One
  * step debits the payer and emits the credit to the payee. A worker crashes on the way, and still
- * no money is lost or booked twice. See docs/guides/steps.md.
+ * no money is lost or booked twice. See docs/build/steps.md.
  *
  *   npm start -- --no-demo     (in another terminal)
  *   node examples/transfers.mjs

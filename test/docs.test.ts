@@ -1,6 +1,6 @@
 /**
  * The pages say what the code does: error codes, calls, settings, metrics and commands. Their links
- * lead somewhere, and so do the links that earlier releases gave out.
+ * lead somewhere, and so do the links that the product prints.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
@@ -40,11 +40,11 @@ function tableRows(text: string): string[][] {
     );
 }
 
-/** The anchors that GitHub gives a page: one for each heading, and the explicit ones. */
+/** The anchors that GitHub gives a page: one for each heading. */
 function anchors(path: string): string[] {
   const text = withoutCodeBlocks(page(path));
   const words = all(text, /^#+ (.+)$/gm).map((heading) => heading.toLowerCase().replace(/[^\w\- ]/g, ''));
-  return [...words.map((heading) => heading.replaceAll(' ', '-')), ...all(text, /<a id="([^"]+)">/g)];
+  return words.map((heading) => heading.replaceAll(' ', '-'));
 }
 
 /** Targets of a page's links within the repository, as paths from its top. */
@@ -58,9 +58,6 @@ function leadsNowhere(target: string): boolean {
   const [path = '', anchor] = target.split('#');
   return !existsSync(join(repository, path)) || (anchor !== undefined && !anchors(path).includes(anchor));
 }
-
-/** The pages at the top of `docs/` only forward the links of earlier releases, except these two. */
-const isForwarding = (target: string): boolean => /^docs\/(?!README|glossary)[^/]+\.md/.test(target);
 
 describe('the reference', () => {
   it('has exactly the error codes of the code, with their status and whether to retry', () => {
@@ -107,7 +104,9 @@ describe('the reference', () => {
 });
 
 describe('the pages for operators', () => {
-  const references = ['cli', 'limits', 'metrics', 'settings'].map((name) => `docs/reference/${name}.md`);
+  const references = 'cli limits metrics node-failures outboxes rights settings sqs-endpoint subscriptions'
+    .split(' ')
+    .map((name) => `docs/reference/${name}.md`);
   // The commands of kubectl, helm and curl have options of their own.
   const text = [...pagesIn('docs/operating'), ...references]
     .filter((path) => !path.endsWith('kubernetes.md'))
@@ -164,7 +163,7 @@ describe('the architecture page', () => {
 });
 
 describe('the table of features by language', () => {
-  const [head = [], ...rows] = tableRows(page('docs/guides/other-languages.md')).filter(
+  const [head = [], ...rows] = tableRows(page('docs/clients/any-language.md')).filter(
     (cells) => cells.length === 5,
   );
 
@@ -184,19 +183,23 @@ describe('the table of features by language', () => {
   });
 });
 
+it('only the pages on upgrades and the internals speak of feature levels and releases', () => {
+  const forUsers = ['README.md', ...pagesIn('docs')].filter(
+    (path) => !/^docs\/(?:internals\/|decisions\/|operating\/upgrade)/.test(path),
+  );
+  const words = /feature\s+levels?\s+\d|c67531c|22d8508|cb7c6bed|(?:earlier|older)\s+releases?/gi;
+  const found = forUsers.flatMap((path) => (page(path).match(words) ?? []).map((word) => `${path}: ${word}`));
+  expect(found).toEqual([]);
+});
+
 describe('links', () => {
   it('of the index reach every page', () => {
     const listed = new Set([...links('docs/README.md'), ...links('docs/decisions/README.md')]);
-    const current = pagesIn('docs').filter((path) => path !== 'docs/README.md' && !isForwarding(path));
+    const current = pagesIn('docs').filter((path) => path !== 'docs/README.md');
     expect(current.filter((path) => !listed.has(path))).toEqual([]);
   });
 
-  it('of earlier releases lead somewhere', () => {
-    const released = page('test/compatibility/released-anchors.txt').trim().split('\n');
-    expect(released.filter(leadsNowhere)).toEqual([]);
-  });
-
-  it('in alerts, source and scripts lead to a current page', () => {
+  it('in alerts, source and scripts lead somewhere', () => {
     const endings = ['.ts', '.tsx', '.js', '.mjs', '.py', '.go', '.proto', '.yml', '.yaml', '.json', '.md'];
     const files = [
       ...['cluster', 'examples', 'packages', 'proto', 'scripts'].flatMap((folder) =>
@@ -208,7 +211,7 @@ describe('links', () => {
       all(text, /(?<![\w/])(docs\/[\w/-]+(?:\.[a-z]+)?(?:#[\w-]+)?)/g).map((target) => ({ path, target })),
     );
     expect(found.length).toBeGreaterThan(30);
-    expect(found.filter(({ target }) => leadsNowhere(target) || isForwarding(target))).toEqual([]);
+    expect(found.filter(({ target }) => leadsNowhere(target))).toEqual([]);
   });
 });
 
@@ -220,8 +223,8 @@ describe.each(pages)('%s', (path) => {
     expect(lines.filter((line) => line.length > 100 && !/^(?:\|| {4})/.test(line))).toEqual([]);
   });
 
-  it('links to current pages, files and anchors that exist', () => {
-    expect(links(path).filter((target) => leadsNowhere(target) || isForwarding(target))).toEqual([]);
+  it('links to pages, files and anchors that exist', () => {
+    expect(links(path).filter(leadsNowhere)).toEqual([]);
   });
 
   it('names only npm scripts that exist', () => {
@@ -230,8 +233,12 @@ describe.each(pages)('%s', (path) => {
     expect(used.filter((name) => !(name in scripts))).toEqual([]);
   });
 
+  it('has no anchors besides its headings', () => {
+    expect(text).not.toContain('<a id=');
+  });
+
   it('uses no private metaphors', () => {
-    const prose = withoutCodeBlocks(text).replace(/`[^`]*`|\]\([^)]*\)|<a id="[^"]*">/g, '');
+    const prose = withoutCodeBlocks(text).replace(/`[^`]*`|\]\([^)]*\)/g, '');
     const words = /\b((?:house|room|door|judge|ground|stretch|mend)(?:e?[sd]|ing)?|stands? in)\b/gi;
     expect(all(prose, words)).toEqual([]);
   });

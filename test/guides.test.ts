@@ -1,6 +1,6 @@
 /** The README and the pages for application authors say what the client does. */
-import { existsSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { DEFAULT_CONSUMER_CONFIG, DEFAULT_PRODUCER_CONFIG } from '@seriatim/client';
 import { DEFAULT_TOPIC_SETTINGS, timeOption } from '@seriatim/protocol';
 import { TestBroker } from '@seriatim/testing';
@@ -8,30 +8,15 @@ import ts from 'typescript-oldest';
 import { describe, expect, it } from 'vitest';
 import { repository, sourceFiles } from './support/source-files.ts';
 
-const GUIDES = ['README.md', ...sourceFiles('docs/guides', ['.md']).map(({ path }) => path)];
-const PAGES = [
-  ...GUIDES,
-  'docs/reference/client.md',
-  ...['dispatcher', 'leases', 'fairness'].map((name) => `docs/internals/${name}.md`),
+const GUIDES = [
+  'README.md',
+  ...['start', 'concepts', 'build'].flatMap((part) =>
+    sourceFiles(`docs/${part}`, ['.md']).map(({ path }) => path),
+  ),
+  ...'admin changing-state connections consuming opentelemetry retention sending steps test-broker timers'
+    .split(' ')
+    .map((name) => `docs/reference/${name}.md`),
 ];
-
-/** The anchors of the releases c67531c and 22d8508. Links from outside may still name them. */
-const RELEASED_ANCHORS: Readonly<Record<string, string>> = {
-  'README.md':
-    'seriatim try-it how-it-fits-together use-it measured limits-honestly more start-a-cluster use-it-in-your-project when-a-message-fails test-your-code operate-it limits',
-  'docs/client.md':
-    'client-guide sending handling typed-topics when-nodes-come-and-go from-bullmq-or-sqs-fifo',
-  'docs/subscriptions.md':
-    'subscriptions in-short states-of-a-group what-is-replicated how-the-dispatcher-works what-a-consumer-takes settling after-a-change-of-leader when-a-consumer-crashes when-a-message-keeps-failing retention create-reset-delete actions-on-one-group how-it-is-checked',
-  'docs/python.md':
-    'python a-secured-cluster traces from-sqs-fifo limits-of-this-example a-message-can-come-twice',
-  'docs/recipes.md':
-    'recipes transactional-outbox-with-postgres a-nestjs-module graceful-shutdown moving-from-bullmq moving-from-sqs',
-  'docs/opentelemetry.md': 'opentelemetry spans metrics loops headers if-tracing-fails',
-  'docs/test-broker.md': 'the-test-broker time faults questions what-differs-from-a-cluster',
-  'docs/sqs.md':
-    'your-sqs-code-runs-unchanged what-is-what a-failing-message when-a-message-comes-twice other-differences running-it how-it-is-checked',
-};
 
 /** What a sample may use without declaring it. */
 const SAMPLE_CONTEXT = `
@@ -50,20 +35,6 @@ const SAMPLE_CONTEXT = `
 const page = (path: string): string => readFileSync(join(repository, path), 'utf8');
 const matches = (text: string, pattern: RegExp): string[] =>
   [...text.matchAll(pattern)].map((match) => match[1] ?? '');
-const prose = (path: string): string => page(path).replace(/^```.*?^```$/gms, '');
-
-function anchorsOf(path: string): string[] {
-  const headings = matches(prose(path), /^#+ (.*)$/gm);
-  return [
-    ...headings.map((text) =>
-      text
-        .toLowerCase()
-        .replace(/[^\w -]/g, '')
-        .replaceAll(' ', '-'),
-    ),
-    ...matches(page(path), /<a id="([^"]+)">/g),
-  ];
-}
 
 /** The first two cells of each table row under a heading, without backticks. */
 function tableUnder(path: string, heading: string): Record<string, string> {
@@ -85,25 +56,6 @@ function asDocumented(defaults: object): Record<string, string> {
   );
 }
 
-describe('a page', () => {
-  it.each([...new Set([...PAGES, 'CHANGELOG.md', ...Object.keys(RELEASED_ANCHORS)])])(
-    '%s links to files and sections that exist',
-    (path) => {
-      const broken = matches(prose(path), /\]\((?![a-z]+:)([^)]+)\)/g).filter((link) => {
-        const [file = '', anchor] = link.split('#');
-        const target = file === '' ? path : join(dirname(path), file);
-        if (!existsSync(join(repository, target))) return true;
-        return anchor !== undefined && !anchorsOf(target).includes(anchor);
-      });
-      expect(broken).toEqual([]);
-    },
-  );
-
-  it.each(Object.entries(RELEASED_ANCHORS))('%s keeps its released anchors', (path, anchors) => {
-    expect(anchorsOf(path)).toEqual(expect.arrayContaining(anchors.split(' ')));
-  });
-});
-
 describe('the guides', () => {
   it('and the examples get all their clients from a Cluster', () => {
     const files = [...GUIDES, ...sourceFiles('examples', ['.mjs', '.ts']).map(({ path }) => path)];
@@ -117,7 +69,7 @@ describe('the guides', () => {
       name,
       Object.keys(verbs).join(', '),
     ]);
-    const documented = tableUnder('docs/guides/administration.md', 'Administration');
+    const documented = tableUnder('docs/reference/admin.md', 'Administration');
     expect(documented).toEqual(Object.fromEntries(calls));
   });
 

@@ -7,7 +7,7 @@ import { repository, sourceFiles } from './support/source-files.ts';
 const CLASSES = /\b(?:(?:Subscription|Node|Access)?Admin|RepairDesk)\b/;
 const LEGACY_FILE = /(?:^|\/)legacy[\w.-]*$|^test\/compatibility\//;
 /** The export of the classes, and the pages that say what replaces them. */
-const OTHERS = ['packages/client/src/index.ts', 'docs/glossary.md', 'docs/reference/client.md'];
+const OTHERS = ['packages/client/src/index.ts', 'docs/reference/glossary.md', 'docs/reference/client.md'];
 /** The other clients have a class `Admin` of their own. */
 const OTHER_CLIENTS = /^(?:scripts\/clients\/|test\/languages\/java-|docs\/guides\/other-languages\.md$)/;
 

@@ -60,7 +60,7 @@ minReadySeconds: 40
 env: []
 
 # The SQS endpoint, as the Service NAME-sqs. `clientsFrom` says who may reach it.
-# See docs/operating/sqs.md.
+# See docs/reference/sqs-endpoint.md.
 sqs:
   enabled: false
   # Endpoints take turns in sending to a queue, so one sends faster than two.

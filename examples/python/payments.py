@@ -1,4 +1,4 @@
-"""`payments.py send` stores payments, and `payments.py work` books them. See docs/guides/python.md."""
+"""`payments.py send` stores payments, and `payments.py work` books them. See docs/clients/python.md."""
 import json
 import os
 import signal

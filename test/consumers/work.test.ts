@@ -120,7 +120,7 @@ test("the guide's worker handles all messages, and goes on at the next node afte
   onTestFinished(() => open.destroy());
   await open.cluster.admin.topics.create({ name: 'orders', partitions: 3 });
   await open.cluster.admin.subscriptions.create({ topic: 'orders', name: 'billing' });
-  const guide = readFileSync(join(repository, 'docs/guides/other-languages.md'), 'utf8');
+  const guide = readFileSync(join(repository, 'docs/clients/any-language.md'), 'utf8');
   const program = /```js\n(.*?)```/s.exec(guide)?.[1] ?? '';
   const worker = spawn(process.execPath, ['--input-type=module', '--eval', program], {
     cwd: repository,

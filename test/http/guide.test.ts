@@ -1,4 +1,4 @@
-/** The commands and the worker of docs/guides/http.md, run against a real node. */
+/** The commands and the worker of docs/clients/http.md, run against a real node. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -19,7 +19,7 @@ function start(command: string, ...args: string[]): Program {
 test('each command of the guide prints what the page shows', async () => {
   const nodes = await ProcessCluster.start({ nodes: 1 });
   onTestFinished(() => nodes.destroy());
-  const page = readFileSync(join(repository, 'docs/guides/http.md'), 'utf8')
+  const page = readFileSync(join(repository, 'docs/clients/http.md'), 'utf8')
     .replaceAll('127.0.0.1:7101', nodes.endpoints[0] ?? '')
     .replaceAll('127.0.0.1:7301', `127.0.0.1:${nodes.ports[0]?.http}`);
   let commands = 0;

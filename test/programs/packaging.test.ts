@@ -271,7 +271,7 @@ describe('all packages in one project', () => {
   it('passes the tests that the README and the guides show', async () => {
     const tools = [`zod@${dependencies.zod}`, `vitest@${devDependencies.vitest}`];
     await run('npm', ['install', ...tools, '--no-audit', '--no-fund', '--prefer-offline'], project);
-    const pages = ['README.md', 'docs/guides/testing.md', 'docs/guides/timers.md'].map((page) =>
+    const pages = ['README.md', 'docs/build/test.md', 'docs/build/timers.md'].map((page) =>
       readFileSync(join(repository, page), 'utf8'),
     );
     const tests = pages.join('').matchAll(/^```ts\n(import \{ TestBroker \}.*?)^```$/gms);

@@ -1,4 +1,4 @@
-/** The programs of docs/guides/steps.md, saved and run as the page says. */
+/** The programs of docs/build/steps.md, saved and run as the page says. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -6,7 +6,7 @@ import { ProcessCluster } from '../support/process-cluster.ts';
 import { repository } from '../support/source-files.ts';
 import { save } from './saved-guide.ts';
 
-const page = readFileSync(join(repository, 'docs/guides/steps.md'), 'utf8');
+const page = readFileSync(join(repository, 'docs/build/steps.md'), 'utf8');
 
 it('passes its own test', async () => {
   expect(await save(page).run('ledger.test.mjs')).toContain('pass 1');
