@@ -58,6 +58,7 @@ const ALWAYS = {
     'sqs/sending',
     'test-clock/service',
   ],
+  manual: ['manual/'],
   languages: [
     'languages/benchmark-programs',
     'languages/go-client',
