@@ -104,7 +104,7 @@ describe('the reference', () => {
 });
 
 describe('the pages for operators', () => {
-  const references = 'cli limits metrics node-failures outboxes rights settings sqs-endpoint subscriptions'
+  const references = 'cli limits metrics node-failures rights settings sqs-endpoint steps subscriptions'
     .split(' ')
     .map((name) => `docs/reference/${name}.md`);
   // The commands of kubectl, helm and curl have options of their own.
