@@ -109,7 +109,7 @@ describe.each([
   });
 });
 
-describe('the guide', () => {
+describe('the reference', () => {
   const page = readFileSync(join(repository, 'docs/reference/changing-state.md'), 'utf8');
 
   function programUnder(heading: string): (cluster: Cluster, zod: typeof z) => Promise<void> {
@@ -119,7 +119,6 @@ describe('the guide', () => {
   }
 
   it.each([
-    ['Add a field', { cents: 1, frozen: true }, { cents: 6, credits: 2, frozen: true }],
     ['Remove a field', { cents: 1, credits: 1, frozen: true }, { cents: 6, frozen: true }],
     ['Change the shape', { cents: 1, frozen: true }, { balances: { EUR: 6 }, frozen: true }],
   ])('shows how to: %s', async (heading, before, after) => {

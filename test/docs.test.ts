@@ -23,6 +23,7 @@ const pages = [
   'CHANGELOG.md',
   'CONTRIBUTING.md',
   'examples/checkout/README.md',
+  'examples/ledger/README.md',
   'test/releases/README.md',
   ...pagesIn('docs'),
 ];

@@ -268,19 +268,16 @@ describe('all packages in one project', () => {
     }
   });
 
-  it('passes the tests that the README and the guides show', async () => {
+  it('passes the tests that the guide shows', async () => {
     const tools = [`zod@${dependencies.zod}`, `vitest@${devDependencies.vitest}`];
     await run('npm', ['install', ...tools, '--no-audit', '--no-fund', '--prefer-offline'], project);
-    const pages = ['README.md', 'docs/build/test.md', 'docs/build/timers.md'].map((page) =>
-      readFileSync(join(repository, page), 'utf8'),
-    );
-    const tests = pages.join('').matchAll(/^```ts\n(import \{ TestBroker \}.*?)^```$/gms);
-    for (const [index, [, code = '']] of [...tests].entries())
-      writeFileSync(join(project, `page-${index}.test.ts`), code);
+    const page = readFileSync(join(repository, 'docs/build/test.md'), 'utf8');
+    for (const [, name = '', code = ''] of page.matchAll(/^```ts\n\/\/ (\S+)\n(.*?)^```$/gms))
+      writeFileSync(join(project, name), code);
     // On a busy machine, a test can take longer than the default limit of 5 s.
     const args = ['run', '--reporter', 'json', '--testTimeout', '60000'];
     const report = await run(tool('vitest', project), args, project);
-    expect(JSON.parse(report)).toMatchObject({ numPassedTests: 3, success: true });
+    expect(JSON.parse(report)).toMatchObject({ numPassedTests: 4, success: true });
   });
 
   /** Starts an installed command, uses its node and its console, and stops it. */

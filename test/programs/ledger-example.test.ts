@@ -1,21 +1,24 @@
-/** The programs of docs/build/steps.md, saved and run as the page says. */
-import { readFileSync } from 'node:fs';
+/** The programs of examples/ledger, copied into a project and run as its README says. */
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { repository } from '../support/source-files.ts';
-import { save } from './saved-guide.ts';
+import { save } from './saved-programs.ts';
 
-const page = readFileSync(join(repository, 'docs/build/steps.md'), 'utf8');
+const folder = join(repository, 'examples/ledger');
+const programs = readdirSync(folder)
+  .filter((name) => name.endsWith('.mjs'))
+  .map((name) => [name, readFileSync(join(folder, name), 'utf8')] as const);
 
 it('passes its own test', async () => {
-  expect(await save(page).run('ledger.test.mjs')).toContain('pass 1');
+  expect(await save(programs).run('ledger.test.mjs')).toContain('pass 1');
 });
 
-it('prints what the page says, and stays exact with a longer list and crashes', async () => {
+it('prints what its README says, and stays exact with a longer list and crashes', async () => {
   const cluster = await ProcessCluster.start();
   onTestFinished(() => cluster.destroy());
-  const plain = save(page, cluster.endpoints);
+  const plain = save(programs, cluster.endpoints);
   await plain.run('feed.mjs');
   const first = plain.start('worker.mjs');
   expect(await plain.run('report.mjs')).toBe('ann 700\nbob 300\np1 paid\n');
@@ -37,11 +40,13 @@ it('prints what the page says, and stays exact with a longer list and crashes', 
     await new Promise((resolve) => setTimeout(resolve, 1));
     book(message, step);
   })`;
-  const { start, run } = save(
-    page
+  const edited = (code: string): string =>
+    code
       .replace('\n];', `...${JSON.stringify(more)}];`)
       .replace('15 * 60_000', '5_000')
-      .replace('run(book)', slowly),
+      .replace('run(book)', slowly);
+  const { start, run } = save(
+    programs.map(([name, code]) => [name, edited(code)]),
     cluster.endpoints,
   );
   await run('feed.mjs');

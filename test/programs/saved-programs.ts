@@ -5,15 +5,14 @@ import { expect, onTestFinished } from 'vitest';
 import { Program } from '../recipes/program.ts';
 import { repository } from '../support/source-files.ts';
 
-/** Saves each program of a guide under the name in its first line, in a project of its own. */
-export function save(text: string, endpoints: readonly string[] = []) {
-  const project = mkdtempSync(join(tmpdir(), 'seriatim-guide-'));
+/** Saves programs, each a name and its code, in a project of their own. */
+export function save(programs: readonly (readonly [string, string])[], endpoints: readonly string[] = []) {
+  const project = mkdtempSync(join(tmpdir(), 'seriatim-programs-'));
   onTestFinished(() => rmSync(project, { recursive: true }));
   mkdirSync(join(project, 'node_modules'));
   symlinkSync(repository, join(project, 'node_modules/seriatim'));
   symlinkSync(join(repository, 'node_modules/zod'), join(project, 'node_modules/zod'));
-  for (const [, name = '', code = ''] of text.matchAll(/^```js\n\/\/ (\S+)\n(.*?)^```$/gms))
-    writeFileSync(join(project, name), code);
+  for (const [name, code] of programs) writeFileSync(join(project, name), code);
   const start = (name: string, variables = {}): Program => {
     const program = Program.node(join(project, name), { ...variables, SERIATIM_ENDPOINTS: endpoints.join() });
     onTestFinished(() => program.signal('SIGKILL'));
