@@ -15,7 +15,7 @@ import (
 	"seriatim.invalid/seriatim/seriatimtest"
 )
 
-// The README quotes the bodies of these examples.
+// The README quotes the bodies of most of these examples.
 
 type Order struct {
 	Status string `json:"status"`

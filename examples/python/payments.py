@@ -1,4 +1,4 @@
-"""`payments.py send` stores payments, and `payments.py work` books them. See docs/clients/python.md."""
+"""`payments.py send` stores payments, and `payments.py work` books them. See clients/python/README.md."""
 import json
 import os
 import signal

@@ -1,4 +1,4 @@
-"""Deprecated: new programs use the package in clients/python. See docs/clients/python.md.
+"""Deprecated: new programs use the package in clients/python. See clients/python/README.md.
 
 This small producer and worker is frozen. It stays for the programs that copy it.
 """
