@@ -164,7 +164,7 @@ describe('the architecture page', () => {
 });
 
 describe('the table of features by language', () => {
-  const [head = [], ...rows] = tableRows(page('docs/clients/any-language.md')).filter(
+  const [head = [], ...rows] = tableRows(page('docs/reference/languages.md')).filter(
     (cells) => cells.length === 5,
   );
 

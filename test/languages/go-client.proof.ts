@@ -1,10 +1,10 @@
 /** The Go module in clients/go. The conformance run tests it against faults. */
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { GO_MODULE, runWithGo } from '../conformance/drivers/go.ts';
-import { ProcessCluster } from '../support/process-cluster.ts';
+import { GO_MODULE, GO_PATH, runWithGo } from '../conformance/drivers/go.ts';
+import { followPage } from '../manual/follow-page.ts';
 import { repository } from '../support/source-files.ts';
 
 /** A new machine compiles the standard library, gRPC and the linter first. */
@@ -49,27 +49,17 @@ describe('the Go client', { timeout: BUILD_MILLISECONDS_MAX }, () => {
     expect(await runWithGo([process.execPath, generator, '--check', 'go'])).toBe('');
   });
 
-  it('compiles each snippet of its README and of the guides as an example', () => {
+  it('compiles each snippet of its README as an example', () => {
     const flat = (code: string): string => code.replace(/^\t+/gm, '');
     const examples = flat(read(GO_MODULE, 'example_test.go'));
-    const [_program, ...snippets] = blocksOf(read(GO_MODULE, 'README.md'), 'go');
-    const guides = ['steps', 'timers'].flatMap((name) =>
-      blocksOf(read(repository, 'docs', 'guides', `${name}-in-other-languages.md`), 'go'),
-    );
+    const snippets = blocksOf(read(GO_MODULE, 'README.md'), 'go');
     expect(snippets).not.toEqual([]);
-    expect([...snippets, ...guides].filter((snippet) => !examples.includes(flat(snippet)))).toEqual([]);
+    expect(snippets.filter((snippet) => !examples.includes(flat(snippet)))).toEqual([]);
   });
 
-  it('installs into an empty module, where the program of its README runs', async () => {
-    const readme = read(GO_MODULE, 'README.md');
-    const block = (language: string): string => blocksOf(readme, language)[0] ?? '';
-    const project = emptyDirectory();
-    writeFileSync(join(project, 'main.go'), block('go'));
-    const cluster = await ProcessCluster.start();
-    onTestFinished(() => cluster.destroy());
-    const commands = block('sh').replace('/path/to/clone/clients/go', '"$MODULE"');
-    const variables = { MODULE: GO_MODULE, SERIATIM_ENDPOINTS: cluster.endpoints.join(',') };
-    const output = await runWithGo(['sh', '-ec', commands], project, variables);
-    expect(output).toBe('order-17 1 created\norder-17 2 paid\norder-17 3 shipped\n');
+  it('works as its guide says', async () => {
+    const options = { env: { PATH: GO_PATH }, waitMilliseconds: BUILD_MILLISECONDS_MAX };
+    const { project } = await followPage('docs/clients/go.md', options);
+    expect(await runWithGo(['gofmt', '-l', '.'], project)).toBe('');
   });
 });

@@ -1,42 +1,35 @@
-/** The library in clients/java: its checks, and the code of its README. */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+/** The library in clients/java: its checks, its guide, and the code of its README. */
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { delimiter, join } from 'node:path';
+import { join } from 'node:path';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
+import { followPage } from '../manual/follow-page.ts';
 import { repository } from '../support/source-files.ts';
-import { findProgram } from '../support/tools.ts';
+import { findProgram, TOOLS_PATH } from '../support/tools.ts';
 import { INSTALL_MILLISECONDS_MAX, run } from '../support/user-project.ts';
-import { installJavaClient, JAVA_CLIENT, JVM_FLAGS, maven, TEST_BROKER_VARIABLES } from './java-library.ts';
-import { blocksOf, FIRST_PROGRAM } from './java-readme.ts';
+import { installJavaClient, JAVA_CLIENT, JVM_FLAGS, maven, OWN_REPOSITORY } from './java-library.ts';
 
-const GUIDES = ['steps', 'timers'].map((name) => `docs/guides/${name}-in-other-languages.md`);
 const PACKAGES = [
   ...['nio.file', 'time', 'util', 'util.concurrent', 'util.stream'].map((name) => `java.${name}`),
-  ...['', '.admin', '.opentelemetry', '.serde', '.testing'].map((name) => `seriatim.client${name}`),
-  ...['io.opentelemetry.api', 'org.junit.jupiter.api', 'org.junit.jupiter.api.extension'],
-  'static org.junit.jupiter.api.Assertions',
+  ...['', '.admin', '.opentelemetry', '.serde'].map((name) => `seriatim.client${name}`),
+  'io.opentelemetry.api',
 ];
 const slow = { timeout: INSTALL_MILLISECONDS_MAX };
 
-/** Puts each snippet into a method, and runs the README's test. */
+/** The blocks of one language in a Markdown file of the clone. */
+function blocksOf(language: string, path = 'clients/java/README.md'): string[] {
+  const blocks = readFileSync(join(repository, path), 'utf8').matchAll(/^```(\w*).*?\n(.*?)^```$/gms);
+  return [...blocks].filter(([, name]) => name === language).map(([, , code]) => code ?? '');
+}
+
+/** Puts each snippet into a method. */
 function snippetsClass(snippets: readonly string[]): string {
-  const isTest = (code: string): boolean => code.startsWith('@ExtendWith');
-  const members = snippets.map((code, at) =>
-    isTest(code) ? code : `void snippet${at}() throws Exception {\n${code}}`,
-  );
   return `${PACKAGES.map((name) => `import ${name}.*;`).join('\n')}
 class Snippets {
   interface Bank { boolean isOpen(); void charge(String group, String order); }
   final SeriatimClient client = null;
-  Admin admin; Bank bank; Producer producer; SendRequest request; Task task; Topic<String> orders;
-  Worker worker;
-  ${members.join('\n')}
-  public static void main(String[] arguments) {
-    try (var broker = TestBroker.start()) {
-      new Snippets().new ReminderTest().remindsAfterADay(broker, broker.client());
-    }
-    System.out.print("passed");
-  }
+  Admin admin; Bank bank; Producer producer; SendRequest request; Topic<String> orders; Worker worker;
+  ${snippets.map((code, at) => `void snippet${at}() throws Exception {\n${code}}`).join('\n')}
 }`;
 }
 
@@ -53,18 +46,38 @@ it('passes google-java-format, Checkstyle and its unit tests', slow, async () =>
   await maven(['-Plint', '-Dquick', ...goals, '-DfailIfNoTests'], JAVA_CLIENT);
 });
 
-it("compiles the snippets of the docs without a warning, and passes the README's test", slow, async () => {
+it('compiles the code of its README and its guide without a warning', slow, async () => {
   const folder = mkdtempSync(join(tmpdir(), 'seriatim-java-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  const snippets = [...blocksOf('java').slice(1), ...GUIDES.flatMap((path) => blocksOf('java', path))];
-  writeFileSync(join(folder, 'Main.java'), FIRST_PROGRAM);
-  writeFileSync(join(folder, 'Snippets.java'), snippetsClass(snippets));
+  const snippets = blocksOf('java');
+  const files = [snippetsClass(snippets), ...blocksOf('java', 'docs/clients/java.md')].map((code) => {
+    const name = `${/class (\w+)/.exec(code)?.[1]}.java`;
+    writeFileSync(join(folder, name), code);
+    return name;
+  });
   const libraries = readFileSync(join(JAVA_CLIENT, 'target', 'driver.classpath'), 'utf8');
-  const classpath = ['-cp', [libraries, folder].join(delimiter)];
   const flags = [...JVM_FLAGS.map((flag) => `-J${flag}`), '-Xlint:all', '-Werror', '-proc:none'];
 
-  await run(findProgram('javac'), [...flags, ...classpath, 'Main.java', 'Snippets.java'], folder);
-  const command = [...JVM_FLAGS, ...classpath, 'Snippets'];
+  expect(snippets).not.toEqual([]);
+  expect(await run(findProgram('javac'), [...flags, '-cp', libraries, ...files], folder)).toBe('');
+});
 
-  expect(await run(findProgram('java'), command, folder, TEST_BROKER_VARIABLES)).toBe('passed');
+it('works as its guide says, without the optional libraries, and from one jar', slow, async () => {
+  const { project } = await followPage('docs/clients/java.md', {
+    env: { PATH: TOOLS_PATH, MAVEN_OPTS: [...JVM_FLAGS, '-Djansi.noreset=true'].join(' ') },
+    prepare: (folder) => {
+      mkdirSync(join(folder, '.mvn'));
+      writeFileSync(join(folder, '.mvn', 'maven.config'), `--batch-mode\n${OWN_REPOSITORY}\n`);
+    },
+    // To save a start of Maven, the run of the guide's test also builds the README's jar.
+    edit: (page) =>
+      page.replace('</plugins>', `${blocksOf('xml').join('')}$&`).replace('mvn test', 'mvn package'),
+    waitMilliseconds: INSTALL_MILLISECONDS_MAX,
+  });
+
+  const fromJar = await run(findProgram('java'), [...JVM_FLAGS, '-cp', 'target/shop-1.jar', 'Checkout'], project);
+  const files = await run(findProgram('jar'), ['--list', '--file', 'target/shop-1.jar'], project);
+
+  expect(fromJar).toBe('placed -> please pay\npaid -> thank you\npaid -> this order is not open\n');
+  expect(files).not.toMatch(/^(com\/fasterxml|io\/opentelemetry|org\/junit)\//m);
 });

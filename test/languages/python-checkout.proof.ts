@@ -1,14 +1,14 @@
 /** The Python client as a new user gets it: outside the clone, with its fixture and its example. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { ProcessCluster } from '../support/process-cluster.ts';
 import { repository } from '../support/source-files.ts';
 import { run } from '../support/user-project.ts';
-import { installPythonClient, PYTHON_CLIENT, readmePrograms } from './python-package.ts';
+import { installPythonClient, PYTHON_CLIENT } from './python-package.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'seriatim-python-checkout-'));
 const shop = join(root, 'checkout');
@@ -29,11 +29,10 @@ it('passes the tests of the checkout', async () => {
   expect(await pytest(shop)).toContain('4 passed');
 });
 
-it('passes the test of the README, and the tests that need a real node', async () => {
+it('passes the tests that need a real node', async () => {
   const directory = join(root, 'real-node');
   cpSync(join(PYTHON_CLIENT, 'tests', 'real_node'), directory, { recursive: true });
-  writeFileSync(join(directory, 'test_readme.py'), readmePrograms().test);
-  expect(await pytest(directory)).toContain('5 passed');
+  expect(await pytest(directory)).toContain('4 passed');
 });
 
 it('serves the shop: orders, repeats, refusals, events and a deletion', async () => {

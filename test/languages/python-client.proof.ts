@@ -1,26 +1,18 @@
-/** The package in clients/python: its checks, its unit tests, and the programs of its README. */
-import { execFile } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { promisify } from 'node:util';
+/** The package in clients/python: its checks, its unit tests, its guide and its README. */
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { delimiter, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { ProcessCluster } from '../support/process-cluster.ts';
+import { followPage } from '../manual/follow-page.ts';
 import { repository } from '../support/source-files.ts';
-import { complaints, developmentPython, installPythonClient, readmePrograms } from './python-package.ts';
+import { run } from '../support/user-project.ts';
+import { complaints, developmentPython, emptyEnvironment, PYTHON_CLIENT } from './python-package.ts';
 
-const ORDERS = 'order-17 1 created\norder-17 2 paid\norder-17 3 shipped\n';
-/** What the snippets of the guides take for granted. */
-const GUIDE_HEAD = `from datetime import timedelta
-from seriatim import CancelTimer, Client, Step, Timer
-client, group = Client("127.0.0.1:7101"), "order-17"
-mails = client.topic("mails", str)
-`;
-
-function guideSnippet(page: string): string {
-  const text = readFileSync(join(repository, 'docs', 'guides', `${page}-in-other-languages.md`), 'utf8');
-  const [, code] = /^```py\n(.*?)^```$/ms.exec(text) ?? [];
-  if (code === undefined) throw new Error(`The guide to ${page} has no Python.`);
-  return code;
+/** The README's blocks of one kind form one program: `py` for threads, `python` for asyncio. */
+function readmeProgram(kind: string, endpoint: string): string {
+  const blocks = readFileSync(join(PYTHON_CLIENT, 'README.md'), 'utf8').matchAll(/^```(\w*)\n(.*?)^```$/gms);
+  const parts = [...blocks].filter(([, name]) => name === kind).map(([, , code]) => code);
+  return parts.join('\n').replaceAll('127.0.0.1:7101', endpoint);
 }
 
 it.each(['-m ruff check', '-m ruff format --check', '-m mypy', '-m pytest -q', 'generate.py --check'])(
@@ -35,26 +27,25 @@ it('has the admin calls and error codes of proto/', async () => {
   expect(await complaints(process.execPath, [generator, '--check', 'python'])).toBe('');
 });
 
-it('installs into an empty project, and runs the programs of its README', async () => {
-  const cluster = await ProcessCluster.start();
-  onTestFinished(() => cluster.destroy());
-  const python = await installPythonClient(cluster.directory);
-  const env = { ...process.env, SERIATIM_ENDPOINTS: cluster.endpoints.join(',') };
-  const options = { cwd: cluster.directory, env, timeout: 60_000, killSignal: 'SIGKILL' } as const;
-  const { first, awaited, fragments, test } = readmePrograms();
-  const guides = GUIDE_HEAD + guideSnippet('steps') + guideSnippet('timers');
-  const files = {
-    'guides.py': guides,
-    'awaited.py': awaited,
-    'whole.py': first + fragments,
-    'test_readme.py': test,
+it('works as its guide and its README say, and their programs have the right types', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'seriatim-python-'));
+  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  const { clone, bin } = await emptyEnvironment(directory);
+  const env = {
+    CLONE: clone,
+    PATH: [bin, process.env['PATH']].join(delimiter),
+    PYTHONUNBUFFERED: '1',
+    PYTHONWARNINGS: 'error',
   };
-  for (const [name, text] of Object.entries(files)) writeFileSync(join(cluster.directory, name), text);
 
-  const run = async (name: string) =>
-    (await promisify(execFile)(python, ['-W', 'error', name], options)).stdout;
-  expect(await run('awaited.py')).toBe('user-4 welcome\n');
-  expect(await run('whole.py')).toBe(`${ORDERS}True 500 {'ann': 500}\ndelivered\n['orders']\n`);
-  const paths = Object.keys(files).map((name) => join(cluster.directory, name));
-  expect(await complaints(developmentPython(), ['-B', '-m', 'mypy', ...paths])).toBe('');
+  const { project, endpoint } = await followPage('docs/clients/python.md', { env });
+
+  const outputOf = (name: string, kind: string): Promise<string> => {
+    writeFileSync(join(project, name), readmeProgram(kind, endpoint));
+    return run(join(bin, 'python'), [name], project, env);
+  };
+  expect(await outputOf('awaited.py', 'python')).toBe('user-4 welcome\n');
+  expect(await outputOf('threads.py', 'py')).toBe("True 500 {'ann': 500}\ndelivered\n['shop-orders']\n");
+  const programs = readdirSync(project).flatMap((name) => (name.endsWith('.py') ? join(project, name) : []));
+  expect(await complaints(developmentPython(), ['-B', '-m', 'mypy', ...programs])).toBe('');
 });

@@ -1,7 +1,7 @@
 /** Installs the Python package as its users do, but from the wheels of `.ci/install-tools`. */
 import { execFile } from 'node:child_process';
-import { cpSync, existsSync, readFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { cpSync, existsSync, symlinkSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { repository } from '../support/source-files.ts';
 import { missingTool, TOOLS_DIRECTORY } from '../support/tools.ts';
@@ -15,28 +15,28 @@ export function developmentPython(): string {
   return python;
 }
 
-/** Makes a virtual environment in `directory` with the package and `others`. Gives its Python. */
-export async function installPythonClient(directory: string, ...others: string[]): Promise<string> {
-  const run = (...args: string[]) => promisify(execFile)(developmentPython(), args);
-  const [source, python] = [join(directory, 'source'), join(directory, 'venv', 'bin', 'python')];
+/** Makes a virtual environment in `directory`, and a clone there that has the package's sources. */
+export async function emptyEnvironment(directory: string) {
+  const [clone, bin] = [join(directory, 'clone'), join(directory, 'venv', 'bin')];
   // pip builds inside the source folder, and several tests install at the same time.
   const filter = (path: string): boolean => !/^(?:\..*|build|.*\.egg-info)$/.test(basename(path));
-  cpSync(PYTHON_CLIENT, source, { recursive: true, filter });
-  await run('-m', 'venv', '--without-pip', join(directory, 'venv'));
+  cpSync(PYTHON_CLIENT, join(clone, 'clients', 'python'), { recursive: true, filter });
+  symlinkSync(join(repository, 'packages'), join(clone, 'packages'));
+  await promisify(execFile)(developmentPython(), ['-m', 'venv', '--without-pip', dirname(bin)]);
   const wheels = join(TOOLS_DIRECTORY, 'python-client', 'wheels');
-  await run(
-    '-m',
-    'pip',
-    '--python',
-    python,
-    'install',
-    '--no-index',
-    '--find-links',
-    wheels,
-    source,
-    ...others,
-  );
-  return python;
+  const pip = `#!/bin/sh
+export PIP_NO_INDEX=1 PIP_FIND_LINKS="${wheels}" PYTHONWARNINGS=
+exec "${developmentPython()}" -m pip --python "${bin}/python" "$@"
+`;
+  writeFileSync(join(bin, 'pip'), pip, { mode: 0o755 });
+  return { clone, bin };
+}
+
+/** Makes a virtual environment in `directory` with the package and `others`. Gives its Python. */
+export async function installPythonClient(directory: string, ...others: string[]): Promise<string> {
+  const { clone, bin } = await emptyEnvironment(directory);
+  await promisify(execFile)(join(bin, 'pip'), ['install', join(clone, 'clients', 'python'), ...others]);
+  return join(bin, 'python');
 }
 
 /** Runs a command in the client's folder. Gives its output if it fails, and nothing otherwise. */
@@ -45,13 +45,3 @@ export const complaints = (program: string, args: readonly string[]): Promise<st
     () => '',
     (error: Error & { stdout: string }) => `${error.message}\n${error.stdout}`,
   );
-
-/** All code of the README. The fragments are indented to continue the first program's `with`. */
-export function readmePrograms(): Record<'first' | 'awaited' | 'fragments' | 'test', string> {
-  const readme = readFileSync(join(PYTHON_CLIENT, 'README.md'), 'utf8');
-  const blocks = (pattern: RegExp): string[] => [...readme.matchAll(pattern)].map(([, code = '']) => code);
-  const [first, awaited, test, ...more] = blocks(/^```python\n(.*?)^```$/gms);
-  if (!first || !awaited || !test || more.length > 0) throw new Error('The README must have three programs.');
-  const fragments = blocks(/^```py\n(.*?)^```$/gms).join('\n');
-  return { first, awaited, fragments: fragments.replaceAll(/^(?=.)/gm, '    '), test };
-}

@@ -12,7 +12,7 @@ import { ALWAYS_VARIES, missingLine } from './shown-output.ts';
 
 /** Only a failing test waits so long. */
 const WAIT_MILLISECONDS = 90_000;
-const PACKAGES = ['@aws-sdk', '@opentelemetry', 'vitest', 'zod'];
+const PACKAGES = ['@aws-sdk', '@grpc', '@opentelemetry', 'vitest', 'zod'];
 const SNIPPET_HEAD = `const cluster = new (await import('seriatim')).Cluster({
   endpoints: process.env.SERIATIM_ENDPOINTS.split(','),
 });
@@ -30,8 +30,14 @@ export interface FollowOptions {
   readonly waitMilliseconds?: number;
 }
 
+/** The project and the page's node stay until the test ends. */
+export interface FollowedPage {
+  readonly project: string;
+  readonly endpoint: string;
+}
+
 /** Starts `seriatim dev` first, unless the page starts nodes itself. */
-export async function followPage(path: string, options: FollowOptions = {}): Promise<void> {
+export async function followPage(path: string, options: FollowOptions = {}): Promise<FollowedPage> {
   // A node's three ports are 100 apart.
   const port = await freePortRange(210);
   const page = readFileSync(join(repository, path), 'utf8');
@@ -40,6 +46,7 @@ export async function followPage(path: string, options: FollowOptions = {}): Pro
   const reader = new Reader(path, port, options);
   await options.prepare?.(reader.project);
   for (const step of steps) await reader.follow(step);
+  return { project: reader.project, endpoint: `127.0.0.1:${port}` };
 }
 
 const DEVELOPMENT_NODE = '```console\n$ npx seriatim dev # keeps running\n…Console…\n```\n';
@@ -65,7 +72,7 @@ class Reader {
     this.#path = path;
     this.#port = port;
     this.#waitMilliseconds = waitMilliseconds;
-    const base = { ...process.env, ...env };
+    const base: NodeJS.ProcessEnv = { ...process.env, CLONE: repository, ...env };
     this.#env = {
       ...base,
       PATH: [join(this.project, '.bin'), base['PATH']].join(delimiter),
@@ -135,7 +142,9 @@ class Reader {
   }
 
   #start(text: string): ShellCommand {
-    const command = text.replace(/seriatim dev(?!.*--(?:port|test-clock))/, `$& --port ${this.#port}`);
+    const command = text
+      .replace(/seriatim dev(?!.*--(?:port|test-clock))/, `$& --port ${this.#port}`)
+      .replace(/seriatim sqs(?!.*--port)/, `$& --port ${this.#port + 51}`);
     const shell = new ShellCommand(command, this.project, this.#env);
     this.#started.push({ text, shell });
     return shell;

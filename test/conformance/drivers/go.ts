@@ -6,13 +6,16 @@ import { TOOLS_PATH } from '../../support/tools.ts';
 
 export const GO_MODULE: string = join(repository, 'clients', 'go');
 
-/** Runs a command and gives its output. Debian's Go is too old, so the official one comes first. */
+/** Debian's Go is too old, so the official one comes first. */
+export const GO_PATH: string = ['/usr/local/go/bin', TOOLS_PATH].join(delimiter);
+
+/** Runs a command and gives its output. */
 export async function runWithGo(
   [program = '', ...args]: readonly string[],
   cwd: string = GO_MODULE,
   variables: NodeJS.ProcessEnv = {},
 ): Promise<string> {
-  const env = { ...process.env, PATH: ['/usr/local/go/bin', TOOLS_PATH].join(delimiter), ...variables };
+  const env = { ...process.env, PATH: GO_PATH, ...variables };
   const { stdout } = await promisify(execFile)(program, args, { cwd, env }).catch(
     (error: Error & { stdout?: string }) => {
       throw new Error(`${error.message}\n${error.stdout}`);
