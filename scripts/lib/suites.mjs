@@ -49,7 +49,7 @@ const ALWAYS = {
     'http/',
     'programs/command-line',
     'programs/examples',
-    'programs/readme',
+    'programs/quick-start',
     'releases/',
     'security/every-call',
     'security/http-routes',

@@ -1,4 +1,4 @@
-/** In an empty project, one command installs Seriatim. Then the README's first steps work. */
+/** In an empty project, one command installs Seriatim. Then the quick start's first steps work. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -51,7 +51,7 @@ function start([program = '', ...args]: readonly string[], cwd: string) {
   };
 }
 
-/** Runs `seriatim dev` and the README's first program, with these words for the two commands. */
+/** Runs `seriatim dev` and the quick start's first program, with these words for the two commands. */
 async function expectFirstSteps(project: string, seriatim: string[], node: string[]): Promise<void> {
   const [lockFile = ''] = readdirSync(project).filter((name) => name.includes('lock'));
   expect(readFileSync(join(project, lockFile), 'utf8')).not.toMatch(/(?<!dist\/node_modules\/)@seriatim/);
@@ -60,8 +60,8 @@ async function expectFirstSteps(project: string, seriatim: string[], node: strin
   const port = await freePortRange(201);
   const dev = start([...seriatim, 'dev', '--port', `${port}`], project);
   await dev.printed('Console');
-  const readme = readFileSync(join(repository, 'README.md'), 'utf8');
-  const [, code = ''] = /^```js\n(.*?)^```$/ms.exec(readme) ?? [];
+  const page = readFileSync(join(repository, 'docs/start/quick-start.md'), 'utf8');
+  const [, code = ''] = /^```js\n(.*?)^```$/ms.exec(page) ?? [];
   expect(code).toContain(':7101');
   writeFileSync(join(project, 'first.mjs'), code.replace(':7101', `:${port}`));
   const first = start([...node, 'first.mjs'], project);

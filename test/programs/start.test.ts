@@ -1,4 +1,4 @@
-/** `npm start -- --port N` */
+/** `npm start`, which README.md shows, with `--port N`. */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
