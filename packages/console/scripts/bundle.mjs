@@ -32,10 +32,10 @@ function writePage(name, body) {
 /** The pages that an operator needs during an incident. Each node serves them as one. */
 const MANUAL = [
   ...['runbooks', 'runbooks/nodes', 'runbooks/disks', 'runbooks/topics'].map((name) => `operating/${name}`),
-  ...['failures', 'subscriptions', 'nodes', 'upgrade', 'backup', 'install'].map(
-    (name) => `operating/${name}`,
-  ),
-  ...['operating/monitoring', 'reference/settings', 'reference/limits', 'reference/metrics'],
+  ...['node-failures', 'subscriptions'].map((name) => `reference/${name}`),
+  ...['nodes', 'upgrade', 'backup', 'install', 'monitoring'].map((name) => `operating/${name}`),
+  ...['membership', 'backups', 'node-process'].map((name) => `reference/${name}`),
+  ...['settings', 'limits', 'metrics'].map((name) => `reference/${name}`),
 ].map((name) => `docs/${name}.md`);
 
 /** @param {string} path */
