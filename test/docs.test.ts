@@ -60,26 +60,47 @@ function leadsNowhere(target: string): boolean {
   return !existsSync(join(repository, path)) || (anchor !== undefined && !anchors(path).includes(anchor));
 }
 
+/** The rows of the first table under a heading of errors.md. The codes lose their backticks. */
+function codeRows(heading: string): string[][] {
+  const section = page('docs/reference/errors.md').split(/^## /m).find((text) => text.startsWith(`${heading}\n`));
+  const [table = ''] = all(section ?? '', /((?:^\|.*\n)+)/gm);
+  return tableRows(table)
+    .slice(1)
+    .map(([code = '', ...cells]) => [code.replaceAll('`', ''), ...cells]);
+}
+
 describe('the reference', () => {
-  it('has exactly the error codes of the code, with their status and whether to retry', () => {
-    const documented = tableRows(page('docs/reference/errors.md'))
-      .filter((cells) => /^`[A-Z_]+`$/.test(cells[0] ?? ''))
-      .map(([code = '', grpc = '', retry = '']) => [names(code)[0], names(grpc)[0], retry] as const);
-    const actual = Object.entries(ERRORS).map(
-      ([code, row]) => [code, status[row.status], row.retryable ? 'yes' : 'no'] as const,
-    );
-    expect(documented).toEqual(actual);
+  it('has each error code that a client adds, with the clients that have it', () => {
+    const ofNodes = Object.keys(ERRORS);
+    const codesIn = (folder: string, ending: string, pattern: RegExp): string[] =>
+      sourceFiles(folder, [ending]).flatMap(({ text }) => all(text, pattern));
+    const clients = {
+      TypeScript: codesIn('packages/client/src/contracts', '/error.ts', /^ {2}\| '([A-Z_]+)'/gm),
+      Go: codesIn('clients/go', '.go', /\bCode += "([A-Z_]+)"/g),
+      Python: codesIn('clients/python/src', '_error_codes.py', /^ {4}[A-Z_]+ = "([A-Z_]+)"/gm),
+      Java: codesIn('clients/java/src/main', '/ErrorCode.java', /^ {2}([A-Z_]+)\(/gm),
+    };
+    const actual: Record<string, string[]> = {};
+    for (const [client, codes] of Object.entries(clients)) {
+      for (const code of codes.filter((one) => !ofNodes.includes(one)))
+        actual[code] = [...(actual[code] ?? []), client];
+    }
+    const documented = codeRows('Codes of the clients').map(([code, having = '']) => [code, having.split(', ')]);
+    expect(Object.fromEntries(documented)).toEqual(actual);
   });
 
-  it('gives each error code the meaning that errors.proto gives it', () => {
-    const plain = (text: string): string => text.replace(/\[([^\]]+)\]\([^)]+\)/g, '$1').toLowerCase();
-    const documented = tableRows(page('docs/reference/errors.md'))
-      .filter((cells) => /^`[A-Z_]+`$/.test(cells[0] ?? ''))
-      .map(([, , , meaning = '']) => plain(meaning).replace(/: see .*/, ''));
-    const comments = all(page('proto/seriatim/v1/errors.proto'), /((?:^ {2}\/\/ .*\n)+)/gm);
-    const actual = comments.map((lines) =>
-      plain(lines.replace(/\s*\/\//g, '').replace(/^[^.]+\. |\.\n$/g, '')),
-    );
+  it('has exactly the reasons for a lost lease', () => {
+    const [reasons = ''] = all(page('packages/broker/src/contracts/consume.ts'), /type LeaseLossReason =([^;]+)/g);
+    expect(codeRows('Reasons for a lost lease').map(([code]) => code)).toEqual(all(reasons, /'(\w+)'/g));
+  });
+
+  it('has exactly the error codes of a node, with their status and whether to retry', () => {
+    const documented = codeRows('Codes').map(([code, grpc = '', retry]) => [code, names(grpc)[0], retry]);
+    const actual = Object.entries(ERRORS).map(([code, row]) => [
+      code,
+      status[row.status],
+      row.retryable ? 'yes' : 'no',
+    ]);
     expect(documented).toEqual(actual);
   });
 
@@ -105,15 +126,15 @@ describe('the reference', () => {
 });
 
 describe('the pages for operators', () => {
-  const references = 'cli limits metrics node-failures rights settings sqs-endpoint steps subscriptions'
-    .split(' ')
+  const references = ['backups cli limits membership metrics node-failures node-process rights settings', 'sqs-endpoint steps subscriptions']
+    .flatMap((line) => line.split(' '))
     .map((name) => `docs/reference/${name}.md`);
   // The commands of kubectl, helm and curl have options of their own.
   const text = [...pagesIn('docs/operating'), ...references]
     .filter((path) => !path.endsWith('kubernetes.md'))
     .map(page)
     .join('\n')
-    .replace(/^curl .*$/gm, '');
+    .replace(/^(?:\$ )?curl (?:.*\\\n)*.*$/gm, '');
 
   it('list exactly the metrics that a node gives out', () => {
     const code = sourceFiles('packages/broker/src/node', ['metrics.ts']).flatMap((file) =>

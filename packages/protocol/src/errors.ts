@@ -1,6 +1,6 @@
 /**
  * The table of all error codes, with their gRPC status and whether a client may retry. It follows
- * from errors.proto. docs/reference/errors.md shows the same table; a test compares the two.
+ * from errors.proto. A test writes the table of docs/reference/errors.md from the same file.
  */
 import { status } from '@grpc/grpc-js';
 import { CODES } from './generated/error-codes.ts';

@@ -1,6 +1,6 @@
 /**
  * What Prometheus reads. Most values are read only when Prometheus asks for them, so they cost
- * nothing between two scrapes. A test keeps the documentation equal to the names here.
+ * nothing between two scrapes. A test copies the help texts into docs/reference/metrics.md.
  */
 import { type Clock, META_SHARD, type Shard, type ShardId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
@@ -63,7 +63,7 @@ export class NodeMetrics {
     });
     this.#produce = new Durations({
       name: 'seriatim_produce_duration_seconds',
-      help: 'Time from a produce request to its response, without refused requests.',
+      help: 'Time from a produce request to its response. Refused requests are not counted.',
       buckets: [0.001, 0.002, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10],
       registers: [this.#registry],
     });
@@ -129,10 +129,10 @@ function routingMetrics({ api, leaders, meta, partitions, state }: MetricSources
   const byTopic = (samplesOf: (topic: TopicView) => Sample[]): Series =>
     byEach(['topic', 'partition'], () => state.topics(), samplesOf);
   return [
-    gauge('seriatim_total_mapped_groups', 'Message groups that have a route, all topics.', () =>
+    gauge('seriatim_total_mapped_groups', 'Message groups that have a route, in all topics together.', () =>
       state.topics().reduce((sum, topic) => sum + state.routeCount(topic.id), 0),
     ),
-    gauge('seriatim_partition_loads', 'Message groups routed to a partition.', byTopic(loadsOf)),
+    gauge('seriatim_partition_loads', 'Message groups that are awake, and routed to a partition.', byTopic(loadsOf)),
     gauge(
       'seriatim_sleeping_groups',
       'Message groups that sleep in a partition with a replica on this node.',
@@ -140,12 +140,12 @@ function routingMetrics({ api, leaders, meta, partitions, state }: MetricSources
     ),
     gauge(
       'seriatim_groups_max',
-      'Most message groups of a topic that may be awake.',
+      'Maximum number of message groups of a topic that are awake.',
       by(['topic'], () => state.topics().map((topic) => [{ topic: topic.name }, topic.groupsMax])),
     ),
     gauge(
       'seriatim_partition_leader',
-      'Node that leads a partition, as this node knows; 0: none.',
+      'Id of the node that leads a partition, as far as this node knows; 0 if it knows no leader.',
       by(['topic', 'partition'], function* () {
         yield [{ topic: '', partition: 'meta' }, leader(META_SHARD)];
         yield* byTopic(leadersOf).samples();
@@ -153,17 +153,17 @@ function routingMetrics({ api, leaders, meta, partitions, state }: MetricSources
     ),
     counter(
       'seriatim_unrouted_groups_total',
-      'Message groups that got no route, by the reason: their messages were refused.',
+      'Message groups that got no route, by error code. Their messages were refused.',
       by(['code'], () => [...api.produced.unrouted].map(([code, groups]) => [{ code }, groups])),
     ),
     gauge(
       'seriatim_routing_cache_hit_rate',
-      'Part of the group look-ups that the local route table answered, 0 to 1, since the start.',
+      'Share of the group look-ups since the start that the local route table answered, from 0 to 1.',
       () => meta.router.hitRate(),
     ),
     gauge(
       'seriatim_cleanup_execution_time',
-      'Seconds that the last search for unused message groups took; 0: there was none.',
+      'Seconds that the last search for unused message groups took; 0 if there was no search yet.',
       () => partitions.cleanupMilliseconds / 1_000,
     ),
   ];
@@ -185,13 +185,13 @@ function shardMetrics(sources: MetricSources): PulledMetric[] {
   const commit = byShard((status) => status.commit);
   const applied = byShard((status) => status.applied);
   return [
-    gauge('seriatim_is_leader', 'Whether this node leads the shard.', leads),
+    gauge('seriatim_is_leader', '1 if this node leads the shard.', leads),
     gauge('seriatim_term', 'Raft term.', term),
-    gauge('seriatim_commit_index', 'Highest index known committed here.', commit),
-    gauge('seriatim_applied_index', 'Highest index applied here.', applied),
+    gauge('seriatim_commit_index', 'Highest log index that this node knows to be committed.', commit),
+    gauge('seriatim_applied_index', 'Highest log index that this node has applied.', applied),
     gauge(
       'seriatim_follower_lag',
-      'Log entries a follower lacks, as its leader sees it.',
+      'Log entries that a follower lacks, as its leader sees it.',
       byEach(
         [...labels, 'replica'],
         () => host.shards(),
@@ -207,7 +207,7 @@ function shardMetrics(sources: MetricSources): PulledMetric[] {
     ),
     gauge(
       'seriatim_entry_cache_bytes',
-      'Applied log entries in memory, all shards; at most `entryCacheBytesMax`.',
+      'Applied log entries in memory, for all shards together; at most `entryCacheBytesMax`.',
       () => host.cachedBytes(),
     ),
     counter(
@@ -221,7 +221,7 @@ function shardMetrics(sources: MetricSources): PulledMetric[] {
 const fitnessMetrics = ({ fitness }: MetricSources): PulledMetric[] => [
   gauge(
     'seriatim_node_unfit',
-    'Whether this node sends clients to other nodes, by the reason.',
+    '1 while this node sends clients to other nodes, by `reason`.',
     by(['reason'], () =>
       Object.keys(TROUBLES).map((reason) => [{ reason }, Number(reason === fitness.trouble)]),
     ),
@@ -232,10 +232,10 @@ function stallMetrics({ stalls }: MetricSources): PulledMetric[] {
   const of = (figure: 'count' | 'milliseconds', unit = 1): Series =>
     by(['kind'], () => [...stalls.totals].map(([kind, total]) => [{ kind }, total[figure] / unit]));
   return [
-    counter('seriatim_stalls_total', 'Stalls of the event loop, by the kind of work.', of('count')),
+    counter('seriatim_stalls_total', 'Stalls of the event loop of 50 ms or more since the node became ready, by `kind` of work.', of('count')),
     counter(
       'seriatim_stall_seconds_total',
-      'Time of the stalls of the event loop.',
+      'Time of the stalls of the event loop, by `kind` of work.',
       of('milliseconds', 1_000),
     ),
   ];
@@ -247,9 +247,9 @@ function timerMetrics(sources: MetricSources): PulledMetric[] {
   const overdue = of('overdueMilliseconds', 1_000);
   return [
     gauge('seriatim_pending_timers', 'Timers of a partition that have not fired yet.', of('pending')),
-    gauge('seriatim_pending_timer_bytes', 'Bytes of the pending timers of a partition.', of('bytes')),
-    counter('seriatim_fired_timers_total', 'Timers fired while this node led the partition.', of('fired')),
-    gauge('seriatim_timer_overdue_seconds', 'How long the earliest timer has been due.', overdue),
+    gauge('seriatim_pending_timer_bytes', 'Bytes of the names and messages of the pending timers of a partition.', of('bytes')),
+    counter('seriatim_fired_timers_total', 'Timers that fired while this node led the partition.', of('fired')),
+    gauge('seriatim_timer_overdue_seconds', 'How long the earliest timer has been due, even if the topic holds its timers; 0 if none is due.', overdue),
   ];
 }
 
@@ -284,12 +284,12 @@ function trafficMetrics({ api: { produced }, grpc, storage }: MetricSources): Pu
     ),
     counter(
       'seriatim_repaired_segments_total',
-      'Segments repaired with the records of other replicas.',
+      'Damaged segments that were restored from other replicas.',
       () => disk().damage.restored,
     ),
     gauge(
       'seriatim_segments_to_repair',
-      'Damaged segments that wait for their repair.',
+      'Damaged segments that wait to be restored.',
       () => disk().damage.waiting,
     ),
     gauge(
@@ -306,7 +306,7 @@ function trafficMetrics({ api: { produced }, grpc, storage }: MetricSources): Pu
     ),
     gauge(
       'seriatim_unsent_bytes',
-      'Bytes sent to clients that have not taken them yet.',
+      'Bytes of responses that clients have not read yet.',
       () => grpc.unsentBytes,
     ),
   ];
@@ -315,12 +315,12 @@ function trafficMetrics({ api: { produced }, grpc, storage }: MetricSources): Pu
 const peerMetrics = ({ links, members, paths }: MetricSources): PulledMetric[] => [
   gauge(
     'seriatim_peer_up',
-    'Whether the direct link to another node is up.',
+    '1 if the direct link to another node is up.',
     by(['node'], () => members.peers().map((node) => [{ node }, Number(links.peerState(node) === 'up')])),
   ),
   gauge(
     'seriatim_peer_detour',
-    'Id of the node that passes on the traffic to another node; 0: there is no detour.',
+    'Id of the node that forwards the traffic to another node; 0 if there is no detour.',
     by(['node'], () => members.peers().map((node) => [{ node }, paths.via(node) ?? 0])),
   ),
 ];
@@ -348,7 +348,7 @@ const timeMetrics = ({ clock, members, paths }: MetricSources): PulledMetric[] =
   ),
   gauge(
     'seriatim_clock_disputed',
-    'Whether the clocks of the nodes differ, and no majority of them agrees.',
+    '1 if there is no majority of nodes whose clocks agree.',
     () => {
       if (clock.health().isDisputed) return 1;
       // A node that reaches no majority can't compare enough clocks.
@@ -359,7 +359,7 @@ const timeMetrics = ({ clock, members, paths }: MetricSources): PulledMetric[] =
   ),
   gauge(
     'seriatim_clock_jump_seconds',
-    'How far the time of the node jumped ahead in the last hour; 0: it did not.',
+    'How far the time of the node jumped ahead in the last hour; 0 if it did not jump.',
     () => clock.health().jump / 1_000,
   ),
 ];

@@ -9,7 +9,7 @@ export function subscriptionMetrics(node: OpenNode): PulledMetric[] {
   return [
     gauge(
       'seriatim_consume_records_read',
-      'Records looked at to find what to deliver, by replicas that are open now.',
+      'Records that the open replicas have read to find messages to deliver.',
       () => [...node.partitions.all()].reduce((sum, { dispatch }) => sum + dispatch.recordsRead, 0),
     ),
     gauge(
@@ -19,7 +19,7 @@ export function subscriptionMetrics(node: OpenNode): PulledMetric[] {
     ),
     gauge(
       'seriatim_subscription_lost',
-      'Messages that retention removed before they were settled, in partitions led here.',
+      'Messages that were removed by retention before they were settled, in partitions led here.',
       bySubscription(node, ({ lost }) => lost),
     ),
     gauge(
@@ -29,12 +29,12 @@ export function subscriptionMetrics(node: OpenNode): PulledMetric[] {
     ),
     gauge(
       'seriatim_retention_overdue',
-      'Messages that outlast the retention because the subscription waits for an operator, in partitions led here.',
+      'Messages kept beyond the retention time because they wait for an operator, in partitions led here.',
       bySubscription(node, ({ kept }) => kept?.overdue ?? 0),
     ),
     gauge(
       'seriatim_retention_size_ratio',
-      'Bytes behind the oldest message that waits for an operator, as a part of the size limit; the highest of the partitions led here.',
+      'Bytes after the oldest message that waits for an operator, divided by the size limit; the highest value of the partitions led here.',
       bySubscription(node, ({ kept }) => kept?.sizeRatio ?? 0, Math.max),
     ),
     gauge(
@@ -59,7 +59,7 @@ export function subscriptionMetrics(node: OpenNode): PulledMetric[] {
     ),
     gauge(
       'seriatim_outbox_stuck_groups',
-      'Message groups that get no messages, because a send of them is stuck, in partitions led here.',
+      'Message groups that get no messages because one of their emits is stuck, in partitions led here.',
       bySubscription(node, ({ steps }) => steps?.stuckGroups),
     ),
     gauge('seriatim_replies', 'Replies that the replicas on this node keep.', () =>
@@ -75,10 +75,10 @@ export function subscriptionMetrics(node: OpenNode): PulledMetric[] {
     ),
     counter(
       'seriatim_call_answers_total',
-      'Answers to waiting callers since the start. A reply has the code OK.',
+      'Answers to waiting callers since the start, by `code`. A reply has the code `OK`.',
       by(['code'], () => [...callHandler.answered].map(([code, count]): Sample => [{ code }, count])),
     ),
-    gauge('seriatim_consume_streams', "Consumers' streams that are open.", () => consumed.streams),
+    gauge('seriatim_consume_streams', 'Open streams of consumers. A relayed stream counts on the node that serves it.', () => consumed.streams),
     gauge('seriatim_relayed_streams', 'Streams that this node relays to others.', () => relay.streams),
     counter(
       'seriatim_delivered_messages_total',
