@@ -51,7 +51,7 @@ const NEED_TOOLS = [
   'test/kubernetes/*.proof.ts',
   'test/compatibility/released-languages.test.ts',
   'test/languages/*.{proof,test}.ts',
-  'test/manual/pages.test.ts',
+  'test/manual/{operating,pages}.test.ts',
   'test/monitoring/*.test.ts',
   'test/proxies/*.proof.ts',
   'test/recipes/{from-bullmq,outbox}.test.ts',

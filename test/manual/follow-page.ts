@@ -41,7 +41,7 @@ export async function followPage(path: string, options: FollowOptions = {}): Pro
   // A node's three ports are 100 apart.
   const port = await freePortRange(210);
   const page = readFileSync(join(repository, path), 'utf8');
-  const ownNode = /^\$ .*npx seriatim(?: dev|-node)/m.test(page) ? '' : DEVELOPMENT_NODE;
+  const ownNode = /^\$ .*seriatim(?: dev|-node)/m.test(page) ? '' : DEVELOPMENT_NODE;
   const steps = stepsOf(ownNode + withPorts(options.edit?.(page) ?? page, port));
   const reader = new Reader(path, port, options);
   await options.prepare?.(reader.project);
