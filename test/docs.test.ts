@@ -62,7 +62,9 @@ function leadsNowhere(target: string): boolean {
 
 /** The rows of the first table under a heading of errors.md. The codes lose their backticks. */
 function codeRows(heading: string): string[][] {
-  const section = page('docs/reference/errors.md').split(/^## /m).find((text) => text.startsWith(`${heading}\n`));
+  const section = page('docs/reference/errors.md')
+    .split(/^## /m)
+    .find((text) => text.startsWith(`${heading}\n`));
   const [table = ''] = all(section ?? '', /((?:^\|.*\n)+)/gm);
   return tableRows(table)
     .slice(1)
@@ -85,12 +87,18 @@ describe('the reference', () => {
       for (const code of codes.filter((one) => !ofNodes.includes(one)))
         actual[code] = [...(actual[code] ?? []), client];
     }
-    const documented = codeRows('Codes of the clients').map(([code, having = '']) => [code, having.split(', ')]);
+    const documented = codeRows('Codes of the clients').map(([code, having = '']) => [
+      code,
+      having.split(', '),
+    ]);
     expect(Object.fromEntries(documented)).toEqual(actual);
   });
 
   it('has exactly the reasons for a lost lease', () => {
-    const [reasons = ''] = all(page('packages/broker/src/contracts/consume.ts'), /type LeaseLossReason =([^;]+)/g);
+    const [reasons = ''] = all(
+      page('packages/broker/src/contracts/consume.ts'),
+      /type LeaseLossReason =([^;]+)/g,
+    );
     expect(codeRows('Reasons for a lost lease').map(([code]) => code)).toEqual(all(reasons, /'(\w+)'/g));
   });
 
@@ -126,7 +134,10 @@ describe('the reference', () => {
 });
 
 describe('the pages for operators', () => {
-  const references = ['backups cli limits membership metrics node-failures node-process rights settings', 'sqs-endpoint steps subscriptions']
+  const references = [
+    'backups cli limits membership metrics node-failures node-process rights settings',
+    'sqs-endpoint steps subscriptions',
+  ]
     .flatMap((line) => line.split(' '))
     .map((name) => `docs/reference/${name}.md`);
   // The commands of kubectl, helm and curl have options of their own.

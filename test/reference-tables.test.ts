@@ -14,14 +14,19 @@ async function expectPage(path: string, rewrite: (page: string) => string): Prom
 }
 
 it('errors.md has the codes and meanings of errors.proto', async () => {
-  const codes = read('proto/seriatim/v1/errors.proto').matchAll(/((?:^ {2}\/\/ .*\n)+) {2}ERROR_CODE_(\w+)/gm);
+  const codes = read('proto/seriatim/v1/errors.proto').matchAll(
+    /((?:^ {2}\/\/ .*\n)+) {2}ERROR_CODE_(\w+)/gm,
+  );
   const rows = [...codes].map(([, comment = '', code]) => {
-    const [, status, retryable, meaning] = /^ (\w+)(, retryable)?\. (.+)/.exec(comment.replace(/\s*\/\//g, '')) ?? [];
+    const [, status, retryable, meaning] =
+      /^ (\w+)(, retryable)?\. (.+)/.exec(comment.replace(/\s*\/\//g, '')) ?? [];
     return `| \`${code}\` | \`${status}\` | ${retryable === undefined ? 'no' : 'yes'} | ${meaning} |\n`;
   });
   const table = /(^\| Code \| gRPC status .*\n.*\n)(?:\|.*\n)*/m;
   expect(read('docs/reference/errors.md')).toMatch(table);
-  await expectPage('docs/reference/errors.md', (page) => page.replace(table, (_, head) => head + rows.join('')));
+  await expectPage('docs/reference/errors.md', (page) =>
+    page.replace(table, (_, head) => head + rows.join('')),
+  );
 });
 
 /** The page decides under which heading a metric is. docs.test.ts checks that none is missing. */

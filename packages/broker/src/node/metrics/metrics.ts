@@ -132,7 +132,11 @@ function routingMetrics({ api, leaders, meta, partitions, state }: MetricSources
     gauge('seriatim_total_mapped_groups', 'Message groups that have a route, in all topics together.', () =>
       state.topics().reduce((sum, topic) => sum + state.routeCount(topic.id), 0),
     ),
-    gauge('seriatim_partition_loads', 'Message groups that are awake, and routed to a partition.', byTopic(loadsOf)),
+    gauge(
+      'seriatim_partition_loads',
+      'Message groups that are awake, and routed to a partition.',
+      byTopic(loadsOf),
+    ),
     gauge(
       'seriatim_sleeping_groups',
       'Message groups that sleep in a partition with a replica on this node.',
@@ -232,7 +236,11 @@ function stallMetrics({ stalls }: MetricSources): PulledMetric[] {
   const of = (figure: 'count' | 'milliseconds', unit = 1): Series =>
     by(['kind'], () => [...stalls.totals].map(([kind, total]) => [{ kind }, total[figure] / unit]));
   return [
-    counter('seriatim_stalls_total', 'Stalls of the event loop of 50 ms or more since the node became ready, by `kind` of work.', of('count')),
+    counter(
+      'seriatim_stalls_total',
+      'Stalls of the event loop of 50 ms or more since the node became ready, by `kind` of work.',
+      of('count'),
+    ),
     counter(
       'seriatim_stall_seconds_total',
       'Time of the stalls of the event loop, by `kind` of work.',
@@ -247,9 +255,21 @@ function timerMetrics(sources: MetricSources): PulledMetric[] {
   const overdue = of('overdueMilliseconds', 1_000);
   return [
     gauge('seriatim_pending_timers', 'Timers of a partition that have not fired yet.', of('pending')),
-    gauge('seriatim_pending_timer_bytes', 'Bytes of the names and messages of the pending timers of a partition.', of('bytes')),
-    counter('seriatim_fired_timers_total', 'Timers that fired while this node led the partition.', of('fired')),
-    gauge('seriatim_timer_overdue_seconds', 'How long the earliest timer has been due, even if the topic holds its timers; 0 if none is due.', overdue),
+    gauge(
+      'seriatim_pending_timer_bytes',
+      'Bytes of the names and messages of the pending timers of a partition.',
+      of('bytes'),
+    ),
+    counter(
+      'seriatim_fired_timers_total',
+      'Timers that fired while this node led the partition.',
+      of('fired'),
+    ),
+    gauge(
+      'seriatim_timer_overdue_seconds',
+      'How long the earliest timer has been due, even if the topic holds its timers; 0 if none is due.',
+      overdue,
+    ),
   ];
 }
 
@@ -346,17 +366,13 @@ const timeMetrics = ({ clock, members, paths }: MetricSources): PulledMetric[] =
     "How far the machine's clock is ahead of the time that the node uses.",
     () => clock.health().offset / 1_000,
   ),
-  gauge(
-    'seriatim_clock_disputed',
-    '1 if there is no majority of nodes whose clocks agree.',
-    () => {
-      if (clock.health().isDisputed) return 1;
-      // A node that reaches no majority can't compare enough clocks.
-      const peers = members.votingPeers();
-      const reached = peers.filter((peer) => paths.peerState(peer) === 'up');
-      return 2 * (reached.length + 1) > peers.length + 1 ? 0 : null;
-    },
-  ),
+  gauge('seriatim_clock_disputed', '1 if there is no majority of nodes whose clocks agree.', () => {
+    if (clock.health().isDisputed) return 1;
+    // A node that reaches no majority can't compare enough clocks.
+    const peers = members.votingPeers();
+    const reached = peers.filter((peer) => paths.peerState(peer) === 'up');
+    return 2 * (reached.length + 1) > peers.length + 1 ? 0 : null;
+  }),
   gauge(
     'seriatim_clock_jump_seconds',
     'How far the time of the node jumped ahead in the last hour; 0 if it did not jump.',

@@ -78,7 +78,11 @@ export function subscriptionMetrics(node: OpenNode): PulledMetric[] {
       'Answers to waiting callers since the start, by `code`. A reply has the code `OK`.',
       by(['code'], () => [...callHandler.answered].map(([code, count]): Sample => [{ code }, count])),
     ),
-    gauge('seriatim_consume_streams', 'Open streams of consumers. A relayed stream counts on the node that serves it.', () => consumed.streams),
+    gauge(
+      'seriatim_consume_streams',
+      'Open streams of consumers. A relayed stream counts on the node that serves it.',
+      () => consumed.streams,
+    ),
     gauge('seriatim_relayed_streams', 'Streams that this node relays to others.', () => relay.streams),
     counter(
       'seriatim_delivered_messages_total',
