@@ -75,7 +75,11 @@ it('works as its guide says, without the optional libraries, and from one jar', 
     waitMilliseconds: INSTALL_MILLISECONDS_MAX,
   });
 
-  const fromJar = await run(findProgram('java'), [...JVM_FLAGS, '-cp', 'target/shop-1.jar', 'Checkout'], project);
+  const fromJar = await run(
+    findProgram('java'),
+    [...JVM_FLAGS, '-cp', 'target/shop-1.jar', 'Checkout'],
+    project,
+  );
   const files = await run(findProgram('jar'), ['--list', '--file', 'target/shop-1.jar'], project);
 
   expect(fromJar).toBe('placed -> please pay\npaid -> thank you\npaid -> this order is not open\n');
