@@ -77,8 +77,8 @@ class Reader {
       ...base,
       PATH: [join(this.project, '.bin'), base['PATH']].join(delimiter),
       SERIATIM_ENDPOINTS: [0, 1, 2].map((node) => `127.0.0.1:${port + node}`).join(),
-      // A node that is killed leaves its data here.
-      TMPDIR: this.project,
+      // A node that is killed leaves its data here. Go ignores a module in TMPDIR itself.
+      TMPDIR: join(this.project, '.tmp'),
       NO_COLOR: '1',
       no_proxy: `127.0.0.1,localhost,${base['no_proxy'] ?? ''}`,
     };
@@ -179,7 +179,7 @@ class Reader {
 /** It has the packages that the pages install, and an `npx` that saves the start of npm. */
 function emptyProject(): string {
   const project = mkdtempSync(join(tmpdir(), 'seriatim-manual-'));
-  for (const folder of ['node_modules', '.bin']) mkdirSync(join(project, folder));
+  for (const folder of ['node_modules', '.bin', '.tmp']) mkdirSync(join(project, folder));
   writeFileSync(join(project, 'package.json'), '{ "private": true }\n');
   symlinkSync(repository, join(project, 'node_modules/seriatim'));
   for (const name of PACKAGES) {
