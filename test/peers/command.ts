@@ -98,7 +98,7 @@ export async function runCommand<Options>(
     options = parse(args);
     if (process.platform !== 'linux') throw new Error('This benchmark needs Linux, because it reads /proc.');
     const paragraphs = (await benchmark(options)).filter((text) => text !== '');
-    process.stdout.write(`${paragraphs.join('\n\n')}\n`, () => process.exit());
+    process.stdout.write(`${paragraphs.join('\n\n')}\n`, () => process.exit(0));
   } catch (error) {
     console.error(error instanceof Error ? error.message : error);
     if (options === undefined) console.error(`\n${usage}`);

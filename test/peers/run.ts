@@ -1,4 +1,5 @@
 /** `npm run bench -- peers`: prints the tables of docs/reference/peers.md. */
+import { writeFileSync } from 'node:fs';
 import { type Processes, startKafka, startNats, startSeriatim } from './clusters.ts';
 import { heading, inOrderOf, progress, runCommand } from './command.ts';
 import { Disk } from './disk.ts';
@@ -29,27 +30,28 @@ async function benchmark(options: Options): Promise<string[]> {
   await sandbox.clear();
 
   const own: OwnLines[] = [];
-  for (const row of ownRows) {
-    const measured = areRowsNamed || !row.isOwnYardstick ? builds : builds.slice(0, 1);
-    try {
-      own.push(await measureOwnRow(row, { ...options, builds: measured, sandbox, disk }));
-    } catch (error) {
-      // The other rows took up to half an hour, so their tables are still printed.
-      progress(`The row ${row.name} has failed: ${error instanceof Error ? error.message : error}`);
-      process.exitCode = 1;
-      await sandbox.clear();
-    }
-  }
-  const lines = [...linesOf(results, 'result'), ...own.flatMap(({ results }) => results)];
-  return [
+  const tables = (): string[] => [
     heading(
       options,
       peers.map((peer) => `${peer} ${VERSIONS[peer]}`),
     ),
-    table('Messages per second, or the unit of the row', lines),
+    table('Messages per second, or the unit of the row', [
+      ...linesOf(results, 'result'),
+      ...own.flatMap(({ results }) => results),
+    ]),
     itemTable(own),
     ...costTables(results),
   ];
+  for (const row of ownRows) {
+    // A failure ends the process. The earlier rows took up to half an hour, so they are printed.
+    const printEarlierRows = (): void =>
+      writeFileSync(process.stdout.fd, `${tables().join('\n\n')}\n\nThe run ended in the row ${row.name}.\n`);
+    process.once('exit', printEarlierRows);
+    const measured = areRowsNamed || !row.isOwnYardstick ? builds : builds.slice(0, 1);
+    own.push(await measureOwnRow(row, { ...options, builds: measured, sandbox, disk }));
+    process.off('exit', printEarlierRows);
+  }
+  return tables();
 }
 
 async function measureRows(
@@ -92,8 +94,12 @@ async function warmUp(systems: readonly System[], rows: readonly Row[], seconds:
   while (warming.size > 0) {
     for (const [name, turns] of warming) {
       const turn = await turns.next();
-      if (turn.done === true) warming.delete(name);
-      else progress(`Warm-up: ${turn.value[0].title}: ${name} ${shown(turn.value[1])}`);
+      if (turn.done === true) {
+        warming.delete(name);
+        continue;
+      }
+      const [row, rate] = turn.value;
+      progress(`Warm-up: ${row.title}: ${name} ${shown(rate)}`);
     }
   }
 }
