@@ -30,13 +30,13 @@ describe('every guarantee holds', { timeout: 600_000 }, () => {
     // About one seed in eight has that moment, and any change of timing moves it to other seeds.
     const run = (seed: number) =>
       runSeeds([seed], { damagesLeader: true, nodes: 5 }, ' --damage-leader --nodes 5');
-    let hasWaited = false;
-    for (let seed = 7; seed < 200 && !hasWaited; seed++) {
+    let hasRepaired = false;
+    for (let seed = 7; seed < 200 && !hasRepaired; seed++) {
       const sum = await run(seed);
-      hasWaited =
+      hasRepaired =
         sum(({ repairWaits }) => repairWaits) > 0 && sum(({ effects }) => effects.repairedSegments) > 1;
     }
-    expect(hasWaited).toBe(true);
+    expect(hasRepaired).toBe(true);
   });
 
   test('while late votes elect a leader whose term is over', async () => {

@@ -188,6 +188,7 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
    */
   routeCondition(epoch: number): Condition {
     if (epoch > this.routeEpochMax) return 'open';
+    // The list has no limit and the epoch is usually recent, so the search begins at the end.
     if (this.#tables.termStarts.findLast((start) => start <= epoch) !== epoch) return 'met';
     return epoch <= this.#tables.confirmedEpoch ? 'failed' : 'open';
   }

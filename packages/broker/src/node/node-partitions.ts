@@ -241,7 +241,8 @@ export class NodePartitions implements LocalPartitions {
     const background = timeSlices(clock, 'background');
     opened.state.listen({
       advanced: () => {
-        if (background.isPaced && opened.state.timers.firstDue > clock.wallTime())
+        const isLight = background.isPaced;
+        if (isLight && opened.state.timers.firstDue > clock.wallTime())
           this.#timerPace.noteTraffic();
       },
     });

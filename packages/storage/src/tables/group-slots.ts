@@ -6,6 +6,8 @@
 import type { KeySlab } from './key-slab.ts';
 
 const SLOTS_MIN = 16;
+/** The first array of hashes. A smaller one would be copied many times for a few groups. */
+const HASHES_MIN = 256;
 /**
  * Slots moved per change while growing. The old slots are all moved long before the new ones are
  * three quarters full.
@@ -83,7 +85,7 @@ export class GroupSlots {
   /** Adds a number whose key is not yet there. */
   add(number: number, hash: number): void {
     if (number >= this.#hashes.length) {
-      const grown = new Uint32Array(Math.max(256, number + 1, Math.ceil(this.#hashes.length * 1.25)));
+      const grown = new Uint32Array(Math.max(HASHES_MIN, number + 1, Math.ceil(this.#hashes.length * 1.25)));
       grown.set(this.#hashes);
       this.#hashes = grown;
     }
