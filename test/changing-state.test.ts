@@ -1,4 +1,4 @@
-/** Workers with different schemas of a state, on the test broker; docs/reference/changing-state.md. */
+/** Workers with different schemas of a state; see docs/reference/changing-state.md. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Cluster, StandardSchema, TypedStep } from '@seriatim/client';

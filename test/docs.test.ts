@@ -77,10 +77,10 @@ describe('the reference', () => {
     const codesIn = (folder: string, ending: string, pattern: RegExp): string[] =>
       sourceFiles(folder, [ending]).flatMap(({ text }) => all(text, pattern));
     const clients = {
-      TypeScript: codesIn('packages/client/src/contracts', '/error.ts', /^ {2}\| '([A-Z_]+)'/gm),
+      TypeScript: codesIn('packages/client/src/contracts', 'error.ts', /^ {2}\| '([A-Z_]+)'/gm),
       Go: codesIn('clients/go', '.go', /\bCode += "([A-Z_]+)"/g),
       Python: codesIn('clients/python/src', '_error_codes.py', /^ {4}[A-Z_]+ = "([A-Z_]+)"/gm),
-      Java: codesIn('clients/java/src/main', '/ErrorCode.java', /^ {2}([A-Z_]+)\(/gm),
+      Java: codesIn('clients/java/src/main', 'ErrorCode.java', /^ {2}([A-Z_]+)\(/gm),
     };
     const actual: Record<string, string[]> = {};
     for (const [client, codes] of Object.entries(clients)) {
@@ -145,7 +145,7 @@ describe('the pages for operators', () => {
     .filter((path) => !path.endsWith('kubernetes.md'))
     .map(page)
     .join('\n')
-    .replace(/^(?:\$ )?curl (?:.*\\\n)*.*$/gm, '');
+    .replace(/^(?:\$ )?curl (?:.*\\\n)*.*$|^<!-- .*-->$/gm, '');
 
   it('list exactly the metrics that a node gives out', () => {
     const code = sourceFiles('packages/broker/src/node', ['metrics.ts']).flatMap((file) =>
@@ -162,7 +162,7 @@ describe('the pages for operators', () => {
       ...sourceFiles('packages/broker/src/node/program', ['.ts']),
       ...sourceFiles('packages/protocol/src', ['-settings.ts']),
     ];
-    const options = sources.flatMap((file) => all(file.text, /'(--[a-z-]+)/g));
+    const options = sources.flatMap((file) => all(file.text, /'(?:-\w, )?(--[a-z-]+)/g));
     const known = new Set(['--config', ...settingNames.map(({ flag }) => flag), ...options]);
     const named = all(text, /[\s`](--[a-z][a-z-]*)/g);
     expect(named.length).toBeGreaterThan(10);

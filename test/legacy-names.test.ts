@@ -9,7 +9,7 @@ const LEGACY_FILE = /(?:^|\/)legacy[\w.-]*$|^test\/compatibility\//;
 /** The export of the classes, and the pages that say what replaces them. */
 const OTHERS = ['packages/client/src/index.ts', 'docs/reference/glossary.md', 'docs/reference/client.md'];
 /** The other clients have a class `Admin` of their own. */
-const OTHER_CLIENTS = /^(?:scripts\/clients\/|test\/languages\/java-|docs\/guides\/other-languages\.md$)/;
+const OTHER_CLIENTS = /^(?:scripts\/clients\/|test\/languages\/java-|docs\/reference\/languages\.md$)/;
 
 it('only legacy files and their tests name the deprecated administrative classes', () => {
   const naming = ['packages', 'scripts', 'examples', 'test', 'docs']

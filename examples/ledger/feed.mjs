@@ -1,6 +1,7 @@
 /** Sends a list of entries, each once. After a crash or an error, run it again. */
 import { openLedger } from './ledger.mjs';
 
+/** @type {{ group: string, value: import('zod').infer<typeof import('./ledger.mjs').Entry> }[]} */
 const input = [
   { group: 'ann', value: { type: 'credit', cents: 1000 } },
   { group: 'ann', value: { type: 'pay', id: 'p1', to: 'bob', cents: 300 } },
@@ -11,8 +12,9 @@ const producer = accounts.producer({ producerName: 'feed' }); // one name for ea
 const positions = await producer.positions([...new Set(input.map(({ group }) => group))]);
 const stored = new Map(positions.map((one) => [one.group, one.lastProducerSequence]));
 const missing = input.filter(({ group }) => {
-  stored.set(group, stored.get(group) - 1);
-  return stored.get(group) < 0;
+  const left = stored.get(group) ?? 0;
+  stored.set(group, left - 1);
+  return left <= 0;
 });
 while (missing.length > 0) await producer.send(missing.splice(0, 1000));
 await producer.close();

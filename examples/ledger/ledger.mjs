@@ -4,14 +4,14 @@ import { z } from 'zod';
 
 const [id, cents] = [z.string().min(1).max(40), z.number().int().nonnegative()];
 const Payment = z.object({ id, to: id, cents });
-const Entry = z.discriminatedUnion('type', [
+export const Entry = z.discriminatedUnion('type', [
   z.object({ type: z.literal('credit'), cents }),
   Payment.extend({ type: z.literal('pay') }),
   z.object({ type: z.enum(['confirm', 'expire']), id }),
 ]);
-const Account = z.object({ cents, open: z.array(Payment) });
+export const Account = z.object({ cents, open: z.array(Payment) });
 const DEADLINE = 15 * 60_000;
-const endpoints = (process.env.SERIATIM_ENDPOINTS ?? '127.0.0.1:7101').split(',');
+const endpoints = (process.env['SERIATIM_ENDPOINTS'] ?? '127.0.0.1:7101').split(',');
 
 export async function openLedger(cluster = new Cluster({ endpoints })) {
   const accounts = cluster.topic('accounts', { schema: Entry });
@@ -21,13 +21,17 @@ export async function openLedger(cluster = new Cluster({ endpoints })) {
   const emitsTo = ['accounts', 'receipts'];
   await accounts.createSubscription('ledger', { steps: true, timersInOrder: true, emitsTo });
 
+  /**
+   * @param {{ group: string, value: z.infer<typeof Entry>, timestamp: number }} message
+   * @param {import('seriatim').TypedStep<z.infer<typeof Entry>, z.infer<typeof Account>>} step
+   */
   function book({ group, value, timestamp }, step) {
     const account = step.state ?? { cents: 0, open: [] };
+    if (value.type === 'credit') return step.set({ ...account, cents: account.cents + value.cents });
     const { type, id } = value;
+    /** @param {string} result */
     const receipt = (result) => step.emit(receipts, { group, value: { id, result } });
-    if (type === 'credit') {
-      account.cents += value.cents;
-    } else if (type === 'pay') {
+    if (type === 'pay') {
       // A group can have 256 pending timers.
       if (account.cents < value.cents || account.open.length === 200) return receipt('declined');
       account.cents -= value.cents;

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { TestBroker } from 'seriatim/testing';
-import { openLedger } from './ledger.mjs';
+import { Account, openLedger } from './ledger.mjs';
 
 test('a payment expires after 15 minutes', async (context) => {
   const broker = await TestBroker.start();
@@ -14,9 +14,9 @@ test('a payment expires after 15 minutes', async (context) => {
     { group: 'ann', value: { type: 'pay', id: 'p1', to: 'bob', cents: 300 } },
   ]);
   await broker.drain();
-  assert.equal((await accounts.state('ledger', 'ann')).cents, 700);
+  assert.equal(Account.parse(await accounts.state('ledger', 'ann')).cents, 700);
   await broker.restart();
   await broker.advance('15m');
-  assert.equal((await accounts.state('ledger', 'ann')).cents, 1000);
+  assert.equal(Account.parse(await accounts.state('ledger', 'ann')).cents, 1000);
   assert.equal((await broker.messages('receipts')).length, 1);
 });

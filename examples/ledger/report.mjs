@@ -1,6 +1,6 @@
 /** Waits until the ledger has no work left, and prints the balances and the receipts. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { openLedger } from './ledger.mjs';
+import { Account, openLedger } from './ledger.mjs';
 
 const { cluster, accounts, receipts } = await openLedger();
 async function idleAt() {
@@ -14,6 +14,7 @@ for (;;) {
   if (first !== null && first === (await idleAt())) break;
   await sleep(200);
 }
-for (const name of ['ann', 'bob']) console.log(name, (await accounts.state('ledger', name))?.cents);
+for (const name of ['ann', 'bob'])
+  console.log(name, Account.parse(await accounts.state('ledger', name)).cents);
 for await (const { value } of receipts.read({ untilEnd: true })) console.log(value.id, value.result);
 cluster.close();

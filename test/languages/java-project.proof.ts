@@ -19,7 +19,7 @@ it('builds jars with the sources and the Javadoc', slow, async () => {
   const guide = readFileSync(join(repository, 'docs/clients/java.md'), 'utf8');
   const words = /^\$ mvn (.* install .*)$/m.exec(guide)?.[1]?.split(' ') ?? [];
 
-  // Other tests use the copy that `installJavaClient` has installed, so this one must not replace it.
+  // Other tests use the copy of `installJavaClient`, so this one must not replace it.
   await maven([...words.map((word) => word.replace('$CLONE', copy)), '-Dmaven.install.skip'], copy);
   const filesOf = (kind: string): Promise<string> =>
     run(findProgram('jar'), ['--list', '--file', `target/seriatim-client-0.1.0-${kind}.jar`], library);

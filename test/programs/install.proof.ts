@@ -51,7 +51,7 @@ function start([program = '', ...args]: readonly string[], cwd: string) {
   };
 }
 
-/** Runs `seriatim dev` and the quick start's first program, with these words for the two commands. */
+/** Runs `seriatim dev` and the quick start's first program, with these words for the commands. */
 async function expectFirstSteps(project: string, seriatim: string[], node: string[]): Promise<void> {
   const [lockFile = ''] = readdirSync(project).filter((name) => name.includes('lock'));
   expect(readFileSync(join(project, lockFile), 'utf8')).not.toMatch(/(?<!dist\/node_modules\/)@seriatim/);

@@ -242,8 +242,7 @@ export class NodePartitions implements LocalPartitions {
     opened.state.listen({
       advanced: () => {
         const isLight = background.isPaced;
-        if (isLight && opened.state.timers.firstDue > clock.wallTime())
-          this.#timerPace.noteTraffic();
+        if (isLight && opened.state.timers.firstDue > clock.wallTime()) this.#timerPace.noteTraffic();
       },
     });
   }
