@@ -92,7 +92,8 @@ services:
     command: [node, /app/examples/workers.mjs]
 
   # The SQS endpoint: `COMPOSE_PROFILES=sqs docker-compose up -d`. It draws an access key, so that
-  # no web page can use it: `docker-compose exec sqs cat keys.json`. See docs/reference/sqs-endpoint.md.
+  # no web page can use it: `docker-compose exec sqs cat keys.json`.
+  # See docs/reference/sqs-endpoint.md.
   sqs:
     <<: *node
     profiles: [sqs]

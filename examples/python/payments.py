@@ -1,4 +1,7 @@
-"""`payments.py send` stores payments, and `payments.py work` books them. See clients/python/README.md."""
+"""`payments.py send` stores payments, and `payments.py work` books them.
+
+See clients/python/README.md.
+"""
 import json
 import os
 import signal

@@ -72,7 +72,7 @@ it('works as its guide says, without the optional libraries, and from one jar', 
     // To save a start of Maven, the run of the guide's test also builds the README's jar.
     edit: (page) =>
       page.replace('</plugins>', `${blocksOf('xml').join('')}$&`).replace('mvn test', 'mvn package'),
-    waitMilliseconds: INSTALL_MILLISECONDS_MAX,
+    waitMilliseconds: INSTALL_MILLISECONDS_MAX / 2,
   });
 
   const fromJar = await run(

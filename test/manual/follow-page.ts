@@ -46,6 +46,7 @@ export async function followPage(path: string, options: FollowOptions = {}): Pro
   const reader = new Reader(path, port, options);
   await options.prepare?.(reader.project);
   for (const step of steps) await reader.follow(step);
+  reader.expectNoCrash();
   return { project: reader.project, endpoint: `127.0.0.1:${port}` };
 }
 
@@ -67,6 +68,9 @@ class Reader {
   readonly #waitMilliseconds: number;
   readonly #started: { readonly text: string; readonly shell: ShellCommand }[] = [];
   readonly #varies = [...ALWAYS_VARIES];
+  /** The commands that keep running, and that the reader has not interrupted. */
+  readonly #running = new Set<ShellCommand>();
+  #hasTestEnded = false;
 
   constructor(path: string, port: number, { env, waitMilliseconds = WAIT_MILLISECONDS }: FollowOptions) {
     this.#path = path;
@@ -79,10 +83,12 @@ class Reader {
       SERIATIM_ENDPOINTS: [0, 1, 2].map((node) => `127.0.0.1:${port + node}`).join(),
       // A node that is killed leaves its data here. Go ignores a module in TMPDIR itself.
       TMPDIR: join(this.project, '.tmp'),
+      CURL_HOME: this.project,
       NO_COLOR: '1',
       no_proxy: `127.0.0.1,localhost,${base['no_proxy'] ?? ''}`,
     };
     onTestFinished(async () => {
+      this.#hasTestEnded = true;
       await Promise.all(this.#started.map(({ shell }) => shell.end('SIGKILL')));
       rmSync(this.project, { recursive: true, maxRetries: 3 });
     });
@@ -99,7 +105,7 @@ class Reader {
       case 'output':
         return this.#awaitOutput(step.command, this.#latest(step.command), step.output);
       case 'interrupt':
-        return this.#latest(step.command).end('SIGINT');
+        return this.#interrupt(step.command, this.#latest(step.command));
       case 'varies':
         this.#varies.push(step.pattern);
         return;
@@ -107,6 +113,12 @@ class Reader {
         expect(readFileSync(join(repository, step.test), 'utf8'), step.test).toContain(this.#path);
         return;
     }
+  }
+
+  /** A page may stop a program with a signal. A shell reports that with a code above 128. */
+  expectNoCrash(): void {
+    const crashed = [...this.#running].filter(({ exitCode }) => exitCode && exitCode <= 128);
+    expect(crashed.map(({ printed }) => printed)).toEqual([]);
   }
 
   #save(name: string, text: string): void {
@@ -137,11 +149,21 @@ class Reader {
       return;
     }
     const shell = this.#start(text);
+    this.#running.add(shell);
     await this.#awaitOutput(text, shell, output);
-    if (end === 'interrupted') await shell.end('SIGINT');
+    if (end === 'interrupted') await this.#interrupt(text, shell);
+  }
+
+  async #interrupt(text: string, shell: ShellCommand): Promise<void> {
+    this.expectNoCrash();
+    this.#running.delete(shell);
+    void shell.end('SIGINT');
+    await this.#until(`the end of ${text}`, shell, () => shell.exitCode !== undefined);
   }
 
   #start(text: string): ShellCommand {
+    // After a timeout the steps go on, but nobody would end this command.
+    if (this.#hasTestEnded) throw new Error('the test has ended');
     const command = text
       .replace(/seriatim dev(?!.*--(?:port|test-clock))/, `$& --port ${this.#port}`)
       .replace(/seriatim sqs(?!.*--port)/, `$& --port ${this.#port + 51}`);
@@ -165,6 +187,11 @@ class Reader {
   #expectOutput(text: string, { printed }: ShellCommand, output: readonly string[]): void {
     const missing = missingLine(output, printed, this.#varies);
     if (missing !== undefined) throw new Error(`${text}\ndid not print: ${missing}\nbut:\n${printed}`);
+    // An extra line of an HTTP answer could be a repeated event.
+    if (text.startsWith('curl ') && output.length > 0 && !output.includes('…')) {
+      const count = (lines: readonly string[]): number => lines.filter((line) => line.trim() !== '').length;
+      expect(count(printed.split('\n')), `the lines of ${text}:\n${printed}`).toBe(count(output));
+    }
   }
 
   async #until(text: string, shell: ShellCommand, check: () => boolean): Promise<void> {
@@ -181,6 +208,8 @@ function emptyProject(): string {
   const project = mkdtempSync(join(tmpdir(), 'seriatim-manual-'));
   for (const folder of ['node_modules', '.bin', '.tmp']) mkdirSync(join(project, folder));
   writeFileSync(join(project, 'package.json'), '{ "private": true }\n');
+  // On a terminal, curl shows no progress either.
+  writeFileSync(join(project, '.curlrc'), 'silent\nshow-error\n');
   symlinkSync(repository, join(project, 'node_modules/seriatim'));
   for (const name of PACKAGES) {
     symlinkSync(join(repository, 'node_modules', name), join(project, 'node_modules', name));
