@@ -58,6 +58,7 @@ describe('the Go client', { timeout: BUILD_MILLISECONDS_MAX }, () => {
   });
 
   it('works as its guide says', async () => {
+    // Fail before the test's timeout, so that the error shows the command's output.
     const options = { env: { PATH: GO_PATH }, waitMilliseconds: BUILD_MILLISECONDS_MAX / 2 };
     const { project } = await followPage('docs/clients/go.md', options);
     expect(await runWithGo(['gofmt', '-l', '.'], project)).toBe('');

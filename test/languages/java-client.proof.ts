@@ -72,6 +72,7 @@ it('works as its guide says, without the optional libraries, and from one jar', 
     // To save a start of Maven, the run of the guide's test also builds the README's jar.
     edit: (page) =>
       page.replace('</plugins>', `${blocksOf('xml').join('')}$&`).replace('mvn test', 'mvn package'),
+    // Fail before the test's timeout, so that the error shows the command's output.
     waitMilliseconds: INSTALL_MILLISECONDS_MAX / 2,
   });
 

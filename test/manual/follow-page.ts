@@ -115,9 +115,9 @@ class Reader {
     }
   }
 
-  /** A page may stop a program with a signal. A shell reports that with a code above 128. */
+  /** A command that keeps running may end only with code 0, as a removed node does. */
   expectNoCrash(): void {
-    const crashed = [...this.#running].filter(({ exitCode }) => exitCode && exitCode <= 128);
+    const crashed = [...this.#running].filter(({ exitCode }) => exitCode !== undefined && exitCode !== 0);
     expect(crashed.map(({ printed }) => printed)).toEqual([]);
   }
 
@@ -187,7 +187,7 @@ class Reader {
   #expectOutput(text: string, { printed }: ShellCommand, output: readonly string[]): void {
     const missing = missingLine(output, printed, this.#varies);
     if (missing !== undefined) throw new Error(`${text}\ndid not print: ${missing}\nbut:\n${printed}`);
-    // An extra line of an HTTP answer could be a repeated event.
+    // An extra line could be a repeated event. In a stream, this sees only the lines so far.
     if (text.startsWith('curl ') && output.length > 0 && !output.includes('…')) {
       const count = (lines: readonly string[]): number => lines.filter((line) => line.trim() !== '').length;
       expect(count(printed.split('\n')), `the lines of ${text}:\n${printed}`).toBe(count(output));

@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 
-/** Kills the command when the test's process dies, which closes this pipe. */
+/** Kills the process group when stdin closes: the command has ended, or the test has died. */
 const WATCHDOG = 'exec 3<&0 </dev/null; (trap "" INT; read -u 3; kill -KILL 0) >/dev/null 2>&1 &';
 
 /** A command in a terminal of its own. A signal reaches all its processes, as Ctrl-C does. */
@@ -15,7 +15,12 @@ export class ShellCommand {
 
   constructor(text: string, cwd: string, env: NodeJS.ProcessEnv) {
     const script = `${WATCHDOG} exec 2>&1 3<&-; set -o pipefail; ${text}`;
-    this.#child = spawn('bash', ['-c', script], { cwd, env, detached: true, stdio: ['pipe', 'pipe', 2] });
+    this.#child = spawn('bash', ['--norc', '-c', script], {
+      cwd,
+      env,
+      detached: true,
+      stdio: ['pipe', 'pipe', 2],
+    });
     this.#child.stdout?.setEncoding('utf8').on('data', (part: string) => {
       this.printed += part;
     });
