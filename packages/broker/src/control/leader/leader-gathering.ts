@@ -22,6 +22,11 @@ const SENT_MAX = 60_000_000;
 const COPIES_MIN = 2;
 /** The node is too busy if its event loop works for more than this part of the time. */
 const BUSY_MAX = 0.9;
+/**
+ * For this time after it has gathered a topic, a busy node keeps its topics. The leaders move, and
+ * V8 compiles the code of a leader, so the node has twice its later work.
+ */
+const SETTLING_MILLISECONDS = 4_000;
 /** Most gathered partitions. All of them elect new leaders when this node fails. */
 const PARTITIONS_MAX = 32;
 /** Looks in a row that must find a light load, or too much load, before leaders move. */
@@ -104,7 +109,8 @@ export class LeaderGathering {
     for (const { ban, load } of this.#watched.values()) ban?.look(now, load, busyPart);
     const isBusy = busyPart > BUSY_MAX;
     const isSpreadingHarmful = this.#undoHarmfulSpread(now, busyPart);
-    this.#shed(now, isBusy && !isSpreadingHarmful);
+    const isSettling = [...this.#gathered].some((topic) => now - topic.gatheredAt <= SETTLING_MILLISECONDS);
+    this.#shed(now, isBusy && !isSpreadingHarmful && !isSettling);
     for (const topic of this.#watched.values()) {
       if (this.#gathered.has(topic)) continue;
       const isLight = !isBusy && !topic.ban?.holds(now) && topic.load >= LOAD_MIN && this.#hasRoom(topic);

@@ -94,16 +94,33 @@ test('spreads the heaviest topic after two seconds of too much load', () => {
   expect(pass(1, [500, 200_000])).toEqual(['here', 'spread']);
 });
 
+/** Seconds of light load after which a topic is gathered, and its leaders have settled. */
+const SETTLED = 7;
+
+test('a node that is busy only while the leaders arrive keeps them', () => {
+  const { pass } = watching(8);
+  pass(3, [500]);
+  expect(pass(4, [500], { busyPart: 0.95 })).toEqual(['here']);
+  expect(pass(60, [500], { busyPart: 0.6 })).toEqual(['here']);
+});
+
+test('a node that stays busy after the leaders have arrived spreads them', () => {
+  const { pass } = watching(8);
+  pass(3, [500]);
+  expect(pass(5, [500], { busyPart: 0.95 })).toEqual(['here']);
+  expect(pass(1, [500], { busyPart: 0.95 })).toEqual(['spread']);
+});
+
 test('a busy node spreads all topics, and gathers none', () => {
   const { pass } = watching(8, 8, 8);
-  pass(3, [500, 500, 0]);
+  pass(SETTLED, [500, 500, 0]);
   expect(pass(2, [500, 500, 500], { busyPart: 0.95 })).toEqual(['spread', 'spread', 'spread']);
 });
 
 /** A topic with 7,000 messages a second, which was just spread because its node was busy. */
 function spreadByBusyNode(sizes = [8]) {
   const watched = watching(...sizes);
-  watched.pass(3, [7_000]);
+  watched.pass(SETTLED, [7_000]);
   expect(watched.pass(2, [7_000], { busyPart: 0.95 })[0]).toBe('spread');
   return watched;
 }
@@ -215,7 +232,7 @@ test('hourly bursts do not prolong that time', () => {
 
 test('a topic that was idle while the node was busy may return at once', () => {
   const { pass } = watching(8);
-  pass(3, [500]);
+  pass(SETTLED, [500]);
   expect(pass(2, [0], { busyPart: 0.95 })).toEqual(['spread']);
   expect(pass(3, [500])).toEqual(['here']);
 });
