@@ -64,8 +64,12 @@ export class Caller {
   require(action: string, need: Need): void {
     const { name, grants } = this.identity;
     if (allows(grants, need)) return;
-    const wanted = need.rights.map((right) => `${right}:${need.topic?.slice(0, 128) ?? 'TOPIC'}`);
-    const message = `"${name}" may not call ${action}: it needs the grant ${wanted.join(' or ')}`;
+    const { rights, topic } = need;
+    const wanted =
+      topic === null
+        ? `the right ${rights.join(' or ')} on at least one topic`
+        : `the grant ${rights.map((right) => `${right}:${topic.slice(0, 128)}`).join(' or ')}`;
+    const message = `"${name}" may not call ${action}: it needs ${wanted}`;
     this.#refuse(action, new RefusalError('PERMISSION_DENIED', message));
   }
 

@@ -32,6 +32,13 @@ test('only a caller with admin on the topic may delete a group', () => {
   deleteWith('admin:t');
 });
 
+test('a refusal names no placeholder if the request has no topic', () => {
+  const need = { rights: ['produce'], topic: null } as const;
+  expect(() => callerWith({}, ['consume:t']).require('InitProducer', need)).toThrow(
+    '"a" may not call InitProducer: it needs the right produce on at least one topic',
+  );
+});
+
 test.each([
   ['connections', 'connections'],
   ['streams', 'streams'],

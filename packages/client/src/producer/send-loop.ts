@@ -136,7 +136,16 @@ export class SendLoop {
   async #identify(spoiled: ProducerIdentity | null): Promise<void> {
     const error = await this.#identities.renew(spoiled);
     if (error === null) this.lanes.forgetIdle();
-    else if (!error.retryable) this.calls.abandonAll(error);
+    else if (!error.retryable) this.calls.abandonAll((topic) => withMissingGrant(error, topic));
     if (!this.calls.empty) this.#wake();
   }
+}
+
+/** The request for a producer id has no topic, so the node can't name the grant that a send lacks. */
+function withMissingGrant(error: SeriatimError, topic: string): SeriatimError {
+  const { code, message, outcome, details } = error;
+  const grant = `produce:${topic}`;
+  if (code !== 'PERMISSION_DENIED' || message.endsWith(grant)) return error;
+  const advice = `to send to "${topic}", it needs the grant ${grant}`;
+  return new SeriatimError(code, `${message}; ${advice}`, { outcome, details, cause: error });
 }

@@ -175,9 +175,11 @@ export class SendQueue implements CallOwner {
     this.reviewRefused();
   }
 
-  abandonAll(error: SeriatimError): void {
+  /** Gives all calls up, with one error, or with one that depends on the call's topic. */
+  abandonAll(error: SeriatimError | ((topic: string) => SeriatimError)): void {
     if (this.empty) return;
-    for (const call of this.#all()) call.abandoned ??= error;
+    for (const call of this.#all())
+      call.abandoned ??= typeof error === 'function' ? error(call.order.topic) : error;
     this.#lanes.abandon();
   }
 

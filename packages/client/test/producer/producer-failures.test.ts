@@ -60,6 +60,21 @@ describe('OrderedProducer: what fails, and how', () => {
     });
   });
 
+  it('names the grant that each send lacks, if it may not get a producer id', async () => {
+    const { clock, transport, producer } = setUp({});
+    transport.onCall = (_address, name) => {
+      if (name === 'InitProducer') throw new RefusalError('PERMISSION_DENIED', 'refused');
+    };
+    const sends = ['t', 'u'].map((topic) => failure(producer.send(topic, { group: 'a', value: 'x' })));
+    expect(await clock.until(Promise.all(sends))).toMatchObject(
+      ['t', 'u'].map((topic) => ({
+        code: 'PERMISSION_DENIED',
+        outcome: 'not-applied',
+        message: `refused; to send to "${topic}", it needs the grant produce:${topic}`,
+      })),
+    );
+  });
+
   it('sends to a group again whose only message failed before the producer had its id', async () => {
     const { clock, transport, producer } = setUp({ timeoutMilliseconds: 500 });
     const nodes = ['n:1', 'n:2', 'n:3'];
