@@ -166,13 +166,21 @@ async function whenDone(
 
 /** What goes on, and what it waits for, a sentence each. */
 function workOf({ nodes, settled }: ListNodesResponse): readonly string[] {
+  // `settled` only says that nothing moves with the nodes that are up now.
+  const awaited = nodes.find(
+    ({ state, alive, replicas }) => state === 'joining' || (state === 'active' && !alive && replicas === 0),
+  );
+  const obstacle =
+    awaited === undefined ? ', but no move is possible now' : `, waiting for node ${awaited.id}`;
   const lines = nodes.flatMap(({ id, alive, state, peerAddress, movesLeft, copiedPercent, timeLeftMs }) => {
-    if (!alive && (state === 'joining' || state === 'active'))
+    if (!alive && state === 'joining')
+      return `Node ${id} has not joined yet at ${peerAddress}. If that takes long, look for "peer not reached" in its log.`;
+    if (!alive && state === 'active')
       return `Node ${id} does not answer at ${peerAddress}. If it runs, look for "peer not reached" in its log.`;
     if (movesLeft === 0) return [];
     const copied = copiedPercent > 0 ? `, the running ones at ${copiedPercent} %` : '';
     const time = timeLeftMs > 0 ? `, about ${about(timeLeftMs)}` : '';
-    return `Node ${id}: ${count(movesLeft, 'move')} left${settled ? ', but no move is possible now' : copied + time}.`;
+    return `Node ${id}: ${count(movesLeft, 'move')} left${settled ? obstacle : copied + time}.`;
   });
   return lines.length > 0
     ? lines
