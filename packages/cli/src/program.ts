@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { Command, CommanderError, Help, InvalidArgumentError } from 'commander';
+import { Command, CommanderError, InvalidArgumentError } from 'commander';
 import { noticeSilence } from './commands/silence-notice.ts';
 import { addLegacyOptions } from './legacy.ts';
 import { type CommonOptions, ExitError, UsageError } from './options/usage.ts';
@@ -11,6 +11,7 @@ import { addClusterCommands } from './syntax/cluster-syntax.ts';
 import { commandLine } from './syntax/command-line.ts';
 import { addCompletion } from './syntax/completion.ts';
 import { addGroupCommands, addRepairCommands } from './syntax/group-syntax.ts';
+import { configureHelp } from './syntax/help.ts';
 import { addMessageCommands } from './syntax/message-syntax.ts';
 import { addRouteCommands } from './syntax/route-syntax.ts';
 import { addSqsCommand } from './syntax/sqs-syntax.ts';
@@ -66,8 +67,8 @@ export async function run(argv: readonly string[], terminal: Terminal): Promise<
   }
 }
 
-/** Declares all commands, in the order of the help. */
-function program(terminal: Terminal, onFailure: () => void): Command {
+/** Declares all commands. `onFailure` is called when one has failed without an error. */
+export function program(terminal: Terminal, onFailure: () => void): Command {
   const root = new Command('seriatim').description(
     'Manage a Seriatim cluster, and send and receive ordered messages.',
   );
@@ -76,12 +77,7 @@ function program(terminal: Terminal, onFailure: () => void): Command {
     writeOut: (text) => terminal.stdout.write(text),
     writeErr: (text) => terminal.stderr.write(text),
   });
-  root.configureHelp({
-    // The entry of `call` leaves 39 columns, and by default a text in fewer than 40 is not wrapped.
-    minWidthToWrap: 30,
-    optionDescription: (option) =>
-      option.isBoolean() ? option.description : new Help().optionDescription(option),
-  });
+  configureHelp(root);
   const line = commandLine(root, terminal, onFailure);
   addTopicCommands(line);
   addMessageCommands(line);

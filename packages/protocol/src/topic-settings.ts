@@ -10,45 +10,53 @@ export const TOPIC_SETTINGS = {
     default: 0,
     option: '--retention <time>',
     help: 'time to keep messages, such as 7d; 0: forever',
+    description: 'how long to keep messages, such as 7d (default, or 0: forever)' as string,
   },
   retentionBytes: {
     default: 0,
     option: '--retention-bytes <size>',
     help: 'bytes to keep per partition, such as 500MB or 2GiB; 0: no limit',
+    description: 'bytes to keep in each partition, such as 500MB or 2GiB (default, or 0: no limit)' as string,
   },
   groupsMax: {
     default: 2_000_000,
     option: '--groups-max <n>',
     help: 'maximum number of message groups; 0: 2,000,000',
-    description: 'maximum number of message groups that are awake; 0: 2,000,000' as string,
+    description: 'maximum number of message groups that are awake (default, or 0: 2,000,000)' as string,
   },
   groupTtlMs: {
     default: 86_400_000,
     option: '--group-ttl <time>',
     help: 'time without a new message after which a group may end; 0: 24h',
-    description: 'time without a new message after which a group may sleep or end; 0: 24h' as string,
+    description:
+      'time without a new message after which a group can sleep or end (default, or 0: 24h)' as string,
   },
   cleanupIntervalMs: {
     default: 1_800_000,
     option: '--cleanup-interval <time>',
     help: 'time between two searches for groups that may end; 0: 30m',
-    description: 'time between two searches for groups that may sleep or end; 0: 30m' as string,
+    description: 'time between two searches for groups that can sleep or end (default, or 0: 30m)' as string,
   },
   autoBalance: {
     default: 0,
     option: '--auto-balance <n>',
     help: '1: groups move by themselves, so that partitions have the same load; 0: they stay',
+    description:
+      '1: the cluster moves groups, so that all partitions have the same load (default: 0)' as string,
   },
   holdTimers: {
     default: 0,
     option: '--hold-timers <n>',
     max: 1,
     help: '1: timers do not fire; 0: they fire when they are due',
+    description: '1: no timer fires until you set 0 again (default: 0)' as string,
   },
   idWindowMs: {
     default: 600_000,
     option: '--id-window <time>',
     help: 'time for which the id of a send and the reply to a call are remembered; 0: 10m',
+    description:
+      'how long to remember the id of a send and the reply to a call (default, or 0: 10m)' as string,
   },
 } as const;
 

@@ -52,4 +52,7 @@ function timeOf({ long }: Option, text: string, terminal: Terminal): number {
 
 /** `--state` of a rewind or a reset. */
 export const stateOption = (): Option =>
-  new Option('--state <choice>', 'required with steps: what happens to the state').choices(['keep', 'clear']);
+  new Option(
+    '--state <choice>',
+    'what happens to the stored state; required if the subscription has steps',
+  ).choices(['keep', 'clear']);

@@ -37,13 +37,16 @@ export interface TopicOptions extends CommonOptions {
 export const usesTls = ({ tls, tlsAuthority, tlsCertificate, tlsKey }: CommonOptions): boolean =>
   Boolean(tls || tlsAuthority || tlsCertificate || tlsKey);
 
+/** The top help lists the options for the connection under this heading. */
+export const CONNECTION_HEADING = 'Connection options (give them after the command):';
+
 /** The options for a secured cluster, with their variables. */
 const SECURITY = [
-  ['--token <token>', 'SERIATIM_TOKEN', 'your token'],
-  ['--tls', 'SERIATIM_TLS', 'use TLS with a public authority'],
-  ['--tls-authority <file>', 'SERIATIM_TLS_AUTHORITY', 'use TLS with this authority'],
-  ['--tls-certificate <file>', 'SERIATIM_TLS_CERTIFICATE', 'your certificate'],
-  ['--tls-key <file>', 'SERIATIM_TLS_KEY', 'its key'],
+  ['--token <token>', 'SERIATIM_TOKEN', 'your token for a secured cluster'],
+  ['--tls', 'SERIATIM_TLS', 'use TLS, and trust the public certificate authorities'],
+  ['--tls-authority <file>', 'SERIATIM_TLS_AUTHORITY', 'use TLS, and trust this certificate authority'],
+  ['--tls-certificate <file>', 'SERIATIM_TLS_CERTIFICATE', 'your client certificate'],
+  ['--tls-key <file>', 'SERIATIM_TLS_KEY', 'the key of that certificate'],
 ] as const;
 
 /** Addresses of the nodes that `npm start` starts. */
@@ -103,21 +106,23 @@ export function withCommonOptions(
   const endpoints = endpointList(given === undefined || given === '' ? DEFAULT_ENDPOINTS : given);
   command
     .addOption(
-      new Option('--endpoints <host:port,…>', 'nodes to connect to; or set SERIATIM_ENDPOINTS')
+      new Option('--endpoints <host:port,…>', 'one or more nodes of the cluster; or set SERIATIM_ENDPOINTS')
+        .helpGroup(CONNECTION_HEADING)
         .argParser(endpointList)
         .default(endpoints, endpoints.join(', ')),
     )
     .addOption(
       new Option('--timeout <time>', 'give up after this time, retries included')
+        .helpGroup(CONNECTION_HEADING)
         .argParser(duration)
         .default(30_000, '30s'),
     )
-    .option('--json', 'machine-readable output on stdout', false);
+    .option('--json', 'print the result as JSON', false);
   for (const [flags, variable, help] of SECURITY) {
-    const option = new Option(flags, `${help}; or set ${variable}`).helpGroup('For a secured cluster:');
+    const option = new Option(flags, `${help}; or set ${variable}`).helpGroup(CONNECTION_HEADING);
     const value = env[variable];
     command.addOption(option);
-    // Don't use `default()`: --help would print the token.
+    // Don't use `default()`: a help text could print the token.
     if (value && value !== 'false')
       command.setOptionValue(option.attributeName(), option.required ? value : true);
   }
@@ -125,4 +130,7 @@ export function withCommonOptions(
 }
 
 /** The option `--why` of commands that change something. The broker stores who did it and why. */
-export const WHY = ['--why <text>', 'reason; `subscription actions` shows it with your user name'] as const;
+export const WHY = [
+  '--why <text>',
+  'your reason; `subscription actions` shows it with your user name',
+] as const;

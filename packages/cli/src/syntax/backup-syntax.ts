@@ -6,25 +6,30 @@ const JSON_OPTION = ['--json', 'print the result as JSON'] as const;
 
 /** Adds the commands to the program. */
 export function addBackupCommands({ root, leaf, run }: CommandLine): void {
-  const backup = root.command('backup').description('Back a cluster up, and restore it.');
-  leaf(backup, 'create <directory>', 'Copy a running cluster. A second run adds what is new.').action(
-    run(commands, 'create'),
-  );
+  const backup = root.command('backup').description('Create, verify and restore backups.');
+  leaf(
+    backup,
+    'create <directory>',
+    'Copy a running cluster into a directory. A second run copies what is new, and removes what the cluster has deleted.',
+  ).action(run(commands, 'create'));
   backup
     .command('verify <directory>')
-    .description('Read a whole backup, and list its topics (if it is damaged: exit code 1).')
+    .description('Read a whole backup, and list its topics. The exit code is 1 if the backup is damaged.')
     .option(...JSON_OPTION)
     .action(run(commands, 'verify'));
   backup
     .command('restore <directory>')
-    .description('Write the data of a new node. Do it for each node, before its first start.')
-    .option('--config <file>', "the node's configuration; its SERIATIM_ variables count too")
-    .option('--processes <n>', 'as for seriatim-node: restore all nodes of this machine')
-    .option('--topic <name>', 'only this topic; repeat it', (name, earlier: string[] = []) => [
-      ...earlier,
-      name,
-    ])
-    .option('--hold-timers', 'no timer fires until `topic alter TOPIC --hold-timers 0`')
+    .description(
+      'Fill the data directory of a new node from a backup. Run it for each node of a new cluster, before you start the nodes.',
+    )
+    .option('--config <file>', "the node's configuration file; SERIATIM_ variables apply as for the node")
+    .option('--processes <n>', 'restore all nodes that seriatim-node starts with this option')
+    .option(
+      '--topic <name>',
+      'restore only this topic; repeat it for more topics',
+      (name, earlier: string[] = []) => [...earlier, name],
+    )
+    .option('--hold-timers', 'let no timer fire until you run `topic alter TOPIC --hold-timers 0`')
     .option(...JSON_OPTION)
     .action(run(commands, 'restore'));
 }

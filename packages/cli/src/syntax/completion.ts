@@ -23,11 +23,11 @@ compdef _seriatim seriatim
 
 /** Adds `completion`, which prints a shell's script, and `complete`, which that script calls. */
 export function addCompletion({ root, terminal }: CommandLine): void {
-  const usage = 'Print a script that completes commands:\neval "$(seriatim completion bash)"';
+  const usage = 'Print a completion script for your shell. The script needs `seriatim` on your path.';
   root
     .command('completion')
     .description(usage)
-    .addArgument(new Argument('<shell>').choices(Object.keys(SCRIPTS)))
+    .addArgument(new Argument('<shell>', 'your shell').choices(Object.keys(SCRIPTS)))
     .action((shell: keyof typeof SCRIPTS) => {
       terminal.stdout.write(SCRIPTS[shell]);
     });

@@ -11,24 +11,25 @@ const waiting = () => import('../commands/waiting-command.ts');
 const states = () => import('../commands/states-command.ts');
 const deletion = () => import('../commands/delete-group-command.ts');
 const repairs = () => import('../commands/repair-command.ts');
+const HEAD = [
+  '--head <sequence>',
+  "act only if this is the group's next message; `group explain` shows its sequence",
+  wholeNumber(1),
+] as const;
 const rate = (text: string): number => wholeNumber(1, 1_000)(text.replace(/\/s$/, ''));
 
 /** Adds the commands `group …` to the program. */
 export function addGroupCommands({ root, leaf, run }: CommandLine): void {
-  const parent = root
-    .command('group')
-    .description('Inspect and repair message groups in a subscription.')
-    // With their arguments, the commands would not leave space for what they do.
-    .configureHelp({ ...root.configureHelp(), subcommandTerm: (command) => command.name() });
+  const parent = root.command('group').description('See why message groups wait, and let them continue.');
   leaf(
     parent,
     'explain <topic> <subscription> <group>',
-    'Show the state of a group, and what happens next.',
+    'Show what a group is doing, why it waits, and what happens next.',
   ).action(run(commands, 'explainGroup'));
-  leaf(parent, 'list <topic> <subscription>', 'List the groups with the most messages that wait.')
+  leaf(parent, 'list <topic> <subscription>', 'List the groups with the most waiting messages.')
     .option('--top <n>', 'number of groups to show', wholeNumber(1, 1000), 100)
     .action(run(subscriptions, 'listGroups', ({ subscription }) => ({ name: subscription })));
-  leaf(parent, 'waiting <topic> <subscription>', 'List parked, paused, postponed, blocked groups.')
+  leaf(parent, 'waiting <topic> <subscription>', 'List the parked, paused, postponed and blocked groups.')
     .addOption(
       new Option('--kind <kind>', 'only groups of this kind').choices([
         'parked',
@@ -39,17 +40,23 @@ export function addGroupCommands({ root, leaf, run }: CommandLine): void {
     )
     .option('--prefix <text>', 'only groups that begin with this text')
     .action(run(waiting, 'waitingGroups'));
-  leaf(parent, 'parked <topic> <subscription>', 'List the groups that wait for an operator.')
+  leaf(
+    parent,
+    'parked <topic> <subscription>',
+    'List the parked groups. A group is parked when its message was rejected or has failed too often. It waits until you run `group resolve`.',
+  )
     .option('--cause <id>', 'only groups with this cause (see `group causes`)')
     .option('--prefix <text>', 'only groups that begin with this text')
     .action(run(commands, 'parkedGroups'));
-  leaf(parent, 'causes <topic> <subscription>', 'Show why groups are parked.').action(
-    run(repairs, 'listCauses'),
-  );
+  leaf(
+    parent,
+    'causes <topic> <subscription>',
+    'List the errors that have parked groups, each with its id.',
+  ).action(run(repairs, 'listCauses'));
   leaf(
     parent,
     'rewind <topic> <subscription> <group> <sequence>',
-    'Deliver a group again from a sequence on.',
+    'Deliver the messages of a group again. Delivery begins with the message that has this sequence number.',
   )
     .addOption(stateOption())
     .option(...WHY)
@@ -57,34 +64,49 @@ export function addGroupCommands({ root, leaf, run }: CommandLine): void {
   leaf(parent, 'state <topic> <subscription> <group>', 'Print the state that steps keep for a group.').action(
     run(commands, 'showState'),
   );
-  leaf(parent, 'states <topic> <subscription>', 'Print the states of all groups as NDJSON.')
+  leaf(parent, 'states <topic> <subscription>', 'Print the states of all groups, one line of JSON for each.')
     .option('--prefix <text>', 'only groups that begin with this text')
     .action(run(states, 'listStates'));
-  leaf(parent, 'set-state <topic> <subscription> <group>', 'Correct the state of a group.')
-    .option('--file <file>', 'the new state; - is standard input')
+  leaf(
+    parent,
+    'set-state <topic> <subscription> <group>',
+    'Replace or remove the state that steps keep for a group.',
+  )
+    .option('--file <file>', 'the file with the new state; - is standard input')
     .option('--clear', 'remove the state')
     .option('--encoding <name>', 'the file is text in this encoding, such as windows-1252')
     .addOption(new Option('--raw', "pass the file's bytes as they are").conflicts('encoding'))
-    .option('--head <sequence>', 'only if the group is at this message', wholeNumber(1))
+    .option(...HEAD)
     .option(...WHY)
     .action(run(commands, 'setState'));
-  leaf(parent, 'discard-sends <topic> <subscription> <group>', "Give up a group's stuck emits and timers.")
+  leaf(
+    parent,
+    'discard-sends <topic> <subscription> <group>',
+    'Drop the stuck emits and timer changes of a blocked group. Their targets never get them, and the group continues.',
+  )
     .option(...WHY)
     .action(run(waiting, 'discardSends'));
-  leaf(parent, 'delete <topic> <group>', "Delete a group's messages, states and timers.")
+  leaf(
+    parent,
+    'delete <topic> <group>',
+    "Delete a group's messages, states and timers. This affects all subscriptions of the topic.",
+  )
     .option('--if-exists', 'succeed also if the topic has no such group')
     .option(...WHY)
     .option(...YES)
     .action(run(deletion, 'deleteGroup'));
-  leaf(parent, 'resolve <topic> <subscription> [group]', 'Let waiting groups continue.')
+  leaf(
+    parent,
+    'resolve <topic> <subscription> [group]',
+    'Let a parked or waiting group continue. Name a group, or give --all or --cause. Then choose one of --retry, --skip, --replace and --discard.',
+  )
     .option('--retry', 'deliver the failed message again')
-    .option('--all', 'retry all parked groups (needs --retry)')
     .option('--skip', 'leave the failed message out, and continue')
     .option(
       '--replace <file>',
       'deliver the content of this file in place of the failed message, in this subscription only; - is standard input',
     )
-    .option('--discard', 'give up all waiting messages of the group')
+    .option('--discard', 'leave out all waiting messages of the group')
     .addOption(new Option('--replace-with <file>', 'the same as --replace').conflicts('replace'))
     .option('--encoding <name>', 'with --replace: the file is text in this encoding, such as windows-1252')
     .addOption(
@@ -92,13 +114,25 @@ export function addGroupCommands({ root, leaf, run }: CommandLine): void {
         'encoding',
       ),
     )
-    .option('--cause <id>', 'all parked groups with this cause (see `group causes`), or with any: all')
-    .option('--trial <n>', 'with --cause: groups that must succeed first (default: 1)', wholeNumber(0, 100))
-    .option('--rate <n/s>', 'with --cause: groups per second (default: 50/s)', rate)
-    .option('--detach', "with --cause: don't wait for the end")
-    .option('--head <sequence>', 'only if the group is at this message', wholeNumber(1))
-    .option('--any-waiting', "with the group '' and --head: also if it is postponed or blocked")
+    .option(...HEAD)
+    .option(
+      '--any-waiting',
+      "for messages without a group (give '' and --head): also act if they are postponed or blocked",
+    )
     .option(...WHY)
+    .optionsGroup('For many groups:')
+    .option('--all', 'with --retry: retry all parked groups')
+    .option(
+      '--cause <id>',
+      'start a repair of the parked groups with this cause (see `group causes`); `all` means every cause',
+    )
+    .option(
+      '--trial <n>',
+      'with --cause: how many groups must succeed before the others follow (default: 1)',
+      wholeNumber(0, 100),
+    )
+    .option('--rate <n/s>', 'with --cause: groups per second (default: 50/s)', rate)
+    .option('--detach', "with --cause: don't wait until the repair ends")
     .action(function (_topic, _subscription, group, options) {
       if ([group, options.all, options.cause].filter((given) => given !== undefined).length !== 1)
         throw new UsageError('give either a group or --all or --cause');
@@ -112,18 +146,24 @@ export function addGroupCommands({ root, leaf, run }: CommandLine): void {
 
 /** Adds the commands `repair …` and `doctor` to the program. */
 export function addRepairCommands({ root, leaf, run }: CommandLine): void {
-  const parent = root.command('repair').description('Follow what `group resolve --cause` has started.');
-  leaf(parent, 'list', 'Show how far the repairs are.').action(run(repairs, 'listRepairs'));
+  const parent = root
+    .command('repair')
+    .description('Watch and control repairs of many parked groups. `group resolve --cause` starts a repair.');
+  leaf(parent, 'list', 'List running and recent repairs, with their progress.').action(
+    run(repairs, 'listRepairs'),
+  );
   for (const [name, state, description] of [
-    ['pause', 'paused', 'Resolve no more groups for now.'],
-    ['continue', 'running', 'Go on after a pause.'],
+    ['pause', 'paused', 'Pause a repair.'],
+    ['continue', 'running', 'Continue a paused repair.'],
     ['cancel', 'cancelled', 'End a repair. Its remaining groups stay parked.'],
   ] as const) {
     leaf(parent, `${name} <id>`, description)
       .option(...WHY)
       .action(run(repairs, 'controlRepair', ({ id }) => ({ id: wholeNumber(1)(id), state })));
   }
-  leaf(root, 'doctor', 'Say what is wrong and what to do (exit code 1, except for stalls).').action(
-    run(repairs, 'doctor'),
-  );
+  leaf(
+    root,
+    'doctor',
+    'Find problems in the cluster, and say how to fix them. The exit code is 1 if there is a problem. A note about an earlier stall of a node does not count as a problem.',
+  ).action(run(repairs, 'doctor'));
 }

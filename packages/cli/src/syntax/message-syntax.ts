@@ -11,29 +11,53 @@ const IMPORT_NAME_BYTES_MAX = 100;
 
 const DATE = 'a date and time such as 2030-01-31T12:00:00Z';
 
-const LINES = `
-Each line has partition, offset, group, sequence, timestamp, key and value, and
-headers if the message has any. With consume it also has attempt and token.
-Headers are a list of {"name", "value"} in their order. If a key or value is not
-UTF-8, the line has keyBase64 or valueBase64 instead.`;
+const CALL = `Send a message, and print the reply of its step. The subscription needs steps and a running \
+consumer.
 
-const CALL_EXITS = `
-Exit codes: 0: the reply is on stdout. 1: the message is not stored, or that is
-not known. 2: wrong usage. 3: it is stored, and has no reply yet. 4: it is
-settled, and has no reply.`;
+Exit codes:
+- 0: the reply is on stdout
+- 1: the message is not stored, or the error says that it might be
+- 2: wrong usage
+- 3: the message is stored, and has no reply yet
+- 4: the message will never get a reply`;
+
+const READ = `Print the stored messages of a topic. The command then waits for new ones, unless you give \
+--until-end. It needs no subscription, and acknowledges nothing.
+
+Each message is one line of JSON, with partition, offset, group, sequence, timestamp, key and value, and \
+with headers if it has any. If a key or value is not UTF-8, the line has keyBase64 or valueBase64 instead.`;
+
+const CONSUME = `Print and acknowledge the messages of a subscription. Its other consumers don't get these \
+messages. To look at messages without taking them, use \`read\`.
+
+Each message is one line of JSON, with the fields of \`read\`, and with attempt and token.`;
 
 /** Adds `produce`, `call`, `read`, `consume` and `bench`. */
 export function addMessageCommands(line: CommandLine): void {
   const { root, leaf, run } = line;
-  leaf(root, 'produce <topic>', 'Send a message, or each record of a file as a message.')
-    .option('--group <group>', 'message group of the message')
+  leaf(
+    root,
+    'produce <topic>',
+    'Send a message, or import a file. Give --group and --value for one message, or --file and --group-field for a file.',
+  )
+    .option('--group <group>', 'the message group; its messages keep their order')
     .option('--value <text>', 'content of the message')
     .option('--key <text>', 'key of the message')
-    .option('--id <id>', "a repeat with this id stores nothing, within the topic's id window")
+    .option(
+      '--id <id>',
+      'makes the command safe to repeat: the topic stores this id only once within its --id-window',
+    )
     .optionsGroup('To send the message later, with a timer:')
-    .option('--after <time>', 'after this time, such as 15m or 7d', delay)
-    .addOption(new Option('--at <date>', DATE).argParser((text) => dateOf(text, DATE)).conflicts('after'))
-    .option('--timer <name>', "replaces the group's timer of this name; default: a random name")
+    .option('--after <time>', 'send it after this time, such as 15m or 7d', delay)
+    .addOption(
+      new Option('--at <date>', `send it at ${DATE}`)
+        .argParser((text) => dateOf(text, DATE))
+        .conflicts('after'),
+    )
+    .option(
+      '--timer <name>',
+      "name of the timer; it replaces the group's timer of that name (default: a random name)",
+    )
     .optionsGroup('For a file:')
     .option('--file <file>', 'NDJSON, JSON, CSV or TSV, also with gzip; - is standard input')
     .option('--group-field <name>', 'the field or column that has the message group, such as customer.id')
@@ -56,18 +80,19 @@ export function addMessageCommands(line: CommandLine): void {
       new Option('--quoting <kind>', 'none: a quote in CSV or TSV is plain text').choices(['double', 'none']),
     )
     .action(run(() => import('../commands/produce-command.ts'), 'produce'));
-  leaf(root, 'call <topic> <subscription>', 'Send a message, and print the reply of its step.')
-    .addHelpText('after', CALL_EXITS)
-    .requiredOption('--group <group>', 'message group of the message')
+  leaf(root, 'call <topic> <subscription>', CALL)
+    .requiredOption('--group <group>', 'the message group')
     .requiredOption('--value <text>', 'content of the message')
     .option('--key <text>', 'key of the message')
-    .option('--id <id>', 'a repeat with this id stores nothing, and prints the first reply')
+    .option(
+      '--id <id>',
+      'makes the command safe to repeat: a repeat stores nothing, and prints the first reply',
+    )
     .action(run(() => import('../commands/call-command.ts'), 'call'));
-  leaf(root, 'read <topic>', 'Print stored messages as NDJSON.')
-    .addHelpText('after', LINES)
+  leaf(root, 'read <topic>', READ)
     .option('--partition <n>', 'only this partition', wholeNumber(0))
     .option('--group <group>', 'only this message group')
-    .option('--from <place>', `${PLACES}; an offset needs --partition`, placeOf, 'earliest')
+    .option('--from <place>', `where to begin: ${PLACES}; an offset needs --partition`, placeOf, 'earliest')
     .addOption(
       new Option('--after <position>', 'begin after this message of --group: SEQUENCE or EPOCH:SEQUENCE')
         .argParser(position)
@@ -82,15 +107,10 @@ export function addMessageCommands(line: CommandLine): void {
     .option('--until-end', 'stop at the end instead of waiting for more', false)
     .option('--limit <n>', 'stop after this many messages', wholeNumber(1))
     .action(run(() => import('../commands/read-command.ts'), 'read'));
-  leaf(
-    root,
-    'consume <topic> [name]',
-    'Print the messages of a subscription as NDJSON, and acknowledge each one.',
-  )
-    .addHelpText('after', LINES)
+  leaf(root, 'consume <topic> [name]', CONSUME)
     .usage('[options] <topic> <subscription>')
     .option('--subscription <name>', 'another way to name the subscription')
-    .option('--consumer <name>', 'name of this consumer, for people; default: a random name')
+    .option('--consumer <name>', 'the name that `subscription consumers` shows (default: a random name)')
     .option(
       '--until-idle <time>',
       'stop after this time without a message, such as 2s; fail if a partition is unreachable for --timeout',
@@ -132,7 +152,11 @@ function subscriptionOf({ name, subscription = name }: OptionValues): object {
 }
 
 function addBench({ root, leaf, run }: CommandLine): void {
-  leaf(root, 'bench', 'Produce, read back, check the order of every group, and measure.')
+  leaf(
+    root,
+    'bench',
+    'Measure the throughput and latency of a cluster. The command sends messages, reads them back, and checks the order of every group.',
+  )
     .option(
       '--messages <n>',
       'messages to produce; a quarter is the warm-up',
@@ -142,7 +166,7 @@ function addBench({ root, leaf, run }: CommandLine): void {
     .option('--rounds <n>', 'measured rounds that share the other messages', wholeNumber(1, 1_000), 5)
     .option(
       '--window <n>',
-      'most messages without an acknowledgement, up to 48 MiB',
+      'maximum number of messages in flight; they take at most 48 MiB',
       wholeNumber(1, 1_000_000),
       32_768,
     )
@@ -155,7 +179,7 @@ function addBench({ root, leaf, run }: CommandLine): void {
     )
     .option('--partitions <n>', 'partitions of the topic, if it does not exist', wholeNumber(1), 8)
     .option('--replicas <n>', 'replicas of the topic, if it does not exist', wholeNumber(1), 3)
-    .option('--topic <topic>', 'topic to use; default: a new one, which is deleted afterwards')
+    .option('--topic <topic>', 'topic to use (default: a new one, which is deleted afterwards)')
     .option('--rate <n>', 'messages per second, sent at fixed times, to measure latency', wholeNumber(1))
     .option(
       '--consume',
@@ -170,7 +194,7 @@ function addBench({ root, leaf, run }: CommandLine): void {
     )
     .option(
       '--compare <directory>',
-      'measure this clone and another one in turns; each gets a new cluster in $TMPDIR',
+      'compare this clone of the repository with another one; each gets a new cluster in $TMPDIR',
     )
     .action(run(() => import('../bench/bench-command.ts'), 'bench'));
 }

@@ -5,19 +5,26 @@ import type { CommandLine } from './command-line.ts';
 
 /** Adds the command to the program. */
 export function addSqsCommand({ root, leaf, run }: CommandLine): void {
-  leaf(root, 'sqs', 'Run an endpoint for SQS FIFO clients, until Ctrl-C or SIGTERM.')
+  leaf(root, 'sqs', 'Serve the API of Amazon SQS FIFO queues. The endpoint runs until Ctrl-C or SIGTERM.')
     .option('--port <port>', 'port for SQS clients; 0: any free one', wholeNumber(0, 65_535), 9324)
     .option('--host <address>', 'address to listen on', '127.0.0.1')
     .option('--access-keys <file>', 'accept only these keys: JSON such as {"ID": "SECRET"}')
     .option('--https-certificate <file>', 'serve HTTPS with this certificate')
-    .option('--https-key <file>', 'its key')
-    .option('--insecure', 'listen beyond this machine without access keys or HTTPS')
+    .option('--https-key <file>', 'the key of that certificate')
+    .option('--insecure', 'allow a --host that other machines can reach, even without access keys or HTTPS')
     .addOption(
-      new Option('--redrive <mode>', 'what a RedrivePolicy does (default: park)').choices(['park', 'move']),
+      new Option(
+        '--redrive <mode>',
+        'what a RedrivePolicy does with a failing message: park its group (the default), or move it to the dead-letter queue',
+      ).choices(['park', 'move']),
     )
     .option('--strict', 'refuse more of what AWS refuses, such as a second purge within 60 s')
     .option('--drain <time>', 'at the end, wait this long for messages in flight (default: 5s)', duration)
-    .option('--limit <name=n>', 'change a limit, such as openQueuesMax=500; repeat it', withLimit)
+    .option(
+      '--limit <name=n>',
+      'change a limit, such as openQueuesMax=500; repeat it for more limits',
+      withLimit,
+    )
     .action(run(() => import('../commands/sqs-command.ts'), 'runSqsEndpoint'));
 }
 

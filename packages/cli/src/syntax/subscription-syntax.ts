@@ -8,12 +8,22 @@ import { WHY, wholeNumber } from '../options/usage.ts';
 import { YES } from '../output/terminal.ts';
 import type { CommandLine } from './command-line.ts';
 
-const LAG_WORDS = `
+const LAG = `Show the lag of each partition, and the groups that lag most.
+
 Words in the tables:
-  held     a consumer works on the group
-  behind   the group waits while others go on: it failed, is paused, or is slow
-  delayed  a message failed, and comes again after a pause
-  lost     retention removed messages before they were handled`;
+- held: a consumer works on the group
+- behind: the group has failed, is paused or is slow, while others go on
+- delayed: a message has failed, and comes again after a pause
+- lost: retention has removed messages before they were handled`;
+
+const PAUSE = `Stop delivery, for a subscription or for one group. Running handlers can finish, but no other \
+handler begins. Consumers give back the messages that they have fetched ahead.
+
+The command waits up to 2.5 s for the consumers to confirm the pause. It names those that have not \
+confirmed, because they might still begin handlers.`;
+
+const RESUME = `Continue delivery after a pause. A group that you paused with --group stays paused until you \
+resume it with --group.`;
 
 const commands = () => import('../commands/subscription-command.ts');
 
@@ -21,7 +31,9 @@ const commands = () => import('../commands/subscription-command.ts');
 export function addSubscriptionCommands(line: CommandLine): void {
   const subscription = line.root
     .command('subscription')
-    .description('Manage subscriptions: durable positions in a topic that consumers share.');
+    .description(
+      'Create, watch, pause and reset subscriptions. A subscription delivers the messages of a topic to its consumers, and remembers their progress.',
+    );
   addDefinitions(line, subscription);
   addPositions(line, subscription);
 }
@@ -30,15 +42,15 @@ function addDefinitions({ leaf, run, terminal }: CommandLine, subscription: Comm
   const create = leaf(
     subscription,
     'create <topic> <name>',
-    'Create a subscription, and wait until each partition has stored its start.',
-  ).option('--from <place>', PLACES, placeOf, 'earliest');
-  create.option('--steps', 'handlers keep state and emit messages in one commit with the acknowledgement');
+    'Create a subscription. You can repeat the command: an existing subscription keeps its settings, and only gains the topics of --emits-to.',
+  ).option('--from <place>', `where to begin: ${PLACES}`, placeOf, 'earliest');
+  create.option('--steps', 'let handlers keep a state for each group, emit messages, set timers and reply');
   const settings = addSettings(create, SUBSCRIPTION_SETTINGS, terminal);
   create.action(run(commands, 'createSubscription', () => ({ settings: changesOf(settings()) })));
   const alter = leaf(
     subscription,
     'alter <topic> <name>',
-    'Change settings of a subscription. The others stay as they are, and consumers go on.',
+    'Change the settings of a subscription. Settings that you leave out stay as they are. Consumers keep running.',
   );
   const changes = addSettings(alter, SUBSCRIPTION_SETTINGS, terminal);
   alter
@@ -46,9 +58,11 @@ function addDefinitions({ leaf, run, terminal }: CommandLine, subscription: Comm
     .option(...YES)
     .option(...WHY)
     .action(run(commands, 'alterSubscription', () => ({ changes: changesOf(changes()) })));
-  leaf(subscription, 'list [topic]', 'List the subscriptions of a topic, or all.').action(
-    run(commands, 'listSubscriptions'),
-  );
+  leaf(
+    subscription,
+    'list [topic]',
+    'List all subscriptions, or those of one topic. Those with a problem come first.',
+  ).action(run(commands, 'listSubscriptions'));
   leaf(subscription, 'describe <topic> <name>', 'Show the settings, the lag, and the groups that lag most.')
     .option('--top <n>', 'number of groups to show', wholeNumber(0, 1000), 10)
     .action(run(commands, 'describeSubscription'));
@@ -58,7 +72,7 @@ function addDefinitions({ leaf, run, terminal }: CommandLine, subscription: Comm
   leaf(
     subscription,
     'actions <topic> <name>',
-    'List who did what to a subscription and its groups, newest first.',
+    'List who did what to a subscription and its groups. The newest action comes first.',
   )
     .option('--group <group>', 'only actions on this group', groupName)
     .option('--limit <n>', 'number of actions to show', wholeNumber(1, 1000), 100)
@@ -73,26 +87,25 @@ function changesOf(settings: Partial<Record<SubscriptionSetting, unknown>>): Sub
 }
 
 function addPositions({ leaf, run }: CommandLine, subscription: Command): void {
-  leaf(subscription, 'lag <topic> <name>', 'Show the lag of each partition, and the groups that lag most.')
-    .addHelpText('after', LAG_WORDS)
+  leaf(subscription, 'lag <topic> <name>', LAG)
     .option('--top <n>', 'number of groups to show', wholeNumber(0, 1000), 10)
     .action(run(commands, 'subscriptionLag'));
-  leaf(subscription, 'consumers <topic> <name>', 'List the consumers that are attached.').action(
+  leaf(subscription, 'consumers <topic> <name>', 'List the connected consumers.').action(
     run(commands, 'listConsumers'),
   );
   leaf(
     subscription,
     'reset <topic> <name>',
-    'Move a subscription to another start; it forgets all its progress.',
+    'Replay or skip messages, by giving a subscription a new start. The subscription forgets its progress, and which groups were parked or paused.',
   )
-    .requiredOption('--from <place>', PLACES, placeOf)
+    .requiredOption('--from <place>', `where to begin: ${PLACES}`, placeOf)
     .addOption(stateOption())
     .option('--dry-run', 'only show what would be delivered again or skipped', false)
     .option(...WHY)
     .action(run(commands, 'resetSubscription'));
   for (const [command, paused, text] of [
-    ['pause', true, 'Stop delivery; consumers may still settle the messages that they hold.'],
-    ['resume', false, 'End a pause.'],
+    ['pause', true, PAUSE],
+    ['resume', false, RESUME],
   ] as const) {
     leaf(subscription, `${command} <topic> <name>`, text)
       .option('--group <group>', 'only this group', groupName)

@@ -9,16 +9,16 @@ const commands = () => import('../commands/topic-command.ts');
 
 /** Adds the commands `topic …` to the program. */
 export function addTopicCommands({ root, leaf, run, terminal }: CommandLine): void {
-  const topic = root
-    .command('topic')
-    .description('Create, list, describe and delete topics.')
-    // With their arguments, the commands would not leave space for what they do.
-    .configureHelp({ ...root.configureHelp(), subcommandTerm: (command) => command.name() });
-  const create = leaf(topic, 'create <topic>', 'Create a topic, and wait until each partition has a leader.')
+  const topic = root.command('topic').description('Create, change, describe and delete topics.');
+  const create = leaf(
+    topic,
+    'create <topic>',
+    'Create a topic. The command waits until each partition has a leader.',
+  )
     .option('--partitions <n>', 'number of partitions, 1 to 1024 (default: 8)', wholeNumber(0))
     .option(
       '--replicas <n>',
-      'copies of each partition; it takes 3 to survive the loss of a node (default: 3, or the number of nodes)',
+      'copies of each partition; it takes 3 to survive the loss of a node (default: 3, or fewer in a smaller cluster)',
       wholeNumber(0),
     );
   const settings = addSettings(create, TOPIC_SETTINGS, terminal);
@@ -30,8 +30,8 @@ export function addTopicCommands({ root, leaf, run, terminal }: CommandLine): vo
   const alter = leaf(
     topic,
     'alter <topic>',
-    'Change settings of a topic, or add partitions. The others stay as they are.',
-  ).option('--partitions <n>', 'number of partitions, not fewer than now, up to 1024', wholeNumber(1));
+    'Change the settings of a topic, or add partitions. Settings that you leave out stay as they are.',
+  ).option('--partitions <n>', 'new number of partitions, up to 1024; it can only grow', wholeNumber(1));
   const changes = addSettings(alter, TOPIC_SETTINGS, terminal);
   alter.option(...YES).action(
     run(commands, 'alterTopic', ({ partitions }) => ({
@@ -42,16 +42,27 @@ export function addTopicCommands({ root, leaf, run, terminal }: CommandLine): vo
   leaf(
     topic,
     'describe <topic>',
-    'Show the partitions of a topic, and which replicas are behind and why.',
+    'Show the settings and partitions of a topic. The command also says which replicas are behind, and why.',
   ).action(run(commands, 'describeTopic'));
-  leaf(topic, 'delete <topic>', 'Delete a topic with all its messages.')
-    .option('--discard-emits', 'also give up the unsent emits of the topic (default: keep sending them)')
+  leaf(topic, 'delete <topic>', 'Delete a topic with all its messages and subscriptions.')
+    .option(
+      '--discard-emits',
+      'also drop the messages that its steps have emitted, but not sent yet (default: keep sending them)',
+    )
     .option(...YES)
     .action(run(commands, 'deleteTopic'));
-  leaf(topic, 'discard-emits <topic>', 'Give up the unsent emits of a deleted topic.')
+  leaf(
+    topic,
+    'discard-emits <topic>',
+    'Drop the unsent emits of a deleted topic. These are messages that its steps have emitted, and that their targets have not stored yet.',
+  )
     .option(...YES)
     .action(run(commands, 'discardEmits'));
-  leaf(topic, 'discard-damaged <topic>', 'Give up sleeping groups that no replica can read.')
+  leaf(
+    topic,
+    'discard-damaged <topic>',
+    "Give up sleeping groups that no replica can read. You can't undo this, so read runbook 22 first.",
+  )
     .argument('<partition>', 'the partition that doctor names', wholeNumber(0))
     .argument('<entry>', 'the log entry that doctor names', wholeNumber(1))
     .option(...YES)

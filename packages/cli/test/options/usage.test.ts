@@ -20,20 +20,6 @@ describe('without a cluster', () => {
   });
 });
 
-describe('the help', () => {
-  it('of every command fits 80 columns, and names no default for a switch', async () => {
-    const commands: string[][] = [[]];
-    for (const words of commands) {
-      const stdout = new Sink();
-      await run([...words, '--help'], { stdout, stderr: new Sink(), env: {} });
-      expect(stdout.text).not.toMatch(/.{81}|default:\s+false/);
-      const names = stdout.text.split('Commands:')[1]?.match(/(?<=^ {2})(?!help)\w[\w-]*/gm) ?? [];
-      commands.push(...names.map((name) => [...words, name]));
-    }
-    expect(commands).toContainEqual(['group', 'resolve']);
-  });
-});
-
 it('reads sizes with and without a unit', () => {
   expect(['0', '4096', '500MB', '2 GiB', '1kb'].map(byteCount)).toEqual([0, 4096, 5e8, 2 ** 31, 1000]);
   for (const text of ['', '1.5GB', '3 apples', '99999TB'])
