@@ -1,6 +1,6 @@
 /**
- * Writes the commands, options and examples of cli.md from the syntax of the program. After a change
- * of the help, run `npx vitest run test/reference --update`.
+ * Writes the commands, options and examples of cli.md from the syntax of the program. After a
+ * change of the help, run `npx vitest run test/reference --update`.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 /**
- * The examples that need minutes of a node's time, or a log entry that no replica can read. The node
- * is a test broker, and the commands reach it in memory.
+ * The examples that need minutes of a node's time, or a log entry that no replica can read. The
+ * node is a test broker, and the commands reach it in memory.
  */
 import { vi } from 'vitest';
 import * as transports from '../../../packages/client/src/connection/grpc-transport.ts';

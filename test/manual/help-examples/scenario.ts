@@ -35,7 +35,7 @@ export interface Trial<Nodes> {
 
 export interface Scenario<Nodes> {
   start(onEnd: TestContext['onTestFinished']): Promise<Nodes>;
-  /** They run in this order. `produce` tries the first example of that command, and `produce #2` the second. */
+  /** They run in order. `produce` tries that command's first example, `produce #2` its second. */
   readonly trials: Readonly<Record<string, Trial<Nodes>>>;
 }
 

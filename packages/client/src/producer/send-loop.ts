@@ -141,7 +141,7 @@ export class SendLoop {
   }
 }
 
-/** The request for a producer id has no topic, so the node can't name the grant that a send lacks. */
+/** The request for a producer id has no topic, so the node can't name the missing grant. */
 function withMissingGrant(error: SeriatimError, topic: string): SeriatimError {
   const { code, message, outcome, details } = error;
   const grant = `produce:${topic}`;
