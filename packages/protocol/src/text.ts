@@ -21,7 +21,7 @@ export class TextError extends Error {
  *
  * @throws TextError for invalid bytes, and RangeError for an unknown `encoding`.
  */
-export function decodeText(bytes: Uint8Array, encoding?: string): string {
+export function decodeText(bytes: Uint8Array, encoding?: string | Decoder): string {
   const { utf8, fault } = new Transcoder(encoding).read(bytes, true);
   const text = utf8.toString();
   if (fault === null) return text;
@@ -41,6 +41,31 @@ export function readTextFile(path: string): string {
   }
 }
 
+/**
+ * Gives the usual name of an encoding, such as `windows-1252` for `latin1`.
+ *
+ * @throws RangeError if `name` is neither in the WHATWG Encoding Standard nor in {@link CODE_PAGES}.
+ */
+export function standardEncoding(name = 'utf-8'): string {
+  try {
+    const label = CODE_PAGES.get(name.toLowerCase()) ?? name.replace(/^utf(?=16)/i, 'utf-');
+    const { encoding } = new TextDecoder(label);
+    // The standard reads GBK as GB18030. Node's own decoder for GBK lacks characters such as `€`.
+    return encoding === 'gbk' ? 'gb18030' : encoding;
+  } catch {
+    throw new RangeError(
+      `the encoding ${JSON.stringify(name)} is unknown; known ones include utf-8, utf-16le, ` +
+        'windows-1252, windows-1250, windows-1251, iso-8859-15, macintosh, shift_jis, euc-kr and gbk',
+    );
+  }
+}
+
+/** Decodes one stream of bytes, as a `TextDecoder` does. Invalid bytes become U+FFFD. */
+export interface Decoder {
+  readonly encoding: string;
+  decode(bytes?: Buffer, options?: { stream: boolean }): string;
+}
+
 /** The text of a chunk. */
 export interface Transcoded {
   /** Whole characters in valid UTF-8. With a fault, these are the characters before the fault. */
@@ -52,6 +77,13 @@ export interface Transcoded {
 }
 
 const EMPTY = Buffer.alloc(0);
+/** The names of Windows for the encodings of East Asia, which the standard lacks. */
+const CODE_PAGES = new Map([
+  ['cp932', 'shift_jis'],
+  ['cp936', 'gbk'],
+  ['cp949', 'euc-kr'],
+  ['cp950', 'big5'],
+]);
 /** Bytes at the start that show a byte order mark, UTF-16 or UTF-32. */
 const HEAD_BYTES = 4;
 /** Most bytes of an unfinished line that wait for the check whether the line is UTF-8. */
@@ -79,25 +111,23 @@ const CYRILLIC_ENCODING = /1251|koi8|866|8859-5|cyrillic/;
  * bytes of UTF-16 in the first two characters. Other bytes have the given encoding, or UTF-8.
  */
 export class Transcoder {
-  #encoding: string;
-  /** Null until the first bytes are there. Only encodings other than Unicode use it. */
-  #decoder: TextDecoder | null = null;
+  /** Only encodings other than Unicode use more than its name. */
+  #decoder: Decoder;
+  readonly #refusesUtf8: boolean;
+  /** The first bytes were there, so the encoding is final. */
+  #hasBegun = false;
   #waiting: Buffer = EMPTY;
   /** The encoding is Cyrillic or East Asian, and a line has shown that the text is not UTF-8. */
   #isConfirmed = false;
 
-  /** @throws RangeError if `encoding` is no name of the WHATWG Encoding Standard. */
-  constructor(encoding = 'utf-8') {
-    try {
-      this.#encoding = new TextDecoder(encoding.replace(/^utf(?=16)/i, 'utf-')).encoding;
-      // The standard reads GBK as GB18030. Node's own decoder for GBK lacks characters such as `€`.
-      if (this.#encoding === 'gbk') this.#encoding = 'gb18030';
-    } catch {
-      throw new RangeError(
-        `the encoding ${JSON.stringify(encoding)} is unknown; known ones include utf-8, utf-16le, ` +
-          'windows-1252, windows-1250, windows-1251, iso-8859-15, macintosh, shift_jis and gbk',
-      );
-    }
+  /**
+   * With `refusesUtf8`, a line that looks like UTF-8 is a fault in an encoding other than Unicode.
+   *
+   * @throws RangeError for an unknown name of an encoding.
+   */
+  constructor(encoding: string | Decoder = 'utf-8', { refusesUtf8 } = { refusesUtf8: true }) {
+    this.#decoder = typeof encoding === 'string' ? new TextDecoder(standardEncoding(encoding)) : encoding;
+    this.#refusesUtf8 = refusesUtf8;
   }
 
   /** Takes the next chunk. The start of a character that the chunk cuts waits for the next call. */
@@ -106,32 +136,33 @@ export class Transcoder {
       this.#waiting.length === 0
         ? Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length)
         : Buffer.concat([this.#waiting, chunk]);
-    if (this.#decoder === null) {
+    if (!this.#hasBegun) {
       this.#waiting = bytes;
       if (bytes.length < HEAD_BYTES && !isLast) return { utf8: EMPTY, fault: null };
-      const [encoding, markBytes] = encodingOf(bytes) ?? [this.#encoding, 0];
+      const [encoding, markBytes] = encodingOf(bytes) ?? [null, 0];
       if (encoding === 'utf-32') return { utf8: EMPTY, fault: 'is UTF-32, which is not supported' };
-      this.#encoding = encoding;
-      this.#decoder = new TextDecoder(encoding);
+      if (encoding !== null) this.#decoder = new TextDecoder(encoding);
+      this.#hasBegun = true;
       bytes = bytes.subarray(markBytes);
     }
-    const end = isLast ? bytes.length : completeBytes(bytes, this.#encoding);
+    const end = isLast ? bytes.length : completeBytes(bytes, this.#decoder.encoding);
     this.#waiting = bytes.subarray(end);
     const text = this.#transcode(bytes.subarray(0, end), this.#decoder, isLast);
     const zero = text.utf8.indexOf(0);
     return zero < 0 ? text : { utf8: text.utf8.subarray(0, zero), fault: 'is not text: it has a zero byte' };
   }
 
-  #transcode(bytes: Buffer, decoder: TextDecoder, isLast: boolean): Transcoded {
+  #transcode(bytes: Buffer, decoder: Decoder, isLast: boolean): Transcoded {
     if (decoder.encoding === 'utf-8') return fromUtf8(bytes);
     if (decoder.encoding.startsWith('utf-16')) return fromUtf16(bytes, decoder.encoding === 'utf-16be');
-    return fromOther(bytes, this.#bytesBeforeUtf8Line(bytes), decoder, isLast);
+    const end = this.#refusesUtf8 ? this.#bytesBeforeUtf8Line(bytes) : bytes.length;
+    return fromOther(bytes, end, decoder, isLast);
   }
 
   /** Other encodings accept most bytes, so they would read the UTF-8 of `ü` as `Ã¼`. */
   #bytesBeforeUtf8Line(bytes: Buffer): number {
-    const isMultiByte = MULTI_BYTE_ENCODING.test(this.#encoding);
-    const isCyrillic = CYRILLIC_ENCODING.test(this.#encoding);
+    const isMultiByte = MULTI_BYTE_ENCODING.test(this.#decoder.encoding);
+    const isCyrillic = CYRILLIC_ENCODING.test(this.#decoder.encoding);
     const typical = isMultiByte ? TYPICAL_OF_WIDE_UTF8 : TYPICAL_OF_UTF8;
     const certain = isMultiByte ? CERTAINLY_WIDE_UTF8 : CERTAINLY_UTF8;
     for (const { 0: line, index } of bytes.toString('latin1').matchAll(/[^\r\n]+/g)) {
@@ -201,7 +232,7 @@ function fromUtf16(bytes: Buffer, isBigEndian: boolean): Transcoded {
 }
 
 /** `end` is where a line of UTF-8 begins, or else the number of bytes. */
-function fromOther(bytes: Buffer, end: number, decoder: TextDecoder, isLast: boolean): Transcoded {
+function fromOther(bytes: Buffer, end: number, decoder: Decoder, isLast: boolean): Transcoded {
   const { encoding } = decoder;
   // Without `stream`, some versions of Node decode Windows-1252 as Latin-1, which has no `€`.
   const text = decoder.decode(bytes.subarray(0, end), { stream: true }) + (isLast ? decoder.decode() : '');

@@ -22,7 +22,7 @@ export interface ProduceOptions extends TopicOptions, Partial<Omit<ImportOptions
   readonly timer?: string;
 }
 
-const FILE_OPTIONS = ['failed', 'resume', 'dryRun', 'encoding', 'format', ...TABLE_OPTIONS] as const;
+const FILE_OPTIONS = ['failed', 'resume', 'dryRun', 'encoding', 'format', 'allow', ...TABLE_OPTIONS] as const;
 
 /** `produce`. Returns true if all messages are stored. */
 export async function produce(terminal: Terminal, options: ProduceOptions): Promise<boolean> {

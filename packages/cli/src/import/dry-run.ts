@@ -3,7 +3,7 @@ import { Input, type InputRecord } from '../input/records.ts';
 import { note, Progress, percent, type Terminal, write, writeJson } from '../output/terminal.ts';
 import { safe } from '../output/text.ts';
 import { checkedBatches } from './checked-batches.ts';
-import type { ImportOptions } from './import-result.ts';
+import { type ImportOptions, warningsField } from './import-result.ts';
 import { longestTally } from './tallies.ts';
 
 const CHARACTERS_SHOWN_MAX = 500;
@@ -39,7 +39,14 @@ export async function dryRun(terminal: Terminal, options: ImportOptions): Promis
   const sample =
     first === undefined ? null : { line: first.line, group: first.group, value: `${first.value}` };
   if (options.json)
-    await writeJson(terminal, { dryRun: true, messages, groups: groups.size, bytes, first: sample });
+    await writeJson(terminal, {
+      dryRun: true,
+      messages,
+      groups: groups.size,
+      bytes,
+      first: sample,
+      ...warningsField(input.notes()),
+    });
   else {
     const lines = [
       `${count(messages, 'message')} of ${size(bytes)} would be stored in ${count(groups.size, 'group')}.`,

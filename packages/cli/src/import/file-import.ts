@@ -102,6 +102,7 @@ export class FileImport {
       uncertain: this.#uncertain,
       failedFileHas: this.#failedFileHas,
       firstKept: this.#failedFile?.first,
+      inputNotes: this.#input.notes(),
       errors: this.#errors,
     };
   }

@@ -52,6 +52,8 @@ export interface ImportResult {
   readonly failedFileHas: 'all' | 'read' | 'copy' | 'nothing';
   /** The first record that `--failed` got. */
   readonly firstKept: InputRecord | undefined;
+  /** What the user was told about the input. */
+  readonly inputNotes: readonly string[];
   /** What stopped the run, and what went wrong after that. */
   readonly errors: readonly unknown[];
 }
@@ -67,12 +69,13 @@ export async function report(
   const isAllSent = tally.sent + (resumed?.skipped ?? 0) === total;
   const isComplete =
     tally.failed === 0 && errors.every((error) => isAllSent && error instanceof Interruption);
+  const notes = [uncomparedText(result), lostGroupText(result)];
   const json = {
     ...tally,
     ...(resumed === null ? {} : { skipped: resumed.skipped, uncompared: resumed.uncompared }),
     ...(isComplete ? {} : { lastLineSent: result.lastLine, uncertainLines: uncertain }),
+    ...warningsField([...result.inputNotes, ...notes]),
   };
-  const notes = [uncomparedText(result), lostGroupText(result)];
   if (!isComplete) notes.push(...errors.map(safeErrorText), ...howToGoOn(options, result));
   const isRefused = tally.sent === 0 && errors[0] instanceof InputError;
   try {
@@ -84,6 +87,12 @@ export async function report(
   }
   for (const text of notes) if (text !== '') note(terminal, text);
   return isComplete;
+}
+
+/** The field `warnings` of `--json`, if there is a warning among `notes`. */
+export function warningsField(notes: readonly string[]): { warnings?: readonly string[] } {
+  const warnings = notes.flatMap((text) => /^warning: (.*)/s.exec(text)?.[1] ?? []);
+  return warnings.length === 0 ? {} : { warnings };
 }
 
 function tallyText({ tally, resumed }: ImportResult): string {

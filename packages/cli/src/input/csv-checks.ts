@@ -1,14 +1,26 @@
-/** Checks of the rows below a table's header. Each throws for a row that could be misread. */
+/** Checks of the rows below a table's header. They find the rows that could be misread. */
 import type { Buffer } from 'node:buffer';
 import { type Header, widthOf } from './csv-header.ts';
 import { isBlank, type Row } from './csv-rows.ts';
-import { CARRIAGE_RETURN, InputError, LINE_FEED, listed, shown } from './parser.ts';
+import { CARRIAGE_RETURN, doubt, InputError, LINE_FEED, listed, shown } from './parser.ts';
 
 const UNQUOTED = 'If the file does not quote its cells, give --quoting none.';
 
 /** The error for a quote that is still open at the end of the input. */
 export function neverClosed(line: number): InputError {
-  return new InputError(line, `line ${line} has a quote that is never closed. ${UNQUOTED}`);
+  return new InputError(
+    line,
+    `line ${line} has a quote that is never closed. Is the file complete? ${UNQUOTED}`,
+  );
+}
+
+/** The warning for a last row without a line end. Many complete files end so, and stay valid. */
+export function cutOffWarning({ cells, line }: Row, { names }: Header): string {
+  const short = cells.length < names.length ? `, and only ${cells.length} of ${names.length} cells` : '';
+  return (
+    `warning: line ${line} has no line end${short}. If the input is cut off, its last cell ` +
+    `${shown(cells.at(-1) ?? '')} may be incomplete.`
+  );
 }
 
 /** For a table whose lines end with LF. A stray CR in a cell would split its row into two. */
@@ -19,7 +31,7 @@ export function checkLineEnd({ line, end }: Row, bytes: Buffer): void {
   throw new InputError(
     line,
     `line ${line} has a carriage return (CR) outside of quotes, but the header ends with LF. ` +
-      'Put quotes around the cell, or give all lines the same line end.',
+      'Put quotes around the cell. If the CR ends a row, give --allow line-ends.',
   );
 }
 
@@ -43,18 +55,18 @@ export function checkDecoration(row: Row, isAfterGap: boolean, bytes: Buffer, he
     /--|==/.test(group) &&
     /^[-=+:\s]+$/.test(bytes.toString('utf8', start, end).replaceAll(header.separator, ''))
   ) {
-    throw new InputError(
-      line,
-      `line ${line} looks like a rule of dashes. Remove the line. If it is a record, put quotes around its group.`,
-    );
+    throw doubt(line, 'notes', 'looks like a rule of dashes');
   }
   if (!isAfterGap || widthOf(cells) > 1 || widthOf(header.row.cells) < 2 || !group.trim().includes(' '))
     return;
-  throw new InputError(
-    line,
-    `line ${line} looks like a note: it follows an empty row, and has only ${shown(group)}. ` +
-      'Remove the line. If it is a record, remove the empty row.',
-  );
+  throw doubt(line, 'notes', `looks like a note: it follows an empty row, and has only ${shown(group)}`);
+}
+
+/** A row can leave out its last cells. But a single cell is more likely a note than a record. */
+export function checkSingleCell({ cells, line }: Row, { names, row }: Header): void {
+  if (cells.length > 1 || row.cells.slice(1).every((name) => name === '')) return;
+  const header = `the header in line ${row.line} has ${names.length}: ${listed(names)}`;
+  throw doubt(line, 'notes', `has only one cell, but ${header}`);
 }
 
 /** A joined file can have its columns in another order. Its rows would get the wrong groups. */
@@ -68,7 +80,7 @@ export function checkSecondHeader({ cells, line }: Row, { row, groupColumn }: He
   throw new InputError(
     line,
     `line ${line} is a second header, and differs from the header in line ${row.line}: ${listed(cells)}. ` +
-      "Import each table separately. If the line is a record, give the group's column another name.",
+      'Import each table separately. If the line is a record, give --allow headers.',
   );
 }
 
@@ -76,10 +88,21 @@ export function checkSecondHeader({ cells, line }: Row, { row, groupColumn }: He
 export function checkSecondTitle({ cells, line }: Row, repeated: Row, header: Header): void {
   const width = widthOf(cells);
   if (width > Math.max(1, header.titleWidth) || width >= widthOf(header.row.cells)) return;
+  const texts = listed(cells.filter((cell) => !isBlank(cell)));
+  throw doubt(
+    line,
+    'notes',
+    `looks like a title: it has only ${texts}, and line ${repeated.line} repeats the header`,
+  );
+}
+
+/** The quotes would stay in the name, and split the group in two. */
+export function checkSpacedQuote({ cells, line }: Row, { groupColumn }: Header): void {
+  if (!/^\s+".*"\s*$/.test(cells[groupColumn] ?? '')) return;
   throw new InputError(
     line,
-    `line ${line} looks like a title: it has only ${listed(cells.filter((cell) => !isBlank(cell)))}, and line ` +
-      `${repeated.line} repeats the header. Remove the title. If it is a record, remove line ${repeated.line}.`,
+    `line ${line} has a space before the quote of its group. Remove the space. ` +
+      'If the quotes are a part of the group, give --allow quotes.',
   );
 }
 
@@ -87,12 +110,7 @@ export function checkSecondTitle({ cells, line }: Row, repeated: Row, header: He
  * The parser accepts a quote inside a cell, as in `5" disk`. It then also accepts text after a
  * closing quote, so a lost quote could swallow the next rows. Such a cell begins with a quote.
  */
-export function checkQuotes({ cells, line, start, end }: Row, bytes: Buffer, header: Header): void {
-  const { separator, groupColumn } = header;
-  // The quotes would stay in the name, and split the group in two.
-  if (/^\s+".*"\s*$/.test(cells[groupColumn] ?? '')) {
-    throw new InputError(line, `line ${line} has a space before the quote of its group. Remove the space.`);
-  }
+export function checkQuotes({ cells, line, start, end }: Row, bytes: Buffer, { separator }: Header): void {
   let text: string | undefined;
   for (const cell of cells) {
     if (!cell.startsWith('"')) continue;
@@ -108,16 +126,13 @@ export function checkQuotes({ cells, line, start, end }: Row, bytes: Buffer, hea
   }
 }
 
-/** A row can leave out its last cells. But a single cell is more likely a note than a record. */
+/** Cells beyond the header's columns would be lost. */
 export function checkWidth({ cells, line }: Row, { names, row, separator }: Header): void {
-  const isNote = cells.length === 1 && row.cells.slice(1).some((name) => name !== '');
-  if (!isNote && (cells.length <= names.length || cells.slice(names.length).every(isBlank))) return;
-  const advice = isNote
-    ? 'Remove the line if it is a note, or add its separators.'
-    : `Put quotes around each cell that contains ${shown(separator)}.`;
+  if (cells.length <= names.length || cells.slice(names.length).every(isBlank)) return;
   throw new InputError(
     line,
-    `line ${line} has ${isNote ? 'only one cell' : `${cells.length} cells`}, but the header in line ${row.line} ` +
-      `has ${names.length}: ${listed(names)}. ${advice}`,
+    `line ${line} has ${cells.length} cells, but the header in line ${row.line} has ${names.length}: ` +
+      `${listed(names)}. Put quotes around each cell that contains ${shown(separator)}. ` +
+      'If the header or the separator is another one, give --header-line or --separator.',
   );
 }

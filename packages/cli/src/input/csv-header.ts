@@ -1,6 +1,6 @@
 import type { Buffer } from 'node:buffer';
 import { type Dialect, isBlank, type Row, rowsOf } from './csv-rows.ts';
-import { HEADER_LINES_MAX, InputError, lineEnds, listed, shown } from './parser.ts';
+import { type Guess, HEADER_LINES_MAX, InputError, lineEnds, listed, shown } from './parser.ts';
 
 /** What the user says about a table. Without the optional fields, the content decides. */
 export interface TableOptions {
@@ -10,6 +10,7 @@ export interface TableOptions {
   /** Counted from 1. */
   readonly headerLine?: number | undefined;
   readonly quoting?: 'double' | 'none' | undefined;
+  readonly allow?: readonly Guess[] | undefined;
 }
 
 /** The row that names the columns. */
@@ -98,9 +99,10 @@ export function declaredSeparator(text: string): string | undefined {
 
 /**
  * Refuses a row that could be the true header, below a title that was taken for the header. Such a
- * row has the name of the group's column: in that column, in a wider row, or after an empty row.
+ * row has the name of the group's column, and is wider than the header, follows an empty row, or
+ * has only words where the row `above` has numbers.
  */
-export function checkRival(row: Row, isAfterGap: boolean, header: Header, field: string): void {
+export function checkRival(row: Row, above: Row, isAfterGap: boolean, header: Header, field: string): void {
   const [only = ''] = row.cells;
   // Only a row that the header's separator does not split can have another separator.
   const splits =
@@ -109,9 +111,12 @@ export function checkRival(row: Row, isAfterGap: boolean, header: Header, field:
   const width = widthOf(header.row.cells) + Number(header.row.cells[0] === '');
   const isRival = (cells: readonly string[]): boolean => {
     const columns = columnsOf(cells, field);
-    return (
-      columns.includes(header.groupColumn) || (columns.length > 0 && (isAfterGap || widthOf(cells) > width))
-    );
+    if (columns.length === 0) return false;
+    if (isAfterGap || widthOf(cells) > width) return true;
+    if (!columns.includes(header.groupColumn)) return false;
+    const namesNumbers = (cell: string, at: number): boolean =>
+      at !== header.groupColumn && !isBlank(cell) && isNumber(above.cells[at] ?? '');
+    return cells.length > row.cells.length || (!cells.some(isNumber) && cells.some(namesNumbers));
   };
   if (!splits.some(isRival)) return;
   const [upper, lower] = [header.row.line, row.line];
@@ -120,6 +125,16 @@ export function checkRival(row: Row, isAfterGap: boolean, header: Header, field:
     `line ${upper} and line ${lower} could both be the header: each has the column ${shown(field)}. ` +
       `Give --header-line ${upper} or --header-line ${lower}. If these are two tables, import each separately.`,
   );
+}
+
+/** True if the group is the name of its column, and no number shows that the row is a record. */
+export function mayBeHeader({ cells }: Row, { groupColumn }: Header, field: string): boolean {
+  return columnsOf(cells, field).includes(groupColumn) && !cells.some(isNumber);
+}
+
+/** Also true for an amount, a date or a time. */
+function isNumber(cell: string): boolean {
+  return /\d/.test(cell) && !/\p{L}/u.test(cell);
 }
 
 /** Counts the cells that are not blank. */
@@ -204,7 +219,10 @@ function noHeader(head: Buffer, candidates: readonly Candidate[], field: string)
   if (first !== undefined && /[\r\n][\s[]{0,99}\{\s*"/.test(text)) {
     const { line, cells } = first.row;
     const written = shown(cells.join(first.separator));
-    return new InputError(line, `line ${line} is not JSON, but later lines are. Remove it: ${written}`);
+    return new InputError(
+      line,
+      `line ${line} is not JSON, but later lines are. Remove it: ${written}. If the input is a table, check --group-field.`,
+    );
   }
   const [widest] = [...candidates].sort((a, b) => b.width - a.width);
   // Decimal commas can make a row of data wider than the header, so the earliest wide row counts.

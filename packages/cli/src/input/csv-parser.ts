@@ -5,14 +5,26 @@ import {
   checkQuotes,
   checkSecondHeader,
   checkSecondTitle,
+  checkSingleCell,
+  checkSpacedQuote,
   checkSwallowedRows,
   checkWidth,
+  cutOffWarning,
   neverClosed,
 } from './csv-checks.ts';
-import { checkRival, declaredSeparator, findHeader, type Header, type TableOptions } from './csv-header.ts';
+import {
+  checkRival,
+  declaredSeparator,
+  findHeader,
+  type Header,
+  mayBeHeader,
+  type TableOptions,
+} from './csv-header.ts';
 import { isBlank, type Row, rowsOf } from './csv-rows.ts';
+import { TotalsCheck } from './csv-totals.ts';
 import {
   CARRIAGE_RETURN,
+  type Guess,
   HEADER_LINES_MAX,
   InputError,
   type InputRecord,
@@ -27,8 +39,6 @@ import {
   tooLong,
 } from './parser.ts';
 
-const TOTAL =
-  /^(?:(?:grand )?totals?|totale|totaal|sum|summe|somme|suma|ergebnis|gesamt(?:summe|ergebnis)?):?$/i;
 const BYTE_ORDER_MARK = '\ufeff';
 
 /** Reads a table, and makes each row below the header a JSON object of texts. */
@@ -41,8 +51,9 @@ export class CsvParser implements Parser {
   #keys: readonly string[] = [];
   /** Bytes of a row whose quote is still open. It is parsed again when another quote arrives. */
   #openBytes = 0;
-  /** The sum of each column so far; NaN if the column has other text than numbers. */
-  #sums: number[] = [];
+  /** Null with `--allow totals`. */
+  #totals: TotalsCheck | null = null;
+  #hasWarnedOfHeader = false;
   /** The header's line ends with LF, so a CR alone ends no row. */
   #hasLineFeeds = false;
   /** The line after the last row that is not empty. */
@@ -64,16 +75,22 @@ export class CsvParser implements Parser {
         this.#notify(`Line ${this.#header.row.line} is the header. The text above it is skipped.`);
       }
       this.#keys = this.#header.names.map((name) => `${JSON.stringify(name)}:`);
-      this.#sums = this.#keys.map(() => 0);
+      if (this.#checks('totals')) {
+        this.#totals = new TotalsCheck(this.#keys.length, this.#header.groupColumn, this.#notify);
+      }
       skipped = this.#header.row.end;
       if (bytes[skipped - 1] === CARRIAGE_RETURN) skipped += restOfLineEnd(bytes, skipped);
       this.line += lineEnds(bytes, 0, skipped);
       this.#nextLine = this.line;
-      this.#hasLineFeeds = bytes[skipped - 1] === LINE_FEED;
+      this.#hasLineFeeds = bytes[skipped - 1] === LINE_FEED && this.#checks('line-ends');
     }
     const lines = this.#wholeLines(bytes, isLast).subarray(skipped);
     if (!isLast && this.#openBytes > 0 && !lines.includes('"', this.#openBytes)) return 0;
     const { rows, end } = rowsOf(lines, this.line, this.#header);
+    if (isLast && lacksLineEnd(bytes)) {
+      const last = lines.length === 0 ? this.#header.row : rows.find((row) => row.end === lines.length);
+      if (last !== undefined && !last.cells.every(isBlank)) this.#notify(cutOffWarning(last, this.#header));
+    }
     for (const { row, isAfterGap } of this.#dataRows(rows, lines, this.#header)) {
       yield this.#record(row, isAfterGap, lines, this.#header);
     }
@@ -81,6 +98,10 @@ export class CsvParser implements Parser {
     this.#openBytes = lines.length - end;
     if (!isLast || this.#openBytes === 0) return skipped + end;
     throw neverClosed(this.line);
+  }
+
+  #checks(guess: Guess): boolean {
+    return !this.#options.allow?.includes(guess);
   }
 
   #wholeLines(bytes: Buffer, isLast: boolean): Buffer {
@@ -94,7 +115,6 @@ export class CsvParser implements Parser {
    * doubt, it throws before any of the rows becomes a record.
    */
   #dataRows(rows: readonly Row[], bytes: Buffer, header: Header): { row: Row; isAfterGap: boolean }[] {
-    const { groupField, headerLine } = this.#options;
     const data = [];
     for (const written of rows) {
       if (written.cells.every(isBlank)) continue;
@@ -104,7 +124,9 @@ export class CsvParser implements Parser {
       this.#nextLine = row.line + lineEnds(bytes, row.start, row.end);
       if ((isJoined || header.names.length > 1) && repeats(row, header)) {
         // A byte order mark begins a file, so no title of that file is above it.
-        if (!isJoined && this.#previous !== null) checkSecondTitle(this.#previous, row, header);
+        if (!isJoined && this.#previous !== null && this.#checks('notes')) {
+          checkSecondTitle(this.#previous, row, header);
+        }
         this.#previous = null;
         continue;
       }
@@ -112,12 +134,24 @@ export class CsvParser implements Parser {
         this.#previous = null;
         continue;
       }
-      if (headerLine === undefined && row.line <= HEADER_LINES_MAX)
-        checkRival(row, isAfterGap, header, groupField);
+      if (this.#options.headerLine === undefined && row.line <= HEADER_LINES_MAX) {
+        this.#checkHeader(row, isAfterGap, header);
+      }
       data.push({ row, isAfterGap });
       this.#previous = row;
     }
     return data;
+  }
+
+  #checkHeader(row: Row, isAfterGap: boolean, header: Header): void {
+    const { groupField } = this.#options;
+    checkRival(row, this.#previous ?? header.row, isAfterGap, header, groupField);
+    if (this.#hasWarnedOfHeader || !mayBeHeader(row, header, groupField)) return;
+    this.#hasWarnedOfHeader = true;
+    this.#notify(
+      `warning: line ${row.line} is read as a record, though its group is the name of the column ` +
+        `${shown(groupField)}. If it is the header, give --header-line ${row.line}.`,
+    );
   }
 
   #record(row: Row, isAfterGap: boolean, bytes: Buffer, header: Header): InputRecord {
@@ -125,17 +159,21 @@ export class CsvParser implements Parser {
     const { groupField, quoting } = this.#options;
     if (row.end - row.start > RECORD_BYTES_MAX) throw tooLong(line);
     if (this.#hasLineFeeds) checkLineEnd(row, bytes);
-    checkSecondHeader(row, header);
+    if (this.#checks('headers')) checkSecondHeader(row, header);
     if (quoting === undefined) checkSwallowedRows(row, header);
+    if (header.hasQuotes && this.#checks('quotes')) checkSpacedQuote(row, header);
     if (header.hasQuotes) checkQuotes(row, bytes, header);
-    checkDecoration(row, isAfterGap, bytes, header);
+    if (this.#checks('notes')) {
+      checkDecoration(row, isAfterGap, bytes, header);
+      checkSingleCell(row, header);
+    }
     checkWidth(row, header);
     const group = cells[header.groupColumn]?.trim() ?? '';
     if (group === '') {
       throw new InputError(line, `line ${line} has no group: its column ${shown(groupField)} is empty`);
     }
-    refuseRounded(group, line);
-    this.#checkTotal(row, header);
+    if (this.#checks('rounded')) refuseRounded(group, line);
+    this.#totals?.add(row);
     let json = '';
     for (const [column, key] of this.#keys.entries()) {
       const cell = column === header.groupColumn ? group : (cells[column] ?? '');
@@ -144,28 +182,11 @@ export class CsvParser implements Parser {
     }
     return { line, group, value: Buffer.from(`${json}}`) };
   }
-
-  /** A group can be named `Total`, so only a matching sum shows that the row is no record. */
-  #checkTotal({ cells, line }: Row, { groupColumn }: Header): void {
-    const label = cells[groupColumn] ?? '';
-    const mayBeTotal = TOTAL.test(label);
-    for (const [column, sum] of this.#sums.entries()) {
-      if (Number.isNaN(sum)) continue;
-      const number = numberOf(cells[column] ?? '');
-      this.#sums[column] = sum + number;
-      if (!mayBeTotal || sum === 0 || !(Math.abs(sum - number) < 0.01)) continue;
-      throw new InputError(
-        line,
-        `line ${line} looks like a row of totals: it has the group ${shown(label)} and the sum of the rows above. ` +
-          'Remove the line. If it is a record, put a space after its group.',
-      );
-    }
-  }
 }
 
-/** Reads `1,234.50`, `1.234,50` and `$ 12`. A mark before exactly three digits groups thousands. */
-function numberOf(cell: string): number {
-  return Number(cell.replace(/[\s'\p{Sc}]|[.,](?=\d{3}(?!\d))/gu, '').replace(',', '.'));
+function lacksLineEnd(bytes: Buffer): boolean {
+  const last = bytes.at(-1);
+  return last !== undefined && last !== LINE_FEED && last !== CARRIAGE_RETURN;
 }
 
 /** Splits the first row of a joined file again, because its byte order mark hides a quote. */

@@ -1,4 +1,4 @@
-import { InputError, listed, refuseRounded, shown } from './parser.ts';
+import { type Guess, InputError, listed, refuseRounded, shown } from './parser.ts';
 
 /** A text in quotes. In valid JSON, a search for it never begins inside another text. */
 export const JSON_TEXT: string = String.raw`"[^"\\]*(?:\\.[^"\\]*)*"`;
@@ -7,8 +7,15 @@ const TEXT_OR_NUMBER = new RegExp(String.raw`${JSON_TEXT}|(-?\d[\d.eE+-]*)`, 'g'
 /** Matches if the JSON might have a number that is not written as a plain whole number. */
 const UNUSUAL_NUMBER = /[:,[]\s*(?:-0|-?\d+[.eE])/;
 
+/** Says which field has the group. */
+export interface GroupOptions {
+  readonly groupField: string;
+  readonly allow?: readonly Guess[] | undefined;
+}
+
 /** Gives the group of a `record`, which was parsed from `json`. A number stays as it is written. */
-export function groupOf(record: unknown, json: string, field: string, line: number): string {
+export function groupOf(record: unknown, json: string, options: GroupOptions, line: number): string {
+  const field = options.groupField;
   const group = fieldOf(record, field);
   if (typeof group === 'string' && group !== '') {
     if (!/\p{Surrogate}/u.test(group)) return group;
@@ -20,7 +27,7 @@ export function groupOf(record: unknown, json: string, field: string, line: numb
     // JSON.parse rounds numbers, so parse them again as texts.
     const quoted = json.replace(TEXT_OR_NUMBER, (all, number) => (number === undefined ? all : `"${all}"`));
     const digits = String(fieldOf(JSON.parse(quoted), field));
-    refuseRounded(digits, line);
+    if (!options.allow?.includes('rounded')) refuseRounded(digits, line);
     return digits;
   }
   if (group === undefined) throw new InputError(line, `line ${line} ${missing(record, field)}`);

@@ -1,5 +1,5 @@
 import { Buffer, isUtf8 } from 'node:buffer';
-import { fieldOf, groupOf, isContainer, JSON_TEXT } from './json-group.ts';
+import { fieldOf, type GroupOptions, groupOf, isContainer, JSON_TEXT } from './json-group.ts';
 import {
   CARRIAGE_RETURN,
   InputError,
@@ -29,12 +29,20 @@ const OPEN_OBJECT = 0x7b;
 const CLOSE_OBJECT = 0x7d;
 /** Decoding gives this character for bytes that are not UTF-8. */
 const REPLACEMENT = '\ufffd';
+const TABLE_ADVICE = ' For a table, give --format csv.';
 const TEXT_OR_SPACE = new RegExp(String.raw`(${JSON_TEXT})|\s+`, 'g');
 
 /** A record, and the index of the first byte after it. */
 interface Found {
   readonly record: InputRecord;
   readonly end: number;
+}
+
+/** Where an object or array ends, and how many line ends it has. */
+interface Extent {
+  /** -1 if the bytes end first. */
+  readonly end: number;
+  readonly lineEnds: number;
 }
 
 /**
@@ -45,7 +53,7 @@ interface Found {
  */
 export class JsonParser implements Parser {
   line = 1;
-  readonly #field: string;
+  readonly #options: GroupOptions;
   readonly #notify: Notify;
   /** A field such as `0` can name an element, so an array can be a record itself. */
   readonly #isIndex: boolean;
@@ -54,11 +62,13 @@ export class JsonParser implements Parser {
   /** No record or bracket came before on this line. */
   #isLineStart = true;
   #hasOtherBytes = false;
+  /** Until a record shows that the input is JSON, it could be a table with an unusual title. */
+  #hasRecords = false;
 
-  constructor(field: string, notify: Notify) {
-    this.#field = field;
+  constructor(options: GroupOptions, notify: Notify) {
+    this.#options = options;
     this.#notify = notify;
-    this.#isIndex = /^\d+(?:\.|$)/.test(field);
+    this.#isIndex = /^\d+(?:\.|$)/.test(options.groupField);
   }
 
   *read(bytes: Buffer, isLast: boolean): Generator<InputRecord, number, void> {
@@ -81,6 +91,7 @@ export class JsonParser implements Parser {
         const found = this.#shortLine(bytes, padding) ?? this.#record(bytes, padding, at, isLast);
         if (found === null) return consumed;
         yield found.record;
+        this.#hasRecords = true;
         this.#isLineStart = false;
         consumed = padding = at = found.end;
       } else {
@@ -103,7 +114,7 @@ export class JsonParser implements Parser {
     if (end < 0) return isLast || bytes.length > RECORD_BYTES_MAX + at;
     try {
       const array: unknown[] = JSON.parse(bytes.toString('utf8', at, end));
-      const group = fieldOf(array, this.#field);
+      const group = fieldOf(array, this.#options.groupField);
       return array.every(isContainer) && (group === undefined || isContainer(group));
     } catch {
       // The error of the record, or of the list's element, names the line.
@@ -127,7 +138,7 @@ export class JsonParser implements Parser {
       return null;
     }
     const { line } = this;
-    const group = groupOf(object, json, this.#field, line);
+    const group = groupOf(object, json, this.#options, line);
     return { record: { line, group, value: bytes.subarray(start, end) }, end };
   }
 
@@ -157,11 +168,23 @@ export class JsonParser implements Parser {
     if (end - padding > RECORD_BYTES_MAX) throw tooLong(line);
     const json = bytes.toString('utf8', start, end);
     const group = isUtf8(bytes.subarray(start, extent.end < 0 ? end : extent.end))
-      ? groupOf(parsed(json, line, extent.lineEnds > 0), json, this.#field, line)
+      ? groupOf(this.#parsed(json, extent), json, this.#options, line)
       : this.#groupAmongOtherBytes(json, isWholeLine);
     const value = isWholeLine ? bytes.subarray(padding, end) : Buffer.from(json.replace(TEXT_OR_SPACE, '$1'));
     this.line += extent.lineEnds;
     return { record: { line, group, value }, end };
+  }
+
+  #parsed(json: string, extent: Extent): unknown {
+    try {
+      return JSON.parse(json);
+    } catch (error) {
+      const where = extent.lineEnds > 0 ? ', alone or with the lines after it' : '';
+      const reason = (error as Error).message.replace(/[\t\n\r ]+/g, ' ');
+      const cut = extent.end < 0 ? ' The input ends inside this record. Is the file complete?' : '';
+      const advice = this.#hasRecords || /^\{\s*"/.test(json) ? '' : TABLE_ADVICE;
+      throw new InputError(this.line, `line ${this.line} is not JSON${where}: ${reason}.${cut}${advice}`);
+    }
   }
 
   /** Gives the group of a record that is not UTF-8. Replaced bytes could merge groups. */
@@ -170,7 +193,7 @@ export class JsonParser implements Parser {
     if (!isWholeLine) throw notUtf8(line + lineEnds(Buffer.from(json.slice(0, json.indexOf(REPLACEMENT)))));
     let group: string;
     try {
-      group = groupOf(JSON.parse(json), json, this.#field, line);
+      group = groupOf(JSON.parse(json), json, this.#options, line);
     } catch {
       // The encoding is the likely cause: it can hide the field's name, or look like an escape.
       throw notUtf8(line);
@@ -191,19 +214,19 @@ export class JsonParser implements Parser {
     if (character.trim() === '') return Buffer.byteLength(character);
     if (character === REPLACEMENT) throw notUtf8(this.line);
     const [text = ''] = bytes.toString('utf8', at, at + 256).split(/[\r\n]/);
-    const advice = this.#listLine === this.line ? ' For a table, give --format csv.' : '';
+    const advice = this.#hasRecords ? '' : TABLE_ADVICE;
     throw new InputError(
       this.line,
-      `line ${this.line} is not JSON with the field ${shown(this.#field)}: it has ${shown(text)} where an object should begin.${advice}`,
+      `line ${this.line} is not JSON with the field ${shown(this.#options.groupField)}: it has ${shown(text)} where an object should begin.${advice}`,
     );
   }
 }
 
 /**
- * Finds the end of the object or array at `start`; -1 if the bytes end first. It stops early where
- * the JSON is certainly invalid, so that a line that was cut off does not swallow the next ones.
+ * Finds the end of the object or array at `start`. It stops early where the JSON is certainly
+ * invalid, so that a line that was cut off does not swallow the next ones.
  */
-function extentOf(bytes: Buffer, start: number, line: number): { end: number; lineEnds: number } {
+function extentOf(bytes: Buffer, start: number, line: number): Extent {
   const { length } = bytes;
   let depth = 0;
   let ends = 0;
@@ -236,14 +259,4 @@ function extentOf(bytes: Buffer, start: number, line: number): { end: number; li
     previous = byte;
   }
   return { end: -1, lineEnds: ends };
-}
-
-function parsed(json: string, line: number, hasMoreLines: boolean): unknown {
-  try {
-    return JSON.parse(json);
-  } catch (error) {
-    const where = hasMoreLines ? ', alone or with the lines after it' : '';
-    const reason = (error as Error).message.replace(/[\t\n\r ]+/g, ' ');
-    throw new InputError(line, `line ${line} is not JSON${where}: ${reason}`);
-  }
 }

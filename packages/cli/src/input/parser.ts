@@ -22,7 +22,10 @@ export interface Parser {
   read(bytes: Buffer, isLast: boolean): Generator<InputRecord, number, void>;
 }
 
-/** Takes a sentence for the user about a part of the input that is left out, or not decoded. */
+/**
+ * Takes a sentence for the user about a part of the input that is left out, or not decoded. It
+ * begins with `warning: ` if the messages might not be what the user wants.
+ */
 export type Notify = (text: string) => void;
 
 /** The input can't be read from `line` on. The message is safe to print on a terminal. */
@@ -34,6 +37,18 @@ export class InputError extends Error {
     super(message.replace(INVISIBLE, (one) => `\\u{${one.codePointAt(0)?.toString(16)}}`));
     this.line = line;
   }
+}
+
+/** The checks that rest on a guess. `--allow` turns them off by these names. */
+export const GUESSES = ['totals', 'notes', 'headers', 'rounded', 'quotes', 'line-ends', 'encoding'] as const;
+export type Guess = (typeof GUESSES)[number];
+
+/** The error for a line that seems to be no record. `finding` follows the words `line N`. */
+export function doubt(line: number, guess: Guess, finding: string): InputError {
+  return new InputError(
+    line,
+    `line ${line} ${finding}. Remove the line. If it is a record, give --allow ${guess}.`,
+  );
 }
 
 /** Most bytes of a line or a record, as UTF-8. No node can accept a larger message. */
@@ -71,7 +86,8 @@ export function refuseRounded(number: string, line: number): void {
   throw new InputError(
     line,
     `line ${line} has the group ${shown(number)}, which looks like a long number that was rounded. ` +
-      'Different groups could merge. Save the field as text, with all its digits.',
+      'Different groups could merge. Save the field as text, with all its digits. If the group is ' +
+      'right, give --allow rounded.',
   );
 }
 

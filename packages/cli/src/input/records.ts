@@ -1,8 +1,9 @@
 import { Buffer } from 'node:buffer';
 import { createReadStream, statSync } from 'node:fs';
 import { Readable } from 'node:stream';
-import { type Transcoded, Transcoder } from '@seriatim/protocol/text';
+import { standardEncoding, type Transcoded, Transcoder } from '@seriatim/protocol/text';
 import { UsageError } from '../options/usage.ts';
+import { completeEncoding } from './completed-decoder.ts';
 import type { TableOptions } from './csv-header.ts';
 import { CsvParser } from './csv-parser.ts';
 import { JsonParser } from './json-parser.ts';
@@ -48,6 +49,7 @@ export class Input {
   /** True for a regular file: each call of {@link batches} reads the same bytes, or throws. */
   readonly isRepeatable: boolean;
   readonly #options: InputOptions;
+  readonly #said = new Set<string>();
   readonly #notify: Notify;
   readonly #size: number;
   readonly #file: RepeatableFile | null;
@@ -60,14 +62,13 @@ export class Input {
    * @throws UsageError for an unknown encoding or an invalid separator.
    */
   constructor(options: InputOptions, notify: Notify = () => {}) {
-    const said = new Set<string>();
     this.#notify = (text) => {
-      if (!said.has(text)) notify(text);
-      said.add(text);
+      if (!this.#said.has(text)) notify(text);
+      this.#said.add(text);
     };
     const { file, encoding } = options;
     try {
-      new Transcoder(encoding);
+      standardEncoding(encoding);
     } catch (error) {
       throw new UsageError((error as Error).message);
     }
@@ -95,6 +96,11 @@ export class Input {
     } finally {
       stream.destroy();
     }
+  }
+
+  /** The sentences that `notify` has got so far. */
+  notes(): readonly string[] {
+    return [...this.#said];
   }
 
   /** The share of the file's bytes that is read, from 0 to 1. Null if the size is unknown. */
@@ -138,7 +144,9 @@ export async function* recordsOf(
   options: Omit<InputOptions, 'file'>,
   notify: Notify = () => {},
 ): AsyncGenerator<readonly InputRecord[], void, void> {
-  const reader = new ChunkReader(options, notify);
+  const refusesUtf8 = !options.allow?.includes('encoding');
+  const transcoder = new Transcoder(await completeEncoding(options.encoding), { refusesUtf8 });
+  const reader = new ChunkReader(transcoder, options, notify);
   try {
     for await (const chunk of unpacked(source)) yield* batched(reader.read(chunk, false));
   } catch (error) {
@@ -179,10 +187,10 @@ class ChunkReader {
   /** The last consumed byte is a CR, so the next bytes can belong to the same line end. */
   #isAfterReturn = false;
 
-  constructor(options: Omit<InputOptions, 'file'>, notify: Notify) {
+  constructor(transcoder: Transcoder, options: Omit<InputOptions, 'file'>, notify: Notify) {
     this.#notify = notify;
     this.#options = options;
-    this.#transcoder = new Transcoder(options.encoding);
+    this.#transcoder = transcoder;
   }
 
   lastLine(): number {
@@ -202,11 +210,7 @@ class ChunkReader {
     const end = start + (this.#parser === null ? 0 : yield* this.#parser.read(bytes, isLast));
     this.#rest = all.subarray(end);
     if (end > 0) this.#isAfterReturn = all[end - 1] === CARRIAGE_RETURN;
-    if (fault !== null) {
-      const line = this.lastLine();
-      if (fault === 'is not UTF-8') throw notUtf8(line);
-      throw new InputError(line, `line ${line} ${fault}. ${adviceFor(fault)}`);
-    }
+    if (fault !== null) throw undecodable(this.lastLine(), fault, isLastChunk);
     if (this.#rest.length > RECORD_BYTES_MAX) throw tooLong(this.#parser?.line ?? 1);
   }
 
@@ -220,11 +224,23 @@ class ChunkReader {
   }
 }
 
+/** `isAtEnd`: the fault is in the last bytes of the input. */
+function undecodable(line: number, fault: string, isAtEnd: boolean): InputError {
+  const { message } =
+    fault === 'is not UTF-8' ? notUtf8(line) : { message: `line ${line} ${fault}. ${adviceFor(fault)}` };
+  return new InputError(
+    line,
+    isAtEnd ? `${message} The input ends in this line. Is the file complete?` : message,
+  );
+}
+
 function adviceFor(fault: string): string {
-  if (fault.endsWith('plain big5'))
-    return 'Convert the file first, such as with iconv -f BIG5-HKSCS -t UTF-8.';
+  if (fault.endsWith('plain big5')) return 'For the characters of Hong Kong, give --encoding big5-hkscs.';
   if (fault.startsWith('is UTF-8')) {
-    return 'Leave out --encoding. If the file mixes two encodings, import each part separately.';
+    return (
+      'Leave out --encoding. If the file mixes two encodings, import each part separately. ' +
+      'If the line only looks like UTF-8, give --allow encoding.'
+    );
   }
   return "Save the file as UTF-8 text, or name the file's encoding with --encoding.";
 }
@@ -236,12 +252,12 @@ function parserFor(
   options: Omit<InputOptions, 'file'>,
   notify: Notify,
 ): Parser | null {
-  const { groupField, format } = options;
-  if (format === 'json') return new JsonParser(groupField, notify);
+  const { format } = options;
+  if (format === 'json') return new JsonParser(options, notify);
   if (format === 'csv' || TABLE_OPTIONS.some((name) => options[name] !== undefined))
     return new CsvParser(options, notify);
   const text = bytes.toString().trimStart();
   if (!isLast && /^(?:\[\s*[a-z]{0,4})?$/.test(text)) return null;
   const isJson = /^(?:\{|\[\s*(?:[[\]{"\d-]|true|false|null|$))/.test(text);
-  return isJson ? new JsonParser(groupField, notify) : new CsvParser(options, notify);
+  return isJson ? new JsonParser(options, notify) : new CsvParser(options, notify);
 }

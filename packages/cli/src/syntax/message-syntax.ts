@@ -1,7 +1,7 @@
 /** The commands that send and receive messages, with their arguments and options. */
 import type { MessagePosition } from '@seriatim/client';
 import { InvalidArgumentError, Option, type OptionValues } from 'commander';
-import { HEADER_LINES_MAX } from '../input/parser.ts';
+import { GUESSES, type Guess, HEADER_LINES_MAX } from '../input/parser.ts';
 import { dateOf, PLACES, placeOf } from '../options/place.ts';
 import { age, duration, UsageError, wholeNumber } from '../options/usage.ts';
 import type { CommandLine } from './command-line.ts';
@@ -79,6 +79,11 @@ export function addMessageCommands(line: CommandLine): void {
     .addOption(
       new Option('--quoting <kind>', 'none: a quote in CSV or TSV is plain text').choices(['double', 'none']),
     )
+    .option(
+      '--allow <kinds>',
+      `accept lines that the command refuses by a guess: ${GUESSES.join(', ')}`,
+      guesses,
+    )
     .action(run(() => import('../commands/produce-command.ts'), 'produce'));
   leaf(root, 'call <topic> <subscription>', CALL)
     .requiredOption('--group <group>', 'the message group')
@@ -142,6 +147,16 @@ function importName(text: string): string {
   throw new InvalidArgumentError(
     `A name has 1 to ${IMPORT_NAME_BYTES_MAX} bytes, and does not begin with "-".`,
   );
+}
+
+/** The option takes a list with commas, and can be repeated. */
+function guesses(text: string, earlier: readonly Guess[] = []): Guess[] {
+  const named = text.split(',').map((name) => {
+    const guess = GUESSES.find((one) => one === name.trim());
+    if (guess !== undefined) return guess;
+    throw new InvalidArgumentError(`Give one or more of these, with commas: ${GUESSES.join(', ')}.`);
+  });
+  return [...earlier, ...named];
 }
 
 /** The subscription of `consume` is its second argument, or the option. */

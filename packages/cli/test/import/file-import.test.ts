@@ -149,6 +149,33 @@ it('says once which line is the header, if it skips text above it', async () => 
   expect(await produce()).toMatchObject({ code: 0, err: '' });
 });
 
+it('stores a last row that may be cut off, and warns once in each kind of run', async () => {
+  const text = 'g,amount,currency\na,250.00,EUR\nb,13';
+  writeFileSync(file, text);
+  pipe().end(text);
+  const warned = {
+    code: 0,
+    err: expect.stringMatching(/^warning: line 3 has no line end[^\n]*\n(?!warning)/),
+    warnings: [expect.stringMatching(/^line 3 has no line end/)],
+  };
+  expect(await produce('--dry-run')).toMatchObject({ ...warned, messages: 2 });
+  expect(await produce('--file', '-')).toMatchObject({ ...warned, acknowledged: 2 });
+  expect(stored()).toContain('{"g":"b","amount":"13","currency":""}');
+  expect(await produce('--resume', 'cut')).toMatchObject({ ...warned, acknowledged: 2 });
+  expect(await produce('--resume', 'cut')).toMatchObject({ ...warned, skipped: 2 });
+  appendFileSync(file, '00.00,EUR\n');
+  const completed = await produce('--resume', 'cut');
+  expect(completed).toMatchObject({ code: 1, err: expect.stringMatching(/line 3: .* group b differ/) });
+  expect(completed).not.toHaveProperty('warnings');
+});
+
+it('takes the kinds of --allow with commas or one by one, and refuses an unknown kind', async () => {
+  writeFileSync(file, 'g,n\n1E+15,1\nb\nSum,1\n');
+  expect(await produce('--allow', 'rounded,notes')).toMatchObject({ code: 1, sent: 0 });
+  expect(await produce('--allow', 'rounded,notes', '--allow', 'totals')).toMatchObject({ code: 0, sent: 3 });
+  expect(await produce('--allow', 'all')).toEqual({ code: 2, err: expect.stringContaining('totals, notes') });
+});
+
 describe('a file that changes after its check', () => {
   const lines = linesOf(60_000);
 

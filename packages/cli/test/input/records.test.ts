@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { PassThrough, Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { RECORD_BYTES_MAX } from '../../src/input/parser.ts';
+import { GUESSES, type Guess, type Notify, RECORD_BYTES_MAX } from '../../src/input/parser.ts';
 import { Input, InputError, type InputOptions, recordsOf } from '../../src/input/records.ts';
 import { UsageError } from '../../src/options/usage.ts';
 
@@ -15,13 +15,13 @@ type Seen = readonly [number, string, string];
 
 const raw = (text: string): Buffer => Buffer.from(text, 'latin1');
 
-async function read(chunks: Iterable<Buffer>, options: Options = {}) {
+async function read(chunks: Iterable<Buffer>, options: Options = {}, notify?: Notify) {
   const records: Seen[] = [];
   async function* source(): AsyncGenerator<Buffer> {
     yield* chunks;
   }
   try {
-    for await (const batch of recordsOf(source(), { groupField: 'id', ...options })) {
+    for await (const batch of recordsOf(source(), { groupField: 'id', ...options }, notify)) {
       for (const { line, group, value } of batch) records.push([line, group, value.toString()]);
     }
   } catch (error) {
@@ -48,6 +48,16 @@ async function expectRefusal(input: string | Buffer, good: number, line: number,
     expect(error?.message).toContain(text);
     expect(error?.message).not.toMatch(/[\p{C}\ufffd]/u);
     expect([records.length, error?.line]).toEqual([good, line]);
+  }
+}
+
+/** Expects these groups, and one note for each of `notes`, which has that text. */
+async function expectGroups(input: string | Buffer, groups: string[], notes: string[], options?: Options) {
+  for (const chunks of cuts(input)) {
+    const said: string[] = [];
+    const { records, error } = await read(chunks, options, (text) => said.push(text));
+    expect([records.map(([, group]) => group), error]).toEqual([groups, null]);
+    expect(said).toEqual(notes.map((text) => expect.stringContaining(text)));
   }
 }
 
@@ -346,6 +356,127 @@ describe('CSV', () => {
       expect(records.map(([, , value]) => value)).toEqual(['{"id":"a","n":"1","m":"2"}']);
     },
   );
+});
+
+describe('input that is cut off', () => {
+  const table = 'id,amount,note\na,250.00,"x ""y""\nz"\nä,1300.00,€\n';
+
+  it.each<[string, Buffer, Options?]>([
+    ['CSV', Buffer.from(table)],
+    ['TSV with CR LF', Buffer.from(table.replaceAll(',', '\t').replaceAll('\n', '\r\n'))],
+    ['one column', Buffer.from('id\nacc-1\nacc-22\n')],
+    ['UTF-16', Buffer.from(`\ufeff${table}`, 'utf16le')],
+    ['Korean', raw('id,n\na,1\nb,\x8c\x63\xb0\xa1\n'), { encoding: 'euc-kr' }],
+    ['JSON lines', Buffer.from(`${A}\n{"id":"b","n":1300}\n`)],
+    ['a JSON array', Buffer.from(`[${A},\n{"id":"b","n":1300}]`)],
+    ['arrays as records', Buffer.from('["a",1]\n["b",1300]\n'), { groupField: '0' }],
+  ])('never gives a changed record without naming its line: %s', async (_, bytes, options) => {
+    const whole = (await read([bytes], options)).records;
+    expect(whole).toHaveLength(2);
+    for (let length = 0; length < bytes.length; length++) {
+      const part = bytes.subarray(0, length);
+      for (const chunks of [[part], [...part].map((byte) => Buffer.of(byte)), [gzipSync(part)]]) {
+        const notes: string[] = [];
+        const { records } = await read(chunks, options, (text) => notes.push(text));
+        const unnamed = records.filter(([line]) => !notes.join().includes(`warning: line ${line} `));
+        expect(unnamed).toEqual(whole.slice(0, unnamed.length));
+      }
+    }
+  });
+
+  it.each([
+    ['id,n,m\na,1,x\nb,13', ['a', 'b'], ['line 3 has no line end, and only 2 of 3 cells']],
+    ['id,n\na,1\nb,13', ['a', 'b'], ['line 3 has no line end. If the input is cut off, its last cell 13 ']],
+    ['id,amo', [], ['line 1 has no line end']],
+    ['id,n,m\na,1\n', ['a'], []],
+    ['id,n\r\na,1\r', ['a'], []],
+    ['id, n\na, 1\n ', ['a'], []],
+    ['id,n\na,1\n,', ['a'], []],
+    [TWO.trim(), ['ä', 'b'], []],
+  ])('is read, with a warning only for a row without a line end: %j', (input, groups, notes) =>
+    expectGroups(input, groups, notes),
+  );
+
+  it.each([`${A}\n{"id":"b","n":13`, 'id,n\na,"13', raw('id,n\na,\xe2\x82')])(
+    'is named as the likely cause of a refusal (%#)',
+    async (input) => {
+      expect((await read([Buffer.from(input)])).error?.message).toContain('Is the file complete?');
+    },
+  );
+});
+
+describe('a guess', () => {
+  it.each([
+    ['id,role\nid,admin\nbob,guest\nID,guest\n', ['id', 'bob', 'ID'], ['give --header-line 2']],
+    ['n,id\n1,ann\n2,id\n', ['ann', 'id'], []],
+    ['id,2023,2024\nid,5,6\n', ['id'], []],
+    ['id\nann\nid\n', ['ann', 'id'], ['warning: line 3 is read as a record']],
+    ['id,n\nShell,100\nTotal,70\n', ['Shell', 'Total'], []],
+    ['id,n\nShell,100\nTotal,100\nBP,50\n', ['Shell', 'Total', 'BP'], ['warning: line 3']],
+    ['n,id\n1,Shell\n2,BP\n3,Total\n', ['Shell', 'BP', 'Total'], ['might be a row of totals']],
+    ['id,n,m\nShell,1,NL\nBP,5,GB\nTotal,6,FR\n', ['Shell', 'BP', 'Total'], ['warning: line 4']],
+    ['id,n,m\nShell,1,7\nBP,5,8\nTotal,6,9\n', ['Shell', 'BP', 'Total'], ['warning: line 4']],
+    ['id,n,m\na,0.33,x\nb,0.33,y\nSum,0.7,\n', ['a', 'b', 'Sum'], ['warning: line 4']],
+  ])('does not refuse the valid file %j', (input, groups, notes) => expectGroups(input, groups, notes));
+
+  it.each<[Guess, string | Buffer, string[], Options?]>([
+    ['totals', 'id,n\na,100\nb,200\nTotal,300\n', ['a', 'b', 'Total']],
+    ['totals', 'id,n,m\na,1,x\nSomme,1,y\n', ['a', 'Somme']],
+    ['notes', 'id,n\na,1\nb\n', ['a', 'b']],
+    ['notes', 'id,n\na,1\n\nAnn Lee,\n', ['a', 'Ann Lee']],
+    ['notes', 'id,n\n--,-\n', ['--']],
+    ['notes', 'id,n\na,\nid,n\nb,2\n', ['a', 'b']],
+    ['headers', 'id,n\nn,id\n', ['n']],
+    ['rounded', 'id,n\n1E+15,1\n', ['1E+15']],
+    ['rounded', '{"id":1.5e+15}\n', ['1.5e+15']],
+    ['quotes', 'id,n\n "a",1\n', ['"a"']],
+    ['line-ends', 'id,n\na,1\rb,2\n', ['a', 'b']],
+    ['encoding', raw('id\n\xc3\xa9\n'), ['Ã©'], { encoding: 'windows-1252' }],
+  ])('is overridden by the option that its refusal names: %s (%#)', async (guess, input, groups, options) => {
+    const allow = GUESSES.filter((other) => other !== guess);
+    const { error } = await read([Buffer.from(input)], { ...options, allow });
+    expect(error?.message).toContain(`give --allow ${guess}.`);
+    await expectGroups(input, groups, [], { ...options, allow: [guess] });
+  });
+
+  it.each<[string, string, Options]>([
+    ['id,n\na,1\nid,none\n', '--header-line 1', { headerLine: 1 }],
+    ['{draft}\nid,n\na,1\nb,2\n', '--format csv', { format: 'csv' }],
+    ['[]\t\nx\nid,n\na,1\nb,2\n', '--format csv', { format: 'csv' }],
+  ])('of the header or the format names its option: %j', async (input, flag, options) => {
+    expect((await read([Buffer.from(input)])).error?.message).toContain(flag);
+    expect((await read([Buffer.from(input)], options)).records).toHaveLength(2);
+  });
+});
+
+describe('an encoding that Node knows only in part', () => {
+  it.each([
+    ['euc-kr', '\x8c\x63\xb9\xe6\x81\x41\xc6\x52\xa2\xe6', '똠방갂힣€'],
+    ['CP949', '\x8c\x63', '똠'],
+    ['euc-kr', '\xc9\xa1\xb0\xa1', '\ue000가'],
+    ['big5-hkscs', '\x9d\xef\x87\x45\x88\x62\xa4\x40\xf9\xfe', '嘅\u{27267}\xca\u0304一▓'],
+  ])('is read whole: %s (%#)', (encoding, bytes, group) =>
+    expectGroups(raw(`id\n${bytes}\n`), [group], [], { encoding }),
+  );
+
+  it('keeps a character that a chunk cuts in a long line', async () => {
+    const bytes = raw(`id,n\na,${'\x8c\x63'.repeat(50_000)}\n`);
+    const { records } = await read([bytes.subarray(0, 70_000), bytes.subarray(70_000)], {
+      encoding: 'euc-kr',
+    });
+    expect(records).toEqual([[2, 'a', JSON.stringify({ id: 'a', n: '똠'.repeat(50_000) })]]);
+  });
+
+  it.each([
+    ['euc-kr', '\x8c\n', 'line 2 is not euc-kr'],
+    ['euc-kr', '\x8c', 'line 2 is not euc-kr'],
+    ['euc-kr', '\xc7\x41\n', 'line 2 is not euc-kr'],
+    ['euc-kr', '\xed\x95\x9c\xea\xb8\x80\n', 'line 2 is UTF-8, and not euc-kr'],
+    ['big5-hkscs', '\x81\x40\n', 'line 2 is not big5-hkscs'],
+    ['big5', '\x9d\xef\n', 'give --encoding big5-hkscs'],
+  ])('refuses other bytes: %s (%#)', async (encoding, bytes, text) => {
+    expect((await read([raw(`id\n${bytes}`)], { encoding })).error?.message).toContain(text);
+  });
 });
 
 describe('a stream', () => {
