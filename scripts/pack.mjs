@@ -6,6 +6,7 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, 
 import { tmpdir } from 'node:os';
 import { join, posix, resolve } from 'node:path';
 import { manifestOf, SCOPE, withDependencies } from './lib/bundles.mjs';
+import { CARRIED, carry } from './lib/carried.mjs';
 import {
   BUNDLES,
   bundled,
@@ -23,11 +24,13 @@ const PRIVATE_FIELDS = ['private', 'packageManager', 'scripts', 'devDependencies
  * Writes what all packages have.
  * @param {string} directory
  * @param {string} source the folder with the package's README
- * @param {object} manifest
+ * @param {{ dependencies: Record<string, string>, [field: string]: unknown }} manifest
  */
 function stage(directory, source, manifest) {
+  const bundleDependencies = CARRIED.filter((name) => name in manifest.dependencies);
+  carry(directory, bundleDependencies);
   const text = JSON.stringify(
-    manifest,
+    { ...manifest, bundleDependencies },
     (key, value) => (PRIVATE_FIELDS.includes(key) ? undefined : value),
     2,
   );

@@ -12,6 +12,8 @@ import { repository } from '../support/source-files.ts';
 import { INSTALL_MILLISECONDS_MAX, run, tool, usePackedPackages } from '../support/user-project.ts';
 
 const packed = usePackedPackages();
+const read = (path: string): string => readFileSync(join(repository, path), 'utf8');
+const QUICK_START = read('docs/start/quick-start.md');
 
 /** A repository whose one commit has the files of this clone as they are, and nothing built. */
 async function gitUrl(): Promise<string> {
@@ -60,8 +62,7 @@ async function expectFirstSteps(project: string, seriatim: string[], node: strin
   const port = await freePortRange(201);
   const dev = start([...seriatim, 'dev', '--port', `${port}`], project);
   await dev.printed('Console');
-  const page = readFileSync(join(repository, 'docs/start/quick-start.md'), 'utf8');
-  const [, code = ''] = /^```js\n(.*?)^```$/ms.exec(page) ?? [];
+  const [, code = ''] = /^```js\n(.*?)^```$/ms.exec(QUICK_START) ?? [];
   expect(code).toContain(':7101');
   writeFileSync(join(project, 'first.mjs'), code.replace(':7101', `:${port}`));
   const first = start([...node, 'first.mjs'], project);
@@ -74,33 +75,73 @@ async function expectFirstSteps(project: string, seriatim: string[], node: strin
   expect(await dev.stop()).toMatchObject({ output: expect.not.stringContaining('{'), code: 0 });
 }
 
-const INSTALLS: Record<string, () => Promise<readonly [string, readonly string[]]>> = {
-  'a git URL with npm': async () => ['npm', ['install', await gitUrl()]],
-  'the tarball with npm': async () => ['npm', ['install', packed.whole]],
-  'the tarball with pnpm': async () => pnpmCommand(['add', packed.whole]),
-  // Yarn would take an earlier tarball of the same name from its cache.
-  'the tarball with Yarn 1': async () => [
-    'npx',
-    ['--yes', 'yarn@1.22.22', 'add', packed.whole, '--cache-folder', join(packed.directory, 'yarn-1')],
-  ],
-};
+/** The newest releases, by the packages that have them. */
+const NPM = 'npm@12.2.3';
+const PNPM = 'pnpm@12.31.0';
+const YARN_1 = 'yarn@1.22.22';
+const YARN_4 = '@yarnpkg/cli-dist@4.19.0';
 const SLOW = { timeout: INSTALL_MILLISECONDS_MAX };
 
-it.each(Object.entries(INSTALLS))('installs %s', SLOW, async (_, command) => {
+/** The arguments that a page gives to a package manager, with the tarball that the test has made. */
+function documented(program: string, page = QUICK_START): string[] {
+  const [, words = ''] = new RegExp(`^${program} ((?:add|install) \\S*/CLONE.*)$`, 'm').exec(page) ?? [];
+  expect(words).not.toBe('');
+  return words.split(' ').map((word) => word.replace('/CLONE/packed', packed.directory));
+}
+
+const homes = new Map<string, string>();
+
+/** Installs a package manager once, and gives the path of its command. */
+async function manager(release: string, command: string): Promise<string> {
+  const home = homes.get(release) ?? packed.emptyProject();
+  if (!homes.has(release)) await run('npm', ['install', release, '--no-audit', '--no-fund'], home);
+  homes.set(release, home);
+  return tool(command, home);
+}
+
+const INSTALLS: Record<string, () => Promise<readonly [string, readonly string[]]>> = {
+  'a git URL with the npm of this machine': async () => {
+    const url = await gitUrl();
+    const words = documented('npm', read('docs/reference/versions.md'));
+    return ['npm', words.map((word) => word.replace('git+file:///CLONE', url))];
+  },
+  [`the tarball with ${NPM}`]: async () => [await manager(NPM, 'npm'), documented('npm')],
+  'the tarball with the pnpm of the clone': async () => pnpmCommand(documented('pnpm')),
+  [`the tarball with ${PNPM}`]: async () => [await manager(PNPM, 'pnpm'), documented('pnpm')],
+  // Yarn would take an earlier tarball of the same name from its cache.
+  [`the tarball with ${YARN_1}`]: async () => [
+    await manager(YARN_1, 'yarn'),
+    [...documented('yarn'), '--cache-folder', join(packed.directory, 'yarn-1')],
+  ],
+};
+
+for (const [name, command] of Object.entries(INSTALLS)) {
+  it(`installs ${name}`, SLOW, async () => {
+    const project = packed.emptyProject({});
+    await run(...(await command()), project);
+    await expectFirstSteps(project, [tool('seriatim', project)], [process.execPath]);
+    // Only this command needs the libraries for certificates, which have peer dependencies.
+    await run(tool('seriatim', project), ['certificates', 'create', '--node', '1=127.0.0.1'], project);
+    expect(await run(tool('seriatim-node', project), ['--version'], project)).toContain('feature level');
+  });
+}
+
+it(`installs the client alone, and then all other tarballs, with ${PNPM}`, SLOW, async () => {
+  const pnpm = await manager(PNPM, 'pnpm');
   const project = packed.emptyProject({});
-  await run(...(await command()), project);
-  await expectFirstSteps(project, [tool('seriatim', project)], [process.execPath]);
-  // Only this command needs the libraries for certificates, which have peer dependencies.
-  await run(tool('seriatim', project), ['certificates', 'create', '--node', '1=127.0.0.1'], project);
-  expect(await run(tool('seriatim-node', project), ['--version'], project)).toContain('feature level');
+  await run(pnpm, ['add', packed.client], project);
+  expect(await run(process.execPath, ['-p', "require('@seriatim/client').Cluster.name"], project)).toBe(
+    'Cluster\n',
+  );
+  const tarballs = readdirSync(packed.directory).filter((name) => name.endsWith('.tgz'));
+  await run(pnpm, ['add', ...tarballs.map((name) => join(packed.directory, name))], project);
 });
 
-it("installs the tarball with Yarn 4, which uses Plug'n'Play", SLOW, async () => {
-  const home = packed.emptyProject();
-  await run('npm', ['install', '@yarnpkg/cli-dist@4.19.0'], home);
-  const yarn = tool('yarn', home);
+it(`installs the tarball with ${YARN_4}, which uses Plug'n'Play`, SLOW, async () => {
+  const yarn = await manager(YARN_4, 'yarn');
   const project = packed.emptyProject({});
-  writeFileSync(join(project, '.yarnrc.yml'), `globalFolder: ${home}\nenableTelemetry: false\n`);
-  await run(yarn, ['add', packed.whole], project);
+  const settings = `globalFolder: ${join(packed.directory, 'yarn-4')}\nenableTelemetry: false\n`;
+  writeFileSync(join(project, '.yarnrc.yml'), settings);
+  await run(yarn, documented('yarn'), project);
   await expectFirstSteps(project, [yarn, 'seriatim'], [yarn, 'node']);
 });

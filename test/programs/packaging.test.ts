@@ -4,7 +4,7 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it, onTestFailed, onTestFinished } from 'vitest';
 import { until } from '../../scripts/lib/node-process.mjs';
@@ -119,6 +119,21 @@ describe('the package seriatim in a CommonJS project', () => {
     project = await install(`${packed.whole} ${tools}`, { type: 'commonjs' });
   }, INSTALL_MILLISECONDS_MAX);
 
+  it.each(['classic-level', 'protobufjs', '@grpc/grpc-js'])('carries %s with its licence', (name) => {
+    expect(readdirSync(join(project, 'node_modules/seriatim/node_modules', name))).toContain('LICENSE');
+  });
+
+  it('carries the binaries of classic-level for all systems, and the source for other systems', () => {
+    const original = join(realpathSync(join(repository, 'node_modules/level')), '../classic-level');
+    const copy = join(project, 'node_modules/seriatim/node_modules/classic-level');
+    const native = (folder: string): string[] =>
+      readdirSync(folder, { recursive: true, encoding: 'utf8' })
+        .filter((path) => /\.(?:node|gypi?|cc|h)$/.test(path))
+        .sort();
+    expect(native(copy)).toContain('binding.gyp');
+    expect(native(copy)).toEqual(native(original));
+  });
+
   it('compiles and runs', SLOW, async () => {
     expect(await compileAndRun(project, USE_OF_ALL_ENTRIES)).toBe('UNKNOWN_TOPIC\norder-17 1\n');
   });
@@ -183,7 +198,7 @@ describe('the package seriatim in a CommonJS project', () => {
 it('installs the client without the broker, to be imported and type-checked', SLOW, async () => {
   const project = await install(packed.client);
   const installed = readdirSync(join(project, 'node_modules'), { recursive: true, encoding: 'utf8' });
-  expect(installed.filter((path) => /@seriatim.broker|^level$/.test(path))).toEqual([]);
+  expect(installed.filter((path) => /@seriatim.broker|(?:^|node_modules.)level$/.test(path))).toEqual([]);
   const source = `
     import { Cluster, OrderedProducer, Reader, SeriatimError, type Receipt } from '@seriatim/client';
     const cluster = new Cluster({ endpoints: ['127.0.0.1:1'] });
