@@ -35,7 +35,7 @@ const SEND_REFUSALS: Readonly<Record<number, string>> = {
   411: 'The request has no Content-Length.',
   413: 'The message is too large.',
   415: 'The body is compressed, or has a content type that a form can send.',
-  501: 'The cluster needs feature level 9 for ids and calls.',
+  501: 'The cluster offers no ids and calls until its upgrade is finished.',
 };
 
 const refusals = (table: Readonly<Record<number, string>>): object => ({
