@@ -6,6 +6,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { status } from '@grpc/grpc-js';
 import { settingNames } from '@seriatim/broker';
+import { SeriatimError, type SeriatimErrorCode } from '@seriatim/client';
 import { ERRORS } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
 import { repository, sourceFiles } from './support/source-files.ts';
@@ -92,6 +93,25 @@ describe('the reference', () => {
       having.split(', '),
     ]);
     expect(Object.fromEntries(documented)).toEqual(actual);
+  });
+
+  it('says which of those codes are retryable, and all clients agree', () => {
+    const rows = codeRows('Codes of the clients');
+    const goTable = all(page('clients/go/codes.gen.go'), /retryableCodes = ([^}]+)/g).join();
+    const goCodes = [...page('clients/go/errors.go').matchAll(/(Err\w+) +Code = "(\w+)"/g)];
+    const retryable = {
+      TypeScript: rows
+        .map(([code]) => code)
+        .filter((code) => new SeriatimError(code as SeriatimErrorCode, '').retryable),
+      Go: goCodes.filter(([, name]) => goTable.includes(`${name},`)).map(([, , code]) => code),
+      Python: all(page('clients/python/src/seriatim/_error_codes.py'), /^ {4}ErrorCode\.(\w+),/gm),
+      Java: all(page('clients/java/src/main/java/seriatim/client/ErrorCode.java'), /(\w+)\(true\)/g),
+    };
+    const documented = rows.filter(([, , retry]) => retry === 'yes').map(([code]) => code);
+    for (const [client, codes] of Object.entries(retryable)) {
+      const own = codes.filter((code = '') => !Object.hasOwn(ERRORS, code));
+      expect(own, client).toEqual(documented);
+    }
   });
 
   it('has exactly the reasons for a lost lease', () => {
@@ -217,7 +237,7 @@ describe('the table of features by language', () => {
 });
 
 it('only the pages on upgrades and the internals speak of feature levels and releases', () => {
-  const forUsers = ['README.md', ...pagesIn('docs')].filter(
+  const forUsers = ['README.md', 'docs/reference/openapi.json', ...pagesIn('docs')].filter(
     (path) => !/^docs\/(?:internals\/|decisions\/|operating\/upgrade)/.test(path),
   );
   const words = /feature\s+levels?\s+\d|c67531c|22d8508|cb7c6bed|(?:earlier|older)\s+releases?/gi;

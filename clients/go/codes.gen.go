@@ -236,4 +236,6 @@ var retryableCodes = []Code{
 	ErrSubscriptionNotReady,
 	ErrTooManyConsumers,
 	ErrLimitExceeded,
+	ErrBufferFull,
+	ErrEarlierFailed,
 }

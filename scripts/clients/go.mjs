@@ -2,6 +2,7 @@
  * Writes the error codes and the package seriatimadmin of the Go client. Blank lines separate all
  * fields and constants, so gofmt has no columns to align.
  */
+import { retryableCodes } from './model.mjs';
 
 /** @import { Enum, ErrorCode, Field, Message, Method, Model } from './model.mjs' */
 
@@ -29,7 +30,7 @@ function codesFile(errors) {
   const constants = errors.map(
     (error) => `${comment(error.comment, 1)}\t${nameOf(error)} Code = "${error.code}"\n`,
   );
-  const retryable = errors.filter((error) => error.retryable).map((error) => `\t${nameOf(error)},\n`);
+  const retryable = retryableCodes(errors).map((code) => `\tErr${goName(code)},\n`);
   return file('seriatim', [
     `// The codes that a node answers. Later releases can have more.\nconst (\n${constants.join('\n')})\n`,
     `var retryableCodes = []Code{\n${retryable.join('')}}\n`,

@@ -1,6 +1,7 @@
 /** Writes the Java client's admin calls, their types, and its error codes. */
 import { declaration, enumConstants, javadoc, sourceFile } from './java-source.mjs';
 import { accessor, camel, parameterType, pascal, setterCall } from './java-values.mjs';
+import { retryableCodes } from './model.mjs';
 
 /** @import { Enum, Field, Message, Method, Model } from './model.mjs' */
 
@@ -261,10 +262,11 @@ ${enumConstants([...constants, unknown])}
 
 /** @param {Model['errors']} errors */
 function errorEnum(errors) {
+  const retryable = retryableCodes(errors);
   const constants = [
-    ...errors.map(({ code, retryable, comment }) => ({ text: `${code}(${retryable})`, comment })),
-    ...Object.entries(CLIENT_CODES).map(([code, comment]) => ({ text: `${code}(false)`, comment })),
-  ];
+    ...errors,
+    ...Object.entries(CLIENT_CODES).map(([code, comment]) => ({ code, comment })),
+  ].map(({ code, comment }) => ({ text: `${code}(${retryable.includes(code)})`, comment }));
   return `/** The codes of {@link SeriatimException}. A code never changes its meaning. */
 public enum ErrorCode {
 ${enumConstants(constants)}

@@ -147,3 +147,13 @@ function errorOf({ name, comment }) {
   if (status === undefined || text === undefined) throw new Error(`The comment of ${name} has no status.`);
   return { code: name, status, retryable: retryable !== undefined, comment: text };
 }
+
+/**
+ * The codes after which the same call may succeed. The last two come from the clients themselves.
+ * @param {ErrorCode[]} errors
+ */
+export const retryableCodes = (errors) => [
+  ...errors.filter(({ retryable }) => retryable).map(({ code }) => code),
+  'BUFFER_FULL',
+  'EARLIER_FAILED',
+];

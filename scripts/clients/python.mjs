@@ -1,4 +1,5 @@
 /** Writes the error codes and the admin calls of the Python client, as `ruff format` would. */
+import { retryableCodes } from './model.mjs';
 
 /** @import { Enum, ErrorCode, Field, Message, Method, Model } from './model.mjs' */
 
@@ -53,7 +54,7 @@ function fileOf(summary, imports, blocks) {
 /** @param {ErrorCode[]} errors */
 function errorCodes(errors) {
   const all = [...errors.map(({ code, comment }) => [code, comment]), ...Object.entries(CLIENT_CODES)];
-  const retryable = errors.filter((one) => one.retryable).map(({ code }) => `ErrorCode.${code}`);
+  const retryable = retryableCodes(errors).map((code) => `ErrorCode.${code}`);
   return fileOf(
     'The codes of errors.',
     ['from enum import StrEnum'],

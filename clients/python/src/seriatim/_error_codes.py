@@ -200,4 +200,6 @@ RETRYABLE: set[str] = {
     ErrorCode.SUBSCRIPTION_NOT_READY,
     ErrorCode.TOO_MANY_CONSUMERS,
     ErrorCode.LIMIT_EXCEEDED,
+    ErrorCode.BUFFER_FULL,
+    ErrorCode.EARLIER_FAILED,
 }

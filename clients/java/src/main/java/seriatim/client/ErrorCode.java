@@ -193,9 +193,9 @@ public enum ErrorCode {
   /** The client has refused an argument or a setting. */
   INVALID_ARGUMENT(false),
   /** The producer's buffer is full, or too many calls wait for replies. */
-  BUFFER_FULL(false),
+  BUFFER_FULL(true),
   /** An earlier send of the group has failed, so this one was not sent. */
-  EARLIER_FAILED(false),
+  EARLIER_FAILED(true),
   /** The thread was interrupted. */
   CANCELLED(false),
   /** The client, the producer or the worker is closed. */
