@@ -225,6 +225,16 @@ func (c *Client) ListTimers(
 	return call(ctx, c, method, request.encode, decodeListTimersResponse)
 }
 
+// GetTimerMessages makes the call Broker.GetTimerMessages. The pending timers of one group with
+// their messages, the earliest first. It wakes no group. It needs feature level 9. Errors as
+// ListTimers.
+func (c *Client) GetTimerMessages(
+	ctx context.Context, request GetTimerMessagesRequest,
+) (*GetTimerMessagesResponse, error) {
+	method := rpc.Method{Name: pb.Broker_GetTimerMessages_FullMethodName, Repeatable: true}
+	return call(ctx, c, method, request.encode, decodeGetTimerMessagesResponse)
+}
+
 // CancelTimer makes the call Broker.CancelTimer. Cancels one timer, and says whether it was
 // pending. This call is for operators: it has no order with the sends of a producer, as a
 // TimerChange has. Errors as ListTimers, and also DISK_FULL, OVERLOADED, and NOT_COMMITTED with

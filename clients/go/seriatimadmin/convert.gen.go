@@ -183,6 +183,16 @@ func (in *ListTimersRequest) encode(e *encoder) *pb.ListTimersRequest {
 	return out
 }
 
+func (in *GetTimerMessagesRequest) encode(e *encoder) *pb.GetTimerMessagesRequest {
+	if in == nil {
+		return nil
+	}
+	out := &pb.GetTimerMessagesRequest{}
+	out.Topic = in.Topic
+	out.Group = in.Group
+	return out
+}
+
 func (in *DeleteGroupRequest) encode(e *encoder) *pb.DeleteGroupRequest {
 	if in == nil {
 		return nil
@@ -203,6 +213,8 @@ func (in *CancelTimerRequest) encode(e *encoder) *pb.CancelTimerRequest {
 	out.Topic = in.Topic
 	out.Group = in.Group
 	out.Name = in.Name
+	out.DueMs = encodeTime[uint64](e, "Due", in.Due)
+	out.Subscription = in.Subscription
 	return out
 }
 
@@ -984,6 +996,33 @@ func decodeListTimersResponse(
 	return out
 }
 
+func decodeGetTimerMessagesResponse(
+	in *pb.GetTimerMessagesResponse,
+) *GetTimerMessagesResponse {
+	if in == nil {
+		return nil
+	}
+	out := &GetTimerMessagesResponse{}
+	out.Timers = decodeAll(in.Timers, decodeTimerMessage)
+	return out
+}
+
+func decodeTimerMessage(
+	in *pb.TimerMessage,
+) *TimerMessage {
+	if in == nil {
+		return nil
+	}
+	out := &TimerMessage{}
+	out.Name = in.Name
+	out.Due = decodeTime(in.DueMs)
+	out.Subscription = in.Subscription
+	out.Key = in.Key
+	out.Value = in.Value
+	out.Headers = decodeAll(in.Headers, decodeHeader)
+	return out
+}
+
 func decodeDeleteGroupResponse(
 	in *pb.DeleteGroupResponse,
 ) *DeleteGroupResponse {
@@ -1151,6 +1190,18 @@ func decodeListRoutesResponse(
 	}
 	out := &ListRoutesResponse{}
 	out.Routes = decodeAll(in.Routes, decodeRoute)
+	return out
+}
+
+func decodeHeader(
+	in *pb.Header,
+) *Header {
+	if in == nil {
+		return nil
+	}
+	out := &Header{}
+	out.Name = in.Name
+	out.Value = in.Value
 	return out
 }
 

@@ -689,6 +689,38 @@ type ListTimersResponse struct {
 	Held bool
 }
 
+// GetTimerMessagesRequest is the request of [Client.GetTimerMessages].
+type GetTimerMessagesRequest struct {
+	Topic string
+
+	// It must not be empty.
+	Group string
+}
+
+// GetTimerMessagesResponse is the response of [Client.GetTimerMessages].
+type GetTimerMessagesResponse struct {
+	Timers []TimerMessage
+}
+
+// TimerMessage is a part of a request or a response. A pending timer, and the message that it will
+// send.
+type TimerMessage struct {
+	// The name of the timer.
+	Name string
+
+	Due time.Time
+
+	// The subscription whose handler has set it, as in PendingTimer.
+	Subscription string
+
+	Key []byte
+
+	Value []byte
+
+	// Without the two headers that the broker adds when the timer fires.
+	Headers []Header
+}
+
 // DeleteGroupRequest is the request of [Client.DeleteGroup].
 type DeleteGroupRequest struct {
 	Topic string
@@ -719,6 +751,13 @@ type CancelTimerRequest struct {
 	Group string
 
 	Name string
+
+	// Cancels only the timer that has this due time and this Subscription, as ListTimers gave them.
+	// It needs feature level 9. zero: all pending timers of this name, whoever has set them.
+	Due time.Time
+
+	// Only with Due: the subscription whose handler has set the timer; empty for a producer's.
+	Subscription string
 }
 
 // CancelTimerResponse is the response of [Client.CancelTimer].

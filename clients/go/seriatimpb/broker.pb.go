@@ -107,6 +107,8 @@ const (
 	RequestType_REQUEST_TYPE_AWAIT_REPLIES RequestType = 69
 	// It needs feature level 9.
 	RequestType_REQUEST_TYPE_AWAIT_REPLIES_STREAM RequestType = 70
+	// It needs feature level 9.
+	RequestType_REQUEST_TYPE_GET_TIMER_MESSAGES RequestType = 72
 )
 
 // Enum value maps for RequestType.
@@ -182,6 +184,7 @@ var (
 		68: "REQUEST_TYPE_CALL",
 		69: "REQUEST_TYPE_AWAIT_REPLIES",
 		70: "REQUEST_TYPE_AWAIT_REPLIES_STREAM",
+		72: "REQUEST_TYPE_GET_TIMER_MESSAGES",
 	}
 	RequestType_value = map[string]int32{
 		"REQUEST_TYPE_UNSPECIFIED":               0,
@@ -254,6 +257,7 @@ var (
 		"REQUEST_TYPE_CALL":                      68,
 		"REQUEST_TYPE_AWAIT_REPLIES":             69,
 		"REQUEST_TYPE_AWAIT_REPLIES_STREAM":      70,
+		"REQUEST_TYPE_GET_TIMER_MESSAGES":        72,
 	}
 )
 
@@ -2653,6 +2657,192 @@ func (x *ListTimersResponse) GetHeld() bool {
 	return false
 }
 
+type GetTimerMessagesRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Topic string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	// It must not be empty.
+	Group         string `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetTimerMessagesRequest) Reset() {
+	*x = GetTimerMessagesRequest{}
+	mi := &file_seriatim_v1_broker_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetTimerMessagesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetTimerMessagesRequest) ProtoMessage() {}
+
+func (x *GetTimerMessagesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_broker_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetTimerMessagesRequest.ProtoReflect.Descriptor instead.
+func (*GetTimerMessagesRequest) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *GetTimerMessagesRequest) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *GetTimerMessagesRequest) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+type GetTimerMessagesResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Timers        []*TimerMessage        `protobuf:"bytes,1,rep,name=timers,proto3" json:"timers,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetTimerMessagesResponse) Reset() {
+	*x = GetTimerMessagesResponse{}
+	mi := &file_seriatim_v1_broker_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetTimerMessagesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetTimerMessagesResponse) ProtoMessage() {}
+
+func (x *GetTimerMessagesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_broker_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetTimerMessagesResponse.ProtoReflect.Descriptor instead.
+func (*GetTimerMessagesResponse) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *GetTimerMessagesResponse) GetTimers() []*TimerMessage {
+	if x != nil {
+		return x.Timers
+	}
+	return nil
+}
+
+// A pending timer, and the message that it will send.
+type TimerMessage struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The name of the timer.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Milliseconds since 1970-01-01 UTC.
+	DueMs uint64 `protobuf:"varint,2,opt,name=due_ms,json=dueMs,proto3" json:"due_ms,omitempty"`
+	// The subscription whose handler has set it, as in PendingTimer.
+	Subscription string `protobuf:"bytes,3,opt,name=subscription,proto3" json:"subscription,omitempty"`
+	Key          []byte `protobuf:"bytes,4,opt,name=key,proto3" json:"key,omitempty"`
+	Value        []byte `protobuf:"bytes,5,opt,name=value,proto3" json:"value,omitempty"`
+	// Without the two headers that the broker adds when the timer fires.
+	Headers       []*Header `protobuf:"bytes,6,rep,name=headers,proto3" json:"headers,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TimerMessage) Reset() {
+	*x = TimerMessage{}
+	mi := &file_seriatim_v1_broker_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TimerMessage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TimerMessage) ProtoMessage() {}
+
+func (x *TimerMessage) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_broker_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TimerMessage.ProtoReflect.Descriptor instead.
+func (*TimerMessage) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *TimerMessage) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *TimerMessage) GetDueMs() uint64 {
+	if x != nil {
+		return x.DueMs
+	}
+	return 0
+}
+
+func (x *TimerMessage) GetSubscription() string {
+	if x != nil {
+		return x.Subscription
+	}
+	return ""
+}
+
+func (x *TimerMessage) GetKey() []byte {
+	if x != nil {
+		return x.Key
+	}
+	return nil
+}
+
+func (x *TimerMessage) GetValue() []byte {
+	if x != nil {
+		return x.Value
+	}
+	return nil
+}
+
+func (x *TimerMessage) GetHeaders() []*Header {
+	if x != nil {
+		return x.Headers
+	}
+	return nil
+}
+
 type DeleteGroupRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Topic string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
@@ -2667,7 +2857,7 @@ type DeleteGroupRequest struct {
 
 func (x *DeleteGroupRequest) Reset() {
 	*x = DeleteGroupRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[31]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2679,7 +2869,7 @@ func (x *DeleteGroupRequest) String() string {
 func (*DeleteGroupRequest) ProtoMessage() {}
 
 func (x *DeleteGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[31]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2692,7 +2882,7 @@ func (x *DeleteGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteGroupRequest.ProtoReflect.Descriptor instead.
 func (*DeleteGroupRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{31}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *DeleteGroupRequest) GetTopic() string {
@@ -2736,7 +2926,7 @@ type DeleteGroupResponse struct {
 
 func (x *DeleteGroupResponse) Reset() {
 	*x = DeleteGroupResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[32]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2748,7 +2938,7 @@ func (x *DeleteGroupResponse) String() string {
 func (*DeleteGroupResponse) ProtoMessage() {}
 
 func (x *DeleteGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[32]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2761,7 +2951,7 @@ func (x *DeleteGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteGroupResponse.ProtoReflect.Descriptor instead.
 func (*DeleteGroupResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{32}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *DeleteGroupResponse) GetExisted() bool {
@@ -2779,17 +2969,22 @@ func (x *DeleteGroupResponse) GetLastSequence() uint64 {
 }
 
 type CancelTimerRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Topic         string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
-	Group         string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
-	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Topic string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	Group string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
+	Name  string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
+	// Cancels only the timer that has this due time and this `subscription`, as ListTimers gave them.
+	// It needs feature level 9. 0: all pending timers of this name, whoever has set them.
+	DueMs uint64 `protobuf:"varint,4,opt,name=due_ms,json=dueMs,proto3" json:"due_ms,omitempty"`
+	// Only with `due_ms`: the subscription whose handler has set the timer; empty for a producer's.
+	Subscription  string `protobuf:"bytes,5,opt,name=subscription,proto3" json:"subscription,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CancelTimerRequest) Reset() {
 	*x = CancelTimerRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[33]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2801,7 +2996,7 @@ func (x *CancelTimerRequest) String() string {
 func (*CancelTimerRequest) ProtoMessage() {}
 
 func (x *CancelTimerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[33]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2814,7 +3009,7 @@ func (x *CancelTimerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelTimerRequest.ProtoReflect.Descriptor instead.
 func (*CancelTimerRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{33}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *CancelTimerRequest) GetTopic() string {
@@ -2838,6 +3033,20 @@ func (x *CancelTimerRequest) GetName() string {
 	return ""
 }
 
+func (x *CancelTimerRequest) GetDueMs() uint64 {
+	if x != nil {
+		return x.DueMs
+	}
+	return 0
+}
+
+func (x *CancelTimerRequest) GetSubscription() string {
+	if x != nil {
+		return x.Subscription
+	}
+	return ""
+}
+
 type CancelTimerResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// False: the group had no such timer. It may have fired, or an earlier call cancelled it. A step
@@ -2849,7 +3058,7 @@ type CancelTimerResponse struct {
 
 func (x *CancelTimerResponse) Reset() {
 	*x = CancelTimerResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[34]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2861,7 +3070,7 @@ func (x *CancelTimerResponse) String() string {
 func (*CancelTimerResponse) ProtoMessage() {}
 
 func (x *CancelTimerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[34]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2874,7 +3083,7 @@ func (x *CancelTimerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelTimerResponse.ProtoReflect.Descriptor instead.
 func (*CancelTimerResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{34}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *CancelTimerResponse) GetCancelled() bool {
@@ -2914,7 +3123,7 @@ type OrderedProduceResponse struct {
 
 func (x *OrderedProduceResponse) Reset() {
 	*x = OrderedProduceResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[35]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2926,7 +3135,7 @@ func (x *OrderedProduceResponse) String() string {
 func (*OrderedProduceResponse) ProtoMessage() {}
 
 func (x *OrderedProduceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[35]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2939,7 +3148,7 @@ func (x *OrderedProduceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderedProduceResponse.ProtoReflect.Descriptor instead.
 func (*OrderedProduceResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{35}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *OrderedProduceResponse) GetPartitionResponses() []*PartitionResponse {
@@ -3026,7 +3235,7 @@ type OrderedProduceCall struct {
 
 func (x *OrderedProduceCall) Reset() {
 	*x = OrderedProduceCall{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[36]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3038,7 +3247,7 @@ func (x *OrderedProduceCall) String() string {
 func (*OrderedProduceCall) ProtoMessage() {}
 
 func (x *OrderedProduceCall) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[36]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3051,7 +3260,7 @@ func (x *OrderedProduceCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderedProduceCall.ProtoReflect.Descriptor instead.
 func (*OrderedProduceCall) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{36}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *OrderedProduceCall) GetCall() uint64 {
@@ -3088,7 +3297,7 @@ type OrderedProduceReply struct {
 
 func (x *OrderedProduceReply) Reset() {
 	*x = OrderedProduceReply{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[37]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3100,7 +3309,7 @@ func (x *OrderedProduceReply) String() string {
 func (*OrderedProduceReply) ProtoMessage() {}
 
 func (x *OrderedProduceReply) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[37]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3113,7 +3322,7 @@ func (x *OrderedProduceReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderedProduceReply.ProtoReflect.Descriptor instead.
 func (*OrderedProduceReply) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{37}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *OrderedProduceReply) GetCall() uint64 {
@@ -3161,7 +3370,7 @@ type CallError struct {
 
 func (x *CallError) Reset() {
 	*x = CallError{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[38]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3173,7 +3382,7 @@ func (x *CallError) String() string {
 func (*CallError) ProtoMessage() {}
 
 func (x *CallError) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[38]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3186,7 +3395,7 @@ func (x *CallError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallError.ProtoReflect.Descriptor instead.
 func (*CallError) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{38}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *CallError) GetCode() string {
@@ -3262,7 +3471,7 @@ type PartitionResponse struct {
 
 func (x *PartitionResponse) Reset() {
 	*x = PartitionResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[39]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3274,7 +3483,7 @@ func (x *PartitionResponse) String() string {
 func (*PartitionResponse) ProtoMessage() {}
 
 func (x *PartitionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[39]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3287,7 +3496,7 @@ func (x *PartitionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionResponse.ProtoReflect.Descriptor instead.
 func (*PartitionResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{39}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *PartitionResponse) GetPartition() uint32 {
@@ -3351,7 +3560,7 @@ type PartitionError struct {
 
 func (x *PartitionError) Reset() {
 	*x = PartitionError{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[40]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3363,7 +3572,7 @@ func (x *PartitionError) String() string {
 func (*PartitionError) ProtoMessage() {}
 
 func (x *PartitionError) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[40]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3376,7 +3585,7 @@ func (x *PartitionError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionError.ProtoReflect.Descriptor instead.
 func (*PartitionError) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{40}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *PartitionError) GetPartition() uint32 {
@@ -3448,7 +3657,7 @@ type ProduceRequest struct {
 
 func (x *ProduceRequest) Reset() {
 	*x = ProduceRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[41]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3460,7 +3669,7 @@ func (x *ProduceRequest) String() string {
 func (*ProduceRequest) ProtoMessage() {}
 
 func (x *ProduceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[41]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3473,7 +3682,7 @@ func (x *ProduceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProduceRequest.ProtoReflect.Descriptor instead.
 func (*ProduceRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{41}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ProduceRequest) GetTopic() string {
@@ -3512,7 +3721,7 @@ type ProduceResponse struct {
 
 func (x *ProduceResponse) Reset() {
 	*x = ProduceResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[42]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3524,7 +3733,7 @@ func (x *ProduceResponse) String() string {
 func (*ProduceResponse) ProtoMessage() {}
 
 func (x *ProduceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[42]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3537,7 +3746,7 @@ func (x *ProduceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProduceResponse.ProtoReflect.Descriptor instead.
 func (*ProduceResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{42}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ProduceResponse) GetPartition() uint32 {
@@ -3603,7 +3812,7 @@ type FetchRequest struct {
 
 func (x *FetchRequest) Reset() {
 	*x = FetchRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[43]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3615,7 +3824,7 @@ func (x *FetchRequest) String() string {
 func (*FetchRequest) ProtoMessage() {}
 
 func (x *FetchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[43]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3628,7 +3837,7 @@ func (x *FetchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchRequest.ProtoReflect.Descriptor instead.
 func (*FetchRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{43}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *FetchRequest) GetTopic() string {
@@ -3762,7 +3971,7 @@ type FetchResponse struct {
 
 func (x *FetchResponse) Reset() {
 	*x = FetchResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[44]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3774,7 +3983,7 @@ func (x *FetchResponse) String() string {
 func (*FetchResponse) ProtoMessage() {}
 
 func (x *FetchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[44]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3787,7 +3996,7 @@ func (x *FetchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchResponse.ProtoReflect.Descriptor instead.
 func (*FetchResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{44}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *FetchResponse) GetPartition() uint32 {
@@ -3899,7 +4108,7 @@ type GetRouteRequest struct {
 
 func (x *GetRouteRequest) Reset() {
 	*x = GetRouteRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[45]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3911,7 +4120,7 @@ func (x *GetRouteRequest) String() string {
 func (*GetRouteRequest) ProtoMessage() {}
 
 func (x *GetRouteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[45]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3924,7 +4133,7 @@ func (x *GetRouteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRouteRequest.ProtoReflect.Descriptor instead.
 func (*GetRouteRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{45}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *GetRouteRequest) GetTopic() string {
@@ -3950,7 +4159,7 @@ type GetRouteResponse struct {
 
 func (x *GetRouteResponse) Reset() {
 	*x = GetRouteResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[46]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3962,7 +4171,7 @@ func (x *GetRouteResponse) String() string {
 func (*GetRouteResponse) ProtoMessage() {}
 
 func (x *GetRouteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[46]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3975,7 +4184,7 @@ func (x *GetRouteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRouteResponse.ProtoReflect.Descriptor instead.
 func (*GetRouteResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{46}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *GetRouteResponse) GetRoute() *Route {
@@ -4011,7 +4220,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[47]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4023,7 +4232,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[47]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4036,7 +4245,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{47}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Route) GetTopic() string {
@@ -4125,7 +4334,7 @@ type ListRoutesRequest struct {
 
 func (x *ListRoutesRequest) Reset() {
 	*x = ListRoutesRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[48]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4137,7 +4346,7 @@ func (x *ListRoutesRequest) String() string {
 func (*ListRoutesRequest) ProtoMessage() {}
 
 func (x *ListRoutesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[48]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4150,7 +4359,7 @@ func (x *ListRoutesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRoutesRequest.ProtoReflect.Descriptor instead.
 func (*ListRoutesRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{48}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ListRoutesRequest) GetTopic() string {
@@ -4200,7 +4409,7 @@ type MoveGroupsRequest struct {
 
 func (x *MoveGroupsRequest) Reset() {
 	*x = MoveGroupsRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[49]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4212,7 +4421,7 @@ func (x *MoveGroupsRequest) String() string {
 func (*MoveGroupsRequest) ProtoMessage() {}
 
 func (x *MoveGroupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[49]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4225,7 +4434,7 @@ func (x *MoveGroupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveGroupsRequest.ProtoReflect.Descriptor instead.
 func (*MoveGroupsRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{49}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *MoveGroupsRequest) GetTopic() string {
@@ -4262,7 +4471,7 @@ type PinGroupRequest struct {
 
 func (x *PinGroupRequest) Reset() {
 	*x = PinGroupRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[50]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4274,7 +4483,7 @@ func (x *PinGroupRequest) String() string {
 func (*PinGroupRequest) ProtoMessage() {}
 
 func (x *PinGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[50]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4287,7 +4496,7 @@ func (x *PinGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinGroupRequest.ProtoReflect.Descriptor instead.
 func (*PinGroupRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{50}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *PinGroupRequest) GetTopic() string {
@@ -4326,7 +4535,7 @@ type PinGroupResponse struct {
 
 func (x *PinGroupResponse) Reset() {
 	*x = PinGroupResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[51]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4338,7 +4547,7 @@ func (x *PinGroupResponse) String() string {
 func (*PinGroupResponse) ProtoMessage() {}
 
 func (x *PinGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[51]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4351,7 +4560,7 @@ func (x *PinGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinGroupResponse.ProtoReflect.Descriptor instead.
 func (*PinGroupResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{51}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{54}
 }
 
 type MoveGroupsResponse struct {
@@ -4365,7 +4574,7 @@ type MoveGroupsResponse struct {
 
 func (x *MoveGroupsResponse) Reset() {
 	*x = MoveGroupsResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[52]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4377,7 +4586,7 @@ func (x *MoveGroupsResponse) String() string {
 func (*MoveGroupsResponse) ProtoMessage() {}
 
 func (x *MoveGroupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[52]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4390,7 +4599,7 @@ func (x *MoveGroupsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveGroupsResponse.ProtoReflect.Descriptor instead.
 func (*MoveGroupsResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{52}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *MoveGroupsResponse) GetMovedGroups() uint32 {
@@ -4411,7 +4620,7 @@ type DescribeTrafficRequest struct {
 
 func (x *DescribeTrafficRequest) Reset() {
 	*x = DescribeTrafficRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[53]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4423,7 +4632,7 @@ func (x *DescribeTrafficRequest) String() string {
 func (*DescribeTrafficRequest) ProtoMessage() {}
 
 func (x *DescribeTrafficRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[53]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4436,7 +4645,7 @@ func (x *DescribeTrafficRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeTrafficRequest.ProtoReflect.Descriptor instead.
 func (*DescribeTrafficRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{53}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *DescribeTrafficRequest) GetTopic() string {
@@ -4468,7 +4677,7 @@ type DescribeTrafficResponse struct {
 
 func (x *DescribeTrafficResponse) Reset() {
 	*x = DescribeTrafficResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[54]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4480,7 +4689,7 @@ func (x *DescribeTrafficResponse) String() string {
 func (*DescribeTrafficResponse) ProtoMessage() {}
 
 func (x *DescribeTrafficResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[54]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4493,7 +4702,7 @@ func (x *DescribeTrafficResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeTrafficResponse.ProtoReflect.Descriptor instead.
 func (*DescribeTrafficResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{54}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *DescribeTrafficResponse) GetPartitions() []*PartitionTraffic {
@@ -4534,7 +4743,7 @@ type PartitionTraffic struct {
 
 func (x *PartitionTraffic) Reset() {
 	*x = PartitionTraffic{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[55]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4546,7 +4755,7 @@ func (x *PartitionTraffic) String() string {
 func (*PartitionTraffic) ProtoMessage() {}
 
 func (x *PartitionTraffic) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[55]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4559,7 +4768,7 @@ func (x *PartitionTraffic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionTraffic.ProtoReflect.Descriptor instead.
 func (*PartitionTraffic) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{55}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *PartitionTraffic) GetPartition() uint32 {
@@ -4609,7 +4818,7 @@ type GroupTraffic struct {
 
 func (x *GroupTraffic) Reset() {
 	*x = GroupTraffic{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[56]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4621,7 +4830,7 @@ func (x *GroupTraffic) String() string {
 func (*GroupTraffic) ProtoMessage() {}
 
 func (x *GroupTraffic) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[56]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4634,7 +4843,7 @@ func (x *GroupTraffic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupTraffic.ProtoReflect.Descriptor instead.
 func (*GroupTraffic) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{56}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *GroupTraffic) GetGroup() string {
@@ -4676,7 +4885,7 @@ type PlannedMove struct {
 
 func (x *PlannedMove) Reset() {
 	*x = PlannedMove{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[57]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4688,7 +4897,7 @@ func (x *PlannedMove) String() string {
 func (*PlannedMove) ProtoMessage() {}
 
 func (x *PlannedMove) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[57]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4701,7 +4910,7 @@ func (x *PlannedMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlannedMove.ProtoReflect.Descriptor instead.
 func (*PlannedMove) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{57}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *PlannedMove) GetGroup() string {
@@ -4733,7 +4942,7 @@ type ListOperationsRequest struct {
 
 func (x *ListOperationsRequest) Reset() {
 	*x = ListOperationsRequest{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[58]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4745,7 +4954,7 @@ func (x *ListOperationsRequest) String() string {
 func (*ListOperationsRequest) ProtoMessage() {}
 
 func (x *ListOperationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[58]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4758,7 +4967,7 @@ func (x *ListOperationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOperationsRequest.ProtoReflect.Descriptor instead.
 func (*ListOperationsRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{58}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{61}
 }
 
 type ListOperationsResponse struct {
@@ -4771,7 +4980,7 @@ type ListOperationsResponse struct {
 
 func (x *ListOperationsResponse) Reset() {
 	*x = ListOperationsResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[59]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4783,7 +4992,7 @@ func (x *ListOperationsResponse) String() string {
 func (*ListOperationsResponse) ProtoMessage() {}
 
 func (x *ListOperationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[59]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4796,7 +5005,7 @@ func (x *ListOperationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOperationsResponse.ProtoReflect.Descriptor instead.
 func (*ListOperationsResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{59}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ListOperationsResponse) GetOperations() []*OperationInfo {
@@ -4828,7 +5037,7 @@ type OperationInfo struct {
 
 func (x *OperationInfo) Reset() {
 	*x = OperationInfo{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[60]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4840,7 +5049,7 @@ func (x *OperationInfo) String() string {
 func (*OperationInfo) ProtoMessage() {}
 
 func (x *OperationInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[60]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4853,7 +5062,7 @@ func (x *OperationInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OperationInfo.ProtoReflect.Descriptor instead.
 func (*OperationInfo) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{60}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *OperationInfo) GetId() uint64 {
@@ -4922,7 +5131,7 @@ type ListRoutesResponse struct {
 
 func (x *ListRoutesResponse) Reset() {
 	*x = ListRoutesResponse{}
-	mi := &file_seriatim_v1_broker_proto_msgTypes[61]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4934,7 +5143,7 @@ func (x *ListRoutesResponse) String() string {
 func (*ListRoutesResponse) ProtoMessage() {}
 
 func (x *ListRoutesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_broker_proto_msgTypes[61]
+	mi := &file_seriatim_v1_broker_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4947,7 +5156,7 @@ func (x *ListRoutesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRoutesResponse.ProtoReflect.Descriptor instead.
 func (*ListRoutesResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{61}
+	return file_seriatim_v1_broker_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ListRoutesResponse) GetRoutes() []*Route {
@@ -5137,7 +5346,19 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x12ListTimersResponse\x121\n" +
 	"\x06timers\x18\x01 \x03(\v2\x19.seriatim.v1.PendingTimerR\x06timers\x12\x14\n" +
 	"\x05total\x18\x02 \x01(\x04R\x05total\x12\x12\n" +
-	"\x04held\x18\x03 \x01(\bR\x04held\"d\n" +
+	"\x04held\x18\x03 \x01(\bR\x04held\"E\n" +
+	"\x17GetTimerMessagesRequest\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +
+	"\x05group\x18\x02 \x01(\tR\x05group\"M\n" +
+	"\x18GetTimerMessagesResponse\x121\n" +
+	"\x06timers\x18\x01 \x03(\v2\x19.seriatim.v1.TimerMessageR\x06timers\"\xb4\x01\n" +
+	"\fTimerMessage\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x15\n" +
+	"\x06due_ms\x18\x02 \x01(\x04R\x05dueMs\x12\"\n" +
+	"\fsubscription\x18\x03 \x01(\tR\fsubscription\x12\x10\n" +
+	"\x03key\x18\x04 \x01(\fR\x03key\x12\x14\n" +
+	"\x05value\x18\x05 \x01(\fR\x05value\x12-\n" +
+	"\aheaders\x18\x06 \x03(\v2\x13.seriatim.v1.HeaderR\aheaders\"d\n" +
 	"\x12DeleteGroupRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12\x10\n" +
@@ -5145,11 +5366,13 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x03why\x18\x04 \x01(\tR\x03why\"T\n" +
 	"\x13DeleteGroupResponse\x12\x18\n" +
 	"\aexisted\x18\x01 \x01(\bR\aexisted\x12#\n" +
-	"\rlast_sequence\x18\x02 \x01(\x04R\flastSequence\"T\n" +
+	"\rlast_sequence\x18\x02 \x01(\x04R\flastSequence\"\x8f\x01\n" +
 	"\x12CancelTimerRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12\x12\n" +
-	"\x04name\x18\x03 \x01(\tR\x04name\"3\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\x12\x15\n" +
+	"\x06due_ms\x18\x04 \x01(\x04R\x05dueMs\x12\"\n" +
+	"\fsubscription\x18\x05 \x01(\tR\fsubscription\"3\n" +
 	"\x13CancelTimerResponse\x12\x1c\n" +
 	"\tcancelled\x18\x01 \x01(\bR\tcancelled\"\xfe\x03\n" +
 	"\x16OrderedProduceResponse\x12O\n" +
@@ -5324,7 +5547,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x05total\x18\a \x01(\x04R\x05total\x12\x1b\n" +
 	"\twaits_for\x18\b \x03(\tR\bwaitsFor\"@\n" +
 	"\x12ListRoutesResponse\x12*\n" +
-	"\x06routes\x18\x01 \x03(\v2\x12.seriatim.v1.RouteR\x06routes*\xe8\x11\n" +
+	"\x06routes\x18\x01 \x03(\v2\x12.seriatim.v1.RouteR\x06routes*\x8d\x12\n" +
 	"\vRequestType\x12\x1c\n" +
 	"\x18REQUEST_TYPE_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14REQUEST_TYPE_PRODUCE\x10\x01\x12\x16\n" +
@@ -5396,7 +5619,8 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"#REQUEST_TYPE_DISCARD_DAMAGED_GROUPS\x10C\x12\x15\n" +
 	"\x11REQUEST_TYPE_CALL\x10D\x12\x1e\n" +
 	"\x1aREQUEST_TYPE_AWAIT_REPLIES\x10E\x12%\n" +
-	"!REQUEST_TYPE_AWAIT_REPLIES_STREAM\x10F*\x9f\x01\n" +
+	"!REQUEST_TYPE_AWAIT_REPLIES_STREAM\x10F\x12#\n" +
+	"\x1fREQUEST_TYPE_GET_TIMER_MESSAGES\x10H*\x9f\x01\n" +
 	"\rMessageStatus\x12\x19\n" +
 	"\x15MESSAGE_STATUS_STORED\x10\x00\x12\x1c\n" +
 	"\x18MESSAGE_STATUS_DUPLICATE\x10\x01\x12\x1e\n" +
@@ -5413,7 +5637,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x11FETCH_FROM_LATEST\x10\x02\x12\x13\n" +
 	"\x0fFETCH_FROM_TIME\x10\x03\x12\x1d\n" +
 	"\x19FETCH_FROM_AFTER_SEQUENCE\x10\x04\x12\x1c\n" +
-	"\x18FETCH_FROM_LAST_MESSAGES\x10\x052\xe4\x0f\n" +
+	"\x18FETCH_FROM_LAST_MESSAGES\x10\x052\xc5\x10\n" +
 	"\x06Broker\x12\\\n" +
 	"\x0fGetCapabilities\x12#.seriatim.v1.GetCapabilitiesRequest\x1a$.seriatim.v1.GetCapabilitiesResponse\x12\\\n" +
 	"\x0fDescribeCluster\x12#.seriatim.v1.DescribeClusterRequest\x1a$.seriatim.v1.DescribeClusterResponse\x12P\n" +
@@ -5441,7 +5665,8 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x0fDescribeTraffic\x12#.seriatim.v1.DescribeTrafficRequest\x1a$.seriatim.v1.DescribeTrafficResponse\x12Y\n" +
 	"\x0eListOperations\x12\".seriatim.v1.ListOperationsRequest\x1a#.seriatim.v1.ListOperationsResponse\x12M\n" +
 	"\n" +
-	"ListTimers\x12\x1e.seriatim.v1.ListTimersRequest\x1a\x1f.seriatim.v1.ListTimersResponse\x12P\n" +
+	"ListTimers\x12\x1e.seriatim.v1.ListTimersRequest\x1a\x1f.seriatim.v1.ListTimersResponse\x12_\n" +
+	"\x10GetTimerMessages\x12$.seriatim.v1.GetTimerMessagesRequest\x1a%.seriatim.v1.GetTimerMessagesResponse\x12P\n" +
 	"\vCancelTimer\x12\x1f.seriatim.v1.CancelTimerRequest\x1a .seriatim.v1.CancelTimerResponse\x12P\n" +
 	"\vDeleteGroup\x12\x1f.seriatim.v1.DeleteGroupRequest\x1a .seriatim.v1.DeleteGroupResponse\x12k\n" +
 	"\x14DiscardDamagedGroups\x12(.seriatim.v1.DiscardDamagedGroupsRequest\x1a).seriatim.v1.DiscardDamagedGroupsResponseB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
@@ -5459,7 +5684,7 @@ func file_seriatim_v1_broker_proto_rawDescGZIP() []byte {
 }
 
 var file_seriatim_v1_broker_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_seriatim_v1_broker_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
+var file_seriatim_v1_broker_proto_msgTypes = make([]protoimpl.MessageInfo, 65)
 var file_seriatim_v1_broker_proto_goTypes = []any{
 	(RequestType)(0),                     // 0: seriatim.v1.RequestType
 	(MessageStatus)(0),                   // 1: seriatim.v1.MessageStatus
@@ -5496,40 +5721,44 @@ var file_seriatim_v1_broker_proto_goTypes = []any{
 	(*OrderedProduceRequest)(nil),        // 32: seriatim.v1.OrderedProduceRequest
 	(*ListTimersRequest)(nil),            // 33: seriatim.v1.ListTimersRequest
 	(*ListTimersResponse)(nil),           // 34: seriatim.v1.ListTimersResponse
-	(*DeleteGroupRequest)(nil),           // 35: seriatim.v1.DeleteGroupRequest
-	(*DeleteGroupResponse)(nil),          // 36: seriatim.v1.DeleteGroupResponse
-	(*CancelTimerRequest)(nil),           // 37: seriatim.v1.CancelTimerRequest
-	(*CancelTimerResponse)(nil),          // 38: seriatim.v1.CancelTimerResponse
-	(*OrderedProduceResponse)(nil),       // 39: seriatim.v1.OrderedProduceResponse
-	(*OrderedProduceCall)(nil),           // 40: seriatim.v1.OrderedProduceCall
-	(*OrderedProduceReply)(nil),          // 41: seriatim.v1.OrderedProduceReply
-	(*CallError)(nil),                    // 42: seriatim.v1.CallError
-	(*PartitionResponse)(nil),            // 43: seriatim.v1.PartitionResponse
-	(*PartitionError)(nil),               // 44: seriatim.v1.PartitionError
-	(*ProduceRequest)(nil),               // 45: seriatim.v1.ProduceRequest
-	(*ProduceResponse)(nil),              // 46: seriatim.v1.ProduceResponse
-	(*FetchRequest)(nil),                 // 47: seriatim.v1.FetchRequest
-	(*FetchResponse)(nil),                // 48: seriatim.v1.FetchResponse
-	(*GetRouteRequest)(nil),              // 49: seriatim.v1.GetRouteRequest
-	(*GetRouteResponse)(nil),             // 50: seriatim.v1.GetRouteResponse
-	(*Route)(nil),                        // 51: seriatim.v1.Route
-	(*ListRoutesRequest)(nil),            // 52: seriatim.v1.ListRoutesRequest
-	(*MoveGroupsRequest)(nil),            // 53: seriatim.v1.MoveGroupsRequest
-	(*PinGroupRequest)(nil),              // 54: seriatim.v1.PinGroupRequest
-	(*PinGroupResponse)(nil),             // 55: seriatim.v1.PinGroupResponse
-	(*MoveGroupsResponse)(nil),           // 56: seriatim.v1.MoveGroupsResponse
-	(*DescribeTrafficRequest)(nil),       // 57: seriatim.v1.DescribeTrafficRequest
-	(*DescribeTrafficResponse)(nil),      // 58: seriatim.v1.DescribeTrafficResponse
-	(*PartitionTraffic)(nil),             // 59: seriatim.v1.PartitionTraffic
-	(*GroupTraffic)(nil),                 // 60: seriatim.v1.GroupTraffic
-	(*PlannedMove)(nil),                  // 61: seriatim.v1.PlannedMove
-	(*ListOperationsRequest)(nil),        // 62: seriatim.v1.ListOperationsRequest
-	(*ListOperationsResponse)(nil),       // 63: seriatim.v1.ListOperationsResponse
-	(*OperationInfo)(nil),                // 64: seriatim.v1.OperationInfo
-	(*ListRoutesResponse)(nil),           // 65: seriatim.v1.ListRoutesResponse
-	(*TimerChange)(nil),                  // 66: seriatim.v1.TimerChange
-	(*Message)(nil),                      // 67: seriatim.v1.Message
-	(*PendingTimer)(nil),                 // 68: seriatim.v1.PendingTimer
+	(*GetTimerMessagesRequest)(nil),      // 35: seriatim.v1.GetTimerMessagesRequest
+	(*GetTimerMessagesResponse)(nil),     // 36: seriatim.v1.GetTimerMessagesResponse
+	(*TimerMessage)(nil),                 // 37: seriatim.v1.TimerMessage
+	(*DeleteGroupRequest)(nil),           // 38: seriatim.v1.DeleteGroupRequest
+	(*DeleteGroupResponse)(nil),          // 39: seriatim.v1.DeleteGroupResponse
+	(*CancelTimerRequest)(nil),           // 40: seriatim.v1.CancelTimerRequest
+	(*CancelTimerResponse)(nil),          // 41: seriatim.v1.CancelTimerResponse
+	(*OrderedProduceResponse)(nil),       // 42: seriatim.v1.OrderedProduceResponse
+	(*OrderedProduceCall)(nil),           // 43: seriatim.v1.OrderedProduceCall
+	(*OrderedProduceReply)(nil),          // 44: seriatim.v1.OrderedProduceReply
+	(*CallError)(nil),                    // 45: seriatim.v1.CallError
+	(*PartitionResponse)(nil),            // 46: seriatim.v1.PartitionResponse
+	(*PartitionError)(nil),               // 47: seriatim.v1.PartitionError
+	(*ProduceRequest)(nil),               // 48: seriatim.v1.ProduceRequest
+	(*ProduceResponse)(nil),              // 49: seriatim.v1.ProduceResponse
+	(*FetchRequest)(nil),                 // 50: seriatim.v1.FetchRequest
+	(*FetchResponse)(nil),                // 51: seriatim.v1.FetchResponse
+	(*GetRouteRequest)(nil),              // 52: seriatim.v1.GetRouteRequest
+	(*GetRouteResponse)(nil),             // 53: seriatim.v1.GetRouteResponse
+	(*Route)(nil),                        // 54: seriatim.v1.Route
+	(*ListRoutesRequest)(nil),            // 55: seriatim.v1.ListRoutesRequest
+	(*MoveGroupsRequest)(nil),            // 56: seriatim.v1.MoveGroupsRequest
+	(*PinGroupRequest)(nil),              // 57: seriatim.v1.PinGroupRequest
+	(*PinGroupResponse)(nil),             // 58: seriatim.v1.PinGroupResponse
+	(*MoveGroupsResponse)(nil),           // 59: seriatim.v1.MoveGroupsResponse
+	(*DescribeTrafficRequest)(nil),       // 60: seriatim.v1.DescribeTrafficRequest
+	(*DescribeTrafficResponse)(nil),      // 61: seriatim.v1.DescribeTrafficResponse
+	(*PartitionTraffic)(nil),             // 62: seriatim.v1.PartitionTraffic
+	(*GroupTraffic)(nil),                 // 63: seriatim.v1.GroupTraffic
+	(*PlannedMove)(nil),                  // 64: seriatim.v1.PlannedMove
+	(*ListOperationsRequest)(nil),        // 65: seriatim.v1.ListOperationsRequest
+	(*ListOperationsResponse)(nil),       // 66: seriatim.v1.ListOperationsResponse
+	(*OperationInfo)(nil),                // 67: seriatim.v1.OperationInfo
+	(*ListRoutesResponse)(nil),           // 68: seriatim.v1.ListRoutesResponse
+	(*TimerChange)(nil),                  // 69: seriatim.v1.TimerChange
+	(*Message)(nil),                      // 70: seriatim.v1.Message
+	(*PendingTimer)(nil),                 // 71: seriatim.v1.PendingTimer
+	(*Header)(nil),                       // 72: seriatim.v1.Header
 }
 var file_seriatim_v1_broker_proto_depIdxs = []int32{
 	8,  // 0: seriatim.v1.DescribeClusterResponse.nodes:type_name -> seriatim.v1.NodeInfo
@@ -5542,79 +5771,83 @@ var file_seriatim_v1_broker_proto_depIdxs = []int32{
 	10, // 7: seriatim.v1.DescribeTopicResponse.partitions:type_name -> seriatim.v1.PartitionInfo
 	19, // 8: seriatim.v1.AlterTopicRequest.settings:type_name -> seriatim.v1.TopicSetting
 	14, // 9: seriatim.v1.AlterTopicResponse.topic:type_name -> seriatim.v1.TopicInfo
-	44, // 10: seriatim.v1.OpenWriterResponse.partition_errors:type_name -> seriatim.v1.PartitionError
-	66, // 11: seriatim.v1.OrderedProduceRequest.timers:type_name -> seriatim.v1.TimerChange
-	67, // 12: seriatim.v1.OrderedProduceRequest.messages:type_name -> seriatim.v1.Message
-	68, // 13: seriatim.v1.ListTimersResponse.timers:type_name -> seriatim.v1.PendingTimer
-	43, // 14: seriatim.v1.OrderedProduceResponse.partition_responses:type_name -> seriatim.v1.PartitionResponse
-	44, // 15: seriatim.v1.OrderedProduceResponse.partition_errors:type_name -> seriatim.v1.PartitionError
-	1,  // 16: seriatim.v1.OrderedProduceResponse.statuses:type_name -> seriatim.v1.MessageStatus
-	2,  // 17: seriatim.v1.OrderedProduceResponse.cancel_results:type_name -> seriatim.v1.CancelResult
-	32, // 18: seriatim.v1.OrderedProduceCall.request:type_name -> seriatim.v1.OrderedProduceRequest
-	39, // 19: seriatim.v1.OrderedProduceReply.response:type_name -> seriatim.v1.OrderedProduceResponse
-	42, // 20: seriatim.v1.OrderedProduceReply.error:type_name -> seriatim.v1.CallError
-	67, // 21: seriatim.v1.ProduceRequest.messages:type_name -> seriatim.v1.Message
-	3,  // 22: seriatim.v1.FetchRequest.from:type_name -> seriatim.v1.FetchFrom
-	67, // 23: seriatim.v1.FetchResponse.messages:type_name -> seriatim.v1.Message
-	51, // 24: seriatim.v1.GetRouteResponse.route:type_name -> seriatim.v1.Route
-	59, // 25: seriatim.v1.DescribeTrafficResponse.partitions:type_name -> seriatim.v1.PartitionTraffic
-	60, // 26: seriatim.v1.DescribeTrafficResponse.groups:type_name -> seriatim.v1.GroupTraffic
-	61, // 27: seriatim.v1.DescribeTrafficResponse.moves:type_name -> seriatim.v1.PlannedMove
-	64, // 28: seriatim.v1.ListOperationsResponse.operations:type_name -> seriatim.v1.OperationInfo
-	51, // 29: seriatim.v1.ListRoutesResponse.routes:type_name -> seriatim.v1.Route
-	4,  // 30: seriatim.v1.Broker.GetCapabilities:input_type -> seriatim.v1.GetCapabilitiesRequest
-	6,  // 31: seriatim.v1.Broker.DescribeCluster:input_type -> seriatim.v1.DescribeClusterRequest
-	12, // 32: seriatim.v1.Broker.CreateTopic:input_type -> seriatim.v1.CreateTopicRequest
-	15, // 33: seriatim.v1.Broker.ListTopics:input_type -> seriatim.v1.ListTopicsRequest
-	17, // 34: seriatim.v1.Broker.DescribeTopic:input_type -> seriatim.v1.DescribeTopicRequest
-	20, // 35: seriatim.v1.Broker.AlterTopic:input_type -> seriatim.v1.AlterTopicRequest
-	22, // 36: seriatim.v1.Broker.DeleteTopic:input_type -> seriatim.v1.DeleteTopicRequest
-	24, // 37: seriatim.v1.Broker.DiscardEmits:input_type -> seriatim.v1.DiscardEmitsRequest
-	28, // 38: seriatim.v1.Broker.InitProducer:input_type -> seriatim.v1.InitProducerRequest
-	30, // 39: seriatim.v1.Broker.OpenWriter:input_type -> seriatim.v1.OpenWriterRequest
-	32, // 40: seriatim.v1.Broker.OrderedProduce:input_type -> seriatim.v1.OrderedProduceRequest
-	40, // 41: seriatim.v1.Broker.OrderedProduceStream:input_type -> seriatim.v1.OrderedProduceCall
-	45, // 42: seriatim.v1.Broker.Produce:input_type -> seriatim.v1.ProduceRequest
-	47, // 43: seriatim.v1.Broker.Fetch:input_type -> seriatim.v1.FetchRequest
-	49, // 44: seriatim.v1.Broker.GetRoute:input_type -> seriatim.v1.GetRouteRequest
-	52, // 45: seriatim.v1.Broker.ListRoutes:input_type -> seriatim.v1.ListRoutesRequest
-	53, // 46: seriatim.v1.Broker.MoveGroups:input_type -> seriatim.v1.MoveGroupsRequest
-	54, // 47: seriatim.v1.Broker.PinGroup:input_type -> seriatim.v1.PinGroupRequest
-	57, // 48: seriatim.v1.Broker.DescribeTraffic:input_type -> seriatim.v1.DescribeTrafficRequest
-	62, // 49: seriatim.v1.Broker.ListOperations:input_type -> seriatim.v1.ListOperationsRequest
-	33, // 50: seriatim.v1.Broker.ListTimers:input_type -> seriatim.v1.ListTimersRequest
-	37, // 51: seriatim.v1.Broker.CancelTimer:input_type -> seriatim.v1.CancelTimerRequest
-	35, // 52: seriatim.v1.Broker.DeleteGroup:input_type -> seriatim.v1.DeleteGroupRequest
-	26, // 53: seriatim.v1.Broker.DiscardDamagedGroups:input_type -> seriatim.v1.DiscardDamagedGroupsRequest
-	5,  // 54: seriatim.v1.Broker.GetCapabilities:output_type -> seriatim.v1.GetCapabilitiesResponse
-	7,  // 55: seriatim.v1.Broker.DescribeCluster:output_type -> seriatim.v1.DescribeClusterResponse
-	13, // 56: seriatim.v1.Broker.CreateTopic:output_type -> seriatim.v1.CreateTopicResponse
-	16, // 57: seriatim.v1.Broker.ListTopics:output_type -> seriatim.v1.ListTopicsResponse
-	18, // 58: seriatim.v1.Broker.DescribeTopic:output_type -> seriatim.v1.DescribeTopicResponse
-	21, // 59: seriatim.v1.Broker.AlterTopic:output_type -> seriatim.v1.AlterTopicResponse
-	23, // 60: seriatim.v1.Broker.DeleteTopic:output_type -> seriatim.v1.DeleteTopicResponse
-	25, // 61: seriatim.v1.Broker.DiscardEmits:output_type -> seriatim.v1.DiscardEmitsResponse
-	29, // 62: seriatim.v1.Broker.InitProducer:output_type -> seriatim.v1.InitProducerResponse
-	31, // 63: seriatim.v1.Broker.OpenWriter:output_type -> seriatim.v1.OpenWriterResponse
-	39, // 64: seriatim.v1.Broker.OrderedProduce:output_type -> seriatim.v1.OrderedProduceResponse
-	41, // 65: seriatim.v1.Broker.OrderedProduceStream:output_type -> seriatim.v1.OrderedProduceReply
-	46, // 66: seriatim.v1.Broker.Produce:output_type -> seriatim.v1.ProduceResponse
-	48, // 67: seriatim.v1.Broker.Fetch:output_type -> seriatim.v1.FetchResponse
-	50, // 68: seriatim.v1.Broker.GetRoute:output_type -> seriatim.v1.GetRouteResponse
-	65, // 69: seriatim.v1.Broker.ListRoutes:output_type -> seriatim.v1.ListRoutesResponse
-	56, // 70: seriatim.v1.Broker.MoveGroups:output_type -> seriatim.v1.MoveGroupsResponse
-	55, // 71: seriatim.v1.Broker.PinGroup:output_type -> seriatim.v1.PinGroupResponse
-	58, // 72: seriatim.v1.Broker.DescribeTraffic:output_type -> seriatim.v1.DescribeTrafficResponse
-	63, // 73: seriatim.v1.Broker.ListOperations:output_type -> seriatim.v1.ListOperationsResponse
-	34, // 74: seriatim.v1.Broker.ListTimers:output_type -> seriatim.v1.ListTimersResponse
-	38, // 75: seriatim.v1.Broker.CancelTimer:output_type -> seriatim.v1.CancelTimerResponse
-	36, // 76: seriatim.v1.Broker.DeleteGroup:output_type -> seriatim.v1.DeleteGroupResponse
-	27, // 77: seriatim.v1.Broker.DiscardDamagedGroups:output_type -> seriatim.v1.DiscardDamagedGroupsResponse
-	54, // [54:78] is the sub-list for method output_type
-	30, // [30:54] is the sub-list for method input_type
-	30, // [30:30] is the sub-list for extension type_name
-	30, // [30:30] is the sub-list for extension extendee
-	0,  // [0:30] is the sub-list for field type_name
+	47, // 10: seriatim.v1.OpenWriterResponse.partition_errors:type_name -> seriatim.v1.PartitionError
+	69, // 11: seriatim.v1.OrderedProduceRequest.timers:type_name -> seriatim.v1.TimerChange
+	70, // 12: seriatim.v1.OrderedProduceRequest.messages:type_name -> seriatim.v1.Message
+	71, // 13: seriatim.v1.ListTimersResponse.timers:type_name -> seriatim.v1.PendingTimer
+	37, // 14: seriatim.v1.GetTimerMessagesResponse.timers:type_name -> seriatim.v1.TimerMessage
+	72, // 15: seriatim.v1.TimerMessage.headers:type_name -> seriatim.v1.Header
+	46, // 16: seriatim.v1.OrderedProduceResponse.partition_responses:type_name -> seriatim.v1.PartitionResponse
+	47, // 17: seriatim.v1.OrderedProduceResponse.partition_errors:type_name -> seriatim.v1.PartitionError
+	1,  // 18: seriatim.v1.OrderedProduceResponse.statuses:type_name -> seriatim.v1.MessageStatus
+	2,  // 19: seriatim.v1.OrderedProduceResponse.cancel_results:type_name -> seriatim.v1.CancelResult
+	32, // 20: seriatim.v1.OrderedProduceCall.request:type_name -> seriatim.v1.OrderedProduceRequest
+	42, // 21: seriatim.v1.OrderedProduceReply.response:type_name -> seriatim.v1.OrderedProduceResponse
+	45, // 22: seriatim.v1.OrderedProduceReply.error:type_name -> seriatim.v1.CallError
+	70, // 23: seriatim.v1.ProduceRequest.messages:type_name -> seriatim.v1.Message
+	3,  // 24: seriatim.v1.FetchRequest.from:type_name -> seriatim.v1.FetchFrom
+	70, // 25: seriatim.v1.FetchResponse.messages:type_name -> seriatim.v1.Message
+	54, // 26: seriatim.v1.GetRouteResponse.route:type_name -> seriatim.v1.Route
+	62, // 27: seriatim.v1.DescribeTrafficResponse.partitions:type_name -> seriatim.v1.PartitionTraffic
+	63, // 28: seriatim.v1.DescribeTrafficResponse.groups:type_name -> seriatim.v1.GroupTraffic
+	64, // 29: seriatim.v1.DescribeTrafficResponse.moves:type_name -> seriatim.v1.PlannedMove
+	67, // 30: seriatim.v1.ListOperationsResponse.operations:type_name -> seriatim.v1.OperationInfo
+	54, // 31: seriatim.v1.ListRoutesResponse.routes:type_name -> seriatim.v1.Route
+	4,  // 32: seriatim.v1.Broker.GetCapabilities:input_type -> seriatim.v1.GetCapabilitiesRequest
+	6,  // 33: seriatim.v1.Broker.DescribeCluster:input_type -> seriatim.v1.DescribeClusterRequest
+	12, // 34: seriatim.v1.Broker.CreateTopic:input_type -> seriatim.v1.CreateTopicRequest
+	15, // 35: seriatim.v1.Broker.ListTopics:input_type -> seriatim.v1.ListTopicsRequest
+	17, // 36: seriatim.v1.Broker.DescribeTopic:input_type -> seriatim.v1.DescribeTopicRequest
+	20, // 37: seriatim.v1.Broker.AlterTopic:input_type -> seriatim.v1.AlterTopicRequest
+	22, // 38: seriatim.v1.Broker.DeleteTopic:input_type -> seriatim.v1.DeleteTopicRequest
+	24, // 39: seriatim.v1.Broker.DiscardEmits:input_type -> seriatim.v1.DiscardEmitsRequest
+	28, // 40: seriatim.v1.Broker.InitProducer:input_type -> seriatim.v1.InitProducerRequest
+	30, // 41: seriatim.v1.Broker.OpenWriter:input_type -> seriatim.v1.OpenWriterRequest
+	32, // 42: seriatim.v1.Broker.OrderedProduce:input_type -> seriatim.v1.OrderedProduceRequest
+	43, // 43: seriatim.v1.Broker.OrderedProduceStream:input_type -> seriatim.v1.OrderedProduceCall
+	48, // 44: seriatim.v1.Broker.Produce:input_type -> seriatim.v1.ProduceRequest
+	50, // 45: seriatim.v1.Broker.Fetch:input_type -> seriatim.v1.FetchRequest
+	52, // 46: seriatim.v1.Broker.GetRoute:input_type -> seriatim.v1.GetRouteRequest
+	55, // 47: seriatim.v1.Broker.ListRoutes:input_type -> seriatim.v1.ListRoutesRequest
+	56, // 48: seriatim.v1.Broker.MoveGroups:input_type -> seriatim.v1.MoveGroupsRequest
+	57, // 49: seriatim.v1.Broker.PinGroup:input_type -> seriatim.v1.PinGroupRequest
+	60, // 50: seriatim.v1.Broker.DescribeTraffic:input_type -> seriatim.v1.DescribeTrafficRequest
+	65, // 51: seriatim.v1.Broker.ListOperations:input_type -> seriatim.v1.ListOperationsRequest
+	33, // 52: seriatim.v1.Broker.ListTimers:input_type -> seriatim.v1.ListTimersRequest
+	35, // 53: seriatim.v1.Broker.GetTimerMessages:input_type -> seriatim.v1.GetTimerMessagesRequest
+	40, // 54: seriatim.v1.Broker.CancelTimer:input_type -> seriatim.v1.CancelTimerRequest
+	38, // 55: seriatim.v1.Broker.DeleteGroup:input_type -> seriatim.v1.DeleteGroupRequest
+	26, // 56: seriatim.v1.Broker.DiscardDamagedGroups:input_type -> seriatim.v1.DiscardDamagedGroupsRequest
+	5,  // 57: seriatim.v1.Broker.GetCapabilities:output_type -> seriatim.v1.GetCapabilitiesResponse
+	7,  // 58: seriatim.v1.Broker.DescribeCluster:output_type -> seriatim.v1.DescribeClusterResponse
+	13, // 59: seriatim.v1.Broker.CreateTopic:output_type -> seriatim.v1.CreateTopicResponse
+	16, // 60: seriatim.v1.Broker.ListTopics:output_type -> seriatim.v1.ListTopicsResponse
+	18, // 61: seriatim.v1.Broker.DescribeTopic:output_type -> seriatim.v1.DescribeTopicResponse
+	21, // 62: seriatim.v1.Broker.AlterTopic:output_type -> seriatim.v1.AlterTopicResponse
+	23, // 63: seriatim.v1.Broker.DeleteTopic:output_type -> seriatim.v1.DeleteTopicResponse
+	25, // 64: seriatim.v1.Broker.DiscardEmits:output_type -> seriatim.v1.DiscardEmitsResponse
+	29, // 65: seriatim.v1.Broker.InitProducer:output_type -> seriatim.v1.InitProducerResponse
+	31, // 66: seriatim.v1.Broker.OpenWriter:output_type -> seriatim.v1.OpenWriterResponse
+	42, // 67: seriatim.v1.Broker.OrderedProduce:output_type -> seriatim.v1.OrderedProduceResponse
+	44, // 68: seriatim.v1.Broker.OrderedProduceStream:output_type -> seriatim.v1.OrderedProduceReply
+	49, // 69: seriatim.v1.Broker.Produce:output_type -> seriatim.v1.ProduceResponse
+	51, // 70: seriatim.v1.Broker.Fetch:output_type -> seriatim.v1.FetchResponse
+	53, // 71: seriatim.v1.Broker.GetRoute:output_type -> seriatim.v1.GetRouteResponse
+	68, // 72: seriatim.v1.Broker.ListRoutes:output_type -> seriatim.v1.ListRoutesResponse
+	59, // 73: seriatim.v1.Broker.MoveGroups:output_type -> seriatim.v1.MoveGroupsResponse
+	58, // 74: seriatim.v1.Broker.PinGroup:output_type -> seriatim.v1.PinGroupResponse
+	61, // 75: seriatim.v1.Broker.DescribeTraffic:output_type -> seriatim.v1.DescribeTrafficResponse
+	66, // 76: seriatim.v1.Broker.ListOperations:output_type -> seriatim.v1.ListOperationsResponse
+	34, // 77: seriatim.v1.Broker.ListTimers:output_type -> seriatim.v1.ListTimersResponse
+	36, // 78: seriatim.v1.Broker.GetTimerMessages:output_type -> seriatim.v1.GetTimerMessagesResponse
+	41, // 79: seriatim.v1.Broker.CancelTimer:output_type -> seriatim.v1.CancelTimerResponse
+	39, // 80: seriatim.v1.Broker.DeleteGroup:output_type -> seriatim.v1.DeleteGroupResponse
+	27, // 81: seriatim.v1.Broker.DiscardDamagedGroups:output_type -> seriatim.v1.DiscardDamagedGroupsResponse
+	57, // [57:82] is the sub-list for method output_type
+	32, // [32:57] is the sub-list for method input_type
+	32, // [32:32] is the sub-list for extension type_name
+	32, // [32:32] is the sub-list for extension extendee
+	0,  // [0:32] is the sub-list for field type_name
 }
 
 func init() { file_seriatim_v1_broker_proto_init() }
@@ -5629,7 +5862,7 @@ func file_seriatim_v1_broker_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_seriatim_v1_broker_proto_rawDesc), len(file_seriatim_v1_broker_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   62,
+			NumMessages:   65,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -39,6 +39,7 @@ const (
 	Broker_DescribeTraffic_FullMethodName      = "/seriatim.v1.Broker/DescribeTraffic"
 	Broker_ListOperations_FullMethodName       = "/seriatim.v1.Broker/ListOperations"
 	Broker_ListTimers_FullMethodName           = "/seriatim.v1.Broker/ListTimers"
+	Broker_GetTimerMessages_FullMethodName     = "/seriatim.v1.Broker/GetTimerMessages"
 	Broker_CancelTimer_FullMethodName          = "/seriatim.v1.Broker/CancelTimer"
 	Broker_DeleteGroup_FullMethodName          = "/seriatim.v1.Broker/DeleteGroup"
 	Broker_DiscardDamagedGroups_FullMethodName = "/seriatim.v1.Broker/DiscardDamagedGroups"
@@ -172,6 +173,9 @@ type BrokerClient interface {
 	// UNKNOWN_TOPIC. UNAVAILABLE: NO_LEADER, NOT_LEADER, STALE_ROUTE (the group moves).
 	// UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
 	ListTimers(ctx context.Context, in *ListTimersRequest, opts ...grpc.CallOption) (*ListTimersResponse, error)
+	// The pending timers of one group with their messages, the earliest first. It wakes no group.
+	// It needs feature level 9. Errors as ListTimers.
+	GetTimerMessages(ctx context.Context, in *GetTimerMessagesRequest, opts ...grpc.CallOption) (*GetTimerMessagesResponse, error)
 	// Cancels one timer, and says whether it was pending. This call is for operators: it has no order
 	// with the sends of a producer, as a TimerChange has. Errors as ListTimers, and also DISK_FULL,
 	// OVERLOADED, and NOT_COMMITTED with outcome unknown.
@@ -432,6 +436,16 @@ func (c *brokerClient) ListTimers(ctx context.Context, in *ListTimersRequest, op
 	return out, nil
 }
 
+func (c *brokerClient) GetTimerMessages(ctx context.Context, in *GetTimerMessagesRequest, opts ...grpc.CallOption) (*GetTimerMessagesResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(GetTimerMessagesResponse)
+	err := c.cc.Invoke(ctx, Broker_GetTimerMessages_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *brokerClient) CancelTimer(ctx context.Context, in *CancelTimerRequest, opts ...grpc.CallOption) (*CancelTimerResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(CancelTimerResponse)
@@ -590,6 +604,9 @@ type BrokerServer interface {
 	// UNKNOWN_TOPIC. UNAVAILABLE: NO_LEADER, NOT_LEADER, STALE_ROUTE (the group moves).
 	// UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
 	ListTimers(context.Context, *ListTimersRequest) (*ListTimersResponse, error)
+	// The pending timers of one group with their messages, the earliest first. It wakes no group.
+	// It needs feature level 9. Errors as ListTimers.
+	GetTimerMessages(context.Context, *GetTimerMessagesRequest) (*GetTimerMessagesResponse, error)
 	// Cancels one timer, and says whether it was pending. This call is for operators: it has no order
 	// with the sends of a producer, as a TimerChange has. Errors as ListTimers, and also DISK_FULL,
 	// OVERLOADED, and NOT_COMMITTED with outcome unknown.
@@ -681,6 +698,9 @@ func (UnimplementedBrokerServer) ListOperations(context.Context, *ListOperations
 }
 func (UnimplementedBrokerServer) ListTimers(context.Context, *ListTimersRequest) (*ListTimersResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ListTimers not implemented")
+}
+func (UnimplementedBrokerServer) GetTimerMessages(context.Context, *GetTimerMessagesRequest) (*GetTimerMessagesResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method GetTimerMessages not implemented")
 }
 func (UnimplementedBrokerServer) CancelTimer(context.Context, *CancelTimerRequest) (*CancelTimerResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method CancelTimer not implemented")
@@ -1065,6 +1085,24 @@ func _Broker_ListTimers_Handler(srv interface{}, ctx context.Context, dec func(i
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Broker_GetTimerMessages_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(GetTimerMessagesRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(BrokerServer).GetTimerMessages(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Broker_GetTimerMessages_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(BrokerServer).GetTimerMessages(ctx, req.(*GetTimerMessagesRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Broker_CancelTimer_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(CancelTimerRequest)
 	if err := dec(in); err != nil {
@@ -1197,6 +1235,10 @@ var Broker_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ListTimers",
 			Handler:    _Broker_ListTimers_Handler,
+		},
+		{
+			MethodName: "GetTimerMessages",
+			Handler:    _Broker_GetTimerMessages_Handler,
 		},
 		{
 			MethodName: "CancelTimer",

@@ -56,7 +56,7 @@ export type {
   SubscriptionChanges,
   SubscriptionStart,
 } from './admin/subscription-info.ts';
-export type { TimerCalls, TimerListOptions } from './admin/timer-calls.ts';
+export type { TimerCalls, TimerListOptions, TimerWithMessage } from './admin/timer-calls.ts';
 export type {
   DeleteTopicOptions,
   NewTopic,

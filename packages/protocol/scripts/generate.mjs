@@ -28,6 +28,8 @@ const READ_BY_HAND = new Set(['OrderedProduceRequest', 'ProduceRequest', 'Ordere
 const WITH_RAW_MESSAGE = new Set(['TimerChange', 'Emit']);
 /** Fields that a request got after its release. Programs that leave them out must still compile. */
 const OPTIONAL = new Set([
+  'CancelTimerRequest.dueMs',
+  'CancelTimerRequest.subscription',
   'DeleteTopicRequest.discardEmits',
   'DescribeClusterRequest.leadersOf',
   'ListRoutesRequest.awakeOnly',

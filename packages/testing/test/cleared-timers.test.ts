@@ -45,7 +45,14 @@ describe.each(['awake', 'asleep'])('the timers of a group that is %s', (place) =
   it('are gone after the reset, and the group can end', async () => {
     const { admin, broker, clear, listed, stored } = await setUp(place);
     expect(await listed()).toEqual([2, 'near', 'far']);
+    const read = await admin.timers.read('t', 'g');
+    expect(read.map(({ name, subscription, value }) => `${name} ${subscription} ${value}`)).toEqual([
+      'near s near',
+      'far s far',
+    ]);
+    expect((await admin.routes.get('t', 'g')).asleep).toBe(place === 'asleep');
     await clear('latest');
+    expect(await admin.timers.read('t', 'g')).toEqual([]);
     expect([await listed(), await listed({ group: 'g' })]).toEqual([[0], [0]]);
     await broker.advance('20m');
     expect(await stored()).toEqual(['created']);

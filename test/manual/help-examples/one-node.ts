@@ -83,6 +83,7 @@ const MESSAGES: Trials = {
         .schedule('orders', { group: 'order-17', name: 'payment', value: 'late', after: '1d' }),
     prints: /^order-17\tpayment\t/m,
   },
+  'timer read': { prints: /^\{"name":"payment",.*"value":"late"\}\n$/ },
   'timer cancel': { prints: /^timer payment of order-17 cancelled/ },
   'group rewind': { prints: /^2 messages will be delivered again/, holds: isState('ready') },
   'subscription pause': { prints: /billing of orders is paused/, holds: isState('paused') },

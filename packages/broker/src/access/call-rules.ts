@@ -71,6 +71,8 @@ export const CALL_RULES: { readonly [Name in MethodName]: CallRule<RequestOf<Nam
   DescribeTraffic: call(onTopic('admin')),
   ListOperations: call(clusterAdmin),
   ListTimers: call(onTopic('consume', 'resolve')),
+  // These become messages of the topic, so they need the same right as Fetch.
+  GetTimerMessages: call(onTopic('read')),
   CancelTimer: action(onTopic('produce', 'resolve')),
 
   Consume: call(onTopic('consume')),

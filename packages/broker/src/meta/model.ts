@@ -60,6 +60,8 @@ export const TIMERS_LEVEL = 8;
 export const STEPS_LEVEL = 8;
 /** A group's list of timers says which handler has set each one, and which have fired. */
 export const HANDLER_TIMERS_LEVEL = 9;
+/** An operator can read the messages of timers, and cancel a timer by its due time. */
+export const TIMER_MESSAGES_LEVEL = 9;
 /** The states of a subscription can be listed. */
 export const STATE_LIST_LEVEL = 9;
 /** From this level on, a step can reply to a caller. */

@@ -5,7 +5,7 @@ import { APPEND } from './partition-appender.ts';
 import { readRange } from './read-range.ts';
 import { FIND_GROUPS, LIST_GROUPS, SCREEN_GROUPS } from './sleeping-groups.ts';
 import { GROUP_STATUS, PARTITION_STATUS } from './status.ts';
-import { CANCEL_TIMER, HANDLER_TIMERS, LIST_TIMERS } from './timers.ts';
+import { CANCEL_TIMER, HANDLER_TIMERS, LIST_TIMERS, TIMER_MESSAGES } from './timers.ts';
 
 /** Answers the calls that other nodes make for their producers and readers. */
 export function servePartitionCalls(ports: CallPorts): void {
@@ -21,4 +21,5 @@ export function servePartitionCalls(ports: CallPorts): void {
   serveLeader(ports, LIST_TIMERS);
   serveLeader(ports, CANCEL_TIMER);
   serveLeader(ports, HANDLER_TIMERS);
+  serveLeader(ports, TIMER_MESSAGES);
 }

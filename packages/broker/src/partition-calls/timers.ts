@@ -1,16 +1,18 @@
 /** Calls PartitionTimers at a partition's leader. All calls need at least feature level 8. */
-import type { CancelTimerResponse } from '@seriatim/protocol';
+import type { CancelTimerResponse, TimerMessage } from '@seriatim/protocol';
 import type { GroupRoute } from '../contracts/move.ts';
-import type { TimerPage } from '../contracts/partition-timers.ts';
+import type { TimerMark, TimerPage } from '../contracts/partition-timers.ts';
 import type { Timer } from '../contracts/timers.ts';
 import { CALL_KINDS } from '../peer/call.ts';
 import { binary, json } from '../peer/codec.ts';
-import { TIMER_LIST } from '../peer/timer-codec.ts';
+import { TIMER_LIST, TIMER_MESSAGE_LIST } from '../peer/timer-codec.ts';
 import { type LeaderCall, replicaOf, type ShardRequest } from './leader-call.ts';
 
 type ListRequest = ShardRequest & { readonly route: GroupRoute | null; readonly limit: number };
-type CancelRequest = ShardRequest & { readonly route: GroupRoute; readonly name: string };
-type HandlersRequest = ShardRequest & { readonly route: GroupRoute; readonly subscription: number };
+type GroupRequest = ShardRequest & { readonly route: GroupRoute };
+/** `only` needs feature level 9, because an earlier release would ignore it. */
+type CancelRequest = GroupRequest & { readonly name: string; readonly only?: TimerMark };
+type HandlersRequest = GroupRequest & { readonly subscription: number };
 
 export const LIST_TIMERS: LeaderCall<ListRequest, TimerPage> = {
   kind: CALL_KINDS.listTimers,
@@ -25,8 +27,8 @@ export const CANCEL_TIMER: LeaderCall<CancelRequest, CancelTimerResponse> = {
   request: json('a timer to cancel'),
   answer: json('the result of a cancel'),
   isAction: () => true,
-  handle: async (ports, { shard, route, name }, deadline) => ({
-    cancelled: await replicaOf(ports, shard).timers.cancel(route, name, deadline),
+  handle: async (ports, { shard, route, name, only }, deadline) => ({
+    cancelled: await replicaOf(ports, shard).timers.cancel(route, name, deadline, only),
   }),
 };
 
@@ -37,4 +39,12 @@ export const HANDLER_TIMERS: LeaderCall<HandlersRequest, readonly Timer[]> = {
   answer: binary(TIMER_LIST),
   handle: (ports, { shard, route, subscription }, deadline) =>
     replicaOf(ports, shard).timers.ofHandlers(route, subscription, deadline),
+};
+
+/** Needs feature level 9. */
+export const TIMER_MESSAGES: LeaderCall<GroupRequest, readonly TimerMessage[]> = {
+  kind: CALL_KINDS.timerMessages,
+  request: json('a request for the messages of timers'),
+  answer: binary(TIMER_MESSAGE_LIST),
+  handle: (ports, { shard, route }, deadline) => replicaOf(ports, shard).timers.messages(route, deadline),
 };

@@ -40,6 +40,7 @@ export const CALL_KINDS = {
   screenGroups: 112,
   askReplies: 118,
   tellReplies: 119,
+  timerMessages: 122,
 } as const;
 
 /** The kind of work of the calls that serve only one purpose. */
@@ -62,6 +63,7 @@ export const WORK_OF_PEER_CALL: Readonly<Record<number, WorkKind>> = {
   [CALL_KINDS.retentionPreview]: 'admin',
   [CALL_KINDS.listGroups]: 'admin',
   [CALL_KINDS.listTimers]: 'admin',
+  [CALL_KINDS.timerMessages]: 'admin',
 };
 
 /** One kind of call, and how its request and its answer travel. */

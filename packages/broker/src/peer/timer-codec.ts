@@ -1,5 +1,6 @@
 /** Encodes timers and their changes for other nodes, and for an outbox. */
 import { DecodeError } from '@seriatim/bytes';
+import type { Header, TimerMessage } from '@seriatim/protocol';
 import type { RunTimers } from '../contracts/cluster.ts';
 import type { FiredAt, Timer, TimerOrigin, WantedChange } from '../contracts/timers.ts';
 import { bytes, type Field, flag, list, nullable, record, text, varint } from './codec.ts';
@@ -63,12 +64,25 @@ export const RUN_TIMERS: Field<Changes | null> = {
   },
 };
 
+const ANY_BYTES: Field<Uint8Array> = { write: (writer, value) => writer.delimited(value), read: bytes.read };
+
 export const TIMER_LIST: Field<readonly Timer[]> = list(
   record<Timer>({
     name: text,
     due: varint,
-    message: { write: (writer, message) => writer.delimited(message), read: bytes.read },
+    message: ANY_BYTES,
     origin: ORIGIN,
     fired: optional(record<FiredAt>({ sequence: varint, offset: varint })),
+  }),
+);
+
+export const TIMER_MESSAGE_LIST: Field<readonly TimerMessage[]> = list(
+  record<TimerMessage>({
+    name: text,
+    dueMs: varint,
+    subscription: text,
+    key: ANY_BYTES,
+    value: ANY_BYTES,
+    headers: list(record<Header>({ name: text, value: ANY_BYTES })),
   }),
 );

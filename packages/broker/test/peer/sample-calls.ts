@@ -22,7 +22,12 @@ import { readRange } from '../../src/partition-calls/read-range.ts';
 import { ASK_REPLIES, TELL_REPLIES } from '../../src/partition-calls/replies.ts';
 import { FIND_GROUPS, LIST_GROUPS, SCREEN_GROUPS } from '../../src/partition-calls/sleeping-groups.ts';
 import { GROUP_STATUS, PARTITION_STATUS } from '../../src/partition-calls/status.ts';
-import { CANCEL_TIMER, HANDLER_TIMERS, LIST_TIMERS } from '../../src/partition-calls/timers.ts';
+import {
+  CANCEL_TIMER,
+  HANDLER_TIMERS,
+  LIST_TIMERS,
+  TIMER_MESSAGES,
+} from '../../src/partition-calls/timers.ts';
 import type { PeerCall } from '../../src/peer/call.ts';
 import { RELAY } from '../../src/peer/relay-link.ts';
 import { RealClock } from '../../src/runtime/real-clock.ts';
@@ -283,7 +288,12 @@ export const SAMPLE_CALLS = {
   ),
   67: samples(
     CANCEL_TIMER,
-    [json('{"shard":5,"route":{"group":"a","routeEpoch":2},"name":"t"}')],
+    [
+      json('{"shard":5,"route":{"group":"a","routeEpoch":2},"name":"t"}'),
+      json(
+        '{"shard":5,"route":{"group":"a","routeEpoch":2},"name":"t","only":{"dueMs":9,"subscription":"s"}}',
+      ),
+    ],
     [json('{"cancelled":true}')],
   ),
   79: samples(
@@ -370,5 +380,24 @@ export const SAMPLE_CALLS = {
       ],
     ],
     [[null, hex('')]],
+  ),
+  122: samples(
+    TIMER_MESSAGES,
+    [json('{"shard":5,"route":{"group":"a","routeEpoch":2}}')],
+    [
+      [
+        [
+          {
+            name: 't',
+            dueMs: 9,
+            subscription: 's',
+            key: utf8('k'),
+            value: utf8('v'),
+            headers: [{ name: 'h', value: utf8('i') }],
+          },
+        ],
+        hex('01010174090173016b01760101680169'),
+      ],
+    ],
   ),
 };

@@ -2,9 +2,10 @@ import type { PendingTimer, TimerListOptions } from '@seriatim/client';
 import { count, fromNow } from '@seriatim/protocol/words';
 import { say, withAdmin } from '../options/clients.ts';
 import type { TopicOptions } from '../options/usage.ts';
+import { contentOf } from '../output/message-line.ts';
 import { type Columns, writeTable } from '../output/table.ts';
-import { note, type Terminal, writeJson } from '../output/terminal.ts';
-import { commandText, quoted } from '../output/text.ts';
+import { note, type Terminal, write, writeJson } from '../output/terminal.ts';
+import { commandText, quoted, safe } from '../output/text.ts';
 import { reading } from './outage.ts';
 
 const TIMERS: Columns<PendingTimer> = {
@@ -35,6 +36,21 @@ export async function listTimers(
   if (total > timers.length)
     note(terminal, `Shown: ${timers.length} of ${count(total, 'timer')}. See --limit and --group.`);
   if (held) note(terminal, heldText(topic));
+}
+
+/** `timer read`: one line of JSON for each pending timer of a group. */
+export async function readTimers(
+  terminal: Terminal,
+  options: TopicOptions & Pick<PendingTimer, 'group'>,
+): Promise<void> {
+  const { topic, group } = options;
+  const timers = await reading(terminal, options, (admin, call) => admin.timers.read(topic, group, call));
+  for (const timer of timers) {
+    const { name, dueMs, subscription } = timer;
+    const line = JSON.stringify({ name, dueMs, subscription, ...contentOf(timer) });
+    await write(terminal.stdout, `${terminal.stdout.isTTY ? safe(line) : line}\n`);
+  }
+  if (timers.length === 0) note(terminal, `Group ${quoted(group)} has no pending timer.`);
 }
 
 /** `timer cancel`. Resolves with true if the timer was pending. */

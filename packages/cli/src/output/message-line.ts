@@ -6,21 +6,15 @@ import type { StoredMessage } from '@seriatim/client';
  * `headers` is left out if there are none.
  */
 export function lineOf(message: StoredMessage, more: Readonly<Record<string, unknown>> = {}): string {
-  const { partition, offset, group, sequence, timestamp, headers } = message;
+  const { partition, offset, group, sequence, timestamp } = message;
+  return `${JSON.stringify({ partition, offset, group, sequence, timestamp, ...more, ...contentOf(message) })}\n`;
+}
+
+/** The headers, the key and the value of a message, as fields for JSON. */
+export function contentOf({ headers, key, value }: Pick<StoredMessage, 'headers' | 'key' | 'value'>): object {
   // Headers are a list, because their order matters and names may repeat.
-  const named = headers.map(({ name, value }) => ({ name, ...text('value', value) }));
-  const line = {
-    partition,
-    offset,
-    group,
-    sequence,
-    timestamp,
-    ...more,
-    ...(named.length === 0 ? {} : { headers: named }),
-    ...text('key', message.key),
-    ...text('value', message.value),
-  };
-  return `${JSON.stringify(line)}\n`;
+  const named = headers.map((one) => ({ name: one.name, ...text('value', one.value) }));
+  return { ...(named.length === 0 ? {} : { headers: named }), ...text('key', key), ...text('value', value) };
 }
 
 /** Gives the bytes as text if they are UTF-8, otherwise as base64 under another name. */

@@ -32,6 +32,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ['Take messages until none has come for a second', 'seriatim consume orders billing --until-idle 1s'],
   ],
   'timer list': [['List the timers of one group', 'seriatim timer list orders --group order-17']],
+  'timer read': [['See what the timers of a group will send', 'seriatim timer read orders order-17']],
   'timer cancel': [['Cancel the timer "payment"', 'seriatim timer cancel orders order-17 payment']],
 
   'topic create': [

@@ -8,11 +8,14 @@ const commands = () => import('../commands/timer-command.ts');
 export function addTimerCommands({ root, leaf, run }: CommandLine): void {
   const parent = root
     .command('timer')
-    .description('List and cancel timers. A timer sends a message later. `produce --after` sets one.');
+    .description('List, read and cancel timers. A timer sends a message later. `produce --after` sets one.');
   leaf(parent, 'list <topic>', 'List pending timers, earliest first.')
     .option('--group <group>', 'only this message group')
     .option('--limit <n>', 'number of timers to show, up to 1,000 (default: 256)', wholeNumber(1, 1_000))
     .action(run(commands, 'listTimers'));
+  leaf(parent, 'read <topic> <group>', "Print a group's timers with their messages as NDJSON.").action(
+    run(commands, 'readTimers'),
+  );
   leaf(
     parent,
     'cancel <topic> <group> <name>',

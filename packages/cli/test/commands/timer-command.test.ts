@@ -26,6 +26,7 @@ async function seriatim(line: string, ...answers: object[]) {
     GetCapabilities: unaryHandler(async () => ({ requestTypes: Object.values(REQUEST_TYPES) })),
     DescribeCluster: unaryHandler(async () => ({ clusterId: 'fake' })),
     ListTimers: next,
+    GetTimerMessages: next,
     CancelTimer: next,
   });
   server.addService(subscriptionsService, { ExplainGroup: next });
@@ -50,6 +51,22 @@ it('lists timers, and says that there are more and that they are held', async ()
   expect(JSON.parse((await seriatim('timer list t --json', answer)).out)).toEqual(answer);
 });
 
+it("prints the messages of a group's timers, and bytes that are no text in Base64", async () => {
+  const headers = [{ name: 'h', value: Buffer.from('größer') }];
+  const timers = [{ name: 'n', dueMs: 9, subscription: 's', value: Buffer.from([0xff]), headers }];
+  const { out, asked } = await seriatim('timer read t g', { timers });
+  expect(asked).toEqual([{ topic: 't', group: 'g' }]);
+  expect(out).toBe(
+    '{"name":"n","dueMs":9,"subscription":"s","headers":[{"name":"h","value":"größer"}],"key":"","valueBase64":"/w=="}\n',
+  );
+  const none = await seriatim('timer read t g', {});
+  expect(none).toMatchObject({
+    code: 0,
+    out: '',
+    err: expect.stringContaining('Group g has no pending timer.'),
+  });
+});
+
 it.each([
   ['not-applied', true, 0, 'timer n of g cancelled'],
   ['not-applied', false, 1, 'or was never set'],
@@ -63,7 +80,9 @@ it.each([
     const refusal = new RefusalError('NOT_COMMITTED', 'the leader changed', { outcome });
     const result = await seriatim('timer cancel t g n', refusal, { cancelled });
     expect(result).toMatchObject({ code, err: expect.stringContaining(text) });
-    expect(result.asked).toEqual(Array(2).fill({ topic: 't', group: 'g', name: 'n' }));
+    expect(result.asked).toEqual(
+      Array(2).fill({ topic: 't', group: 'g', name: 'n', dueMs: 0, subscription: '' }),
+    );
   },
 );
 

@@ -1,4 +1,5 @@
-import type { ListTimersResponse } from '@seriatim/protocol';
+import { Buffer } from 'node:buffer';
+import type { ListTimersResponse, TimerMessage } from '@seriatim/protocol';
 import { CALL_OPTIONS, callOptions, optionsReader } from '../connection/cluster-client.ts';
 import type { CallOptions } from '../connection/cluster-connection.ts';
 import type { RequestSender } from '../connection/request-sender.ts';
@@ -7,10 +8,16 @@ import { SeriatimError } from '../contracts/error.ts';
 import { nameText, uint32 } from '../contracts/request-checks.ts';
 import { topicGroup } from './places.ts';
 
-/** Lists and cancels the pending timers of a topic. */
+/** Lists, reads and cancels the pending timers of a topic. */
 export interface TimerCalls {
   /** Gives the pending timers, the earliest first. Throws UNKNOWN_TOPIC or UNSUPPORTED. */
   list(topic: string, options?: TimerListOptions): Promise<ListTimersResponse>;
+
+  /**
+   * Gives the pending timers of one group with their messages, the earliest first. It needs the
+   * right `read`. Throws UNKNOWN_TOPIC or UNSUPPORTED.
+   */
+  read(topic: string, group: string, options?: CallOptions): Promise<TimerWithMessage[]>;
 
   /**
    * Cancels a timer, and says whether it was pending. It has no order with a producer's sends, and
@@ -20,6 +27,13 @@ export interface TimerCalls {
    * retry also cancels a timer that was set again meanwhile.
    */
   cancel(topic: string, group: string, name: string, options?: CallOptions): Promise<boolean>;
+}
+
+/** A pending timer, and the message that it will send. */
+export interface TimerWithMessage extends TimerMessage {
+  /** Empty if the message has none. */
+  readonly key: Buffer;
+  readonly value: Buffer;
 }
 
 /** Which timers to list. */
@@ -42,6 +56,19 @@ export function timerCalls(sender: RequestSender): TimerCalls {
     async list(topic, options = {}) {
       const { group = '', limit = 0, ...call } = timerListOptions(options);
       return sender.call('ListTimers', { ...topicGroup(topic, group), limit }, call);
+    },
+
+    async read(topic, group, options = {}) {
+      const { timers } = await sender.call(
+        'GetTimerMessages',
+        topicGroup(topic, group),
+        callOptions(options),
+      );
+      return timers.map((timer) => ({
+        ...timer,
+        key: Buffer.from(timer.key),
+        value: Buffer.from(timer.value),
+      }));
     },
 
     async cancel(topic, group, name, options = {}) {

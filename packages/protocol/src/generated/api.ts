@@ -171,6 +171,11 @@ export interface BrokerService extends ServiceDefinition {
    */
   readonly ListTimers: MethodDefinition<ListTimersRequest, ListTimersResponse>;
   /**
+   * The pending timers of one group with their messages, the earliest first. It wakes no group. It
+   * needs feature level 9. Errors as ListTimers.
+   */
+  readonly GetTimerMessages: MethodDefinition<GetTimerMessagesRequest, GetTimerMessagesResponse>;
+  /**
    * Cancels one timer, and says whether it was pending. This call is for operators: it has no order
    * with the sends of a producer, as a TimerChange has. Errors as ListTimers, and also DISK_FULL,
    * OVERLOADED, and NOT_COMMITTED with outcome unknown.
@@ -197,7 +202,7 @@ export interface BrokerService extends ServiceDefinition {
 }
 
 /** Any RPC of Broker. */
-export type BrokerMethod = 'GetCapabilities' | 'DescribeCluster' | 'CreateTopic' | 'ListTopics' | 'DescribeTopic' | 'AlterTopic' | 'DeleteTopic' | 'DiscardEmits' | 'InitProducer' | 'OpenWriter' | 'OrderedProduce' | 'OrderedProduceStream' | 'Produce' | 'Fetch' | 'GetRoute' | 'ListRoutes' | 'MoveGroups' | 'PinGroup' | 'DescribeTraffic' | 'ListOperations' | 'ListTimers' | 'CancelTimer' | 'DeleteGroup' | 'DiscardDamagedGroups';
+export type BrokerMethod = 'GetCapabilities' | 'DescribeCluster' | 'CreateTopic' | 'ListTopics' | 'DescribeTopic' | 'AlterTopic' | 'DeleteTopic' | 'DiscardEmits' | 'InitProducer' | 'OpenWriter' | 'OrderedProduce' | 'OrderedProduceStream' | 'Produce' | 'Fetch' | 'GetRoute' | 'ListRoutes' | 'MoveGroups' | 'PinGroup' | 'DescribeTraffic' | 'ListOperations' | 'ListTimers' | 'GetTimerMessages' | 'CancelTimer' | 'DeleteGroup' | 'DiscardDamagedGroups';
 
 /** For clients, and for `server.addService`. */
 export const brokerService: BrokerService = {
@@ -222,6 +227,7 @@ export const brokerService: BrokerService = {
   DescribeTraffic: smallMethod(BROKER_SERVICE_NAME, 'DescribeTraffic'),
   ListOperations: smallMethod(BROKER_SERVICE_NAME, 'ListOperations'),
   ListTimers: smallMethod(BROKER_SERVICE_NAME, 'ListTimers'),
+  GetTimerMessages: smallMethod(BROKER_SERVICE_NAME, 'GetTimerMessages'),
   CancelTimer: smallMethod(BROKER_SERVICE_NAME, 'CancelTimer'),
   DeleteGroup: smallMethod(BROKER_SERVICE_NAME, 'DeleteGroup'),
   DiscardDamagedGroups: smallMethod(BROKER_SERVICE_NAME, 'DiscardDamagedGroups'),
@@ -714,6 +720,7 @@ export interface SmallCalls {
   readonly DescribeTraffic: [DescribeTrafficRequest, DescribeTrafficResponse];
   readonly ListOperations: [ListOperationsRequest, ListOperationsResponse];
   readonly ListTimers: [ListTimersRequest, ListTimersResponse];
+  readonly GetTimerMessages: [GetTimerMessagesRequest, GetTimerMessagesResponse];
   readonly CancelTimer: [CancelTimerRequest, CancelTimerResponse];
   readonly DeleteGroup: [DeleteGroupRequest, DeleteGroupResponse];
   readonly DiscardDamagedGroups: [DiscardDamagedGroupsRequest, DiscardDamagedGroupsResponse];
@@ -831,6 +838,7 @@ export const REQUEST_TYPES = {
   CALL: 68,
   AWAIT_REPLIES: 69,
   AWAIT_REPLIES_STREAM: 70,
+  GET_TIMER_MESSAGES: 72,
 } as const;
 
 // MessageStatus
@@ -1509,6 +1517,30 @@ export interface ListTimersResponse {
   readonly held: boolean;
 }
 
+export interface GetTimerMessagesRequest {
+  readonly topic: string;
+  /** It must not be empty. */
+  readonly group: string;
+}
+
+export interface GetTimerMessagesResponse {
+  readonly timers: readonly TimerMessage[];
+}
+
+/** A pending timer, and the message that it will send. */
+export interface TimerMessage {
+  /** The name of the timer. */
+  readonly name: string;
+  /** Milliseconds since 1970-01-01 UTC. */
+  readonly dueMs: number;
+  /** The subscription whose handler has set it, as in PendingTimer. */
+  readonly subscription: string;
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
+  /** Without the two headers that the broker adds when the timer fires. */
+  readonly headers: readonly Header[];
+}
+
 export interface DeleteGroupRequest {
   readonly topic: string;
   /** It must not be empty. */
@@ -1532,6 +1564,15 @@ export interface CancelTimerRequest {
   readonly topic: string;
   readonly group: string;
   readonly name: string;
+  /**
+   * Cancels only the timer that has this due time and this `subscription`, as ListTimers gave them.
+   * It needs feature level 9. 0: all pending timers of this name, whoever has set them.
+   */
+  readonly dueMs?: number;
+  /**
+   * Only with `due_ms`: the subscription whose handler has set the timer; empty for a producer's.
+   */
+  readonly subscription?: string;
 }
 
 export interface CancelTimerResponse {

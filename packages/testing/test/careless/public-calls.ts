@@ -311,6 +311,7 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
     make: ({ cluster }) => cluster.admin.timers,
     calls: {
       list: () => ({ topic, options: { ...call(), group: 'g', limit: 1 } }),
+      read: () => ({ topic, group: 'g', options: call() }),
       cancel: () => ({ topic, group: 'g', name: 'n', options: call() }),
     },
   },

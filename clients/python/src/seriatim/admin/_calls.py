@@ -346,12 +346,46 @@ class Admin:
         fields: dict[str, object] = {"topic": topic, "group": group, "limit": limit}
         return self._invoker.call("Broker", "ListTimers", fields, types.ListTimersResponse, timeout, repeatable=True)
 
-    def cancel_timer(self, topic: str, group: str, name: str, *, timeout: Duration = 30) -> types.CancelTimerResponse:
+    def get_timer_messages(self, topic: str, group: str, *, timeout: Duration = 30) -> types.GetTimerMessagesResponse:
+        """The pending timers of one group with their messages, the earliest first. It wakes no
+        group. It needs feature level 9. Errors as ListTimers.
+
+        Args:
+            group: It must not be empty.
+        """
+        fields: dict[str, object] = {"topic": topic, "group": group}
+        return self._invoker.call(
+            "Broker", "GetTimerMessages", fields, types.GetTimerMessagesResponse, timeout, repeatable=True
+        )
+
+    def cancel_timer(
+        self,
+        topic: str,
+        group: str,
+        name: str,
+        *,
+        due: datetime | None = None,
+        subscription: str = "",
+        timeout: Duration = 30,
+    ) -> types.CancelTimerResponse:
         """Cancels one timer, and says whether it was pending. This call is for operators: it has
         no order with the sends of a producer, as a TimerChange has. Errors as ListTimers, and
         also DISK_FULL, OVERLOADED, and NOT_COMMITTED with outcome unknown.
+
+        Args:
+            due: Cancels only the timer that has this due time and this `subscription`, as
+                ListTimers gave them. It needs feature level 9. None: all pending timers of this
+                name, whoever has set them.
+            subscription: Only with `due`: the subscription whose handler has set the timer;
+                empty for a producer's.
         """
-        fields: dict[str, object] = {"topic": topic, "group": group, "name": name}
+        fields: dict[str, object] = {
+            "topic": topic,
+            "group": group,
+            "name": name,
+            "due": due,
+            "subscription": subscription,
+        }
         return self._invoker.call("Broker", "CancelTimer", fields, types.CancelTimerResponse, timeout, repeatable=False)
 
     def delete_group(
@@ -1080,6 +1114,7 @@ class AsyncAdmin:
     describe_traffic = awaitable(Admin.describe_traffic)
     list_operations = awaitable(Admin.list_operations)
     list_timers = awaitable(Admin.list_timers)
+    get_timer_messages = awaitable(Admin.get_timer_messages)
     cancel_timer = awaitable(Admin.cancel_timer)
     delete_group = awaitable(Admin.delete_group)
     discard_damaged_groups = awaitable(Admin.discard_damaged_groups)

@@ -4,6 +4,8 @@
 INSTANTS = {
     "IdentityInfo.created",
     "AuditEvent.time",
+    "TimerMessage.due",
+    "CancelTimerRequest.due",
     "Route.last_access",
     "OperationInfo.started",
     "OperationInfo.ended",

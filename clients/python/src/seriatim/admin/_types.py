@@ -388,6 +388,29 @@ class ListTimersResponse:
 
 
 @dataclass(frozen=True, kw_only=True)
+class GetTimerMessagesResponse:
+    """The result of `get_timer_messages`."""
+
+    timers: Sequence[TimerMessage] = ()
+
+
+@dataclass(frozen=True, kw_only=True)
+class TimerMessage:
+    """A pending timer, and the message that it will send."""
+
+    name: str = ""
+    """The name of the timer."""
+    due: datetime | None = None
+    """A point in time."""
+    subscription: str = ""
+    """The subscription whose handler has set it, as in PendingTimer."""
+    key: bytes = b""
+    value: bytes = b""
+    headers: Sequence[Header] = ()
+    """Without the two headers that the broker adds when the timer fires."""
+
+
+@dataclass(frozen=True, kw_only=True)
 class DeleteGroupResponse:
     """The result of `delete_group`."""
 

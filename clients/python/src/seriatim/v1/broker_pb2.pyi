@@ -108,6 +108,8 @@ class _RequestTypeEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._En
     """It needs feature level 9."""
     REQUEST_TYPE_AWAIT_REPLIES_STREAM: _RequestType.ValueType  # 70
     """It needs feature level 9."""
+    REQUEST_TYPE_GET_TIMER_MESSAGES: _RequestType.ValueType  # 72
+    """It needs feature level 9."""
 
 class RequestType(_RequestType, metaclass=_RequestTypeEnumTypeWrapper):
     """The calls that a server may support. GetCapabilities answers with these numbers, so that a client
@@ -195,6 +197,8 @@ REQUEST_TYPE_CALL: RequestType.ValueType  # 68
 REQUEST_TYPE_AWAIT_REPLIES: RequestType.ValueType  # 69
 """It needs feature level 9."""
 REQUEST_TYPE_AWAIT_REPLIES_STREAM: RequestType.ValueType  # 70
+"""It needs feature level 9."""
+REQUEST_TYPE_GET_TIMER_MESSAGES: RequestType.ValueType  # 72
 """It needs feature level 9."""
 global___RequestType = RequestType
 
@@ -1260,6 +1264,79 @@ class ListTimersResponse(google.protobuf.message.Message):
 global___ListTimersResponse = ListTimersResponse
 
 @typing.final
+class GetTimerMessagesRequest(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    TOPIC_FIELD_NUMBER: builtins.int
+    GROUP_FIELD_NUMBER: builtins.int
+    topic: builtins.str
+    group: builtins.str
+    """It must not be empty."""
+    def __init__(
+        self,
+        *,
+        topic: builtins.str = ...,
+        group: builtins.str = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["group", b"group", "topic", b"topic"]) -> None: ...
+
+global___GetTimerMessagesRequest = GetTimerMessagesRequest
+
+@typing.final
+class GetTimerMessagesResponse(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    TIMERS_FIELD_NUMBER: builtins.int
+    @property
+    def timers(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___TimerMessage]: ...
+    def __init__(
+        self,
+        *,
+        timers: collections.abc.Iterable[global___TimerMessage] | None = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["timers", b"timers"]) -> None: ...
+
+global___GetTimerMessagesResponse = GetTimerMessagesResponse
+
+@typing.final
+class TimerMessage(google.protobuf.message.Message):
+    """A pending timer, and the message that it will send."""
+
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    NAME_FIELD_NUMBER: builtins.int
+    DUE_MS_FIELD_NUMBER: builtins.int
+    SUBSCRIPTION_FIELD_NUMBER: builtins.int
+    KEY_FIELD_NUMBER: builtins.int
+    VALUE_FIELD_NUMBER: builtins.int
+    HEADERS_FIELD_NUMBER: builtins.int
+    name: builtins.str
+    """The name of the timer."""
+    due_ms: builtins.int
+    """Milliseconds since 1970-01-01 UTC."""
+    subscription: builtins.str
+    """The subscription whose handler has set it, as in PendingTimer."""
+    key: builtins.bytes
+    value: builtins.bytes
+    @property
+    def headers(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[seriatim.v1.message_pb2.Header]:
+        """Without the two headers that the broker adds when the timer fires."""
+
+    def __init__(
+        self,
+        *,
+        name: builtins.str = ...,
+        due_ms: builtins.int = ...,
+        subscription: builtins.str = ...,
+        key: builtins.bytes = ...,
+        value: builtins.bytes = ...,
+        headers: collections.abc.Iterable[seriatim.v1.message_pb2.Header] | None = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["due_ms", b"due_ms", "headers", b"headers", "key", b"key", "name", b"name", "subscription", b"subscription", "value", b"value"]) -> None: ...
+
+global___TimerMessage = TimerMessage
+
+@typing.final
 class DeleteGroupRequest(google.protobuf.message.Message):
     DESCRIPTOR: google.protobuf.descriptor.Descriptor
 
@@ -1314,17 +1391,27 @@ class CancelTimerRequest(google.protobuf.message.Message):
     TOPIC_FIELD_NUMBER: builtins.int
     GROUP_FIELD_NUMBER: builtins.int
     NAME_FIELD_NUMBER: builtins.int
+    DUE_MS_FIELD_NUMBER: builtins.int
+    SUBSCRIPTION_FIELD_NUMBER: builtins.int
     topic: builtins.str
     group: builtins.str
     name: builtins.str
+    due_ms: builtins.int
+    """Cancels only the timer that has this due time and this `subscription`, as ListTimers gave them.
+    It needs feature level 9. 0: all pending timers of this name, whoever has set them.
+    """
+    subscription: builtins.str
+    """Only with `due_ms`: the subscription whose handler has set the timer; empty for a producer's."""
     def __init__(
         self,
         *,
         topic: builtins.str = ...,
         group: builtins.str = ...,
         name: builtins.str = ...,
+        due_ms: builtins.int = ...,
+        subscription: builtins.str = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["group", b"group", "name", b"name", "topic", b"topic"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["due_ms", b"due_ms", "group", b"group", "name", b"name", "subscription", b"subscription", "topic", b"topic"]) -> None: ...
 
 global___CancelTimerRequest = CancelTimerRequest
 

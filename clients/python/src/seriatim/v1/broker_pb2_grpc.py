@@ -142,6 +142,11 @@ class BrokerStub(object):
                 request_serializer=seriatim_dot_v1_dot_broker__pb2.ListTimersRequest.SerializeToString,
                 response_deserializer=seriatim_dot_v1_dot_broker__pb2.ListTimersResponse.FromString,
                 )
+        self.GetTimerMessages = channel.unary_unary(
+                '/seriatim.v1.Broker/GetTimerMessages',
+                request_serializer=seriatim_dot_v1_dot_broker__pb2.GetTimerMessagesRequest.SerializeToString,
+                response_deserializer=seriatim_dot_v1_dot_broker__pb2.GetTimerMessagesResponse.FromString,
+                )
         self.CancelTimer = channel.unary_unary(
                 '/seriatim.v1.Broker/CancelTimer',
                 request_serializer=seriatim_dot_v1_dot_broker__pb2.CancelTimerRequest.SerializeToString,
@@ -390,6 +395,14 @@ class BrokerServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def GetTimerMessages(self, request, context):
+        """The pending timers of one group with their messages, the earliest first. It wakes no group.
+        It needs feature level 9. Errors as ListTimers.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def CancelTimer(self, request, context):
         """Cancels one timer, and says whether it was pending. This call is for operators: it has no order
         with the sends of a producer, as a TimerChange has. Errors as ListTimers, and also DISK_FULL,
@@ -531,6 +544,11 @@ def add_BrokerServicer_to_server(servicer, server):
                     servicer.ListTimers,
                     request_deserializer=seriatim_dot_v1_dot_broker__pb2.ListTimersRequest.FromString,
                     response_serializer=seriatim_dot_v1_dot_broker__pb2.ListTimersResponse.SerializeToString,
+            ),
+            'GetTimerMessages': grpc.unary_unary_rpc_method_handler(
+                    servicer.GetTimerMessages,
+                    request_deserializer=seriatim_dot_v1_dot_broker__pb2.GetTimerMessagesRequest.FromString,
+                    response_serializer=seriatim_dot_v1_dot_broker__pb2.GetTimerMessagesResponse.SerializeToString,
             ),
             'CancelTimer': grpc.unary_unary_rpc_method_handler(
                     servicer.CancelTimer,
@@ -934,6 +952,23 @@ class Broker(object):
         return grpc.experimental.unary_unary(request, target, '/seriatim.v1.Broker/ListTimers',
             seriatim_dot_v1_dot_broker__pb2.ListTimersRequest.SerializeToString,
             seriatim_dot_v1_dot_broker__pb2.ListTimersResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def GetTimerMessages(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/seriatim.v1.Broker/GetTimerMessages',
+            seriatim_dot_v1_dot_broker__pb2.GetTimerMessagesRequest.SerializeToString,
+            seriatim_dot_v1_dot_broker__pb2.GetTimerMessagesResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 

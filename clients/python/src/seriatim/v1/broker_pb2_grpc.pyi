@@ -247,6 +247,14 @@ class BrokerStub:
     UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
     """
 
+    GetTimerMessages: grpc.UnaryUnaryMultiCallable[
+        seriatim.v1.broker_pb2.GetTimerMessagesRequest,
+        seriatim.v1.broker_pb2.GetTimerMessagesResponse,
+    ]
+    """The pending timers of one group with their messages, the earliest first. It wakes no group.
+    It needs feature level 9. Errors as ListTimers.
+    """
+
     CancelTimer: grpc.UnaryUnaryMultiCallable[
         seriatim.v1.broker_pb2.CancelTimerRequest,
         seriatim.v1.broker_pb2.CancelTimerResponse,
@@ -508,6 +516,14 @@ class BrokerAsyncStub:
     has none. A topic's list may lack the groups that move at this moment. NOT_FOUND:
     UNKNOWN_TOPIC. UNAVAILABLE: NO_LEADER, NOT_LEADER, STALE_ROUTE (the group moves).
     UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
+    """
+
+    GetTimerMessages: grpc.aio.UnaryUnaryMultiCallable[
+        seriatim.v1.broker_pb2.GetTimerMessagesRequest,
+        seriatim.v1.broker_pb2.GetTimerMessagesResponse,
+    ]
+    """The pending timers of one group with their messages, the earliest first. It wakes no group.
+    It needs feature level 9. Errors as ListTimers.
     """
 
     CancelTimer: grpc.aio.UnaryUnaryMultiCallable[
@@ -813,6 +829,16 @@ class BrokerServicer(metaclass=abc.ABCMeta):
         has none. A topic's list may lack the groups that move at this moment. NOT_FOUND:
         UNKNOWN_TOPIC. UNAVAILABLE: NO_LEADER, NOT_LEADER, STALE_ROUTE (the group moves).
         UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
+        """
+
+    @abc.abstractmethod
+    def GetTimerMessages(
+        self,
+        request: seriatim.v1.broker_pb2.GetTimerMessagesRequest,
+        context: _ServicerContext,
+    ) -> typing.Union[seriatim.v1.broker_pb2.GetTimerMessagesResponse, collections.abc.Awaitable[seriatim.v1.broker_pb2.GetTimerMessagesResponse]]:
+        """The pending timers of one group with their messages, the earliest first. It wakes no group.
+        It needs feature level 9. Errors as ListTimers.
         """
 
     @abc.abstractmethod

@@ -1,15 +1,17 @@
-/** The calls that list and cancel timers. */
+/** The calls that list, read and cancel timers. */
 import { GROUP_TIMERS_MAX, LISTED_TIMERS_MAX, type PendingTimer, RefusalError } from '@seriatim/protocol';
 import type { TopicId, TopicView } from '../../contracts/cluster.ts';
 import type { GroupRoute } from '../../contracts/move.ts';
 import type { Timer } from '../../contracts/timers.ts';
+import { TIMER_MESSAGES_LEVEL } from '../../meta/model.ts';
 import { askLeader, type ShardRequest } from '../../partition-calls/leader-call.ts';
 import { placeOfGroup } from '../../partition-calls/sleeping-groups.ts';
-import { CANCEL_TIMER, HANDLER_TIMERS, LIST_TIMERS } from '../../partition-calls/timers.ts';
+import { CANCEL_TIMER, HANDLER_TIMERS, LIST_TIMERS, TIMER_MESSAGES } from '../../partition-calls/timers.ts';
 import type { ApiContext, Handlers } from '../context.ts';
+import { requireFeatureLevel } from '../feature-level.ts';
 import { requirePartition, requireTimers, requireTopic, throwNotApplied } from '../look-up.ts';
 
-export const TIMER_HANDLERS: Handlers<'ListTimers' | 'CancelTimer'> = {
+export const TIMER_HANDLERS: Handlers<'ListTimers' | 'GetTimerMessages' | 'CancelTimer'> = {
   async ListTimers(context, { topic: name, group, limit: wanted }, deadline) {
     const limit = wanted || GROUP_TIMERS_MAX;
     if (limit > LISTED_TIMERS_MAX)
@@ -26,13 +28,30 @@ export const TIMER_HANDLERS: Handlers<'ListTimers' | 'CancelTimer'> = {
     const total = pages.reduce((sum, page) => sum + page.total, 0);
     return { timers: timers.slice(0, limit), total, held: Boolean(topic.holdTimers) };
   },
-  async CancelTimer(context, { topic, group, name }, deadline) {
+  async GetTimerMessages(context, { topic, group }, deadline) {
+    if (group === '')
+      throw new RefusalError('INVALID_REQUEST', 'give the group whose timers you want to read');
+    await requireFeatureLevel(context, TIMER_MESSAGES_LEVEL, "reading a timer's message", deadline);
+    const [place] = await placesOf(context, await currentTopic(context, topic, deadline), group, deadline);
+    return { timers: place === undefined ? [] : await askLeader(context, TIMER_MESSAGES, place, deadline) };
+  },
+  async CancelTimer(context, { topic, group, name, dueMs = 0, subscription = '' }, deadline) {
     if (group === '' || name === '')
       throw new RefusalError('INVALID_REQUEST', 'give a group and the name of a timer');
+    if (subscription !== '' && dueMs === 0)
+      throw new RefusalError('INVALID_REQUEST', "with a subscription, also give the timer's due time");
+    if (dueMs > 0)
+      await requireFeatureLevel(
+        context,
+        TIMER_MESSAGES_LEVEL,
+        'cancelling a timer by its due time',
+        deadline,
+      );
+    const only = dueMs > 0 ? { only: { dueMs, subscription } } : {};
     const [place] = await placesOf(context, await currentTopic(context, topic, deadline), group, deadline);
     return place === undefined
       ? { cancelled: false }
-      : askLeader(context, CANCEL_TIMER, { ...place, name }, deadline);
+      : askLeader(context, CANCEL_TIMER, { ...place, name, ...only }, deadline);
   },
 };
 

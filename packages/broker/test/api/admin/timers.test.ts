@@ -5,8 +5,8 @@ import { timerNodes } from '../timer-nodes.ts';
 const ALL = { topic: 'orders', group: '', limit: 0 };
 const ONE = { topic: 'orders', group: 'b', name: 't' };
 
-async function withTimers() {
-  const nodes = await timerNodes();
+async function withTimers(featureLevel?: number) {
+  const nodes = await timerNodes(featureLevel);
   await nodes.send(['a', 'b'], [{ afterMs: 30 }, { group: 'b', afterMs: 20 }, { name: 'u', afterMs: 10 }]);
   return nodes;
 }
@@ -36,6 +36,15 @@ describe('ListTimers and CancelTimer', () => {
       expect(await call('CancelTimer', { ...ONE, group })).toEqual({ cancelled });
   });
 
+  test('cancel by due time and read messages at another node', async () => {
+    const { call } = await withTimers(9);
+    const { timers } = await call('GetTimerMessages', { topic: 'orders', group: 'b' });
+    expect(timers).toMatchObject([{ name: 't', subscription: '' }]);
+    const dueMs = timers[0]?.dueMs ?? 0;
+    expect(await call('CancelTimer', { ...ONE, dueMs: dueMs + 1 })).toEqual({ cancelled: false });
+    expect(await call('CancelTimer', { ...ONE, dueMs })).toEqual({ cancelled: true });
+  });
+
   test('first learn the routes and settings that the node has missed', async () => {
     const { call, cluster } = await withTimers();
     const missed = cluster.routes.splice(0);
@@ -51,6 +60,8 @@ describe('ListTimers and CancelTimer', () => {
     ['ListTimers', { ...ALL, topic: 'other' }, 'UNKNOWN_TOPIC'],
     ['CancelTimer', { ...ONE, group: '' }, 'INVALID_REQUEST'],
     ['CancelTimer', { ...ONE, name: '' }, 'INVALID_REQUEST'],
+    ['CancelTimer', { ...ONE, subscription: 's' }, 'INVALID_REQUEST'],
+    ['GetTimerMessages', { topic: 'orders', group: '' }, 'INVALID_REQUEST'],
   ] as const)('refuse %s %j', async (name, request, code) => {
     await expect((await timerNodes()).call(name, request)).rejects.toMatchObject({ code });
   });
@@ -66,6 +77,14 @@ describe('the feature level', () => {
     await expect(call('ListTimers', ALL)).rejects.toMatchObject({ code });
     await expect(call('CancelTimer', ONE)).rejects.toMatchObject({ code });
     expect((await send(['a'], [])).sequences).toEqual([1]);
+  });
+
+  test('8 refuses a cancel by due time, which an older leader would apply to any timer', async () => {
+    const { call } = await withTimers(8);
+    const refusal = { code: 'UNSUPPORTED' };
+    await expect(call('CancelTimer', { ...ONE, dueMs: 1 })).rejects.toMatchObject(refusal);
+    await expect(call('GetTimerMessages', { topic: 'orders', group: 'b' })).rejects.toMatchObject(refusal);
+    expect(await call('ListTimers', ALL)).toMatchObject({ total: 3 });
   });
 
   test.each([7, 8])('%i decides whether a node lists the calls', async (level) => {

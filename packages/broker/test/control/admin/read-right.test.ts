@@ -4,13 +4,22 @@ import { CALL_RULES } from '../../../src/access/call-rules.ts';
 import { MetaAccessAdmin } from '../../../src/control/admin/access.ts';
 
 it.each([
-  ['read:t', ['Fetch', 'FindOffset', 'GetState']],
-  ['consume:t', ['Fetch', 'FindOffset', 'GetState', 'Consume', 'Work']],
-  ['admin:t', ['Fetch', 'FindOffset', 'GetState', 'Consume', 'Work', 'SetState']],
+  ['read:t', ['Fetch', 'FindOffset', 'GetTimerMessages', 'GetState']],
+  ['consume:t', ['Fetch', 'FindOffset', 'GetTimerMessages', 'GetState', 'Consume', 'Work']],
+  ['admin:t', ['Fetch', 'FindOffset', 'GetTimerMessages', 'GetState', 'Consume', 'Work', 'SetState']],
+  ['resolve:t', ['GetState', 'SetState']],
   ['produce:t', []],
   ['read:other', []],
 ])('the grant %s allows %j', (grant, allowed) => {
-  const names = ['Fetch', 'FindOffset', 'GetState', 'Consume', 'Work', 'SetState'] as const;
+  const names = [
+    'Fetch',
+    'FindOffset',
+    'GetTimerMessages',
+    'GetState',
+    'Consume',
+    'Work',
+    'SetState',
+  ] as const;
   const needs = (name: (typeof names)[number]) =>
     CALL_RULES[name].needs({ topic: 't' } as never, null as never);
   expect(names.filter((name) => needs(name).every((need) => allows([grant], need)))).toEqual(allowed);

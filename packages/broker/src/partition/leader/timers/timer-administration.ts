@@ -1,6 +1,6 @@
-import { type PendingTimer, RefusalError } from '@seriatim/protocol';
+import { decodeMessage, type PendingTimer, RefusalError, type TimerMessage } from '@seriatim/protocol';
 import type { GroupRoute } from '../../../contracts/move.ts';
-import type { PartitionTimers, TimerPage } from '../../../contracts/partition-timers.ts';
+import type { PartitionTimers, TimerMark, TimerPage } from '../../../contracts/partition-timers.ts';
 import type { SubscriptionId } from '../../../contracts/subscription.ts';
 import { ownerOf, type Timer } from '../../../contracts/timers.ts';
 import { FirstItems } from '../../../runtime/first-items.ts';
@@ -80,28 +80,48 @@ export class TimerAdministration implements PartitionTimers {
     return groups;
   }
 
+  async messages(route: GroupRoute, deadline: number): Promise<readonly TimerMessage[]> {
+    const { clearings } = this.#options;
+    await confirmBy(this.#options, deadline, () => {});
+    await clearings.catchUp(deadline);
+    const timers = (await this.#timersOf(route)).filter((one) => isPending(one) && !clearings.covers(one));
+    return timers.map((timer) => {
+      const { key, value, headers } = decodeMessage(Buffer.from(timer.message), 0, timer.message.length);
+      return {
+        name: timer.name,
+        dueMs: timer.due,
+        subscription: this.#ownerName(timer),
+        key,
+        value,
+        headers,
+      };
+    });
+  }
+
   async ofHandlers(route: GroupRoute, subscription: number, deadline: number): Promise<readonly Timer[]> {
     await confirmBy(this.#options, deadline, () => {});
     return (await this.#timersOf(route)).filter((one) => ownerOf(one) === subscription);
   }
 
-  async cancel(route: GroupRoute, name: string, deadline: number): Promise<boolean> {
+  async cancel(route: GroupRoute, name: string, deadline: number, only?: TimerMark): Promise<boolean> {
     await confirmBy(this.#options, deadline, () => {});
     await this.#options.clearings.catchUp(deadline);
     const names = [Buffer.from(route.group, 'utf8')];
-    return this.#options.sleep.whileAwake(names, () => this.#cancelAwake(route, name, deadline));
+    const isNamed = (timer: Timer): boolean =>
+      timer.name === name &&
+      (only === undefined || (timer.due === only.dueMs && this.#ownerName(timer) === only.subscription));
+    return this.#options.sleep.whileAwake(names, () => this.#cancelAwake(route, isNamed, deadline));
   }
 
   async #cancelAwake(
     { group: groupName, routeEpoch }: GroupRoute,
-    name: string,
+    isNamed: (timer: Timer) => boolean,
     deadline: number,
   ): Promise<boolean> {
     const { appender, clearings, state } = this.#options;
     const group = groupAt(state, Buffer.from(groupName, 'utf8'), routeEpoch);
     if (state.former.has(group)) throw moves();
-    const isMeant = (timer: Timer): boolean =>
-      timer.name === name && isPending(timer) && !clearings.covers(timer);
+    const isMeant = (timer: Timer): boolean => isNamed(timer) && isPending(timer) && !clearings.covers(timer);
     if (!state.timers.of(group).some(isMeant)) return false;
     const timers = appender.timers.of(group).filter(isMeant);
     if (appender.isClosing(group) || timers.length === 0) {
@@ -132,8 +152,12 @@ export class TimerAdministration implements PartitionTimers {
       name: timer.name,
       dueMs: timer.due,
       messageBytes: timer.message.length,
-      subscription: this.#options.definitions.subscriptionById(ownerOf(timer) as SubscriptionId)?.name ?? '',
+      subscription: this.#ownerName(timer),
     };
+  }
+
+  #ownerName(timer: Timer): string {
+    return this.#options.definitions.subscriptionById(ownerOf(timer) as SubscriptionId)?.name ?? '';
   }
 }
 

@@ -330,12 +330,35 @@ public abstract class AdminCalls {
   }
 
   /**
+   * The pending timers of one group with their messages, the earliest first. It wakes no group. It
+   * needs feature level 9. Errors as ListTimers.
+   */
+  public GetTimerMessagesResult getTimerMessages(String topic, String group) {
+    var request = seriatim.proto.v1.GetTimerMessagesRequest.newBuilder();
+    request.setTopic(WireValues.text(topic));
+    request.setGroup(WireValues.text(group));
+    var method = BrokerGrpc.getGetTimerMessagesMethod();
+    return new GetTimerMessagesResult(transport.call(method, request.build(), true));
+  }
+
+  /**
    * Cancels one timer, and says whether it was pending. This call is for operators: it has no order
    * with the sends of a producer, as a TimerChange has. Errors as ListTimers, and also DISK_FULL,
    * OVERLOADED, and NOT_COMMITTED with outcome unknown.
    */
   public CancelTimerResult cancelTimer(String topic, String group, String name) {
-    var request = seriatim.proto.v1.CancelTimerRequest.newBuilder();
+    var options = new CancelTimerOptions();
+    return cancelTimer(topic, group, name, options);
+  }
+
+  /**
+   * Cancels one timer, and says whether it was pending. This call is for operators: it has no order
+   * with the sends of a producer, as a TimerChange has. Errors as ListTimers, and also DISK_FULL,
+   * OVERLOADED, and NOT_COMMITTED with outcome unknown.
+   */
+  public CancelTimerResult cancelTimer(
+      String topic, String group, String name, CancelTimerOptions options) {
+    var request = options.toWire();
     request.setTopic(WireValues.text(topic));
     request.setGroup(WireValues.text(group));
     request.setName(WireValues.text(name));
