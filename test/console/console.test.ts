@@ -322,6 +322,7 @@ describe('the console', () => {
     await shows('Consumers: unknown');
     await open('topics/single', 3);
     await shows('The list has only the newest messages of the other partitions.');
+    await shows('The timers are unknown, because a partition does not answer.');
     expect(await page.locator('summary').count()).toBe(25);
   });
 
@@ -340,6 +341,8 @@ describe('the console', () => {
       ['cluster', 'It is unknown whether'],
       ['topics', '8 partitions without a leader'],
       ['topics/orders', 'The newest messages are unknown.'],
+      ['topics/orders', 'The timers are unknown, because the cluster has no leader.'],
+      ['topics/orders', 'these settings might be out of date'],
       ['subscriptions/orders/other', 'its list might be out of date'],
       ['subscriptions/orders/billing', 'The slowest groups are unknown'],
     ] as const) {

@@ -1,7 +1,7 @@
 import { reasonInOneLine } from '@seriatim/protocol/words';
 import { call } from './api.ts';
 import { visible, visibleName } from './bytes.ts';
-import { clockTime, Loaded, Table } from './parts.tsx';
+import { Loaded, Table, Time } from './parts.tsx';
 import { href } from './route.ts';
 import { useAnswer } from './use-answer.ts';
 
@@ -18,7 +18,7 @@ export function ActionLog({ topic, name, group = '' }: { topic: string; name: st
             rows={actions}
             empty="No actions are recorded."
             columns={{
-              Time: ({ timeMs }) => <span class="whole">{clockTime(timeMs)}</span>,
+              Time: ({ timeMs }) => <Time at={timeMs} />,
               Action: ({ action }) => action.replace('resolve-', '').replace('-', ' '),
               Message: (one) =>
                 one.group === '' ? (

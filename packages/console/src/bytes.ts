@@ -21,6 +21,9 @@ export const visible = (text: string): string =>
 /** Also marks the white space that a browser would leave out, because it tells names apart. */
 export const visibleName = (name: string): string => visible(name).replace(/[\t\n\r]|^ | $|(?<= ) /g, marked);
 
+/** The order of all names. It ignores the browser's language, as the lists that a node sorts do. */
+export const byName = (a: string, b: string): number => Number(a > b) - Number(a < b);
+
 export const toBase64 = (text: string): string =>
   btoa(Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join(''));
 

@@ -6,7 +6,7 @@ import { call, type Json } from './api.ts';
 import { visible, visibleName } from './bytes.ts';
 import { isPartial } from './coverage.ts';
 import { ago, isStale } from './live.ts';
-import { Failure, Loaded, number } from './parts.tsx';
+import { clockTime, Failure, Loaded, number, Time } from './parts.tsx';
 import { isOpen, isUnknown, RepairCard } from './repair-card.tsx';
 import { askForCause, ResolveButtons } from './resolutions.tsx';
 import { href } from './route.ts';
@@ -59,7 +59,9 @@ export function CauseRow({ startsOpen, ...props }: CauseProps & { startsOpen: bo
           <span title={place}>{place}</span>
           {figure(cause.groups, 'groups')}
           {figure(cause.waiting, 'messages wait')}
-          <span class="number">{isSilent || isStale.value ? 'unknown' : ago(cause.lastMs)}</span>
+          <span class="number" title={clockTime(cause.lastMs)}>
+            {isSilent || isStale.value ? 'unknown' : ago(cause.lastMs)}
+          </span>
         </summary>
         {isShown && (
           <div class="cause-details">
@@ -89,7 +91,7 @@ function Details({ overview, cause, repair }: CauseProps) {
         <a href={href('subscriptions', topic, subscription)}>
           {topic} / {subscription}
         </a>{' '}
-        · cause id {cause.id} · first parked {ago(cause.firstMs)}
+        · cause id {cause.id} · first parked <Time at={cause.firstMs} />
         {groups > 1 && !isIncomplete && (
           <>
             {' · '}

@@ -3,10 +3,9 @@ import type { Overview, Route } from '@seriatim/protocol';
 import { reasonInOneLine } from '@seriatim/protocol/words';
 import { useState } from 'preact/hooks';
 import { call, stream } from './api.ts';
-import { visible, visibleName } from './bytes.ts';
+import { byName, visible, visibleName } from './bytes.ts';
 import { hasLeader, isPartial } from './coverage.ts';
-import { ago } from './live.ts';
-import { Loaded, number, Table } from './parts.tsx';
+import { Loaded, number, Table, Time, UnknownValue } from './parts.tsx';
 import { href } from './route.ts';
 import { useAnswer } from './use-answer.ts';
 
@@ -61,6 +60,8 @@ const groupLink = (topic: string, name: string, { group, partition }: Listed) =>
     <a href={href('group', topic, name, group)}>{visibleName(group)}</a>
   );
 
+const since = ({ sinceMs }: { sinceMs: number }) => (sinceMs > 0 ? <Time at={sinceMs} /> : <UnknownValue />);
+
 /** By their numbers as a WaitKind. */
 export const WAIT_KINDS = ['all', 'parked', 'paused', 'postponed', 'blocked'];
 
@@ -86,7 +87,7 @@ export function WaitingGroups({ topic, name, kind }: Omit<Search, 'prefix'> & { 
               Kind: (row) =>
                 [...new Set([WAIT_KINDS[row.kind], ...(row.stuckSend ? ['blocked'] : [])])].join(', '),
               'Messages waiting': ({ waiting }) => waiting,
-              Since: ({ sinceMs }) => <span class="whole">{sinceMs > 0 ? ago(sinceMs) : 'unknown'}</span>,
+              Since: since,
               Reason: ({ reason }) => <span class="long">{visible(reasonInOneLine(reason)) || '-'}</span>,
             }}
           />
@@ -117,7 +118,7 @@ export function ParkedGroups({ topic, name, prefix, cause = '' }: Search & { cau
             columns={{
               Group: (row) => groupLink(topic, name, row),
               'Messages waiting': ({ waiting }) => waiting,
-              Parked: ({ sinceMs }) => <span class="whole">{sinceMs > 0 ? ago(sinceMs) : 'unknown'}</span>,
+              Parked: since,
               Error: ({ reason }) => <span class="long">{visible(reasonInOneLine(reason)) || '-'}</span>,
             }}
           />
@@ -161,7 +162,7 @@ export function TopicGroups({ overview, topic, name, prefix }: Search & { overvi
       {routes.length > 0 && (
         <p class="names">
           {routes
-            .toSorted((a, b) => (a.group < b.group ? -1 : 1))
+            .toSorted((a, b) => byName(a.group, b.group))
             .slice(0, NAMES_MAX)
             .map(({ group, asleep }) => (
               <span key={group}>

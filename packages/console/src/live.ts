@@ -4,6 +4,7 @@ import type { DescribeCallerResponse, Overview } from '@seriatim/protocol';
 import { allows, type Right } from '@seriatim/protocol/grants';
 import { about } from '@seriatim/protocol/words';
 import { type CallError, call, stream, token } from './api.ts';
+import { byName } from './bytes.ts';
 import { coverageOf, hasLeader, isOutage } from './coverage.ts';
 
 const RETRY_MILLISECONDS = 1_000;
@@ -31,9 +32,13 @@ export const history: Pick<Overview, 'timeMs' | 'topics' | 'subscriptions'>[] = 
 export const may = (right: Right, topic: string): boolean =>
   allows(caller.value.grants, { rights: [right], topic });
 
-/** Uses the node's clock, because the browser's may be wrong. */
+/** {@link now} comes from the last overview, so it can be this far behind. */
+export const NOW_LAG_MILLISECONDS = 3_000;
+/** The node's clock, because the browser's may be wrong. */
+export const now = (): number => overview.value?.timeMs ?? 0;
+
 export function ago(time: number): string {
-  const elapsed = (overview.value?.timeMs ?? 0) - time;
+  const elapsed = now() - time;
   return elapsed < 2_000 ? 'just now' : `${about(elapsed)} ago`;
 }
 
@@ -65,7 +70,7 @@ async function watch(own: AbortController): Promise<void> {
     for await (const { overview: next } of stream('WatchOverview', {}, own.signal)) {
       clearTimeout(timer);
       timer = giveUpLater();
-      if (next !== null && own === watching) show(next);
+      if (next !== null && own === watching) show(sorted(next));
     }
   } catch (error) {
     if (own === watching) {
@@ -77,6 +82,13 @@ async function watch(own: AbortController): Promise<void> {
   if (failure.value?.code !== 'UNAUTHENTICATED')
     setTimeout(() => own === watching && refresh(), RETRY_MILLISECONDS);
 }
+
+/** A node lists topics and subscriptions in the order of their creation. */
+const sorted = (next: Overview): Overview => ({
+  ...next,
+  topics: next.topics.toSorted((a, b) => byName(a.name, b.name)),
+  subscriptions: next.subscriptions.toSorted((a, b) => byName(a.topic, b.topic) || byName(a.name, b.name)),
+});
 
 function show(next: Overview): void {
   const { timeMs, topics, subscriptions } = next;

@@ -66,7 +66,11 @@ function Screen(props: { overview: Overview }) {
     case 'cluster':
       return <ClusterScreen {...props} />;
     case 'topics':
-      return topic === '' ? <TopicsScreen {...props} /> : <TopicScreen topic={topic} group={name} />;
+      return topic === '' ? (
+        <TopicsScreen {...props} />
+      ) : (
+        <TopicScreen {...props} topic={topic} group={name} />
+      );
     default:
       return <ParkedScreen {...props} />;
   }

@@ -1,10 +1,11 @@
 /** Small parts that several screens share. */
 import type { ExplainGroupResponse, Finding } from '@seriatim/protocol';
+import { about } from '@seriatim/protocol/words';
 import { type ComponentChildren, isValidElement } from 'preact';
 import type { Json } from './api.ts';
 import { decoded, indented, visible } from './bytes.ts';
 import { type Coverage, hasLeader, isUnavailable } from './coverage.ts';
-import { failure, isStale, overview } from './live.ts';
+import { ago, failure, isStale, NOW_LAG_MILLISECONDS, now, overview } from './live.ts';
 import type { Answer } from './use-answer.ts';
 
 /** By the number of a GroupState. */
@@ -22,7 +23,7 @@ export const GROUP_STATES = [
 
 export const number = (value: number): string => value.toLocaleString('en');
 export const sentence = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
-/** A time in the browser's zone, as `2026-01-31 12:00:00 UTC`. */
+/** The one format of dates: in the browser's zone, as `2026-01-31 12:00:00 UTC`. */
 export const clockTime = (time: number): string =>
   new Date(time).toLocaleString('sv', { timeZoneName: 'short' });
 /** ExplainGroup gives only the first 1,024 bytes of a value. */
@@ -36,6 +37,17 @@ export const onFields =
     const fields = new FormData(event.currentTarget as HTMLFormElement);
     take((name) => String(fields.get(name) ?? ''));
   };
+
+/** A date, and how far it is from now. */
+export function Time({ at }: { at: number }) {
+  const left = at - now();
+  return (
+    <time dateTime={new Date(at).toISOString()}>
+      <span class="whole">{clockTime(at)}</span>{' '}
+      <span class="whole muted">({left > NOW_LAG_MILLISECONDS ? `in ${about(left)}` : ago(at)})</span>
+    </time>
+  );
+}
 
 export const UnknownValue = () => <span class="unknown">unknown</span>;
 
@@ -95,10 +107,12 @@ interface TableProps<Row> {
   readonly rows: readonly Row[];
   readonly columns: Readonly<Record<string, (row: Row) => ComponentChildren>>;
   readonly empty: string;
+  /** Needed if a cell has a state, which must stay with its row when the list changes. */
+  readonly keyOf?: (row: Row) => string;
 }
 
 /** Columns of numbers are aligned to the right. On a phone, each row becomes a block. */
-export function Table<Row>({ rows, columns, empty }: TableProps<Row>) {
+export function Table<Row>({ rows, columns, empty, keyOf }: TableProps<Row>) {
   const names = Object.keys(columns);
   const cells = rows.map((row) => Object.values(columns).map((cell) => cell(row)));
   const isNumber = (cell: ComponentChildren) =>
@@ -110,14 +124,16 @@ export function Table<Row>({ rows, columns, empty }: TableProps<Row>) {
       <thead>
         <tr>
           {names.map((name, at) => (
-            <th class={classes[at]}>{name}</th>
+            <th class={classes[at]} data-name={name}>
+              {name}
+            </th>
           ))}
         </tr>
       </thead>
       <tbody>
-        {cells.map((row) => (
-          <tr>
-            {row.map((cell, at) => (
+        {rows.map((row, line) => (
+          <tr key={keyOf?.(row)}>
+            {cells[line]?.map((cell, at) => (
               <td class={classes[at]} data-name={names[at]}>
                 {typeof cell === 'number' ? number(cell) : cell}
               </td>
@@ -163,7 +179,9 @@ export const FindingNotice = ({ critical, problem, advice, runbook }: Finding) =
       {critical && 'Critical: '}
       {visible(problem)}
     </strong>{' '}
-    {advice.split(/(npx .*)/).map((part, at) => (at === 1 ? <code>{part}</code> : part))}{' '}
+    {visible(advice)
+      .split(/(npx .*)/)
+      .map((part, at) => (at === 1 ? <code>{part}</code> : part))}{' '}
     <RunbookLink runbook={runbook} />
   </p>
 );

@@ -4,8 +4,8 @@ import { call } from './api.ts';
 import { visible } from './bytes.ts';
 import { hasLeader } from './coverage.ts';
 import { announce, failureText, who } from './dialog.tsx';
-import { ago, isStale, may, overview } from './live.ts';
-import { number } from './parts.tsx';
+import { isStale, may, overview } from './live.ts';
+import { number, Time } from './parts.tsx';
 import { RESOLUTIONS } from './resolutions.tsx';
 
 export const isOpen = ({ state }: RepairInfo): boolean => state === 'running' || state === 'paused';
@@ -76,7 +76,7 @@ export function RepairCard({ repair, hasTitle = false }: { repair: RepairInfo; h
       )}
       <p class="muted">
         Repair {id}: {RESOLUTIONS[repair.resolution - 1]?.verb.toLowerCase()} at{' '}
-        {number(repair.groupsPerSecond)} per second. Started {ago(repair.startedMs)}
+        {number(repair.groupsPerSecond)} per second. Started <Time at={repair.startedMs} />
         {repair.who && ` by ${visible(repair.who)}`}
         {repair.why && `: ${visible(repair.why)}`}
       </p>

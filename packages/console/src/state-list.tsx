@@ -1,7 +1,7 @@
 /** The states that a subscription with steps keeps for its groups. */
 import { useState } from 'preact/hooks';
 import { call, type Response } from './api.ts';
-import { decoded, visibleName } from './bytes.ts';
+import { byName, decoded, visibleName } from './bytes.ts';
 import { Loaded, number, onFields, Table } from './parts.tsx';
 import { href } from './route.ts';
 import { useAnswer } from './use-answer.ts';
@@ -74,7 +74,7 @@ function StatePages({ topic, name, prefix }: Place & { prefix: string }) {
   const table = (states: Page['states']) => (
     <div class="dense">
       <Table
-        rows={states}
+        rows={states.toSorted((a, b) => byName(a.group, b.group))}
         empty={`No ${cursors.length > 0 ? 'further ' : ''}group${such} has a state.`}
         columns={{
           Group: ({ group }) => <a href={href('group', topic, name, group)}>{visibleName(group)}</a>,
@@ -103,7 +103,8 @@ function StatePages({ topic, name, prefix }: Place & { prefix: string }) {
             Next states
           </button>
           <span class="muted">
-            Page {number(cursors.length + 1)}, in no order, {PAGE_STATES} states per page
+            Page {number(cursors.length + 1)}, {PAGE_STATES} states per page. Each page is sorted, but can
+            have any names.
           </span>
         </div>
       )}

@@ -4,7 +4,7 @@ import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { ActionLog } from './action-log.tsx';
 import { call } from './api.ts';
-import { visibleName } from './bytes.ts';
+import { byName, visibleName } from './bytes.ts';
 import { Chart } from './chart.tsx';
 import { type Coverage, hasLeader } from './coverage.ts';
 import { WAIT_KINDS, WaitingGroups } from './group-lists.tsx';
@@ -145,11 +145,12 @@ export function SubscriptionScreen({
   if (summary === undefined)
     return hasLeader(overview) && !isStale.value ? (
       <p class="notice warning">
-        There is no subscription {topic} / {name} that you may see.
+        There is no subscription {visibleName(topic)} / {visibleName(name)} that you may see.
       </p>
     ) : (
       <Unknown>
-        This node knows no subscription {topic} / {name}, but its list might be out of date.
+        This node knows no subscription {visibleName(topic)} / {visibleName(name)}, but its list might be out
+        of date.
       </Unknown>
     );
   const times = history.map(({ timeMs }) => timeMs / 1_000);
@@ -272,7 +273,8 @@ function SlowestGroups({ topic, name }: { topic: string; name: string }) {
                 }}
               />
               <p class="muted">
-                Consumers: {[...consumers].map(visibleName).join(', ') || (silent > 0 ? 'unknown' : 'none')}
+                Consumers:{' '}
+                {[...consumers].sort(byName).map(visibleName).join(', ') || (silent > 0 ? 'unknown' : 'none')}
               </p>
             </>
           );

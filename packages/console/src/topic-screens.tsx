@@ -2,18 +2,19 @@ import type { Overview } from '@seriatim/protocol';
 import { count } from '@seriatim/protocol/words';
 import { useState } from 'preact/hooks';
 import { call } from './api.ts';
-import { decoded, indented, toBase64, visibleName } from './bytes.ts';
+import { toBase64, visibleName } from './bytes.ts';
 import { DeleteGroupButton } from './delete-group.tsx';
 import { question } from './dialog.tsx';
 import { may } from './live.ts';
+import { beginningOf, MessageContent } from './message-content.tsx';
 import { PAGE_MESSAGES, readPage, type Start, type StoredMessage } from './messages.ts';
 import { newestMessages } from './newest-messages.ts';
-import { clockTime, Figure, Loaded, noneOf, onFields, Table, Unknown } from './parts.tsx';
+import { Figure, Loaded, noneOf, onFields, Table, Time, Unknown } from './parts.tsx';
 import { href } from './route.ts';
+import { Timers } from './timer-list.tsx';
+import { TopicSettings } from './topic-settings.tsx';
 import { useAnswer } from './use-answer.ts';
 
-/** Characters of Base64 that are shown of a value: in its row, and when the row is opened. */
-const [SHORT, LONG] = [120, 64_000];
 const PARTITIONS_NAMED_MAX = 10;
 
 export const TopicsScreen = ({ overview }: { overview: Overview }) => (
@@ -40,13 +41,21 @@ export const TopicsScreen = ({ overview }: { overview: Overview }) => (
   </>
 );
 
-/** With `group`, it begins with the messages of that group. */
-export function TopicScreen({ topic, group }: { topic: string; group: string }) {
+/** With `group`, it begins with the timers and the messages of that group. */
+export function TopicScreen({
+  overview,
+  topic,
+  group,
+}: {
+  overview: Overview;
+  topic: string;
+  group: string;
+}) {
   const answer = useAnswer((signal) => call('DescribeTopic', { name: topic }, signal), [topic], 5_000);
   return (
     <>
       <div class="row middle">
-        <h1 class="wide">Topic {topic}</h1>
+        <h1 class="wide">Topic {visibleName(topic)}</h1>
         {group !== '' && <DeleteGroupButton topic={topic} group={group} />}
         {may('produce', topic) && (
           <button type="button" onClick={() => askToSend(topic, group)}>
@@ -54,6 +63,11 @@ export function TopicScreen({ topic, group }: { topic: string; group: string }) 
           </button>
         )}
       </div>
+      <h2>Settings</h2>
+      <Loaded answer={answer}>
+        {({ topic: info }) => info && <TopicSettings overview={overview} info={info} />}
+      </Loaded>
+      <Timers overview={overview} topic={topic} group={group} hasSearch />
       <h2>Messages</h2>
       {may('read', topic) ? (
         <Messages topic={topic} group={group} />
@@ -189,7 +203,7 @@ function Messages({ topic, group }: { topic: string; group: string }) {
                     ),
                   Partition: ({ partition }) => partition,
                   Offset: ({ offset }) => offset,
-                  Stored: ({ timeMs }) => <span class="whole">{clockTime(timeMs)}</span>,
+                  Stored: ({ timeMs }) => <Time at={timeMs} />,
                   Value: (message) => <Value message={message} />,
                 }}
               />
@@ -211,24 +225,14 @@ const partitionNames = (partitions: readonly number[]): string =>
     ? count(partitions.length, 'partition')
     : `Partition${partitions.length === 1 ? '' : 's'} ${partitions.join(', ')}`;
 
-function Value({ message: { value, key, headers } }: { message: StoredMessage }) {
+function Value({ message }: { message: StoredMessage }) {
   const [isOpen, setOpen] = useState(false);
-  const shown = (bytes: string, length: number) =>
-    bytes.length > length ? `${decoded(bytes.slice(0, length), true)} …` : decoded(bytes);
-  const fields = [...(key === '' ? [] : [{ name: '(key)', value: key }]), ...headers];
   return (
     <details class="long" onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
       <summary>
-        <code>{shown(value, SHORT) || '(empty)'}</code>
+        <code>{beginningOf(message.value) || '(empty)'}</code>
       </summary>
-      {isOpen && (
-        <pre>
-          {[
-            ...fields.map((one) => `${visibleName(one.name)}: ${shown(one.value, LONG)}`),
-            indented(shown(value, LONG)),
-          ].join('\n')}
-        </pre>
-      )}
+      {isOpen && <MessageContent message={message} />}
     </details>
   );
 }
