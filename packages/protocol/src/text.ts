@@ -125,7 +125,10 @@ export class Transcoder {
    *
    * @throws RangeError for an unknown name of an encoding.
    */
-  constructor(encoding: string | Decoder = 'utf-8', { refusesUtf8 } = { refusesUtf8: true }) {
+  constructor(
+    encoding: string | Decoder = 'utf-8',
+    { refusesUtf8 = true }: { readonly refusesUtf8?: boolean } = {},
+  ) {
     this.#decoder = typeof encoding === 'string' ? new TextDecoder(standardEncoding(encoding)) : encoding;
     this.#refusesUtf8 = refusesUtf8;
   }
