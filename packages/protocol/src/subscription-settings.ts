@@ -31,7 +31,7 @@ export const SUBSCRIPTION_SETTINGS = {
     max: 3_600_000,
     option: '--lease <time>',
     help: 'how long a consumer keeps a group without settling or extending (default: 30s)',
-    description: 'how long a silent consumer keeps a group before another gets it (default: 30s)' as string,
+    description: 'how long a consumer that hangs keeps a group (default: 30s)' as string,
   },
   retainUnread: {
     option: '--retain-unread',

@@ -10,32 +10,35 @@ export const TOPIC_SETTINGS = {
     default: 0,
     option: '--retention <time>',
     help: 'time to keep messages, such as 7d; 0: forever',
-    description: 'how long to keep messages, such as 7d (default, or 0: forever)' as string,
+    description: 'how long to keep messages, such as 7d; 0 means forever, as in a new topic' as string,
   },
   retentionBytes: {
     default: 0,
     option: '--retention-bytes <size>',
     help: 'bytes to keep per partition, such as 500MB or 2GiB; 0: no limit',
-    description: 'bytes to keep in each partition, such as 500MB or 2GiB (default, or 0: no limit)' as string,
+    description:
+      'bytes to keep in each partition, such as 500MB or 2GiB; 0 means no limit, as in a new topic' as string,
   },
   groupsMax: {
     default: 2_000_000,
     option: '--groups-max <n>',
     help: 'maximum number of message groups; 0: 2,000,000',
-    description: 'maximum number of message groups that are awake (default, or 0: 2,000,000)' as string,
+    description:
+      'maximum number of message groups that are awake; 0 means 2,000,000, as in a new topic' as string,
   },
   groupTtlMs: {
     default: 86_400_000,
     option: '--group-ttl <time>',
     help: 'time without a new message after which a group may end; 0: 24h',
     description:
-      'time without a new message after which a group can sleep or end (default, or 0: 24h)' as string,
+      'time without a new message after which a group can sleep or end; 0 means 24h, as in a new topic' as string,
   },
   cleanupIntervalMs: {
     default: 1_800_000,
     option: '--cleanup-interval <time>',
     help: 'time between two searches for groups that may end; 0: 30m',
-    description: 'time between two searches for groups that can sleep or end (default, or 0: 30m)' as string,
+    description:
+      'time between two searches for groups that can sleep or end; 0 means 30m, as in a new topic' as string,
   },
   autoBalance: {
     default: 0,
@@ -56,7 +59,7 @@ export const TOPIC_SETTINGS = {
     option: '--id-window <time>',
     help: 'time for which the id of a send and the reply to a call are remembered; 0: 10m',
     description:
-      'how long to remember the id of a send and the reply to a call (default, or 0: 10m)' as string,
+      'how long to remember the id of a send and the reply to a call; 0 means 10m, as in a new topic' as string,
   },
 } as const;
 

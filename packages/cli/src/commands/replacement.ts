@@ -7,6 +7,7 @@ import { readFile } from 'node:fs/promises';
 import { buffer } from 'node:stream/consumers';
 import { decodeText, TextError } from '@seriatim/protocol/text';
 import { count } from '@seriatim/protocol/words';
+import { completeEncoding } from '../input/completed-decoder.ts';
 import { UsageError } from '../options/usage.ts';
 import { note, type Terminal } from '../output/terminal.ts';
 
@@ -42,7 +43,7 @@ export async function readReplacement(
   });
   if (raw === true && (bytes.length > 0 || option === '--replace')) return bytes;
   const name = path === '-' ? 'standard input' : path;
-  const text = encoding === undefined ? certainText(bytes) : declaredText(name, bytes, encoding);
+  const text = encoding === undefined ? certainText(bytes) : await declaredText(name, bytes, encoding);
   const value = text === null ? bytes : Buffer.from(text);
   if (value.length === 0) throw new Error(`${name} is empty. ${ADVICE_IF_EMPTY[option]}`);
   if (!value.equals(bytes)) {
@@ -52,16 +53,16 @@ export async function readReplacement(
     note(terminal, `${done}. With --raw, the bytes stay as they are.`);
   } else if (text === null && (!isUtf8(bytes) || bytes.includes(0))) {
     // JSON is certainly text, but nothing shows which encoding it has.
-    if (isJson(bytes.toString('latin1'))) declaredText(name, bytes);
+    if (isJson(bytes.toString('latin1'))) await declaredText(name, bytes);
     const size = count(bytes.length, 'byte');
     note(terminal, `Passing ${size} unchanged: ${name} is not UTF-8 text. If it is text, give --encoding.`);
   }
   return value;
 }
 
-function declaredText(name: string, bytes: Buffer, encoding?: string): string {
+async function declaredText(name: string, bytes: Buffer, encoding?: string): Promise<string> {
   try {
-    return decodeText(bytes, encoding ?? 'utf-8');
+    return decodeText(bytes, await completeEncoding(encoding ?? 'utf-8'));
   } catch (error) {
     if (error instanceof RangeError) throw new UsageError(`--encoding: ${error.message}`);
     if (!(error instanceof TextError)) throw error;

@@ -61,7 +61,8 @@ export function addTopicCommands({ root, leaf, run, terminal }: CommandLine): vo
   leaf(
     topic,
     'discard-damaged <topic>',
-    "Give up sleeping groups that no replica can read. You can't undo this, so read runbook 22 first.",
+    "Give up sleeping groups that no replica can read. You can't undo this. Read runbook 22 first: " +
+      '/runbooks#22 on the HTTP port of a node.',
   )
     .argument('<partition>', 'the partition that doctor names', wholeNumber(0))
     .argument('<entry>', 'the log entry that doctor names', wholeNumber(1))

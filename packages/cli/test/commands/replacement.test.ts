@@ -52,6 +52,11 @@ it.each([
   expect(await read(bytes)).toEqual({ value: bytes, said: expect.stringContaining('unchanged') });
 });
 
+it('reads the Korean characters that Windows has added', async () => {
+  const { value } = await read(Buffer.from('8c63b9e6', 'hex'), { encoding: 'euc-kr' });
+  expect(value).toEqual(Buffer.from('똠방'));
+});
+
 it('refuses JSON that is not UTF-8, and reads it with --encoding', async () => {
   await expect(read(latin(TEXT))).rejects.toThrow(/line 2 is not UTF-8.*--encoding.*--raw/);
   expect(await read(latin(TEXT), { encoding: 'windows-1252' })).toEqual({

@@ -136,7 +136,8 @@ export class SendLoop {
   async #identify(spoiled: ProducerIdentity | null): Promise<void> {
     const error = await this.#identities.renew(spoiled);
     if (error === null) this.lanes.forgetIdle();
-    else if (!error.retryable) this.calls.abandonAll((topic) => withMissingGrant(error, topic));
+    else if (!error.retryable)
+      this.calls.abandonAll(this.opener === null ? (topic) => withMissingGrant(error, topic) : error);
     if (!this.calls.empty) this.#wake();
   }
 }
@@ -144,8 +145,7 @@ export class SendLoop {
 /** The request for a producer id has no topic, so the node can't name the missing grant. */
 function withMissingGrant(error: SeriatimError, topic: string): SeriatimError {
   const { code, message, outcome, details } = error;
-  const grant = `produce:${topic}`;
-  if (code !== 'PERMISSION_DENIED' || message.endsWith(grant)) return error;
-  const advice = `to send to "${topic}", it needs the grant ${grant}`;
+  if (code !== 'PERMISSION_DENIED') return error;
+  const advice = `to send to "${topic}", it needs the grant produce:${topic}`;
   return new SeriatimError(code, `${message}; ${advice}`, { outcome, details, cause: error });
 }

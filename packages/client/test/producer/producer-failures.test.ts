@@ -75,6 +75,15 @@ describe('OrderedProducer: what fails, and how', () => {
     );
   });
 
+  it('adds no grant to the refusal of a name, which can be about another topic', async () => {
+    const { clock, transport, producer } = setUp({ producerName: 'import' });
+    transport.onCall = (_address, name) => {
+      if (name === 'OpenWriter') throw new RefusalError('PERMISSION_DENIED', 'it needs produce:old');
+    };
+    const error = await clock.until(failure(producer.send('t', { group: 'a', value: 'x' })));
+    expect(error).toMatchObject({ code: 'PERMISSION_DENIED', message: 'it needs produce:old' });
+  });
+
   it('sends to a group again whose only message failed before the producer had its id', async () => {
     const { clock, transport, producer } = setUp({ timeoutMilliseconds: 500 });
     const nodes = ['n:1', 'n:2', 'n:3'];

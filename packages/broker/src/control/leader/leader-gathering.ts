@@ -109,7 +109,10 @@ export class LeaderGathering {
     for (const { ban, load } of this.#watched.values()) ban?.look(now, load, busyPart);
     const isBusy = busyPart > BUSY_MAX;
     const isSpreadingHarmful = this.#undoHarmfulSpread(now, busyPart);
-    const isSettling = [...this.#gathered].some((topic) => now - topic.gatheredAt <= SETTLING_MILLISECONDS);
+    const measuredFrom = now - passed;
+    const isSettling = [...this.#gathered].some(
+      ({ gatheredAt }) => measuredFrom - gatheredAt < SETTLING_MILLISECONDS,
+    );
     this.#shed(now, isBusy && !isSpreadingHarmful && !isSettling);
     for (const topic of this.#watched.values()) {
       if (this.#gathered.has(topic)) continue;
