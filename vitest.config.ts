@@ -47,7 +47,7 @@ const SHARED_CLUSTER = [
 
 /** These need programs besides Node. `.ci/install-tools` installs them. */
 const NEED_TOOLS = [
-  'test/console/{checkout,console,parked,steps,timers}.test.ts',
+  'test/console/{checkout,console,parked,steps,timeline,timers}.test.ts',
   'test/kubernetes/*.proof.ts',
   'test/compatibility/released-languages.test.ts',
   'test/languages/*.{proof,test}.ts',

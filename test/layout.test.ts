@@ -20,6 +20,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'partition/leader/retention',
     'partition/leader/replies',
     'partition/leader/operator partition/leader/timers partition/leader/expiry',
+    'partition/leader/history',
     'partition/leader/dispatch',
     'partition/leader/steps partition/leader/sleep partition/leader/ids',
     'partition/leader/moves partition/leader/routes',

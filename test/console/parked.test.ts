@@ -130,13 +130,17 @@ describe('the screens of parked groups', () => {
   test('show the timers of a group, and that it is postponed', async () => {
     onTestFinished(() => page.unrouteAll({ behavior: 'ignoreErrors' }));
     const dueMs = Date.now() + 86_400_000;
-    let changes: object = { timers: [{ name: '<b>unpaid</b>', dueMs, messageBytes: 9 }] };
+    const timers = [{ group: 'order-102', name: '<b>unpaid</b>', dueMs, messageBytes: 9, subscription: '' }];
+    let changes: object = { timers };
+    let listed: object = { timers, total: 1, held: false };
+    await page.route('**/api/ListTimers', (call) => call.fulfill({ json: listed }));
     await page.route('**/api/ExplainGroup', async (call) =>
       call.fulfill({ json: { ...(await (await call.fetch()).json()), ...changes } }),
     );
     await open('group/orders/billing/order-102');
     await texts('td[data-name=Timer]').toEqual(['<b>unpaid</b>']);
     await texts('td[data-name=Due]').toEqual([expect.stringContaining('(in ')]);
+    listed = { error: { code: 'NO_LEADER', message: 'no leader', outcome: 'not applied' } };
     changes = {
       state: 3,
       postponed: true,
@@ -147,7 +151,7 @@ describe('the screens of parked groups', () => {
       memory: { keptBy: 'timers', why: 'The group has a timer.' },
     };
     await shows('The group has a timer.');
-    await shows('The timers of this group are unknown');
+    await texts('h2:text("Timers") + p').toEqual(['This is unknown, because a leader does not answer.']);
     await texts('.card .badge').toContain('postponed');
     await shows('Postponed until');
     await shows('the partner is busy');

@@ -108,6 +108,8 @@ const (
 	// It needs feature level 9.
 	RequestType_REQUEST_TYPE_AWAIT_REPLIES_STREAM RequestType = 70
 	// It needs feature level 9.
+	RequestType_REQUEST_TYPE_LIST_STEPS RequestType = 71
+	// It needs feature level 9.
 	RequestType_REQUEST_TYPE_GET_TIMER_MESSAGES RequestType = 72
 )
 
@@ -184,6 +186,7 @@ var (
 		68: "REQUEST_TYPE_CALL",
 		69: "REQUEST_TYPE_AWAIT_REPLIES",
 		70: "REQUEST_TYPE_AWAIT_REPLIES_STREAM",
+		71: "REQUEST_TYPE_LIST_STEPS",
 		72: "REQUEST_TYPE_GET_TIMER_MESSAGES",
 	}
 	RequestType_value = map[string]int32{
@@ -257,6 +260,7 @@ var (
 		"REQUEST_TYPE_CALL":                      68,
 		"REQUEST_TYPE_AWAIT_REPLIES":             69,
 		"REQUEST_TYPE_AWAIT_REPLIES_STREAM":      70,
+		"REQUEST_TYPE_LIST_STEPS":                71,
 		"REQUEST_TYPE_GET_TIMER_MESSAGES":        72,
 	}
 )
@@ -5547,7 +5551,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x05total\x18\a \x01(\x04R\x05total\x12\x1b\n" +
 	"\twaits_for\x18\b \x03(\tR\bwaitsFor\"@\n" +
 	"\x12ListRoutesResponse\x12*\n" +
-	"\x06routes\x18\x01 \x03(\v2\x12.seriatim.v1.RouteR\x06routes*\x8d\x12\n" +
+	"\x06routes\x18\x01 \x03(\v2\x12.seriatim.v1.RouteR\x06routes*\xaa\x12\n" +
 	"\vRequestType\x12\x1c\n" +
 	"\x18REQUEST_TYPE_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14REQUEST_TYPE_PRODUCE\x10\x01\x12\x16\n" +
@@ -5619,7 +5623,8 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"#REQUEST_TYPE_DISCARD_DAMAGED_GROUPS\x10C\x12\x15\n" +
 	"\x11REQUEST_TYPE_CALL\x10D\x12\x1e\n" +
 	"\x1aREQUEST_TYPE_AWAIT_REPLIES\x10E\x12%\n" +
-	"!REQUEST_TYPE_AWAIT_REPLIES_STREAM\x10F\x12#\n" +
+	"!REQUEST_TYPE_AWAIT_REPLIES_STREAM\x10F\x12\x1b\n" +
+	"\x17REQUEST_TYPE_LIST_STEPS\x10G\x12#\n" +
 	"\x1fREQUEST_TYPE_GET_TIMER_MESSAGES\x10H*\x9f\x01\n" +
 	"\rMessageStatus\x12\x19\n" +
 	"\x15MESSAGE_STATUS_STORED\x10\x00\x12\x1c\n" +

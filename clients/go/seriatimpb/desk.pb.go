@@ -1680,6 +1680,576 @@ func (x *UnsettledMessages) GetMessages() uint64 {
 	return 0
 }
 
+type ListStepsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Topic string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	// A subscription with `steps`.
+	Name  string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Group string `protobuf:"bytes,3,opt,name=group,proto3" json:"group,omitempty"`
+	// The sequences of the first and the last message: from 1, and at most 100 messages.
+	FirstSequence uint64 `protobuf:"varint,4,opt,name=first_sequence,json=firstSequence,proto3" json:"first_sequence,omitempty"`
+	LastSequence  uint64 `protobuf:"varint,5,opt,name=last_sequence,json=lastSequence,proto3" json:"last_sequence,omitempty"`
+	// Empty, or the `next_cursor` of a response for the same messages.
+	Cursor        string `protobuf:"bytes,6,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListStepsRequest) Reset() {
+	*x = ListStepsRequest{}
+	mi := &file_seriatim_v1_desk_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListStepsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListStepsRequest) ProtoMessage() {}
+
+func (x *ListStepsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_desk_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListStepsRequest.ProtoReflect.Descriptor instead.
+func (*ListStepsRequest) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *ListStepsRequest) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *ListStepsRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ListStepsRequest) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *ListStepsRequest) GetFirstSequence() uint64 {
+	if x != nil {
+		return x.FirstSequence
+	}
+	return 0
+}
+
+func (x *ListStepsRequest) GetLastSequence() uint64 {
+	if x != nil {
+		return x.LastSequence
+	}
+	return 0
+}
+
+func (x *ListStepsRequest) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+type ListStepsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// In the order of their commits. The records of an earlier partition of the group come first.
+	Records []*StepRecord `protobuf:"bytes,1,rep,name=records,proto3" json:"records,omitempty"`
+	// Empty: the search is complete.
+	NextCursor string `protobuf:"bytes,2,opt,name=next_cursor,json=nextCursor,proto3" json:"next_cursor,omitempty"`
+	// With a cursor: the search has passed the first steps of the messages up to this sequence.
+	SearchedSequence uint64 `protobuf:"varint,3,opt,name=searched_sequence,json=searchedSequence,proto3" json:"searched_sequence,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *ListStepsResponse) Reset() {
+	*x = ListStepsResponse{}
+	mi := &file_seriatim_v1_desk_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListStepsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListStepsResponse) ProtoMessage() {}
+
+func (x *ListStepsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_desk_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListStepsResponse.ProtoReflect.Descriptor instead.
+func (*ListStepsResponse) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *ListStepsResponse) GetRecords() []*StepRecord {
+	if x != nil {
+		return x.Records
+	}
+	return nil
+}
+
+func (x *ListStepsResponse) GetNextCursor() string {
+	if x != nil {
+		return x.NextCursor
+	}
+	return ""
+}
+
+func (x *ListStepsResponse) GetSearchedSequence() uint64 {
+	if x != nil {
+		return x.SearchedSequence
+	}
+	return 0
+}
+
+// What one commit has stored for a group: the effects of steps, or the action of an operator. Steps
+// that follow each other quickly share a commit, which has only the state of the last one. A step
+// without effects has no record of its own.
+type StepRecord struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// When the leader proposed the commit, milliseconds since 1970-01-01 UTC.
+	TimeMs uint64 `protobuf:"varint,1,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
+	// The last message that the commit has settled, which can be beyond `last_sequence`. If it has
+	// settled none: the message that it follows, or the message that an action lets the handler get.
+	Sequence uint64 `protobuf:"varint,2,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	// How many messages it has settled.
+	Messages uint64 `protobuf:"varint,3,opt,name=messages,proto3" json:"messages,omitempty"`
+	// True: it may also have settled messages before these.
+	HasEarlier bool `protobuf:"varint,4,opt,name=has_earlier,json=hasEarlier,proto3" json:"has_earlier,omitempty"`
+	// Empty for steps. Otherwise `reset`, or an action as ListSubscriptionActions names it.
+	Action string `protobuf:"bytes,5,opt,name=action,proto3" json:"action,omitempty"`
+	Who    string `protobuf:"bytes,6,opt,name=who,proto3" json:"who,omitempty"`
+	Why    string `protobuf:"bytes,7,opt,name=why,proto3" json:"why,omitempty"`
+	// The state that it left. Missing: the state is unchanged. Empty: the group has no state.
+	State *Excerpt `protobuf:"bytes,8,opt,name=state,proto3" json:"state,omitempty"`
+	// With `resolve-replace`: the value that the handler gets in place of the message.
+	NewValue *Excerpt `protobuf:"bytes,9,opt,name=new_value,json=newValue,proto3" json:"new_value,omitempty"`
+	// The first 20 emits, and the number of all. The log does not say which step made which emit.
+	Emits     []*RecordedEmit `protobuf:"bytes,10,rep,name=emits,proto3" json:"emits,omitempty"`
+	EmitCount uint32          `protobuf:"varint,11,opt,name=emit_count,json=emitCount,proto3" json:"emit_count,omitempty"`
+	// The first 100 timer changes of the steps that were asked for, and the number of all these.
+	Timers     []*RecordedTimer `protobuf:"bytes,12,rep,name=timers,proto3" json:"timers,omitempty"`
+	TimerCount uint32           `protobuf:"varint,13,opt,name=timer_count,json=timerCount,proto3" json:"timer_count,omitempty"`
+	// The replies to the messages that were asked for. If a message was handled again, callers get
+	// the reply of its first record.
+	Replies       []*RecordedReply `protobuf:"bytes,14,rep,name=replies,proto3" json:"replies,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StepRecord) Reset() {
+	*x = StepRecord{}
+	mi := &file_seriatim_v1_desk_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StepRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StepRecord) ProtoMessage() {}
+
+func (x *StepRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_desk_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StepRecord.ProtoReflect.Descriptor instead.
+func (*StepRecord) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *StepRecord) GetTimeMs() uint64 {
+	if x != nil {
+		return x.TimeMs
+	}
+	return 0
+}
+
+func (x *StepRecord) GetSequence() uint64 {
+	if x != nil {
+		return x.Sequence
+	}
+	return 0
+}
+
+func (x *StepRecord) GetMessages() uint64 {
+	if x != nil {
+		return x.Messages
+	}
+	return 0
+}
+
+func (x *StepRecord) GetHasEarlier() bool {
+	if x != nil {
+		return x.HasEarlier
+	}
+	return false
+}
+
+func (x *StepRecord) GetAction() string {
+	if x != nil {
+		return x.Action
+	}
+	return ""
+}
+
+func (x *StepRecord) GetWho() string {
+	if x != nil {
+		return x.Who
+	}
+	return ""
+}
+
+func (x *StepRecord) GetWhy() string {
+	if x != nil {
+		return x.Why
+	}
+	return ""
+}
+
+func (x *StepRecord) GetState() *Excerpt {
+	if x != nil {
+		return x.State
+	}
+	return nil
+}
+
+func (x *StepRecord) GetNewValue() *Excerpt {
+	if x != nil {
+		return x.NewValue
+	}
+	return nil
+}
+
+func (x *StepRecord) GetEmits() []*RecordedEmit {
+	if x != nil {
+		return x.Emits
+	}
+	return nil
+}
+
+func (x *StepRecord) GetEmitCount() uint32 {
+	if x != nil {
+		return x.EmitCount
+	}
+	return 0
+}
+
+func (x *StepRecord) GetTimers() []*RecordedTimer {
+	if x != nil {
+		return x.Timers
+	}
+	return nil
+}
+
+func (x *StepRecord) GetTimerCount() uint32 {
+	if x != nil {
+		return x.TimerCount
+	}
+	return 0
+}
+
+func (x *StepRecord) GetReplies() []*RecordedReply {
+	if x != nil {
+		return x.Replies
+	}
+	return nil
+}
+
+// The first 2,048 bytes of a value, and the size of the whole value.
+type Excerpt struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Beginning     []byte                 `protobuf:"bytes,1,opt,name=beginning,proto3" json:"beginning,omitempty"`
+	Size          uint32                 `protobuf:"varint,2,opt,name=size,proto3" json:"size,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Excerpt) Reset() {
+	*x = Excerpt{}
+	mi := &file_seriatim_v1_desk_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Excerpt) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Excerpt) ProtoMessage() {}
+
+func (x *Excerpt) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_desk_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Excerpt.ProtoReflect.Descriptor instead.
+func (*Excerpt) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *Excerpt) GetBeginning() []byte {
+	if x != nil {
+		return x.Beginning
+	}
+	return nil
+}
+
+func (x *Excerpt) GetSize() uint32 {
+	if x != nil {
+		return x.Size
+	}
+	return 0
+}
+
+type RecordedEmit struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Empty: the topic was deleted.
+	Topic string `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	Group string `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
+	// Missing unless the caller may read the topic, and the target group still has the message.
+	Value         *Excerpt `protobuf:"bytes,3,opt,name=value,proto3" json:"value,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordedEmit) Reset() {
+	*x = RecordedEmit{}
+	mi := &file_seriatim_v1_desk_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordedEmit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordedEmit) ProtoMessage() {}
+
+func (x *RecordedEmit) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_desk_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordedEmit.ProtoReflect.Descriptor instead.
+func (*RecordedEmit) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *RecordedEmit) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *RecordedEmit) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *RecordedEmit) GetValue() *Excerpt {
+	if x != nil {
+		return x.Value
+	}
+	return nil
+}
+
+type RecordedTimer struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The last message of the step; 0: the log does not say.
+	Sequence uint64 `protobuf:"varint,1,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	// Empty: all timers of the subscription.
+	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// `set` or `cancel`, by the handler. `end`: the handler got the timer, or a producer or an
+	// operator has ended it. `ahead`: the handler got the timer ahead of its place.
+	Change string `protobuf:"bytes,3,opt,name=change,proto3" json:"change,omitempty"`
+	// With `set`: one of the two times, as in TimerChange, and the value of the timer's message.
+	AfterMs       uint64   `protobuf:"varint,4,opt,name=after_ms,json=afterMs,proto3" json:"after_ms,omitempty"`
+	AtMs          uint64   `protobuf:"varint,5,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
+	Value         *Excerpt `protobuf:"bytes,6,opt,name=value,proto3" json:"value,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordedTimer) Reset() {
+	*x = RecordedTimer{}
+	mi := &file_seriatim_v1_desk_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordedTimer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordedTimer) ProtoMessage() {}
+
+func (x *RecordedTimer) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_desk_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordedTimer.ProtoReflect.Descriptor instead.
+func (*RecordedTimer) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *RecordedTimer) GetSequence() uint64 {
+	if x != nil {
+		return x.Sequence
+	}
+	return 0
+}
+
+func (x *RecordedTimer) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *RecordedTimer) GetChange() string {
+	if x != nil {
+		return x.Change
+	}
+	return ""
+}
+
+func (x *RecordedTimer) GetAfterMs() uint64 {
+	if x != nil {
+		return x.AfterMs
+	}
+	return 0
+}
+
+func (x *RecordedTimer) GetAtMs() uint64 {
+	if x != nil {
+		return x.AtMs
+	}
+	return 0
+}
+
+func (x *RecordedTimer) GetValue() *Excerpt {
+	if x != nil {
+		return x.Value
+	}
+	return nil
+}
+
+type RecordedReply struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The message that it answers.
+	Sequence      uint64   `protobuf:"varint,1,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	Value         *Excerpt `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordedReply) Reset() {
+	*x = RecordedReply{}
+	mi := &file_seriatim_v1_desk_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordedReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordedReply) ProtoMessage() {}
+
+func (x *RecordedReply) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_desk_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordedReply.ProtoReflect.Descriptor instead.
+func (*RecordedReply) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *RecordedReply) GetSequence() uint64 {
+	if x != nil {
+		return x.Sequence
+	}
+	return 0
+}
+
+func (x *RecordedReply) GetValue() *Excerpt {
+	if x != nil {
+		return x.Value
+	}
+	return nil
+}
+
 var File_seriatim_v1_desk_proto protoreflect.FileDescriptor
 
 const file_seriatim_v1_desk_proto_rawDesc = "" +
@@ -1821,7 +2391,56 @@ const file_seriatim_v1_desk_proto_rawDesc = "" +
 	"\tunsettled\x18\x02 \x03(\v2\x1e.seriatim.v1.UnsettledMessagesR\tunsettled\"S\n" +
 	"\x11UnsettledMessages\x12\"\n" +
 	"\fsubscription\x18\x01 \x01(\tR\fsubscription\x12\x1a\n" +
-	"\bmessages\x18\x02 \x01(\x04R\bmessages2\xde\x04\n" +
+	"\bmessages\x18\x02 \x01(\x04R\bmessages\"\xb6\x01\n" +
+	"\x10ListStepsRequest\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
+	"\x05group\x18\x03 \x01(\tR\x05group\x12%\n" +
+	"\x0efirst_sequence\x18\x04 \x01(\x04R\rfirstSequence\x12#\n" +
+	"\rlast_sequence\x18\x05 \x01(\x04R\flastSequence\x12\x16\n" +
+	"\x06cursor\x18\x06 \x01(\tR\x06cursor\"\x94\x01\n" +
+	"\x11ListStepsResponse\x121\n" +
+	"\arecords\x18\x01 \x03(\v2\x17.seriatim.v1.StepRecordR\arecords\x12\x1f\n" +
+	"\vnext_cursor\x18\x02 \x01(\tR\n" +
+	"nextCursor\x12+\n" +
+	"\x11searched_sequence\x18\x03 \x01(\x04R\x10searchedSequence\"\xf4\x03\n" +
+	"\n" +
+	"StepRecord\x12\x17\n" +
+	"\atime_ms\x18\x01 \x01(\x04R\x06timeMs\x12\x1a\n" +
+	"\bsequence\x18\x02 \x01(\x04R\bsequence\x12\x1a\n" +
+	"\bmessages\x18\x03 \x01(\x04R\bmessages\x12\x1f\n" +
+	"\vhas_earlier\x18\x04 \x01(\bR\n" +
+	"hasEarlier\x12\x16\n" +
+	"\x06action\x18\x05 \x01(\tR\x06action\x12\x10\n" +
+	"\x03who\x18\x06 \x01(\tR\x03who\x12\x10\n" +
+	"\x03why\x18\a \x01(\tR\x03why\x12*\n" +
+	"\x05state\x18\b \x01(\v2\x14.seriatim.v1.ExcerptR\x05state\x121\n" +
+	"\tnew_value\x18\t \x01(\v2\x14.seriatim.v1.ExcerptR\bnewValue\x12/\n" +
+	"\x05emits\x18\n" +
+	" \x03(\v2\x19.seriatim.v1.RecordedEmitR\x05emits\x12\x1d\n" +
+	"\n" +
+	"emit_count\x18\v \x01(\rR\temitCount\x122\n" +
+	"\x06timers\x18\f \x03(\v2\x1a.seriatim.v1.RecordedTimerR\x06timers\x12\x1f\n" +
+	"\vtimer_count\x18\r \x01(\rR\n" +
+	"timerCount\x124\n" +
+	"\areplies\x18\x0e \x03(\v2\x1a.seriatim.v1.RecordedReplyR\areplies\";\n" +
+	"\aExcerpt\x12\x1c\n" +
+	"\tbeginning\x18\x01 \x01(\fR\tbeginning\x12\x12\n" +
+	"\x04size\x18\x02 \x01(\rR\x04size\"f\n" +
+	"\fRecordedEmit\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +
+	"\x05group\x18\x02 \x01(\tR\x05group\x12*\n" +
+	"\x05value\x18\x03 \x01(\v2\x14.seriatim.v1.ExcerptR\x05value\"\xb3\x01\n" +
+	"\rRecordedTimer\x12\x1a\n" +
+	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
+	"\x06change\x18\x03 \x01(\tR\x06change\x12\x19\n" +
+	"\bafter_ms\x18\x04 \x01(\x04R\aafterMs\x12\x13\n" +
+	"\x05at_ms\x18\x05 \x01(\x04R\x04atMs\x12*\n" +
+	"\x05value\x18\x06 \x01(\v2\x14.seriatim.v1.ExcerptR\x05value\"W\n" +
+	"\rRecordedReply\x12\x1a\n" +
+	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12*\n" +
+	"\x05value\x18\x02 \x01(\v2\x14.seriatim.v1.ExcerptR\x05value2\xaa\x05\n" +
 	"\x04Desk\x12P\n" +
 	"\vGetOverview\x12\x1f.seriatim.v1.GetOverviewRequest\x1a .seriatim.v1.GetOverviewResponse\x12X\n" +
 	"\rWatchOverview\x12!.seriatim.v1.WatchOverviewRequest\x1a\".seriatim.v1.WatchOverviewResponse0\x01\x12P\n" +
@@ -1830,7 +2449,8 @@ const file_seriatim_v1_desk_proto_rawDesc = "" +
 	"\vListRepairs\x12\x1f.seriatim.v1.ListRepairsRequest\x1a .seriatim.v1.ListRepairsResponse\x12M\n" +
 	"\n" +
 	"FindOffset\x12\x1e.seriatim.v1.FindOffsetRequest\x1a\x1f.seriatim.v1.FindOffsetResponse\x12_\n" +
-	"\x10PreviewRetention\x12$.seriatim.v1.PreviewRetentionRequest\x1a%.seriatim.v1.PreviewRetentionResponseB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
+	"\x10PreviewRetention\x12$.seriatim.v1.PreviewRetentionRequest\x1a%.seriatim.v1.PreviewRetentionResponse\x12J\n" +
+	"\tListSteps\x12\x1d.seriatim.v1.ListStepsRequest\x1a\x1e.seriatim.v1.ListStepsResponseB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
 
 var (
 	file_seriatim_v1_desk_proto_rawDescOnce sync.Once
@@ -1844,7 +2464,7 @@ func file_seriatim_v1_desk_proto_rawDescGZIP() []byte {
 	return file_seriatim_v1_desk_proto_rawDescData
 }
 
-var file_seriatim_v1_desk_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
+var file_seriatim_v1_desk_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
 var file_seriatim_v1_desk_proto_goTypes = []any{
 	(*GetOverviewRequest)(nil),       // 0: seriatim.v1.GetOverviewRequest
 	(*GetOverviewResponse)(nil),      // 1: seriatim.v1.GetOverviewResponse
@@ -1868,8 +2488,15 @@ var file_seriatim_v1_desk_proto_goTypes = []any{
 	(*PreviewRetentionRequest)(nil),  // 19: seriatim.v1.PreviewRetentionRequest
 	(*PreviewRetentionResponse)(nil), // 20: seriatim.v1.PreviewRetentionResponse
 	(*UnsettledMessages)(nil),        // 21: seriatim.v1.UnsettledMessages
-	(GroupResolution)(0),             // 22: seriatim.v1.GroupResolution
-	(*Message)(nil),                  // 23: seriatim.v1.Message
+	(*ListStepsRequest)(nil),         // 22: seriatim.v1.ListStepsRequest
+	(*ListStepsResponse)(nil),        // 23: seriatim.v1.ListStepsResponse
+	(*StepRecord)(nil),               // 24: seriatim.v1.StepRecord
+	(*Excerpt)(nil),                  // 25: seriatim.v1.Excerpt
+	(*RecordedEmit)(nil),             // 26: seriatim.v1.RecordedEmit
+	(*RecordedTimer)(nil),            // 27: seriatim.v1.RecordedTimer
+	(*RecordedReply)(nil),            // 28: seriatim.v1.RecordedReply
+	(GroupResolution)(0),             // 29: seriatim.v1.GroupResolution
+	(*Message)(nil),                  // 30: seriatim.v1.Message
 }
 var file_seriatim_v1_desk_proto_depIdxs = []int32{
 	4,  // 0: seriatim.v1.GetOverviewResponse.overview:type_name -> seriatim.v1.Overview
@@ -1881,31 +2508,42 @@ var file_seriatim_v1_desk_proto_depIdxs = []int32{
 	9,  // 6: seriatim.v1.Overview.causes:type_name -> seriatim.v1.Cause
 	16, // 7: seriatim.v1.Overview.repairs:type_name -> seriatim.v1.RepairInfo
 	5,  // 8: seriatim.v1.Overview.notes:type_name -> seriatim.v1.Finding
-	22, // 9: seriatim.v1.StartRepairRequest.resolution:type_name -> seriatim.v1.GroupResolution
-	23, // 10: seriatim.v1.StartRepairRequest.replacement:type_name -> seriatim.v1.Message
+	29, // 9: seriatim.v1.StartRepairRequest.resolution:type_name -> seriatim.v1.GroupResolution
+	30, // 10: seriatim.v1.StartRepairRequest.replacement:type_name -> seriatim.v1.Message
 	16, // 11: seriatim.v1.StartRepairResponse.repair:type_name -> seriatim.v1.RepairInfo
 	16, // 12: seriatim.v1.ListRepairsResponse.repairs:type_name -> seriatim.v1.RepairInfo
-	22, // 13: seriatim.v1.RepairInfo.resolution:type_name -> seriatim.v1.GroupResolution
+	29, // 13: seriatim.v1.RepairInfo.resolution:type_name -> seriatim.v1.GroupResolution
 	21, // 14: seriatim.v1.PreviewRetentionResponse.unsettled:type_name -> seriatim.v1.UnsettledMessages
-	0,  // 15: seriatim.v1.Desk.GetOverview:input_type -> seriatim.v1.GetOverviewRequest
-	2,  // 16: seriatim.v1.Desk.WatchOverview:input_type -> seriatim.v1.WatchOverviewRequest
-	10, // 17: seriatim.v1.Desk.StartRepair:input_type -> seriatim.v1.StartRepairRequest
-	12, // 18: seriatim.v1.Desk.ControlRepair:input_type -> seriatim.v1.ControlRepairRequest
-	14, // 19: seriatim.v1.Desk.ListRepairs:input_type -> seriatim.v1.ListRepairsRequest
-	17, // 20: seriatim.v1.Desk.FindOffset:input_type -> seriatim.v1.FindOffsetRequest
-	19, // 21: seriatim.v1.Desk.PreviewRetention:input_type -> seriatim.v1.PreviewRetentionRequest
-	1,  // 22: seriatim.v1.Desk.GetOverview:output_type -> seriatim.v1.GetOverviewResponse
-	3,  // 23: seriatim.v1.Desk.WatchOverview:output_type -> seriatim.v1.WatchOverviewResponse
-	11, // 24: seriatim.v1.Desk.StartRepair:output_type -> seriatim.v1.StartRepairResponse
-	13, // 25: seriatim.v1.Desk.ControlRepair:output_type -> seriatim.v1.ControlRepairResponse
-	15, // 26: seriatim.v1.Desk.ListRepairs:output_type -> seriatim.v1.ListRepairsResponse
-	18, // 27: seriatim.v1.Desk.FindOffset:output_type -> seriatim.v1.FindOffsetResponse
-	20, // 28: seriatim.v1.Desk.PreviewRetention:output_type -> seriatim.v1.PreviewRetentionResponse
-	22, // [22:29] is the sub-list for method output_type
-	15, // [15:22] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	24, // 15: seriatim.v1.ListStepsResponse.records:type_name -> seriatim.v1.StepRecord
+	25, // 16: seriatim.v1.StepRecord.state:type_name -> seriatim.v1.Excerpt
+	25, // 17: seriatim.v1.StepRecord.new_value:type_name -> seriatim.v1.Excerpt
+	26, // 18: seriatim.v1.StepRecord.emits:type_name -> seriatim.v1.RecordedEmit
+	27, // 19: seriatim.v1.StepRecord.timers:type_name -> seriatim.v1.RecordedTimer
+	28, // 20: seriatim.v1.StepRecord.replies:type_name -> seriatim.v1.RecordedReply
+	25, // 21: seriatim.v1.RecordedEmit.value:type_name -> seriatim.v1.Excerpt
+	25, // 22: seriatim.v1.RecordedTimer.value:type_name -> seriatim.v1.Excerpt
+	25, // 23: seriatim.v1.RecordedReply.value:type_name -> seriatim.v1.Excerpt
+	0,  // 24: seriatim.v1.Desk.GetOverview:input_type -> seriatim.v1.GetOverviewRequest
+	2,  // 25: seriatim.v1.Desk.WatchOverview:input_type -> seriatim.v1.WatchOverviewRequest
+	10, // 26: seriatim.v1.Desk.StartRepair:input_type -> seriatim.v1.StartRepairRequest
+	12, // 27: seriatim.v1.Desk.ControlRepair:input_type -> seriatim.v1.ControlRepairRequest
+	14, // 28: seriatim.v1.Desk.ListRepairs:input_type -> seriatim.v1.ListRepairsRequest
+	17, // 29: seriatim.v1.Desk.FindOffset:input_type -> seriatim.v1.FindOffsetRequest
+	19, // 30: seriatim.v1.Desk.PreviewRetention:input_type -> seriatim.v1.PreviewRetentionRequest
+	22, // 31: seriatim.v1.Desk.ListSteps:input_type -> seriatim.v1.ListStepsRequest
+	1,  // 32: seriatim.v1.Desk.GetOverview:output_type -> seriatim.v1.GetOverviewResponse
+	3,  // 33: seriatim.v1.Desk.WatchOverview:output_type -> seriatim.v1.WatchOverviewResponse
+	11, // 34: seriatim.v1.Desk.StartRepair:output_type -> seriatim.v1.StartRepairResponse
+	13, // 35: seriatim.v1.Desk.ControlRepair:output_type -> seriatim.v1.ControlRepairResponse
+	15, // 36: seriatim.v1.Desk.ListRepairs:output_type -> seriatim.v1.ListRepairsResponse
+	18, // 37: seriatim.v1.Desk.FindOffset:output_type -> seriatim.v1.FindOffsetResponse
+	20, // 38: seriatim.v1.Desk.PreviewRetention:output_type -> seriatim.v1.PreviewRetentionResponse
+	23, // 39: seriatim.v1.Desk.ListSteps:output_type -> seriatim.v1.ListStepsResponse
+	32, // [32:40] is the sub-list for method output_type
+	24, // [24:32] is the sub-list for method input_type
+	24, // [24:24] is the sub-list for extension type_name
+	24, // [24:24] is the sub-list for extension extendee
+	0,  // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_seriatim_v1_desk_proto_init() }
@@ -1921,7 +2559,7 @@ func file_seriatim_v1_desk_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_seriatim_v1_desk_proto_rawDesc), len(file_seriatim_v1_desk_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   22,
+			NumMessages:   29,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -25,6 +25,7 @@ const (
 	Desk_ListRepairs_FullMethodName      = "/seriatim.v1.Desk/ListRepairs"
 	Desk_FindOffset_FullMethodName       = "/seriatim.v1.Desk/FindOffset"
 	Desk_PreviewRetention_FullMethodName = "/seriatim.v1.Desk/PreviewRetention"
+	Desk_ListSteps_FullMethodName        = "/seriatim.v1.Desk/ListSteps"
 )
 
 // DeskClient is the client API for Desk service.
@@ -62,6 +63,10 @@ type DeskClient interface {
 	// NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION. UNAVAILABLE: NO_LEADER, NOT_LEADER.
 	// UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
 	PreviewRetention(ctx context.Context, in *PreviewRetentionRequest, opts ...grpc.CallOption) (*PreviewRetentionResponse, error)
+	// Searches the log for what steps and operators did with some messages of a group. Call it with
+	// each `next_cursor`, at any node, until that is empty. Any page can be empty. It wakes no group.
+	// It needs feature level 9. Errors as GetState, and INVALID_REQUEST for a wrong range or cursor.
+	ListSteps(ctx context.Context, in *ListStepsRequest, opts ...grpc.CallOption) (*ListStepsResponse, error)
 }
 
 type deskClient struct {
@@ -151,6 +156,16 @@ func (c *deskClient) PreviewRetention(ctx context.Context, in *PreviewRetentionR
 	return out, nil
 }
 
+func (c *deskClient) ListSteps(ctx context.Context, in *ListStepsRequest, opts ...grpc.CallOption) (*ListStepsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListStepsResponse)
+	err := c.cc.Invoke(ctx, Desk_ListSteps_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // DeskServer is the server API for Desk service.
 // All implementations must embed UnimplementedDeskServer
 // for forward compatibility.
@@ -186,6 +201,10 @@ type DeskServer interface {
 	// NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION. UNAVAILABLE: NO_LEADER, NOT_LEADER.
 	// UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
 	PreviewRetention(context.Context, *PreviewRetentionRequest) (*PreviewRetentionResponse, error)
+	// Searches the log for what steps and operators did with some messages of a group. Call it with
+	// each `next_cursor`, at any node, until that is empty. Any page can be empty. It wakes no group.
+	// It needs feature level 9. Errors as GetState, and INVALID_REQUEST for a wrong range or cursor.
+	ListSteps(context.Context, *ListStepsRequest) (*ListStepsResponse, error)
 	mustEmbedUnimplementedDeskServer()
 }
 
@@ -216,6 +235,9 @@ func (UnimplementedDeskServer) FindOffset(context.Context, *FindOffsetRequest) (
 }
 func (UnimplementedDeskServer) PreviewRetention(context.Context, *PreviewRetentionRequest) (*PreviewRetentionResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method PreviewRetention not implemented")
+}
+func (UnimplementedDeskServer) ListSteps(context.Context, *ListStepsRequest) (*ListStepsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListSteps not implemented")
 }
 func (UnimplementedDeskServer) mustEmbedUnimplementedDeskServer() {}
 func (UnimplementedDeskServer) testEmbeddedByValue()              {}
@@ -357,6 +379,24 @@ func _Desk_PreviewRetention_Handler(srv interface{}, ctx context.Context, dec fu
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Desk_ListSteps_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListStepsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(DeskServer).ListSteps(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Desk_ListSteps_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(DeskServer).ListSteps(ctx, req.(*ListStepsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Desk_ServiceDesc is the grpc.ServiceDesc for Desk service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -387,6 +427,10 @@ var Desk_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "PreviewRetention",
 			Handler:    _Desk_PreviewRetention_Handler,
+		},
+		{
+			MethodName: "ListSteps",
+			Handler:    _Desk_ListSteps_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

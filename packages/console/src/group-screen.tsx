@@ -1,18 +1,20 @@
 import type { ExplainGroupResponse, GroupSteps, Overview } from '@seriatim/protocol';
-import { about, count } from '@seriatim/protocol/words';
+import { count } from '@seriatim/protocol/words';
 import { useState } from 'preact/hooks';
 import { ActionLog } from './action-log.tsx';
 import { call, type Json } from './api.ts';
-import { decoded, indented, visible, visibleName } from './bytes.ts';
+import { byName, decoded, indented, visible, visibleName } from './bytes.ts';
 import { Head } from './cause-row.tsx';
 import { hasLeader, isPartial } from './coverage.ts';
 import { DeleteGroupButton } from './delete-group.tsx';
 import { ActorFields, question, who } from './dialog.tsx';
 import { ParkedGroups, TopicGroups } from './group-lists.tsx';
-import { ago, may } from './live.ts';
-import { Facts, GROUP_STATES, number, onFields, Table, UnknownValue } from './parts.tsx';
+import { may } from './live.ts';
+import { Facts, GROUP_STATES, number, onFields, Table, Time, UnknownValue } from './parts.tsx';
 import { askForGroup, askForSends, askForState, ResolveButtons } from './resolutions.tsx';
 import { href, route } from './route.ts';
+import { Timeline } from './timeline.tsx';
+import { Timers } from './timer-list.tsx';
 import { type Answer, useAnswer } from './use-answer.ts';
 
 type Explanation = Json<ExplainGroupResponse>;
@@ -110,6 +112,8 @@ function Group({
       </a>
     </p>
   );
+  // The key keeps its page while the group is unknown for a moment.
+  const timeline = <Timeline key="timeline" place={place} found={found} />;
   if (found === undefined) {
     // Without a leader, a node that does not know the group answers only after a long wait.
     const reason = error?.message ?? (hasLeader(overview) ? '' : 'the cluster has no leader');
@@ -117,6 +121,7 @@ function Group({
     return (
       <>
         <p class="notice warning">The state of this group is unknown: {reason}.</p>
+        {timeline}
         {similar}
       </>
     );
@@ -132,7 +137,7 @@ function Group({
   const lost = overview.subscriptions.find((one) => one.topic === topic && one.name === name)?.lost ?? 0;
   const mayHaveLost = lost > 0 && found.settledSequence > 0;
   const settledTone = mayHaveLost ? '' : 'good';
-  const since = found.sinceMs > 0 ? { 'State began': ago(found.sinceMs) } : {};
+  const since = found.sinceMs > 0 ? { 'State began': <Time at={found.sinceMs} /> } : {};
   return (
     <>
       <section class="card">
@@ -148,7 +153,7 @@ function Group({
               <span class="badge warning">replaced</span>{' '}
             </>
           )}
-          {found.next}
+          {visible(found.next)}
         </p>
         <Strip found={found} isParked={isParked} settledTone={settledTone} />
         {mayHaveLost && (
@@ -169,7 +174,7 @@ function Group({
             Partition: found.partition,
             'Awake or asleep': <SleepState topic={topic} group={group} />,
             ...since,
-            ...(found.postponed && { 'Postponed until': moment(found.untilMs, overview) }),
+            ...(found.postponed && { 'Postponed until': <Time at={found.untilMs} /> }),
           }}
         />
         <p class="muted">Memory: {found.memory?.why ?? <UnknownValue />}</p>
@@ -211,30 +216,12 @@ function Group({
         </div>
       </section>
       {found.steps && <Steps {...found.steps} />}
-      <Timers found={found} overview={overview} />
+      {(found.timers.length > 0 || found.timersUnknown) && (
+        <Timers overview={overview} topic={topic} group={group} />
+      )}
+      {timeline}
       {similar}
       <ActionLog {...place} />
-    </>
-  );
-}
-
-const moment = (time: number, { timeMs }: Overview): string =>
-  `${new Date(time).toLocaleString()} (${time > timeMs ? `in ${about(time - timeMs)}` : ago(time)})`;
-
-function Timers({ found: { timers, timersUnknown }, overview }: { found: Explanation; overview: Overview }) {
-  if (timers.length === 0 && !timersUnknown) return null;
-  return (
-    <>
-      <h2>Timers</h2>
-      <Table
-        rows={timers}
-        columns={{
-          Timer: ({ name, subscription }) => visibleName(name) + (subscription ? ` of ${subscription}` : ''),
-          Due: ({ dueMs }) => moment(dueMs, overview),
-          Bytes: ({ messageBytes }) => messageBytes,
-        }}
-        empty="The timers of this group are unknown: their partition does not answer."
-      />
     </>
   );
 }
@@ -242,10 +229,12 @@ function Timers({ found: { timers, timersUnknown }, overview }: { found: Explana
 const Steps = ({ state, stateCode, unsent }: Json<GroupSteps>) => (
   <>
     <h2>Stored state</h2>
-    <pre>{stateCode ? `(it can't be read: ${stateCode})` : indented(decoded(state)) || '(none)'}</pre>
+    <pre class="card">
+      {stateCode ? `(it can't be read: ${stateCode})` : indented(decoded(state)) || '(none)'}
+    </pre>
     <h2>Unsent messages</h2>
     <Table
-      rows={unsent}
+      rows={unsent.toSorted((a, b) => byName(a.topic, b.topic) || byName(a.group, b.group))}
       columns={{
         'To topic': ({ topic }) => topic,
         'To group': ({ group }) => visibleName(group),

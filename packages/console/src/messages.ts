@@ -105,7 +105,7 @@ async function placeOf(topic: string, start: Exclude<Start, { type: 'newest' }>,
   }
 }
 
-function* messagesOf(response: Response<'Fetch'>): Generator<StoredMessage> {
+export function* messagesOf(response: Response<'Fetch'>): Generator<StoredMessage> {
   const { partition, routeEpoch, baseOffset, runOffsets, runSequences, runTimestampsMs } = response;
   let first = 0;
   for (const [run, length] of response.runLengths.entries()) {

@@ -106,6 +106,8 @@ export const CALL_RULES: { readonly [Name in MethodName]: CallRule<RequestOf<Nam
   ListRepairs: call(nothing),
   FindOffset: call(onTopic('read')),
   PreviewRetention: call(onTopic('admin')),
+  // It shows data, and also the actions of operators.
+  ListSteps: call(({ topic }) => [...need(topic, 'read'), ...need(topic, 'consume', 'resolve')]),
 
   ListNodes: call(clusterAdmin),
   AddNode: action(clusterAdmin),

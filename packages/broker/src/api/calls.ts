@@ -9,6 +9,7 @@ import {
   LASTING_SLEEP_LEVEL,
   RELAY_LEVEL,
   REPLIES_LEVEL,
+  STEP_LIST_LEVEL,
   STEPS_LEVEL,
   STUCK_SENDS_LEVEL,
   TIMER_MESSAGES_LEVEL,
@@ -27,6 +28,7 @@ import { maySee, OverviewService } from './admin/overview-service.ts';
 import { listRepairs, REPAIR_HANDLERS } from './admin/repairs.ts';
 import { previewRetention, RETENTION_PREVIEW } from './admin/retention-preview.ts';
 import { listRoutes } from './admin/routes.ts';
+import { listSteps } from './admin/step-list.ts';
 import { SUBSCRIPTION_HANDLERS } from './admin/subscriptions.ts';
 import { TIMER_HANDLERS } from './admin/timers.ts';
 import { TOPIC_DELETION_HANDLERS } from './admin/topic-deletion.ts';
@@ -58,6 +60,7 @@ const REQUEST_LEVELS: Readonly<Record<number, number>> = {
   [REQUEST_TYPES.AWAIT_REPLIES]: REPLIES_LEVEL,
   [REQUEST_TYPES.AWAIT_REPLIES_STREAM]: REPLIES_LEVEL,
   [REQUEST_TYPES.LIST_STATES]: WAITING_GROUPS_LEVEL,
+  [REQUEST_TYPES.LIST_STEPS]: STEP_LIST_LEVEL,
   [REQUEST_TYPES.LIST_WAITING_GROUPS]: WAITING_GROUPS_LEVEL,
   [REQUEST_TYPES.DISCARD_SENDS]: WAITING_GROUPS_LEVEL,
 };
@@ -104,6 +107,7 @@ export function callsOf(
       ...backup,
       ...bind(context, HANDLERS),
       Call: (...all) => replies.call(...all),
+      ListSteps: (request, deadline, caller) => listSteps({ context, followers }, request, deadline, caller),
       GetOverview: async (request, _deadline, { identity }) => ({
         overview: await overviews.overview(request, identity),
       }),
@@ -128,7 +132,9 @@ function bind<Name extends keyof SmallCalls>(context: ApiContext, handlers: Hand
 }
 
 /** The unary calls that keep no state of their own. */
-const HANDLERS: Handlers<Exclude<keyof SmallCalls, keyof BackupAnswers | 'GetOverview' | 'Call'>> = {
+const HANDLERS: Handlers<
+  Exclude<keyof SmallCalls, keyof BackupAnswers | 'GetOverview' | 'Call' | 'ListSteps'>
+> = {
   // The service Broker.
   ...TOPIC_HANDLERS,
   ...TOPIC_DELETION_HANDLERS,

@@ -1,6 +1,7 @@
 /** What the API and partitions need of each other for steps. See docs/internals/steps.md. */
 import type { ErrorCode, Reply, UnsentMessages } from '@seriatim/protocol';
 import type { TopicId } from './cluster.ts';
+import type { StepPage, StepPageQuestion } from './step-list.ts';
 import type { WantedChange } from './timers.ts';
 
 /** An emit, or the timer changes of one step. */
@@ -159,6 +160,8 @@ export interface PartitionSteps {
   stayState(question: StayQuestion, deadline: number): Promise<StayState | null>;
   /** Some committed states, maybe none. It wakes no group. Since feature level 9. */
   statePage(question: StatePageQuestion, deadline: number): Promise<StatePage>;
+  /** What one stay's log says about some messages. It wakes no group. Since feature level 9. */
+  stepPage(question: StepPageQuestion, deadline: number): Promise<StepPage>;
   /** Ask the partition that explains the group. */
   groupOutbox(subscription: number, group: string, deadline: number): Promise<GroupOutbox>;
   /** The position up to which the subscription's outbox will never send anything again. */

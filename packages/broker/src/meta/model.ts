@@ -64,6 +64,8 @@ export const HANDLER_TIMERS_LEVEL = 9;
 export const TIMER_MESSAGES_LEVEL = 9;
 /** The states of a subscription can be listed. */
 export const STATE_LIST_LEVEL = 9;
+/** The steps of a group can be listed. */
+export const STEP_LIST_LEVEL = 9;
 /** From this level on, a step can reply to a caller. */
 export const REPLIES_LEVEL = 9;
 /** Groups can be deleted. */

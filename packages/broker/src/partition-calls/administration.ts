@@ -49,11 +49,12 @@ const METHOD_NUMBERS: Readonly<Record<Method, number>> = {
   recall: 81,
   statePage: 108,
   blockages: 120,
+  stepPage: 121,
 };
 const METHODS = Object.keys(METHOD_NUMBERS) as Method[];
 const ACTIONS: readonly Method[] = ['act', 'discardStay', 'deleteStay', 'discardDamaged'];
 /** Names of fields that are bytes. */
-const BYTES: readonly string[] = ['replacement', 'records', 'headMessage', 'stored'];
+const BYTES: readonly string[] = ['replacement', 'records', 'headMessage', 'stored', 'beginning'];
 
 /** A method of {@link PartitionAdministration}, and its arguments without the deadline. */
 interface MethodCall extends ShardRequest {

@@ -49,6 +49,18 @@ export class FakeSource implements RecordSource {
     return this.empty ? null : (this.shard?.log[index - 1]?.data ?? null);
   }
 
+  async entries(index: number, bytesMax: number): Promise<readonly Entry[]> {
+    const entries: Entry[] = [];
+    let bytes = 0;
+    for (const entry of this.shard?.log.slice(index - 1, this.shard.committed) ?? []) {
+      if (this.empty || bytes >= bytesMax) break;
+      entries.push(entry);
+      bytes += entry.data.length;
+    }
+    this.bytesRead += bytes;
+    return entries;
+  }
+
   segments(): readonly SegmentView[] {
     return this.list;
   }

@@ -527,10 +527,16 @@ export interface DeskService extends ServiceDefinition {
    * UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
    */
   readonly PreviewRetention: MethodDefinition<PreviewRetentionRequest, PreviewRetentionResponse>;
+  /**
+   * Searches the log for what steps and operators did with some messages of a group. Call it with
+   * each `next_cursor`, at any node, until that is empty. Any page can be empty. It wakes no group.
+   * It needs feature level 9. Errors as GetState, and INVALID_REQUEST for a wrong range or cursor.
+   */
+  readonly ListSteps: MethodDefinition<ListStepsRequest, ListStepsResponse>;
 }
 
 /** Any RPC of Desk. */
-export type DeskMethod = 'GetOverview' | 'WatchOverview' | 'StartRepair' | 'ControlRepair' | 'ListRepairs' | 'FindOffset' | 'PreviewRetention';
+export type DeskMethod = 'GetOverview' | 'WatchOverview' | 'StartRepair' | 'ControlRepair' | 'ListRepairs' | 'FindOffset' | 'PreviewRetention' | 'ListSteps';
 
 /** For clients, and for `server.addService`. */
 export const deskService: DeskService = {
@@ -541,6 +547,7 @@ export const deskService: DeskService = {
   ListRepairs: smallMethod(DESK_SERVICE_NAME, 'ListRepairs'),
   FindOffset: smallMethod(DESK_SERVICE_NAME, 'FindOffset'),
   PreviewRetention: smallMethod(DESK_SERVICE_NAME, 'PreviewRetention'),
+  ListSteps: smallMethod(DESK_SERVICE_NAME, 'ListSteps'),
 };
 
 /** Fully qualified name of the service, as health checks ask for it. */
@@ -753,6 +760,7 @@ export interface SmallCalls {
   readonly ListRepairs: [ListRepairsRequest, ListRepairsResponse];
   readonly FindOffset: [FindOffsetRequest, FindOffsetResponse];
   readonly PreviewRetention: [PreviewRetentionRequest, PreviewRetentionResponse];
+  readonly ListSteps: [ListStepsRequest, ListStepsResponse];
   readonly ListNodes: [ListNodesRequest, ListNodesResponse];
   readonly AddNode: [AddNodeRequest, AddNodeResponse];
   readonly DrainNode: [DrainNodeRequest, DrainNodeResponse];
@@ -838,6 +846,7 @@ export const REQUEST_TYPES = {
   CALL: 68,
   AWAIT_REPLIES: 69,
   AWAIT_REPLIES_STREAM: 70,
+  LIST_STEPS: 71,
   GET_TIMER_MESSAGES: 72,
 } as const;
 
@@ -3397,6 +3406,101 @@ export interface PreviewRetentionResponse {
 export interface UnsettledMessages {
   readonly subscription: string;
   readonly messages: number;
+}
+
+export interface ListStepsRequest {
+  readonly topic: string;
+  /** A subscription with `steps`. */
+  readonly name: string;
+  readonly group: string;
+  /** The sequences of the first and the last message: from 1, and at most 100 messages. */
+  readonly firstSequence: number;
+  readonly lastSequence: number;
+  /** Empty, or the `next_cursor` of a response for the same messages. */
+  readonly cursor: string;
+}
+
+export interface ListStepsResponse {
+  /** In the order of their commits. The records of an earlier partition of the group come first. */
+  readonly records: readonly StepRecord[];
+  /** Empty: the search is complete. */
+  readonly nextCursor: string;
+  /** With a cursor: the search has passed the first steps of the messages up to this sequence. */
+  readonly searchedSequence: number;
+}
+
+/**
+ * What one commit has stored for a group: the effects of steps, or the action of an operator. Steps
+ * that follow each other quickly share a commit, which has only the state of the last one. A step
+ * without effects has no record of its own.
+ */
+export interface StepRecord {
+  /** When the leader proposed the commit, milliseconds since 1970-01-01 UTC. */
+  readonly timeMs: number;
+  /**
+   * The last message that the commit has settled, which can be beyond `last_sequence`. If it has
+   * settled none: the message that it follows, or the message that an action lets the handler get.
+   */
+  readonly sequence: number;
+  /** How many messages it has settled. */
+  readonly messages: number;
+  /** True: it may also have settled messages before these. */
+  readonly hasEarlier: boolean;
+  /** Empty for steps. Otherwise `reset`, or an action as ListSubscriptionActions names it. */
+  readonly action: string;
+  readonly who: string;
+  readonly why: string;
+  /** The state that it left. Missing: the state is unchanged. Empty: the group has no state. */
+  readonly state: Excerpt | null;
+  /** With `resolve-replace`: the value that the handler gets in place of the message. */
+  readonly newValue: Excerpt | null;
+  /** The first 20 emits, and the number of all. The log does not say which step made which emit. */
+  readonly emits: readonly RecordedEmit[];
+  readonly emitCount: number;
+  /** The first 100 timer changes of the steps that were asked for, and the number of all these. */
+  readonly timers: readonly RecordedTimer[];
+  readonly timerCount: number;
+  /**
+   * The replies to the messages that were asked for. If a message was handled again, callers get
+   * the reply of its first record.
+   */
+  readonly replies: readonly RecordedReply[];
+}
+
+/** The first 2,048 bytes of a value, and the size of the whole value. */
+export interface Excerpt {
+  readonly beginning: Uint8Array;
+  readonly size: number;
+}
+
+export interface RecordedEmit {
+  /** Empty: the topic was deleted. */
+  readonly topic: string;
+  readonly group: string;
+  /** Missing unless the caller may read the topic, and the target group still has the message. */
+  readonly value: Excerpt | null;
+}
+
+export interface RecordedTimer {
+  /** The last message of the step; 0: the log does not say. */
+  readonly sequence: number;
+  /** Empty: all timers of the subscription. */
+  readonly name: string;
+  /**
+   * `set` or `cancel`, by the handler. `end`: the handler got the timer, or a producer or an
+   * operator has ended it. `ahead`: the handler got the timer ahead of its place.
+   */
+  readonly change: string;
+  /** With `set`: one of the two times, as in TimerChange, and the value of the timer's message. */
+  readonly afterMs: number;
+  readonly atMs: number;
+  readonly value: Excerpt | null;
+}
+
+export interface RecordedReply {
+  /** The message that it answers. */
+  readonly sequence: number;
+  readonly value: Excerpt | null;
 }
 
 export type ListNodesRequest = Record<never, never>;

@@ -58,8 +58,15 @@ export interface SegmentReader {
     bytesMax: number,
     skipsDamage?: boolean,
   ): Promise<RecordsFound | BelowFirst | Unreadable>;
-  /** Reads the entry at `index`, with or without records. Finds none if it is not here yet. */
-  readEntry(shard: ShardId, index: Index): Promise<RecordsFound | BelowFirst | Unreadable>;
+  /**
+   * Reads the entries from `index` on, with or without records: about `bytesMax` bytes, but at
+   * least one entry. Finds none if that entry is not here yet.
+   */
+  readEntries(
+    shard: ShardId,
+    index: Index,
+    bytesMax: number,
+  ): Promise<RecordsFound | BelowFirst | Unreadable>;
   /**
    * First offset whose entry has a time stamp at or above `timestamp` (milliseconds since 1970);
    * -1: there is none.
@@ -103,8 +110,8 @@ export function segmentReader(
         ...none,
         nextOffset: offset,
       },
-    readEntry: async (shard, from) =>
-      (await damaged.read(shard, { type: 'index', from, bytesMax: 1, skipsTerm: true })) ?? {
+    readEntries: async (shard, from, bytesMax) =>
+      (await damaged.read(shard, { type: 'index', from, bytesMax, skipsTerm: true })) ?? {
         ...none,
         nextOffset: 0,
       },

@@ -108,6 +108,8 @@ class _RequestTypeEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._En
     """It needs feature level 9."""
     REQUEST_TYPE_AWAIT_REPLIES_STREAM: _RequestType.ValueType  # 70
     """It needs feature level 9."""
+    REQUEST_TYPE_LIST_STEPS: _RequestType.ValueType  # 71
+    """It needs feature level 9."""
     REQUEST_TYPE_GET_TIMER_MESSAGES: _RequestType.ValueType  # 72
     """It needs feature level 9."""
 
@@ -197,6 +199,8 @@ REQUEST_TYPE_CALL: RequestType.ValueType  # 68
 REQUEST_TYPE_AWAIT_REPLIES: RequestType.ValueType  # 69
 """It needs feature level 9."""
 REQUEST_TYPE_AWAIT_REPLIES_STREAM: RequestType.ValueType  # 70
+"""It needs feature level 9."""
+REQUEST_TYPE_LIST_STEPS: RequestType.ValueType  # 71
 """It needs feature level 9."""
 REQUEST_TYPE_GET_TIMER_MESSAGES: RequestType.ValueType  # 72
 """It needs feature level 9."""

@@ -657,3 +657,251 @@ class UnsettledMessages(google.protobuf.message.Message):
     def ClearField(self, field_name: typing.Literal["messages", b"messages", "subscription", b"subscription"]) -> None: ...
 
 global___UnsettledMessages = UnsettledMessages
+
+@typing.final
+class ListStepsRequest(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    TOPIC_FIELD_NUMBER: builtins.int
+    NAME_FIELD_NUMBER: builtins.int
+    GROUP_FIELD_NUMBER: builtins.int
+    FIRST_SEQUENCE_FIELD_NUMBER: builtins.int
+    LAST_SEQUENCE_FIELD_NUMBER: builtins.int
+    CURSOR_FIELD_NUMBER: builtins.int
+    topic: builtins.str
+    name: builtins.str
+    """A subscription with `steps`."""
+    group: builtins.str
+    first_sequence: builtins.int
+    """The sequences of the first and the last message: from 1, and at most 100 messages."""
+    last_sequence: builtins.int
+    cursor: builtins.str
+    """Empty, or the `next_cursor` of a response for the same messages."""
+    def __init__(
+        self,
+        *,
+        topic: builtins.str = ...,
+        name: builtins.str = ...,
+        group: builtins.str = ...,
+        first_sequence: builtins.int = ...,
+        last_sequence: builtins.int = ...,
+        cursor: builtins.str = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["cursor", b"cursor", "first_sequence", b"first_sequence", "group", b"group", "last_sequence", b"last_sequence", "name", b"name", "topic", b"topic"]) -> None: ...
+
+global___ListStepsRequest = ListStepsRequest
+
+@typing.final
+class ListStepsResponse(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    RECORDS_FIELD_NUMBER: builtins.int
+    NEXT_CURSOR_FIELD_NUMBER: builtins.int
+    SEARCHED_SEQUENCE_FIELD_NUMBER: builtins.int
+    next_cursor: builtins.str
+    """Empty: the search is complete."""
+    searched_sequence: builtins.int
+    """With a cursor: the search has passed the first steps of the messages up to this sequence."""
+    @property
+    def records(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___StepRecord]:
+        """In the order of their commits. The records of an earlier partition of the group come first."""
+
+    def __init__(
+        self,
+        *,
+        records: collections.abc.Iterable[global___StepRecord] | None = ...,
+        next_cursor: builtins.str = ...,
+        searched_sequence: builtins.int = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["next_cursor", b"next_cursor", "records", b"records", "searched_sequence", b"searched_sequence"]) -> None: ...
+
+global___ListStepsResponse = ListStepsResponse
+
+@typing.final
+class StepRecord(google.protobuf.message.Message):
+    """What one commit has stored for a group: the effects of steps, or the action of an operator. Steps
+    that follow each other quickly share a commit, which has only the state of the last one. A step
+    without effects has no record of its own.
+    """
+
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    TIME_MS_FIELD_NUMBER: builtins.int
+    SEQUENCE_FIELD_NUMBER: builtins.int
+    MESSAGES_FIELD_NUMBER: builtins.int
+    HAS_EARLIER_FIELD_NUMBER: builtins.int
+    ACTION_FIELD_NUMBER: builtins.int
+    WHO_FIELD_NUMBER: builtins.int
+    WHY_FIELD_NUMBER: builtins.int
+    STATE_FIELD_NUMBER: builtins.int
+    NEW_VALUE_FIELD_NUMBER: builtins.int
+    EMITS_FIELD_NUMBER: builtins.int
+    EMIT_COUNT_FIELD_NUMBER: builtins.int
+    TIMERS_FIELD_NUMBER: builtins.int
+    TIMER_COUNT_FIELD_NUMBER: builtins.int
+    REPLIES_FIELD_NUMBER: builtins.int
+    time_ms: builtins.int
+    """When the leader proposed the commit, milliseconds since 1970-01-01 UTC."""
+    sequence: builtins.int
+    """The last message that the commit has settled, which can be beyond `last_sequence`. If it has
+    settled none: the message that it follows, or the message that an action lets the handler get.
+    """
+    messages: builtins.int
+    """How many messages it has settled."""
+    has_earlier: builtins.bool
+    """True: it may also have settled messages before these."""
+    action: builtins.str
+    """Empty for steps. Otherwise `reset`, or an action as ListSubscriptionActions names it."""
+    who: builtins.str
+    why: builtins.str
+    emit_count: builtins.int
+    timer_count: builtins.int
+    @property
+    def state(self) -> global___Excerpt:
+        """The state that it left. Missing: the state is unchanged. Empty: the group has no state."""
+
+    @property
+    def new_value(self) -> global___Excerpt:
+        """With `resolve-replace`: the value that the handler gets in place of the message."""
+
+    @property
+    def emits(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___RecordedEmit]:
+        """The first 20 emits, and the number of all. The log does not say which step made which emit."""
+
+    @property
+    def timers(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___RecordedTimer]:
+        """The first 100 timer changes of the steps that were asked for, and the number of all these."""
+
+    @property
+    def replies(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___RecordedReply]:
+        """The replies to the messages that were asked for. If a message was handled again, callers get
+        the reply of its first record.
+        """
+
+    def __init__(
+        self,
+        *,
+        time_ms: builtins.int = ...,
+        sequence: builtins.int = ...,
+        messages: builtins.int = ...,
+        has_earlier: builtins.bool = ...,
+        action: builtins.str = ...,
+        who: builtins.str = ...,
+        why: builtins.str = ...,
+        state: global___Excerpt | None = ...,
+        new_value: global___Excerpt | None = ...,
+        emits: collections.abc.Iterable[global___RecordedEmit] | None = ...,
+        emit_count: builtins.int = ...,
+        timers: collections.abc.Iterable[global___RecordedTimer] | None = ...,
+        timer_count: builtins.int = ...,
+        replies: collections.abc.Iterable[global___RecordedReply] | None = ...,
+    ) -> None: ...
+    def HasField(self, field_name: typing.Literal["new_value", b"new_value", "state", b"state"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing.Literal["action", b"action", "emit_count", b"emit_count", "emits", b"emits", "has_earlier", b"has_earlier", "messages", b"messages", "new_value", b"new_value", "replies", b"replies", "sequence", b"sequence", "state", b"state", "time_ms", b"time_ms", "timer_count", b"timer_count", "timers", b"timers", "who", b"who", "why", b"why"]) -> None: ...
+
+global___StepRecord = StepRecord
+
+@typing.final
+class Excerpt(google.protobuf.message.Message):
+    """The first 2,048 bytes of a value, and the size of the whole value."""
+
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    BEGINNING_FIELD_NUMBER: builtins.int
+    SIZE_FIELD_NUMBER: builtins.int
+    beginning: builtins.bytes
+    size: builtins.int
+    def __init__(
+        self,
+        *,
+        beginning: builtins.bytes = ...,
+        size: builtins.int = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["beginning", b"beginning", "size", b"size"]) -> None: ...
+
+global___Excerpt = Excerpt
+
+@typing.final
+class RecordedEmit(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    TOPIC_FIELD_NUMBER: builtins.int
+    GROUP_FIELD_NUMBER: builtins.int
+    VALUE_FIELD_NUMBER: builtins.int
+    topic: builtins.str
+    """Empty: the topic was deleted."""
+    group: builtins.str
+    @property
+    def value(self) -> global___Excerpt:
+        """Missing unless the caller may read the topic, and the target group still has the message."""
+
+    def __init__(
+        self,
+        *,
+        topic: builtins.str = ...,
+        group: builtins.str = ...,
+        value: global___Excerpt | None = ...,
+    ) -> None: ...
+    def HasField(self, field_name: typing.Literal["value", b"value"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing.Literal["group", b"group", "topic", b"topic", "value", b"value"]) -> None: ...
+
+global___RecordedEmit = RecordedEmit
+
+@typing.final
+class RecordedTimer(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    SEQUENCE_FIELD_NUMBER: builtins.int
+    NAME_FIELD_NUMBER: builtins.int
+    CHANGE_FIELD_NUMBER: builtins.int
+    AFTER_MS_FIELD_NUMBER: builtins.int
+    AT_MS_FIELD_NUMBER: builtins.int
+    VALUE_FIELD_NUMBER: builtins.int
+    sequence: builtins.int
+    """The last message of the step; 0: the log does not say."""
+    name: builtins.str
+    """Empty: all timers of the subscription."""
+    change: builtins.str
+    """`set` or `cancel`, by the handler. `end`: the handler got the timer, or a producer or an
+    operator has ended it. `ahead`: the handler got the timer ahead of its place.
+    """
+    after_ms: builtins.int
+    """With `set`: one of the two times, as in TimerChange, and the value of the timer's message."""
+    at_ms: builtins.int
+    @property
+    def value(self) -> global___Excerpt: ...
+    def __init__(
+        self,
+        *,
+        sequence: builtins.int = ...,
+        name: builtins.str = ...,
+        change: builtins.str = ...,
+        after_ms: builtins.int = ...,
+        at_ms: builtins.int = ...,
+        value: global___Excerpt | None = ...,
+    ) -> None: ...
+    def HasField(self, field_name: typing.Literal["value", b"value"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing.Literal["after_ms", b"after_ms", "at_ms", b"at_ms", "change", b"change", "name", b"name", "sequence", b"sequence", "value", b"value"]) -> None: ...
+
+global___RecordedTimer = RecordedTimer
+
+@typing.final
+class RecordedReply(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    SEQUENCE_FIELD_NUMBER: builtins.int
+    VALUE_FIELD_NUMBER: builtins.int
+    sequence: builtins.int
+    """The message that it answers."""
+    @property
+    def value(self) -> global___Excerpt: ...
+    def __init__(
+        self,
+        *,
+        sequence: builtins.int = ...,
+        value: global___Excerpt | None = ...,
+    ) -> None: ...
+    def HasField(self, field_name: typing.Literal["value", b"value"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing.Literal["sequence", b"sequence", "value", b"value"]) -> None: ...
+
+global___RecordedReply = RecordedReply

@@ -55,6 +55,11 @@ class DeskStub(object):
                 request_serializer=seriatim_dot_v1_dot_desk__pb2.PreviewRetentionRequest.SerializeToString,
                 response_deserializer=seriatim_dot_v1_dot_desk__pb2.PreviewRetentionResponse.FromString,
                 )
+        self.ListSteps = channel.unary_unary(
+                '/seriatim.v1.Desk/ListSteps',
+                request_serializer=seriatim_dot_v1_dot_desk__pb2.ListStepsRequest.SerializeToString,
+                response_deserializer=seriatim_dot_v1_dot_desk__pb2.ListStepsResponse.FromString,
+                )
 
 
 class DeskServicer(object):
@@ -125,6 +130,15 @@ class DeskServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def ListSteps(self, request, context):
+        """Searches the log for what steps and operators did with some messages of a group. Call it with
+        each `next_cursor`, at any node, until that is empty. Any page can be empty. It wakes no group.
+        It needs feature level 9. Errors as GetState, and INVALID_REQUEST for a wrong range or cursor.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_DeskServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -162,6 +176,11 @@ def add_DeskServicer_to_server(servicer, server):
                     servicer.PreviewRetention,
                     request_deserializer=seriatim_dot_v1_dot_desk__pb2.PreviewRetentionRequest.FromString,
                     response_serializer=seriatim_dot_v1_dot_desk__pb2.PreviewRetentionResponse.SerializeToString,
+            ),
+            'ListSteps': grpc.unary_unary_rpc_method_handler(
+                    servicer.ListSteps,
+                    request_deserializer=seriatim_dot_v1_dot_desk__pb2.ListStepsRequest.FromString,
+                    response_serializer=seriatim_dot_v1_dot_desk__pb2.ListStepsResponse.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -295,5 +314,22 @@ class Desk(object):
         return grpc.experimental.unary_unary(request, target, '/seriatim.v1.Desk/PreviewRetention',
             seriatim_dot_v1_dot_desk__pb2.PreviewRetentionRequest.SerializeToString,
             seriatim_dot_v1_dot_desk__pb2.PreviewRetentionResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ListSteps(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/seriatim.v1.Desk/ListSteps',
+            seriatim_dot_v1_dot_desk__pb2.ListStepsRequest.SerializeToString,
+            seriatim_dot_v1_dot_desk__pb2.ListStepsResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)

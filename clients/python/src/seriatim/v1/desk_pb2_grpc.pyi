@@ -84,6 +84,15 @@ class DeskStub:
     UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
     """
 
+    ListSteps: grpc.UnaryUnaryMultiCallable[
+        seriatim.v1.desk_pb2.ListStepsRequest,
+        seriatim.v1.desk_pb2.ListStepsResponse,
+    ]
+    """Searches the log for what steps and operators did with some messages of a group. Call it with
+    each `next_cursor`, at any node, until that is empty. Any page can be empty. It wakes no group.
+    It needs feature level 9. Errors as GetState, and INVALID_REQUEST for a wrong range or cursor.
+    """
+
 class DeskAsyncStub:
     """Shows operators what is wrong, and repairs many parked groups at once. It has the same port as
     Broker, and the same rules for errors, trailers and numbers.
@@ -148,6 +157,15 @@ class DeskAsyncStub:
     """Counts the messages that retention would remove at once after a change. It changes nothing.
     NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION. UNAVAILABLE: NO_LEADER, NOT_LEADER.
     UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
+    """
+
+    ListSteps: grpc.aio.UnaryUnaryMultiCallable[
+        seriatim.v1.desk_pb2.ListStepsRequest,
+        seriatim.v1.desk_pb2.ListStepsResponse,
+    ]
+    """Searches the log for what steps and operators did with some messages of a group. Call it with
+    each `next_cursor`, at any node, until that is empty. Any page can be empty. It wakes no group.
+    It needs feature level 9. Errors as GetState, and INVALID_REQUEST for a wrong range or cursor.
     """
 
 class DeskServicer(metaclass=abc.ABCMeta):
@@ -228,6 +246,17 @@ class DeskServicer(metaclass=abc.ABCMeta):
         """Counts the messages that retention would remove at once after a change. It changes nothing.
         NOT_FOUND: UNKNOWN_TOPIC, UNKNOWN_SUBSCRIPTION. UNAVAILABLE: NO_LEADER, NOT_LEADER.
         UNIMPLEMENTED: UNSUPPORTED (the feature level is below 8).
+        """
+
+    @abc.abstractmethod
+    def ListSteps(
+        self,
+        request: seriatim.v1.desk_pb2.ListStepsRequest,
+        context: _ServicerContext,
+    ) -> typing.Union[seriatim.v1.desk_pb2.ListStepsResponse, collections.abc.Awaitable[seriatim.v1.desk_pb2.ListStepsResponse]]:
+        """Searches the log for what steps and operators did with some messages of a group. Call it with
+        each `next_cursor`, at any node, until that is empty. Any page can be empty. It wakes no group.
+        It needs feature level 9. Errors as GetState, and INVALID_REQUEST for a wrong range or cursor.
         """
 
 def add_DeskServicer_to_server(servicer: DeskServicer, server: typing.Union[grpc.Server, grpc.aio.Server]) -> None: ...

@@ -1,7 +1,7 @@
 /** Reads a partition's records from the node's segments. */
 import type { ShardId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
-import type { Index } from '@seriatim/raft';
+import type { Entry, Index } from '@seriatim/raft';
 import { type SegmentReader, StorageError, type Unreadable } from '@seriatim/storage';
 import type { RecordSource } from '../../partition/index.ts';
 
@@ -10,6 +10,14 @@ import type { RecordSource } from '../../partition/index.ts';
  * may have them is silent.
  */
 export function segmentSource(reader: SegmentReader, shard: ShardId): RecordSource {
+  const entriesFrom = async (index: number, bytesMax: number): Promise<readonly Entry[]> => {
+    const found = await reader.readEntries(shard, index as Index, bytesMax).catch((error: unknown) => {
+      throw error instanceof StorageError ? new RefusalError('NOT_READY', error.message) : error;
+    });
+    if (found.type === 'unreadable') throw refusal(found);
+    const entries = found.type === 'records' ? found.records.map(({ entry }) => entry) : [];
+    return entries[0]?.index === index ? entries : [];
+  };
   return {
     read: async (offset, bytesMax, group, skipsDamage) => {
       const found =
@@ -28,14 +36,8 @@ export function segmentSource(reader: SegmentReader, shard: ShardId): RecordSour
       if (typeof found !== 'number') throw refusal(found);
       return found;
     },
-    command: async (index) => {
-      const found = await reader.readEntry(shard, index as Index).catch((error: unknown) => {
-        throw error instanceof StorageError ? new RefusalError('NOT_READY', error.message) : error;
-      });
-      if (found.type === 'unreadable') throw refusal(found);
-      const entry = found.type === 'records' ? found.records[0]?.entry : undefined;
-      return entry?.index === index ? entry.data : null;
-    },
+    command: async (index) => (await entriesFrom(index, 1))[0]?.data ?? null,
+    entries: entriesFrom,
     segments: () => {
       // A segment without records (no-ops, members) ends where the one before it does.
       let nextOffset = 0;

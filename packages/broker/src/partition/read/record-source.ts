@@ -3,6 +3,7 @@
  * keep entries in memory instead.
  */
 
+import type { Entry } from '@seriatim/raft';
 import type { GroupNumber } from '../state/group-key.ts';
 import type { EntriesFound } from '../state/memory-tail.ts';
 
@@ -44,6 +45,11 @@ export interface RecordSource {
   offsetAtTime(timestamp: number): Promise<number>;
   /** The data of the entry at `index`; null: the segments lack it. Rejects like {@link read}. */
   command(index: number): Promise<Uint8Array | null>;
+  /**
+   * The entries of all kinds from `index` on: about `bytesMax` bytes. None: the segments lack that
+   * index. Rejects like {@link read}.
+   */
+  entries(index: number, bytesMax: number): Promise<readonly Entry[]>;
   /** From the oldest to the newest. */
   segments(): readonly SegmentView[];
   /**

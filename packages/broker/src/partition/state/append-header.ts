@@ -9,6 +9,9 @@ import { ListOutline } from './timers/timer-list.ts';
 /** An id with the number of its run. */
 export const LOGGED_ID_BYTES: number = 4 + 4 * RUN_ID_WORDS;
 
+/** The time stamp of an append command. It parses nothing else. */
+export const appendTime = (data: Uint8Array): number => new ByteReader(data, 6).varint();
+
 /**
  * Holds one parsed header. {@link read} fills the arrays, and the next read overwrites them. Items
  * beyond `runs` and `newGroups` are left over from earlier reads. Each reader keeps its own

@@ -20,7 +20,7 @@ import { ownBytes } from '@seriatim/multiraft';
 import { beginCommand, commandKind } from './command.ts';
 import type { GroupKey } from './group-key.ts';
 import { ShardFault } from './shard-fault.ts';
-import type { SubscriptionRows } from './subscription-rows.ts';
+import type { Row, SubscriptionRows } from './subscription-rows.ts';
 
 /** Kind: creates, resets or deletes a subscription in this partition. */
 export const COMMAND_POSITION = 7;
@@ -218,6 +218,25 @@ export function decodeStanding(data: Uint8Array): Standing {
   const head = readHead(reader);
   const action = kind === COMMAND_GROUP_ACTION ? readAction(reader, head) : null;
   return { head, action, totals: readTotals(reader), rows: reader };
+}
+
+/** Reads a standing's rows up to that of `key`. Null: the standing has no such row. */
+export function findRow(
+  { rows: reader }: Standing,
+  key: GroupKey,
+): Pick<Row, 'routeEpoch' | 'settled' | 'flags'> | null {
+  for (let left = reader.varint(); left > 0; left--) {
+    const found = reader.varint();
+    const routeEpoch = reader.varint();
+    const settled = reader.varint();
+    reader.varint();
+    const packed = reader.varint();
+    if (found === key) return { routeEpoch, settled, flags: Math.floor(packed / 2) };
+    if (packed % 2 === 0) continue;
+    for (let field = 0; field < 3; field++) reader.varint();
+    reader.delimited();
+  }
+  return null;
 }
 
 function readHead(reader: ByteReader): CommandHead {

@@ -7,7 +7,7 @@ import { FLAG_BEHIND, SubscriptionRows } from './subscription-rows.ts';
  * Actions kept of a subscription. At this limit the oldest is removed. Part of the replicated
  * state, so the same on all replicas.
  */
-const ACTIONS_KEPT = 1000;
+export const ACTIONS_KEPT = 1000;
 /** The first image version that has `tokenEpochMin` and `start` of {@link SubscriptionProgress}. */
 export const GENERATION_START_SINCE = 4;
 /** The first image version that has the names of ended groups in the actions. */

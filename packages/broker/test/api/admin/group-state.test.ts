@@ -63,6 +63,8 @@ it('refuses the calls of feature level 9 below it', async () => {
   await expect(list).rejects.toMatchObject({ code: 'UNSUPPORTED' });
   const states = call('ListStates', { ...PLACE, prefix: '', cursor: '', limit: 0 });
   await expect(states).rejects.toMatchObject({ code: 'UNSUPPORTED' });
+  const steps = call('ListSteps', { ...GROUP, firstSequence: 1, lastSequence: 1, cursor: '' });
+  await expect(steps).rejects.toMatchObject({ code: 'UNSUPPORTED' });
   const deletion = call('DeleteGroup', { topic: GROUP.topic, group: GROUP.group, who: '', why: '' });
   await expect(deletion).rejects.toMatchObject({ code: 'UNSUPPORTED' });
   await expect(call('DiscardSends', { ...GROUP, who: '', why: '' })).rejects.toMatchObject({

@@ -25,6 +25,16 @@ it.each([
   expect(names.filter((name) => needs(name).every((need) => allows([grant], need)))).toEqual(allowed);
 });
 
+it.each([
+  [['consume:t'], true],
+  [['read:t', 'resolve:t'], true],
+  [['read:t'], false],
+  [['resolve:t', 'produce:t'], false],
+])('the grants %j allow the list of steps: %s', (grants, isAllowed) => {
+  const needs = CALL_RULES.ListSteps.needs({ topic: 't' } as never, null as never);
+  expect(needs.every((need) => allows(grants, need))).toBe(isAllowed);
+});
+
 it('an identity gets the right read only when every node knows it', async () => {
   const state = { featureLevel: 8 };
   let finishedLevel = 8;

@@ -18,6 +18,7 @@ import type {
 } from '../../../contracts/move.ts';
 import type { GroupResult, PartitionPlan, PlannedGroup } from '../../../contracts/repair.ts';
 import type { SleepLoss } from '../../../contracts/sleep-damage.ts';
+import type { StepPage, StepPageQuestion } from '../../../contracts/step-list.ts';
 import type {
   ForwardedPosition,
   GroupOutbox,
@@ -76,6 +77,7 @@ import type { Appender } from '../append/appender.ts';
 import type { SubscriptionsContext } from '../dispatch/dispatch-context.ts';
 import { type PartitionSubscriptions, unknown } from '../dispatch/partition-subscriptions.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
+import { type StepPageOptions, stepPage } from '../history/step-page.ts';
 import { keepsMovedIds } from '../ids/moved-id-expiry.ts';
 import { sealableGroups } from '../ids/sealable-groups.ts';
 import { LaterStays, type LaterStaysOptions, staySizes } from '../moves/later-stays.ts';
@@ -115,6 +117,7 @@ export interface GroupAdministrationOptions
     LaterStaysOptions,
     MovedStatesOptions {
   readonly outboxes: Outboxes;
+  readonly source: StatePageOptions['source'] & StepPageOptions['source'];
   readonly sleeping: SleepingGroups;
   readonly subscriptions: PartitionSubscriptions;
   readonly appender: Pick<Appender, 'changeGroups' | 'timers'> & GroupDeletionOptions['appender'];
@@ -426,6 +429,10 @@ export class GroupAdministration implements PartitionAdministration {
 
   statePage(question: StatePageQuestion, deadline: number): Promise<StatePage> {
     return this.#by(deadline, () => statePage(this.#options, question, deadline));
+  }
+
+  stepPage(question: StepPageQuestion, deadline: number): Promise<StepPage> {
+    return this.#by(deadline, () => stepPage(this.#options, question));
   }
 
   blockages(

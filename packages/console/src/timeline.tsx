@@ -1,0 +1,256 @@
+/** The history of a group: a page of its messages, each with what its step did. */
+import type { ExplainGroupResponse } from '@seriatim/protocol';
+import { useRef, useState } from 'preact/hooks';
+import type { Json } from './api.ts';
+import { visible } from './bytes.ts';
+import { isUnavailable } from './coverage.ts';
+import { may } from './live.ts';
+import { PAGE_MESSAGES, type StoredMessage } from './messages.ts';
+import { GROUP_STATES, Loaded, number, onFields, Unknown } from './parts.tsx';
+import { type Standing, TimelineEntry, timerNameOf } from './timeline-entry.tsx';
+import {
+  type MessagePage,
+  NEW_SEARCH,
+  type PageStart,
+  type Place,
+  readMessages,
+  SEARCH_CALLS_MAX,
+  type Search,
+  searchSteps,
+} from './timeline-page.ts';
+import { partsBySequence } from './timeline-rows.ts';
+import { changes, useAnswer } from './use-answer.ts';
+
+/** A page is read again when the group has changed there, and otherwise after this time. */
+const REFRESH_MILLISECONDS = 5_000;
+
+type Explanation = Json<ExplainGroupResponse>;
+
+interface Page extends MessagePage {
+  readonly start: PageStart;
+  /** Null: the subscription has no steps. */
+  readonly search: Search | null;
+  /** The group just before the page was read. */
+  readonly found: Explanation;
+  readonly version: string;
+  readonly readAt: number;
+}
+
+/** `found` is undefined while the state of the group is unknown. */
+export function Timeline({ place, found }: { place: Place; found: Explanation | undefined }) {
+  const [start, setStart] = useState<PageStart>('newest');
+  return (
+    <>
+      <h2>History</h2>
+      {!may('read', place.topic) ? (
+        <p class="card muted">To see the history, you need the right to read this topic.</p>
+      ) : found === undefined ? (
+        <Unknown>
+          The history is unknown too. The console can't show this group's messages, or the states, emits,
+          timers and replies of their steps, until the leader of its partition answers.
+        </Unknown>
+      ) : (
+        <Pages place={place} found={found} start={start} setStart={setStart} />
+      )}
+    </>
+  );
+}
+
+interface PagesProps {
+  readonly place: Place;
+  readonly found: Explanation;
+  readonly start: PageStart;
+  readonly setStart: (start: PageStart) => void;
+}
+
+function Pages({ place, found, start, setStart }: PagesProps) {
+  const latest = useRef({ found, page: null as Page | null, callsMax: SEARCH_CALLS_MAX });
+  const { current } = latest;
+  const [turn, setTurn] = useState(0);
+  current.found = found;
+  const load = async (signal: AbortSignal): Promise<Page> => {
+    const known = current.page?.start === start ? current.page : null;
+    const page = await loadPage(place, start, current.found, known, current.callsMax, signal);
+    if (!signal.aborted) current.page = page;
+    return page;
+  };
+  const answer = useAnswer(load, [place, start, turn], 1_000);
+  // The last page stays until the next one is there, so that the screen does not jump.
+  const page = answer.error ? null : (answer.value ?? current.page);
+  if (page === null) return <Loaded answer={answer}>{() => null}</Loaded>;
+  const go = (first: number): void => {
+    current.callsMax = SEARCH_CALLS_MAX;
+    setStart(first + PAGE_MESSAGES > found.lastSequence ? 'newest' : Math.max(1, first));
+  };
+  const searchOn = (): void => {
+    current.callsMax = (page.search?.calls ?? 0) + SEARCH_CALLS_MAX;
+    setTurn(turn + 1);
+  };
+  return (
+    <section class="card timeline" aria-label="History" aria-busy={answer.value === undefined}>
+      <Pager page={page} last={found.lastSequence} go={go} />
+      <Gaps page={page} searchOn={searchOn} />
+      <Entries page={page} />
+    </section>
+  );
+}
+
+async function loadPage(
+  place: Place,
+  start: PageStart,
+  found: Explanation,
+  known: Page | null,
+  callsMax: number,
+  signal: AbortSignal,
+): Promise<Page> {
+  const version = versionOf(start, found);
+  const isSame = known?.version === version;
+  const isFresh = isSame && performance.now() - known.readAt < REFRESH_MILLISECONDS;
+  const { messages, hasOlder } = isFresh ? known : await readMessages(place, start, signal);
+  const page = {
+    start,
+    found,
+    version,
+    messages,
+    hasOlder,
+    readAt: isFresh ? known.readAt : performance.now(),
+  };
+  if (!found.steps) return { ...page, search: null };
+  // A long search is too costly to repeat while the group stays as it is.
+  const isLong = known?.search != null && (known.search.cursor !== null || known.search.calls > 2);
+  const goesOn = isSame && (isFresh || (isLong && boundsOf(known) === boundsOf(page)));
+  const from = (goesOn && known.search) || NEW_SEARCH;
+  if (isFresh && from.error?.code === 'UNSUPPORTED') return { ...page, search: from };
+  return { ...page, search: await searchSteps(place, page, from, callsMax, signal) };
+}
+
+/** It differs if the page may have changed. Later messages and their steps don't count. */
+function versionOf(start: PageStart, { lastSequence, settledSequence, state, steps }: Explanation): string {
+  const end = start === 'newest' ? Number.POSITIVE_INFINITY : start + PAGE_MESSAGES;
+  const ofHead = settledSequence < end ? [settledSequence, state, steps?.state] : [];
+  return JSON.stringify([changes.peek(), Math.min(lastSequence, end), ofHead]);
+}
+
+const boundsOf = ({ messages }: MessagePage): string => `${messages[0]?.offset} ${messages.at(-1)?.offset}`;
+
+function Pager({ page, last, go }: { page: Page; last: number; go: (first: number) => void }) {
+  const { hasOlder, messages, start } = page;
+  const [from = 0, to = 0] = [messages[0]?.sequence, messages.at(-1)?.sequence];
+  const hasNewer = start !== 'newest' && to < last;
+  if (!hasOlder && !hasNewer) return null;
+  const button = (name: string, isPossible: boolean, first: number) => (
+    <button type="button" disabled={!isPossible} onClick={() => go(first)}>
+      {name}
+    </button>
+  );
+  return (
+    <div class="row middle pager">
+      <strong class="wide">
+        #{number(from)} to #{number(to)} of {number(Math.max(to, last))}
+      </strong>
+      <div class="row">
+        {button('Oldest', hasOlder, 1)}
+        {button('Older', hasOlder, from - PAGE_MESSAGES)}
+        {button('Newer', hasNewer, to + 1)}
+        {button('Newest', hasNewer, last)}
+      </div>
+      <form class="row" onSubmit={onFields((field) => go(Number(field('sequence'))))}>
+        <input
+          name="sequence"
+          type="number"
+          min={1}
+          required
+          aria-label="Go to number"
+          placeholder="Number"
+        />
+        <button type="submit">Go</button>
+      </form>
+    </div>
+  );
+}
+
+/** Says what the page can't show. */
+function Gaps({
+  page: { found, hasOlder, messages, search },
+  searchOn,
+}: {
+  page: Page;
+  searchOn: () => void;
+}) {
+  const gone = hasOlder ? 0 : (messages[0]?.sequence ?? found.lastSequence + 1) - 1;
+  const { cursor = null, error } = search ?? {};
+  return (
+    <>
+      {gone > 0 && (
+        <p class="notice">
+          {gone === 1 ? 'Message #1 is' : `Messages #1 to #${number(gone)} are`} not stored any more.
+          Retention has removed that part of the history, or somebody has deleted the group's data.
+        </p>
+      )}
+      {gone === 0 && messages.length === 0 && <p class="muted">The group has had no message yet.</p>}
+      {error && (
+        <p class="notice warning">
+          The steps of these messages are unknown:{' '}
+          {isUnavailable(error) ? 'a leader does not answer' : error.message}.
+        </p>
+      )}
+      {cursor !== null && !error && (
+        <div class="notice row middle">
+          <span class="wide">
+            The search has read only a part of this partition's log, so later steps and actions can be
+            missing.
+          </span>
+          <button type="button" onClick={searchOn}>
+            Search further
+          </button>
+        </div>
+      )}
+    </>
+  );
+}
+
+function Entries({ page }: { page: Page }) {
+  const { found, messages, search } = page;
+  const sequences = messages.map(({ sequence }) => sequence);
+  const parts = partsBySequence(sequences, search?.records ?? []);
+  if (messages.length === 0) return null;
+  return (
+    <ol class={search === null ? 'plain' : ''}>
+      {messages.map((message, at) => {
+        const { partition, routeEpoch, sequence } = message;
+        const before = messages[at - 1];
+        const standing = standingOf(sequence, found);
+        return (
+          <TimelineEntry
+            key={`${routeEpoch} ${sequence}`}
+            message={message}
+            standing={standing}
+            parts={parts.get(sequence) ?? []}
+            otherwise={standing === 'settled' ? withoutCommit(message, search) : ''}
+            movedFrom={before && before.partition !== partition ? before.partition : undefined}
+          />
+        );
+      })}
+    </ol>
+  );
+}
+
+function standingOf(sequence: number, { headSequence, settledSequence, state }: Explanation): Standing {
+  if (sequence <= settledSequence) return 'settled';
+  return sequence === headSequence && GROUP_STATES[state] === 'parked' ? 'parked' : 'waiting';
+}
+
+function withoutCommit(message: StoredMessage, search: Search | null): string {
+  if (search === null) return '';
+  const { sequence, timeMs } = message;
+  const cameAhead = search.records
+    .flatMap((record) => (record.timeMs >= timeMs ? record.timers : []))
+    .some(
+      (one) =>
+        one.change === 'ahead' && one.sequence < sequence && visible(one.name) === timerNameOf(message),
+    );
+  if (cameAhead) return 'The handler got this timer ahead of its place';
+  return search.cursor === null || sequence <= search.searchedTo
+    ? 'Settled without effects'
+    : 'Its step is unknown';
+}
