@@ -37,7 +37,10 @@ export interface ImportResult {
     Record<'sent' | 'acknowledged' | 'failed' | 'duplicates' | 'groups' | 'seconds', number>
   >;
   /** Null without `--resume`. */
-  readonly resumed: Pick<Resumption, 'skipped' | 'uncompared' | 'isDenied' | 'lostGroup'> | null;
+  readonly resumed: Pick<
+    Resumption,
+    'skipped' | 'uncompared' | 'isDenied' | 'lostGroup' | 'mayHaveLostGroup'
+  > | null;
   readonly isRepeatable: boolean;
   /** Number of the input's records; null unless all were checked first. */
   readonly total: number | null;
@@ -110,7 +113,10 @@ function uncomparedText({ resumed }: ImportResult): string {
 }
 
 function lostGroupText({ resumed }: ImportResult): string {
-  if (resumed?.lostGroup === undefined) return '';
+  if (resumed?.lostGroup === undefined) {
+    if (!resumed?.mayHaveLostGroup) return '';
+    return 'warning: you have no right to consume the topic, so the command could not look for other groups of earlier runs. If an earlier run had another --group-field or --encoding, its lines are now stored twice.';
+  }
   return `warning: an earlier run has stored lines of group ${safe(resumed.lostGroup)}, which this input lacks, and the input has new groups. If --group-field or --encoding has changed, their lines are stored twice.`;
 }
 

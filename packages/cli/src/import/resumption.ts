@@ -50,6 +50,8 @@ export class Resumption {
   isDenied = false;
   /** A stored group that the input lacks, if the input also has a new group. */
   lostGroup: string | undefined;
+  /** True if the input has a new group, and the caller has no right to look for lost groups. */
+  mayHaveLostGroup = false;
   readonly #cluster: Cluster;
   /** Groups in which the newest messages show a tally of this import. Null until they are read. */
   #sample: Set<string> | null = null;
@@ -117,6 +119,7 @@ export class Resumption {
     }
     const states = [...this.#groups.values()];
     if (!states.some(({ stored }) => stored === 0)) return;
+    this.mayHaveLostGroup = this.isDenied;
     const known = [...(this.#sample ?? []), ...this.#groups.keys()];
     this.lostGroup = known.find((group) => !this.#groups.get(group)?.lines);
   }
@@ -143,6 +146,7 @@ export class Resumption {
     } catch (error) {
       // The import can do without: a right to produce is enough, and other partitions may be down.
       if (!(error instanceof SeriatimError)) throw error;
+      if (error.code === 'PERMISSION_DENIED') this.isDenied = true;
     }
     return groups;
   }

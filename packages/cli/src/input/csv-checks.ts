@@ -2,17 +2,7 @@
 import type { Buffer } from 'node:buffer';
 import { type Header, widthOf } from './csv-header.ts';
 import { isBlank, type Row } from './csv-rows.ts';
-import { CARRIAGE_RETURN, doubt, InputError, LINE_FEED, listed, shown } from './parser.ts';
-
-const UNQUOTED = 'If the file does not quote its cells, give --quoting none.';
-
-/** The error for a quote that is still open at the end of the input. */
-export function neverClosed(line: number): InputError {
-  return new InputError(
-    line,
-    `line ${line} has a quote that is never closed. Is the file complete? ${UNQUOTED}`,
-  );
-}
+import { CARRIAGE_RETURN, doubt, InputError, LINE_FEED, listed, shown, UNQUOTED } from './parser.ts';
 
 /** The warning for a last row without a line end. Many complete files end so, and stay valid. */
 export function cutOffWarning({ cells, line }: Row, { names }: Header): string {

@@ -1,6 +1,6 @@
 import type { Buffer } from 'node:buffer';
 import { type Dialect, isBlank, type Row, rowsOf } from './csv-rows.ts';
-import { type Guess, HEADER_LINES_MAX, InputError, lineEnds, listed, shown } from './parser.ts';
+import { type Guess, HEADER_LINES_MAX, InputError, lineEnds, listed, neverClosed, shown } from './parser.ts';
 
 /** What the user says about a table. Without the optional fields, the content decides. */
 export interface TableOptions {
@@ -99,8 +99,8 @@ export function declaredSeparator(text: string): string | undefined {
 
 /**
  * Refuses a row that could be the true header, below a title that was taken for the header. Such a
- * row has the name of the group's column, and is wider than the header, follows an empty row, or
- * has only words where the row `above` has numbers.
+ * row has the name of the group's column, and is wider than the header, follows an empty row, has
+ * only words where the row `above` has numbers, or has only numbers that look like the header's.
  */
 export function checkRival(row: Row, above: Row, isAfterGap: boolean, header: Header, field: string): void {
   const [only = ''] = row.cells;
@@ -116,7 +116,9 @@ export function checkRival(row: Row, above: Row, isAfterGap: boolean, header: He
     if (!columns.includes(header.groupColumn)) return false;
     const namesNumbers = (cell: string, at: number): boolean =>
       at !== header.groupColumn && !isBlank(cell) && isNumber(above.cells[at] ?? '');
-    return cells.length > row.cells.length || (!cells.some(isNumber) && cells.some(namesNumbers));
+    if (cells.length > row.cells.length) return true;
+    if (!cells.some(isNumber)) return cells.some(namesNumbers);
+    return cells.every((cell, at) => !isNumber(cell) || shapeOf(cell) === shapeOf(header.row.cells[at]));
   };
   if (!splits.some(isRival)) return;
   const [upper, lower] = [header.row.line, row.line];
@@ -127,14 +129,19 @@ export function checkRival(row: Row, above: Row, isAfterGap: boolean, header: He
   );
 }
 
-/** True if the group is the name of its column, and no number shows that the row is a record. */
+/** True if the group is the name of its column. A number proves nothing: it can name a column too. */
 export function mayBeHeader({ cells }: Row, { groupColumn }: Header, field: string): boolean {
-  return columnsOf(cells, field).includes(groupColumn) && !cells.some(isNumber);
+  return columnsOf(cells, field).includes(groupColumn);
 }
 
 /** Also true for an amount, a date or a time. */
 function isNumber(cell: string): boolean {
   return /\d/.test(cell) && !/\p{L}/u.test(cell);
+}
+
+/** `2023` and `2024` have the same shape. */
+function shapeOf(cell = ''): string {
+  return cell.trim().replace(/\d/g, '0');
 }
 
 /** Counts the cells that are not blank. */
@@ -213,8 +220,7 @@ function noHeader(head: Buffer, candidates: readonly Candidate[], field: string)
   const [first] = candidates;
   const text = head.toString();
   if (first === undefined && text.includes('"')) {
-    const line = 1 + lineEnds(head, 0, head.indexOf('"'));
-    return new InputError(line, `line ${line} has a quote that is never closed`);
+    return neverClosed(1 + lineEnds(head, 0, head.indexOf('"')));
   }
   if (first !== undefined && /[\r\n][\s[]{0,99}\{\s*"/.test(text)) {
     const { line, cells } = first.row;

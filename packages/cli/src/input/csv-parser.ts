@@ -10,7 +10,6 @@ import {
   checkSwallowedRows,
   checkWidth,
   cutOffWarning,
-  neverClosed,
 } from './csv-checks.ts';
 import {
   checkRival,
@@ -31,6 +30,7 @@ import {
   LINE_FEED,
   lineEnds,
   type Notify,
+  neverClosed,
   type Parser,
   RECORD_BYTES_MAX,
   refuseRounded,
@@ -150,7 +150,8 @@ export class CsvParser implements Parser {
     this.#hasWarnedOfHeader = true;
     this.#notify(
       `warning: line ${row.line} is read as a record, though its group is the name of the column ` +
-        `${shown(groupField)}. If it is the header, give --header-line ${row.line}.`,
+        `${shown(groupField)}. If it is the header, give --header-line ${row.line}. ` +
+        'If it begins another table, import each table separately.',
     );
   }
 

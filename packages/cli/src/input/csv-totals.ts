@@ -42,12 +42,13 @@ export class TotalsCheck {
     const others = this.#columns
       .map((column, at) => ({ ...column, cell: cells[at] ?? '' }))
       .toSpliced(this.#groupColumn, 1);
-    const filled = others.filter(({ cell }) => !isBlank(cell));
-    const matching = filled.filter(({ sum, cell }) => Math.abs(sum - numberOf(cell)) < 0.01);
+    // A row of totals can have text too, such as a currency.
+    const numbers = others.filter(({ sum, cell }) => !isBlank(cell) && !Number.isNaN(sum + numberOf(cell)));
+    const matching = numbers.filter(({ sum, cell }) => Math.abs(sum - numberOf(cell)) < 0.01);
     const sums = matching.filter(({ sum }) => sum !== 0);
     // A record can repeat the only row above it, or be the third in a column of 1, 2, 3.
     const isChance = this.#rows < 2 || sums.every(({ sum, last }) => sum === 3 && last === 2);
-    const isRecord = COMPANY.test(label) && (isChance || matching.length < filled.length);
+    const isRecord = COMPANY.test(label) && (isChance || matching.length < numbers.length);
     if (sums.length > 0 && !isRecord) {
       throw doubt(
         line,

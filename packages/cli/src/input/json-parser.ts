@@ -201,7 +201,7 @@ export class JsonParser implements Parser {
     if (group.includes(REPLACEMENT)) throw notUtf8(line);
     if (!this.#hasOtherBytes) {
       this.#notify(
-        `Line ${line} is not UTF-8. Such lines keep their bytes. To convert them, give --encoding, such as --encoding windows-1252.`,
+        `warning: line ${line} is not UTF-8. Such lines keep their bytes. To convert them, give --encoding, such as --encoding windows-1252.`,
       );
     }
     this.#hasOtherBytes = true;

@@ -71,6 +71,17 @@ export function tooLong(line: number): InputError {
   );
 }
 
+/** Advice for each error that quotes in a table can cause. */
+export const UNQUOTED = 'If the file does not quote its cells, give --quoting none.';
+
+/** The error for a quote that is still open at the end of the input. */
+export function neverClosed(line: number): InputError {
+  return new InputError(
+    line,
+    `line ${line} has a quote that is never closed. Is the file complete? ${UNQUOTED}`,
+  );
+}
+
 /** The error for bytes that must be decoded, and are not UTF-8. */
 export function notUtf8(line: number): InputError {
   return new InputError(

@@ -429,6 +429,27 @@ describe('--resume', () => {
     expect(await resume()).toMatchObject({ code: 0, skipped: 5, uncompared: 5, err: warning });
   });
 
+  it('warns if it stores new groups, and has no right to look for those of earlier runs', async () => {
+    save(linesOf(5));
+    await resume();
+    broker.fetch = () => {
+      throw new RefusalError('PERMISSION_DENIED', 'no');
+    };
+    const warning = expect.stringMatching(/no right to consume .* --group-field/);
+    expect(await resume('--group-field', 'n')).toMatchObject({ code: 0, sent: 5, warnings: [warning] });
+  });
+
+  it.each([
+    ['g,n\na,250\n', 'b,13', 'b,1300'],
+    ['n,g\n250,acc-7\n', '13,acc-1', '13,acc-12'],
+    ['n,g\n250,acc-1\n', '13,acc-1', '13,acc-12'],
+  ])('goes on if a row that was cut off stays above the complete row: %j', async (start, cut, whole) => {
+    writeFileSync(file, start + cut);
+    await resume();
+    writeFileSync(file, `${start}${cut}\n${whole}\n`);
+    expect(await resume()).toMatchObject({ code: 0, skipped: 2, acknowledged: 1, err: '' });
+  });
+
   it('does not wait for the whole timeout for a partition that it does not need', async () => {
     save(linesOf(3, 1));
     const fetch = broker.fetch.bind(broker);

@@ -3,8 +3,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough, Readable } from 'node:stream';
+import { setTimeout } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { GUESSES, type Guess, type Notify, RECORD_BYTES_MAX } from '../../src/input/parser.ts';
 import { Input, InputError, type InputOptions, recordsOf } from '../../src/input/records.ts';
 import { UsageError } from '../../src/options/usage.ts';
@@ -121,7 +122,7 @@ describe('JSON', () => {
       expect(records).toEqual(
         lines.map((line, at) => ({ line: at + 1, group: groups[at], value: raw(line) })),
       );
-      expect(notes).toEqual([expect.stringContaining('Such lines keep their bytes')]);
+      expect(notes).toEqual([expect.stringMatching(/^warning: line \d .*Such lines keep their bytes/)]);
     }
   });
 
@@ -283,6 +284,7 @@ describe('CSV', () => {
     ['id;4711\nid;Amount\na;1\n', 0, 1, 'Give --header-line 1 or --header-line 2'],
     ['id,n\r\r\na,1\r\r\n,2\r\r\n', 1, 3, 'its column id is empty'],
     ['\n"id,n\na,1\n', 0, 2, 'a quote that is never closed'],
+    ['"id,n\na,1\n', 0, 1, 'give --quoting none'],
     ['id;n;x\na;1.000,50;u\nTotal;2;v\nTotal;1.002,5;\n', 2, 4, 'a row of totals'],
     ['id;n\na;1\nErgebnis;1\n', 1, 3, 'a row of totals'],
     ['id;4711\n\nid;n\na;12,50\n', 0, 1, 'Give --header-line 1 or --header-line 3'],
@@ -408,19 +410,23 @@ describe('input that is cut off', () => {
 describe('a guess', () => {
   it.each([
     ['id,role\nid,admin\nbob,guest\nID,guest\n', ['id', 'bob', 'ID'], ['give --header-line 2']],
-    ['n,id\n1,ann\n2,id\n', ['ann', 'id'], []],
-    ['id,2023,2024\nid,5,6\n', ['id'], []],
+    ['n,id\n1,ann\n2,id\n', ['ann', 'id'], ['warning: line 3 is read as a record']],
+    ['id,2023,2024\nid,5,6\n', ['id'], ['warning: line 2 is read as a record']],
+    ['id,amount\nann,100\nid,2024\n', ['ann', 'id'], ['warning: line 3 is read as a record']],
+    ['id;Main\nid;2024\nacc-1;5\n', ['id', 'acc-1'], ['give --header-line 2']],
     ['id\nann\nid\n', ['ann', 'id'], ['warning: line 3 is read as a record']],
     ['id,n\nShell,100\nTotal,70\n', ['Shell', 'Total'], []],
     ['id,n\nShell,100\nTotal,100\nBP,50\n', ['Shell', 'Total', 'BP'], ['warning: line 3']],
     ['n,id\n1,Shell\n2,BP\n3,Total\n', ['Shell', 'BP', 'Total'], ['might be a row of totals']],
-    ['id,n,m\nShell,1,NL\nBP,5,GB\nTotal,6,FR\n', ['Shell', 'BP', 'Total'], ['warning: line 4']],
+    ['id,n,m\nShell,1,NL\nBP,5,GB\nTotal,7,FR\n', ['Shell', 'BP', 'Total'], []],
     ['id,n,m\nShell,1,7\nBP,5,8\nTotal,6,9\n', ['Shell', 'BP', 'Total'], ['warning: line 4']],
     ['id,n,m\na,0.33,x\nb,0.33,y\nSum,0.7,\n', ['a', 'b', 'Sum'], ['warning: line 4']],
   ])('does not refuse the valid file %j', (input, groups, notes) => expectGroups(input, groups, notes));
 
   it.each<[Guess, string | Buffer, string[], Options?]>([
     ['totals', 'id,n\na,100\nb,200\nTotal,300\n', ['a', 'b', 'Total']],
+    ['totals', 'id,n,m\na,100,EUR\nb,200,EUR\nTotal,300,EUR\n', ['a', 'b', 'Total']],
+    ['totals', 'id,n,m\na,100,1\nb,200,4\nTotal,300,all\n', ['a', 'b', 'Total']],
     ['totals', 'id,n,m\na,1,x\nSomme,1,y\n', ['a', 'Somme']],
     ['notes', 'id,n\na,1\nb\n', ['a', 'b']],
     ['notes', 'id,n\na,1\n\nAnn Lee,\n', ['a', 'Ann Lee']],
@@ -441,6 +447,8 @@ describe('a guess', () => {
 
   it.each<[string, string, Options]>([
     ['id,n\na,1\nid,none\n', '--header-line 1', { headerLine: 1 }],
+    ['id,2023\nnorth,5\nid,2024\n', '--header-line 1', { headerLine: 1 }],
+    ['id;4711\nid;2024\nacc-1;5\nacc-2;6\n', '--header-line 2', { headerLine: 2 }],
     ['{draft}\nid,n\na,1\nb,2\n', '--format csv', { format: 'csv' }],
     ['[]\t\nx\nid,n\na,1\nb,2\n', '--format csv', { format: 'csv' }],
   ])('of the header or the format names its option: %j', async (input, flag, options) => {
@@ -540,6 +548,16 @@ describe('Input', () => {
     await expect(new Input({ file: `${file}x`, groupField: 'id' }).batches().next()).rejects.toThrow(
       'ENOENT',
     );
+  });
+
+  it('rejects for a missing file, also if its decoder is slow to load', async () => {
+    vi.doMock('iconv-lite', async (original) => {
+      await setTimeout(50);
+      return original();
+    });
+    onTestFinished(() => vi.doUnmock('iconv-lite'));
+    const input = new Input({ file: join(tmpdir(), 'no', 'such.csv'), groupField: 'id', encoding: 'euc-kr' });
+    await expect(input.batches().next()).rejects.toThrow('ENOENT');
   });
 
   it('does not know the size of standard input', () => {
