@@ -14,7 +14,8 @@ import { useAnswer } from './use-answer.ts';
 
 /** The lengths of a list: at first, and after each request for more. A node lists at most 1,000. */
 const LENGTHS = [10, 100, 1_000];
-const REPEAT_MILLISECONDS = 5_000;
+/** To list a topic's timers, the leaders read the records of sleeping groups from disk. */
+const [TOPIC_REPEAT_MILLISECONDS, GROUP_REPEAT_MILLISECONDS] = [10_000, 2_000];
 
 interface Place {
   readonly overview: Overview;
@@ -68,7 +69,8 @@ function ListIfKnown({ overview, topic, group }: Place) {
 function List({ topic, group }: Omit<Place, 'overview'>) {
   const [step, setStep] = useState(0);
   const request = { topic, group, limit: LENGTHS[step] ?? 0 };
-  const answer = useAnswer((signal) => call('ListTimers', request, signal), [request], REPEAT_MILLISECONDS);
+  const repeat = group === '' ? TOPIC_REPEAT_MILLISECONDS : GROUP_REPEAT_MILLISECONDS;
+  const answer = useAnswer((signal) => call('ListTimers', request, signal), [request], repeat);
   const ofGroup = group === '' ? '' : ` in group "${visibleName(group)}"`;
   return (
     <Loaded answer={answer}>
