@@ -6,7 +6,7 @@ import { openBrowser } from './browser.ts';
 
 const SOON = { timeout: 30_000 };
 const HOSTILE = '"></pre><img src=x onerror=alert(1)>';
-const AT = Date.UTC(2035, 0, 31, 12);
+const AT = Date.UTC(2035, 0, 31, 2);
 
 let security: TestSecurity;
 let nodes: ProcessCluster;
@@ -65,7 +65,7 @@ test("a topic's page shows its settings, and its earliest timers in order", asyn
   await column('Group').toHaveLength(12);
   await page.getByLabel('Only those of this group').fill('g0');
   await press('List timers');
-  await column('Due').toEqual([expect.stringMatching(/^2035-01-31 12:00:00 UTC \(in [\d,]+ days\)$/)]);
+  await column('Due').toEqual([expect.stringMatching(/^2035-01-31 02:00:00 UTC \(in [\d,]+ days\)$/)]);
 });
 
 test("shows a timer's name and message as text, also on a phone, and cancels it", async () => {
@@ -94,7 +94,7 @@ test("shows a timer's name and message as text, also on a phone, and cancels it"
 });
 
 test.each([
-  ['later', { at: AT + 1_000 }, 'This timer was replaced by one that is due at 2035-01-31 12:00:01 UTC.'],
+  ['later', { at: AT + 1_000 }, 'This timer was replaced by one that is due at 2035-01-31 02:00:01 UTC.'],
   ['changed', { value: 'other' }, 'A timer with another message has replaced this one.'],
 ])('does not cancel a replacement that is %s', async (topic, replacement, text) => {
   const set = await timersOf(topic);

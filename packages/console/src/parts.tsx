@@ -23,9 +23,18 @@ export const GROUP_STATES = [
 
 export const number = (value: number): string => value.toLocaleString('en');
 export const sentence = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+/** Swedish has the order of ISO 8601. */
+const DATE_FORMAT = new Intl.DateTimeFormat('sv', {
+  year: 'numeric',
+  month: '2-digit',
+  day: '2-digit',
+  hour: '2-digit',
+  minute: '2-digit',
+  second: '2-digit',
+  timeZoneName: 'short',
+});
 /** The one format of dates: in the browser's zone, as `2026-01-31 12:00:00 UTC`. */
-export const clockTime = (time: number): string =>
-  new Date(time).toLocaleString('sv', { timeZoneName: 'short' });
+export const clockTime = (time: number): string => DATE_FORMAT.format(time);
 /** ExplainGroup gives only the first 1,024 bytes of a value. */
 export const isCut = (headValue: string): boolean => atob(headValue).length >= 1_024;
 
