@@ -72,7 +72,12 @@ func (e *Error) Unwrap() error { return e.cause }
 
 // Retryable tells whether the same request may succeed after a pause. Look at the Outcome before
 // you repeat a request that changes something.
-func (e *Error) Retryable() bool { return e.transient || slices.Contains(retryableCodes, e.Code) }
+func (e *Error) Retryable() bool {
+	if e.Code == ErrEarlierFailed && e.Halted {
+		return false // No pause ends a halt.
+	}
+	return e.transient || slices.Contains(retryableCodes, e.Code)
+}
 
 // with gives a copy that has another outcome.
 func (e *Error) with(outcome Outcome) *Error {

@@ -122,9 +122,9 @@ func TestARefusalHaltsOnlyItsGroupUntilItIsResumed(t *testing.T) {
 	failsWith(t, err, "TOO_MANY_GROUPS", Unknown)
 	failsWith(t, receipts[0].Err, "TOO_MANY_GROUPS", NotApplied)
 	must(t, receipts[1].Err)
-	failsWith(t, errorOf(t, behind), ErrEarlierFailed, NotApplied)
+	equal(t, failsWith(t, errorOf(t, behind), ErrEarlierFailed, NotApplied).Retryable(), false)
 	_, err = p.Send("t", messages("b2", "a3"))
-	failsWith(t, err, ErrEarlierFailed, NotApplied)
+	equal(t, failsWith(t, err, ErrEarlierFailed, NotApplied).Retryable(), false)
 	p.ResumeGroup("t", "a")
 	send(t, p, "a4")
 	equal(t, n.expect("a4").RunSequences, []uint64{1})
@@ -162,7 +162,7 @@ func TestAConflictFailsTheSendsBehindItAndDoesNotHalt(t *testing.T) {
 		Code: "SEQUENCE_CONFLICT", NotApplied: true, MessageIndexes: []uint32{0, 1}, CurrentSequence: 5,
 	})
 	equal(t, failsWith(t, errorOf(t, conditional), ErrSequenceConflict, NotApplied).CurrentSequence, 5)
-	failsWith(t, errorOf(t, behind), ErrEarlierFailed, NotApplied)
+	equal(t, failsWith(t, errorOf(t, behind), ErrEarlierFailed, NotApplied).Retryable(), true)
 	send(t, p, "a5")
 	equal(t, n.expect("a5").RunSequences, []uint64{2})
 }

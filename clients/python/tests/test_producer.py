@@ -73,10 +73,22 @@ def test_halts_a_group_until_it_is_resumed(node, client):
     release.set()
     assert [failure(first), failure(second)] == [("TOO_MANY_GROUPS", "not-applied"), ("EARLIER_FAILED", "not-applied")]
     node.refused.clear()
-    assert failure(producer.submit("t", "g", "c")) == ("EARLIER_FAILED", "not-applied")
+    third = producer.submit("t", "g", "c")
+    assert failure(third) == ("EARLIER_FAILED", "not-applied")
+    assert [second.exception().retryable, third.exception().retryable] == [False, False]
     producer.resume_group("t", "g")
     producer.send("t", "g", "d")
     assert node.stored["g"] == [b"d"]
+
+
+@pytest.mark.parametrize(("name", "retryable"), [(None, True), ("importer", False)])
+def test_a_send_behind_a_conflict_is_retryable_unless_its_group_is_halted(node, client, name, retryable):
+    producer, (arrived, release) = Producer(client, name=name), node.hold()
+    producer.submit("t", "g", "a", expected_sequence=4)
+    assert arrived.wait(WAIT)
+    behind = producer.submit("t", "g", "b")
+    release.set()
+    assert (failure(behind)[0], behind.exception().retryable) == ("EARLIER_FAILED", retryable)
 
 
 def test_a_conflict_has_the_current_sequence_and_does_not_halt(node, client):

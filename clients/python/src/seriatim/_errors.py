@@ -32,6 +32,8 @@ class SeriatimError(Exception):
     _may_store_twice = False
     # A later release can have retryable codes that this client does not know.
     _is_marked_retryable = False
+    # The send's group is halted, and no pause ends a halt.
+    _is_halted = False
     # The index of the run that has made a node refuse a whole request; -1: none.
     _refused_run = -1
 
@@ -46,6 +48,8 @@ class SeriatimError(Exception):
     @property
     def retryable(self) -> bool:
         """True if the same call may succeed after a pause, and can't store a message twice."""
+        if self._is_halted and self.code == "EARLIER_FAILED":
+            return False
         return (self._is_marked_retryable or self.code in RETRYABLE) and not self._may_store_twice
 
 
@@ -128,4 +132,5 @@ def copy_of(error: SeriatimError, *, unknown: bool) -> SeriatimError:
     """Each caller needs an error of its own, because raising one changes its traceback."""
     copy = SeriatimError(error.code, error.text, unknown, error.retry_after_seconds, error.current_sequence)
     copy.__cause__ = error.__cause__
+    copy._is_halted = error._is_halted
     return marked(copy, retryable=error.retryable)

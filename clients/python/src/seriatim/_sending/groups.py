@@ -57,10 +57,11 @@ class Groups:
             return None
         if not send.subscription:
             self.halt_if_named(send.key, cause)
-        if not is_halted:
-            return SeriatimError("EARLIER_FAILED", str(cause))
         remedy = "`positions` and go on from its count" if self._is_named else "`resume_group`"
-        return SeriatimError("EARLIER_FAILED", f"group {send.key[1]!r} is halted until you call {remedy}: {cause}")
+        text = f"group {send.key[1]!r} is halted until you call {remedy}: {cause}" if is_halted else str(cause)
+        error = SeriatimError("EARLIER_FAILED", text)
+        error._is_halted = send.key in self.halted
+        return error
 
     def halt_if_named(self, key: tuple[str, str], error: SeriatimError) -> None:
         """A named producer's count must stay its place in the input."""
@@ -248,6 +249,8 @@ class Groups:
         """Fails the sends from `start` on. With `keep_run`, a run that might be stored goes on."""
         uncertain = group.run if group.sent_at or group.unknown_since else 0
         waiting = [(at, send) for at, send in enumerate(group.sends) if at >= start and send in self.pending]
+        if any(not send.subscription for _, send in waiting):
+            self.halt_if_named(group.key, error)
         for at, send in waiting:
             is_cause = at == 0 or at < uncertain or (keep_run and send is waiting[0][1])
             if is_cause:
@@ -258,8 +261,6 @@ class Groups:
             group.failed.append((send, error))
             if send.owner and (group.missed is None or group.missed.is_known()):
                 group.missed = send
-            if not send.subscription:
-                self.halt_if_named(group.key, error)
         if error.code not in CONDITION_FAILED:
             self._log.note(group.key[1], error)
         self._remove(group, max(start, uncertain) if keep_run else 0, len(group.sends))
@@ -267,6 +268,7 @@ class Groups:
     def _report_failure(self, send: Send, error: SeriatimError) -> None:
         error.id = send.id or None
         error._may_store_twice = error.unknown and not send.id
+        error._is_halted = send.key in self.halted
         send.error = error
         self._report(send, error)
 

@@ -89,6 +89,7 @@ final class SendQueues {
     if (halted.containsKey(send.key) || hasUnreportedFailure(send.key)) {
       SeriatimException refusal = notTaken(send.key);
       refusedAtCall(send.key, send.caller, refusal);
+      markIfHalted(send.key, refusal);
       if (send.caller.kind() == Caller.Kind.WAITING) {
         throw refusal;
       }
@@ -479,6 +480,9 @@ final class SendQueues {
   /** The first {@code doubtful} sends might be stored. */
   private void failInOrder(
       GroupKey key, List<PendingSend> sends, SeriatimException error, int doubtful) {
+    if (isNamed && !sends.stream().allMatch(PendingSend::isCall)) {
+      halt(key, error);
+    }
     for (int i = 0; i < sends.size(); i++) {
       boolean mayBeStored = i < doubtful;
       fail(
@@ -488,9 +492,6 @@ final class SendQueues {
     if (!sends.isEmpty()) {
       failed.computeIfAbsent(key, absent -> new ArrayList<>()).addAll(sends);
     }
-    if (isNamed && !sends.stream().allMatch(PendingSend::isCall)) {
-      halt(key, error);
-    }
     completions.add(
         () ->
             log.warn(
@@ -499,7 +500,15 @@ final class SendQueues {
                         .formatted(key.topic(), key.group(), error.getMessage())));
   }
 
+  /** No pause ends a halt, so {@code EARLIER_FAILED} is not retryable in a halted group. */
+  private void markIfHalted(GroupKey key, SeriatimException error) {
+    if (error.is(ErrorCode.EARLIER_FAILED) && halted.containsKey(key)) {
+      error.retryable = false;
+    }
+  }
+
   private void fail(PendingSend send, SeriatimException error) {
+    markIfHalted(send.key, error);
     send.error = error;
     settle(send, () -> send.fail(error));
   }

@@ -56,7 +56,12 @@ class ProducerTest extends WithFakeNode {
     request.refuse("UNKNOWN_TOPIC");
     assertEquals("UNKNOWN_TOPIC NOT_APPLIED", failure(first));
     assertEquals("EARLIER_FAILED NOT_APPLIED", failure(behind));
-    assertEquals("EARLIER_FAILED NOT_APPLIED", failure(send("3")));
+    var refused = send("3");
+    assertEquals("EARLIER_FAILED NOT_APPLIED", failure(refused));
+    for (var future : List.of(behind, refused)) {
+      var error = future.handle((result, thrown) -> SeriatimException.from(thrown)).get();
+      assertFalse(error.isRetryable());
+    }
     producer.resumeGroup("t", "g");
     send("4");
     var resumed = node.nextProduce();

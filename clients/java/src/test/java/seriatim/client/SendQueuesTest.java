@@ -2,6 +2,7 @@ package seriatim.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static seriatim.client.FakeNode.failure;
 
 import io.grpc.InsecureChannelCredentials;
@@ -51,6 +52,7 @@ class SendQueuesTest extends WithFakeNode {
     held.released.release();
     assertEquals("EARLIER_FAILED NOT_APPLIED", failure(early));
     assertEquals("EARLIER_FAILED NOT_APPLIED", failure(held));
+    assertTrue(held.handle((result, thrown) -> SeriatimException.from(thrown)).get().isRetryable());
     var informed = producer.send(request(""));
     node.nextProduce().store();
     assertEquals(1, informed.get().receipts().size());
