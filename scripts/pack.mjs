@@ -6,7 +6,7 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, 
 import { tmpdir } from 'node:os';
 import { join, posix, resolve } from 'node:path';
 import { manifestOf, SCOPE, withDependencies } from './lib/bundles.mjs';
-import { CARRIED, carry } from './lib/carried.mjs';
+import { CARRIED, carry, NEVER_CARRIED } from './lib/carried.mjs';
 import {
   BUNDLES,
   bundled,
@@ -30,7 +30,7 @@ function stage(directory, source, manifest) {
   const bundleDependencies = CARRIED.filter((name) => name in manifest.dependencies);
   carry(directory, bundleDependencies);
   const text = JSON.stringify(
-    { ...manifest, bundleDependencies },
+    { ...manifest, dependencies: { ...manifest.dependencies, ...NEVER_CARRIED }, bundleDependencies },
     (key, value) => (PRIVATE_FIELDS.includes(key) ? undefined : value),
     2,
   );

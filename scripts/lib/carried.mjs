@@ -18,6 +18,12 @@ export const CARRIED = [
 ];
 
 /**
+ * What a tarball needs and does not carry. Our types name those of Node, and TypeScript looks for
+ * them in the project's own `node_modules`. `protobufjs` needs them too, with the same range.
+ */
+export const NEVER_CARRIED = { '@types/node': '>=13.7.0' };
+
+/**
  * Copies packages and all that they need from the clone into a package's `node_modules`. The copies
  * are unchanged, so each has its licence, and `classic-level` has its binaries and its source.
  * @param {string} directory the package that carries them
@@ -41,7 +47,7 @@ export function carry(directory, names) {
     originals.set(copy, original);
     const { dependencies = {} } = JSON.parse(readFileSync(join(original, 'package.json'), 'utf8'));
     for (const needed of Object.keys(dependencies))
-      wanted.push({ name: needed, parent: original, parentCopy: copy });
+      if (!(needed in NEVER_CARRIED)) wanted.push({ name: needed, parent: original, parentCopy: copy });
   }
 }
 

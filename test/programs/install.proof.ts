@@ -82,7 +82,7 @@ const YARN_1 = 'yarn@1.22.22';
 const YARN_4 = '@yarnpkg/cli-dist@4.19.0';
 const SLOW = { timeout: INSTALL_MILLISECONDS_MAX };
 
-/** The arguments that a page gives to a package manager, with the tarball that the test has made. */
+/** The arguments that a page gives to a package manager, with the tarball of this test. */
 function documented(program: string, page = QUICK_START): string[] {
   const [, words = ''] = new RegExp(`^${program} ((?:add|install) \\S*/CLONE.*)$`, 'm').exec(page) ?? [];
   expect(words).not.toBe('');

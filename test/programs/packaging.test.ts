@@ -112,6 +112,15 @@ it('names no package of ours as a dependency, so that no registry is asked for o
   }
 });
 
+// Jest depends on `@types/node` too, so this project has only our package.
+it("gives a project Node's types, and carries no second copy of them", SLOW, async () => {
+  const project = await install(packed.client);
+  writeFileSync(join(project, 'use.ts'), "export { Cluster } from '@seriatim/client';\nprocess.exit();\n");
+  const options = ['--strict', '--noEmit', '--module', 'nodenext', '--types', 'node'];
+  expect(await run(tool('tsc'), [...options, 'use.ts'], project)).toBe('');
+  expect(await run('tar', ['-tf', packed.client], project)).not.toContain('@types/node/');
+});
+
 describe('the package seriatim in a CommonJS project', () => {
   let project: string;
   beforeAll(async () => {
