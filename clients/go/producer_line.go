@@ -100,10 +100,12 @@ func (p *Producer) dismissFollowers(from int, failed map[groupKey]bool, cause *E
 			kept = append(kept, s)
 			continue
 		}
+		failure := earlierFailed(cause)
 		for i := range s.details {
 			failed[s.groupKey(i)] = true
+			failure.Halted = failure.Halted || p.halted[s.groupKey(i)] != nil
 		}
-		p.line.release(s, earlierFailed(cause))
+		p.line.release(s, failure)
 	}
 	clear(p.line.sends[len(kept):])
 	p.line.sends = kept

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"google.golang.org/grpc/codes"
+
+	pb "seriatim.invalid/seriatim/seriatimpb"
 )
 
 // eventually waits for a state of the producer that no event shows.
@@ -76,6 +78,13 @@ func TestNoWaitingSendOvertakesAQueuedOneThatFails(t *testing.T) {
 	waiting := joinLine(t.Context(), t, p, "a2", "a3")
 	p.expire(time.Now().Add(time.Hour))
 	failsWith(t, receive(t, waiting).err, ErrEarlierFailed, NotApplied)
+}
+
+func TestAWaitingSendIsNotRetryableIfItsGroupHalts(t *testing.T) {
+	_, p, call := fullProducer(t)
+	waiting := joinLine(t.Context(), t, p, "a2", "a3")
+	call.store(&pb.PartitionError{Code: "TOO_MANY_GROUPS", NotApplied: true, MessageIndexes: []uint32{0}})
+	equal(t, failsWith(t, receive(t, waiting).err, ErrEarlierFailed, NotApplied).Retryable(), false)
 }
 
 func TestShutdownEndsTheWaitForSpaceAndGivesUpWithItsContext(t *testing.T) {
