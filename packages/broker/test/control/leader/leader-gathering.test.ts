@@ -25,12 +25,12 @@ function watching(...sizes: number[]) {
   });
   Array.from(gathering.lookInSteps(now, topics));
   /** Lets time pass with these messages per second, and returns the places of the topics. */
-  const pass = (seconds: number, rates: number[], { busyPart = 0.3, bytes = 200 } = {}) => {
+  const pass = (seconds: number, rates: number[], { busyPart = 0.3, bytes = 200, look = 1_000 } = {}) => {
     for (let second = 0; second < seconds; second++) {
       for (const [id, rate] of rates.entries())
         applied.set(100 * id, (applied.get(100 * id) ?? 0) + loadOf(rate * bytes, rate));
-      busy += 1_000 * busyPart;
-      now += 1_000;
+      busy += look * busyPart;
+      now += look;
       Array.from(gathering.lookInSteps(now, topics));
     }
     return topics.map(({ id }) => gathering.placeOf(id));
@@ -104,11 +104,11 @@ test('a node that is busy only while the leaders arrive keeps them', () => {
   expect(pass(60, [500], { busyPart: 0.6 })).toEqual(['here']);
 });
 
-test('a node that stays busy after the leaders have arrived spreads them', () => {
+test.each([1_000, 1_010])('a node that stays busy spreads new leaders, with a look every %i ms', (look) => {
   const { pass } = watching(8);
   pass(3, [500]);
-  expect(pass(5, [500], { busyPart: 0.95 })).toEqual(['here']);
-  expect(pass(1, [500], { busyPart: 0.95 })).toEqual(['spread']);
+  expect(pass(5, [500], { busyPart: 0.95, look })).toEqual(['here']);
+  expect(pass(1, [500], { busyPart: 0.95, look })).toEqual(['spread']);
 });
 
 test('a busy node spreads all topics, and gathers none', () => {
