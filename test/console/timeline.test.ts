@@ -63,19 +63,23 @@ test('the history shows what each step of the checkout did, as text, until the g
   // The page follows the group.
   await effect(3, 'State').toEqual(['{"open":[],"spentCents":0}']);
   await texts('[data-sequence="3"] .badge').toEqual(['timer order-1']);
-  await texts('[data-sequence="4"] .commits').toEqual(['Settled without effects']);
+  await texts('[data-sequence="4"] .commits').toEqual([
+    'No effects: its step had none, or no handler got it',
+  ]);
   const pay = () => customers.call('checkout', { group: 'ann', value: { type: 'pay', number: 5 } });
   await Promise.all([place('coffee', ''), pay()]);
   await texts('[data-effect=Timer] dd').toContain('order-5 cancelled');
   const state = '{"open":[],"spentCents":0}';
   await nodes.admin.subscriptions.setState('customers', 'checkout', 'ann', state, { who: 'Eve', why: NOTE });
   await texts('.commit.warning').toEqual([expect.stringContaining(`Eve: ${NOTE}State${state}`)]);
+  await page.getByRole('cell', { name: 'set state' }).waitFor();
   expect(await page.locator('img').count()).toBe(0);
   await shoot('checkout');
 
   await nodes.admin.groups.delete('customers', 'ann');
   await shows('Messages #1 to #8 are not stored any more.');
   await texts('li').toEqual([]);
+  await expect.poll(() => page.locator('tr:has-text("delete") a').allTextContents()).toEqual(['ann']);
   await place('mug', '');
   await effect(9, 'Reply').toHaveLength(1);
   expect(await page.locator('main').textContent()).not.toContain('coffee');
@@ -121,6 +125,76 @@ test('the history of 10,000 steps comes in pages', async () => {
   await showsPage(5_000);
   await press('Newest');
   await showsPage(STEPS - 24);
+});
+
+test('a page ends at a gap, and names the messages that are missing', async () => {
+  onTestFinished(() => page.unrouteAll());
+  const ten = (first: number) => Array.from({ length: 10 }, (_, at) => first + at);
+  await page.route('**/api/Fetch', (route) => {
+    const { afterSequence, lastMessages } = route.request().postDataJSON();
+    const runSequences = [...ten(1), ...ten(STEPS - 9)].filter(
+      (one) => one > (afterSequence ?? STEPS - lastMessages),
+    );
+    const each = (value: unknown) => runSequences.map(() => value);
+    const runs = { runSequences, runOffsets: runSequences, runLengths: each(1), runTimestampsMs: each(1) };
+    const messages = each({ key: '', value: '', headers: [] });
+    return route.fulfill({ json: { ...runs, partition: 0, routeEpoch: 1, messages } });
+  });
+  const showsTen = async (first: number): Promise<void> => {
+    await texts('[data-effect=Reply] dd').toEqual(ten(first).map(String));
+    await texts('.notice').toEqual([
+      expect.stringMatching(/^Messages #11 to #9,990 are not stored any more/),
+    ]);
+  };
+  await page.reload();
+  await showsTen(STEPS - 9);
+  await press('Older');
+  await showsTen(1);
+  await press('Newer');
+  await showsTen(STEPS - 9);
+});
+
+test('the history claims only what the records know', async () => {
+  onTestFinished(() => page.unrouteAll());
+  const effects = {
+    state: null,
+    newValue: null,
+    emits: [],
+    emitCount: 0,
+    timers: [],
+    timerCount: 0,
+    replies: [],
+  };
+  const record = { ...effects, action: '', who: '', why: '', timeMs: 1, messages: 0, hasEarlier: true };
+  const emits = [true, false].map((isMissing) => ({ topic: 'mail', group: 'm', value: null, isMissing }));
+  const first = STEPS - 24;
+  const records = [
+    { ...record, sequence: first + 1, messages: 3, emits, emitCount: 2 },
+    { ...record, sequence: first + 2, action: 'reset' },
+    { ...record, sequence: first + 3, action: 'dead-letter', messages: 1, hasEarlier: false },
+  ];
+  const json = { records, nextCursor: '', searchedSequence: 0 };
+  await page.route('**/api/ListSteps', (route) => route.fulfill({ json }));
+  await page.reload();
+  await texts('.shared').toEqual(['Without effects, or stored with #9,977']);
+  await texts('.commit strong').toEqual([
+    'Step of #9,977, maybe with earlier ones',
+    'The subscription was reset to here or earlier',
+    'Failed, and sent to the dead-letter topic',
+  ]);
+  await texts('[data-effect=Emit] .unknown').toEqual([
+    '(not in that group now)',
+    '(not checked whether that group has it)',
+  ]);
+});
+
+test('the history names the rights that it needs', async () => {
+  onTestFinished(() => page.unrouteAll());
+  const json = { name: 'reader', grants: ['read:counters'] };
+  await page.route('**/api/DescribeCaller', (route) => route.fulfill({ json }));
+  await page.reload();
+  await shows('you need the right consume on this topic, or both read and resolve.');
+  await texts('li').toEqual([]);
 });
 
 test('the history has the messages if the cluster can not list steps, or the search is long', async () => {

@@ -1840,9 +1840,11 @@ type StepRecord struct {
 	// The last message that the commit has settled, which can be beyond `last_sequence`. If it has
 	// settled none: the message that it follows, or the message that an action lets the handler get.
 	Sequence uint64 `protobuf:"varint,2,opt,name=sequence,proto3" json:"sequence,omitempty"`
-	// How many messages it has settled.
+	// How many messages it has settled. With `has_earlier`, this is an upper bound for the messages
+	// that were asked for: all but the last one may have been settled before, without effects.
 	Messages uint64 `protobuf:"varint,3,opt,name=messages,proto3" json:"messages,omitempty"`
-	// True: it may also have settled messages before these.
+	// True: the search does not know where the commit begins, so it may also have settled earlier
+	// messages. With `reset` and `rewind`: the action goes back to `sequence`, or further.
 	HasEarlier bool `protobuf:"varint,4,opt,name=has_earlier,json=hasEarlier,proto3" json:"has_earlier,omitempty"`
 	// Empty for steps. Otherwise `reset`, or an action as ListSubscriptionActions names it.
 	Action string `protobuf:"bytes,5,opt,name=action,proto3" json:"action,omitempty"`
@@ -2051,8 +2053,11 @@ type RecordedEmit struct {
 	// Empty: the topic was deleted.
 	Topic string `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
 	Group string `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
-	// Missing unless the caller may read the topic, and the target group still has the message.
-	Value         *Excerpt `protobuf:"bytes,3,opt,name=value,proto3" json:"value,omitempty"`
+	// Only if the caller may read the topic, and the node has found this value in the target group.
+	Value *Excerpt `protobuf:"bytes,3,opt,name=value,proto3" json:"value,omitempty"`
+	// True: the node has read the whole target group, and the message is not there. False without a
+	// value: the node has not checked that.
+	IsMissing     bool `protobuf:"varint,4,opt,name=is_missing,json=isMissing,proto3" json:"is_missing,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2106,6 +2111,13 @@ func (x *RecordedEmit) GetValue() *Excerpt {
 		return x.Value
 	}
 	return nil
+}
+
+func (x *RecordedEmit) GetIsMissing() bool {
+	if x != nil {
+		return x.IsMissing
+	}
+	return false
 }
 
 type RecordedTimer struct {
@@ -2426,11 +2438,13 @@ const file_seriatim_v1_desk_proto_rawDesc = "" +
 	"\areplies\x18\x0e \x03(\v2\x1a.seriatim.v1.RecordedReplyR\areplies\";\n" +
 	"\aExcerpt\x12\x1c\n" +
 	"\tbeginning\x18\x01 \x01(\fR\tbeginning\x12\x12\n" +
-	"\x04size\x18\x02 \x01(\rR\x04size\"f\n" +
+	"\x04size\x18\x02 \x01(\rR\x04size\"\x85\x01\n" +
 	"\fRecordedEmit\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12*\n" +
-	"\x05value\x18\x03 \x01(\v2\x14.seriatim.v1.ExcerptR\x05value\"\xb3\x01\n" +
+	"\x05value\x18\x03 \x01(\v2\x14.seriatim.v1.ExcerptR\x05value\x12\x1d\n" +
+	"\n" +
+	"is_missing\x18\x04 \x01(\bR\tisMissing\"\xb3\x01\n" +
 	"\rRecordedTimer\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +

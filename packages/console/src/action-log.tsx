@@ -8,7 +8,9 @@ import { useAnswer } from './use-answer.ts';
 /** The latest actions on a group, or without `group` on a whole subscription. */
 export function ActionLog({ topic, name, group = '' }: { topic: string; name: string; group?: string }) {
   const request = { topic, name, group, limit: 20 };
-  const answer = useAnswer((signal) => call('ListSubscriptionActions', request, signal), [request], 5_000);
+  // The rest of a group's screen is renewed each second, and its history shows actions too.
+  const repeat = group === '' ? 5_000 : 1_000;
+  const answer = useAnswer((signal) => call('ListSubscriptionActions', request, signal), [request], repeat);
   return (
     <>
       <h2>Latest actions</h2>
@@ -25,7 +27,8 @@ export function ActionLog({ topic, name, group = '' }: { topic: string; name: st
                   '-'
                 ) : (
                   <a href={href('group', topic, name, one.group)}>
-                    {visibleName(one.group)} #{one.sequence}
+                    {visibleName(one.group)}
+                    {one.sequence > 0 && ` #${one.sequence}`}
                   </a>
                 ),
               Who: ({ who }) => visible(who) || '-',

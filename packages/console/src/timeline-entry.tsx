@@ -19,7 +19,8 @@ const UNFOLDED_MAX = 3;
 
 const ACTIONS: Readonly<Record<string, string>> = {
   reset: 'The subscription was reset to here',
-  rewind: 'Rewound by an operator',
+  rewind: 'Rewound by an operator to here',
+  'dead-letter': 'Failed, and sent to the dead-letter topic',
   'resolve-retry': 'Retried by an operator',
   'resolve-skip': 'Skipped by an operator',
   'resolve-discard': 'Discarded by an operator',
@@ -103,7 +104,7 @@ interface CommitProps {
 }
 
 function Commit({ part, message, timerName }: CommitProps) {
-  const { record, isLast, reply } = part;
+  const { record, isLast, isUncertain, reply } = part;
   const { action, emitCount, emits, newValue, state, timeMs, timerCount, who, why } = record;
   // That the handler has got this timer is no news beside the timer's own message.
   const timers = part.timers.filter(({ change, name }) => change !== 'end' || visible(name) !== timerName);
@@ -112,15 +113,15 @@ function Commit({ part, message, timerName }: CommitProps) {
   const isShared = !isLast && action === '';
   return (
     <div class={`commit ${action === '' ? '' : 'warning'} ${isShared ? 'shared' : ''}`}>
-      <p class="muted">
-        {isShared ? (
-          `Stored together with the step of #${number(record.sequence)}`
-        ) : (
-          <>
-            <strong>{titleOf(part)}</strong> <span title={clockTime(timeMs)}>{when}</span>
-          </>
-        )}
-      </p>
+      {isUncertain && <p class="muted">Without effects, or stored with #{number(record.sequence)}</p>}
+      {isShared && !isUncertain && (
+        <p class="muted">Stored together with the step of #{number(record.sequence)}</p>
+      )}
+      {!isShared && (
+        <p class="muted">
+          <strong>{titleOf(part)}</strong> <span title={clockTime(timeMs)}>{when}</span>
+        </p>
+      )}
       {isLast && who + why !== '' && <p class="long">{[who, why].filter(Boolean).map(visible).join(': ')}</p>}
       <dl>
         {isLast && newValue && (
@@ -160,7 +161,8 @@ function Commit({ part, message, timerName }: CommitProps) {
 }
 
 function titleOf({ record, isRepeat }: RecordPart): string {
-  if (record.action !== '') return ACTIONS[record.action] ?? record.action;
+  const { action, hasEarlier } = record;
+  if (action !== '') return `${ACTIONS[action] ?? action}${hasEarlier ? ' or earlier' : ''}`;
   if (record.messages === 0)
     return record.timers.some(({ change }) => change === 'ahead') ? 'Step of a timer' : 'Timers changed';
   return `${stepsOf(record)}${isRepeat ? ', repeated' : ''}`;
@@ -168,7 +170,7 @@ function titleOf({ record, isRepeat }: RecordPart): string {
 
 function stepsOf(record: Json<StepRecord>): string {
   const last = `#${number(record.sequence)}`;
-  if (record.hasEarlier) return `Steps up to ${last}`;
+  if (record.hasEarlier) return `Step of ${last}, maybe with earlier ones`;
   return record.messages === 1 ? 'Step' : `Steps of #${number(firstOf(record))} to ${last}`;
 }
 
@@ -196,7 +198,7 @@ function Folded({ items, left }: { items: readonly ComponentChildren[]; left: nu
   );
 }
 
-function Emit({ topic, group, value }: Json<RecordedEmit>) {
+function Emit({ topic, group, value, isMissing }: Json<RecordedEmit>) {
   if (topic === '') return <p class="unknown">to a topic that is deleted</p>;
   const target = `${topic} / ${visibleName(group)}`;
   if (!may('read', topic))
@@ -209,7 +211,11 @@ function Emit({ topic, group, value }: Json<RecordedEmit>) {
     <div>
       <p>
         to <a href={href('topics', topic, group)}>{target}</a>{' '}
-        {value === null && <span class="unknown">(not found in that group now)</span>}
+        {value === null && (
+          <span class="unknown">
+            {isMissing ? '(not in that group now)' : '(not checked whether that group has it)'}
+          </span>
+        )}
       </p>
       {value && <Value of={value} />}
     </div>

@@ -17,10 +17,13 @@ export interface Place {
 /** The sequence with which a page begins. */
 export type PageStart = number | 'newest';
 
+/** The sequences of its messages have no gap. */
 export interface MessagePage {
   readonly messages: readonly StoredMessage[];
-  /** True if the group still has a message before these. */
-  readonly hasOlder: boolean;
+  /** The sequence of the last stored message before the page; 0: there is none. */
+  readonly previous: number;
+  /** The sequence of the message that follows the page; 0: the read has not shown one. */
+  readonly next: number;
 }
 
 /** How far the search for the steps of a page has come. */
@@ -36,25 +39,60 @@ export interface Search {
 
 export const NEW_SEARCH: Search = { records: [], cursor: '', searchedTo: 0, calls: 0 };
 
-/** It also reads the message before the page, to learn whether there is one. */
+/**
+ * Retention can leave a gap in a group that has moved. The newest page begins after its last gap,
+ * and any other page ends at its first one. `last` is the group's last sequence.
+ */
 export async function readMessages(
-  { topic, group }: Place,
+  place: Place,
   start: PageStart,
+  last: number,
   signal: AbortSignal,
 ): Promise<MessagePage> {
-  const from =
+  // It also reads the message before the page.
+  const count = PAGE_MESSAGES + 1;
+  const from = start === 'newest' ? { from: FROM_LAST_MESSAGES, lastMessages: count } : after(start - 2);
+  const read = await readSome(place, from, count, signal);
+  const followsGap = ({ sequence }: StoredMessage, at: number, all: readonly StoredMessage[]): boolean =>
+    at > 0 && sequence !== (all[at - 1]?.sequence ?? 0) + 1;
+  const begin =
     start === 'newest'
-      ? { from: FROM_LAST_MESSAGES, lastMessages: PAGE_MESSAGES + 1 }
-      : { from: FROM_AFTER_SEQUENCE, afterSequence: Math.max(0, start - 2) };
+      ? Math.max(0, read.length - PAGE_MESSAGES, read.findLastIndex(followsGap))
+      : Number((read[0]?.sequence ?? start) < start);
+  const rest = read.slice(begin, begin + PAGE_MESSAGES);
+  const gap = rest.findIndex(followsGap);
+  const messages = gap < 0 ? rest : rest.slice(0, gap);
+  const first = messages[0]?.sequence ?? last + 1;
+  const previous = read[begin - 1]?.sequence ?? (await lastStoredBefore(place, first, signal));
+  return { messages, previous, next: read[begin + messages.length]?.sequence ?? 0 };
+}
+
+const after = (sequence: number) => ({ from: FROM_AFTER_SEQUENCE, afterSequence: Math.max(0, sequence) });
+
+async function readSome(
+  { topic, group }: Place,
+  from: { readonly from: number },
+  count: number,
+  signal: AbortSignal,
+): Promise<StoredMessage[]> {
   const request = { topic, group, followGroup: true, untilEnd: true, responseBytes: 4_096, ...from };
   const read: StoredMessage[] = [];
   for await (const response of stream('Fetch', request, signal)) {
     read.push(...messagesOf(response));
-    if (read.length > PAGE_MESSAGES) break;
+    if (read.length >= count) break;
   }
-  const hasOlder = start === 'newest' ? read.length > PAGE_MESSAGES : (read[0]?.sequence ?? start) < start;
-  const messages = read.slice(Number(hasOlder)).slice(0, PAGE_MESSAGES);
-  return { messages, hasOlder };
+  return read.slice(0, count);
+}
+
+/** A binary search. It needs only one read if the group has no message before `end`. */
+async function lastStoredBefore(place: Place, end: number, signal: AbortSignal): Promise<number> {
+  let low = 0;
+  for (let high = end, middle = 1; high - low > 1; middle = Math.floor((low + high) / 2)) {
+    const [{ sequence } = { sequence: end }] = await readSome(place, after(middle - 1), 1, signal);
+    if (sequence < end) low = Math.max(middle, sequence);
+    else high = middle;
+  }
+  return low;
 }
 
 /** Continues a search until it has made `callsMax` calls. An error ends it with what it has. */

@@ -9,6 +9,8 @@ export interface RecordPart {
   readonly isLast: boolean;
   /** True if an earlier commit has settled this message too. */
   readonly isRepeat: boolean;
+  /** True if the message may have been settled before this commit, without effects. */
+  readonly isUncertain: boolean;
   readonly timers: readonly Json<RecordedTimer>[];
   readonly reply: Json<RecordedReply> | undefined;
 }
@@ -31,11 +33,17 @@ export function partsBySequence(
       const earlier = parts.get(sequence) ?? [];
       // A caller gets the first reply, so a later one has had no effect.
       const replies = earlier.some(({ reply }) => reply !== undefined) ? [] : record.replies;
+      const timers = record.timers.filter((timer) => placeOf(timer) === sequence);
+      const isProven =
+        sequence === record.sequence ||
+        record.replies.some((reply) => reply.sequence <= sequence) ||
+        timers.some((timer) => timer.sequence === sequence);
       earlier.push({
         record,
         isLast: sequence === last,
         isRepeat: record.messages > 0 && earlier.some((part) => part.record.messages > 0),
-        timers: record.timers.filter((timer) => placeOf(timer) === sequence),
+        isUncertain: record.hasEarlier && !isProven,
+        timers,
         reply: replies.find((reply) => reply.sequence === sequence),
       });
     }

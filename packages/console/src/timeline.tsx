@@ -39,11 +39,16 @@ interface Page extends MessagePage {
 /** `found` is undefined while the state of the group is unknown. */
 export function Timeline({ place, found }: { place: Place; found: Explanation | undefined }) {
   const [start, setStart] = useState<PageStart>('newest');
+  const { topic } = place;
+  const maySee = may('consume', topic) || (may('read', topic) && may('resolve', topic));
   return (
     <>
       <h2>History</h2>
-      {!may('read', place.topic) ? (
-        <p class="card muted">To see the history, you need the right to read this topic.</p>
+      {!maySee ? (
+        <p class="card muted">
+          To see the history, you need the right <code>consume</code> on this topic, or both <code>read</code>{' '}
+          and <code>resolve</code>.
+        </p>
       ) : found === undefined ? (
         <Unknown>
           The history is unknown too. The console can't show this group's messages, or the states, emits,
@@ -80,7 +85,9 @@ function Pages({ place, found, start, setStart }: PagesProps) {
   if (page === null) return <Loaded answer={answer}>{() => null}</Loaded>;
   const go = (first: number): void => {
     current.callsMax = SEARCH_CALLS_MAX;
-    setStart(first + PAGE_MESSAGES > found.lastSequence ? 'newest' : Math.max(1, first));
+    // The newest page does not reach back over a gap.
+    const isNewest = first > page.previous && first + PAGE_MESSAGES > found.lastSequence;
+    setStart(isNewest ? 'newest' : Math.max(1, first));
   };
   const searchOn = (): void => {
     current.callsMax = (page.search?.calls ?? 0) + SEARCH_CALLS_MAX;
@@ -91,6 +98,7 @@ function Pages({ place, found, start, setStart }: PagesProps) {
       <Pager page={page} last={found.lastSequence} go={go} />
       <Gaps page={page} searchOn={searchOn} />
       <Entries page={page} />
+      <Removed after={page.messages.at(-1)?.sequence ?? 0} before={page.next} />
     </section>
   );
 }
@@ -106,13 +114,16 @@ async function loadPage(
   const version = versionOf(start, found);
   const isSame = known?.version === version;
   const isFresh = isSame && performance.now() - known.readAt < REFRESH_MILLISECONDS;
-  const { messages, hasOlder } = isFresh ? known : await readMessages(place, start, signal);
+  const { messages, next, previous } = isFresh
+    ? known
+    : await readMessages(place, start, found.lastSequence, signal);
   const page = {
     start,
     found,
     version,
     messages,
-    hasOlder,
+    next,
+    previous,
     readAt: isFresh ? known.readAt : performance.now(),
   };
   if (!found.steps) return { ...page, search: null };
@@ -134,9 +145,10 @@ function versionOf(start: PageStart, { lastSequence, settledSequence, state, ste
 const boundsOf = ({ messages }: MessagePage): string => `${messages[0]?.offset} ${messages.at(-1)?.offset}`;
 
 function Pager({ page, last, go }: { page: Page; last: number; go: (first: number) => void }) {
-  const { hasOlder, messages, start } = page;
+  const { messages, next, previous, start } = page;
+  const hasOlder = previous > 0;
   const [from = 0, to = 0] = [messages[0]?.sequence, messages.at(-1)?.sequence];
-  const hasNewer = start !== 'newest' && to < last;
+  const hasNewer = start !== 'newest' && to > 0 && to < last;
   if (!hasOlder && !hasNewer) return null;
   const button = (name: string, isPossible: boolean, first: number) => (
     <button type="button" disabled={!isPossible} onClick={() => go(first)}>
@@ -146,13 +158,13 @@ function Pager({ page, last, go }: { page: Page; last: number; go: (first: numbe
   return (
     <div class="row middle pager">
       <strong class="wide">
-        #{number(from)} to #{number(to)} of {number(Math.max(to, last))}
+        {to > 0 && `#${number(from)} to #${number(to)} of ${number(Math.max(to, last))}`}
       </strong>
       <div class="row">
         {button('Oldest', hasOlder, 1)}
-        {button('Older', hasOlder, from - PAGE_MESSAGES)}
-        {button('Newer', hasNewer, to + 1)}
-        {button('Newest', hasNewer, last)}
+        {button('Older', hasOlder, previous + 1 - PAGE_MESSAGES)}
+        {button('Newer', hasNewer, Math.max(next, to + 1))}
+        {button('Newest', hasNewer, last + 1)}
       </div>
       <form class="row" onSubmit={onFields((field) => go(Number(field('sequence'))))}>
         <input
@@ -171,23 +183,18 @@ function Pager({ page, last, go }: { page: Page; last: number; go: (first: numbe
 
 /** Says what the page can't show. */
 function Gaps({
-  page: { found, hasOlder, messages, search },
+  page: { found, messages, previous, search },
   searchOn,
 }: {
   page: Page;
   searchOn: () => void;
 }) {
-  const gone = hasOlder ? 0 : (messages[0]?.sequence ?? found.lastSequence + 1) - 1;
+  const first = messages[0]?.sequence ?? found.lastSequence + 1;
   const { cursor = null, error } = search ?? {};
   return (
     <>
-      {gone > 0 && (
-        <p class="notice">
-          {gone === 1 ? 'Message #1 is' : `Messages #1 to #${number(gone)} are`} not stored any more.
-          Retention has removed that part of the history, or somebody has deleted the group's data.
-        </p>
-      )}
-      {gone === 0 && messages.length === 0 && <p class="muted">The group has had no message yet.</p>}
+      <Removed after={previous} before={first} />
+      {first === 1 && messages.length === 0 && <p class="muted">The group has had no message yet.</p>}
       {error && (
         <p class="notice warning">
           The steps of these messages are unknown:{' '}
@@ -206,6 +213,19 @@ function Gaps({
         </div>
       )}
     </>
+  );
+}
+
+/** Names the messages between two stored ones, if there are any. */
+function Removed({ after, before }: { after: number; before: number }) {
+  const [from, to] = [after + 1, before - 1];
+  if (from > to) return null;
+  return (
+    <p class="notice">
+      {from === to ? `Message #${number(to)} is` : `Messages #${number(from)} to #${number(to)} are`} not
+      stored any more. Retention has removed that part of the history, or somebody has deleted the group's
+      data.
+    </p>
   );
 }
 
@@ -251,6 +271,6 @@ function withoutCommit(message: StoredMessage, search: Search | null): string {
     );
   if (cameAhead) return 'The handler got this timer ahead of its place';
   return search.cursor === null || sequence <= search.searchedTo
-    ? 'Settled without effects'
+    ? 'No effects: its step had none, or no handler got it'
     : 'Its step is unknown';
 }

@@ -13,7 +13,9 @@ function line(record: StepRecord): string {
     action && `${action}${why && `(${why})`}`,
     newValue && `with=${text(newValue)}`,
     state && `state=${text(state)}`,
-    ...emits.map(({ topic, group, value }) => `${topic}/${group}=${text(value)}`),
+    ...emits.map(
+      ({ topic, group, value, isMissing }) => `${topic}/${group}=${isMissing ? 'missing' : text(value)}`,
+    ),
     ...timers.map(({ change, name, sequence }) => `${change}:${name}@${sequence}`),
     ...replies.map(({ sequence, value }) => `reply${sequence}=${text(value)}`),
   ]
@@ -22,12 +24,14 @@ function line(record: StepRecord): string {
 }
 
 /** Each word of a message is an effect of its step. */
-async function setUp(settings: { timersInOrder?: boolean } = {}) {
+async function setUp(
+  settings: { timersInOrder?: boolean; poisonPolicy?: 'skip'; deadLetterTopic?: string } = {},
+) {
   const broker = await TestBroker.start();
   onTestFinished(() => broker.close());
   const { cluster } = broker;
   const { admin } = cluster;
-  for (const name of ['t', 'mail']) await admin.topics.create({ name, partitions: 2 });
+  for (const name of ['t', 'mail', 'dead']) await admin.topics.create({ name, partitions: 2 });
   const producer = cluster.producer();
   const create = (name: string) =>
     admin.subscriptions.create({ topic: 't', name, steps: true, emitsTo: ['mail'], ...settings });
@@ -39,6 +43,7 @@ async function setUp(settings: { timersInOrder?: boolean } = {}) {
         if (word === 'set') step.set(subscription === 's' ? value : subscription);
         if (word === 'clear') step.clear();
         if (word === 'emit') step.emit('mail', { group: 'm', value });
+        if (word === 'fan') step.emit('mail', { group: value, value });
         if (word === 'reply') step.reply(value);
         if (word === 'timer') step.setTimer(value, { at: message.timestamp + 60_000, value: 'set=fired' });
         if (word === 'cancel') step.cancelTimer(value);
@@ -140,6 +145,61 @@ describe('the steps of a group', () => {
     expect(await lines({ lastSequence: 1 })).toEqual(['1/1 state=a', ...replay]);
   });
 
+  it('say if a rewind or a reset may go back further than the first message', async () => {
+    const { broker, admin, work, send, lines } = await setUp();
+    work();
+    await send('set=a');
+    const second = broker.now;
+    await send('set=b', 'set=c');
+    await admin.groups.rewind('t', 's', 'g', 2, { state: 'keep' });
+    await broker.drain();
+    for (const position of [{ time: second }, 'earliest'] as const) {
+      await admin.subscriptions.reset('t', 's', position, { state: 'keep' });
+      await broker.drain();
+    }
+    const actions = async (firstSequence: number) =>
+      (await lines({ firstSequence })).filter((one) => /rewind|reset/.test(one));
+    expect(await actions(1)).toEqual(['2/0 rewind', '2/0 reset', '1/0 reset']);
+    expect(await actions(2)).toEqual(['2/0 rewind', '2/0 reset', '2/0+ reset']);
+    expect(await actions(3)).toEqual(['3/0+ rewind', '3/0+ reset', '3/0+ reset']);
+  });
+
+  it('do not claim that earlier steps without effects share a commit', async () => {
+    const { work, send, lines } = await setUp();
+    work();
+    await send('nothing', 'nothing', 'nothing', 'set=a');
+    expect(await lines()).toEqual(['4/1 state=a']);
+    expect(await lines({ firstSequence: 3 })).toEqual(['4/3+ state=a']);
+  });
+
+  it('have a dead letter at its message', async () => {
+    const { work, send, lines } = await setUp({ poisonPolicy: 'skip', deadLetterTopic: 'dead' });
+    work();
+    await send('set=a', 'set=lost reject', 'reject', 'nothing', 'set=b');
+    expect(await lines()).toEqual(['1/1 state=a', '2/1 dead-letter', '3/1 dead-letter', '5/1 state=b']);
+    expect(await lines({ firstSequence: 3, lastSequence: 3 })).toEqual(['3/1 dead-letter']);
+  });
+
+  it('have one record for a task of several messages', async () => {
+    const { broker, store, lines } = await setUp();
+    await store('a', 'b', 'c');
+    const consumer = broker.cluster.consumer({ topic: 't', subscription: 's', steps: true });
+    const running = consumer.run(
+      (messages, step) => {
+        const value = messages.map((message) => `${message.value}`).join('');
+        step.set(value);
+        step.emit('mail', { group: 'm', value });
+        step.setTimer(value, { after: '1h', value });
+      },
+      { messagesPerTask: 3 },
+    );
+    running.catch(() => {});
+    await broker.drain();
+    await store('d', 'e');
+    await broker.drain();
+    expect(await lines()).toEqual(['3/3 state=abc mail/m=abc set:abc@3', '5/2 state=de mail/m=de set:de@5']);
+  });
+
   it('have a timer that came ahead of its place', async () => {
     const { broker, work, send, store, lines } = await setUp({ timersInOrder: true });
     await store('timer=a');
@@ -192,7 +252,54 @@ describe('the steps of a group', () => {
     await send('emit=secret');
     await admin.groups.delete('mail', 'm');
     await send('emit=a emit=b', 'emit=c');
-    expect(await lines()).toEqual(['1/1 mail/m=?', '2/1 mail/m=a mail/m=b', '3/1 mail/m=c']);
+    expect(await lines()).toEqual(['1/1 mail/m=missing', '2/1 mail/m=a mail/m=b', '3/1 mail/m=c']);
+  });
+
+  it('do not show an emit that retention has removed behind an older message of its target', async () => {
+    const { broker, admin, producer, work, send, lines } = await setUp();
+    work();
+    // A paused group keeps the target's first partition from retention.
+    await admin.subscriptions.create({ topic: 'mail', name: 'keep' });
+    const { partition } = await producer.send('mail', { group: 'paused', value: '' });
+    await admin.subscriptions.pause('mail', 'keep', { group: 'paused' });
+    await producer.send('mail', { group: 'm', value: 'older' });
+    await admin.routes.move('mail', ['m'], partition);
+    await producer.send('mail', { group: 'm', value: 'older' });
+    await admin.routes.move('mail', ['m'], 1 - partition);
+    await broker.advance('1s');
+    await send('emit=secret');
+    expect(await lines()).toEqual(['1/1 mail/m=secret']);
+    await admin.topics.alter('mail', { retentionMs: 60_000 });
+    await broker.advance('3m');
+    const values = new Set();
+    for await (const { value } of broker.cluster.reader().read({ topic: 'mail', group: 'm', untilEnd: true }))
+      values.add(`${value}`);
+    expect([...values]).toEqual(['older']);
+    expect(await lines()).toEqual(['1/1 mail/m=missing']);
+  });
+
+  it('find emits in a long target group, and tell "not checked" from "missing"', async () => {
+    const { broker, admin, producer, work, send, records, lines } = await setUp();
+    const fill = async () => {
+      await producer.send('mail', Array(100).fill({ group: 'm', value: 'x'.repeat(1_000) }));
+      await broker.advance('1s');
+    };
+    work();
+    await send('emit=secret');
+    await admin.groups.delete('mail', 'm');
+    for (const message of ['emit=a', 'emit=b']) {
+      await fill();
+      await send(message);
+    }
+    expect(await lines()).toEqual(['1/1 mail/m=?', '2/1 mail/m=a', '3/1 mail/m=b']);
+
+    const fan = (step: number) => Array.from({ length: 17 }, (_, at) => `fan=${step}-${at}`).join(' ');
+    await send(...[1, 2, 3, 4, 5, 6].map(fan));
+    const emits = (await records({ firstSequence: 4 })).flatMap((record) => record.emits);
+    expect(emits.filter(({ value }) => value === null)).toMatchObject([
+      { group: '6-15', isMissing: false },
+      { group: '6-16', isMissing: false },
+    ]);
   });
 
   it('begin where retention has left them', async () => {

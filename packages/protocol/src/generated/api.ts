@@ -3442,9 +3442,15 @@ export interface StepRecord {
    * settled none: the message that it follows, or the message that an action lets the handler get.
    */
   readonly sequence: number;
-  /** How many messages it has settled. */
+  /**
+   * How many messages it has settled. With `has_earlier`, this is an upper bound for the messages
+   * that were asked for: all but the last one may have been settled before, without effects.
+   */
   readonly messages: number;
-  /** True: it may also have settled messages before these. */
+  /**
+   * True: the search does not know where the commit begins, so it may also have settled earlier
+   * messages. With `reset` and `rewind`: the action goes back to `sequence`, or further.
+   */
   readonly hasEarlier: boolean;
   /** Empty for steps. Otherwise `reset`, or an action as ListSubscriptionActions names it. */
   readonly action: string;
@@ -3477,8 +3483,15 @@ export interface RecordedEmit {
   /** Empty: the topic was deleted. */
   readonly topic: string;
   readonly group: string;
-  /** Missing unless the caller may read the topic, and the target group still has the message. */
+  /**
+   * Only if the caller may read the topic, and the node has found this value in the target group.
+   */
   readonly value: Excerpt | null;
+  /**
+   * True: the node has read the whole target group, and the message is not there. False without a
+   * value: the node has not checked that.
+   */
+  readonly isMissing: boolean;
 }
 
 export interface RecordedTimer {

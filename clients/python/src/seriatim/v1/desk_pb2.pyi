@@ -747,9 +747,13 @@ class StepRecord(google.protobuf.message.Message):
     settled none: the message that it follows, or the message that an action lets the handler get.
     """
     messages: builtins.int
-    """How many messages it has settled."""
+    """How many messages it has settled. With `has_earlier`, this is an upper bound for the messages
+    that were asked for: all but the last one may have been settled before, without effects.
+    """
     has_earlier: builtins.bool
-    """True: it may also have settled messages before these."""
+    """True: the search does not know where the commit begins, so it may also have settled earlier
+    messages. With `reset` and `rewind`: the action goes back to `sequence`, or further.
+    """
     action: builtins.str
     """Empty for steps. Otherwise `reset`, or an action as ListSubscriptionActions names it."""
     who: builtins.str
@@ -828,12 +832,17 @@ class RecordedEmit(google.protobuf.message.Message):
     TOPIC_FIELD_NUMBER: builtins.int
     GROUP_FIELD_NUMBER: builtins.int
     VALUE_FIELD_NUMBER: builtins.int
+    IS_MISSING_FIELD_NUMBER: builtins.int
     topic: builtins.str
     """Empty: the topic was deleted."""
     group: builtins.str
+    is_missing: builtins.bool
+    """True: the node has read the whole target group, and the message is not there. False without a
+    value: the node has not checked that.
+    """
     @property
     def value(self) -> global___Excerpt:
-        """Missing unless the caller may read the topic, and the target group still has the message."""
+        """Only if the caller may read the topic, and the node has found this value in the target group."""
 
     def __init__(
         self,
@@ -841,9 +850,10 @@ class RecordedEmit(google.protobuf.message.Message):
         topic: builtins.str = ...,
         group: builtins.str = ...,
         value: global___Excerpt | None = ...,
+        is_missing: builtins.bool = ...,
     ) -> None: ...
     def HasField(self, field_name: typing.Literal["value", b"value"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing.Literal["group", b"group", "topic", b"topic", "value", b"value"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["group", b"group", "is_missing", b"is_missing", "topic", b"topic", "value", b"value"]) -> None: ...
 
 global___RecordedEmit = RecordedEmit
 

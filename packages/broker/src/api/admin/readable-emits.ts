@@ -7,33 +7,47 @@ import {
   decodeMessage,
   type Excerpt,
   FETCH_FROM_EARLIEST,
+  FETCH_FROM_TIME,
   RefusalError,
   type StepRecord,
 } from '@seriatim/protocol';
 import { allows } from '@seriatim/protocol/grants';
 import type { Caller } from '../../access/caller.ts';
-import { excerptOf, type FoundEmit, type FoundRecord } from '../../contracts/step-list.ts';
+import type { FoundEmit, FoundRecord } from '../../contracts/step-list.ts';
 import { before } from '../../runtime/deadline.ts';
 import type { FetchStream } from '../fetch/fetch-stream.ts';
 import { serveFetch } from '../fetch/serve-fetch.ts';
 
-/** A page looks at so many target groups, for this long. The emits to others get no value. */
+/** A page looks at so many target groups, and stops after these bytes or this time. */
 const TARGETS_MAX = 100;
+const LOOK_BYTES_MAX = 16 * 1024 * 1024;
 const LOOK_MILLISECONDS_MAX = 1_000;
-/** It reads no further response of a target when it has so many of its messages. */
-const OLDEST_MESSAGES_MAX = 32;
-const RESPONSE_BYTES = 512;
+/** One read of a target ends when it has both so many messages and so many bytes. */
+const READ_MESSAGES = 32;
+const READ_BYTES = 64 * 1024;
+const RESPONSE_BYTES = 8 * 1024;
+/** A read begins this long before a commit, because the target's clock can be behind. */
+const CLOCK_MILLISECONDS = 250;
 
 export type EmitReader = Pick<FetchStream, 'context' | 'followers'>;
 
 interface Target {
   readonly topic: string;
   readonly group: string;
-  /** The emits that are not known to be readable, with the times of their commits. */
+  /** The emits that no read has found yet, with the times of their commits. */
   readonly open: Map<FoundEmit, number>;
 }
 
-/** Gives the emits their topics' names, and takes the values from those that can't be read. */
+/** What the looks at the targets of one page share. */
+interface Search {
+  readonly reader: EmitReader;
+  readonly signal: AbortSignal;
+  /** Whether its target has an emit. An emit that is not checked has no entry. */
+  readonly isThere: Map<FoundEmit, boolean>;
+  bytes: number;
+}
+
+/** Gives the emits their topics' names. Only an emit that its target still has keeps its value. */
 export async function withReadableEmits(
   reader: EmitReader,
   records: readonly FoundRecord[],
@@ -51,14 +65,14 @@ export async function withReadableEmits(
       target.open.set(emit, timeMs);
     }
   }
-  const readable = new Set<FoundEmit>();
   const stop = new AbortController();
+  const search: Search = { reader, signal: stop.signal, isThere: new Map(), bytes: 0 };
   const unlessRefused = (error: unknown): void => {
     if (!(error instanceof RefusalError)) throw error;
   };
   const looks = [...targets.values()]
     .slice(0, TARGETS_MAX)
-    .map((target) => findReadable(reader, target, readable, stop.signal).catch(unlessRefused));
+    .map((target) => checkTarget(search, target).catch(unlessRefused));
   const late = () => new RefusalError('DEADLINE', 'a target group did not answer in time');
   await before(clock, clock.now() + LOOK_MILLISECONDS_MAX, Promise.all(looks), late)
     .catch(unlessRefused)
@@ -68,47 +82,64 @@ export async function withReadableEmits(
     emits: record.emits.map((emit) => ({
       topic: nameOf(emit),
       group: emit.group,
-      value: readable.has(emit) ? emit.value : null,
+      value: search.isThere.get(emit) ? emit.value : null,
+      isMissing: search.isThere.get(emit) === false,
     })),
   }));
 }
 
 /**
- * Deletions and retention remove a group's oldest messages. So the group has not lost an emit if it
- * still has a message from before that commit. Any other emit must be among its oldest messages.
+ * Most groups are short, so the first read begins with the oldest message. Only that read can prove
+ * that an emit is missing. In a longer group, the time of a commit says where to look.
  */
-async function findReadable(
-  reader: EmitReader,
-  { topic, group, open }: Target,
-  readable: Set<FoundEmit>,
-  signal: AbortSignal,
-): Promise<void> {
-  const place = { from: FETCH_FROM_EARLIEST, partition: 0, offset: 0, routeEpoch: 0 };
-  const request = {
-    ...place,
-    topic,
-    group,
-    followGroup: true,
-    untilEnd: true,
-    responseBytes: RESPONSE_BYTES,
-  };
-  let read = 0;
-  const responses = serveFetch({ ...reader, request, signal, responseBytesMax: () => RESPONSE_BYTES });
-  for await (const response of responses) {
-    const { bytes, messageEnds, messageStarts, runTimestampsMs } = decodeFetchResponse(response);
-    const [oldest = Number.POSITIVE_INFINITY] = runTimestampsMs;
-    const values = messageStarts.map((start, at) =>
-      excerptOf(decodeMessage(bytes, start, messageEnds[at] ?? start).value),
-    );
-    for (const [emit, timeMs] of open) {
-      if (oldest >= timeMs && !values.some((value) => isSame(value, emit.value))) continue;
-      readable.add(emit);
-      open.delete(emit);
-    }
-    read += values.length;
-    if (open.size === 0 || read >= OLDEST_MESSAGES_MAX) return;
+async function checkTarget(search: Search, target: Target): Promise<void> {
+  const { open } = target;
+  if (await readTarget(search, target, null)) {
+    for (const emit of open.keys()) search.isThere.set(emit, false);
+    return;
+  }
+  let soughtTo = 0;
+  for (const timeMs of open.values()) {
+    if (timeMs <= soughtTo) continue;
+    soughtTo = timeMs;
+    if (await readTarget(search, target, timeMs)) return;
   }
 }
 
-const isSame = (a: Excerpt, b: Excerpt): boolean =>
-  a.size === b.size && Buffer.compare(a.beginning, b.beginning) === 0;
+/**
+ * Looks for the open emits, from the time of a commit or from the oldest message. Resolves with true
+ * if it has read to the end of the group.
+ */
+async function readTarget(search: Search, target: Target, timeMs: number | null): Promise<boolean> {
+  const { isThere, reader, signal } = search;
+  const { group, open, topic } = target;
+  const mustStop = (): boolean => open.size === 0 || signal.aborted || search.bytes >= LOOK_BYTES_MAX;
+  if (mustStop()) return false;
+  const start =
+    timeMs === null
+      ? { from: FETCH_FROM_EARLIEST }
+      : { from: FETCH_FROM_TIME, timeMs: Math.max(0, timeMs - CLOCK_MILLISECONDS) };
+  const place = { ...start, topic, group, partition: 0, offset: 0, routeEpoch: 0 };
+  const request = { ...place, followGroup: true, untilEnd: true, responseBytes: RESPONSE_BYTES };
+  const read = { messages: 0, bytes: 0 };
+  const responses = serveFetch({ ...reader, request, signal, responseBytesMax: () => RESPONSE_BYTES });
+  for await (const response of responses) {
+    const { bytes, messageEnds, messageStarts } = decodeFetchResponse(response);
+    const values = messageStarts.map((at, one) => decodeMessage(bytes, at, messageEnds[one] ?? at).value);
+    for (const emit of open.keys()) {
+      if (!values.some((value) => isSame(value, emit.value))) continue;
+      isThere.set(emit, true);
+      open.delete(emit);
+    }
+    search.bytes += response.length;
+    read.bytes += response.length;
+    read.messages += values.length;
+    if (mustStop() || (read.messages >= READ_MESSAGES && read.bytes >= READ_BYTES)) return false;
+  }
+  // An aborted stream ends without an error.
+  return !signal.aborted;
+}
+
+/** It compares all that a record shows of a value. */
+const isSame = (value: Uint8Array, { beginning, size }: Excerpt): boolean =>
+  value.length === size && beginning.every((byte, at) => byte === value[at]);

@@ -11,5 +11,7 @@ it('does not look at the target of an emit that the caller may not read, and giv
   const caller = { identity: { grants: ['consume:other', 'produce:orders'] } };
   // The context lacks all that a read needs, so a look would throw.
   const records = await withReadableEmits({ context }, [{ timeMs: 1, emits: [emit] }], caller);
-  expect(records).toEqual([{ timeMs: 1, emits: [{ topic: 'orders', group: 'g', value: null }] }]);
+  expect(records).toEqual([
+    { timeMs: 1, emits: [{ topic: 'orders', group: 'g', value: null, isMissing: false }] },
+  ]);
 });

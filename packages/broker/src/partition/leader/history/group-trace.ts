@@ -23,12 +23,18 @@ import {
   type Position,
   type Standing,
 } from '../../state/subscription-command.ts';
-import { FLAG_BEHIND, FLAG_PARKED } from '../../state/subscription-rows.ts';
+import {
+  FLAG_BEHIND,
+  FLAG_DEAD_LETTERING,
+  FLAG_PARKED,
+  FLAG_TIMER_AHEAD,
+} from '../../state/subscription-rows.ts';
 import { NO_EFFECTS, type RecordedEffects, recordedEffects, valueIn } from './recorded-effects.ts';
 import type { WatchedMessage } from './watched-messages.ts';
 
 const NO_ACTION = { action: '', who: '', why: '', newValue: null };
-const SETTLES_NOTHING = { messages: 0, hasEarlier: false };
+
+type Known = Omit<SearchPlace, 'index' | 'offset'>;
 
 export interface GroupTraceOptions extends Omit<StepPageQuestion, 'group'> {
   readonly key: GroupKey;
@@ -62,7 +68,7 @@ export class GroupTrace {
     this.#time = from?.time ?? 0;
   }
 
-  get known(): Omit<SearchPlace, 'index' | 'offset'> {
+  get known(): Known {
     return { settled: this.#settled, flags: this.#flags, generation: this.#generation, time: this.#time };
   }
 
@@ -111,11 +117,13 @@ export class GroupTrace {
     this.#flags = 0;
     this.#passFloor(floor);
     const repeated = messages.find((one) => one.sequence >= first && one.offset >= floor);
-    const sequence =
-      repeated !== undefined && repeated.sequence <= before ? repeated.sequence : this.#settled;
+    const goesBack = repeated !== undefined && repeated.sequence <= before;
+    const sequence = goesBack ? repeated.sequence : this.#settled;
     if (generation === 1 || !this.#isAsked(sequence)) return null;
     const effects = { ...NO_EFFECTS, state: clearsState ? excerptOf(NO_STATE) : null };
-    return { ...NO_ACTION, ...SETTLES_NOTHING, ...effects, action: 'reset', timeMs: time, sequence };
+    // Only a message that stays settled shows that the reset goes no further back.
+    const hasEarlier = goesBack && sequence > 1 && !messages.some(({ offset }) => offset < floor);
+    return { ...NO_ACTION, ...effects, action: 'reset', timeMs: time, sequence, messages: 0, hasEarlier };
   }
 
   #takeStanding(standing: Standing, command: DecodedSteps | null): FoundRecord | null {
@@ -131,12 +139,25 @@ export class GroupTrace {
       this.#passFloor(totals.floor);
       return null;
     }
-    const before = this.#settled;
+    const before = this.known;
     this.#settled = isAtStart ? Math.max(row.settled, this.#start) : row.settled;
     this.#flags = row.flags;
     const effects = (): RecordedEffects =>
       command === null ? NO_EFFECTS : recordedEffects(command, key, this.#options);
-    return action === null ? this.#steps(head.time, before, effects) : this.#action(action, effects);
+    if (action !== null) return this.#action(action, row.settled, effects);
+    return this.#hasStoredLetter(before) ? this.#deadLetter(effects) : this.#steps(before, effects);
+  }
+
+  /** The flag alone proves nothing, because the group is parked if its letter is refused. */
+  #hasStoredLetter({ flags, settled }: Known): boolean {
+    if (flags === NOT_KNOWN || (flags & FLAG_TIMER_AHEAD) !== 0) return false;
+    return (flags & ~this.#flags & FLAG_DEAD_LETTERING) !== 0 && this.#settled === settled + 1;
+  }
+
+  #deadLetter(effectsOf: () => RecordedEffects): FoundRecord | null {
+    const place = { timeMs: this.#time, sequence: this.#settled, messages: 1, hasEarlier: false };
+    if (!this.#isAsked(place.sequence)) return null;
+    return { ...NO_ACTION, ...effectsOf(), ...place, action: 'dead-letter' };
   }
 
   /** A step without effects often has no row. Only the floor then shows that it has happened. */
@@ -146,7 +167,7 @@ export class GroupTrace {
     this.#settled = Math.max(this.#settled, passed?.sequence ?? NOT_KNOWN);
   }
 
-  #steps(timeMs: number, before: number, effectsOf: () => RecordedEffects): FoundRecord | null {
+  #steps({ flags, settled: before }: Known, effectsOf: () => RecordedEffects): FoundRecord | null {
     const sequence = this.#settled;
     const messages = Math.max(0, sequence - (before === NOT_KNOWN ? this.#start : before));
     if (!this.#isAsked(sequence, messages)) return null;
@@ -154,11 +175,14 @@ export class GroupTrace {
     const others = effects.emitCount + effects.timerCount + effects.replies.length;
     // A state without a step is the copy that a moved group gets in its new partition.
     if (others === 0 && (effects.state === null || messages === 0)) return null;
-    const hasEarlier = before === NOT_KNOWN && messages > 0;
-    return { ...NO_ACTION, ...effects, timeMs, sequence, messages, hasEarlier };
+    // Without flags, the trace has ignored the floor. And a commit also passes removed messages.
+    const passesRemoved = before < this.#start && this.#start >= this.#options.first - 1;
+    const mayBeFewer = messages > 1 && (flags === NOT_KNOWN || passesRemoved);
+    const hasEarlier = mayBeFewer || (before === NOT_KNOWN && messages > 0);
+    return { ...NO_ACTION, ...effects, timeMs: this.#time, sequence, messages, hasEarlier };
   }
 
-  #action(head: ActionHead, effectsOf: () => RecordedEffects): FoundRecord | null {
+  #action(head: ActionHead, position: number, effectsOf: () => RecordedEffects): FoundRecord | null {
     const { headBefore, time: timeMs, who, why } = head;
     const { first } = this.#options;
     const action = ACTION_NAMES[head.action] ?? '';
@@ -170,7 +194,8 @@ export class GroupTrace {
     const sequence = action === 'rewind' && headBefore > first ? Math.max(own, first) : own;
     if (!this.#isAsked(sequence, messages)) return null;
     const newValue = head.replacement.length === 0 ? null : valueIn(head.replacement);
-    return { ...effectsOf(), timeMs, sequence, messages, hasEarlier: false, action, who, why, newValue };
+    const hasEarlier = action === 'rewind' && position + 1 < sequence;
+    return { ...effectsOf(), timeMs, sequence, messages, hasEarlier, action, who, why, newValue };
   }
 
   /** True if the question has `sequence`, or another of the `messages` that end there. */
