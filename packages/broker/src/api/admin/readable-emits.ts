@@ -107,8 +107,8 @@ async function checkTarget(search: Search, target: Target): Promise<void> {
 }
 
 /**
- * Looks for the open emits, from the time of a commit or from the oldest message. Resolves with true
- * if it has read to the end of the group.
+ * Looks for the open emits, from the time of a commit or from the oldest message. Resolves with
+ * true if it has read to the end of the group.
  */
 async function readTarget(search: Search, target: Target, timeMs: number | null): Promise<boolean> {
   const { isThere, reader, signal } = search;
