@@ -129,7 +129,7 @@ export function checkRival(row: Row, above: Row, isAfterGap: boolean, header: He
   );
 }
 
-/** True if the group is the name of its column. A number proves nothing: it can name a column too. */
+/** True if the group is the name of its column, even beside numbers: these can name columns. */
 export function mayBeHeader({ cells }: Row, { groupColumn }: Header, field: string): boolean {
   return columnsOf(cells, field).includes(groupColumn);
 }

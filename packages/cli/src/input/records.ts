@@ -89,7 +89,7 @@ export class Input {
   /** See {@link recordsOf}. A file that can't be opened gives the system's error. */
   async *batches(): AsyncGenerator<readonly InputRecord[], void, void> {
     const stream = this.#open();
-    // The stream can fail while a decoder loads. It keeps the error, and throws it at the first read.
+    // The stream can fail while a decoder loads. Its first read then throws the error.
     stream.on('error', () => {});
     this.#stream = stream;
     this.#bytesRead = 0;
