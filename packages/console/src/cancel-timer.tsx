@@ -7,7 +7,11 @@ import { clockTime, Time } from './parts.tsx';
 import { readTimer, TimerContent } from './timer-content.tsx';
 import { changes } from './use-answer.ts';
 
-/** Cancels the timer that the dialog shows, and never one that has replaced it. */
+/**
+ * Cancels the timer that the dialog shows. Only its message reveals a replacement with the same due
+ * time. So that replacement is cancelled if the token lacks the right `read`, or if it arrives
+ * between the comparison and the cancel.
+ */
 export function askToCancel(topic: string, timer: PendingTimer): void {
   const { group, name, subscription, dueMs } = timer;
   const shown = may('read', topic) ? readTimer(topic, timer) : null;
