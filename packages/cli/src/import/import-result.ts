@@ -108,14 +108,14 @@ function tallyText({ tally, resumed }: ImportResult): string {
 
 function uncomparedText({ resumed }: ImportResult): string {
   if (resumed === null || resumed.uncompared === 0) return '';
-  const reason = resumed.isDenied ? 'you have no right to consume the topic' : 'retention has removed them';
+  const reason = resumed.isDenied ? 'you have no right to read the topic' : 'retention has removed them';
   return `warning: ${count(resumed.uncompared, 'skipped line')} could not be compared with the stored messages, because ${reason}. If the input has changed in these lines, the changes are not stored.`;
 }
 
 function lostGroupText({ resumed }: ImportResult): string {
   if (resumed?.lostGroup === undefined) {
     if (!resumed?.mayHaveLostGroup) return '';
-    return 'warning: you have no right to consume the topic, so the command could not look for other groups of earlier runs. If an earlier run had another --group-field or --encoding, its lines are now stored twice.';
+    return 'warning: you have no right to read the topic, so the command could not look for other groups of earlier runs. If an earlier run had another --group-field or --encoding, its lines are now stored twice.';
   }
   return `warning: an earlier run has stored lines of group ${safe(resumed.lostGroup)}, which this input lacks, and the input has new groups. If --group-field or --encoding has changed, their lines are stored twice.`;
 }

@@ -425,7 +425,7 @@ describe('--resume', () => {
     broker.fetch = () => {
       throw new RefusalError('PERMISSION_DENIED', 'no');
     };
-    const warning = expect.stringMatching(/^warning: 5 skipped lines .* no right to consume/);
+    const warning = expect.stringMatching(/^warning: 5 skipped lines .* no right to read/);
     expect(await resume()).toMatchObject({ code: 0, skipped: 5, uncompared: 5, err: warning });
   });
 
@@ -435,7 +435,7 @@ describe('--resume', () => {
     broker.fetch = () => {
       throw new RefusalError('PERMISSION_DENIED', 'no');
     };
-    const warning = expect.stringMatching(/no right to consume .* --group-field/);
+    const warning = expect.stringMatching(/no right to read .* --group-field/);
     expect(await resume('--group-field', 'n')).toMatchObject({ code: 0, sent: 5, warnings: [warning] });
   });
 

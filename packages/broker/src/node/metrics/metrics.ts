@@ -162,7 +162,7 @@ function routingMetrics({ api, leaders, meta, partitions, state }: MetricSources
     ),
     gauge(
       'seriatim_routing_cache_hit_rate',
-      'Share of the group look-ups since the start that the local route table answered, from 0 to 1.',
+      'How often this node found the route of a group in its own table, as a share of all look-ups since the start, from 0 to 1.',
       () => meta.router.hitRate(),
     ),
     gauge(
@@ -202,8 +202,16 @@ function shardMetrics(sources: MetricSources): PulledMetric[] {
         (shard) => followerLag(sources, shard),
       ),
     ),
-    gauge('seriatim_high_watermark', 'First offset not yet readable here.', of('highWatermark')),
-    gauge('seriatim_low_watermark', 'First offset still stored here.', of('lowWatermark')),
+    gauge(
+      'seriatim_high_watermark',
+      'Offset after the last message of a partition that clients can read on this node.',
+      of('highWatermark'),
+    ),
+    gauge(
+      'seriatim_low_watermark',
+      'Offset of the oldest message of a partition that this node still stores.',
+      of('lowWatermark'),
+    ),
     counter(
       'seriatim_partition_appended_bytes_total',
       'Bytes appended to a partition while this node led it.',
@@ -267,7 +275,7 @@ function timerMetrics(sources: MetricSources): PulledMetric[] {
     ),
     gauge(
       'seriatim_timer_overdue_seconds',
-      'How long the earliest timer has been due, even if the topic holds its timers; 0 if none is due.',
+      'Seconds since the due time of the earliest timer of a partition that has not fired yet. It is 0 if no timer is due. It also rises while the topic holds its timers.',
       overdue,
     ),
   ];

@@ -9,12 +9,12 @@ export function subscriptionMetrics(node: OpenNode): PulledMetric[] {
   return [
     gauge(
       'seriatim_consume_records_read',
-      'Records that the open replicas have read to find messages to deliver.',
+      'Log records that the replicas on this node have read while they searched for messages to deliver.',
       () => [...node.partitions.all()].reduce((sum, { dispatch }) => sum + dispatch.recordsRead, 0),
     ),
     gauge(
       'seriatim_subscription_unsettled',
-      'Messages not settled in partitions led here.',
+      'Messages that the subscription has not settled yet, in the partitions that this node leads.',
       bySubscription(node, ({ unsettled }) => unsettled),
     ),
     gauge(
@@ -34,7 +34,7 @@ export function subscriptionMetrics(node: OpenNode): PulledMetric[] {
     ),
     gauge(
       'seriatim_retention_size_ratio',
-      'Bytes after the oldest message that waits for an operator, divided by the size limit; the highest value of the partitions led here.',
+      'How close retention is to removing a message that waits for an operator. It is the size of the oldest such message and all later ones, divided by the size limit of the partition. From 1 on, retention can remove the message. The node reports the highest value of the partitions that it leads.',
       bySubscription(node, ({ kept }) => kept?.sizeRatio ?? 0, Math.max),
     ),
     gauge(
@@ -49,7 +49,7 @@ export function subscriptionMetrics(node: OpenNode): PulledMetric[] {
     ),
     gauge(
       'seriatim_outbox_unsent',
-      'Emits and timer changes that their targets have not confirmed, in partitions led here.',
+      'Emits and timer changes of steps that the target partitions have not confirmed yet, in the partitions that this node leads.',
       bySubscription(node, ({ steps }) => steps?.unsent),
     ),
     gauge(
@@ -70,7 +70,7 @@ export function subscriptionMetrics(node: OpenNode): PulledMetric[] {
     ),
     gauge(
       'seriatim_waiting_callers',
-      'Receipts that wait for a reply at this node.',
+      'Sent messages whose callers wait at this node for the reply of a handler.',
       () => callHandler.waiting,
     ),
     counter(
