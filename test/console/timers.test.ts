@@ -120,18 +120,81 @@ test('says that a timer has fired while the dialog was open', async () => {
   await shows('this timer has already fired');
 });
 
-test("cancels one handler's timer, and leaves another's with the same name and time", async () => {
-  await nodes.admin.topics.create({ name: 'steps', partitions: 1 });
+test('does not cancel while it cannot read the message, and reads it again', async () => {
+  await (await timersOf('unread'))();
+  await open('topics/unread');
+  await page.route('**/api/GetTimerMessages', (route) => route.abort());
+  await press('Cancel …');
+  await press('Cancel the timer');
+  await shows("The timer's message could not be read: the node does not answer. Nothing was changed.");
+  expect(await pending('unread')).toHaveLength(1);
+  await page.unrouteAll();
+  await expect
+    .poll(async () => {
+      await press('Cancel the timer');
+      await page.locator('dialog button:disabled').waitFor({ state: 'detached' });
+      return pending('unread');
+    }, SOON)
+    .toEqual([]);
+});
+
+test('says that the outcome is unknown if the answer to an earlier cancel was lost', async () => {
+  const set = await timersOf('lost');
+  await set();
+  await open('topics/lost');
+  await page.route(
+    '**/api/CancelTimer',
+    async (route) => {
+      await route.fetch();
+      await route.abort();
+    },
+    { times: 1 },
+  );
+  await press('Cancel …');
+  await press('Cancel the timer');
+  await shows('The node does not answer. It may have been done');
+  expect(await pending('lost')).toEqual([]);
+  await press('Cancel the timer');
+  const alert = () => page.getByRole('dialog').getByRole('alert').textContent();
+  await expect.poll(alert, SOON).toMatch(/unknown whether your earlier attempt cancelled it/);
+  expect(await alert()).not.toContain('Nothing was changed');
+});
+
+/** Creates a topic in which two subscriptions have set a timer with the same name and time. */
+async function setTwins(topic: string): Promise<void> {
+  await nodes.admin.topics.create({ name: topic, partitions: 1 });
+  const consumers = [];
   for (const name of ['billing', 'shipping']) {
-    await nodes.admin.subscriptions.create({ topic: 'steps', name, steps: true });
-    const consumer = nodes.cluster.consumer({ topic: 'steps', subscription: name, steps: true });
+    await nodes.admin.subscriptions.create({ topic, name, steps: true });
+    const consumer = nodes.cluster.consumer({ topic, subscription: name, steps: true });
     onTestFinished(() => consumer.close());
+    consumers.push(consumer);
     void consumer.run((_message, step) => step.setTimer('t', { at: AT, value: `from ${name}` }));
   }
   const producer = nodes.cluster.producer();
-  await producer.send('steps', { group: 'g', value: 'placed' });
+  await producer.send(topic, { group: 'g', value: 'placed' });
   await producer.close();
-  await expect.poll(() => pending('steps'), SOON).toHaveLength(2);
+  await expect.poll(() => pending(topic), SOON).toHaveLength(2);
+  await Promise.all(consumers.map((consumer) => consumer.close()));
+}
+
+test('shows both messages of timers that it cannot tell apart, and cancels neither', async () => {
+  await setTwins('twins');
+  for (const name of ['billing', 'shipping']) await nodes.admin.subscriptions.delete('twins', name);
+  await open('topics/twins');
+  await column('Set by').toEqual(['a producer', 'a producer']);
+  await page.getByRole('button', { name: 'Cancel …' }).last().click();
+  const messages = async () => (await page.locator('dialog pre').allTextContents()).sort();
+  await expect.poll(messages, SOON).toEqual(['from billing', 'from shipping']);
+  await press('Cancel the timer');
+  await shows('cancel them together with `seriatim timer cancel`. Nothing was changed.');
+  expect(await pending('twins')).toHaveLength(2);
+  expect(await nodes.admin.timers.cancel('twins', 'g', 't')).toBe(true);
+  expect(await pending('twins')).toEqual([]);
+});
+
+test("cancels one handler's timer, and leaves another's with the same name and time", async () => {
+  await setTwins('steps');
   await open('topics/steps');
   await page.getByRole('row', { name: 'a step of shipping' }).getByRole('button').click();
   await shows('from shipping');

@@ -4,8 +4,15 @@ import { visibleName } from './bytes.ts';
 import { question } from './dialog.tsx';
 import { may, NOW_LAG_MILLISECONDS, now } from './live.ts';
 import { clockTime, Time } from './parts.tsx';
-import { readTimer, TimerContent } from './timer-content.tsx';
+import { type Found, readTimer, TimerContent } from './timer-content.tsx';
 import { changes } from './use-answer.ts';
+
+const UNKNOWN_FATE =
+  'this timer is not pending now, but an answer was lost: it is unknown whether your earlier attempt cancelled it';
+
+/** The timers for which a cancel had an unknown outcome. The user may try again in a new dialog. */
+const unanswered = new Set<string>();
+const keyOf = (topic: string, timer: PendingTimer): string => JSON.stringify([topic, timer]);
 
 /**
  * Cancels the timer that the dialog shows. Only its message reveals a replacement with the same due
@@ -14,7 +21,13 @@ import { changes } from './use-answer.ts';
  */
 export function askToCancel(topic: string, timer: PendingTimer): void {
   const { group, name, subscription, dueMs } = timer;
-  const shown = may('read', topic) ? readTimer(topic, timer) : null;
+  const read = (): Promise<Found> => readTimer(topic, timer);
+  let shown = may('read', topic) ? read() : null;
+  // The dialog keeps the first message that it gets, and repeats only a read that has failed.
+  const show = (): Promise<Found> => {
+    shown = shown?.catch(read) ?? read();
+    return shown;
+  };
   question.value = {
     title: `Cancel timer ${visibleName(name)}`,
     button: 'Cancel the timer',
@@ -25,7 +38,7 @@ export function askToCancel(topic: string, timer: PendingTimer): void {
           It is due at <Time at={dueMs} />. If you cancel it, group{' '}
           <bdi dir="ltr">"{visibleName(group)}"</bdi> never gets its message. This can't be undone.
         </p>
-        {shown && <TimerContent read={() => shown} />}
+        {shown && <TimerContent read={show} />}
         {subscription !== '' && (
           <p class="notice warning">
             A step of the subscription {subscription} has set this timer. The group keeps its state, and the
@@ -35,16 +48,38 @@ export function askToCancel(topic: string, timer: PendingTimer): void {
       </>
     ),
     act: async () => {
-      // The node compares only the due time and the owner, and a replacement can keep both.
-      const before = await shown?.catch(() => null);
-      const present = before && (await readTimer(topic, timer));
-      if (present && JSON.stringify(present) !== JSON.stringify(before))
-        throw notCancelled('a timer with another message has replaced this one');
-      const { cancelled } = await call('CancelTimer', { topic, group, name, subscription, dueMs });
-      if (!cancelled) throw notCancelled(await fateOf(topic, timer));
+      try {
+        if (shown) await requireSameMessage(topic, timer, shown);
+        await cancel(topic, timer);
+      } catch (error) {
+        const { code, message, outcome } = error as CallError;
+        if (outcome === 'unknown') unanswered.add(keyOf(topic, timer));
+        throw unanswered.has(keyOf(topic, timer))
+          ? new CallError({ code, message, outcome: 'unknown' })
+          : error;
+      }
       return `Timer ${visibleName(name)} of group ${visibleName(group)} is cancelled.`;
     },
   };
+}
+
+/** The node compares only the due time and the owner, and a replacement can keep both. */
+async function requireSameMessage(topic: string, timer: PendingTimer, shown: Promise<Found>): Promise<void> {
+  const refuse = ({ message }: CallError): never => {
+    throw notCancelled(`the timer's message could not be read: ${message}`);
+  };
+  const before = await shown.catch(refuse);
+  const present = await readTimer(topic, timer).catch(refuse);
+  if (present.length > 0 && JSON.stringify(present) !== JSON.stringify(before))
+    throw notCancelled('a timer with another message has replaced this one');
+}
+
+async function cancel(topic: string, timer: PendingTimer): Promise<void> {
+  const { group, name, subscription, dueMs } = timer;
+  const { cancelled } = await call('CancelTimer', { topic, group, name, subscription, dueMs });
+  const earlierUnknown = unanswered.has(keyOf(topic, timer));
+  if (!cancelled) throw notCancelled(earlierUnknown ? UNKNOWN_FATE : await fateOf(topic, timer));
+  unanswered.delete(keyOf(topic, timer));
 }
 
 /** The dialog stays open with the reason, and the list behind it is loaded again. */

@@ -5,28 +5,37 @@ import { MessageContent } from './message-content.tsx';
 import { Loaded } from './parts.tsx';
 import { useAnswer } from './use-answer.ts';
 
-/** Null: the timer is not pending any more. */
-type Found = Json<TimerMessage> | null;
+/**
+ * Empty: the timer is not pending any more. Several: timers of deleted subscriptions have no owner's
+ * name, so they can look like each other, or like a producer's.
+ */
+export type Found = readonly Json<TimerMessage>[];
 
 export async function readTimer(topic: string, timer: PendingTimer, signal?: AbortSignal): Promise<Found> {
   const { group, name, subscription, dueMs } = timer;
   const { timers } = await call('GetTimerMessages', { topic, group }, signal);
-  return (
-    timers.find((one) => one.name === name && one.subscription === subscription && one.dueMs === dueMs) ??
-    null
+  return timers.filter(
+    (one) => one.name === name && one.subscription === subscription && one.dueMs === dueMs,
   );
 }
 
 export function TimerContent({ read }: { read: (signal: AbortSignal) => Promise<Found> }) {
   return (
     <Loaded answer={useAnswer(read, [])}>
-      {(found) =>
-        found === null ? (
-          <p class="unknown">This timer is not pending any more.</p>
-        ) : (
-          <MessageContent message={found} />
-        )
-      }
+      {(found) => (
+        <>
+          {found.length === 0 && <p class="unknown">This timer is not pending any more.</p>}
+          {found.length > 1 && (
+            <p class="notice warning">
+              The console can't tell {found.length} timers with this name and due time apart, because a
+              subscription was deleted. These are their messages.
+            </p>
+          )}
+          {found.map((message, at) => (
+            <MessageContent key={at} message={message} />
+          ))}
+        </>
+      )}
     </Loaded>
   );
 }

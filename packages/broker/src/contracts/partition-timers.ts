@@ -17,7 +17,7 @@ export interface PartitionTimers {
   ofHandlers(route: GroupRoute, subscription: number, deadline: number): Promise<readonly Timer[]>;
   /**
    * Cancels all pending timers of a name, or `only` one. False: the group has no such timer. Also
-   * rejects with the codes of an append.
+   * rejects with the codes of an append, and with INVALID_REQUEST if `only` fits several timers.
    */
   cancel(route: GroupRoute, name: string, deadline: number, only?: TimerMark): Promise<boolean>;
 }

@@ -110,12 +110,15 @@ export class TimerAdministration implements PartitionTimers {
     const isNamed = (timer: Timer): boolean =>
       timer.name === name &&
       (only === undefined || (timer.due === only.dueMs && this.#ownerName(timer) === only.subscription));
-    return this.#options.sleep.whileAwake(names, () => this.#cancelAwake(route, isNamed, deadline));
+    return this.#options.sleep.whileAwake(names, () =>
+      this.#cancelAwake(route, isNamed, only !== undefined, deadline),
+    );
   }
 
   async #cancelAwake(
     { group: groupName, routeEpoch }: GroupRoute,
     isNamed: (timer: Timer) => boolean,
+    isSelective: boolean,
     deadline: number,
   ): Promise<boolean> {
     const { appender, clearings, state } = this.#options;
@@ -126,6 +129,13 @@ export class TimerAdministration implements PartitionTimers {
     const timers = appender.timers.of(group).filter(isMeant);
     if (appender.isClosing(group) || timers.length === 0) {
       throw new RefusalError('NOT_READY', 'the timer fires, moves or is cancelled at this moment; try again');
+    }
+    // The timers of producers and of all deleted subscriptions have the same empty owner's name.
+    if (isSelective && timers.length > 1) {
+      throw new RefusalError(
+        'INVALID_REQUEST',
+        `${timers.length} timers have this name and due time, and can't be told apart because a subscription was deleted; you can only cancel them together with \`seriatim timer cancel\``,
+      );
     }
     const answer = await appender.appendNow(
       timerBatch(state, new Map([[group, timers]]), 'cancel'),
