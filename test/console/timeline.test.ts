@@ -127,19 +127,36 @@ test('the history of 10,000 steps comes in pages', async () => {
   await showsPage(STEPS - 24);
 });
 
-test('a page ends at a gap, and names the messages that are missing', async () => {
+const ten = (first: number) => Array.from({ length: 10 }, (_, at) => first + at);
+
+/** Lets the group appear to have only the messages with these sequences. */
+async function keepOnly(sequences: number[]): Promise<void> {
   onTestFinished(() => page.unrouteAll());
-  const ten = (first: number) => Array.from({ length: 10 }, (_, at) => first + at);
   await page.route('**/api/Fetch', (route) => {
     const { afterSequence, lastMessages } = route.request().postDataJSON();
-    const runSequences = [...ten(1), ...ten(STEPS - 9)].filter(
-      (one) => one > (afterSequence ?? STEPS - lastMessages),
-    );
+    const runSequences = sequences.filter((one) => one > (afterSequence ?? STEPS - lastMessages));
     const each = (value: unknown) => runSequences.map(() => value);
     const runs = { runSequences, runOffsets: runSequences, runLengths: each(1), runTimestampsMs: each(1) };
     const messages = each({ key: '', value: '', headers: [] });
     return route.fulfill({ json: { ...runs, partition: 0, routeEpoch: 1, messages } });
   });
+}
+
+test('older pages leave out no message that follows a gap', async () => {
+  await keepOnly([STEPS - 44, ...[29, 19, 9].flatMap((back) => ten(STEPS - back))]);
+  await page.reload();
+  await press('Older');
+  await texts('[data-effect=Reply] dd').toEqual(
+    ten(STEPS - 29)
+      .slice(0, 5)
+      .map(String),
+  );
+  await press('Older');
+  await texts('[data-effect=Reply] dd').toEqual([String(STEPS - 44)]);
+});
+
+test('a page ends at a gap, and names the messages that are missing', async () => {
+  await keepOnly([...ten(1), ...ten(STEPS - 9)]);
   const showsTen = async (first: number): Promise<void> => {
     await texts('[data-effect=Reply] dd').toEqual(ten(first).map(String));
     await texts('.notice').toEqual([

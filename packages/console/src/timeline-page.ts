@@ -14,8 +14,8 @@ export interface Place {
   readonly group: string;
 }
 
-/** The sequence with which a page begins. */
-export type PageStart = number | 'newest';
+/** The sequence with which a page begins, or the one with which it ends. */
+export type PageStart = number | 'newest' | { readonly end: number };
 
 /** The sequences of its messages have no gap. */
 export interface MessagePage {
@@ -40,8 +40,8 @@ export interface Search {
 export const NEW_SEARCH: Search = { records: [], cursor: '', searchedTo: 0, calls: 0 };
 
 /**
- * Retention can leave a gap in a group that has moved. The newest page begins after its last gap,
- * and any other page ends at its first one. `last` is the group's last sequence.
+ * Retention can leave a gap in a group that has moved. A page with a given beginning ends at its
+ * first gap, and any other page begins after its last one. `last` is the group's last sequence.
  */
 export async function readMessages(
   place: Place,
@@ -51,18 +51,24 @@ export async function readMessages(
 ): Promise<MessagePage> {
   // It also reads the message before the page.
   const count = PAGE_MESSAGES + 1;
-  const from = start === 'newest' ? { from: FROM_LAST_MESSAGES, lastMessages: count } : after(start - 2);
-  const read = await readSome(place, from, count, signal);
+  const end = typeof start === 'object' ? start.end : Number.POSITIVE_INFINITY;
+  const from =
+    start === 'newest'
+      ? { from: FROM_LAST_MESSAGES, lastMessages: count }
+      : after(typeof start === 'number' ? start - 2 : end - count);
+  // One more message shows whether a gap follows the end.
+  const read = await readSome(place, from, typeof start === 'object' ? count + 1 : count, signal);
+  const upToEnd = read.filter(({ sequence }) => sequence <= end);
   const followsGap = ({ sequence }: StoredMessage, at: number, all: readonly StoredMessage[]): boolean =>
     at > 0 && sequence !== (all[at - 1]?.sequence ?? 0) + 1;
   const begin =
-    start === 'newest'
-      ? Math.max(0, read.length - PAGE_MESSAGES, read.findLastIndex(followsGap))
-      : Number((read[0]?.sequence ?? start) < start);
-  const rest = read.slice(begin, begin + PAGE_MESSAGES);
+    typeof start === 'number'
+      ? Number((read[0]?.sequence ?? start) < start)
+      : Math.max(0, upToEnd.length - PAGE_MESSAGES, upToEnd.findLastIndex(followsGap));
+  const rest = upToEnd.slice(begin, begin + PAGE_MESSAGES);
   const gap = rest.findIndex(followsGap);
   const messages = gap < 0 ? rest : rest.slice(0, gap);
-  const first = messages[0]?.sequence ?? last + 1;
+  const first = messages[0]?.sequence ?? Math.min(end, last) + 1;
   const previous = read[begin - 1]?.sequence ?? (await lastStoredBefore(place, first, signal));
   return { messages, previous, next: read[begin + messages.length]?.sequence ?? 0 };
 }

@@ -61,6 +61,9 @@ export function Timeline({ place, found }: { place: Place; found: Explanation | 
   );
 }
 
+/** Where a button of the pager leads. */
+type Target = Exclude<PageStart, 'newest'>;
+
 interface PagesProps {
   readonly place: Place;
   readonly found: Explanation;
@@ -83,11 +86,11 @@ function Pages({ place, found, start, setStart }: PagesProps) {
   // The last page stays until the next one is there, so that the screen does not jump.
   const page = answer.error ? null : (answer.value ?? current.page);
   if (page === null) return <Loaded answer={answer}>{() => null}</Loaded>;
-  const go = (first: number): void => {
+  const go = (to: Target): void => {
     current.callsMax = SEARCH_CALLS_MAX;
     // The newest page does not reach back over a gap.
-    const isNewest = first > page.previous && first + PAGE_MESSAGES > found.lastSequence;
-    setStart(isNewest ? 'newest' : Math.max(1, first));
+    const isNewest = typeof to === 'number' && to > page.previous && to + PAGE_MESSAGES > found.lastSequence;
+    setStart(isNewest ? 'newest' : to);
   };
   const searchOn = (): void => {
     current.callsMax = (page.search?.calls ?? 0) + SEARCH_CALLS_MAX;
@@ -137,21 +140,27 @@ async function loadPage(
 
 /** It differs if the page may have changed. Later messages and their steps don't count. */
 function versionOf(start: PageStart, { lastSequence, settledSequence, state, steps }: Explanation): string {
-  const end = start === 'newest' ? Number.POSITIVE_INFINITY : start + PAGE_MESSAGES;
+  const end = endOf(start);
   const ofHead = settledSequence < end ? [settledSequence, state, steps?.state] : [];
   return JSON.stringify([changes.peek(), Math.min(lastSequence, end), ofHead]);
 }
 
+/** No message of the page has this sequence, or a higher one. */
+function endOf(start: PageStart): number {
+  if (start === 'newest') return Number.POSITIVE_INFINITY;
+  return typeof start === 'number' ? start + PAGE_MESSAGES : start.end + 1;
+}
+
 const boundsOf = ({ messages }: MessagePage): string => `${messages[0]?.offset} ${messages.at(-1)?.offset}`;
 
-function Pager({ page, last, go }: { page: Page; last: number; go: (first: number) => void }) {
+function Pager({ page, last, go }: { page: Page; last: number; go: (target: Target) => void }) {
   const { messages, next, previous, start } = page;
   const hasOlder = previous > 0;
   const [from = 0, to = 0] = [messages[0]?.sequence, messages.at(-1)?.sequence];
   const hasNewer = start !== 'newest' && to > 0 && to < last;
   if (!hasOlder && !hasNewer) return null;
-  const button = (name: string, isPossible: boolean, first: number) => (
-    <button type="button" disabled={!isPossible} onClick={() => go(first)}>
+  const button = (name: string, isPossible: boolean, target: Target) => (
+    <button type="button" disabled={!isPossible} onClick={() => go(target)}>
       {name}
     </button>
   );
@@ -162,7 +171,7 @@ function Pager({ page, last, go }: { page: Page; last: number; go: (first: numbe
       </strong>
       <div class="row">
         {button('Oldest', hasOlder, 1)}
-        {button('Older', hasOlder, previous + 1 - PAGE_MESSAGES)}
+        {button('Older', hasOlder, { end: previous })}
         {button('Newer', hasNewer, Math.max(next, to + 1))}
         {button('Newest', hasNewer, last + 1)}
       </div>

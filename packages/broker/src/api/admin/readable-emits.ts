@@ -22,7 +22,7 @@ import { serveFetch } from '../fetch/serve-fetch.ts';
 const TARGETS_MAX = 100;
 const LOOK_BYTES_MAX = 16 * 1024 * 1024;
 const LOOK_MILLISECONDS_MAX = 1_000;
-/** One read of a target ends when it has both so many messages and so many bytes. */
+/** One read of a target ends after so many bytes. A read by time also needs so many messages. */
 const READ_MESSAGES = 32;
 const READ_BYTES = 64 * 1024;
 const RESPONSE_BYTES = 8 * 1024;
@@ -134,7 +134,8 @@ async function readTarget(search: Search, target: Target, timeMs: number | null)
     search.bytes += response.length;
     read.bytes += response.length;
     read.messages += values.length;
-    if (mustStop() || (read.messages >= READ_MESSAGES && read.bytes >= READ_BYTES)) return false;
+    const hasEnough = read.bytes >= READ_BYTES && (timeMs === null || read.messages >= READ_MESSAGES);
+    if (mustStop() || hasEnough) return false;
   }
   // An aborted stream ends without an error.
   return !signal.aborted;
