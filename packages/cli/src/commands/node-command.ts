@@ -8,6 +8,7 @@ import { UNKNOWN } from '../output/figures.ts';
 import { type Columns, prose, writeSummary, writeTable } from '../output/table.ts';
 import { note, Progress, type Terminal, writeJson } from '../output/terminal.ts';
 import { type Outage, reading, unknownField } from './outage.ts';
+import { isExpected, stuckDrains } from './stuck-drains.ts';
 
 /** Pause between two looks of `--wait`. */
 const LOOK_MILLISECONDS = 500;
@@ -50,7 +51,8 @@ export async function listNodes(terminal: Terminal, options: NodeOptions): Promi
   const show = async (list: ListNodesResponse, outage?: Outage): Promise<void> => {
     if (options.json) return writeJson(terminal, { ...list, ...(outage && unknownField(outage)) });
     await writeTable(terminal, list.nodes, NODES);
-    await writeSummary(terminal, [...workOf(list), upgradeOf(list)].join('\n'));
+    const advice = stuckDrains(list).map((one) => one.advice);
+    await writeSummary(terminal, [...workOf(list), ...advice, upgradeOf(list)].join('\n'));
   };
   if (options.wait)
     await show(await withAdmin(options, (admin) => whenDone(terminal, admin, () => true, options)));
@@ -71,7 +73,11 @@ export function changeNodes(
     if (add !== undefined && remove !== undefined) {
       if (add === remove) throw new UsageError('the new node needs another id than the old one');
       const { nodes } = await admin.nodes.list(call);
-      if (nodes.every(({ id }) => id !== remove)) throw new UsageError(`the cluster has no node ${remove}`);
+      if (nodes.every(({ id }) => id !== remove)) {
+        const isMember = nodes.some(({ id }) => id === add);
+        const hint = isMember ? `. Node ${add} is a member, so the replacement may be done already` : '';
+        throw new UsageError(`the cluster has no node ${remove}${hint}`);
+      }
     }
     const begin = async (id: number | undefined, run: (id: number) => Promise<void>, text: string) => {
       if (id === undefined) return;
@@ -167,9 +173,7 @@ async function whenDone(
 /** What goes on, and what it waits for, a sentence each. */
 function workOf({ nodes, settled }: ListNodesResponse): readonly string[] {
   // `settled` only says that nothing moves with the nodes that are up now.
-  const awaited = nodes.find(
-    ({ state, alive, replicas }) => state === 'joining' || (state === 'active' && !alive && replicas === 0),
-  );
+  const awaited = nodes.find(isExpected);
   const obstacle =
     awaited === undefined ? ', but no move is possible now' : `, waiting for node ${awaited.id}`;
   const lines = nodes.flatMap(({ id, alive, state, peerAddress, movesLeft, copiedPercent, timeLeftMs }) => {

@@ -2,7 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { ClusterAdmin } from '@seriatim/client';
 import type { Cause, Finding, RepairInfo } from '@seriatim/protocol';
 import { count, fromNow } from '@seriatim/protocol/words';
-import { type ActorCommandOptions, actorOf, say, withAdmin } from '../options/clients.ts';
+import { type ActorCommandOptions, actorOf, detailCallOf, say, withAdmin } from '../options/clients.ts';
 import { type CommonOptions, UsageError } from '../options/usage.ts';
 import { sumCell } from '../output/figures.ts';
 import { type Columns, prose, writeFields, writeLines, writeTable } from '../output/table.ts';
@@ -10,6 +10,7 @@ import { note, Progress, type Terminal, writeJson } from '../output/terminal.ts'
 import { commandText, withoutStack } from '../output/text.ts';
 import { type GroupsOptions, type ResolveCommandOptions, resolutionOf } from './group-command.ts';
 import { noneText, noteSilent, reading, unknownField } from './outage.ts';
+import { stuckDrains } from './stuck-drains.ts';
 
 const LOOK_MILLISECONDS = 250;
 /** Columns that the progress bar and its figures need at most. */
@@ -56,7 +57,10 @@ const linesOf = (level: string, { problem, advice, runbook }: Finding): string[]
 export function doctor(terminal: Terminal, options: CommonOptions): Promise<boolean> {
   return reading(terminal, options, async (admin, call, outage) => {
     const overview = await admin.cluster.overview(undefined, call);
-    const { findings, notes = [], nodes, topics, subscriptions } = overview;
+    const { findings, nodes, topics, subscriptions } = overview;
+    // A stuck drain harms no message, so it is a note and leaves the exit code alone.
+    const drains = await findStuckDrains(admin, options).catch(() => []);
+    const notes = [...drains, ...(overview.notes ?? [])];
     const silent = topics.reduce((sum, topic) => sum + topic.silentPartitions, 0);
     if (options.json) await writeJson(terminal, { findings, notes, ...unknownField(outage, silent) });
     else {
@@ -73,6 +77,13 @@ export function doctor(terminal: Terminal, options: CommonOptions): Promise<bool
     }
     return findings.length === 0;
   });
+}
+
+/** Asks only with the right to list the nodes, because the audit log would record a refusal. */
+async function findStuckDrains(admin: ClusterAdmin, options: CommonOptions): Promise<readonly Finding[]> {
+  const call = detailCallOf(options);
+  const { name, grants } = await admin.identities.caller(call);
+  return name === '' || grants.includes('admin:*') ? stuckDrains(await admin.nodes.list(call)) : [];
 }
 
 /** `group causes` */

@@ -164,6 +164,6 @@ export function addRepairCommands({ root, leaf, run }: CommandLine): void {
   leaf(
     root,
     'doctor',
-    'Find problems in the cluster, and say how to fix them. The exit code is 1 if there is a problem. A note about an earlier stall of a node does not count as a problem.',
+    'Find problems in the cluster, and say how to fix them. The exit code is 1 if there is a problem. A note, such as one about an earlier stall of a node, does not count as a problem.',
   ).action(run(repairs, 'doctor'));
 }

@@ -1,8 +1,8 @@
 import type { NodeDetails } from '@seriatim/protocol';
-import { expect, it, onTestFinished, vi } from 'vitest';
-import { RequestSender } from '../../../client/src/connection/request-sender.ts';
+import { expect, it, onTestFinished } from 'vitest';
 import { run } from '../../src/program.ts';
 import { Sink } from '../sink.ts';
+import { giveAnswers } from './given-answers.ts';
 import { serveSubscriptions } from './subscription-server.ts';
 
 const NODE: NodeDetails = {
@@ -24,21 +24,20 @@ const NODE: NodeDetails = {
 };
 const LEAVING = { ...NODE, id: 2, state: 'leaving', movesLeft: 8 };
 
-/** What `node list` says of a cluster in which no replica can move. `--wait` shows the same. */
-async function summaryOf(other: Partial<NodeDetails>): Promise<string> {
-  const nodes = [NODE, LEAVING, { ...NODE, id: 4, ...other }];
-  const { call } = RequestSender.prototype;
-  const spy = vi.spyOn(RequestSender.prototype, 'call');
-  onTestFinished(() => spy.mockRestore());
-  spy.mockImplementation(async function (this: RequestSender, name, ...rest) {
-    return name === 'ListNodes' ? { nodes, featureLevel: 0, settled: true } : call.call(this, name, ...rest);
-  });
+/** Runs a command in a cluster in which no replica can move. */
+async function settled(nodes: readonly NodeDetails[], line: string) {
+  giveAnswers({ ListNodes: { nodes, featureLevel: 0, settled: true } });
   const { server, endpoint } = await serveSubscriptions();
   onTestFinished(() => server.forceShutdown());
   const output = new Sink();
-  await run(['node', 'list'], { stdout: output, stderr: output, env: { SERIATIM_ENDPOINTS: endpoint } });
-  return output.text;
+  const env = { SERIATIM_ENDPOINTS: endpoint };
+  const code = await run(line.split(' '), { stdout: output, stderr: output, env });
+  return { code, text: output.text };
 }
+
+/** What `node list` says. `--wait` shows the same about the moves. */
+const summaryOf = async (other: Partial<NodeDetails>): Promise<string> =>
+  (await settled([NODE, LEAVING, { ...NODE, id: 4, ...other }], 'node list')).text;
 
 it.each([
   { state: 'joining', alive: false },
@@ -48,8 +47,23 @@ it.each([
   const text = await summaryOf({ ...node, replicas: 0 });
   expect(text).toContain('Node 2: 8 moves left, waiting for node 4.');
   expect(text).not.toContain('no move is possible');
+  expect(text).not.toContain('--cancel');
 });
 
 it('says that no move is possible if no new node is expected', async () => {
   expect(await summaryOf({ alive: false })).toContain('Node 2: 8 moves left, but no move is possible now.');
+});
+
+it('names the command that keeps a node whose replicas have nowhere to go', async () => {
+  expect(await summaryOf({})).toContain('To keep node 2: npx seriatim node drain 2 --cancel');
+});
+
+it.each([
+  { id: 4, hint: '. Node 4 is a member, so the replacement may be done already' },
+  { id: 5, hint: '' },
+])('says whether the replacement of an unknown node by node $id may be done', async ({ id, hint }) => {
+  expect(await settled([NODE, { ...NODE, id: 4 }], `node replace 2 ${id} --peer new:7204`)).toEqual({
+    code: 2,
+    text: `error: the cluster has no node 2${hint}\n`,
+  });
 });

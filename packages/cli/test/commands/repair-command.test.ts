@@ -2,6 +2,7 @@ import type { Finding } from '@seriatim/protocol';
 import { expect, it, onTestFinished } from 'vitest';
 import { run } from '../../src/program.ts';
 import { Sink } from '../sink.ts';
+import { giveAnswers } from './given-answers.ts';
 import { giveView } from './given-view.ts';
 import { serveSubscriptions } from './subscription-server.ts';
 
@@ -32,4 +33,28 @@ it('doctor also lists stalls in JSON, and exits with 0', async () => {
 it('doctor exits with 1 for a warning beside the stalls', async () => {
   const stdout = expect.stringContaining('Warning: A disk is full.');
   expect(await doctor([DISK])).toEqual({ code: 1, stdout });
+});
+
+const STUCK = { settled: true, nodes: [{ id: 3, state: 'leaving', alive: true, replicas: 8, movesLeft: 8 }] };
+const ADMIN = { name: 'operator', grants: ['admin:*'] };
+
+it('doctor notes a drain for which no move is possible, and exits with 0', async () => {
+  giveAnswers({ DescribeCaller: ADMIN, ListNodes: STUCK });
+  const stdout = expect.stringMatching(/^Note: Node 3 is leaving.*node drain 3 --cancel.*Runbook 17/s);
+  expect(await doctor([])).toEqual({ code: 0, stdout });
+});
+
+it.each([
+  { state: 'replicas move', ListNodes: { ...STUCK, settled: false } },
+  { state: 'the list of nodes fails', ListNodes: new Error('no answer') },
+])('doctor notes no drain if $state', async ({ ListNodes }) => {
+  giveAnswers({ DescribeCaller: ADMIN, ListNodes });
+  expect(await doctor([])).toEqual({ code: 0, stdout: expect.stringMatching(/^Note: Node 1 stalled/) });
+});
+
+it('doctor does not ask for the nodes without the right to list them', async () => {
+  const asked = giveAnswers({ DescribeCaller: { name: 'shop', grants: ['admin:shop-*'] }, ListNodes: STUCK });
+  await doctor([]);
+  expect(asked).toContain('DescribeCaller');
+  expect(asked).not.toContain('ListNodes');
 });
