@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { mkdir, readdir, readFile, rename, rm, rmdir, writeFile } from 'node:fs/promises';
+import { dirname, join, resolve } from 'node:path';
 import type { ShardId } from '@seriatim/multiraft';
 import { lockDirectory, nodeFileSystem, readSmallFile, writeSmallFile } from '@seriatim/storage';
 import { joinParts, splitParts } from './parts.ts';
@@ -75,6 +75,8 @@ export class BackupDirectory {
   /** Names of the files that this object has written, or has read without damage. */
   readonly #sound = new Set<string>();
   readonly #created = new Set<string>();
+  /** The outermost directory that `lock` has created, until the first commit. */
+  #createdDirectory: string | undefined;
 
   constructor(path: string) {
     this.path = resolve(path);
@@ -84,7 +86,7 @@ export class BackupDirectory {
 
   /** Creates the directory and keeps other writers off. The returned function unlocks it. */
   async lock(): Promise<() => Promise<void>> {
-    await mkdir(this.#shards, { recursive: true, mode: 0o700 });
+    this.#createdDirectory = await mkdir(this.#shards, { recursive: true, mode: 0o700 });
     return lockDirectory(this.#shards);
   }
 
@@ -110,6 +112,7 @@ export class BackupDirectory {
   async commit(manifest: Manifest): Promise<void> {
     // From here on, either manifest may be the one on disk.
     this.#created.clear();
+    this.#createdDirectory = undefined;
     const files = nodeFileSystem();
     await files.syncDirectory(this.#shards);
     await writeSmallFile(files, this.#manifest, JSON.stringify({ version: VERSION, ...manifest }));
@@ -119,9 +122,18 @@ export class BackupDirectory {
     }
   }
 
-  /** Removes the files that this object has added since its last commit, as far as it can. */
+  /** Removes what this object has added since its last commit, as far as it can. Needs the lock. */
   async discard(): Promise<void> {
     await Promise.allSettled([...this.#created].map((path) => rm(path)));
+    await this.#removeCreatedDirectories().catch(() => {});
+  }
+
+  /** Rejects at the first directory into which somebody else has put a file. */
+  async #removeCreatedDirectories(): Promise<void> {
+    const outermost = this.#createdDirectory;
+    if (outermost === undefined) return;
+    await rm(join(this.#shards, 'lock'), { recursive: true });
+    for (let path = this.#shards; path.startsWith(outermost); path = dirname(path)) await rmdir(path);
   }
 
   async write(shard: ShardId, kind: 'image' | 'segment', parts: readonly Uint8Array[]): Promise<BackupFile> {

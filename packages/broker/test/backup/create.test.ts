@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync, rmSync, truncateSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { META_SHARD } from '@seriatim/multiraft';
@@ -66,3 +66,21 @@ it('leaves a backup of feature level 7 alone if its meta image is damaged', asyn
   await expect(createBackup(clusterAt(60), path)).rejects.toThrow('keep the backup');
   expect(readdirSync(join(path, 'shards'))).toEqual(files);
 });
+
+it.each([
+  { target: 'new/shop', added: [], left: [] },
+  { target: '.', added: [], left: [] },
+  { target: 'new/shop', added: ['new/notes'], left: ['new', 'new/notes'] },
+])(
+  'removes only the empty directories that a refused run has created: %j',
+  async ({ target, added, left }) => {
+    const parent = mkdtempSync(join(tmpdir(), 'seriatim-backup-'));
+    onTestFinished(() => rmSync(parent, { recursive: true }));
+    const refusing: BackupSource = async () => {
+      for (const name of added) writeFileSync(join(parent, name), '');
+      throw new Error('refused');
+    };
+    await expect(createBackup(refusing, join(parent, target))).rejects.toThrow('refused');
+    expect(readdirSync(parent, { recursive: true })).toEqual(left);
+  },
+);

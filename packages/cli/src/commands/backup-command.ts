@@ -1,4 +1,5 @@
 /** `seriatim backup create`, `verify` and `restore`. */
+import { readdir } from 'node:fs/promises';
 import {
   type BackupSource,
   createBackup,
@@ -33,6 +34,11 @@ const asOf = (timeMs: number): string => `as of ${new Date(timeMs).toISOString()
 
 export async function create(terminal: Terminal, options: BackupOptions & CommonOptions): Promise<void> {
   const { directory } = options;
+  if (await isUnrelated(directory))
+    note(
+      terminal,
+      `warning: ${directory} is not empty, and holds no backup. The backup adds "manifest" and "shards" to it, and keeps the other files.`,
+    );
   const created = await withClient(Cluster)(options, (cluster, call) => {
     const source: BackupSource = (name, request) =>
       cluster
@@ -55,6 +61,13 @@ export async function create(terminal: Terminal, options: BackupOptions & Common
     created,
     `Backed up ${count(topics.length, 'topic')} ${asOf(timeMs)}. ${sizes} To check its files: ${commandText('backup verify', [directory])}`,
   );
+}
+
+/** True if a directory has files, but no backup. The backup itself reports an unusable path. */
+async function isUnrelated(directory: string): Promise<boolean> {
+  const names = await readdir(directory).catch((): string[] => []);
+  // An interrupted first run leaves `shards`, and a new file system has `lost+found`.
+  return !names.includes('manifest') && names.some((name) => name !== 'shards' && name !== 'lost+found');
 }
 
 function explainOldNode(error: unknown): never {
