@@ -23,3 +23,7 @@ it('keeps the messages of the bundled zod, and characters outside ASCII', () => 
   expect(node(program, '--node-id', '1', '--data-directory', '').stderr).toContain('Too small');
   expect(node(program, '--help').stdout).toContain('[--data-directory DIR] …');
 });
+
+it('says in the help of a node where the settings are listed', () => {
+  expect(node(join(BROKER, 'bin/seriatim-node.js'), '--help').stdout).toContain('docs/reference/settings.md');
+});

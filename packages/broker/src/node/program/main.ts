@@ -31,6 +31,7 @@ const USAGE = `${PROGRAM}
   seriatim-node restore-set-aside DIR [NUMBER]                         uses data again that a node set aside
 Every setting has a flag (--listen-client) and a variable (SERIATIM_LISTEN_CLIENT); a flag overrides the variable, and the variable overrides the file.
 Sizes and times take units: 512MiB, 30s.
+All settings are listed in docs/reference/settings.md in Seriatim's repository.
 `;
 
 /** Runs the program with the arguments behind its name. */
