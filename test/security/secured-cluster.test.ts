@@ -268,7 +268,20 @@ test('a client says why it does not trust a node', async () => {
     code: 'PEER_UNREACHABLE',
     message: expect.stringContaining('certificate'),
   });
-  expect((await seriatim(nodes.endpoints, 'topics', '--timeout', '4s')).stderr).toContain('needs TLS');
+  const { stderr } = await seriatim(nodes.endpoints, 'topics', '--timeout', '4s');
+  expect(stderr).toMatch(/needs TLS.*PEER_UNREACHABLE.*needs TLS/s);
+  expect(stderr).not.toContain('seriatim dev');
+});
+
+test('the command line notes the rights of a new token that match no topic', async () => {
+  const rights = ['produce:orders', 'read:ord*', 'resolve:*', 'produce:ordres', 'read:orders-*'];
+  const { code, stdout, stderr } = await seriatim(
+    nodes.endpoints,
+    ...['token', 'create', '--name', 'typist', ...rights.flatMap((right) => ['--allow', right])],
+    ...['--token', security.admin.token, '--tls-authority', security.tls.authorityFile],
+  );
+  expect({ code, stdout }).toEqual({ code: 0, stdout: expect.stringMatching(/^\S+\n$/) });
+  expect(stderr.match(/(?<=No topic matches )\S+/g)).toEqual(['produce:ordres', 'read:orders-*']);
 });
 
 test('the command line creates, lists and revokes a token', async () => {

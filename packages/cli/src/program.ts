@@ -33,6 +33,7 @@ const READING: readonly string[] =
 export async function run(argv: readonly string[], terminal: Terminal): Promise<number> {
   let code = DONE;
   let command = '';
+  let obstacle: string | undefined;
   let ended = (): void => {};
   try {
     const root = program(terminal, () => {
@@ -43,7 +44,9 @@ export async function run(argv: readonly string[], terminal: Terminal): Promise<
       const options = action.opts<CommonOptions>();
       // `dev`, `completion` and `bench --compare` need no cluster.
       if (options.endpoints !== undefined && !('compare' in options))
-        ended = noticeSilence(terminal, options);
+        ended = noticeSilence(terminal, options, (reason) => {
+          obstacle = reason;
+        });
     });
     await root.parseAsync([...argv], { from: 'user' });
     return code;
@@ -60,7 +63,7 @@ export async function run(argv: readonly string[], terminal: Terminal): Promise<
       return error.exitCode;
     }
     if (error instanceof CommanderError) return error.exitCode === 0 ? DONE : WRONG_USAGE;
-    note(terminal, errorText(error, !READING.includes(command)));
+    note(terminal, errorText(error, !READING.includes(command), obstacle));
     return FAILED;
   } finally {
     ended();

@@ -7,7 +7,7 @@ import {
   protoName,
 } from '@seriatim/protocol';
 import { fromNow } from '@seriatim/protocol/words';
-import { say, withAdmin } from '../options/clients.ts';
+import { detailCallOf, say, withAdmin } from '../options/clients.ts';
 import type { CommonOptions } from '../options/usage.ts';
 import { type Columns, prose, writeFields, writeTable } from '../output/table.ts';
 import { note, type Terminal, write, writeJson } from '../output/terminal.ts';
@@ -60,9 +60,32 @@ export async function createToken(terminal: Terminal, options: RightsOptions): P
     if ((await admin.identities.caller(call)).name === '') note(terminal, NOT_SECURED);
     return admin.identities.create(identityOf(options), call);
   });
-  if (options.json) return writeJson(terminal, { name, token });
-  await write(terminal.stdout, `${token}\n`);
-  note(terminal, `Created the token of "${name}". Keep it now: nobody can show it again.`);
+  if (options.json) await writeJson(terminal, { name, token });
+  else {
+    await write(terminal.stdout, `${token}\n`);
+    note(terminal, `Created the token of "${name}". Keep it now: nobody can show it again.`);
+  }
+  await noteUnmatchedGrants(terminal, options);
+}
+
+/** Points to typing errors. The rights are given already, so a failed look-up fails no command. */
+async function noteUnmatchedGrants(terminal: Terminal, options: RightsOptions): Promise<void> {
+  const grants = (options.allow ?? []).filter((grant) => !grant.endsWith(':*'));
+  if (grants.length === 0) return;
+  const topics = await withAdmin(options, (admin) => admin.topics.list(detailCallOf(options))).catch(
+    () => null,
+  );
+  if (topics === null) return;
+  for (const grant of grants) {
+    const pattern = grant.slice(grant.indexOf(':') + 1);
+    const matches = (name: string): boolean =>
+      pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : name === pattern;
+    if (!topics.some(({ name }) => matches(name)))
+      note(
+        terminal,
+        `No topic matches ${grant} now. The right also applies to topics that you create later.`,
+      );
+  }
 }
 
 /** `certificates allow` */
@@ -70,6 +93,7 @@ export async function allowCertificate(terminal: Terminal, options: RightsOption
   const { name } = options;
   await withAdmin(options, (admin, call) => admin.identities.createForCertificate(identityOf(options), call));
   await say(terminal, options, { name }, `Certificates with the name "${name}" have these rights now.`);
+  await noteUnmatchedGrants(terminal, options);
 }
 
 /** `token list` */

@@ -8,9 +8,14 @@ const PROBE_MILLISECONDS = 1_000;
 
 /**
  * Says that no node can be reached, if a command still runs after 2 s and that is why. Returns a
- * function for the end of the command.
+ * function for the end of the command. `onObstacle` gets the reason if it is more than silence,
+ * such as a node that needs TLS.
  */
-export function noticeSilence(terminal: Terminal, options: CommonOptions): () => void {
+export function noticeSilence(
+  terminal: Terminal,
+  options: CommonOptions,
+  onObstacle: (reason: string) => void,
+): () => void {
   const { endpoints, timeout } = options;
   let isOver = false;
   const timer = setTimeout(async () => {
@@ -20,7 +25,9 @@ export function noticeSilence(terminal: Terminal, options: CommonOptions): () =>
       if (isOver || obstacle === null) return;
       obstacles.push(obstacle);
     }
-    const reason = obstacles.find((one) => one !== '') ?? `No answer from ${endpoints.join(', ')}.`;
+    const found = obstacles.find((one) => one !== '');
+    if (found !== undefined) onObstacle(found);
+    const reason = found ?? `No answer from ${endpoints.join(', ')}.`;
     note(terminal, `${reason}\nTrying again until --timeout (${span(timeout)}).`);
   }, PATIENCE_MILLISECONDS);
   return () => {

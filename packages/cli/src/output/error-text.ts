@@ -18,13 +18,15 @@ const ADVICE: Partial<Record<SeriatimErrorCode, string>> = {
 
 /**
  * Says why a command failed. If the command `changes` something, the text also says whether it may
- * have done so.
+ * have done so. An `obstacle` is the known reason why no node can be reached. It replaces the
+ * general advice for that error.
  */
-export function errorText(error: unknown, changes: boolean): string {
+export function errorText(error: unknown, changes: boolean, obstacle?: string): string {
   if (!isSeriatimError(error)) return `error: ${error instanceof Error ? error.message : String(error)}`;
   const { code, message, outcome } = error;
   const applied = outcome === 'unknown' ? 'It may have been done all the same.' : 'Nothing was changed.';
-  const more = [changes && applied, ADVICE[code]].filter((text) => typeof text === 'string');
+  const advice = (code === 'PEER_UNREACHABLE' ? obstacle : undefined) ?? ADVICE[code];
+  const more = [changes && applied, advice].filter((text) => typeof text === 'string');
   return [`error: ${code}: ${message}`, ...more].join('\n');
 }
 
