@@ -112,6 +112,7 @@ it("a step's own timer change is named as the reason why its group stays in memo
   await broker.advance('1s');
   const { memory } = await admin.groups.get('t', 's', 'g');
   expect(memory).toMatchObject({ keptBy: 'marks', why: expect.stringContaining('changed its timers') });
+  expect(memory?.why).toContain('stays in memory for a short time');
 });
 
 it('fires no cleared timer while the leader has not heard of the reset', async () => {

@@ -157,7 +157,8 @@ export const GROUP_PARTS: readonly GroupPart[] = [
     keeps: {
       reason: {
         name: 'marks',
-        sentence: 'A step has just emitted to the group or changed its timers, and may repeat that.',
+        sentence:
+          'A step has just emitted to the group or changed its timers. The group stays in memory for a short time, so that this takes effect only once.',
       },
       test: (state) => (group) => state.steps.marks.has(group),
     },
