@@ -45,6 +45,22 @@ test('the targets can change, and a topic stays while another one emits to it', 
   await topics.delete('in');
 });
 
+test('alter says on stderr which targets it has removed', async () => {
+  for (const name of ['shop', 'mail', 'refunds']) {
+    await nodes.cluster.admin.topics.create({ name, partitions: 1 });
+  }
+  await run('subscription create shop s --steps --emits-to mail');
+  const alter = (...options: string[]) =>
+    seriatim(nodes.endpoints, 'subscription', 'alter', 'shop', 's', ...options);
+  const replaced = await alter('--emits-to', 'refunds', '--json');
+  expect(JSON.parse(replaced.stdout)).toMatchObject({ emitsTo: ['refunds'] });
+  expect(replaced.stderr).toBe('--emits-to replaces the whole list. Handlers can no longer emit to: mail\n');
+  expect(await alter('--emits-to', 'mail,refunds')).toMatchObject({ code: 0, stderr: '' });
+  expect(await alter('--lease', '10s')).toMatchObject({ code: 0, stderr: '' });
+  expect((await alter('--emits-to', 'absent')).stderr).not.toContain('no longer');
+  expect((await alter('--emits-to=')).stderr).toContain('no longer emit to: mail, refunds\n');
+});
+
 test('an operator sees and corrects the state, and the audit log leaves it out', async () => {
   await parkWithState(nodes.cluster, 'accounts');
   const { subscriptions, audit } = nodes.cluster.admin;

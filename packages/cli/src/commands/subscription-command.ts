@@ -135,11 +135,28 @@ export async function alterSubscription(
   const { topic, name, changes } = options;
   if (Object.keys(changes).length === 0) throw new UsageError('name at least one thing to change');
   if (changes.retainUnread === false) await confirmRemoval(terminal, { topic, subscription: name }, options);
+  const earlierTargets = changes.emitsTo === undefined ? [] : await targetsOf(options);
   const altered = await withAdmin(options, (admin) =>
     admin.subscriptions.alter(topic, name, changes, actorOf(terminal, options)),
   );
   if (options.json) await writeJson(terminal, forScripts(altered));
   else await writeSettings(terminal, options, altered);
+  const removed = earlierTargets.filter((target) => !altered.emitsTo?.includes(target));
+  if (removed.length > 0) {
+    note(
+      terminal,
+      `--emits-to replaces the whole list. Handlers can no longer emit to: ${removed.join(', ')}`,
+    );
+  }
+}
+
+/** The topics that a subscription can emit to now. */
+async function targetsOf(options: SubscriptionOptions): Promise<readonly string[]> {
+  // Only a note needs the answer, so a failure here must not prevent the change.
+  const subscriptions = await withAdmin(options, (admin) =>
+    admin.subscriptions.list(options.topic, detailCallOf(options)),
+  ).catch(() => []);
+  return subscriptions.find(({ name }) => name === options.name)?.emitsTo ?? [];
 }
 
 /** `subscription list`: those in trouble first. */

@@ -25,6 +25,15 @@ confirmed, because they might still begin handlers.`;
 const RESUME = `Continue delivery after a pause. A group that you paused with --group stays paused until you \
 resume it with --group.`;
 
+/** `create` only adds topics to `--emits-to`, so `alter` needs its own description. */
+const ALTERED_SETTINGS = {
+  ...SUBSCRIPTION_SETTINGS,
+  emitsTo: {
+    ...SUBSCRIPTION_SETTINGS.emitsTo,
+    description: `${SUBSCRIPTION_SETTINGS.emitsTo.help}; replaces the whole list, so also name the topics that you want to keep`,
+  },
+};
+
 const commands = () => import('../commands/subscription-command.ts');
 
 /** Adds the commands `subscription …` to the program. */
@@ -52,7 +61,7 @@ function addDefinitions({ leaf, run, terminal }: CommandLine, subscription: Comm
     'alter <topic> <name>',
     'Change the settings of a subscription. Settings that you leave out stay as they are. Consumers keep running.',
   );
-  const changes = addSettings(alter, SUBSCRIPTION_SETTINGS, terminal);
+  const changes = addSettings(alter, ALTERED_SETTINGS, terminal);
   alter
     .option('--no-retain-unread', 'let retention remove messages that are not settled')
     .option(...YES)
