@@ -58,6 +58,9 @@ const POSITION_TEXT = /^(?<routeEpoch>\d+):(?<sequence>\d+)$/;
 const count = orDigits(wholeNumber());
 const time = accepting<number>('a date, or milliseconds since 1970', (value) => isWhole(value));
 const isWhole = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) >= 0;
+const plainSequence = orDigits(
+  accepting<number>("a sequence (a whole number from 0 on) or a position such as '7:3'", isWhole),
+);
 const place = accepting<ReadFrom>(
   'earliest, latest, an offset (a whole number from 0 on) or { time }',
   (value) => value === 'earliest' || value === 'latest' || isWhole(value),
@@ -72,7 +75,7 @@ export const START_CHECKS: Checks<StartOptions> = {
   }),
   after: orIgnored<number | MessagePosition>((value, field) => {
     const inText = typeof value === 'string' ? POSITION_TEXT.exec(value)?.groups : undefined;
-    if (inText === undefined && typeof value !== 'object') return count(value, field);
+    if (inText === undefined && typeof value !== 'object') return plainSequence(value, field);
     const { routeEpoch, sequence } = inText ?? object(value, field);
     return {
       routeEpoch: count(routeEpoch, `${field}.routeEpoch`),
