@@ -6,8 +6,8 @@ import { Loaded } from './parts.tsx';
 import { useAnswer } from './use-answer.ts';
 
 /**
- * Empty: the timer is not pending any more. Several: timers of deleted subscriptions have no owner's
- * name, so they can look like each other, or like a producer's.
+ * Empty: the timer is not pending any more. Several: timers of deleted subscriptions have no
+ * owner's name, so they can look like each other, or like a producer's.
  */
 export type Found = readonly Json<TimerMessage>[];
 
