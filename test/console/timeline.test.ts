@@ -155,6 +155,15 @@ test('older pages leave out no message that follows a gap', async () => {
   await texts('[data-effect=Reply] dd').toEqual([String(STEPS - 44)]);
 });
 
+test('newer pages leave out no message that comes before a gap', async () => {
+  await keepOnly([...[49, 39, 29].flatMap((back) => ten(STEPS - back)), STEPS]);
+  await page.reload();
+  await press('Oldest');
+  await texts('.pager strong').toEqual(['#9,951 to #9,975 of 10,000']);
+  await press('Newer');
+  await texts('.pager strong').toEqual(['#9,976 to #9,980 of 10,000']);
+});
+
 test('a page ends at a gap, and names the messages that are missing', async () => {
   await keepOnly([...ten(1), ...ten(STEPS - 9)]);
   const showsTen = async (first: number): Promise<void> => {

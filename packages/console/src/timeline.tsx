@@ -88,9 +88,7 @@ function Pages({ place, found, start, setStart }: PagesProps) {
   if (page === null) return <Loaded answer={answer}>{() => null}</Loaded>;
   const go = (to: Target): void => {
     current.callsMax = SEARCH_CALLS_MAX;
-    // The newest page does not reach back over a gap.
-    const isNewest = typeof to === 'number' && to > page.previous && to + PAGE_MESSAGES > found.lastSequence;
-    setStart(isNewest ? 'newest' : to);
+    setStart(typeof to === 'number' && to > found.lastSequence ? 'newest' : to);
   };
   const searchOn = (): void => {
     current.callsMax = (page.search?.calls ?? 0) + SEARCH_CALLS_MAX;

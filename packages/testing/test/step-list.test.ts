@@ -302,6 +302,16 @@ describe('the steps of a group', () => {
     ]);
   });
 
+  it('find an emit behind large older messages of its target', async () => {
+    const { broker, producer, work, send, lines } = await setUp();
+    for (let sent = 0; sent < 33; sent++)
+      await producer.send('mail', { group: 'm', value: 'x'.repeat(512 * 1024) });
+    await broker.advance('1s');
+    work();
+    await send('emit=a');
+    expect(await lines()).toEqual(['1/1 mail/m=a']);
+  });
+
   it('begin where retention has left them', async () => {
     const { broker, admin, work, send, lines } = await setUp();
     work();

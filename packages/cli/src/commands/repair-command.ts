@@ -59,7 +59,7 @@ export function doctor(terminal: Terminal, options: CommonOptions): Promise<bool
     const overview = await admin.cluster.overview(undefined, call);
     const { findings, nodes, topics, subscriptions } = overview;
     // A stuck drain harms no message, so it is a note and leaves the exit code alone.
-    const drains = await findStuckDrains(admin, options).catch(() => []);
+    const drains = outage.noLeader ? [] : await findStuckDrains(admin, options).catch(() => []);
     const notes = [...drains, ...(overview.notes ?? [])];
     const silent = topics.reduce((sum, topic) => sum + topic.silentPartitions, 0);
     if (options.json) await writeJson(terminal, { findings, notes, ...unknownField(outage, silent) });
