@@ -127,7 +127,8 @@ function isAllowed(name: MethodName, grant: string): boolean {
   if (rule === '`admin:*`' || (topic === 'order' && !rule.includes('on any topic'))) return false;
   // Only `admin` is two rights in one grant.
   if (rule.includes('and also')) return right === 'admin';
-  return right === 'admin' || rule === 'any right' || rule.includes(`\`${right}\``);
+  const [ofOneGrant = ''] = rule.split(', or both');
+  return right === 'admin' || rule === 'any right' || ofOneGrant.includes(`\`${right}\``);
 }
 
 test.each([
