@@ -474,7 +474,7 @@ export const mutants: readonly OperationMutant[] = [
   },
   {
     name: 'an account whose state was set sleeps with its old state',
-    rule: '(?:state|operator)',
+    rule: '(?:state|operator|list)',
     actions: 'setStateAsleep,transfer',
     seed: 3,
     edits: [
