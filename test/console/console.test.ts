@@ -98,8 +98,10 @@ describe('the console', () => {
     await open('group');
     await page.getByLabel('name of the group').fill(`order-${order}`);
     await press('Find');
+    await page.getByRole('region', { name: 'History' }).getByRole('listitem').first().waitFor();
+    const ranges = page.getByRole('list', { name: 'Messages of the group' }).getByRole('listitem');
     await expect
-      .poll(() => page.getByRole('listitem').allTextContents(), SOON)
+      .poll(() => ranges.allTextContents(), SOON)
       .toEqual(['settled #1', 'parked #2', 'waiting #3 to #4']);
     await press(verb);
     if (verb === 'Replace') await page.getByLabel('New value').fill('{"event":"bezählt"}');
