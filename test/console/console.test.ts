@@ -249,7 +249,7 @@ describe('the console', () => {
     for (const [step, text] of [
       [async () => {}, `failed again: ${HOSTILE}`],
       [() => follow(HOSTILE), `${HOSTILE} #1`],
-      [() => follow('Read its messages').then(() => page.locator('summary').click()), `(key): ${HOSTILE}`],
+      [() => follow('Read its messages').then(() => page.locator('td summary').click()), `(key): ${HOSTILE}`],
       [() => open('subscriptions/notes/x'), `${HOSTILE} #1`],
       [() => open(`subscriptions/${encodeURIComponent(HOSTILE)}`), `no subscription ${HOSTILE}`],
     ] as const) {
