@@ -474,9 +474,9 @@ export const mutants: readonly OperationMutant[] = [
   },
   {
     name: 'an account whose state was set sleeps with its old state',
-    rule: '(?:state|operator|list)',
+    rule: '(?:state|operator)',
     actions: 'setStateAsleep,transfer',
-    seed: 3,
+    seed: 5,
     edits: [
       ...edit(
         'broker/src/partition/state/group-life.ts',
