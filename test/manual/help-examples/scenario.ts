@@ -9,6 +9,7 @@ import { repository } from '../../support/source-files.ts';
 import { ShellCommand } from '../shell-command.ts';
 
 const PROGRAM = join(repository, 'dist/node_modules/@seriatim/cli/bin/seriatim.js');
+const ERASE_REST_OF_LINE = '\u001b[K';
 
 /** What the commands of a scenario need to reach its nodes. */
 export interface Setting {
@@ -25,7 +26,7 @@ export interface Trial<Nodes> {
   readonly inShell?: boolean;
   /** The command serves until the test has seen its output, and presses Ctrl-C. */
   readonly keepsRunning?: boolean;
-  /** Matches stdout and stderr together. */
+  /** Matches stdout and stderr together, without the progress that a terminal has erased. */
   readonly prints: RegExp;
   /** Default: 0. */
   readonly exitCode?: number;
@@ -71,9 +72,17 @@ export async function runScenario<Nodes extends Setting>(
     const printed = command.printed();
     const message = `${line}\n${printed}`;
     expect.soft(exitCode, message).toBe(trial.exitCode ?? 0);
-    expect.soft(printed, line).toMatch(trial.prints);
+    expect.soft(withoutProgress(printed), message).toMatch(trial.prints);
     if (trial.holds) expect.soft(await trial.holds(nodes, printed), message).toBe(true);
   }
+}
+
+/** A command shows its progress only if it takes a while, so no trial may depend on it. */
+function withoutProgress(printed: string): string {
+  return printed
+    .split(ERASE_REST_OF_LINE)
+    .map((part) => part.replace(/\r[^\r]*$/, ''))
+    .join('');
 }
 
 interface RunningCommand {
