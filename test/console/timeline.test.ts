@@ -164,6 +164,18 @@ test('newer pages leave out no message that comes before a gap', async () => {
   await texts('.pager strong').toEqual(['#9,976 to #9,980 of 10,000']);
 });
 
+test('an older page whose messages are removed shows the ones that follow', async () => {
+  await page.reload();
+  await press('Older');
+  await texts('.pager strong').toEqual(['#9,951 to #9,975 of 10,000']);
+  await keepOnly(ten(STEPS - 9));
+  await texts('.pager strong').toEqual(['#9,991 to #10,000 of 10,000']);
+  await texts('.notice').toEqual([expect.stringMatching(/^Messages #1 to #9,990 are not stored any more/)]);
+  // The page has the last message, but it does not follow the group yet.
+  await press('Newest');
+  await texts('.pager').toEqual([]);
+});
+
 test('a page ends at a gap, and names the messages that are missing', async () => {
   await keepOnly([...ten(1), ...ten(STEPS - 9)]);
   const showsTen = async (first: number): Promise<void> => {

@@ -59,6 +59,8 @@ export async function readMessages(
   // One more message shows whether a gap follows the end.
   const read = await readSome(place, from, typeof start === 'object' ? count + 1 : count, signal);
   const upToEnd = read.filter(({ sequence }) => sequence <= end);
+  // Retention or a deletion has removed the page, so show what follows it.
+  if (typeof start === 'object' && upToEnd.length === 0) return readMessages(place, end + 1, last, signal);
   const followsGap = ({ sequence }: StoredMessage, at: number, all: readonly StoredMessage[]): boolean =>
     at > 0 && sequence !== (all[at - 1]?.sequence ?? 0) + 1;
   const begin =

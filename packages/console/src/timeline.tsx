@@ -155,8 +155,9 @@ function Pager({ page, last, go }: { page: Page; last: number; go: (target: Targ
   const { messages, next, previous, start } = page;
   const hasOlder = previous > 0;
   const [from = 0, to = 0] = [messages[0]?.sequence, messages.at(-1)?.sequence];
-  const hasNewer = start !== 'newest' && to > 0 && to < last;
-  if (!hasOlder && !hasNewer) return null;
+  const isFollowing = start === 'newest';
+  const hasNewer = !isFollowing && to > 0 && to < last;
+  if (isFollowing && !hasOlder) return null;
   const button = (name: string, isPossible: boolean, target: Target) => (
     <button type="button" disabled={!isPossible} onClick={() => go(target)}>
       {name}
@@ -171,7 +172,7 @@ function Pager({ page, last, go }: { page: Page; last: number; go: (target: Targ
         {button('Oldest', hasOlder, 1)}
         {button('Older', hasOlder, { end: previous })}
         {button('Newer', hasNewer, Math.max(next, to + 1))}
-        {button('Newest', hasNewer, last + 1)}
+        {button('Newest', !isFollowing, last + 1)}
       </div>
       <form class="row" onSubmit={onFields((field) => go(Number(field('sequence'))))}>
         <input
