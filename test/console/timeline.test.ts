@@ -50,6 +50,9 @@ test('the history shows what each step of the checkout did, as text, until the g
   work().catch(() => {});
   const place = (item: 'mug' | 'coffee', note: string) =>
     customers.call('checkout', { group: 'ann', value: { type: 'place', item, note } });
+  // After a slow step, a timer of 1 s could come before the step's emit, or before the payment.
+  const holdTimers = (hold: 0 | 1) => nodes.admin.topics.alter('customers', { holdTimers: hold });
+  await holdTimers(1);
   await place('mug', NOTE);
   // Two of the nodes must ask the leader.
   for (const node of [2, 1, 0]) {
@@ -61,14 +64,18 @@ test('the history shows what each step of the checkout did, as text, until the g
   await effect(1, 'Reply').toEqual(['{"ok":true,"number":1,"status":"placed"}']);
 
   // The page follows the group.
+  await holdTimers(0);
   await effect(3, 'State').toEqual(['{"open":[],"spentCents":0}']);
   await texts('[data-sequence="3"] .badge').toEqual(['timer order-1']);
   await texts('[data-sequence="4"] .commits').toEqual([
     'No effects: its step had none, or no handler got it',
   ]);
   const pay = () => customers.call('checkout', { group: 'ann', value: { type: 'pay', number: 5 } });
+  await holdTimers(1);
   await Promise.all([place('coffee', ''), pay()]);
   await texts('[data-effect=Timer] dd').toContain('order-5 cancelled');
+  // The emits of these two steps are the last messages before the deletion.
+  await texts('li.settled').toHaveLength(8);
   const state = '{"open":[],"spentCents":0}';
   await nodes.admin.subscriptions.setState('customers', 'checkout', 'ann', state, { who: 'Eve', why: NOTE });
   await texts('.commit.warning').toEqual([expect.stringContaining(`Eve: ${NOTE}State${state}`)]);
