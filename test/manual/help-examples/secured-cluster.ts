@@ -4,12 +4,14 @@ import { readFileSync } from 'node:fs';
 import { run } from '../../../packages/cli/src/program.ts';
 import { Sink } from '../../../packages/cli/test/sink.ts';
 import { until } from '../../../scripts/lib/node-process.mjs';
+import { callHttp } from '../../security/probe.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { TestSecurity } from '../../support/test-security.ts';
 import type { Scenario, Setting } from './scenario.ts';
 
 interface Nodes extends Setting {
   readonly cluster: ProcessCluster;
+  readonly security: TestSecurity;
   /** What `token create` has printed. */
   token: string;
 }
@@ -19,13 +21,36 @@ const certificate = (name: string) => new X509Certificate(readFileSync(`certific
 const withNewNode = async (line: string, { cluster }: Nodes): Promise<string> =>
   `${line} --peer ${await cluster.launchNew()}`;
 
-const lacks =
-  (name: string) =>
-  async ({ cluster }: Nodes) =>
-    (await cluster.admin.identities.list()).every((identity) => identity.name !== name);
+/** Any node may answer a list from its own state, so all of them must have the last change. */
+async function catchUp({ cluster, security }: Nodes): Promise<void> {
+  const credentials = { token: security.admin.token, tls: security.tls };
+  const indexOf = async ({ id }: { id: number }): Promise<number> => {
+    const port = cluster.ports[id - 1]?.http ?? 0;
+    const { text } = await callHttp(port, credentials, '/api/DescribeCluster', { nodesOnly: true });
+    return JSON.parse(text).metaIndex;
+  };
+  let newest: number | undefined;
+  await until('all nodes have the last change', 30_000, async () => {
+    const indexes = await Promise.all(cluster.nodes.filter(({ running }) => running).map(indexOf));
+    if (!indexes.every(Number.isInteger)) return false;
+    newest ??= Math.max(...indexes);
+    return Math.min(...indexes) >= newest;
+  });
+}
+
+const lacks = (name: string) => async (nodes: Nodes) => {
+  await catchUp(nodes);
+  return (await nodes.cluster.admin.identities.list()).every((identity) => identity.name !== name);
+};
 
 const nodeOf = async ({ cluster }: Nodes, id: number) =>
   (await cluster.admin.nodes.list()).nodes.find((node) => node.id === id);
+
+/** A removed node still lists itself, until it learns of its removal and ends. */
+async function isRemoved(nodes: Nodes, id: number): Promise<boolean> {
+  await until(`the end of node ${id}`, 30_000, () => !nodes.cluster.node(id).running);
+  return (await nodeOf(nodes, id)) === undefined;
+}
 
 export const SECURED_CLUSTER: Scenario<Nodes> = {
   async start(onEnd) {
@@ -36,6 +61,7 @@ export const SECURED_CLUSTER: Scenario<Nodes> = {
     await cluster.admin.topics.create({ name: 'orders', partitions: 2 });
     return {
       cluster,
+      security,
       token: '',
       get env() {
         const running = cluster.endpoints.filter((_, at) => cluster.node(at + 1).running);
@@ -48,7 +74,7 @@ export const SECURED_CLUSTER: Scenario<Nodes> = {
     };
   },
   trials: {
-    status: { prints: /^Healthy: 3 nodes up, 2 partitions, all in sync/m },
+    status: { before: catchUp, prints: /^Healthy: 3 nodes up, 2 partitions, all in sync/m },
     'cluster status': { prints: /^\{"nodes":\[\{"id":1,.*"id":3,.*"topic":"orders"/ },
     'cluster upgrade': { prints: /^3\t.*The cluster has feature level \d/ms },
     'cluster upgrade #2': { prints: /^The upgrade is finished/ },
@@ -61,14 +87,16 @@ export const SECURED_CLUSTER: Scenario<Nodes> = {
         return nodes.token !== '';
       },
     },
-    'token list': { prints: /^billing\ttoken\tconsume:orders produce:invoices\t/m },
+    'token list': { before: catchUp, prints: /^billing\ttoken\tconsume:orders produce:invoices\t/m },
     audit: {
-      async before({ cluster, env, token }) {
+      async before(nodes) {
+        const { cluster, env, token } = nodes;
         const terminal = { stdout: new Sink(), stderr: new Sink(), env: { ...env, SERIATIM_TOKEN: token } };
         await run(['topic', 'delete', 'orders'], terminal);
         await until('the refusal is recorded', 30_000, async () => {
           return (await cluster.admin.audit.list({ who: 'billing' })).length > 0;
         });
+        await catchUp(nodes);
       },
       prints: /\tbilling\t.*\tDeleteTopic\tPERMISSION_DENIED\t/,
     },
@@ -82,14 +110,14 @@ export const SECURED_CLUSTER: Scenario<Nodes> = {
       holds: () => certificate('client-shop').verify(certificate('authority').publicKey),
     },
     'certificates allow': { prints: /"shop" have these rights/ },
-    'certificates list': { prints: /^shop\tcertificate\tproduce:orders\t/m },
+    'certificates list': { before: catchUp, prints: /^shop\tcertificate\tproduce:orders\t/m },
     'certificates revoke': { prints: /^Revoked "shop"/, holds: lacks('shop') },
 
     'node replace': {
       adapt: withNewNode,
       prints: /^Node 4 is added.*Done\. The change is complete/s,
       holds: async (nodes, printed) =>
-        !printed.includes('no move is possible') && (await nodeOf(nodes, 1)) === undefined,
+        (await isRemoved(nodes, 1)) && !printed.includes('no move is possible'),
     },
     'node add': { adapt: withNewNode, prints: /^Node 5 is added/ },
     'node list': { prints: /^5\t\S+\tactive\t.*\t[12]\t\d$.*^No replica moves/ms },
@@ -103,14 +131,22 @@ export const SECURED_CLUSTER: Scenario<Nodes> = {
     },
     'node remove': {
       prints: /^Node 5 leaves.*Done/s,
-      holds: async (nodes) => (await nodeOf(nodes, 5)) === undefined,
+      holds: (nodes) => isRemoved(nodes, 5),
     },
     'cluster recover': {
-      async before({ cluster }) {
-        for (const id of [1, 2, 3, 5]) await cluster.kill(cluster.node(id));
+      async before(nodes) {
+        const { cluster } = nodes;
+        // Otherwise node 4 might still count node 5 as a member.
+        await catchUp(nodes);
+        for (const id of [2, 3]) await cluster.kill(cluster.node(id));
         await until('node 4 misses the others', 30_000, async () => {
-          const { nodes } = await cluster.admin.cluster.get();
-          return nodes.every(({ id, alive }) => alive === (id === 4));
+          const { nodes: seen } = await cluster.admin.cluster.get();
+          return seen.every(({ id, alive }) => alive === (id === 4));
+        });
+        // A shard that node 4 leads counts as sound until its last confirmation is too old.
+        await until('no shard has a majority', 30_000, async () => {
+          const shards = await cluster.admin.cluster.recover({ lostNodes: [2, 3], acceptDataLoss: false });
+          return shards.length === 3;
         });
       },
       prints: /^meta\tnode 4\t.*^orders\/1\tnode 4\t.*NOTHING WAS CHANGED/ms,
