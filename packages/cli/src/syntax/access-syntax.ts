@@ -37,7 +37,7 @@ export function addAccessCommands({ root, leaf, run }: CommandLine): void {
     leaf(
       parent,
       'revoke <name>',
-      'Revoke the token or the certificates with this name. The nodes end their calls.',
+      'Revoke the token or the certificates with this name. The nodes end all open calls that use these credentials.',
     ).action(run(commands, 'revokeIdentity'));
   }
   leaf(root, 'whoami', 'Show your own name and rights.').action(run(commands, 'describeCaller'));

@@ -10,7 +10,7 @@ export function addBackupCommands({ root, leaf, run }: CommandLine): void {
   leaf(
     backup,
     'create <directory>',
-    'Copy a running cluster into a directory. A second run copies what is new, and removes what the cluster has deleted.',
+    'Copy a running cluster into a directory. A later run updates the backup: it adds new data, and removes data that the cluster has deleted.',
   ).action(run(commands, 'create'));
   backup
     .command('verify <directory>')

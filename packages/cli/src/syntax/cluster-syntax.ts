@@ -7,7 +7,7 @@ const commands = () => import('../commands/node-command.ts');
 const nodeId = wholeNumber(1, 999);
 const PEER = ['--peer <host:port>', 'the address at which the other nodes reach the new node'] as const;
 const WAIT = ['--wait', 'wait until all replicas have moved; Ctrl-C ends only the waiting'] as const;
-const RECOVER = `Make a cluster work again that has lost most of its nodes. THIS CAN LOSE MESSAGES.
+const RECOVER = `Recover a cluster that has lost most of its nodes. THIS CAN LOSE MESSAGES.
 
 Read runbook 16 first: /runbooks#16 on the HTTP port of a node, or docs/operating/runbooks.md in the \
 repository of Seriatim.`;

@@ -51,7 +51,7 @@ export function addGroupCommands({ root, leaf, run }: CommandLine): void {
   leaf(
     parent,
     'causes <topic> <subscription>',
-    'List the errors that have parked groups, each with its id.',
+    'List the errors that caused groups to be parked. Each cause has an id.',
   ).action(run(repairs, 'listCauses'));
   leaf(
     parent,
@@ -82,7 +82,7 @@ export function addGroupCommands({ root, leaf, run }: CommandLine): void {
   leaf(
     parent,
     'discard-sends <topic> <subscription> <group>',
-    'Drop the stuck emits and timer changes of a blocked group. Their targets never get them, and the group continues.',
+    'Drop the emits and timer changes that block a group. Their targets never get them, and the group continues.',
   )
     .option(...WHY)
     .action(run(waiting, 'discardSends'));

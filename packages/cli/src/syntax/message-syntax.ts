@@ -24,11 +24,12 @@ Exit codes:
 const READ = `Print the stored messages of a topic. The command then waits for new ones, unless you give \
 --until-end. It needs no subscription, and acknowledges nothing.
 
-Each message is one line of JSON, with partition, offset, group, sequence, timestamp, key and value, and \
-with headers if it has any. If a key or value is not UTF-8, the line has keyBase64 or valueBase64 instead.`;
+Each message is one line of JSON. Its fields are partition, offset, group, sequence, timestamp, key and \
+value. A message with headers also has the field headers. \
+If a key or value is not UTF-8, the line has keyBase64 or valueBase64 instead.`;
 
-const CONSUME = `Print and acknowledge the messages of a subscription. Its other consumers don't get these \
-messages. To look at messages without taking them, use \`read\`.
+const CONSUME = `Print and acknowledge the messages of a subscription. Other consumers of the subscription \
+don't get these messages. To look at messages without taking them, use \`read\`.
 
 Each message is one line of JSON, with the fields of \`read\`, and with attempt and token.`;
 

@@ -28,7 +28,7 @@ export function addRouteCommands({ root, leaf, run }: CommandLine): void {
     .option('--from <n>', 'the partition that the groups leave', wholeNumber(0))
     .option('--count <n>', 'with --from: how many groups move; pinned ones stay', wholeNumber(1))
     .action(run(commands, 'moveGroups'));
-  leaf(route, 'pin <topic> <group>', 'Keep a group in a partition, also when the load is balanced.')
+  leaf(route, 'pin <topic> <group>', 'Keep a group in one partition. Rebalancing does not move it.')
     .option('--to <n>', 'move it to this partition first (default: it stays where it is)', wholeNumber(0))
     .action(run(commands, 'pinGroup'));
   leaf(route, 'unpin <topic> <group>', 'Let a pinned group move again.').action(

@@ -19,8 +19,8 @@ Words in the tables:
 const PAUSE = `Stop delivery, for a subscription or for one group. Running handlers can finish, but no other \
 handler begins. Consumers give back the messages that they have fetched ahead.
 
-The command waits up to 2.5 s for the consumers to confirm the pause. It names those that have not \
-confirmed, because they might still begin handlers.`;
+The command waits up to 2.5 s for the consumers to confirm the pause. It lists the consumers that have \
+not confirmed. These consumers might still start handlers.`;
 
 const RESUME = `Continue delivery after a pause. A group that you paused with --group stays paused until you \
 resume it with --group.`;
@@ -51,7 +51,7 @@ function addDefinitions({ leaf, run, terminal }: CommandLine, subscription: Comm
   const create = leaf(
     subscription,
     'create <topic> <name>',
-    'Create a subscription. You can repeat the command: an existing subscription keeps its settings, and only gains the topics of --emits-to.',
+    'Create a subscription. If the subscription exists, it keeps its settings, and the command only adds the topics of --emits-to.',
   ).option('--from <place>', `where to begin: ${PLACES}`, placeOf, 'earliest');
   create.option('--steps', 'let handlers keep a state for each group, emit messages, set timers and reply');
   const settings = addSettings(create, SUBSCRIPTION_SETTINGS, terminal);
@@ -70,7 +70,7 @@ function addDefinitions({ leaf, run, terminal }: CommandLine, subscription: Comm
   leaf(
     subscription,
     'list [topic]',
-    'List all subscriptions, or those of one topic. Those with a problem come first.',
+    'List all subscriptions, or those of one topic. Subscriptions with a problem come first.',
   ).action(run(commands, 'listSubscriptions'));
   leaf(subscription, 'describe <topic> <name>', 'Show the settings, the lag, and the groups that lag most.')
     .option('--top <n>', 'number of groups to show', wholeNumber(0, 1000), 10)

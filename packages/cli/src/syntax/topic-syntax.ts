@@ -54,14 +54,14 @@ export function addTopicCommands({ root, leaf, run, terminal }: CommandLine): vo
   leaf(
     topic,
     'discard-emits <topic>',
-    'Drop the unsent emits of a deleted topic. These are messages that its steps have emitted, and that their targets have not stored yet.',
+    'Drop the unsent emits of a deleted topic. An emit is unsent until its target topic has stored it.',
   )
     .option(...YES)
     .action(run(commands, 'discardEmits'));
   leaf(
     topic,
     'discard-damaged <topic>',
-    "Give up sleeping groups that no replica can read. You can't undo this. Read runbook 22 first: " +
+    "Discard sleeping groups whose data is damaged on every replica. You can't undo this. Read runbook 22 first: " +
       '/runbooks#22 on the HTTP port of a node.',
   )
     .argument('<partition>', 'the partition that doctor names', wholeNumber(0))
