@@ -112,7 +112,9 @@ async function loadPage(
   callsMax: number,
   signal: AbortSignal,
 ): Promise<Page> {
-  const version = versionOf(start, found);
+  // If messages are removed, the page reaches further than its start says.
+  const end = Math.max(endOf(start), (known?.messages.at(-1)?.sequence ?? 0) + 1);
+  const version = versionOf(end, found);
   const isSame = known?.version === version;
   const isFresh = isSame && performance.now() - known.readAt < REFRESH_MILLISECONDS;
   const { messages, next, previous } = isFresh
@@ -137,13 +139,12 @@ async function loadPage(
 }
 
 /** It differs if the page may have changed. Later messages and their steps don't count. */
-function versionOf(start: PageStart, { lastSequence, settledSequence, state, steps }: Explanation): string {
-  const end = endOf(start);
+function versionOf(end: number, { lastSequence, settledSequence, state, steps }: Explanation): string {
   const ofHead = settledSequence < end ? [settledSequence, state, steps?.state] : [];
   return JSON.stringify([changes.peek(), Math.min(lastSequence, end), ofHead]);
 }
 
-/** No message of the page has this sequence, or a higher one. */
+/** The sequence after the page, if none of its messages is removed. */
 function endOf(start: PageStart): number {
   if (start === 'newest') return Number.POSITIVE_INFINITY;
   return typeof start === 'number' ? start + PAGE_MESSAGES : start.end + 1;

@@ -81,7 +81,7 @@ export async function runScenario<Nodes extends Setting>(
 function withoutProgress(printed: string): string {
   return printed
     .split(ERASE_REST_OF_LINE)
-    .map((part) => part.replace(/\r[^\r]*$/, ''))
+    .map((part) => part.replace(/\r.*$/, ''))
     .join('');
 }
 
