@@ -14,6 +14,7 @@ import { protectedAge } from '../sleep/idle-groups.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { succeeds } from '../term/refusals.ts';
 import { DeletedRuns, type DeletedRunsOptions } from './deleted-runs.ts';
+import { OlderRecords } from './older-records.ts';
 import {
   decideRetention,
   keptMessages,
@@ -35,7 +36,7 @@ type Shared = 'acrossTerms' | 'catchUp' | 'clock' | 'clockTrusted' | 'majorityHa
 /** What retention works with. */
 export interface RetentionCheckOptions extends Pick<LeaderContext, Shared>, WaitingGroupsOptions {
   readonly log: DeletedRunsOptions['log'];
-  readonly source: Pick<RecordSource, 'segments'>;
+  readonly source: Pick<RecordSource, 'offsetAtTime' | 'segments'>;
   readonly subscriptions: PartitionSubscriptions;
   readonly carrier: StateCarrier;
   /** `goesBack` is true while a rewind or a new start is pending. It needs older records. */
@@ -47,6 +48,8 @@ interface CutOptions {
   readonly change?: RetentionChange;
   /** The records from this offset on stay. */
   readonly end?: number | undefined;
+  /** A preview makes a search of its own. */
+  readonly older?: OlderRecords;
 }
 
 /** Applies the topic's retention and says what other limits would do. */
@@ -54,12 +57,14 @@ export class RetentionCheck {
   readonly #options: RetentionCheckOptions;
   readonly #waiting = new WeakMap<SubscriptionDispatcher, WaitingGroups>();
   readonly #kept = new Map<number, KeptMessages>();
+  readonly #older: OlderRecords;
   #phase: 'idle' | 'asking' | 'proposed' = 'idle';
   /** Monotonic milliseconds since which each check has found the disk full. */
   #fullSince = Number.POSITIVE_INFINITY;
 
   constructor(options: RetentionCheckOptions) {
     this.#options = options;
+    this.#older = new OlderRecords(options.source);
   }
 
   /** What the last run kept for a subscription that waits for an operator. */
@@ -73,6 +78,15 @@ export class RetentionCheck {
     const isFull = !majorityHasRoom();
     this.#fullSince = isFull ? Math.min(this.#fullSince, clock.now()) : Number.POSITIVE_INFINITY;
     if (this.#phase !== 'idle') return;
+    const { retentionMs } = settings();
+    const keptSince = this.#ageTime() - retentionMs;
+    // A full disk needs whole segments, and can't wait for a read.
+    if (!isFull && this.#older.needsSearch(keptSince, retentionMs)) {
+      this.#phase = 'asking';
+      await this.#older.search(keptSince);
+      this.#phase = 'idle';
+      if (term.ended) return;
+    }
     subscriptions.dropDeleted();
     // Retention and the end of groups go by the stored floor.
     for (const { progress } of this.#staying()) progress.reviewFloor();
@@ -97,12 +111,15 @@ export class RetentionCheck {
 
   /** See Partition.previewRetention. */
   async preview(change: RetentionChange): Promise<RetentionPreview> {
-    const { clock, state, term } = this.#options;
+    const { clock, source, state, term } = this.#options;
     await term.confirm();
+    const older = new OlderRecords(source);
+    const keptSince = clock.wallTime() - change.retentionMs;
+    if (older.needsSearch(keptSince, change.retentionMs)) await older.search(keptSince);
     const waiting = await Promise.all(
       this.#staying(change).map((one) => WaitingGroups.preview(this.#options, one)),
     );
-    const { lowWatermark } = this.#cut(change, clock.wallTime(), waiting, { change });
+    const { lowWatermark } = this.#cut(change, clock.wallTime(), waiting, { change, older });
     const messages = Math.max(0, lowWatermark - state.lowWatermark);
     const unsettled: RetentionPreview['unsettled'][number][] = [];
     for (const dispatcher of this.#staying(change)) {
@@ -163,11 +180,11 @@ export class RetentionCheck {
     limits: RetentionLimits,
     wallTime: number | null,
     waitingFrom: Iterable<number>,
-    { change, end = Number.POSITIVE_INFINITY }: CutOptions = {},
+    { change, end = Number.POSITIVE_INFINITY, older = this.#older }: CutOptions = {},
   ): RetentionCut {
-    const { acrossTerms, clock, definitions, source, state } = this.#options;
+    const { acrossTerms, clock, definitions, state } = this.#options;
     const segments = acrossTerms.futureStamps.retention.correct(
-      source.segments(),
+      older.segments(),
       limits.retentionMs,
       change !== undefined,
     );

@@ -1,0 +1,49 @@
+import type { RecordSource, SegmentView } from '../../read/record-source.ts';
+import { succeeds } from '../term/refusals.ts';
+
+/** A search reads from the disk, so it repeats only this often within one retention period. */
+const SEARCHES_PER_RETENTION = 100;
+
+type Source = Pick<RecordSource, 'offsetAtTime' | 'segments'>;
+
+/**
+ * Finds where the records end that are older than a time. The index of a segment knows this only to
+ * some kilobytes, and a partition with few messages can need weeks to fill them.
+ */
+export class OlderRecords {
+  readonly #source: Source;
+  /** All records below `offset` are older than `time`, in milliseconds since 1970. */
+  #found = { time: Number.NEGATIVE_INFINITY, offset: -1 };
+
+  constructor(source: Source) {
+    this.#source = source;
+  }
+
+  /** True if a search could add enough to what the indexes and the last search say. */
+  needsSearch(time: number, retentionMs: number): boolean {
+    if (retentionMs === 0) return false;
+    const isRecent = Math.abs(time - this.#found.time) < retentionMs / SEARCHES_PER_RETENTION;
+    return !isRecent && this.#source.segments().some(({ lastTimestamp }) => lastTimestamp >= time);
+  }
+
+  /** If the records can't be read, it learns nothing. */
+  async search(time: number): Promise<void> {
+    const note = (offset: number): void => {
+      this.#found = { time, offset };
+    };
+    await succeeds(this.#source.offsetAtTime(time).then(note));
+  }
+
+  /** The partition's segments, with what the last search has found. */
+  segments(): readonly SegmentView[] {
+    const found = this.#found;
+    return this.#source.segments().map((segment) => ({
+      ...segment,
+      endOfOlder: (time) =>
+        Math.max(
+          segment.endOfOlder(time),
+          time < found.time ? -1 : Math.min(found.offset, segment.nextOffset),
+        ),
+    }));
+  }
+}
