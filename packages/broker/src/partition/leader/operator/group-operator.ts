@@ -184,8 +184,13 @@ export class GroupOperator {
   async #target(dispatcher: SubscriptionDispatcher, key: GroupKey, sequence: number): Promise<Head> {
     const { log, state } = dispatcher;
     const found = await log.head(key, state.lowWatermark, sequence);
-    if (found === null || found.sequence !== sequence) throw outOfRange(sequence);
-    if (found.offset < state.deleted.endOf(key)) throw outOfRange(sequence);
+    const last = state.lastSequenceOf(key);
+    if (found === null && sequence > last)
+      throw outOfRange(sequence, `comes after the group's last message, which is ${last}`);
+    const gone = "is not stored any more, or came before the group's last move";
+    if (found === null || found.offset < state.deleted.endOf(key)) throw outOfRange(sequence, gone);
+    if (found.sequence !== sequence)
+      throw outOfRange(sequence, `${gone}; you can rewind to ${found.sequence} at the earliest`);
     return found;
   }
 

@@ -97,7 +97,8 @@ export function outcomeOf(operation: Operation, before: Row): Outcome {
       // The group may have caught up when it was unpaused before. It reads through its index again.
       return { row: { ...before, flags: (before.flags & ~FLAG_PAUSED) | unsettled }, ...unchanged };
     case 'rewind': {
-      if (target === null || action.sequence > before.settled + 1) throw outOfRange(action.sequence);
+      if (target === null || action.sequence > before.settled + 1)
+        throw outOfRange(action.sequence, `comes after the group's head, which is ${before.settled + 1}`);
       if ((before.flags & FLAG_PARKED) !== 0) {
         const message = 'the group is parked; pause it, resolve it with a retry, rewind it, and resume it';
         throw new RefusalError('GROUP_PARKED', message);
@@ -272,9 +273,7 @@ export function waiting(dispatcher: SubscriptionDispatcher, key: GroupKey, row: 
   return key === UNGROUPED_KEY ? Math.min(1, behind) : behind;
 }
 
-export function outOfRange(sequence: number): RefusalError {
-  return new RefusalError(
-    'SEQUENCE_OUT_OF_RANGE',
-    `sequence ${sequence} is not stored any more, came before the group's last move, or comes after the group's head`,
-  );
+/** `reason` completes a sentence about the sequence. */
+export function outOfRange(sequence: number, reason: string): RefusalError {
+  return new RefusalError('SEQUENCE_OUT_OF_RANGE', `sequence ${sequence} ${reason}`);
 }

@@ -12,6 +12,7 @@ import {
   pin,
   produce,
   progress,
+  remove,
   subscribed,
   turn,
 } from '../dispatch/subscribed.ts';
@@ -242,6 +243,23 @@ describe('administration of a subscription in a partition', () => {
   ] as const)('refuses %j of group %s as %s', async (action, group, code) => {
     const setup = await parked();
     await expect(act(setup, group, action)).rejects.toMatchObject({ code });
+  });
+
+  it.each([
+    [1, "is not stored any more, or came before the group's last move; you can rewind to 2 at the earliest"],
+    [3, "comes after the group's head, which is 2"],
+    [4, "comes after the group's last message, which is 3"],
+  ])('says why it refuses a rewind to %i', async (sequence, reason) => {
+    const setup = await subscribed();
+    await produce(setup, 'a1');
+    (await consumer(setup, 'one')).ackAll();
+    await turn(setup);
+    await produce(setup, 'a2 a3');
+    await remove(setup, 1);
+    await expect(act(setup, 'a', { type: 'rewind', sequence, ...ACTOR })).rejects.toMatchObject({
+      code: 'SEQUENCE_OUT_OF_RANGE',
+      message: `sequence ${sequence} ${reason}`,
+    });
   });
 
   it.each([
