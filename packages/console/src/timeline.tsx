@@ -113,7 +113,8 @@ async function loadPage(
   signal: AbortSignal,
 ): Promise<Page> {
   // If messages are removed, the page reaches further than its start says.
-  const end = Math.max(endOf(start), (known?.messages.at(-1)?.sequence ?? 0) + 1);
+  const lastShown = known === null ? 0 : (known.messages.at(-1)?.sequence ?? Number.POSITIVE_INFINITY);
+  const end = Math.max(endOf(start), lastShown + 1);
   const version = versionOf(end, found);
   const isSame = known?.version === version;
   const isFresh = isSame && performance.now() - known.readAt < REFRESH_MILLISECONDS;

@@ -190,7 +190,7 @@ export class GroupOperator {
     const gone = "is not stored any more, or came before the group's last move";
     if (found === null || found.offset < state.deleted.endOf(key)) throw outOfRange(sequence, gone);
     if (found.sequence !== sequence)
-      throw outOfRange(sequence, `${gone}; you can rewind to ${found.sequence} at the earliest`);
+      throw outOfRange(sequence, `${gone}; the next stored message is ${found.sequence}`);
     return found;
   }
 

@@ -246,7 +246,7 @@ describe('administration of a subscription in a partition', () => {
   });
 
   it.each([
-    [1, "is not stored any more, or came before the group's last move; you can rewind to 2 at the earliest"],
+    [1, "is not stored any more, or came before the group's last move; the next stored message is 2"],
     [3, "comes after the group's head, which is 2"],
     [4, "comes after the group's last message, which is 3"],
   ])('says why it refuses a rewind to %i', async (sequence, reason) => {
