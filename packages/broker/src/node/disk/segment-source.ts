@@ -11,9 +11,7 @@ import type { RecordSource } from '../../partition/index.ts';
  */
 export function segmentSource(reader: SegmentReader, shard: ShardId): RecordSource {
   const entriesFrom = async (index: number, bytesMax: number): Promise<readonly Entry[]> => {
-    const found = await reader.readEntries(shard, index as Index, bytesMax).catch((error: unknown) => {
-      throw error instanceof StorageError ? new RefusalError('NOT_READY', error.message) : error;
-    });
+    const found = await reader.readEntries(shard, index as Index, bytesMax).catch(refuseFileError);
     if (found.type === 'unreadable') throw refusal(found);
     const entries = found.type === 'records' ? found.records.map(({ entry }) => entry) : [];
     return entries[0]?.index === index ? entries : [];
@@ -22,8 +20,8 @@ export function segmentSource(reader: SegmentReader, shard: ShardId): RecordSour
     read: async (offset, bytesMax, group, skipsDamage) => {
       const found =
         group === null
-          ? await reader.readByOffset(shard, offset, bytesMax)
-          : await reader.readGroup(shard, group, offset, bytesMax, skipsDamage);
+          ? await reader.readByOffset(shard, offset, bytesMax).catch(refuseFileError)
+          : await reader.readGroup(shard, group, offset, bytesMax, skipsDamage).catch(refuseFileError);
       if (found.type === 'unreadable') throw refusal(found);
       if (found.type === 'below') return { entries: [], nextOffset: offset };
       const last = found.records.at(-1)?.description;
@@ -32,7 +30,7 @@ export function segmentSource(reader: SegmentReader, shard: ShardId): RecordSour
       return { entries, nextOffset: Math.max(found.nextOffset, behindLast) };
     },
     offsetAtTime: async (timestamp) => {
-      const found = await reader.offsetAtTime(shard, timestamp);
+      const found = await reader.offsetAtTime(shard, timestamp).catch(refuseFileError);
       if (typeof found !== 'number') throw refusal(found);
       return found;
     },
@@ -53,6 +51,11 @@ export function segmentSource(reader: SegmentReader, shard: ShardId): RecordSour
       reader.removeBefore(shard, firstIndex as Index);
     },
   };
+}
+
+/** A file that can't be opened now, for example for lack of descriptors, must not end the node. */
+function refuseFileError(error: unknown): never {
+  throw error instanceof StorageError ? new RefusalError('NOT_READY', error.message) : error;
 }
 
 function refusal({ reason, isLost }: Unreadable): RefusalError {

@@ -1,5 +1,5 @@
 import type { ShardId } from '@seriatim/multiraft';
-import type { SegmentReader } from '@seriatim/storage';
+import { type SegmentReader, StorageError } from '@seriatim/storage';
 import { describe, expect, test } from 'vitest';
 import { segmentSource } from '../../../src/node/disk/segment-source.ts';
 
@@ -36,6 +36,14 @@ describe('the records of a partition', () => {
     await expect(broken.read(1, 1, null)).rejects.toMatchObject({ code, message: 'entries 1 to 9 …' });
     await expect(broken.read(1, 1, 1)).rejects.toMatchObject({ code });
     await expect(broken.offsetAtTime(1)).rejects.toMatchObject({ code });
+  });
+
+  test('are refused for now when their file can not be opened', async () => {
+    const fails = () => Promise.reject(new StorageError('io', 'too many open files'));
+    const broken = source({ readByOffset: fails, readGroup: fails, readEntries: fails, offsetAtTime: fails });
+    const reads = [broken.read(1, 1, null), broken.read(1, 1, 1), broken.command(1), broken.offsetAtTime(1)];
+    const reason = { code: 'NOT_READY', message: 'too many open files' };
+    expect(await Promise.allSettled(reads)).toMatchObject(Array(4).fill({ reason }));
   });
 
   test('of a group can be read past damage', async () => {

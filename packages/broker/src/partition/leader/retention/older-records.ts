@@ -26,12 +26,12 @@ export class OlderRecords {
     return !isRecent && this.#source.segments().some(({ lastTimestamp }) => lastTimestamp >= time);
   }
 
-  /** If the records can't be read, it learns nothing. */
+  /** If the records can't be read, it learns nothing, and the next search is not due sooner. */
   async search(time: number): Promise<void> {
     const note = (offset: number): void => {
       this.#found = { time, offset };
     };
-    await succeeds(this.#source.offsetAtTime(time).then(note));
+    if (!(await succeeds(this.#source.offsetAtTime(time).then(note)))) note(-1);
   }
 
   /** The partition's segments, with what the last search has found. */
