@@ -62,6 +62,7 @@ test('the history shows what each step of the checkout did, as text, until the g
   await effect(1, 'Emit').toEqual([expect.stringMatching(/^to customers \/ ann .*"type":"update"/)]);
   await effect(1, 'Timer').toEqual([expect.stringMatching(/^order-1 set for 20.*"expire"/)]);
   await effect(1, 'Reply').toEqual(['{"ok":true,"number":1,"status":"placed"}']);
+  await texts('li.settled').toHaveLength(2);
 
   // The page follows the group.
   await holdTimers(0);

@@ -20,8 +20,8 @@ export function segmentSource(reader: SegmentReader, shard: ShardId): RecordSour
     read: async (offset, bytesMax, group, skipsDamage) => {
       const found =
         group === null
-          ? await reader.readByOffset(shard, offset, bytesMax).catch(refuseFileError)
-          : await reader.readGroup(shard, group, offset, bytesMax, skipsDamage).catch(refuseFileError);
+          ? await reader.readByOffset(shard, offset, bytesMax)
+          : await reader.readGroup(shard, group, offset, bytesMax, skipsDamage);
       if (found.type === 'unreadable') throw refusal(found);
       if (found.type === 'below') return { entries: [], nextOffset: offset };
       const last = found.records.at(-1)?.description;
@@ -53,7 +53,7 @@ export function segmentSource(reader: SegmentReader, shard: ShardId): RecordSour
   };
 }
 
-/** A file that can't be opened now, for example for lack of descriptors, must not end the node. */
+/** A search can be repeated later, so a file that can't be opened now must not end the node. */
 function refuseFileError(error: unknown): never {
   throw error instanceof StorageError ? new RefusalError('NOT_READY', error.message) : error;
 }

@@ -38,12 +38,12 @@ describe('the records of a partition', () => {
     await expect(broken.offsetAtTime(1)).rejects.toMatchObject({ code });
   });
 
-  test('are refused for now when their file can not be opened', async () => {
+  test('can not be searched for now when their file can not be opened', async () => {
     const fails = () => Promise.reject(new StorageError('io', 'too many open files'));
-    const broken = source({ readByOffset: fails, readGroup: fails, readEntries: fails, offsetAtTime: fails });
-    const reads = [broken.read(1, 1, null), broken.read(1, 1, 1), broken.command(1), broken.offsetAtTime(1)];
+    const broken = source({ readEntries: fails, offsetAtTime: fails });
+    const reads = [broken.command(1), broken.offsetAtTime(1)];
     const reason = { code: 'NOT_READY', message: 'too many open files' };
-    expect(await Promise.allSettled(reads)).toMatchObject(Array(4).fill({ reason }));
+    expect(await Promise.allSettled(reads)).toMatchObject([{ reason }, { reason }]);
   });
 
   test('of a group can be read past damage', async () => {

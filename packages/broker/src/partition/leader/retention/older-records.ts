@@ -1,5 +1,4 @@
 import type { RecordSource, SegmentView } from '../../read/record-source.ts';
-import { succeeds } from '../term/refusals.ts';
 
 /** A search reads from the disk, so it repeats only this often within one retention period. */
 const SEARCHES_PER_RETENTION = 100;
@@ -14,6 +13,7 @@ export class OlderRecords {
   readonly #source: Source;
   /** All records below `offset` are older than `time`, in milliseconds since 1970. */
   #found = { time: Number.NEGATIVE_INFINITY, offset: -1 };
+  #searchedFor = Number.NEGATIVE_INFINITY;
 
   constructor(source: Source) {
     this.#source = source;
@@ -22,16 +22,14 @@ export class OlderRecords {
   /** True if a search could add enough to what the indexes and the last search say. */
   needsSearch(time: number, retentionMs: number): boolean {
     if (retentionMs === 0) return false;
-    const isRecent = Math.abs(time - this.#found.time) < retentionMs / SEARCHES_PER_RETENTION;
+    const isRecent = Math.abs(time - this.#searchedFor) < retentionMs / SEARCHES_PER_RETENTION;
     return !isRecent && this.#source.segments().some(({ lastTimestamp }) => lastTimestamp >= time);
   }
 
-  /** If the records can't be read, it learns nothing, and the next search is not due sooner. */
+  /** Rejects if the records can't be read. Even then, the next search must wait. */
   async search(time: number): Promise<void> {
-    const note = (offset: number): void => {
-      this.#found = { time, offset };
-    };
-    if (!(await succeeds(this.#source.offsetAtTime(time).then(note)))) note(-1);
+    this.#searchedFor = time;
+    this.#found = { time, offset: await this.#source.offsetAtTime(time) };
   }
 
   /** The partition's segments, with what the last search has found. */

@@ -83,7 +83,7 @@ export class RetentionCheck {
     // A full disk needs whole segments, and can't wait for a read.
     if (!isFull && this.#older.needsSearch(keptSince, retentionMs)) {
       this.#phase = 'asking';
-      await this.#older.search(keptSince);
+      await succeeds(this.#older.search(keptSince));
       this.#phase = 'idle';
       if (term.ended) return;
     }
