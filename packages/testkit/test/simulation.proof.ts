@@ -49,6 +49,11 @@ describe('every guarantee holds', { timeout: 600_000 }, () => {
     expect(sum(({ acknowledged }) => acknowledged)).toBeGreaterThan(0);
   });
 
+  test('while a node has a journal that it has set aside', async () => {
+    const sum = await runSeeds([766_968_330], { losesStates: true }, ' --lose-states');
+    expect(sum(({ effects }) => effects.lostStates)).toBeGreaterThan(0);
+  });
+
   test('while one node loses states of its shards', async () => {
     const some = seeds(10);
     const sum = await runSeeds(some, { losesStates: true }, ' --lose-states');

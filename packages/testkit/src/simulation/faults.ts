@@ -325,7 +325,9 @@ function damageFile({ random, unlucky: { disk } }: FaultTargets): void {
  * (decision 002).
  */
 function mayEndJournal(disk: SimulatedDisk, path: string): boolean {
-  const [before, newest = path] = disk.paths('.journal').slice(-2);
+  // Spare files, and journals that the node has set aside, have similar names.
+  const journal = disk.paths('data/journal/').filter((one) => one.endsWith('.journal'));
+  const [before, newest = path] = journal.slice(-2);
   return path === before && disk.find(path).size >= disk.find(newest).size;
 }
 
