@@ -53,7 +53,7 @@ export function segmentSource(reader: SegmentReader, shard: ShardId): RecordSour
   };
 }
 
-/** A search can be repeated later, so a file that can't be opened now must not end the node. */
+/** The caller can try again later, so a file that can't be opened now must not end the node. */
 function refuseFileError(error: unknown): never {
   throw error instanceof StorageError ? new RefusalError('NOT_READY', error.message) : error;
 }

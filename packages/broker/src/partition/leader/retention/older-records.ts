@@ -1,3 +1,4 @@
+import { RefusalError } from '@seriatim/protocol';
 import type { RecordSource, SegmentView } from '../../read/record-source.ts';
 
 /** A search reads from the disk, so it repeats only this often within one retention period. */
@@ -11,7 +12,7 @@ type Source = Pick<RecordSource, 'offsetAtTime' | 'segments'>;
  */
 export class OlderRecords {
   readonly #source: Source;
-  /** All records below `offset` are older than `time`, in milliseconds since 1970. */
+  /** All records below `offset` count as older than `time`, in milliseconds since 1970. */
   #found = { time: Number.NEGATIVE_INFINITY, offset: -1 };
   #searchedFor = Number.NEGATIVE_INFINITY;
 
@@ -30,6 +31,22 @@ export class OlderRecords {
   async search(time: number): Promise<void> {
     this.#searchedFor = time;
     this.#found = { time, offset: await this.#source.offsetAtTime(time) };
+  }
+
+  /**
+   * Searches for a preview, which must answer even if the records can't be read. The result can
+   * then be too high, so no removal may use it.
+   */
+  async estimate(time: number): Promise<void> {
+    try {
+      await this.search(time);
+    } catch (error) {
+      if (!(error instanceof RefusalError)) throw error;
+      // The search of retention fails at the same damage, so retention goes by the index too.
+      if (error.code === 'RECORDS_DAMAGED') return;
+      const unsearched = this.#source.segments().find(({ lastTimestamp }) => lastTimestamp >= time);
+      this.#found = { time, offset: unsearched?.nextOffset ?? -1 };
+    }
   }
 
   /** The partition's segments, with what the last search has found. */

@@ -115,7 +115,7 @@ export class RetentionCheck {
     await term.confirm();
     const older = new OlderRecords(source);
     const keptSince = clock.wallTime() - change.retentionMs;
-    if (older.needsSearch(keptSince, change.retentionMs)) await older.search(keptSince);
+    if (older.needsSearch(keptSince, change.retentionMs)) await older.estimate(keptSince);
     const waiting = await Promise.all(
       this.#staying(change).map((one) => WaitingGroups.preview(this.#options, one)),
     );

@@ -1,4 +1,4 @@
-import { POISON_POLICY_SKIP } from '@seriatim/protocol';
+import { POISON_POLICY_SKIP, RefusalError } from '@seriatim/protocol';
 import { describe, expect, it, vi } from 'vitest';
 import { retentionFindings } from '../../../../src/api/admin/findings.ts';
 import type { TopicId } from '../../../../src/contracts/cluster.ts';
@@ -39,6 +39,18 @@ function outlast(setup: Setup, bytes = 100): void {
   setup.settings = { ...setup.settings, retentionMs: RETENTION };
 }
 
+/** Five unsettled messages in one segment. Its index knows that two are too old. */
+async function unsearchable(code: 'NOT_READY' | 'RECORDS_DAMAGED'): Promise<Setup> {
+  const setup = await subscribed();
+  await produce(setup, 'a1 b1 c1 d1 e1');
+  const lastTimestamp = setup.clock.wall;
+  setup.source.list = [
+    { lastIndex: 1e9, nextOffset: 5, lastTimestamp, bytes: 100, closed: false, endOfOlder: () => 2 },
+  ];
+  setup.source.offsetAtTime = () => Promise.reject(new RefusalError(code, 'The test refuses.'));
+  return setup;
+}
+
 /** The low watermark after the next check. */
 async function checked(setup: Setup, milliseconds = 10_000): Promise<number> {
   await pass(setup, milliseconds);
@@ -76,6 +88,12 @@ async function parked(settings: Parameters<typeof subscribed>[0] = {}): Promise<
 }
 
 describe('retention by age', () => {
+  it('goes by the index if it can not search the records', async () => {
+    const setup = await unsearchable('RECORDS_DAMAGED');
+    setup.settings = { ...setup.settings, retentionMs: RETENTION };
+    expect(await checked(setup)).toBe(2);
+  });
+
   it('stops at the head of a parked group, also under a new leader', async () => {
     const setup = await parked();
     outlast(setup);
@@ -384,6 +402,16 @@ describe('a preview of other limits', () => {
     expect(await preview(setup, { retentionBytes: 100 })).toEqual([6, 3]);
     expect(await preview(setup, { retentionMs: 7, subscription: 1, deleted: true })).toEqual([7]);
     expect(setup.partition.lowWatermark).toBe(0);
+  });
+
+  it('goes by the index, as retention does, if the records are damaged', async () => {
+    const setup = await unsearchable('RECORDS_DAMAGED');
+    expect(await preview(setup, { retentionMs: RETENTION })).toEqual([2, 2]);
+  });
+
+  it('counts the whole segment if its records can not be searched for now', async () => {
+    const setup = await unsearchable('NOT_READY');
+    expect(await preview(setup, { retentionMs: RETENTION })).toEqual([5, 5]);
   });
 
   it('counts what only the period after an action keeps', async () => {
