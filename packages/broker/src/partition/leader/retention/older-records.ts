@@ -34,19 +34,23 @@ export class OlderRecords {
   }
 
   /**
-   * Searches for a preview, which must answer even if the records can't be read. The result can
-   * then be too high, so no removal may use it.
+   * Returns a copy that has searched for a preview. If the search is refused, the copy may count
+   * too many records, so no removal may use it.
    */
-  async estimate(time: number): Promise<void> {
+  async forPreview(time: number, retentionMs: number): Promise<OlderRecords> {
+    const copy = new OlderRecords(this.#source);
+    copy.#found = this.#found;
     try {
-      await this.search(time);
+      if (copy.needsSearch(time, retentionMs)) await copy.search(time);
     } catch (error) {
       if (!(error instanceof RefusalError)) throw error;
-      // The search of retention fails at the same damage, so retention goes by the index too.
-      if (error.code === 'RECORDS_DAMAGED') return;
+      // Retention stops at the same damage, so it knows no more than the copy.
+      if (error.code === 'RECORDS_DAMAGED') return copy;
+      // A later search may succeed, and a count that is too low would skip a confirmation.
       const unsearched = this.#source.segments().find(({ lastTimestamp }) => lastTimestamp >= time);
-      this.#found = { time, offset: unsearched?.nextOffset ?? -1 };
+      copy.#found = { time, offset: unsearched?.nextOffset ?? -1 };
     }
+    return copy;
   }
 
   /** The partition's segments, with what the last search has found. */

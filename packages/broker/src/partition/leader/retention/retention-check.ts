@@ -111,11 +111,9 @@ export class RetentionCheck {
 
   /** See Partition.previewRetention. */
   async preview(change: RetentionChange): Promise<RetentionPreview> {
-    const { clock, source, state, term } = this.#options;
+    const { clock, state, term } = this.#options;
     await term.confirm();
-    const older = new OlderRecords(source);
-    const keptSince = clock.wallTime() - change.retentionMs;
-    if (older.needsSearch(keptSince, change.retentionMs)) await older.estimate(keptSince);
+    const older = await this.#older.forPreview(clock.wallTime() - change.retentionMs, change.retentionMs);
     const waiting = await Promise.all(
       this.#staying(change).map((one) => WaitingGroups.preview(this.#options, one)),
     );

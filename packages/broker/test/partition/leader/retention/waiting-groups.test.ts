@@ -40,8 +40,11 @@ function outlast(setup: Setup, bytes = 100): void {
 }
 
 /** Five unsettled messages in one segment. Its index knows that two are too old. */
-async function unsearchable(code: 'NOT_READY' | 'RECORDS_DAMAGED'): Promise<Setup> {
-  const setup = await subscribed();
+async function unsearchable(
+  code: 'NOT_READY' | 'RECORDS_DAMAGED',
+  settings: Parameters<typeof subscribed>[0] = {},
+): Promise<Setup> {
+  const setup = await subscribed(settings);
   await produce(setup, 'a1 b1 c1 d1 e1');
   const lastTimestamp = setup.clock.wall;
   setup.source.list = [
@@ -407,6 +410,16 @@ describe('a preview of other limits', () => {
   it('goes by the index, as retention does, if the records are damaged', async () => {
     const setup = await unsearchable('RECORDS_DAMAGED');
     expect(await preview(setup, { retentionMs: RETENTION })).toEqual([2, 2]);
+  });
+
+  it('counts what retention had found before it met damaged records', async () => {
+    const setup = await unsearchable('RECORDS_DAMAGED', { retainUnread: true });
+    const damaged = setup.source.offsetAtTime;
+    setup.source.offsetAtTime = async () => 4;
+    setup.settings = { ...setup.settings, retentionMs: RETENTION };
+    expect(await checked(setup)).toBe(0);
+    setup.source.offsetAtTime = damaged;
+    expect(await preview(setup, { retentionMs: RETENTION, subscription: 1 })).toEqual([4, 4]);
   });
 
   it('counts the whole segment if its records can not be searched for now', async () => {
