@@ -112,8 +112,8 @@ async function loadPage(
   callsMax: number,
   signal: AbortSignal,
 ): Promise<Page> {
-  // If messages are removed, the page reaches further than its start says. Any later message
-  // changes an empty page.
+  // If messages are removed, the page reaches further than its start says. An empty page has no
+  // end, so that any new message reloads it.
   const lastShown = known === null ? 0 : (known.messages.at(-1)?.sequence ?? Number.POSITIVE_INFINITY);
   const end = Math.max(endOf(start), lastShown + 1);
   const version = versionOf(end, found);

@@ -34,8 +34,8 @@ export class OlderRecords {
   }
 
   /**
-   * Returns a copy that has searched for a preview. If the search is refused, the copy may count
-   * too many records, so no removal may use it.
+   * Returns a copy for a preview, with a search of its own. If the search is refused, the copy may
+   * count too many records, so no removal may use it.
    */
   async forPreview(time: number, retentionMs: number): Promise<OlderRecords> {
     const copy = new OlderRecords(this.#source);
@@ -47,6 +47,7 @@ export class OlderRecords {
       // Retention stops at the same damage, so it knows no more than the copy.
       if (error.code === 'RECORDS_DAMAGED') return copy;
       // A later search may succeed, and a count that is too low would skip a confirmation.
+      // So count the whole segment.
       const unsearched = this.#source.segments().find(({ lastTimestamp }) => lastTimestamp >= time);
       copy.#found = { time, offset: unsearched?.nextOffset ?? -1 };
     }

@@ -425,6 +425,9 @@ describe('a preview of other limits', () => {
   it('counts the whole segment if its records can not be searched for now', async () => {
     const setup = await unsearchable('NOT_READY');
     expect(await preview(setup, { retentionMs: RETENTION })).toEqual([5, 5]);
+    // Retention must not use that estimate.
+    setup.settings = { ...setup.settings, retentionMs: RETENTION };
+    expect(await checked(setup)).toBe(2);
   });
 
   it('counts what only the period after an action keeps', async () => {
