@@ -58,6 +58,9 @@ const NEED_TOOLS = [
   'test/sqs/boto3.test.ts',
 ];
 
+/** All clients play at once. Beside a compiler, they and the nodes would miss their deadlines. */
+const CONFORMANCE = ['test/languages/conformance.proof.ts'];
+
 /** Proofs with real nodes run alone. These need not: they have little load and no stopwatch. */
 const LIGHT_PROOFS = ['test/*/{hung-bulk,real-input,set-aside,slow-client}.proof.ts'];
 
@@ -66,7 +69,7 @@ const HEAVY = ['test/*/{backup-under-load,rolling-deploy}.test.ts'];
 
 /** The longest files start first, so that no worker is left alone with one at the end. */
 const LONGEST =
-  /\/(backup|conformance|console|go-client|java-client|kubernetes|nodes|packaging|python-example|repair|slow-client|strangers)\./;
+  /\/(backup|console|go-client|java-client|kubernetes|nodes|packaging|python-example|repair|slow-client|strangers)\./;
 
 /** Code in the test's own process, mostly in virtual time. The limits only detect a hang. */
 const inProcess: Settings = { maxWorkers: 2, testTimeout: 60_000, expect: { poll: { timeout: 10_000 } } };
@@ -130,6 +133,7 @@ export default defineConfig({
       ),
       project('fake-timers', 0, inProcess, FAKE_TIMERS),
       project('smoke', 1, alone, SMOKE),
+      project('conformance', 1, alone, CONFORMANCE),
       project(
         'cluster',
         2,
@@ -138,7 +142,7 @@ export default defineConfig({
         [...WITHOUT_NODES, ...SMOKE, ...SHARED_CLUSTER, ...NEED_TOOLS, ...HEAVY],
       ),
       project('shared-cluster', 2, onSharedCluster, SHARED_CLUSTER),
-      project('tools', 2, sideBySide, NEED_TOOLS),
+      project('tools', 2, sideBySide, NEED_TOOLS, CONFORMANCE),
       project('light-proofs', 2, sideBySide, LIGHT_PROOFS),
       project('long-unit', 3, inProcess, LONG_UNIT),
       project('simulations', 3, inProcess, ['packages/*/test/**/*.proof.ts'], MUTANTS),

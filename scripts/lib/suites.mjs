@@ -19,7 +19,8 @@ const QUICK = ['unit', 'fake-timers', 'smoke'];
 const IN_PROCESS = ['long-unit', 'simulations', 'mutants'];
 const CLUSTER = ['shared-cluster', 'cluster'];
 const CLUSTER_PROOFS = ['light-proofs', 'cluster-proofs'];
-const REAL_NODES = [...CLUSTER, 'tools', ...CLUSTER_PROOFS];
+const TOOLS = ['tools', 'conformance'];
+const REAL_NODES = [...CLUSTER, ...TOOLS, ...CLUSTER_PROOFS];
 export const ALL_PROJECTS = [...QUICK, ...IN_PROCESS, ...REAL_NODES];
 
 /** CI tries one of so many parts of the mutants. */
@@ -119,8 +120,8 @@ export const SUITES = {
   mutants: { projects: ['mutants'] },
   ...REAL_NODE_SUITES,
   cluster: { projects: CLUSTER },
-  tools: { projects: ['tools'] },
-  proofs: { projects: [...IN_PROCESS, ...CLUSTER_PROOFS], filtered: ['tools'] },
+  tools: { projects: TOOLS },
+  proofs: { projects: [...IN_PROCESS, ...CLUSTER_PROOFS], filtered: TOOLS },
 };
 
 /**

@@ -33,6 +33,8 @@ async function lossyClose(trial: Trial): Promise<void> {
   const [[gateway, settings]] = await Promise.all([trial.gateway(), trial.createTopic()]);
   const driver = await trial.client({ ...settings, sendTimeoutMs: SHORT_TIMEOUT_MILLISECONDS });
   const sender = new Sender(trial, driver);
+  // `connect` need not wait for a node, but some clients need one to create their producer.
+  await trial.succeed(driver, { op: 'flush' });
   gateway.beginOutage();
   for (const group of numbered('group', 5)) sender.send(group, ['lost']);
   const { lost } = await trial.succeed(driver, { op: 'close' });

@@ -140,7 +140,8 @@ async function lostTask(trial: Trial): Promise<void> {
 
 async function taskTimeout(trial: Trial): Promise<void> {
   const [handlers, driver] = await begin(trial);
-  handlers.rule = ({ attempt }) => (attempt === 1 ? 'wait' : DONE);
+  // On a slow machine, the first attempt can time out before its handler begins.
+  handlers.rule = (handler) => (handler === handlers.begun[0] ? 'wait' : DONE);
   await handlers.send(['a']);
   handlers.work(driver, { concurrency: 1, taskTimeoutMs: 1_000 });
   await untilCancelled(trial, await trial.until('a task', () => handlers.begun[0]), 'after its time limit');
