@@ -9,6 +9,15 @@ import type { Testbed } from './testbed.ts';
 
 const POLL_MILLISECONDS = 25;
 
+/** Drivers start one after the other. Dozens of starts at once would leave no core for the nodes. */
+let lastStart: Promise<unknown> = Promise.resolve();
+
+function inTurn(start: () => Promise<Driver>): Promise<Driver> {
+  const started = lastStart.then(start);
+  lastStart = started.catch(() => {});
+  return started;
+}
+
 /** A client under test. */
 export interface Candidate {
   readonly name: string;
@@ -54,11 +63,17 @@ export class Trial {
     variables?: NodeJS.ProcessEnv,
   ): Promise<Driver> {
     const idle = settings === undefined ? this.#idle.pop() : undefined;
-    const driver = idle ?? new Driver(this.#candidate.command, variables);
-    this.#drivers.add(driver);
-    if (settings === undefined) this.#reusable.add(driver);
-    if (idle === undefined) await this.#connect(driver, settings);
-    return driver;
+    const keep = (driver: Driver): Driver => {
+      this.#drivers.add(driver);
+      if (settings === undefined) this.#reusable.add(driver);
+      return driver;
+    };
+    if (idle !== undefined) return keep(idle);
+    return inTurn(async () => {
+      const driver = keep(new Driver(this.#candidate.command, variables));
+      await this.#connect(driver, settings);
+      return driver;
+    });
   }
 
   /** Gives a driver a new client with these settings. That costs less than a new process. */
