@@ -89,6 +89,16 @@ export class PartitionSubscriptions {
     return this.#dispatchers.get(id) ?? this.#open(id);
   }
 
+  /** Like {@link dispatcher}, but refuses instead of returning undefined. */
+  requireDispatcher(id: SubscriptionId): SubscriptionDispatcher {
+    const dispatcher = this.dispatcher(id);
+    if (dispatcher !== undefined) return dispatcher;
+    const { definitions, state } = this.#options;
+    if (state.subscriptions.get(id) === undefined || definitions.wasDeleted(id)) throw unknown(id);
+    // This node's replica of the meta shard lags behind the partition.
+    throw new RefusalError('NOT_READY', `subscription ${id} is not known on this node yet; try again`);
+  }
+
   /** See StateMachine.prepareTransfer. It also covers the dispatchers that open meanwhile. */
   prepareHandOver(ready: () => void): () => void {
     this.#handOver.begin(ready);

@@ -75,7 +75,7 @@ import { encodePosition } from '../../state/subscription-command.ts';
 import { FLAG_PARKED, FLAG_PAUSED } from '../../state/subscription-rows.ts';
 import type { Appender } from '../append/appender.ts';
 import type { SubscriptionsContext } from '../dispatch/dispatch-context.ts';
-import { type PartitionSubscriptions, unknown } from '../dispatch/partition-subscriptions.ts';
+import type { PartitionSubscriptions } from '../dispatch/partition-subscriptions.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { type StepPageOptions, stepPage } from '../history/step-page.ts';
 import { keepsMovedIds } from '../ids/moved-id-expiry.ts';
@@ -615,9 +615,7 @@ export class GroupAdministration implements PartitionAdministration {
   }
 
   #dispatcher(subscription: SubscriptionId): SubscriptionDispatcher {
-    const dispatcher = this.#options.subscriptions.dispatcher(subscription);
-    if (dispatcher === undefined) throw unknown(subscription);
-    return dispatcher;
+    return this.#options.subscriptions.requireDispatcher(subscription);
   }
 
   #key(dispatcher: SubscriptionDispatcher, group: string): GroupKey {

@@ -310,3 +310,15 @@ describe('administration of a subscription in a partition', () => {
     expect((await lag(setup)).unsettled).toBe(3);
   });
 });
+
+it('a new leader that has not heard of a subscription yet does not call it unknown', async () => {
+  const setup = await parked();
+  setup.definitions.lag(ID);
+  await nextLeader(setup);
+  await expect(explain(setup, 'b')).rejects.toMatchObject({ code: 'NOT_READY' });
+  await expect(act(setup, 'b', { type: 'pause', ...ACTOR })).rejects.toMatchObject({ code: 'NOT_READY' });
+  setup.definitions.remove(ID);
+  await expect(explain(setup, 'b')).rejects.toMatchObject({ code: 'UNKNOWN_SUBSCRIPTION' });
+  setup.definitions.set(definition(ID));
+  expect(await explain(setup, 'b')).toMatchObject({ why: 'poison' });
+});
