@@ -47,6 +47,7 @@ export class Trial {
   readonly #cleanups: (() => unknown)[] = [];
   readonly #wires = new Map<string, Wire>();
   #failure: string | undefined;
+  #hasEnded = false;
 
   /** `idle` has the candidate's drivers that an earlier trial has left in good order. */
   constructor(testbed: Testbed, candidate: Candidate, idle: Driver[]) {
@@ -70,6 +71,7 @@ export class Trial {
     };
     if (idle !== undefined) return keep(idle);
     return inTurn(async () => {
+      if (this.#hasEnded) throw new Error('the trial ended before its driver could start');
       const driver = keep(new Driver(this.#candidate.command, variables));
       await this.#connect(driver, settings);
       return driver;
@@ -210,6 +212,7 @@ export class Trial {
   }
 
   async end(passed: boolean): Promise<void> {
+    this.#hasEnded = true;
     this.producer.abort();
     for (const [marker, wire] of this.#wires) {
       this.#testbed.network.forget(marker);

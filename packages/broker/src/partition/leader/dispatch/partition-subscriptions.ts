@@ -95,7 +95,7 @@ export class PartitionSubscriptions {
     if (dispatcher !== undefined) return dispatcher;
     const { definitions, state } = this.#options;
     if (state.subscriptions.get(id) === undefined || definitions.wasDeleted(id)) throw unknown(id);
-    // This node's replica of the meta shard lags behind the partition.
+    // This node's replica of the meta shard lags behind the partition, or the term has just ended.
     throw new RefusalError('NOT_READY', `subscription ${id} is not known on this node yet; try again`);
   }
 

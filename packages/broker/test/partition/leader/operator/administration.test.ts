@@ -317,8 +317,9 @@ it('a new leader that has not heard of a subscription yet does not call it unkno
   await nextLeader(setup);
   await expect(explain(setup, 'b')).rejects.toMatchObject({ code: 'NOT_READY' });
   await expect(act(setup, 'b', { type: 'pause', ...ACTOR })).rejects.toMatchObject({ code: 'NOT_READY' });
-  setup.definitions.remove(ID);
-  await expect(explain(setup, 'b')).rejects.toMatchObject({ code: 'UNKNOWN_SUBSCRIPTION' });
   setup.definitions.set(definition(ID));
   expect(await explain(setup, 'b')).toMatchObject({ why: 'poison' });
+  setup.definitions.remove(ID);
+  await nextLeader(setup);
+  await expect(explain(setup, 'b')).rejects.toMatchObject({ code: 'UNKNOWN_SUBSCRIPTION' });
 });
