@@ -9,7 +9,7 @@ import type { Testbed } from './testbed.ts';
 
 const POLL_MILLISECONDS = 25;
 
-/** Drivers start one after the other. Dozens of starts at once would leave no core for the nodes. */
+/** Drivers start one after the other. Many starts at once would leave no core for the nodes. */
 let lastStart: Promise<unknown> = Promise.resolve();
 
 function inTurn(start: () => Promise<Driver>): Promise<Driver> {
