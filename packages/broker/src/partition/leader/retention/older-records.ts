@@ -34,16 +34,17 @@ export class OlderRecords {
   }
 
   /**
-   * Returns a copy for a preview, with a search of its own. If the search is refused, the copy may
-   * count too many records, so no removal may use it.
+   * Returns a copy for a preview, with a search of its own. If the search is refused, `bound` says
+   * whether the copy counts too few records or too many. So no removal may use the copy.
    */
-  async forPreview(time: number, retentionMs: number): Promise<OlderRecords> {
+  async forPreview(time: number, retentionMs: number, bound: 'lower' | 'upper'): Promise<OlderRecords> {
     const copy = new OlderRecords(this.#source);
     copy.#found = this.#found;
     try {
       if (copy.needsSearch(time, retentionMs)) await copy.search(time);
     } catch (error) {
       if (!(error instanceof RefusalError)) throw error;
+      if (bound === 'lower') return copy;
       // Retention stops at the same damage, so it knows no more than the copy.
       if (error.code === 'RECORDS_DAMAGED') return copy;
       // A later search may succeed, and a count that is too low would skip a confirmation.

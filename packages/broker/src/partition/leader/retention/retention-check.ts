@@ -111,9 +111,15 @@ export class RetentionCheck {
 
   /** See Partition.previewRetention. */
   async preview(change: RetentionChange): Promise<RetentionPreview> {
-    const { clock, state, term } = this.#options;
+    const { clock, settings, state, term } = this.#options;
+    const { retentionMs, retentionBytes, subscription } = change;
     await term.confirm();
-    const older = await this.#older.forPreview(clock.wallTime() - change.retentionMs, change.retentionMs);
+    const keepsLimits =
+      retentionMs === settings().retentionMs && retentionBytes === settings().retentionBytes;
+    // Without a change, the preview counts what retention removes anyway. Commands subtract that
+    // count, so they would skip a confirmation if it were too high.
+    const bound = keepsLimits && subscription === 0 ? 'lower' : 'upper';
+    const older = await this.#older.forPreview(clock.wallTime() - retentionMs, retentionMs, bound);
     const waiting = await Promise.all(
       this.#staying(change).map((one) => WaitingGroups.preview(this.#options, one)),
     );

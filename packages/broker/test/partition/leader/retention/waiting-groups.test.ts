@@ -430,6 +430,13 @@ describe('a preview of other limits', () => {
     expect(await checked(setup)).toBe(2);
   });
 
+  it('counts only what is certain to go if the preview changes nothing', async () => {
+    const setup = await unsearchable('NOT_READY');
+    setup.settings = { ...setup.settings, retentionMs: RETENTION };
+    expect(await preview(setup, { retentionMs: RETENTION })).toEqual([2, 2]);
+    expect(await preview(setup, { retentionMs: RETENTION, subscription: 1 })).toEqual([5, 5]);
+  });
+
   it('counts what only the period after an action keeps', async () => {
     const setup = await parked();
     outlast(setup);
