@@ -1,7 +1,6 @@
-import { setTimeout as pass } from 'node:timers/promises';
 import { CONSUME_EVENT_KIND_ATTACHED, CONSUME_EVENT_KIND_LEADER_CHANGED } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
-import { consumeStream } from './consuming.ts';
+import { consumeStream, pass } from './consuming.ts';
 
 describe("a consumer's stream, when the topic gets more partitions", () => {
   it('is attached to new partitions of the topic, and told once who leads the others', async () => {

@@ -1,4 +1,3 @@
-import { setTimeout as pass } from 'node:timers/promises';
 import {
   CONSUME_EVENT_KIND_ATTACHED,
   CONSUME_EVENT_KIND_DRAINING,
@@ -15,7 +14,7 @@ import {
 import { describe, expect, it } from 'vitest';
 import { definition } from '../../partition/fake-definitions.ts';
 import type { FakeCluster } from '../fakes.ts';
-import { NOTHING, OPEN, consumeStream as setUp, turn } from './consuming.ts';
+import { NOTHING, OPEN, pass, consumeStream as setUp, turn } from './consuming.ts';
 import { delivery } from './fake-dispatch.ts';
 
 /** What ends a stream for a subscription that the node has not heard of, after `catchUp`. */

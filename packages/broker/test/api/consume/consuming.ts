@@ -1,3 +1,4 @@
+import { setTimeout } from 'node:timers/promises';
 import {
   type ConsumeRequest,
   type DecodedConsumeResponse,
@@ -10,6 +11,9 @@ import type { FakeDispatch } from './fake-dispatch.ts';
 
 /** Lets what is due run. */
 export const turn = (): Promise<void> => new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
+
+/** Waits, and lets the stream write. After a stall, its timer can fire in the same turn as ours. */
+export const pass = (milliseconds: number): Promise<void> => setTimeout(milliseconds).then(turn);
 
 export const NOTHING: ConsumeRequest = {
   open: null,
