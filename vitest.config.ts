@@ -1,6 +1,7 @@
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { TEST_SEED } from './scripts/lib/test-seed.mjs';
+import { sourceFiles } from './test/support/source-files.ts';
 
 type Settings = NonNullable<TestProjectInlineConfiguration['test']> & { setupFiles?: string[] };
 
@@ -14,8 +15,14 @@ const LONG_UNIT = [
   'packages/testkit/test/**/{deploy-simulation,fairness-cases,fairness-simulation}.test.ts',
 ];
 
+/** The product gives many warnings once per process, so an earlier file could use one up. */
+const COUNT_WARNINGS = sourceFiles('packages', ['.test.ts'])
+  .filter(({ text }) => /'emitWarning'|process\.(?:on|once)\('warning'/.test(text))
+  .map(({ path }) => path);
+
 /** These fake the global timers, count warnings or need fresh modules. They share no process. */
 const FAKE_TIMERS = [
+  ...COUNT_WARNINGS,
   'packages/broker/test/api/admin/groups.test.ts',
   'packages/broker/test/api/produce/produce.test.ts',
   'packages/cli/test/commands/idle-watch.test.ts',
