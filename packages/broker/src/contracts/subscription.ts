@@ -205,8 +205,8 @@ export interface ActionRecord extends Actor {
 
 /**
  * Administration at a partition's leader. Every method first lets a quorum confirm the leader's
- * term. It rejects with a RefusalError: NOT_LEADER, UNKNOWN_SUBSCRIPTION, UNKNOWN_GROUP, DEADLINE,
- * or another code that the API names for the call. Deadlines are monotonic milliseconds.
+ * term. It rejects with a RefusalError: NOT_LEADER, NOT_READY, UNKNOWN_SUBSCRIPTION, UNKNOWN_GROUP,
+ * DEADLINE, or another code that the API names for the call. Deadlines are monotonic milliseconds.
  */
 export interface PartitionAdministration extends PartitionDeletion, PartitionMoves, PartitionSteps {
   /**

@@ -34,8 +34,8 @@ export class OlderRecords {
   }
 
   /**
-   * Returns a copy for a preview, with a search of its own. If the search is refused, `bound` says
-   * whether the copy counts too few records or too many. So no removal may use the copy.
+   * Returns a copy for a preview, with a search of its own. After a temporary refusal, 'lower'
+   * keeps what is known, and 'upper' counts the whole segment. Retention must never use the copy.
    */
   async forPreview(time: number, retentionMs: number, bound: 'lower' | 'upper'): Promise<OlderRecords> {
     const copy = new OlderRecords(this.#source);

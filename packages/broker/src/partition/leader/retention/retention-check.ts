@@ -114,10 +114,11 @@ export class RetentionCheck {
     const { clock, settings, state, term } = this.#options;
     const { retentionMs, retentionBytes, subscription } = change;
     await term.confirm();
+    this.#requireDefinitions(change);
     const keepsLimits =
       retentionMs === settings().retentionMs && retentionBytes === settings().retentionBytes;
-    // Without a change, the preview counts what retention removes anyway. Commands subtract that
-    // count, so they would skip a confirmation if it were too high.
+    // Without a change, the preview counts what retention removes anyway. `subscription delete`
+    // asks only if it removes more than that, so this count must not be too high.
     const bound = keepsLimits && subscription === 0 ? 'lower' : 'upper';
     const older = await this.#older.forPreview(clock.wallTime() - retentionMs, retentionMs, bound);
     const waiting = await Promise.all(
@@ -228,6 +229,15 @@ export class RetentionCheck {
   #removes({ lowWatermark, firstIndex }: RetentionCut): boolean {
     const { state } = this.#options;
     return lowWatermark > state.lowWatermark || firstIndex > state.firstIndex;
+  }
+
+  /** Refuses while this node lacks a definition, because a preview would count too few messages. */
+  #requireDefinitions({ deleted, subscription }: RetentionChange): void {
+    const { definitions, state, subscriptions } = this.#options;
+    for (const { id } of state.subscriptions.all()) {
+      const isGone = definitions.wasDeleted(id) || (deleted && id === subscription);
+      if (!isGone) subscriptions.requireDispatcher(id);
+    }
   }
 
   /** The dispatchers of all subscriptions, except one that `change` deletes. */

@@ -430,11 +430,24 @@ describe('a preview of other limits', () => {
     expect(await checked(setup)).toBe(2);
   });
 
-  it('counts only what is certain to go if the preview changes nothing', async () => {
+  it('goes by the index if the search fails and the preview changes nothing', async () => {
     const setup = await unsearchable('NOT_READY');
     setup.settings = { ...setup.settings, retentionMs: RETENTION };
     expect(await preview(setup, { retentionMs: RETENTION })).toEqual([2, 2]);
     expect(await preview(setup, { retentionMs: RETENTION, subscription: 1 })).toEqual([5, 5]);
+  });
+
+  it('gives no count while a new leader has not heard of a subscription', async () => {
+    const setup = await unsearchable('RECORDS_DAMAGED');
+    const change = { retentionMs: RETENTION };
+    setup.definitions.lag(ID);
+    await nextLeader(setup);
+    await expect(preview(setup, change)).rejects.toMatchObject({ code: 'NOT_READY' });
+    expect(await preview(setup, { ...change, subscription: ID, deleted: true })).toEqual([2]);
+    setup.definitions.remove(ID);
+    expect(await preview(setup, change)).toEqual([2]);
+    setup.definitions.change(ID, {});
+    expect(await preview(setup, change)).toEqual([2, 2]);
   });
 
   it('counts what only the period after an action keeps', async () => {
