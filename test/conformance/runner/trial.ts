@@ -63,7 +63,7 @@ export class Trial {
     settings?: Pick<Connect, 'token' | 'sendTimeoutMs'>,
     variables?: NodeJS.ProcessEnv,
   ): Promise<Driver> {
-    const idle = settings === undefined ? this.#idle.pop() : undefined;
+    const idle = settings === undefined && !this.#hasEnded ? this.#idle.pop() : undefined;
     const keep = (driver: Driver): Driver => {
       this.#drivers.add(driver);
       if (settings === undefined) this.#reusable.add(driver);
