@@ -21,7 +21,7 @@ const COUNT_WARNINGS = sourceFiles('packages', ['.test.ts'])
   .map(({ path }) => path);
 
 /** These fake the global timers, count warnings or need fresh modules. They share no process. */
-const FAKE_TIMERS = [
+const OWN_PROCESS = [
   ...COUNT_WARNINGS,
   'packages/broker/test/api/admin/groups.test.ts',
   'packages/broker/test/api/produce/produce.test.ts',
@@ -31,11 +31,10 @@ const FAKE_TIMERS = [
   'packages/client/test/connection/consume-call.test.ts',
   'packages/client/test/connection/{produce-stream,reply-streams}.test.ts',
   'packages/client/test/consumer/postpone.test.ts',
-  'packages/client/test/producer/{send-id,timers}.test.ts',
+  'packages/client/test/producer/timers.test.ts',
   'packages/console/test/messages.test.ts',
   'packages/sqs/test/{held-groups,receipt-log}.test.ts',
-  'packages/storage/test/files/node-file-system.linux.test.ts',
-  'packages/testing/test/{calls,test-broker}.test.ts',
+  'packages/testing/test/test-broker.test.ts',
 ];
 
 /** Tests outside `packages/` that start no node. */
@@ -136,9 +135,9 @@ export default defineConfig({
         // So a test must leave no state behind in a module or a global.
         { ...inProcess, isolate: false, setupFiles: ['test/support/restore-globals.ts'] },
         ['packages/*/test/**/*.test.ts', ...WITHOUT_NODES],
-        [...LONG_UNIT, ...FAKE_TIMERS],
+        [...LONG_UNIT, ...OWN_PROCESS],
       ),
-      project('fake-timers', 0, inProcess, FAKE_TIMERS),
+      project('fake-timers', 0, inProcess, OWN_PROCESS),
       project('smoke', 1, alone, SMOKE),
       project('conformance', 1, alone, CONFORMANCE),
       project(

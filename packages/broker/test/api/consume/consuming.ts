@@ -12,7 +12,10 @@ import type { FakeDispatch } from './fake-dispatch.ts';
 /** Lets what is due run. */
 export const turn = (): Promise<void> => new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
 
-/** Waits, and lets the stream write. After a stall, its timer can fire in the same turn as ours. */
+/**
+ * Waits, then lets the stream write. On a busy machine, the stream's timer and the test's timer can
+ * fire in the same turn.
+ */
 export const pass = (milliseconds: number): Promise<void> => setTimeout(milliseconds).then(turn);
 
 export const NOTHING: ConsumeRequest = {
