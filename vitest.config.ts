@@ -137,7 +137,7 @@ export default defineConfig({
         ['packages/*/test/**/*.test.ts', ...WITHOUT_NODES],
         [...LONG_UNIT, ...OWN_PROCESS],
       ),
-      project('fake-timers', 0, inProcess, OWN_PROCESS),
+      project('own-process', 0, inProcess, OWN_PROCESS),
       project('smoke', 1, alone, SMOKE),
       project('conformance', 1, alone, CONFORMANCE),
       project(

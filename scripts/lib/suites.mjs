@@ -15,7 +15,7 @@ import { TEST_SEED } from './test-seed.mjs';
  * @property {string} [note] printed before the tests run
  */
 
-const QUICK = ['unit', 'fake-timers', 'smoke'];
+const QUICK = ['unit', 'own-process', 'smoke'];
 const IN_PROCESS = ['long-unit', 'simulations', 'mutants'];
 const CLUSTER = ['shared-cluster', 'cluster'];
 const CLUSTER_PROOFS = ['light-proofs', 'cluster-proofs'];
