@@ -93,6 +93,8 @@ export interface Partition {
   /**
    * Counts what retention would remove now after a change, and changes nothing. Refuses if this
    * replica does not lead.
+   * Refuses with NOT_READY while it lacks a subscription's definition, unless `change` is a
+   * deletion.
    */
   previewRetention(change: RetentionChange): Promise<RetentionPreview>;
   readonly timers: PartitionTimers;

@@ -114,11 +114,12 @@ export class RetentionCheck {
     const { clock, settings, state, term } = this.#options;
     const { retentionMs, retentionBytes, subscription } = change;
     await term.confirm();
-    this.#requireDefinitions(change);
+    // `subscription delete` does not ask after a refusal, so a partial count protects it better.
+    if (!change.deleted) this.#requireDefinitions();
     const keepsLimits =
       retentionMs === settings().retentionMs && retentionBytes === settings().retentionBytes;
     // Without a change, the preview counts what retention removes anyway. `subscription delete`
-    // asks only if it removes more than that, so this count must not be too high.
+    // asks only if the deletion removes more, so this count must not be too high.
     const bound = keepsLimits && subscription === 0 ? 'lower' : 'upper';
     const older = await this.#older.forPreview(clock.wallTime() - retentionMs, retentionMs, bound);
     const waiting = await Promise.all(
@@ -232,11 +233,10 @@ export class RetentionCheck {
   }
 
   /** Refuses while this node lacks a definition, because a preview would count too few messages. */
-  #requireDefinitions({ deleted, subscription }: RetentionChange): void {
+  #requireDefinitions(): void {
     const { definitions, state, subscriptions } = this.#options;
     for (const { id } of state.subscriptions.all()) {
-      const isGone = definitions.wasDeleted(id) || (deleted && id === subscription);
-      if (!isGone) subscriptions.requireDispatcher(id);
+      if (!definitions.wasDeleted(id)) subscriptions.requireDispatcher(id);
     }
   }
 

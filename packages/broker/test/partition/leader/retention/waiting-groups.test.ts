@@ -437,17 +437,21 @@ describe('a preview of other limits', () => {
     expect(await preview(setup, { retentionMs: RETENTION, subscription: 1 })).toEqual([5, 5]);
   });
 
-  it('gives no count while a new leader has not heard of a subscription', async () => {
-    const setup = await unsearchable('RECORDS_DAMAGED');
-    const change = { retentionMs: RETENTION };
+  it.each([
+    ['definition', (setup: Setup) => setup.definitions.change(ID, {}), [2, 2]],
+    ['deletion', (setup: Setup) => setup.definitions.remove(ID), [2]],
+  ])("is refused until a new leader has heard of a subscription's %s", async (_, hear, counts) => {
+    const setup = await subscribed({});
+    await produce(setup, 'a1 b1');
     setup.definitions.lag(ID);
     await nextLeader(setup);
+    outlast(setup);
+    const change = { retentionMs: RETENTION };
     await expect(preview(setup, change)).rejects.toMatchObject({ code: 'NOT_READY' });
-    expect(await preview(setup, { ...change, subscription: ID, deleted: true })).toEqual([2]);
-    setup.definitions.remove(ID);
-    expect(await preview(setup, change)).toEqual([2]);
-    setup.definitions.change(ID, {});
-    expect(await preview(setup, change)).toEqual([2, 2]);
+    // The preview of another subscription's deletion still gets an answer.
+    expect(await preview(setup, { ...change, subscription: ID + 1, deleted: true })).toEqual([0]);
+    hear(setup);
+    expect(await preview(setup, change)).toEqual(counts);
   });
 
   it('counts what only the period after an action keeps', async () => {
