@@ -448,7 +448,8 @@ describe('a preview of other limits', () => {
     outlast(setup);
     const change = { retentionMs: RETENTION };
     await expect(preview(setup, change)).rejects.toMatchObject({ code: 'NOT_READY' });
-    // The preview of another subscription's deletion still gets an answer.
+    // The preview of a deletion still gets an answer, for this subscription and for another.
+    expect(await preview(setup, { ...change, subscription: ID, deleted: true })).toEqual([2]);
     expect(await preview(setup, { ...change, subscription: ID + 1, deleted: true })).toEqual([0]);
     hear(setup);
     expect(await preview(setup, change)).toEqual(counts);
