@@ -170,7 +170,8 @@ export class IdleGroups {
       () => woken.length,
       (at) => {
         const group = woken[at] as GroupNumber;
-        if (!sleep.woken.has(group)) return;
+        // After the term, `woken` still lists the groups that leave memory.
+        if (!this.#isActive || !sleep.woken.has(group)) return;
         if (isInUse(group)) sleep.forgetWoken(group);
         else if (areTooMany || isRead(group)) groups.push(group);
       },
@@ -206,6 +207,7 @@ export class IdleGroups {
       while (groups.length > 0 && commands.length < COMMANDS_AT_ONCE / this.#options.partitionCount()) {
         const { slices } = this;
         if (slices.over) await slices.next();
+        if (!this.#isActive) break;
         const begun = clock.now();
         const some = groups.splice(slices.isPaced ? -PACED_GROUPS_MAX : -COMMAND_GROUPS_MAX);
         commands.push(this.#propose(some.filter(isDue).filter(this.#freeTest())));

@@ -1,6 +1,7 @@
 import { GROUP_IDLE_MILLISECONDS_MIN, type TopicSettings } from '@seriatim/protocol';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { SubscriptionId } from '../../../../src/contracts/subscription.ts';
+import { GroupExpiry } from '../../../../src/partition/leader/expiry/group-expiry.ts';
 import { BackgroundPace } from '../../../../src/runtime/background-pace.ts';
 import { timeSlices } from '../../../../src/runtime/time-slices.ts';
 import { batch } from '../../batches.ts';
@@ -12,12 +13,13 @@ import {
   IDLE,
   pass,
   proposeSleep,
+  send,
   sleep,
   subscribe,
   TTL,
   withGroups,
 } from '../../sleep/sleeping.ts';
-import { consumer, pass as jump } from '../dispatch/subscribed.ts';
+import { consumer, pass as jump, nextLeader } from '../dispatch/subscribed.ts';
 
 describe('an idle group', () => {
   it('sleeps after its time, and only then loses its route', async () => {
@@ -72,6 +74,34 @@ describe('an idle group', () => {
     await pass(setup, 2 * IDLE);
     expect(awake(setup, 'ab')).toBe('b');
   });
+});
+
+describe('a clean-up whose term ends', () => {
+  it.each([1, 2, 3, 4])(
+    'survives if the next leader puts a woken group to sleep during rest %i',
+    async (rest) => {
+      // With the last offset 0, the group would look unchanged when it has left memory.
+      const setup = await withGroups('aa');
+      await sleep(setup);
+      await send(setup, { group: 'a' });
+      const rounds = vi.spyOn(GroupExpiry.prototype, 'runRound');
+      onTestFinished(() => rounds.mockRestore());
+      const slices = timeSlices(setup.clock, 'background');
+      const resting: (() => void)[] = [];
+      let rests = 0;
+      Object.defineProperty(slices, 'over', { value: true });
+      slices.next = () => new Promise((resume) => (++rests === rest ? resting.push(resume) : resume()));
+      await pass(setup, IDLE);
+      expect([resting.length, awake(setup, 'a')]).toEqual([1, 'a']);
+      const round = rounds.mock.results.at(-1)?.value;
+
+      await nextLeader(setup);
+      await sleep(setup);
+      resting[0]?.();
+      await answered(setup, round);
+      expect(setup.partition.sleepingCount()).toBe(1);
+    },
+  );
 });
 
 describe('many idle groups', () => {
