@@ -2,6 +2,8 @@ import { RefusalError } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
 import type { SealedGroups } from '../../../src/contracts/move.ts';
 import { SKEW_MILLISECONDS_MAX } from '../../../src/contracts/node-time.ts';
+import { LaterStays } from '../../../src/partition/leader/moves/later-stays.ts';
+import { keyOfGroup } from '../../../src/partition/state/group-key.ts';
 import { COMMAND_LASTING_WAKE } from '../../../src/partition/state/sleep-command.ts';
 import { commit, set, stored } from '../leader/append/timing.ts';
 import type { Setup } from '../setup.ts';
@@ -51,6 +53,27 @@ async function twoPartitions(others: Services = {}) {
 }
 
 describe('a group that has moved', () => {
+  it('is left out of a count of later messages if it goes to sleep during the count', async () => {
+    const { first, second, move, passBoth, inMemory } = await twoPartitions();
+    await move(first, second);
+    await move(second, first);
+    await move(first, second);
+    const { state } = first.partition;
+    let lookUps = 0;
+    const later = new LaterStays({
+      clock: first.clock,
+      state,
+      hasSafeguards: () => true,
+      movesOf: () => second.partition.administration,
+      partitionOf: async () => {
+        if (++lookUps === 2) await passBoth(IDLE);
+        return 1;
+      },
+    });
+    expect(await later.messages(state.former.numbers().map(keyOfGroup))).toEqual(new Map());
+    expect([lookUps, inMemory()[0]]).toEqual([2, 0]);
+  });
+
   it('sleeps in all its stays, is read there, and continues its sequence', async () => {
     const { first, second, move, passBoth, inMemory, asleep } = await twoPartitions();
     await move(first, second);

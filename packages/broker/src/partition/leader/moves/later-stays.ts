@@ -39,7 +39,10 @@ export class LaterStays {
     }
     const counts = new Map<GroupKey, number>();
     const count = async ([partition, some]: readonly [number, readonly GroupKey[]]): Promise<void> => {
-      for (const [key, stays] of await unlessRefused(() => this.#ask(partition, some), [])) {
+      // A group may have left memory during the look-up of another.
+      const awake = some.filter((key) => this.has(key));
+      if (awake.length === 0) return;
+      for (const [key, stays] of await unlessRefused(() => this.#ask(partition, awake), [])) {
         for (const { messages } of stays) counts.set(key, (counts.get(key) ?? 0) + messages);
       }
     };
