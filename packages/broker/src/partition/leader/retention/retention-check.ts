@@ -114,7 +114,8 @@ export class RetentionCheck {
     const { clock, settings, state, term } = this.#options;
     const { retentionMs, retentionBytes, subscription } = change;
     await term.confirm();
-    // `subscription delete` does not ask after a refusal, so a partial count protects it better.
+    // If one partition refuses, `subscription delete` only warns. With a low count, it still asks
+    // for confirmation when other partitions would lose messages.
     if (!change.deleted) this.#requireDefinitions();
     const keepsLimits =
       retentionMs === settings().retentionMs && retentionBytes === settings().retentionBytes;
