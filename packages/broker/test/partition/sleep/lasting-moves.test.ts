@@ -1,7 +1,11 @@
 import { RefusalError } from '@seriatim/protocol';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import type { SealedGroups } from '../../../src/contracts/move.ts';
 import { SKEW_MILLISECONDS_MAX } from '../../../src/contracts/node-time.ts';
+import {
+  HandlerTimers,
+  type HandlerTimersOptions,
+} from '../../../src/partition/leader/dispatch/timers/handler-timers.ts';
 import { LaterStays } from '../../../src/partition/leader/moves/later-stays.ts';
 import { keyOfGroup } from '../../../src/partition/state/group-key.ts';
 import { COMMAND_LASTING_WAKE } from '../../../src/partition/state/sleep-command.ts';
@@ -53,6 +57,28 @@ async function twoPartitions(others: Services = {}) {
 }
 
 describe('a group that has moved', () => {
+  it('causes no question for its timers if it sleeps before that question has its turn', async () => {
+    const { first, second, move, passBoth } = await twoPartitions();
+    await move(first, second);
+    const { state } = first.partition;
+    const askHandlerTimers = vi.fn(async () => []);
+    const timers = new HandlerTimers({
+      applied: { id: 1 },
+      askHandlerTimers,
+      clock: first.clock,
+      outboxes: { hasUnsentTimers: () => false },
+      progress: { effects: {} },
+      state,
+    } as unknown as HandlerTimersOptions);
+    const keys = state.former.numbers().map(keyOfGroup);
+    const fetchAll = () => Promise.all(keys.map((key) => timers.fetch(key)));
+    await fetchAll();
+    expect(askHandlerTimers).toHaveBeenCalledOnce();
+    await passBoth(IDLE);
+    await fetchAll();
+    expect(askHandlerTimers).toHaveBeenCalledOnce();
+  });
+
   it('is left out of a count of later messages if it goes to sleep during the count', async () => {
     const { first, second, move, passBoth, inMemory } = await twoPartitions();
     await move(first, second);

@@ -170,7 +170,7 @@ export class IdleGroups {
       () => woken.length,
       (at) => {
         const group = woken[at] as GroupNumber;
-        // After the term, `woken` still lists the groups that leave memory.
+        // After the term ends, `woken` can list groups that have left memory.
         if (!this.#isActive || !sleep.woken.has(group)) return;
         if (isInUse(group)) sleep.forgetWoken(group);
         else if (areTooMany || isRead(group)) groups.push(group);

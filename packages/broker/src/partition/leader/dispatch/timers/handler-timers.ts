@@ -233,6 +233,8 @@ export class HandlerTimers {
   /** Asks for the list of a group that has moved on. After a failure, {@link of} stays as it is. */
   async fetch(key: GroupKey): Promise<void> {
     const { applied, askHandlerTimers, clock, outboxes, progress, state, topic } = this.#options;
+    // The group may have left memory while its question was queued.
+    if (!this.isRemote(key)) return;
     if (outboxes.hasUnsentTimers(applied.id, key, progress.effects.source)) return;
     const remote = this.#remoteOf(key);
     const { confirmed } = remote;
