@@ -1,0 +1,31 @@
+import { expect, it } from 'vitest';
+import { LaterStays, type LaterStaysOptions } from '../../../../src/partition/leader/moves/later-stays.ts';
+import {
+  type GroupKey,
+  type GroupNumber,
+  groupOfKey,
+  keyOfGroup,
+} from '../../../../src/partition/state/group-key.ts';
+
+it('counts the other groups if one leaves memory during the count', async () => {
+  const [a, b] = [1 as GroupNumber, 2 as GroupNumber];
+  const former = new Map([
+    [a, 'a'],
+    [b, 'b'],
+  ]);
+  const later = new LaterStays({
+    clock: { now: () => 0 },
+    hasSafeguards: () => true,
+    state: {
+      former,
+      nameOf: (key: GroupKey) => former.get(groupOfKey(key)),
+      records: { routeEpoch: () => 1 },
+    },
+    movesOf: () => ({ stays: async (names: string[]) => names.map(() => [{ routeEpoch: 2, messages: 3 }]) }),
+    partitionOf: async (name: string) => {
+      if (name === 'b') former.delete(a);
+      return 1;
+    },
+  } as unknown as LaterStaysOptions);
+  expect(await later.messages([a, b].map(keyOfGroup))).toEqual(new Map([[keyOfGroup(b), 3]]));
+});
