@@ -15,6 +15,9 @@ import type { Partition } from '../../contracts/partition.ts';
 import type { CheckedStep } from '../../contracts/steps.ts';
 import type { ConsumeCredit, CreditTaker } from './consume-credit.ts';
 
+/** A delivery's parts are joined if their average size is at most this. */
+const SMALL_PART_BYTES_MAX = 256;
+
 /** The stream of a {@link PartitionConsumer}, which hears what happens at the partition. */
 export interface ConsumerStream {
   readonly credit: ConsumeCredit;
@@ -234,7 +237,15 @@ export class PartitionConsumer implements ConsumerSink, CreditTaker {
 
 /** Gives the delivery in a form that the consumers of earlier releases can read too. */
 function forAllReleases(delivery: Delivery): Delivery {
-  const body = delivery.body.map(withReachableGroups);
+  const body = joinSmallParts(delivery).map(withReachableGroups);
   if (body.every((part, index) => part === delivery.body[index])) return delivery;
   return { ...delivery, body, bodyBytes: body.reduce((sum, { length }) => sum + length, 0) };
+}
+
+/**
+ * The parts of a body are scattered in memory, so a walk over their fields waits for one cache miss
+ * after another. For small parts, it is faster to copy them first.
+ */
+function joinSmallParts({ body, bodyBytes }: Delivery): readonly Uint8Array[] {
+  return body.length > 1 && bodyBytes <= body.length * SMALL_PART_BYTES_MAX ? [Buffer.concat(body)] : body;
 }

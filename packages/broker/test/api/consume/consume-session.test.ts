@@ -10,6 +10,7 @@ import {
   SETTLEMENT_KIND_POSTPONE,
   TIMER_KEEPING_BROKER,
   TIMER_KEEPING_CONSUMER,
+  WireWriter,
 } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
 import { definition } from '../../partition/fake-definitions.ts';
@@ -134,6 +135,27 @@ describe("a consumer's stream", () => {
       partition: 0,
       leaderAddress: 'host2:7101',
     });
+  });
+
+  it.each([1, 1_000])('gives the group before a long time stamp, in parts with %i bytes', async (size) => {
+    const { dispatch, responses, open } = setUp();
+    await open({}, 5);
+    const field = (number: number, bytes: Buffer) => {
+      const writer = new WireWriter(16);
+      writer.varint(number * 8 + 2);
+      writer.varint(bytes.length);
+      writer.raw(bytes);
+      return Buffer.from(writer.take());
+    };
+    const [value, group] = [field(2, Buffer.alloc(size)), field(3, Buffer.from('g'))];
+    const stamp = Buffer.from('20ffffffffffffffff7f', 'hex');
+    const plain = Buffer.concat([value, group]);
+    const body = [plain, Buffer.concat([value, stamp, group]), plain].map((one) => field(15, one));
+    dispatch(0).attachment.sink.deliver({ ...delivery(1, 3), body, bodyBytes: Buffer.concat(body).length });
+    const messages = responses.flatMap(({ bytes, messageStarts, messageEnds }) =>
+      messageStarts.map((start, row) => bytes.subarray(start, messageEnds[row])),
+    );
+    expect(messages).toEqual([plain, Buffer.concat([group, value, stamp]), plain]);
   });
 
   it('shares its credit among partitions and stops at a full stream', async () => {
