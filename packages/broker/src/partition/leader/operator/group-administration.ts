@@ -570,14 +570,18 @@ export class GroupAdministration implements PartitionAdministration {
 
   async #parkedStatus(dispatcher: SubscriptionDispatcher, key: GroupKey): Promise<ParkedGroupStatus | null> {
     const { rows } = dispatcher.applied;
-    const at = rows.find(key);
-    if (at < 0 || (rows.flags(at) & FLAG_PARKED) === 0) return null;
-    const row = rows.row(at);
+    const isParked = (): boolean => {
+      const at = rows.find(key);
+      return at >= 0 && (rows.flags(at) & FLAG_PARKED) !== 0;
+    };
+    if (!isParked()) return null;
+    const row = rows.row(rows.find(key));
     const detail = rows.details.get(key);
     // List the group even if its head can't be read now.
     const head = await dispatcher.kept.head(key, row.next).catch(() => undefined);
     const timer = await headAhead(dispatcher, key, row).catch(() => null);
-    // It may have been resolved during the read, and have left memory.
+    // It may have been resolved during the read. Its number may then be free, or another group's.
+    if (!isParked()) return null;
     if (key > UNGROUPED_KEY && !dispatcher.state.names.has(groupOfKey(key))) return null;
     const isGone = head !== undefined && isHeadGone(key, row, head, this.#options.state.lowWatermark);
     const last =

@@ -1,6 +1,7 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { causeOf } from '../../../../src/contracts/causes.ts';
 import type { GroupAction, ParkedFilter, SubscriptionId } from '../../../../src/contracts/subscription.ts';
+import { KeptRuns } from '../../../../src/partition/leader/dispatch/kept-runs.ts';
 import { LaterStays } from '../../../../src/partition/leader/moves/later-stays.ts';
 import type { GroupAdministration } from '../../../../src/partition/leader/operator/group-administration.ts';
 import { PartitionState } from '../../../../src/partition/state/partition-state.ts';
@@ -99,6 +100,17 @@ describe('parked groups by name', () => {
     const asked = setup.partition.administration.parkedByName(ID, all, 1, setup.clock.time + 1_000);
     await turn(setup);
     expect(await asked).toMatchObject([{ group: 'b' }]);
+  });
+
+  it('leave out a group that is resolved while its head is read', async () => {
+    const setup = await parked();
+    const reading = vi.spyOn(KeptRuns.prototype, 'head').mockImplementationOnce(async () => {
+      await act(setup, 'b', { type: 'discard', headSequence: 1, ...ACTOR });
+      return null;
+    });
+    onTestFinished(() => reading.mockRestore());
+    expect(await listParked(setup)).toEqual([]);
+    expect(reading).toHaveBeenCalled();
   });
 });
 
