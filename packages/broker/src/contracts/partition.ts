@@ -92,9 +92,8 @@ export interface Partition {
   groupCount(): number;
   /**
    * Counts what retention would remove now after a change, and changes nothing. Refuses if this
-   * replica does not lead.
-   * Refuses with NOT_READY while it lacks a subscription's definition, unless `change` is a
-   * deletion.
+   * replica does not lead. While the node lacks a subscription's definition, the count for a
+   * deletion can be too high, and each other change is refused with NOT_READY.
    */
   previewRetention(change: RetentionChange): Promise<RetentionPreview>;
   readonly timers: PartitionTimers;

@@ -1,7 +1,7 @@
 import { isFuture, timeAgo } from '../../../contracts/node-time.ts';
 import type { RetentionChange, RetentionPreview } from '../../../contracts/partition.ts';
 import type { KeptMessages } from '../../../contracts/repair.ts';
-import type { SubscriptionDefinitions } from '../../../contracts/subscription.ts';
+import type { SubscriptionDefinitions, SubscriptionId } from '../../../contracts/subscription.ts';
 import type { RecordSource, SegmentView } from '../../read/record-source.ts';
 import { encodeRemoveBefore } from '../../state/command.ts';
 import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
@@ -111,12 +111,13 @@ export class RetentionCheck {
 
   /** See Partition.previewRetention. */
   async preview(change: RetentionChange): Promise<RetentionPreview> {
-    const { clock, settings, state, term } = this.#options;
+    const { clock, settings, state, subscriptions, term } = this.#options;
     const { retentionMs, retentionBytes, subscription } = change;
     await term.confirm();
-    // If one partition refuses, `subscription delete` only warns. With a low count, it still asks
-    // for confirmation when other partitions would lose messages.
-    if (!change.deleted) this.#requireDefinitions();
+    // After a refusal, `subscription delete` would not ask for confirmation. So it gets a count
+    // even if a definition stays unknown, and that count can be too high.
+    if (change.deleted) await this.#awaitDefinitions();
+    else for (const id of this.#unknownSubscriptions()) subscriptions.requireDispatcher(id);
     const keepsLimits =
       retentionMs === settings().retentionMs && retentionBytes === settings().retentionBytes;
     // Without a change, the preview counts what retention removes anyway. `subscription delete`
@@ -198,7 +199,10 @@ export class RetentionCheck {
     let waiting = Math.min(...waitingFrom);
     if (clock.now() - this.#fullSince >= FULL_MILLISECONDS_MIN)
       waiting = yieldToDisk(segments, limits, wallTime, waiting);
-    const needed = neededFrom(definitions, state.subscriptions, change?.subscription);
+    // An unknown subscription keeps messages only until its definition arrives, unless it has
+    // `retainUnread`. So a preview must count these messages.
+    const except = change === undefined ? [] : [change.subscription, ...this.#unknownSubscriptions()];
+    const needed = neededFrom(definitions, state.subscriptions, except);
     // A preview must also count the messages that go a few minutes later.
     const young = change === undefined ? this.#youngFrom(segments) : Number.POSITIVE_INFINITY;
     // Otherwise the copies of live states would push out messages that have just arrived.
@@ -233,12 +237,18 @@ export class RetentionCheck {
     return lowWatermark > state.lowWatermark || firstIndex > state.firstIndex;
   }
 
-  /** Refuses while this node lacks a definition, because a preview would count too few messages. */
-  #requireDefinitions(): void {
-    const { definitions, state, subscriptions } = this.#options;
-    for (const { id } of state.subscriptions.all()) {
-      if (!definitions.wasDeleted(id)) subscriptions.requireDispatcher(id);
-    }
+  /** The ids of the partition's subscriptions whose definition has not reached this node. */
+  #unknownSubscriptions(): SubscriptionId[] {
+    const { definitions, state } = this.#options;
+    return [...state.subscriptions.all()]
+      .map(({ id }) => id)
+      .filter((id) => definitions.subscriptionById(id) === undefined && !definitions.wasDeleted(id));
+  }
+
+  /** Waits a short time for missing definitions. It also resolves if they don't arrive. */
+  async #awaitDefinitions(): Promise<void> {
+    const { catchUp, clock } = this.#options;
+    if (this.#unknownSubscriptions().length > 0) await succeeds(catchUp(clock.now() + CATCH_UP_MILLISECONDS));
   }
 
   /** The dispatchers of all subscriptions, except one that `change` deletes. */
@@ -280,18 +290,18 @@ export class RetentionCheck {
 /**
  * Returns the first offset that a subscription with `retainUnread` has not settled, as far as its
  * progress is replicated. Infinity: there is none. If this node does not know the definition of a
- * subscription yet, it assumes `retainUnread`. The subscription `except` does not count.
+ * subscription yet, it assumes `retainUnread`. The subscriptions in `except` don't count.
  */
 export function neededFrom(
   definitions: SubscriptionDefinitions,
   state: SubscriptionsState,
-  except = 0,
+  except: readonly number[] = [],
 ): number {
   let needed = Number.POSITIVE_INFINITY;
   for (const progress of state.all()) {
     const { id } = progress;
     const retains = definitions.subscriptionById(id)?.retainUnread ?? !definitions.wasDeleted(id);
-    if (retains && id !== except) needed = Math.min(needed, oldestUnsettledOfAll(progress));
+    if (retains && !except.includes(id)) needed = Math.min(needed, oldestUnsettledOfAll(progress));
   }
   return needed;
 }
