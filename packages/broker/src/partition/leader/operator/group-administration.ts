@@ -209,9 +209,8 @@ export class GroupAdministration implements PartitionAdministration {
     deadline: number,
   ): Promise<readonly ParkedGroupStatus[]> {
     return this.#byAwake(after === null ? [] : [after], deadline, async () => {
-      const dispatcher = this.#dispatcher(subscription);
-      const from = after === null ? NO_KEY : this.#key(dispatcher, after);
-      return this.#parkedPage(dispatcher, async () => {
+      const from = after === null ? NO_KEY : this.#key(this.#dispatcher(subscription), after);
+      return this.#parkedPage(subscription, async (dispatcher) => {
         const { rows } = dispatcher.applied;
         const keys = new FirstItems<GroupKey>(PARKED_PAGE_MAX, (a, b) => a - b);
         await timeSlices(this.#options.clock).each(
@@ -232,8 +231,7 @@ export class GroupAdministration implements PartitionAdministration {
     deadline: number,
   ): Promise<readonly ParkedGroupStatus[]> {
     return this.#by(deadline, async () => {
-      const dispatcher = this.#dispatcher(subscription);
-      return this.#parkedPage(dispatcher, async () => {
+      return this.#parkedPage(subscription, async (dispatcher) => {
         const first = new FirstItems<Parking>(limit, byGroupName);
         await eachParked(dispatcher, (one) => {
           if (selects(filter, one.group, () => one.cause.id)) first.add(one);
@@ -553,11 +551,12 @@ export class GroupAdministration implements PartitionAdministration {
 
   /** The groups whose keys `find` gives. It leaves out the groups that are resolved meanwhile. */
   async #parkedPage(
-    dispatcher: SubscriptionDispatcher,
-    find: () => Promise<GroupKey[]>,
+    subscription: SubscriptionId,
+    find: (dispatcher: SubscriptionDispatcher) => Promise<GroupKey[]>,
   ): Promise<ParkedGroupStatus[]> {
+    const dispatcher = this.#dispatcher(subscription);
     const found: ParkedGroupStatus[] = [];
-    const parked = [...new Set(await find())];
+    const parked = [...new Set(await find(dispatcher))];
     const later = await this.#later.messages(parked);
     for (const key of parked) {
       const status = await this.#parkedStatus(dispatcher, key);
@@ -565,29 +564,25 @@ export class GroupAdministration implements PartitionAdministration {
     }
     // A page without a name would end the list, although more groups might follow.
     const isEmptied = found.length < parked.length && found.every(({ group }) => group === '');
-    return isEmptied ? this.#parkedPage(dispatcher, find) : found;
+    return isEmptied ? this.#parkedPage(subscription, find) : found;
   }
 
   async #parkedStatus(dispatcher: SubscriptionDispatcher, key: GroupKey): Promise<ParkedGroupStatus | null> {
     const { rows } = dispatcher.applied;
-    const isParked = (): boolean => {
-      const at = rows.find(key);
-      return at >= 0 && (rows.flags(at) & FLAG_PARKED) !== 0;
-    };
-    if (!isParked()) return null;
+    if (!isStillParked(dispatcher, key)) return null;
     const row = rows.row(rows.find(key));
     const detail = rows.details.get(key);
+    // During the reads, the group may be resolved, and another group may get its number.
+    const group = dispatcher.state.nameOf(key);
+    const last =
+      key === UNGROUPED_KEY ? row.settled + 1 : this.#options.state.records.lastSequence(groupOfKey(key));
     // List the group even if its head can't be read now.
     const head = await dispatcher.kept.head(key, row.next).catch(() => undefined);
     const timer = await headAhead(dispatcher, key, row).catch(() => null);
-    // It may have been resolved during the read. Its number may then be free, or another group's.
-    if (!isParked()) return null;
-    if (key > UNGROUPED_KEY && !dispatcher.state.names.has(groupOfKey(key))) return null;
+    if (!isStillParked(dispatcher, key)) return null;
     const isGone = head !== undefined && isHeadGone(key, row, head, this.#options.state.lowWatermark);
-    const last =
-      key === UNGROUPED_KEY ? row.settled + 1 : this.#options.state.records.lastSequence(groupOfKey(key));
     return {
-      group: dispatcher.state.nameOf(key),
+      group,
       routeEpoch: row.routeEpoch,
       headSequence: timer?.sequence ?? row.settled + 1,
       headOffset: timer?.offset ?? (isGone ? row.next : (head?.offset ?? row.next)),
@@ -676,4 +671,9 @@ async function startOffset(start: StartPosition, log: LogReader): Promise<number
     default:
       return log.offsetAtTime(start.time);
   }
+}
+
+/** After a reset or a deletion of its subscription, a dispatcher's rows are out of date. */
+function isStillParked({ applied, state }: SubscriptionDispatcher, key: GroupKey): boolean {
+  return state.subscriptions.get(applied.id) === applied && (applied.rows.flagsOf(key) & FLAG_PARKED) !== 0;
 }

@@ -4,6 +4,7 @@ import type { GroupAction, ParkedFilter, SubscriptionId } from '../../../../src/
 import { KeptRuns } from '../../../../src/partition/leader/dispatch/kept-runs.ts';
 import { LaterStays } from '../../../../src/partition/leader/moves/later-stays.ts';
 import type { GroupAdministration } from '../../../../src/partition/leader/operator/group-administration.ts';
+import { defaultPartitionConfig } from '../../../../src/partition/state/config.ts';
 import { PartitionState } from '../../../../src/partition/state/partition-state.ts';
 import { peek, type Setup, settle } from '../../setup.ts';
 import { store } from '../append/appending.ts';
@@ -12,6 +13,7 @@ import {
   consumer,
   nextLeader,
   pass,
+  pin,
   produce,
   progress,
   remove,
@@ -111,6 +113,29 @@ describe('parked groups by name', () => {
     onTestFinished(() => reading.mockRestore());
     expect(await listParked(setup)).toEqual([]);
     expect(reading).toHaveBeenCalled();
+  });
+
+  it('are none if the subscription is reset during the call', async () => {
+    const setup = await parked();
+    const asking = vi.spyOn(LaterStays.prototype, 'messages').mockImplementationOnce(async () => {
+      await pin(setup, ID, 2);
+      return new Map();
+    });
+    onTestFinished(() => asking.mockRestore());
+    expect(await listParked(setup)).toEqual([]);
+  });
+
+  it('are refused if the subscription is deleted during the call', async () => {
+    const setup = await parked();
+    const asking = vi.spyOn(LaterStays.prototype, 'messages').mockImplementationOnce(async () => {
+      setup.definitions.remove(ID);
+      await pass(setup, defaultPartitionConfig.retentionIntervalMilliseconds);
+      expect(applied(setup)).toBeUndefined();
+      return new Map();
+    });
+    onTestFinished(() => asking.mockRestore());
+    const asked = setup.partition.administration.parked(ID, null, setup.clock.time + 600_000);
+    await Promise.all([expect(asked).rejects.toMatchObject({ code: 'UNKNOWN_SUBSCRIPTION' }), turn(setup)]);
   });
 });
 
