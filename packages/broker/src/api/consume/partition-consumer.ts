@@ -201,7 +201,7 @@ export class PartitionConsumer implements ConsumerSink, CreditTaker {
   }
 
   deliver(delivery: Delivery): void {
-    const sent = forAllReleases(delivery);
+    const sent = forAllReleases(withSmallPartsJoined(delivery));
     this.#stream.credit.spend(this, sent.messages, sent.bodyBytes);
     this.#stream.deliver(this.#partition.partition, sent);
   }
@@ -237,15 +237,17 @@ export class PartitionConsumer implements ConsumerSink, CreditTaker {
 
 /** Gives the delivery in a form that the consumers of earlier releases can read too. */
 function forAllReleases(delivery: Delivery): Delivery {
-  const body = joinSmallParts(delivery).map(withReachableGroups);
+  const body = delivery.body.map(withReachableGroups);
   if (body.every((part, index) => part === delivery.body[index])) return delivery;
   return { ...delivery, body, bodyBytes: body.reduce((sum, { length }) => sum + length, 0) };
 }
 
 /**
- * The parts of a body are scattered in memory, so a walk over their fields waits for one cache miss
+ * The parts of a body are scattered in memory, so `forAllReleases` would wait for one cache miss
  * after another. For small parts, it is faster to copy them first.
  */
-function joinSmallParts({ body, bodyBytes }: Delivery): readonly Uint8Array[] {
-  return body.length > 1 && bodyBytes <= body.length * SMALL_PART_BYTES_MAX ? [Buffer.concat(body)] : body;
+function withSmallPartsJoined(delivery: Delivery): Delivery {
+  const { body, bodyBytes } = delivery;
+  if (body.length <= 1 || bodyBytes > body.length * SMALL_PART_BYTES_MAX) return delivery;
+  return { ...delivery, body: [Buffer.concat(body)] };
 }

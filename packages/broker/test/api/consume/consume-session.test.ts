@@ -137,7 +137,7 @@ describe("a consumer's stream", () => {
     });
   });
 
-  it.each([1, 1_000])('gives the group before a long time stamp, in parts with %i bytes', async (size) => {
+  it.each([1, 1_000])('gives the group before a long time stamp, with values of %i bytes', async (size) => {
     const { dispatch, responses, open } = setUp();
     await open({}, 5);
     const field = (number: number, bytes: Buffer) => {
