@@ -93,7 +93,7 @@ export interface Partition {
   /**
    * Counts what retention would remove now after a change, and changes nothing. Refuses if this
    * replica does not lead. While the node lacks a subscription's definition, the count for a
-   * deletion can be too high, and each other change is refused with NOT_READY.
+   * deletion can be too high, and all other previews are refused with NOT_READY.
    */
   previewRetention(change: RetentionChange): Promise<RetentionPreview>;
   readonly timers: PartitionTimers;

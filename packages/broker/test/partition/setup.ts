@@ -36,8 +36,6 @@ export interface Setup {
   diskHasRoom: boolean;
   /** False: the node can't confirm that its settings and definitions are current. */
   isCurrent: boolean;
-  /** Runs when the node has caught up with the meta shard. */
-  onCatchUp: () => void;
 }
 
 /** The services of a partition that is alone: it has no routes, and knows no other partitions. */
@@ -93,7 +91,6 @@ export async function setUp(
     hasSafeguards: true,
     diskHasRoom: true,
     isCurrent: true,
-    onCatchUp: () => {},
   };
   const partition = await openPartition({
     shard: 7 as FakeShard['id'],
@@ -114,7 +111,6 @@ export async function setUp(
     majorityHasRoom: () => holder.diskHasRoom,
     catchUp: async () => {
       if (!holder.isCurrent) throw new RefusalError('NOT_READY', 'meta has no leader');
-      holder.onCatchUp();
     },
     openShard: (machine) => {
       found.shard = new FakeShard(machine);

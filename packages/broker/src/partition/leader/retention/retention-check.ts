@@ -1,7 +1,7 @@
 import { isFuture, timeAgo } from '../../../contracts/node-time.ts';
 import type { RetentionChange, RetentionPreview } from '../../../contracts/partition.ts';
 import type { KeptMessages } from '../../../contracts/repair.ts';
-import type { SubscriptionDefinitions, SubscriptionId } from '../../../contracts/subscription.ts';
+import type { SubscriptionDefinitions } from '../../../contracts/subscription.ts';
 import type { RecordSource, SegmentView } from '../../read/record-source.ts';
 import { encodeRemoveBefore } from '../../state/command.ts';
 import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
@@ -46,6 +46,8 @@ export interface RetentionCheckOptions extends Pick<LeaderContext, Shared>, Wait
 interface CutOptions {
   /** The change that a preview asks about. */
   readonly change?: RetentionChange;
+  /** The subscriptions whose `retainUnread` does not count. */
+  readonly except?: readonly number[];
   /** The records from this offset on stay. */
   readonly end?: number | undefined;
   /** A preview makes a search of its own. */
@@ -111,13 +113,11 @@ export class RetentionCheck {
 
   /** See Partition.previewRetention. */
   async preview(change: RetentionChange): Promise<RetentionPreview> {
-    const { clock, settings, state, subscriptions, term } = this.#options;
+    const { clock, settings, state, term } = this.#options;
     const { retentionMs, retentionBytes, subscription } = change;
     await term.confirm();
-    // After a refusal, `subscription delete` would not ask for confirmation. So it gets a count
-    // even if a definition stays unknown, and that count can be too high.
-    if (change.deleted) await this.#awaitDefinitions();
-    else for (const id of this.#unknownSubscriptions()) subscriptions.requireDispatcher(id);
+    // `subscription delete` asks no question after a refusal, so its preview must get an answer.
+    if (!change.deleted) this.#requireDefinitions();
     const keepsLimits =
       retentionMs === settings().retentionMs && retentionBytes === settings().retentionBytes;
     // Without a change, the preview counts what retention removes anyway. `subscription delete`
@@ -127,9 +127,16 @@ export class RetentionCheck {
     const waiting = await Promise.all(
       this.#staying(change).map((one) => WaitingGroups.preview(this.#options, one)),
     );
-    const { lowWatermark } = this.#cut(change, clock.wallTime(), waiting, { change, older });
+    // Assume the worst of a subscription without a definition: it does not hold back retention,
+    // and it has settled nothing after its oldest unsettled message.
+    const unknown = change.deleted ? this.#withoutDefinition().filter(({ id }) => id !== subscription) : [];
+    const except = [subscription, ...unknown.map(({ id }) => id)];
+    const { lowWatermark } = this.#cut(change, clock.wallTime(), waiting, { change, except, older });
     const messages = Math.max(0, lowWatermark - state.lowWatermark);
-    const unsettled: RetentionPreview['unsettled'][number][] = [];
+    const unsettled = unknown.map((progress) => ({
+      subscription: progress.id,
+      messages: Math.min(messages, Math.max(0, lowWatermark - oldestUnsettledOfAll(progress))),
+    }));
     for (const dispatcher of this.#staying(change)) {
       const { skippedMessages } = await positionPreview(dispatcher, lowWatermark);
       unsettled.push({ subscription: dispatcher.applied.id, messages: skippedMessages });
@@ -188,7 +195,7 @@ export class RetentionCheck {
     limits: RetentionLimits,
     wallTime: number | null,
     waitingFrom: Iterable<number>,
-    { change, end = Number.POSITIVE_INFINITY, older = this.#older }: CutOptions = {},
+    { change, except, end = Number.POSITIVE_INFINITY, older = this.#older }: CutOptions = {},
   ): RetentionCut {
     const { acrossTerms, clock, definitions, state } = this.#options;
     const segments = acrossTerms.futureStamps.retention.correct(
@@ -199,9 +206,6 @@ export class RetentionCheck {
     let waiting = Math.min(...waitingFrom);
     if (clock.now() - this.#fullSince >= FULL_MILLISECONDS_MIN)
       waiting = yieldToDisk(segments, limits, wallTime, waiting);
-    // An unknown subscription keeps messages only until its definition arrives, unless it has
-    // `retainUnread`. So a preview must count these messages.
-    const except = change === undefined ? [] : [change.subscription, ...this.#unknownSubscriptions()];
     const needed = neededFrom(definitions, state.subscriptions, except);
     // A preview must also count the messages that go a few minutes later.
     const young = change === undefined ? this.#youngFrom(segments) : Number.POSITIVE_INFINITY;
@@ -237,18 +241,20 @@ export class RetentionCheck {
     return lowWatermark > state.lowWatermark || firstIndex > state.firstIndex;
   }
 
-  /** The ids of the partition's subscriptions whose definition has not reached this node. */
-  #unknownSubscriptions(): SubscriptionId[] {
-    const { definitions, state } = this.#options;
-    return [...state.subscriptions.all()]
-      .map(({ id }) => id)
-      .filter((id) => definitions.subscriptionById(id) === undefined && !definitions.wasDeleted(id));
+  /** Refuses while this node lacks a definition, because a preview would count too few messages. */
+  #requireDefinitions(): void {
+    const { definitions, state, subscriptions } = this.#options;
+    for (const { id } of state.subscriptions.all()) {
+      if (!definitions.wasDeleted(id)) subscriptions.requireDispatcher(id);
+    }
   }
 
-  /** Waits a short time for missing definitions. It also resolves if they don't arrive. */
-  async #awaitDefinitions(): Promise<void> {
-    const { catchUp, clock } = this.#options;
-    if (this.#unknownSubscriptions().length > 0) await succeeds(catchUp(clock.now() + CATCH_UP_MILLISECONDS));
+  /** The partition's subscriptions whose definition has not reached this node. */
+  #withoutDefinition(): SubscriptionProgress[] {
+    const { definitions, state, subscriptions } = this.#options;
+    return [...state.subscriptions.all()].filter(
+      ({ id }) => !subscriptions.isDefined(id) && !definitions.wasDeleted(id),
+    );
   }
 
   /** The dispatchers of all subscriptions, except one that `change` deletes. */

@@ -450,26 +450,9 @@ describe('a preview of other limits', () => {
     await expect(preview(setup, change)).rejects.toMatchObject({ code: 'NOT_READY' });
     // The preview of a deletion still gets an answer, for this subscription and for another.
     expect(await preview(setup, { ...change, subscription: ID, deleted: true })).toEqual([2]);
-    expect(await preview(setup, { ...change, subscription: ID + 1, deleted: true })).toEqual([2]);
+    expect(await preview(setup, { ...change, subscription: ID + 1, deleted: true })).toEqual([2, 2]);
     hear(setup);
     expect(await preview(setup, change)).toEqual(counts);
-  });
-
-  it.each([
-    [true, [0, 0]],
-    [false, [2, 2]],
-  ])('of a deletion waits for a definition with retainUnread: %s', async (retainUnread, counts) => {
-    const setup = await subscribed({ retainUnread });
-    await produce(setup, 'a1 b1');
-    setup.definitions.lag(ID);
-    await nextLeader(setup);
-    outlast(setup);
-    const deletion = { retentionMs: RETENTION, subscription: ID + 1, deleted: true };
-    setup.isCurrent = false;
-    expect(await preview(setup, deletion)).toEqual([2]);
-    setup.isCurrent = true;
-    setup.onCatchUp = () => setup.definitions.change(ID, { retainUnread });
-    expect(await preview(setup, deletion)).toEqual(counts);
   });
 
   it('counts what only the period after an action keeps', async () => {
