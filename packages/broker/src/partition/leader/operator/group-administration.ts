@@ -673,7 +673,7 @@ async function startOffset(start: StartPosition, log: LogReader): Promise<number
   }
 }
 
-/** After a reset or a deletion of its subscription, a dispatcher's rows are out of date. */
+/** False if the group is resolved, or if a reset or deletion has outdated the dispatcher's rows. */
 function isStillParked({ applied, state }: SubscriptionDispatcher, key: GroupKey): boolean {
   return state.subscriptions.get(applied.id) === applied && (applied.rows.flagsOf(key) & FLAG_PARKED) !== 0;
 }

@@ -54,7 +54,8 @@ export class SubscriptionMeter {
       settledPerSecond: rate(now.done - last.done),
       ratesUnknown,
       causes: largestCauses(causes.values(), CAUSES_MAX),
-      stuck: stuckGroups(dispatcher),
+      // An ended dispatcher keeps its leases, but their groups may have left memory.
+      stuck: dispatcher.ended ? undefined : stuckGroups(dispatcher),
     };
   }
 

@@ -116,7 +116,7 @@ export class RetentionCheck {
     const { clock, settings, state, term } = this.#options;
     const { retentionMs, retentionBytes, subscription } = change;
     await term.confirm();
-    // `subscription delete` asks no question after a refusal, so its preview must get an answer.
+    // If its preview were refused, `subscription delete` would not ask for confirmation.
     if (!change.deleted) this.#requireDefinitions();
     const keepsLimits =
       retentionMs === settings().retentionMs && retentionBytes === settings().retentionBytes;

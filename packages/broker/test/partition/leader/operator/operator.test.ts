@@ -115,7 +115,7 @@ describe('parked groups by name', () => {
     expect(reading).toHaveBeenCalled();
   });
 
-  it('are none if the subscription is reset during the call', async () => {
+  it('are none if the subscription is reset before their heads are read', async () => {
     const setup = await parked();
     const asking = vi.spyOn(LaterStays.prototype, 'messages').mockImplementationOnce(async () => {
       await pin(setup, ID, 2);
@@ -125,7 +125,7 @@ describe('parked groups by name', () => {
     expect(await listParked(setup)).toEqual([]);
   });
 
-  it('are refused if the subscription is deleted during the call', async () => {
+  it('are refused if the subscription is deleted before their heads are read', async () => {
     const setup = await parked();
     const asking = vi.spyOn(LaterStays.prototype, 'messages').mockImplementationOnce(async () => {
       setup.definitions.remove(ID);
