@@ -673,7 +673,7 @@ async function startOffset(start: StartPosition, log: LogReader): Promise<number
   }
 }
 
-/** False if the group is resolved, or if a reset or deletion has outdated the dispatcher's rows. */
+/** False if the group was resolved, or its subscription was reset or deleted. */
 function isStillParked({ applied, state }: SubscriptionDispatcher, key: GroupKey): boolean {
   return state.subscriptions.get(applied.id) === applied && (applied.rows.flagsOf(key) & FLAG_PARKED) !== 0;
 }

@@ -116,7 +116,7 @@ export class RetentionCheck {
     const { clock, settings, state, term } = this.#options;
     const { retentionMs, retentionBytes, subscription } = change;
     await term.confirm();
-    // If its preview were refused, `subscription delete` would not ask for confirmation.
+    // Answer a deletion's preview anyway: after a refusal, `subscription delete` would not ask.
     if (!change.deleted) this.#requireDefinitions();
     const keepsLimits =
       retentionMs === settings().retentionMs && retentionBytes === settings().retentionBytes;
