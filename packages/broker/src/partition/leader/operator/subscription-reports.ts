@@ -39,6 +39,8 @@ export class SubscriptionReports {
         ...(await this.#meter.figures(dispatcher)),
         groupsBlocked: outboxes.stuckGroups(id).length,
       };
+      // These figures are out of date. After a reset, the loop also reaches the new dispatcher.
+      if (dispatcher.ended) continue;
       figures.push({ ...measured, kept: retention.keptFor(id), stuckSend: outboxes.stuckSend(id) });
     }
     return figures;

@@ -1,7 +1,7 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { consumer, produce, subscribed } from '../dispatch/subscribed.ts';
 
-it('names no stuck group if the term ends during the measurement', async () => {
+it('reports nothing, and asks for no name, if the term ends during the measurement', async () => {
   const setup = await subscribed({});
   await produce(setup, 'a1');
   await consumer(setup, 'one');
@@ -11,5 +11,7 @@ it('names no stuck group if the term ends during the measurement', async () => {
   expect(await dispatch.figures()).toMatchObject([{ stuck: { group: 'a' } }]);
   const measuring = dispatch.figures();
   setup.shard.lose();
-  expect((await measuring).map(({ stuck }) => stuck)).toEqual([undefined]);
+  const nameOf = vi.spyOn(setup.partition.state, 'nameOf');
+  expect(await measuring).toEqual([]);
+  expect(nameOf).not.toHaveBeenCalled();
 });
