@@ -80,6 +80,9 @@ export async function reportOf(
     const damage = partition.sleepDamage();
     if (damage !== null) sleepDamage.push({ ...damage, shard });
     if (!partition.dispatch.leads || owner === undefined) continue;
+    const measured = await partition.dispatch.figures();
+    // If the term has ended meanwhile, the missing figures must not count as zero.
+    if (!partition.dispatch.leads) continue;
     const replicas = replicaInfos(owner.partition, partitionStatus(partition), node);
     const behind = replicas.flatMap((replica) => (replica.reason === '' ? [] : replica.node));
     led.push({
@@ -89,7 +92,7 @@ export async function reportOf(
       outboxes: partition.dispatch.outboxFigures(),
       behind,
     });
-    figures.push(...(await partition.dispatch.figures()));
+    figures.push(...measured);
   }
   return { ...health, node, partitions: led, subscriptions: [...sumFigures(figures).values()], sleepDamage };
 }

@@ -1,6 +1,7 @@
 import type { SubscriptionStanding } from '../../../contracts/consume.ts';
 import type { KeptMessages, SubscriptionFigures } from '../../../contracts/repair.ts';
 import type { PartitionSubscriptions } from '../dispatch/partition-subscriptions.ts';
+import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import type { Outboxes } from '../steps/outboxes.ts';
 import { SubscriptionMeter } from './subscription-meter.ts';
 
@@ -33,16 +34,16 @@ export class SubscriptionReports {
   /** See PartitionDispatch.figures. */
   async figures(): Promise<readonly SubscriptionFigures[]> {
     const { outboxes, retention, subscriptions } = this.#options;
-    const figures: SubscriptionFigures[] = [];
+    const measured = new Map<SubscriptionDispatcher, SubscriptionFigures>();
     for (const [id, dispatcher] of subscriptions.dispatchers) {
-      const measured = {
+      measured.set(dispatcher, {
         ...(await this.#meter.figures(dispatcher)),
         groupsBlocked: outboxes.stuckGroups(id).length,
-      };
-      // These figures are out of date. After a reset, the loop also reaches the new dispatcher.
-      if (dispatcher.ended) continue;
-      figures.push({ ...measured, kept: retention.keptFor(id), stuckSend: outboxes.stuckSend(id) });
+        kept: retention.keptFor(id),
+        stuckSend: outboxes.stuckSend(id),
+      });
     }
-    return figures;
+    // If a reset has replaced a dispatcher meanwhile, the loop has measured the new one too.
+    return [...measured].flatMap(([{ ended }, figures]) => (ended ? [] : figures));
   }
 }

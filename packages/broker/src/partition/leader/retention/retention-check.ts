@@ -116,7 +116,8 @@ export class RetentionCheck {
     const { clock, settings, state, term } = this.#options;
     const { retentionMs, retentionBytes, subscription } = change;
     await term.confirm();
-    // Answer a deletion's preview anyway: after a refusal, `subscription delete` would not ask.
+    // Answer a deletion's preview anyway: after a refusal, `subscription delete` would not ask
+    // for confirmation.
     if (!change.deleted) this.#requireDefinitions();
     const keepsLimits =
       retentionMs === settings().retentionMs && retentionBytes === settings().retentionBytes;

@@ -125,7 +125,7 @@ describe('parked groups by name', () => {
     expect(await listParked(setup)).toEqual([]);
   });
 
-  it('can not be listed if the subscription is deleted before their heads are read', async () => {
+  it('cannot be listed if the subscription is deleted before their heads are read', async () => {
     const setup = await parked();
     const asking = vi.spyOn(LaterStays.prototype, 'messages').mockImplementationOnce(async () => {
       setup.definitions.remove(ID);

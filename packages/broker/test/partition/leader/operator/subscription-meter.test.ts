@@ -1,5 +1,7 @@
-import { expect, it, vi } from 'vitest';
-import { consumer, produce, subscribed } from '../dispatch/subscribed.ts';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { SubscriptionMeter } from '../../../../src/partition/leader/operator/subscription-meter.ts';
+import { definition } from '../../fake-definitions.ts';
+import { consumer, pin, produce, subscribed } from '../dispatch/subscribed.ts';
 
 it('reports nothing, and asks for no name, if the term ends during the measurement', async () => {
   const setup = await subscribed({});
@@ -13,5 +15,22 @@ it('reports nothing, and asks for no name, if the term ends during the measureme
   setup.shard.lose();
   const nameOf = vi.spyOn(setup.partition.state, 'nameOf');
   expect(await measuring).toEqual([]);
+  // The group might have left memory by now.
   expect(nameOf).not.toHaveBeenCalled();
+});
+
+it('reports a subscription once if it is reset while another is measured', async () => {
+  const setup = await subscribed({});
+  setup.definitions.set(definition(2));
+  await pin(setup, 2);
+  const measure = SubscriptionMeter.prototype.figures.bind(new SubscriptionMeter());
+  const measuring = vi
+    .spyOn(SubscriptionMeter.prototype, 'figures')
+    .mockImplementation(async (dispatcher) => {
+      if (dispatcher.applied.id === 2) await pin(setup, 1, 2);
+      return measure(dispatcher);
+    });
+  onTestFinished(() => measuring.mockRestore());
+  const figures = await setup.partition.dispatch.figures();
+  expect(figures.map(({ id }) => id).sort()).toEqual([1, 2]);
 });
