@@ -269,7 +269,7 @@ export interface PartitionDispatch {
   readonly recordsRead: number;
   /** Progress of each subscription while this replica leads. Only reads counters. */
   standings(): Iterable<SubscriptionStanding>;
-  /** The same with rates and causes, for an overview. */
+  /** The same with rates and causes, for an overview. Empty if the term ends meanwhile. */
   figures(): Promise<readonly SubscriptionFigures[]>;
   /** Each outbox while this replica leads, also if its subscription is deleted. */
   outboxFigures(): readonly OutboxFigures[];

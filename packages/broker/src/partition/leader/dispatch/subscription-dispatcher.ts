@@ -16,6 +16,7 @@ import type { Totals } from '../../state/subscription-command.ts';
 import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
 import { FLAG_BEHIND, FLAG_PAUSED, FLAG_REPLACED, type Row } from '../../state/subscription-rows.ts';
 import type { Term } from '../term/term.ts';
+import { type Backlog, backlogOf } from './backlog.ts';
 import { OffsetWindow } from './collections/offset-window.ts';
 import { RunPool } from './collections/run-pool.ts';
 import { ConsumerAttachment } from './consumer-attachment.ts';
@@ -198,12 +199,9 @@ export class SubscriptionDispatcher {
    * Counts the unsettled and the lost messages. `lost` includes removed messages that the scan has
    * not counted yet: the scan does not advance while no consumer is attached.
    */
-  get totals(): { readonly unsettled: number; readonly lost: number } {
-    const { lowWatermark, nextOffset } = this.state;
+  get totals(): Backlog {
     // A step counts when its state can be read, and its emits count as unsent.
-    const { done, lost } = this.#states === null ? this.progress : this.applied;
-    const uncounted = Math.max(0, lowWatermark - done);
-    return { unsettled: Math.max(0, nextOffset - done - uncounted), lost: lost + uncounted };
+    return backlogOf(this.state, this.#states === null ? this.progress : this.applied);
   }
 
   /** See DispatchContext.unsent. */

@@ -268,7 +268,7 @@ export function removedOf({ key, action, seen }: Operation, before: Row): number
  * Returns how many messages of the group wait. For messages without a group it is 1 if there may be
  * any, or 0.
  */
-export function waiting(dispatcher: SubscriptionDispatcher, key: GroupKey, row: Row): number {
+export function waiting(dispatcher: Pick<SubscriptionDispatcher, 'state'>, key: GroupKey, row: Row): number {
   const behind = dispatcher.state.lastSequenceOf(key) - row.settled;
   return key === UNGROUPED_KEY ? Math.min(1, behind) : behind;
 }

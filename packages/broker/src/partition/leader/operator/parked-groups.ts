@@ -15,15 +15,18 @@ export interface Parking {
   readonly time: number;
 }
 
+/** A subscription's replicated progress in a partition. It needs no definition. */
+export type AppliedSubscription = Pick<SubscriptionDispatcher, 'applied' | 'clock' | 'state'>;
+
 /** By the detail of a row, which is replaced when it changes. */
 const parkings = new WeakMap<object, Parking>();
 
 /** Calls `take` for each group whose parking is committed, in as many turns as needed. */
 export async function eachParked(
-  dispatcher: SubscriptionDispatcher,
+  subscription: AppliedSubscription,
   take: (parking: Parking, row: Row, waiting: number) => void,
 ): Promise<void> {
-  const { applied, clock, state } = dispatcher;
+  const { applied, clock, state } = subscription;
   const { rows } = applied;
   if (rows.details.size === 0) return;
   const slices = timeSlices(clock);
@@ -36,12 +39,12 @@ export async function eachParked(
     if (parking === undefined) {
       // After a reset these rows are old, and the group may have left memory.
       if (key > UNGROUPED_KEY && !state.names.has(groupOfKey(key))) continue;
-      const group = dispatcher.state.nameOf(key);
+      const group = state.nameOf(key);
       parking = { key, group, cause: causeOf(detail.reason, group), time: detail.time };
       parkings.set(detail, parking);
     }
     const row = rows.row(rows.find(key));
     const isEmpty = key !== UNGROUPED_KEY && state.records.lastOffset(groupOfKey(key)) < state.lowWatermark;
-    take(parking, row, isEmpty ? 0 : Math.max(0, waiting(dispatcher, key, row)));
+    take(parking, row, isEmpty ? 0 : Math.max(0, waiting(subscription, key, row)));
   }
 }

@@ -1,8 +1,9 @@
 import { addCause, largestCauses } from '../../../contracts/causes.ts';
 import type { CauseFigures, StuckGroups, SubscriptionFigures } from '../../../contracts/repair.ts';
+import { backlogOf } from '../dispatch/backlog.ts';
 import type { Lease } from '../dispatch/lease.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
-import { eachParked } from './parked-groups.ts';
+import { type AppliedSubscription, eachParked } from './parked-groups.ts';
 import { subscriptionLag } from './subscription-lag.ts';
 
 const CAUSES_MAX = 50;
@@ -27,13 +28,7 @@ export class SubscriptionMeter {
   readonly #due = new Set<SubscriptionDispatcher>();
 
   async figures(dispatcher: SubscriptionDispatcher): Promise<SubscriptionFigures> {
-    const causes = new Map<string, CauseFigures>();
-    let [groupsParked, parkedMessages] = [0, 0];
-    await eachParked(dispatcher, ({ cause: { id, text }, group, time }, _row, waiting) => {
-      groupsParked++;
-      parkedMessages += waiting;
-      addCause(causes, { id, text, groups: 1, waiting, firstMs: time, lastMs: time, examples: [group] });
-    });
+    const parked = await parkedFigures(dispatcher);
     const { applied, clock, state } = dispatcher;
     const now = { at: clock.now(), done: dispatcher.progress.done, stored: state.nextOffset };
     const last = this.#last.get(dispatcher) ?? now;
@@ -46,14 +41,12 @@ export class SubscriptionMeter {
       id: applied.id,
       unsettled,
       lost,
-      groupsParked,
-      parkedMessages,
+      ...parked,
       oldestUnsettledMs: unsettled === 0 ? 0 : this.#age(dispatcher, now),
       consumers: dispatcher.consumers.length,
       storedPerSecond: rate(now.stored - last.stored),
       settledPerSecond: rate(now.done - last.done),
       ratesUnknown,
-      causes: largestCauses(causes.values(), CAUSES_MAX),
       // An ended dispatcher keeps its leases, but their groups may have left memory.
       stuck: dispatcher.ended ? undefined : stuckGroups(dispatcher),
     };
@@ -82,6 +75,34 @@ export class SubscriptionMeter {
       this.#due.delete(dispatcher);
     }
   }
+}
+
+/** The figures of a subscription without a dispatcher, from its replicated progress. */
+export async function appliedFigures(subscription: AppliedSubscription): Promise<SubscriptionFigures> {
+  const { applied, state } = subscription;
+  return {
+    id: applied.id,
+    ...(await parkedFigures(subscription)),
+    ...backlogOf(state, applied),
+    oldestUnsettledMs: 0,
+    consumers: 0,
+    storedPerSecond: 0,
+    settledPerSecond: 0,
+    ratesUnknown: true,
+  };
+}
+
+async function parkedFigures(
+  subscription: AppliedSubscription,
+): Promise<Pick<SubscriptionFigures, 'groupsParked' | 'parkedMessages' | 'causes'>> {
+  const causes = new Map<string, CauseFigures>();
+  let [groupsParked, parkedMessages] = [0, 0];
+  await eachParked(subscription, ({ cause: { id, text }, group, time }, _row, waiting) => {
+    groupsParked++;
+    parkedMessages += waiting;
+    addCause(causes, { id, text, groups: 1, waiting, firstMs: time, lastMs: time, examples: [group] });
+  });
+  return { groupsParked, parkedMessages, causes: largestCauses(causes.values(), CAUSES_MAX) };
 }
 
 /** Finds the groups whose handlers seem to hang. */

@@ -1,11 +1,11 @@
 import type { SubscriptionStanding } from '../../../contracts/consume.ts';
 import type { KeptMessages, SubscriptionFigures } from '../../../contracts/repair.ts';
 import type { PartitionSubscriptions } from '../dispatch/partition-subscriptions.ts';
-import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import type { Outboxes } from '../steps/outboxes.ts';
-import { SubscriptionMeter } from './subscription-meter.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
+import { appliedFigures, SubscriptionMeter } from './subscription-meter.ts';
 
-export interface SubscriptionReportsOptions {
+export interface SubscriptionReportsOptions extends Pick<LeaderContext, 'clock' | 'state' | 'term'> {
   readonly outboxes: Pick<Outboxes, 'figures' | 'stuckGroups' | 'stuckSend'>;
   /** It knows the messages that it keeps because a subscription waits for an operator. */
   readonly retention: { keptFor(subscription: number): KeptMessages | undefined };
@@ -33,17 +33,23 @@ export class SubscriptionReports {
 
   /** See PartitionDispatch.figures. */
   async figures(): Promise<readonly SubscriptionFigures[]> {
-    const { outboxes, retention, subscriptions } = this.#options;
-    const measured = new Map<SubscriptionDispatcher, SubscriptionFigures>();
-    for (const [id, dispatcher] of subscriptions.dispatchers) {
-      measured.set(dispatcher, {
-        ...(await this.#meter.figures(dispatcher)),
+    const { clock, outboxes, retention, state, subscriptions, term } = this.#options;
+    const figures: SubscriptionFigures[] = [];
+    for (const applied of [...state.subscriptions.all()]) {
+      const { id } = applied;
+      // A subscription has no dispatcher while this node lacks its definition.
+      const dispatcher = subscriptions.dispatchers.get(id);
+      const measured = await (dispatcher === undefined
+        ? appliedFigures({ applied, clock, state })
+        : this.#meter.figures(dispatcher));
+      if (term.ended) return [];
+      figures.push({
+        ...measured,
         groupsBlocked: outboxes.stuckGroups(id).length,
         kept: retention.keptFor(id),
         stuckSend: outboxes.stuckSend(id),
       });
     }
-    // If a reset has replaced a dispatcher meanwhile, the loop has measured the new one too.
-    return [...measured].flatMap(([{ ended }, figures]) => (ended ? [] : figures));
+    return figures;
   }
 }

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { SubscriptionMeter } from '../../../../src/partition/leader/operator/subscription-meter.ts';
 import { definition } from '../../fake-definitions.ts';
-import { consumer, pin, produce, subscribed } from '../dispatch/subscribed.ts';
+import { consumer, nextLeader, pin, produce, progress, subscribed } from '../dispatch/subscribed.ts';
 
 it('reports nothing, and asks for no name, if the term ends during the measurement', async () => {
   const setup = await subscribed({});
@@ -33,4 +33,25 @@ it('reports a subscription once if it is reset while another is measured', async
   onTestFinished(() => measuring.mockRestore());
   const figures = await setup.partition.dispatch.figures();
   expect(figures.map(({ id }) => id).sort()).toEqual([1, 2]);
+});
+
+it('reports the replicated progress of a subscription whose definition has not arrived', async () => {
+  const setup = await subscribed({ maxDeliveries: 1 });
+  await produce(setup, 'a1');
+  const one = await consumer(setup, 'one');
+  for (const message of [...one.open]) one.nack(message, 0, 'poison');
+  await progress(setup);
+  await produce(setup, 'a2 b1');
+  setup.definitions.lag(1);
+  await nextLeader(setup);
+  expect(await setup.partition.dispatch.figures()).toMatchObject([
+    {
+      id: 1,
+      unsettled: 3,
+      groupsParked: 1,
+      parkedMessages: 2,
+      causes: [{ text: 'poison' }],
+      ratesUnknown: true,
+    },
+  ]);
 });
