@@ -84,15 +84,15 @@ export function* planInSteps(facts: PlanFacts): Generator<void, PlannedChange | 
   }
   if (best !== undefined || moving.size > 0) return best?.move;
   for (const topic of topics) {
-    const change = nextLeader(nodes, inCluster.preferred, placedPartitions(topic));
-    if (change !== undefined) return change;
+    for (const one of leaderMovesOf(nodes, inCluster.preferred, placedPartitions(topic)))
+      if (best === undefined || isLess(one.cost, best.cost)) best = one;
     yield;
   }
-  return undefined;
+  return best?.move;
 }
 
 interface UsefulMove {
-  readonly move: Move;
+  readonly move: PlannedChange;
   readonly cost: readonly number[];
 }
 
@@ -142,21 +142,31 @@ function urgencyOf(from: PlannedNode | undefined, target: NodeId | undefined): n
   return from.health === 'up' ? 1 : 2;
 }
 
-/** Gives a partition another preferred leader, if that spreads the leaders more evenly. */
-function nextLeader(
+/**
+ * The changes of a topic's preferred leaders that spread the cluster's leaders more evenly. The
+ * cost is the change in the imbalance of the topic's own leaders. Without it, short-lived topics
+ * could leave all leaders of an older topic on one node.
+ */
+function* leaderMovesOf(
   nodes: ReadonlyMap<NodeId, PlannedNode>,
-  led: ReadonlyMap<NodeId, number>,
+  inCluster: ReadonlyMap<NodeId, number>,
   partitions: readonly PartitionRecord[],
-): PlannedChange | undefined {
+): Generator<UsefulMove> {
+  let inTopic: ReadonlyMap<NodeId, number> | undefined;
   for (const { shard, replicas } of partitions) {
-    const [own = 0] = replicas.map(({ node }) => led.get(node) ?? 0);
-    const better = replicas.find(
-      ({ node }) => takesReplicas(nodes.get(node)) && (led.get(node) ?? 0) + 1 < own,
-    );
-    if (better !== undefined) return { type: 'preferLeader', shard, node: better.node };
+    const from = replicas[0]?.node;
+    if (from === undefined) continue;
+    for (const { node } of replicas) {
+      if (!takesReplicas(nodes.get(node)) || imbalanceChange(inCluster, from, node) >= 0) continue;
+      inTopic ??= new ReplicaCounts(partitions.map((one) => one.replicas)).preferred;
+      yield { move: { type: 'preferLeader', shard, node }, cost: [imbalanceChange(inTopic, from, node)] };
+    }
   }
-  return undefined;
 }
+
+/** Negative if moving one item between these nodes makes their counts more even. */
+const imbalanceChange = (counts: ReadonlyMap<NodeId, number>, from: NodeId, to: NodeId): number =>
+  (counts.get(to) ?? 0) + 1 - (counts.get(from) ?? 0);
 
 const takesReplicas = (node: PlannedNode | undefined): boolean =>
   node?.isActive === true && node.health === 'up';

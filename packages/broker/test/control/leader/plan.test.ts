@@ -38,7 +38,7 @@ function crowded(nodes: readonly PlannedNode[], partitions: number) {
     }
     return state.topics().flatMap((topic) => topic.partitions);
   };
-  return { state, change, settle };
+  return { meta, state, change, settle };
 }
 
 test.each(['machine', 'zone'])('no two replicas share a %s while another one is free', (label) => {
@@ -59,6 +59,23 @@ test('each topic spreads evenly to new nodes', () => {
   expect([...leaders.values()]).toEqual([4, 4, 4, 4, 4]);
   for (const { partitions } of state.topics())
     expect([...countReplicas(partitions).values()]).toEqual([6, 6, 6, 6, 6]);
+});
+
+test('a spread topic keeps its leaders if small topics can even out the cluster', () => {
+  const { meta, settle, state } = crowded(nodesWith('machine', 'abc'), 3);
+  const leaders = () =>
+    state.topics().map(({ partitions }) => partitions.map(({ replicas }) => replicas[0]?.node));
+  const spread = leaders();
+  for (const name of ['c', 'd', 'e']) meta.apply(topicCommand(name, 1, 3));
+  for (const { shard } of state
+    .topics()
+    .slice(2)
+    .flatMap(({ partitions }) => partitions))
+    meta.apply({ type: 'preferLeader', shard, node: 1 as NodeId });
+  expect(leaders().slice(2).flat()).toEqual([1, 1, 1]);
+  settle();
+  expect(leaders().slice(0, 2)).toEqual(spread);
+  expect(leaders().slice(2).flat().sort()).toEqual([1, 2, 3]);
 });
 
 test('moves to a full node do not block other moves, and it gets no more', () => {
