@@ -2,6 +2,7 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
@@ -77,9 +78,9 @@ it("refuses a single node's data directory, as the tests above have left it", ()
   expect(result).toMatchObject({ status: 2, stderr: expect.stringContaining('holds a single node') });
 });
 
-it('says in its last line why a node cannot start', async () => {
-  const token = join(directory, 'no-token');
-  const supervisor = spawn(process.execPath, [...command, '--processes=1', `--admin-token-file=${token}`]);
+/** Starts a node that fails. Returns the output once its last line matches. */
+async function failedStart(flags: string[], lastLine: RegExp): Promise<string> {
+  const supervisor = spawn(process.execPath, [...command, '--processes=1', ...flags]);
   let output = '';
   supervisor.stderr.on('data', (bytes: Buffer) => {
     output += bytes.toString();
@@ -88,7 +89,23 @@ it('says in its last line why a node cannot start', async () => {
     supervisor.kill();
     await once(supervisor, 'close');
   });
-  await expect
-    .poll(() => output.trimEnd().split('\n').at(-1), PATIENCE)
-    .toMatch(/^seriatim-node: node 1 can't start: adminTokenFile: .*no such file.*next attempt is in \d+ s$/);
+  await expect.poll(() => output.trimEnd().split('\n').at(-1), PATIENCE).toMatch(lastLine);
+  return output;
+}
+
+it('says in its last line why a node cannot start', async () => {
+  await failedStart(
+    [`--admin-token-file=${join(directory, 'no-token')}`],
+    /^seriatim-node: node 1 can't start: adminTokenFile: .*no such file.*next attempt is in \d+ s$/,
+  );
+});
+
+it.each([0, 3, 6])('reports a busy port without a stack trace: %#', async (step) => {
+  const other = createServer().listen(port + step, '127.0.0.1');
+  onTestFinished(() => void other.close());
+  await once(other, 'listening');
+  const flags = [`--data-directory=${join(directory, `busy-${step}`)}`];
+  const output = await failedStart(flags, new RegExp(`port ${port + step} of 127.0.0.1 is in use`));
+  expect(output).toContain('EADDRINUSE');
+  expect(output).not.toContain('    at ');
 });

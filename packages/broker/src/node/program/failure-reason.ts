@@ -23,8 +23,7 @@ const FILE_FAULTS: Readonly<Record<string, string>> = {
  * with which the user chooses a port.
  */
 export function failureReason(error: Error, config: NodeConfig, flagOf: (port: Port) => string): string {
-  const chain: SystemError[] = [];
-  for (let at: unknown = error; at instanceof Error && !chain.includes(at); at = at.cause) chain.push(at);
+  const chain = withCauses(error);
   const root = chain.at(-1) ?? error;
   const known = portFault(root, config, flagOf) ?? dataFault(root, config);
   if (known !== undefined) return known;
@@ -37,12 +36,31 @@ export function failureReason(error: Error, config: NodeConfig, flagOf: (port: P
   );
 }
 
+/**
+ * Removes the stack traces if a port or the data directory can't be used. They don't help the user,
+ * and they hide the reason.
+ */
+export function dropNeedlessTraces(error: Error, config: NodeConfig): void {
+  const chain = withCauses(error);
+  const root: SystemError = chain.at(-1) ?? error;
+  if (!isPortError(root) && dataFault(root, config) === undefined) return;
+  for (const one of chain) one.stack = String(one);
+}
+
+function withCauses(error: Error): SystemError[] {
+  const chain: SystemError[] = [];
+  for (let at: unknown = error; at instanceof Error && !chain.includes(at); at = at.cause) chain.push(at);
+  return chain;
+}
+
+const isPortError = ({ syscall }: SystemError): boolean => syscall === 'listen' || syscall === 'getaddrinfo';
+
 function portFault(
   error: SystemError,
   { listen }: NodeConfig,
   flagOf: (port: Port) => string,
 ): string | undefined {
-  if (error.syscall !== 'listen' && error.syscall !== 'getaddrinfo') return undefined;
+  if (!isPortError(error)) return undefined;
   const ports = (Object.keys(listen) as Port[]).filter((name) => {
     const { host, port } = splitAddress(listen[name]);
     return port === error.port || host === error.hostname;

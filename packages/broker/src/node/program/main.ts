@@ -15,7 +15,7 @@ import { NodeRemoved } from '../known-members.ts';
 import { type RunningNode, startNode } from '../start.ts';
 import type { NodeOptions } from '../wiring.ts';
 import { dump } from './dump.ts';
-import { failureReason } from './failure-reason.ts';
+import { dropNeedlessTraces, failureReason } from './failure-reason.ts';
 import { BUG_EVENT, type NodeOutput, programOutput } from './output.ts';
 import { restore } from './restore.ts';
 import { attachToSupervisor, supervise, supervisedOutput } from './supervisor.ts';
@@ -129,8 +129,10 @@ export async function run(
       signal: starting.signal,
     });
     if (stopping) await finish(running, log);
-  } catch (error) {
-    if (!stopping) fail(asError(error), 'the start failed');
+  } catch (thrown) {
+    const error = asError(thrown);
+    dropNeedlessTraces(error, config);
+    if (!stopping) fail(error, 'the start failed');
     log.info('stopped before it had started');
     process.exit(0);
   }

@@ -1,7 +1,7 @@
 import { StorageError } from '@seriatim/storage';
 import { expect, test } from 'vitest';
 import { validate } from '../../../src/node/config/config.ts';
-import { failureReason } from '../../../src/node/program/failure-reason.ts';
+import { dropNeedlessTraces, failureReason } from '../../../src/node/program/failure-reason.ts';
 import { plainOutput, programOutput } from '../../../src/node/program/output.ts';
 
 const peers = [{ id: 1, address: 'a:1' }];
@@ -25,6 +25,18 @@ test.each([
   [new StorageError('io', 'it is in use', new Error('Database failed to open')), /^it is in use$/],
 ])('a failure is told with its remedy: %#', (error, reason) => {
   expect(failureReason(error, config, programOutput.flagOf)).toMatch(reason);
+});
+
+test.each([
+  [{ syscall: 'listen', code: 'EADDRINUSE', port: 3 }, false],
+  [{ code: 'EACCES', path: '/srv/data' }, false],
+  [{ code: 'EIO', path: '/srv/data' }, true],
+  [{}, true],
+])('only a failure without a known remedy keeps its stack traces: %j', (fields, keeps) => {
+  const cause = system(fields);
+  const error = new Error('outer', { cause });
+  dropNeedlessTraces(error, config);
+  expect([error, cause].map(({ stack }) => stack?.includes('    at '))).toEqual([keeps, keeps]);
 });
 
 test('plain output has warnings and errors as lines of text, and no audit', () => {
