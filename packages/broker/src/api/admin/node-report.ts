@@ -80,9 +80,13 @@ export async function reportOf(
     const damage = partition.sleepDamage();
     if (damage !== null) sleepDamage.push({ ...damage, shard });
     if (!partition.dispatch.leads || owner === undefined) continue;
-    const measured = await partition.dispatch.figures();
-    // If the term has ended meanwhile, the missing figures must not count as zero.
-    if (!partition.dispatch.leads) continue;
+    let hasTermEnded = false;
+    const stopWatching = partition.dispatch.onDispatchChange(() => {
+      hasTermEnded = true;
+    });
+    const measured = await partition.dispatch.figures().finally(stopWatching);
+    // The missing figures of an ended term must not count as zero.
+    if (hasTermEnded) continue;
     const replicas = replicaInfos(owner.partition, partitionStatus(partition), node);
     const behind = replicas.flatMap((replica) => (replica.reason === '' ? [] : replica.node));
     led.push({

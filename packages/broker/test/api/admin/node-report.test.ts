@@ -3,7 +3,10 @@ import { expect, it } from 'vitest';
 import { reportOf } from '../../../src/api/admin/node-report.ts';
 import { FakeCluster } from '../fakes.ts';
 
-it('leaves out a partition whose leadership ends while it is measured', async () => {
+it.each([
+  ['ends', [false]],
+  ['ends and returns', [false, true]],
+])('leaves out a partition whose leadership %s while it is measured', async (_, changes) => {
   const cluster = new FakeCluster(1, 1);
   const context = cluster.context(1 as NodeId);
   const all = () => cluster.partitions.map((one, at) => one.asPartition(cluster.topic.id, at));
@@ -12,7 +15,7 @@ it('leaves out a partition whose leadership ends while it is measured', async ()
   expect(await led()).toHaveLength(1);
   for (const { dispatch } of cluster.partitions) {
     dispatch.figures = async () => {
-      dispatch.change(false);
+      for (const leads of changes) dispatch.change(leads);
       return [];
     };
   }
