@@ -123,9 +123,7 @@ function* movesOf(facts: PartitionFacts, { shard, replicas }: PartitionRecord): 
     const [machines, zones] = overlap(from ?? {}, others);
     for (const to of facts.free) {
       const shared = overlap(to, others);
-      const imbalances = facts.counts.map(
-        (count) => (count.get(to.id) ?? 0) + 1 - (from === undefined ? 0 : (count.get(from.id) ?? 0)),
-      );
+      const imbalances = facts.counts.map((counts) => imbalanceChange(counts, from?.id, to.id));
       const cost = [-urgency, shared[0] - machines, shared[1] - zones, ...imbalances];
       if (isLess(cost, NO_GAIN))
         yield { move: { type: 'moveReplica', shard, from: from?.id ?? null, to: to.id }, cost };
@@ -143,7 +141,7 @@ function urgencyOf(from: PlannedNode | undefined, target: NodeId | undefined): n
 }
 
 /**
- * The changes of a topic's preferred leaders that spread the cluster's leaders more evenly. The
+ * The moves of a topic's preferred leaders that spread the cluster's leaders more evenly. The
  * cost is the change in the imbalance of the topic's own leaders. Without it, short-lived topics
  * could leave all leaders of an older topic on one node.
  */
@@ -165,8 +163,8 @@ function* leaderMovesOf(
 }
 
 /** Negative if moving one item between these nodes makes their counts more even. */
-const imbalanceChange = (counts: ReadonlyMap<NodeId, number>, from: NodeId, to: NodeId): number =>
-  (counts.get(to) ?? 0) + 1 - (counts.get(from) ?? 0);
+const imbalanceChange = (counts: ReadonlyMap<NodeId, number>, from: NodeId | undefined, to: NodeId): number =>
+  (counts.get(to) ?? 0) + 1 - (from === undefined ? 0 : (counts.get(from) ?? 0));
 
 const takesReplicas = (node: PlannedNode | undefined): boolean =>
   node?.isActive === true && node.health === 'up';
