@@ -203,7 +203,8 @@ export class TlsGate {
   #failed({ address }: Unauthenticated, wasSecure: boolean): void {
     this.#trusted.delete(address);
     if (wasSecure) return;
-    const detail = 'the handshake failed: the caller must use TLS 1.3 and trust the authority of this node';
+    const detail =
+      'the handshake failed: the caller must use TLS 1.3 and trust the authority of this node; if it does, the connection broke off';
     this.#options.audit.refused({ who: '', address, action: this.#port, detail, code: 'UNAUTHENTICATED' });
   }
 

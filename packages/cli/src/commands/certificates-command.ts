@@ -44,7 +44,10 @@ export async function createCertificates(terminal: Terminal, options: Certificat
     throw new UsageError(`${out} must have both authority.pem and authority.key, or neither`);
   }
   if (!has('authority.pem')) {
-    note(terminal, `${out} has no authority, so this creates a new one. An existing cluster won't trust it.`);
+    note(
+      terminal,
+      `The folder ${out} has no authority, so this creates a new one. An existing cluster won't trust it.`,
+    );
     if (!has('cluster-secret')) save('cluster-secret', `${randomBytes(32).toString('hex')}\n`, SECRET);
     if (!has('admin-token')) save('admin-token', `${drawToken()}\n`, SECRET);
     savePair('authority', await createAuthority());
@@ -53,7 +56,7 @@ export async function createCertificates(terminal: Terminal, options: Certificat
   for (const one of wanted) savePair(one.stem, await issue(authority, { ...one, days }));
   note(
     terminal,
-    'Keep authority.key away from nodes and clients. In the repository of Seriatim, docs/operating/security.md says where each file goes.',
+    'Keep authority.key away from nodes and clients. In the repository of Seriatim, docs/operating/install.md says where each file goes.',
   );
 }
 
