@@ -187,3 +187,19 @@ it.each([1, 2, 3, 4, 5, 6, 7, 8])(
     expect(made.filter(({ error }) => error === undefined).length).toBeGreaterThan(10);
   },
 );
+
+it('names the nodes if a send times out without an attempt, because all of them are down', async () => {
+  const { clock, broker, transport } = setUp();
+  const cluster = new Cluster({ endpoints: broker.addresses, clock, transport });
+  const producer = cluster.producer({ quiet: true });
+  await clock.until(producer.send('t', { group: 'a', value: '1' }));
+  for (const address of broker.addresses) transport.down.add(address);
+  // Another request finds the outage first.
+  await expect(clock.until(cluster.admin.topics.list({ timeout: '5s' }))).rejects.toThrow();
+  const late = producer.send('t', { group: 'a', value: '2' }, { timeoutMilliseconds: 500 });
+  await expect(clock.until(late)).rejects.toMatchObject({
+    code: 'DEADLINE',
+    outcome: 'not-applied',
+    message: `cannot reach ${broker.addresses.join(', ')} (not settled within 500 ms)`,
+  });
+});
