@@ -386,7 +386,9 @@ async function writeSettings(
     Lease: span(subscription.leaseMilliseconds),
     'A failing message': prose(poisonText(subscription)),
     'Pause after a failure': `${span(backoffMilliseconds)}, doubles up to ${span(backoffMaxMilliseconds)}`,
-    Retention: prose(retainUnread ? 'keeps messages until they are settled' : await retentionText(options)),
+    Retention: prose(
+      retainUnread ? 'keeps messages at least until they are settled' : await retentionText(options),
+    ),
     Steps: prose(subscription.steps ? `yes, emits to ${subscription.emitsTo?.join(', ') || 'no topic'}` : ''),
     Timers: prose(subscription.timersInOrder ? 'in order with the messages' : ''),
   });

@@ -158,7 +158,7 @@ export const GROUP_PARTS: readonly GroupPart[] = [
       reason: {
         name: 'marks',
         sentence:
-          'A step has just emitted to the group or changed its timers. The group stays in memory for a short time, so that this takes effect only once.',
+          'A step has just emitted to the group or changed its timers. The group stays in memory for a short time, so that this takes effect only once. You need not do anything.',
       },
       test: (state) => (group) => state.steps.marks.has(group),
     },
