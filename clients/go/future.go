@@ -74,7 +74,9 @@ func (f *Future) Wait(ctx context.Context) ([]Receipt, error) {
 		f.waiters.Add(1)
 	}
 	if !await(ctx, f.done) && f.stopWaiting() {
-		err := contextError(ctx, Unknown, "the context ended, but the send goes on")
+		last := f.lastError()
+		err := contextError(ctx, Unknown, withLastError("the context ended, but the send goes on", last))
+		err.Last = last // Without after, so that errors.Is matches only the context's error.
 		if f.form == formCall {
 			err.CallID = f.id
 		}
@@ -85,6 +87,30 @@ func (f *Future) Wait(ctx context.Context) ([]Receipt, error) {
 	}
 	f.producer.client.losses.markSeen(f)
 	return f.receipts, f.err
+}
+
+// lastError gives the error of the last attempt in a group where the send still waits, or nil.
+func (f *Future) lastError() *Error {
+	p := f.producer
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for i, detail := range f.details {
+		if f.receipts[i].Sequence > 0 || f.receipts[i].hasFailed() {
+			continue
+		}
+		if g := p.groups[groupKey{f.topic, detail.group}]; g != nil && g.lastError != nil {
+			return g.lastError
+		}
+	}
+	return nil
+}
+
+// withLastError adds the error of a send's last attempt to a message, if there is one.
+func withLastError(message string, last *Error) string {
+	if last == nil {
+		return message
+	}
+	return message + "; its last error: " + last.Error()
 }
 
 // stopWaiting tells whether the send goes on. If so, it can't count this caller as told any more.

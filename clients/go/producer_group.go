@@ -224,7 +224,8 @@ func (p *Producer) withdraw(f *Future) {
 	}
 	g := p.groups[groupKey{f.topic, f.details[0].group}]
 	at := slices.IndexFunc(g.queue, func(e entry) bool { return e.future == f })
-	err := contextError(f.callContext, NotApplied, "the call has ended before its message had a receipt")
+	message := withLastError("the call has ended before its message had a receipt", g.lastError)
+	err := contextError(f.callContext, NotApplied, message)
 	p.giveUp(g, at, err.after(g.lastError))
 	p.admitWaiting()
 }
@@ -278,7 +279,7 @@ func (p *Producer) expire(now time.Time) {
 	for _, g := range p.groups {
 		// A call with a later deadline can be ahead of the expired send.
 		for at := slices.IndexFunc(g.queue, expired); at >= 0; at = slices.IndexFunc(g.queue, expired) {
-			err := refusal(ErrDeadline, "the send timed out; its last error: %v", g.lastError)
+			err := refusal(ErrDeadline, "%s", withLastError("the send timed out", g.lastError))
 			p.giveUp(g, at, err.after(g.lastError))
 		}
 	}

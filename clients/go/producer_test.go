@@ -407,3 +407,25 @@ func TestWaitPrefersTheResultToAnEndedContext(t *testing.T) {
 		must(t, err)
 	}
 }
+
+func TestAnEndedWaitNamesTheLastError(t *testing.T) {
+	n := startNode(t)
+	f := send(t, n.producer(ProducerConfig{}), "a1")
+	n.expect("a1").refuse(codes.Unavailable, "NO_LEADER")
+	retry := n.expect("a1")
+	_, err := f.Wait(endedContext())
+	failure := failsWith(t, err, ErrCanceled, Unknown)
+	equal(t, failure.Last != nil && failure.Last.Code == "NO_LEADER", true)
+	equal(t, failure.Message, "the context ended, but the send goes on; its last error: "+failure.Last.Error())
+	retry.store()
+}
+
+func TestATimeoutOfTheFirstAttemptNamesNoLastError(t *testing.T) {
+	n := startNode(t)
+	p := n.producer(ProducerConfig{})
+	f := send(t, p, "a1")
+	call := n.expect("a1")
+	p.expire(time.Now().Add(time.Hour))
+	equal(t, failsWith(t, errorOf(t, f), ErrDeadline, Unknown).Message, "the send timed out")
+	call.store()
+}

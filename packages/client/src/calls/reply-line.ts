@@ -167,7 +167,7 @@ export class ReplyLine {
     const { code, message, details } = toSeriatimError(error);
     const problem = { code, message, details, cause: error };
     const isUnreachable = error instanceof UnreachableError && code !== 'UNSUPPORTED';
-    if (isUnreachable) link.failed();
+    if (isUnreachable) link.failed(error);
     if (error instanceof RefusalError && (isUnreachable || isRetryable(code))) {
       this.#cluster.refused(link, error);
       this.#retry(link, waits, problem, error.reached?.retryAfterMs ?? 0);

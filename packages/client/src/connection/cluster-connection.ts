@@ -186,6 +186,14 @@ export class ClusterConnection {
     return this.#closed;
   }
 
+  /** @internal If the last request to each node has failed, this says why. Otherwise null. */
+  get outage(): string | null {
+    const problems = new Set(
+      this.view.candidates.map((address) => this.#links.get(address)?.problem ?? null),
+    );
+    return problems.has(null) ? null : [...problems].join('; ');
+  }
+
   /** The link to an address, opened on first use. */
   link(address: string): NodeLink {
     let link = this.#links.get(address);
@@ -264,7 +272,7 @@ export class ClusterConnection {
       link.succeeded();
       if (isMinority(description.nodes.map(({ alive }) => alive))) this.#leave(link);
     } catch (error) {
-      if (error instanceof UnreachableError) link.failed();
+      if (error instanceof UnreachableError) link.failed(error);
       else if (error instanceof RefusalError && error.code === 'UNAUTHENTICATED') this.lockedOut = error;
     }
   }
@@ -311,7 +319,7 @@ export class ClusterConnection {
         earlierUnknown ||= !(error instanceof RefusalError) || error.outcome === 'unknown';
         this.#requireOpen(signal, earlierUnknown);
         if (!(error instanceof RefusalError)) throw toSeriatimError(error);
-        if (error instanceof UnreachableError) link.failed();
+        if (error instanceof UnreachableError) link.failed(error);
         else this.#owesNotice = false;
         this.refused(link, error);
         // A node is often not ready for a moment. If it stays so, it might be unfit.

@@ -43,7 +43,7 @@ async function round(cluster: DiscoveredCluster): Promise<void> {
       link.succeeded();
       return;
     } catch (error) {
-      if (error instanceof UnreachableError) link?.failed();
+      if (error instanceof UnreachableError) link?.failed(error);
       else if (!(error instanceof RefusalError && isRetryable(error.code))) return;
     }
   }

@@ -15,6 +15,7 @@ export class NodeLink {
   readonly #newUntil: number;
   #pausedUntil = 0;
   #hasWorked = false;
+  #problem: string | null = null;
 
   constructor(address: string, connection: BrokerConnection, clock: ClientClock) {
     this.address = address;
@@ -22,6 +23,11 @@ export class NodeLink {
     this.#clock = clock;
     this.#backoff = new Backoff(PAUSE, clock);
     this.#newUntil = clock.now() + NEW_MILLISECONDS;
+  }
+
+  /** Why the last request reached no broker. Null after a success. */
+  get problem(): string | null {
+    return this.#problem;
   }
 
   /** End of the current pause, monotonic milliseconds. It lies in the past if there is no pause. */
@@ -60,12 +66,14 @@ export class NodeLink {
 
   succeeded(): void {
     this.#hasWorked = true;
+    this.#problem = null;
     this.#backoff.succeeded();
     this.#pausedUntil = 0;
   }
 
-  /** Notes that no broker answered. */
-  failed(): void {
+  /** Notes that no broker answered. Another copy of the library may pass no error. */
+  failed(error?: Error): void {
+    this.#problem = error?.message ?? null;
     this.#pausedUntil = this.#clock.now() + this.#backoff.failed();
   }
 }

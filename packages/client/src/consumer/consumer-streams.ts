@@ -257,7 +257,7 @@ export class ConsumerStreams implements StreamOwner {
       error ?? new SeriatimError('SHUTTING_DOWN', `${stream.address} ended the stream`),
       { topic: this.#identity.topic, address: stream.address },
     );
-    if (error instanceof UnreachableError) this.#cluster.link(node.dialled).failed();
+    if (error instanceof UnreachableError) this.#cluster.link(node.dialled).failed(error);
     this.#nodes.lastError = failure;
     node.error = failure;
     // Only this consumer uses the session, so SESSION_REPLACED is about its own older stream.

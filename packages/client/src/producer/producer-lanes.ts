@@ -177,23 +177,25 @@ export class ProducerLanes {
   /** Fails the messages of calls that were given up: in the lanes of `call`, or in all. */
   abandon(call?: SendCall): void {
     this.beforeFailure();
-    const obstacle = this.obstacle ?? this.#outage();
+    const outage = this.#outage();
     const all = [...this.topics.values()].map(({ lanes }) => lanes.values());
     for (const lanes of call === undefined ? all : [this.#lanesOf(call)]) {
       for (const lane of lanes) {
         if (lane.idle) continue;
+        const obstacle = this.obstacle ?? (lane.run?.inFlight ? null : outage);
         abandonLane(lane, lane.run?.refusal ?? lane.topic.queue(lane.partition).refusal ?? obstacle);
         this.ready(lane);
       }
     }
   }
 
-  /** While no node is usable, a send makes no attempt, so it has no error of its own to report. */
+  /**
+   * While no node is usable, a send makes no attempt, so it has no error of its own. The code stays
+   * DEADLINE, because released programs check for it.
+   */
   #outage(): FailureReason | null {
-    const cluster = this.#cluster;
-    const { candidates } = cluster.view;
-    if (cluster.closed || candidates.some((address) => cluster.link(address).usable)) return null;
-    return { code: 'DEADLINE', message: `cannot reach ${candidates.join(', ')}` };
+    const message = this.#cluster.outage;
+    return message ? { code: 'DEADLINE', message } : null;
   }
 
   /** Forgets the lanes that only a refused call has used. */

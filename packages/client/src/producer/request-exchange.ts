@@ -47,7 +47,7 @@ export async function exchange(
   if (answerChannel.hasSubscribers) {
     answerChannel.publish({ topic, address, messages, milliseconds: clock.now() - start, error });
   }
-  if (answer instanceof UnreachableError) link.failed();
+  if (answer instanceof UnreachableError) link.failed(answer);
   if (answer instanceof RefusalError) return answer;
   link.succeeded();
   try {

@@ -102,7 +102,7 @@ export class PartitionReader {
       } catch (error) {
         if (this.#closed) return;
         if (!(error instanceof RefusalError)) throw toSeriatimError(error, { topic, partition });
-        if (error instanceof UnreachableError) link.failed();
+        if (error instanceof UnreachableError) link.failed(error);
         // A stream may have waited at the end for a long time. That time does not count as a
         // failure.
         if (backoff.failures === 0) progressAt = clock.now();

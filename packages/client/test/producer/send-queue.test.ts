@@ -200,6 +200,9 @@ it('names the nodes if a send times out without an attempt, because all of them 
   await expect(clock.until(late)).rejects.toMatchObject({
     code: 'DEADLINE',
     outcome: 'not-applied',
-    message: `cannot reach ${broker.addresses.join(', ')} (not settled within 500 ms)`,
+    message: 'n:1 is down; n:2 is down; n:3 is down (not settled within 500 ms)',
   });
+  transport.down.clear();
+  await clock.until(producer.send('t', { group: 'b', value: '3' }));
+  expect(cluster.outage).toBeNull();
 });

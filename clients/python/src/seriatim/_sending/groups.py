@@ -8,6 +8,7 @@ from collections import OrderedDict, deque
 
 from .._errors import SeriatimError, copy_of, require
 from .._time import pause_seconds
+from .._transport.outage import Outage
 from ..v1.broker_pb2 import GetCapabilitiesResponse
 from .group import Group, Identity, Refused, Result, Stored
 from .losses import CONDITION_FAILED, FailureLog
@@ -26,7 +27,7 @@ _IDENTITY_LOST = {"WRITER_UNKNOWN", "SEQUENCE_GAP"}
 class Groups:
     """It does no I/O, and the pipeline's lock guards it."""
 
-    def __init__(self, buffer_bytes_max: int, is_named: bool, has_supplier: bool):
+    def __init__(self, buffer_bytes_max: int, is_named: bool, has_supplier: bool, outage: Outage):
         self.pending: OrderedDict[Send, Group] = OrderedDict()  # In the order of their deadlines.
         self.results: list[tuple[Send, Receipts | SeriatimError]] = []
         self.halted: dict[tuple[str, str], SeriatimError] = {}
@@ -35,6 +36,7 @@ class Groups:
         self.free_bytes = buffer_bytes_max  # Negative while sends wait for space.
         self._is_named = is_named
         self._has_supplier = has_supplier
+        self._outage = outage
         self._fence: SeriatimError | None = None
         self._groups: dict[tuple[str, str], Group] = {}
         self._groups_max = GROUPS_MAX
@@ -82,7 +84,7 @@ class Groups:
         if (group := self.pending.get(call)) is None:
             return
         unknown = group.may_be_stored(call)
-        self._report_failure(call, SeriatimError("DEADLINE", _last_problem(group), unknown))
+        self._report_failure(call, SeriatimError("DEADLINE", self._last_problem(group), unknown))
         at = group.sends.index(call)
         for send in group.sends[at + 1 :]:
             send.is_behind_call = True
@@ -169,7 +171,7 @@ class Groups:
             if soonest > now:
                 return soonest
             group = self.pending[send]
-            error = SeriatimError("DEADLINE", _last_problem(group))
+            error = SeriatimError("DEADLINE", self._last_problem(group))
             self._fail(group, error, keep_run=True, start=group.sends.index(send))
 
     def _new_group(self, key: tuple[str, str]) -> Group:
@@ -291,6 +293,5 @@ class Groups:
         group.identity = None
         group.sequence = 1
 
-
-def _last_problem(group: Group) -> str:
-    return str(group.error or "PEER_UNREACHABLE: no answer")
+    def _last_problem(self, group: Group) -> str:
+        return str(group.error or self._outage.problem or "PEER_UNREACHABLE: no answer")

@@ -44,7 +44,7 @@ class Pipeline:
         self.timeout = timeout
         self.exchange = Exchange(link, name, self._adopt, self._release)
         self._link = link
-        self._groups = Groups(buffer_bytes_max, name is not None, link.credentials.has_supplier)
+        self._groups = Groups(buffer_bytes_max, name is not None, link.credentials.has_supplier, link.outage)
         self._lock = threading.RLock()
         self._sendable = threading.Condition(self._lock)
         self._reportable = threading.Condition(self._lock)

@@ -17,6 +17,7 @@ class Outage:
     """
 
     def __init__(self, endpoints: int):
+        self.problem: str | None = None  # Why the client left a node. None once it has another.
         self._endpoints = endpoints
         self._failures = 0  # Connections in a row that no node has answered.
         self._next_dial = 0.0
@@ -25,6 +26,7 @@ class Outage:
         return max(0, self._next_dial - time.monotonic())
 
     def lost(self, node: Connection, error: SeriatimError) -> None:
+        self.problem = str(error)
         if node.is_greeted:
             self._next_dial = node.dialed_at + DIAL_INTERVAL_SECONDS
             return
@@ -36,6 +38,7 @@ class Outage:
             log.warning("the client reaches no node, and keeps trying: %s", error)
 
     def reached(self, node: Connection) -> None:
+        self.problem = None
         failures, self._failures = self._failures, 0
         if failures >= self._endpoints:
             log.info("the client has reached %s", node.endpoint)
