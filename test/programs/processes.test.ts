@@ -100,7 +100,11 @@ it('says in its last line why a node cannot start', async () => {
   );
 });
 
-it.each([0, 3, 6])('reports a busy port without a stack trace: %#', async (step) => {
+it.each([
+  ['client', 0],
+  ['peer', 3],
+  ['HTTP', 6],
+])('reports a busy %s port without a stack trace', async (_, step) => {
   const other = createServer().listen(port + step, '127.0.0.1');
   onTestFinished(() => void other.close());
   await once(other, 'listening');

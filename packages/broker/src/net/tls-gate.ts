@@ -204,7 +204,7 @@ export class TlsGate {
     this.#trusted.delete(address);
     if (wasSecure) return;
     const detail =
-      'the handshake failed: the caller must use TLS 1.3 and trust the authority of this node; if it does, the connection broke off';
+      'the handshake failed: the caller must use TLS 1.3 and trust the authority of this node; a lost connection has the same effect';
     this.#options.audit.refused({ who: '', address, action: this.#port, detail, code: 'UNAUTHENTICATED' });
   }
 

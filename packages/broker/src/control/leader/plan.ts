@@ -162,7 +162,7 @@ function* leaderMovesOf(
   }
 }
 
-/** Negative if moving one item between these nodes makes their counts more even. */
+/** Negative if moving one item makes the nodes' counts more even. A new item has no `from`. */
 const imbalanceChange = (counts: ReadonlyMap<NodeId, number>, from: NodeId | undefined, to: NodeId): number =>
   (counts.get(to) ?? 0) + 1 - (from === undefined ? 0 : (counts.get(from) ?? 0));
 
