@@ -94,6 +94,9 @@ func (f *Future) lastError() *Error {
 	p := f.producer
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if isClosed(f.done) { // The receipts now belong to the callers.
+		return nil
+	}
 	for i, detail := range f.details {
 		if f.receipts[i].Sequence > 0 || f.receipts[i].hasFailed() {
 			continue
