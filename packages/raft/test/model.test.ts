@@ -39,6 +39,11 @@ describe.each([
   });
 });
 
+test('a replica that is writing a received image makes no image from the replaced entries', () => {
+  const model = new Model(library, { seed: 806_939_155, events: 4_000, membership: false, losesState: true });
+  expect(model.run().imagesGiven).toBeGreaterThan(0);
+});
+
 /**
  * Mistakes that a schedule finds without being told where to look. Two changes of members at once
  * are too rare for twenty schedules: mistakes.proof.ts has that one.

@@ -90,6 +90,8 @@ export class Replica {
   membership: Configuration;
   readonly #world: World;
   readonly #config: RaftConfig;
+  /** The last entry or image that `state` has taken. */
+  #applied: Pick<Entry, 'index' | 'term'> | undefined;
 
   constructor(id: number, world: World, settings: Partial<RaftConfig>, initial: Configuration | Disk) {
     this.id = replicaId(id);
@@ -112,6 +114,7 @@ export class Replica {
   restart(): void {
     this.pendingWrites = [];
     this.reads = [];
+    this.#applied = undefined;
     this.raft = new this.#world.library.Raft(this.#config, restoredOf(this.disk));
     this.state = [...this.disk.state];
     this.membership = this.disk.image.configuration;
@@ -156,6 +159,7 @@ export class Replica {
     if (ready.snapshot !== null) {
       this.state = [...(this.#world.images.get(ready.snapshot.index) ?? [])];
       this.membership = ready.snapshot.configuration;
+      this.#applied = ready.snapshot;
     }
     if (ready.writeId !== 0) {
       this.pendingWrites.push(ready);
@@ -198,7 +202,8 @@ export class Replica {
       return;
     }
     const entry = this.disk.entries.find((candidate) => candidate.index === applied);
-    if (entry === undefined) {
+    // Until a received image is written, the disk can still have the entries that it replaces.
+    if (this.#applied?.index !== applied || entry?.term !== this.#applied.term) {
       return;
     }
     this.disk.image = { index: applied, term: entry.term, configuration: this.membership };
@@ -217,6 +222,7 @@ export class Replica {
       } else if (entry.type === 'configuration') {
         this.membership = this.#world.library.decodeConfiguration(entry.data);
       }
+      this.#applied = entry;
       this.raft.applied(entry.index);
       if (entry.index % 3 === 0) {
         this.disk.commit = entry.index;
