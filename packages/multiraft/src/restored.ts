@@ -25,8 +25,9 @@ export function restoredFrom(spec: ShardSpec): Restored {
 
 /**
  * True when the entries belong after the image. A crash between "the image is complete" and "the
- * log was reset to it" may leave entries of leaders that did not have the image's last entry. Such
- * entries have lower terms than the image, because terms never fall along a log (paper 5.3).
+ * log was reset to it" may leave entries of leaders that did not have the image's last entry. Those
+ * with lower terms must go, because terms never fall along a log (paper 5.3). Others are like any
+ * uncommitted entries: the next leader replaces them.
  */
 function follows(entries: readonly Entry[], image: SnapshotMeta): boolean {
   const [first] = entries;

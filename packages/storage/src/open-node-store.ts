@@ -26,6 +26,7 @@ import type { JournalShardState } from './journal/journal-format.ts';
 import { journalLimits } from './journal/journal-limits.ts';
 import { type ReplayedJournal, type ReplayedShard, replayJournal } from './journal/journal-replay.ts';
 import { listJournalFiles } from './journal/journal-scan.ts';
+import { type MissedReset, missedReset } from './journal/missed-reset.ts';
 import { convertLevelImages } from './legacy.ts';
 import { NodeStore } from './node-store.ts';
 import { type StorageConfig, storageConfig } from './runtime/config.ts';
@@ -242,7 +243,7 @@ const newJournalName = (random: () => number): number => Math.floor(random() * 2
 interface Recovery {
   readonly recovered: RecoveredShard[];
   readonly warnings: string[];
-  readonly resets: { readonly shard: ShardId; readonly index: Index; readonly term: Term }[];
+  readonly resets: MissedReset[];
   readonly shards: Map<ShardId, StoredShard>;
   /** To be restored while the node runs. */
   readonly unsound: { readonly shard: ShardId; readonly segment: Segment }[];
@@ -367,14 +368,16 @@ class StoreOpening {
       const image = footer?.meta ?? null;
       const base: LogPosition = image ?? { index: 0 as Index, term: 0 as Term };
       const hardState = { term: found.term, vote: found.vote };
+      const reset = missedReset(found, base);
+      if (reset !== null) {
+        recovery.resets.push(reset);
+        found.entries = [...reset.entries];
+        found.last = reset.entries.at(-1)?.index ?? reset.index;
+      }
       const log = await this.#recoverLog(found, base, footer?.segments.endOffset, removesLater);
       if (typeof log === 'string') {
         await Promise.all([...recovery.shards.values()].map(({ segments }) => segments.close()));
         return `shard ${shard}: ${log}`;
-      }
-      if (found.last < base.index) {
-        recovery.resets.push({ shard, index: base.index, term: base.term });
-        found.last = base.index;
       }
       // A crash may have lost the last commit index, and a quiet shard does not write it again. But
       // an image holds only committed entries.

@@ -5,7 +5,7 @@
 import { cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { META_SHARD, type ShardId } from '@seriatim/multiraft';
-import type { Index, Term } from '@seriatim/raft';
+import type { Entry, Index, Term } from '@seriatim/raft';
 import { describe, expect, test } from 'vitest';
 import { openNodeStore } from '../src/open-node-store.ts';
 import {
@@ -32,6 +32,18 @@ async function withReleasedJournal(): Promise<string> {
   await store.checkpoint(SHARD, REPLICA, meta(145), chunksOf('state'));
   await store.close();
   rmSync(join(directory, 'images'), { recursive: true });
+  return directory;
+}
+
+/** An image with index 8 and term 2 has arrived, but the journal still has this log. */
+async function crashedBeforeReset(log: readonly Entry[]): Promise<string> {
+  const directory = temporaryDirectory();
+  const { store } = await openWhole(directory);
+  await write(store, log, { term: 4 });
+  const writer = store.receiveImage(SHARD, REPLICA, meta(8, 2));
+  for (const chunk of chunksOf('sent')) await writer.add(chunk);
+  await writer.complete();
+  await store.close();
   return directory;
 }
 
@@ -92,6 +104,41 @@ describe('A lost state', () => {
     expect(whole).toMatchObject({ image: meta(148), entries: entries(149, 150, 200), lostTo: null });
     expect(again.warnings).toEqual([]);
     await again.store.close();
+  });
+
+  test.each([
+    { last: 8, term: 1 },
+    { last: 10, term: 1 },
+    { last: 10, term: 3 },
+  ])(
+    'entries that a received image contradicts do not return when it is lost: %j',
+    async ({ last, term }) => {
+      const directory = await crashedBeforeReset(entries(1, last, 20, term));
+      const restarted = await openWhole(directory);
+      await restarted.store.close();
+      rmSync(join(directory, 'images'), { recursive: true });
+      const { store, recovered } = await openWhole(directory);
+      await store.close();
+      expect(recovered).toMatchObject([{ entries: [], commit: 8, lostTo: { index: 8 } }]);
+    },
+  );
+
+  test('entries that agree with a received image stay after a crash', async () => {
+    const { store, recovered } = await openWhole(await crashedBeforeReset(entries(1, 10, 20, 2)));
+    await store.close();
+    expect(recovered).toMatchObject([{ image: meta(8, 2), entries: entries(9, 10, 20, 2) }]);
+  });
+
+  test('entries stay that an earlier release has added behind contradicted ones', async () => {
+    // They need more space than a journal file has.
+    const added = entries(9, 60, 500, 2);
+    const directory = await crashedBeforeReset([...entries(1, 8), ...added]);
+    for (const image of [meta(8, 2), meta(8, 2), null]) {
+      if (image === null) rmSync(join(directory, 'images'), { recursive: true });
+      const { store, recovered } = await openWhole(directory);
+      await store.close();
+      expect(recovered).toMatchObject([{ image, entries: added }]);
+    }
   });
 
   test('a state that is lost again can come with the same image, and its records stay', async () => {

@@ -22,6 +22,8 @@ export interface ReplayedShard {
   commit: Index;
   /** Copies of the entries, without gaps, up to `last`. */
   entries: Entry[];
+  /** The newest entry that was not kept, unless a reset came after it. */
+  skipped: Pick<Entry, 'index' | 'term'> | null;
 }
 
 /** A journal without damage. */
@@ -154,6 +156,7 @@ class Replay {
         shard.entries = [];
         shard.last = record.index;
         shard.commit = record.index;
+        shard.skipped = null;
         forgetFrom(this.#files, record.shard, 0);
         return null;
       case 'commit':
@@ -196,7 +199,10 @@ class Replay {
     else shard.entries.length = Math.min(shard.entries.length, index - first);
     shard.last = index;
     this.#files[this.#files.length - 1]?.highest.set(record.shard, index);
-    if (!this.#keep(record.shard, index)) return null;
+    if (!this.#keep(record.shard, index)) {
+      shard.skipped = { index, term };
+      return null;
+    }
     const before = shard.entries[shard.entries.length - 1];
     if (before !== undefined && before.index + 1 !== index) return `entry ${index} after ${before.index}`;
     shard.entries.push({ index, term, type: entryType, data: Uint8Array.prototype.slice.call(data) });
@@ -215,6 +221,7 @@ class Replay {
         last: none,
         commit: none,
         entries: [],
+        skipped: null,
       };
       this.#shards.set(id, shard);
     }

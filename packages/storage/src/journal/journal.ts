@@ -1,7 +1,7 @@
 import { join } from 'node:path/posix';
 import { PartsWriter } from '@seriatim/bytes';
 import type { Clock, ShardId, ShardWrite } from '@seriatim/multiraft';
-import type { Entry, Index, Term } from '@seriatim/raft';
+import type { Entry, Index } from '@seriatim/raft';
 import { unlinkIfThere } from '../files/file-operations.ts';
 import type { FileSystem } from '../files/ports.ts';
 import type { StorageConfig } from '../runtime/config.ts';
@@ -15,6 +15,7 @@ import { encodeFrame, FRAME_ALIGNMENT, frameBytes, type JournalShardState } from
 import { JournalLedger, noteExtents } from './journal-ledger.ts';
 import { type JournalLimits, journalLimits } from './journal-limits.ts';
 import { journalFileName } from './journal-scan.ts';
+import type { MissedReset } from './missed-reset.ts';
 import { SPARE_SUFFIX, SpareFiles } from './spare-files.ts';
 
 /** A start waits until its first file is filled with zeros, so that file is small. */
@@ -44,8 +45,7 @@ export interface JournalOptions {
   readonly extents: readonly JournalFileExtent[];
   readonly nextFrame: number;
   readonly nextFile: number;
-  /** Shards whose image is newer than their log, because a crash came between the two writes. */
-  readonly resets: readonly { readonly shard: ShardId; readonly index: Index; readonly term: Term }[];
+  readonly resets: readonly MissedReset[];
   /** Called when a new file is in use. */
   readonly onFile: () => void;
 }
@@ -100,7 +100,11 @@ export class Journal {
     this.#nextFrame = options.nextFrame;
     this.#nextFile = options.nextFile;
     this.#ledger = new JournalLedger(options.shards);
-    for (const { shard, ...reset } of options.resets) this.#ledger.encodeReset(this.#filling, shard, reset);
+    for (const { shard, entries, commit, ...reset } of options.resets) {
+      this.#ledger.encodeReset(this.#filling, shard, reset);
+      this.#ledger.encodeEntries(this.#filling, shard, entries);
+      this.#ledger.encodeCommit(this.#filling, shard, commit);
+    }
   }
 
   /**

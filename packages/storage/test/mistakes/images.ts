@@ -33,11 +33,12 @@ async function recordsOfLeader(library: Library, to = IMAGE, bytes = 20): Promis
  */
 async function receiving(
   library: Library,
+  term = 1,
 ): Promise<{ readonly machine: Machine; readonly store: NodeStore }> {
   const pieces = await recordsOfLeader(library);
   const machine = new Machine(library);
   const { store } = await machine.open();
-  await machine.wait(write(store, entries(1, IMAGE + 5), { term: 1 }));
+  await machine.wait(write(store, entries(1, IMAGE + 5, 20, term), { term }));
   await machine.wait(receiveImage(store, IMAGE, pieces));
   return { machine, store };
 }
@@ -171,7 +172,8 @@ export const imageMistakes: readonly Mistake[] = [
   {
     title: 'nothing of the log before is left when it begins anew behind an image',
     check: async (library) => {
-      const { machine, store } = await receiving(library);
+      // With a term below the image's, the start would drop the entries even without the reset.
+      const { machine, store } = await receiving(library, 3);
       await machine.wait(reset(store));
       expect(await machine.wait(store.read(SHARD, (IMAGE + 1) as Index, 1e6))).toMatchObject({ entries: [] });
       const { recovered } = await machine.reopen();

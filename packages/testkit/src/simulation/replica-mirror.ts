@@ -92,7 +92,9 @@ export class ReplicaMirror {
     const base = found?.image ?? found?.lostTo;
     log.reset(base?.index ?? 0, base?.term ?? 0);
     for (const entry of found?.entries ?? []) log.append(entry.index, entry.term);
-    this.#checkFound(log, log.base);
+    // An image replaces the whole log if it contradicts the log (paper 7).
+    const isReplaced = imageIndex > this.durable.base && this.durable.term(imageIndex) !== log.baseTerm;
+    if (!isReplaced) this.#checkFound(log, log.base);
     for (const target of [this.written, this.durable]) {
       target.reset(log.base, log.baseTerm);
       for (let index = log.base + 1; index <= log.last; index += 1)

@@ -87,6 +87,13 @@ export class ShardObserver {
     this.#watch(() => {
       const mirror = this.mirror(replica);
       if (isSpoiled) mirror.image = Math.min(mirror.image, found?.image?.index ?? 0);
+      const image = found?.image;
+      if (image && image.term !== this.#terms[image.index]) {
+        this.#fail(
+          'images are committed',
+          `replica ${replica} has image ${image.index} of term ${image.term}`,
+        );
+      }
       mirror.restarted(found);
       for (const entry of found?.entries ?? []) this.#know(replica, entry, undefined);
     });
