@@ -38,7 +38,7 @@ export interface SealedGroups {
 
 /** What a partition still has of a group that moved away. */
 export type Remainder =
-  /** Messages that the subscription has not settled. */
+  /** Unsettled messages. Without a subscription: any messages, states, marks, ids or replies. */
   | 'unsettled'
   /** Messages, all of them settled. */
   | 'settled'

@@ -5,6 +5,8 @@ import { seeds } from '../support/seeds.ts';
 const ONCE_FAILED = [
   // A replay of a moved group lacks the message that has set a fired timer.
   730_000_030,
+  // A kill interrupts a deletion, and a former stay still has ids.
+  824_850_875,
 ];
 
 test.each([...ONCE_FAILED, ...seeds(30, 200)])(

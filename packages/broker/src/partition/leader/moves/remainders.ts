@@ -30,13 +30,25 @@ export function remainderOf(
     return hasWaited(clock, state.subscriptions.get(id), group, waitedSince) ? 'unsettled' : 'settled';
   }
   if (stay === undefined) return 'nothing';
-  // The group must not end while its state is here, and its later emits must not overtake these.
-  const isKept = stay.hasState || state.steps.marks.has(group);
+  // The group must not end while its state or its ids are here. Its later emits must not overtake
+  // those from here.
+  const isKept = stay.hasState || state.steps.marks.has(group) || state.ids.has(group);
   if (subscription === null ? isKept : outboxes.hasUnsent(subscription.id, group)) return 'unsettled';
   if (stay.lastOffset < state.lowWatermark && !inUse(group)) return 'nothing';
   const progress = subscription === null ? undefined : state.subscriptions.get(subscription.id);
   if (progress === undefined || progress.generation !== subscription?.generation) return 'unsettled';
   return isSettledUpTo(progress, group, stay.lastOffset) ? 'settled' : 'unsettled';
+}
+
+/** Corrects the answers for stays with replies. After a group's end, no deletion finds them. */
+export function countingReplies(
+  { replies }: PartitionState,
+  stays: readonly (StayView | undefined)[],
+  answers: readonly Remainder[],
+): readonly Remainder[] {
+  const empty = stays.flatMap((stay, at) => (stay && answers[at] === 'nothing' ? stay.group : []));
+  const kept = replies.rows.groupsAmong(empty);
+  return answers.map((answer, at) => (kept.has(stays[at]?.group ?? NO_GROUP) ? 'unsettled' : answer));
 }
 
 /**

@@ -81,7 +81,7 @@ import { type StepPageOptions, stepPage } from '../history/step-page.ts';
 import { keepsMovedIds } from '../ids/moved-id-expiry.ts';
 import { sealableGroups } from '../ids/sealable-groups.ts';
 import { LaterStays, type LaterStaysOptions, staySizes } from '../moves/later-stays.ts';
-import { remainderOf } from '../moves/remainders.ts';
+import { countingReplies, remainderOf } from '../moves/remainders.ts';
 import { type AwakeCountOptions, countAwake } from '../sleep/awake-count.ts';
 import { groupMemory } from '../sleep/group-memory.ts';
 import { type MovedStatesOptions, stateOfStay, stayState } from '../steps/moved-states.ts';
@@ -372,17 +372,19 @@ export class GroupAdministration implements PartitionAdministration {
       const isActedOn = dispatcher && stay && this.#operator.isActing(dispatcher, keyOfGroup(stay.group));
       return isActedOn ? 'unsettled' : remainderOf({ clock, state, inUse, outboxes }, subscription, stay);
     };
+    const answerAll = (stays: readonly (StayView | undefined)[]): readonly Remainder[] =>
+      subscription === null ? countingReplies(state, stays, stays.map(answer)) : stays.map(answer);
     return this.#by(deadline, async () => {
       const awake = groups.map(({ group, routeEpoch }) =>
         groupAt(state, Buffer.from(group, 'utf8'), routeEpoch),
       );
       if (state.sleep.lasting.sums.former === 0 || awake.every((group) => group >= 0))
-        return awake.map((group) => answer(group < 0 ? undefined : viewOfGroup(state, group)));
+        return answerAll(awake.map((group) => (group < 0 ? undefined : viewOfGroup(state, group))));
       return sleeping.staysOf(
         groups.map(({ group }) => group),
         (found) =>
-          groups.map(({ routeEpoch }, at) =>
-            answer(found[at]?.find((stay) => stay.routeEpoch === routeEpoch)),
+          answerAll(
+            groups.map(({ routeEpoch }, at) => found[at]?.find((stay) => stay.routeEpoch === routeEpoch)),
           ),
       );
     });

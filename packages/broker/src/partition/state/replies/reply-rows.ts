@@ -25,6 +25,8 @@ interface Page {
 const PAGE_ROWS = 512;
 const WIDE = 2;
 const NARROW = 5;
+/** A search tests these bits of a group's number first, which is much quicker than a Set. */
+const FILTER_MASK = 0x7fff;
 
 /** A queue of rows, 36 bytes each. A row keeps its number, and an empty page is freed. */
 export class ReplyRows {
@@ -91,6 +93,23 @@ export class ReplyRows {
         if (narrow[at * NARROW + 4] === hash) rows.push((this.#firstPage + place) * PAGE_ROWS + at);
     }
     return rows.filter((row) => row >= this.#first && row < this.#end);
+  }
+
+  /** Those of these groups that have a reply. It looks at all rows, so ask for many at once. */
+  groupsAmong(groups: readonly GroupNumber[]): ReadonlySet<number> {
+    const [asked, found] = [new Set<number>(groups), new Set<number>()];
+    if (asked.size === 0) return found;
+    const filter = new Uint8Array(FILTER_MASK + 1);
+    for (const group of groups) filter[group & FILTER_MASK] = 1;
+    for (const [place, { narrow }] of this.#pages.entries()) {
+      for (let at = 0; at < PAGE_ROWS; at++) {
+        const group = narrow[at * NARROW + 3] as number;
+        if (filter[group & FILTER_MASK] === 0 || !asked.has(group)) continue;
+        const row = (this.#firstPage + place) * PAGE_ROWS + at;
+        if (row >= this.#first && row < this.#end && this.index(row) > 0) found.add(group);
+      }
+    }
+    return found;
   }
 
   push(values: ReplyRow): void {

@@ -2,6 +2,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { COMMAND_CHECK_IDS } from '../../../../src/partition/state/ids/id-commands.ts';
 import { PartitionState } from '../../../../src/partition/state/partition-state.ts';
 import { removeMessages } from '../../sleep/lasting.ts';
+import { reply } from '../replies/replying.ts';
 import { idTopic, ROUND, WINDOW } from './sending.ts';
 
 const X = { id: 'x' };
@@ -162,4 +163,25 @@ it('gives that last window also to an id that no check has marked', async () => 
     return ids.size;
   });
   expect(sizes).toEqual([1, 0]);
+});
+
+it.each([
+  ['an id', X, null],
+  ['a reply', {}, 'yes'],
+])('a former stay with %s keeps its group alive, so that a deletion finds it', async (_, run, value) => {
+  const topic = await idTopic({ partitions: 2 });
+  const { clock, partition } = topic.at(0);
+  const stays = ['a', 'b'].map((group) => ({ group, routeEpoch: 1 }));
+  const remainders = () => topic.done(partition.administration.remainders(null, stays, clock.time + 5_000));
+  await topic.send([run, { group: 'b' }]);
+  await topic.handle('b');
+  reply(topic.consumerAt(0), value);
+  for (const { group } of stays) await topic.move(group, 1);
+  // This deletes only the present stay, as a call does whose node dies.
+  await topic.delete('a');
+  removeMessages(topic.at(0));
+  await topic.pass(2 * ROUND);
+  expect(await remainders()).toEqual(['unsettled', 'nothing']);
+  await topic.pass(2 * WINDOW);
+  expect(await remainders()).toEqual(['nothing', 'nothing']);
 });

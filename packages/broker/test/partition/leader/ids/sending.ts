@@ -100,6 +100,7 @@ export async function idTopic(options: TopicOptions = {}) {
   };
   return {
     at,
+    consumerAt: (partition: number) => parts[partition].one,
     pass,
     done,
     begin,
