@@ -138,6 +138,8 @@ export const SECURED_CLUSTER: Scenario<Nodes> = {
         const { cluster } = nodes;
         // Otherwise node 4 might still count node 5 as a member.
         await catchUp(nodes);
+        // This client began with nodes 1 to 3, and needs up to 15 s to find node 4 by itself.
+        await cluster.admin.cluster.get();
         for (const id of [2, 3]) await cluster.kill(cluster.node(id));
         await until('node 4 misses the others', 30_000, async () => {
           const { nodes: seen } = await cluster.admin.cluster.get();
