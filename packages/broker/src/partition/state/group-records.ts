@@ -240,7 +240,7 @@ export class GroupRecords {
   /**
    * Writes a group's record for the partition that it moves to: v last sequence, v last time stamp,
    * its stays, its writers. A stay without messages is left out, unless it `isNeeded`: later
-   * partitions must wait for a pause in it, or ask it for a state.
+   * partitions must wait for its pause or ask for its state, or a deletion must find its ids.
    */
   write(group: GroupNumber, partition: number, writer: ByteWriter, isNeeded = false): void {
     const stays = this.stays(group);

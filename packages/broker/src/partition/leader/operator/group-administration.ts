@@ -595,7 +595,7 @@ export class GroupAdministration implements PartitionAdministration {
     };
   }
 
-  /** Even a stay without messages can be paused, or have a state that an operator has set. */
+  /** Even a stay without messages can have a pause, a state from an operator, or moved ids. */
   #isStayNeeded(group: GroupNumber): boolean {
     const { state, subscriptions } = this.#options;
     const key = keyOfGroup(group);
@@ -603,7 +603,7 @@ export class GroupAdministration implements PartitionAdministration {
       const dispatcher = subscriptions.dispatcher(id);
       return dispatcher?.timers != null && this.#operator.isActing(dispatcher, key);
     });
-    return this.#isPaused(key) || state.steps.hasState(group) || mayGetState;
+    return this.#isPaused(key) || state.steps.hasState(group) || mayGetState || state.ids.has(group);
   }
 
   /** True if any subscription has paused the group, or has proposed to. */

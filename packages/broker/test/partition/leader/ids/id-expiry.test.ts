@@ -1,4 +1,5 @@
 import { describe, expect, it, vi } from 'vitest';
+import { groupNumbers } from '../../../../src/partition/state/former-groups.ts';
 import { COMMAND_CHECK_IDS } from '../../../../src/partition/state/ids/id-commands.ts';
 import { PartitionState } from '../../../../src/partition/state/partition-state.ts';
 import { removeMessages } from '../../sleep/lasting.ts';
@@ -184,4 +185,15 @@ it.each([
   expect(await remainders()).toEqual(['unsettled', 'nothing']);
   await topic.pass(2 * WINDOW);
   expect(await remainders()).toEqual(['nothing', 'nothing']);
+});
+
+it('lists a stay without messages only if it has a copy of ids, which a deletion must find', async () => {
+  const topic = await idTopic({ partitions: 3 });
+  await topic.send([X, { group: 'b' }]);
+  for (const to of [1, 2]) for (const group of ['a', 'b']) await topic.move(group, to);
+  const { state } = topic.at(2).partition;
+  const earlier = (group: string) =>
+    state.records.stays(groupNumbers(state, group)[0]).map(({ partition }) => partition);
+  expect(earlier('a')).toEqual([0, 1]);
+  expect(earlier('b')).toEqual([0]);
 });
