@@ -76,7 +76,7 @@ func (f *Future) Wait(ctx context.Context) ([]Receipt, error) {
 	if !await(ctx, f.done) && f.stopWaiting() {
 		last := f.lastError()
 		err := contextError(ctx, Unknown, withLastError("the context ended, but the send goes on", last))
-		err.Last = last // Without after, so that errors.Is matches only the context's error.
+		err.Last = last // Not a cause: errors.Is must not match the error of an attempt.
 		if f.form == formCall {
 			err.CallID = f.id
 		}

@@ -187,7 +187,7 @@ export class ClusterConnection {
   }
 
   /** @internal If the last request to each node has failed, this says why. Otherwise null. */
-  get outage(): string | null {
+  describeLinkFailures(): string | null {
     const problems = new Set(
       this.view.candidates.map((address) => this.#links.get(address)?.problem ?? null),
     );

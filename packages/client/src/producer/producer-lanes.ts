@@ -194,7 +194,8 @@ export class ProducerLanes {
    * DEADLINE, because released programs check for it.
    */
   #outage(): FailureReason | null {
-    const message = this.#cluster.outage;
+    // A cluster of an older copy of this library lacks the method.
+    const message = this.#cluster.describeLinkFailures?.();
     return message ? { code: 'DEADLINE', message } : null;
   }
 

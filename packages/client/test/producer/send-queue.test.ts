@@ -204,5 +204,5 @@ it('names the nodes if a send times out without an attempt, because all of them 
   });
   transport.down.clear();
   await clock.until(producer.send('t', { group: 'b', value: '3' }));
-  expect(cluster.outage).toBeNull();
+  expect(cluster.describeLinkFailures()).toBeNull();
 });
