@@ -152,6 +152,33 @@ describe('a read of a deleted group that has moved', () => {
     expect([seen, removed]).toEqual([[7], [6]]);
   });
 
+  it.each([{}, { after: 2 }].flatMap((start) => [true, false].map((untilEnd) => ({ ...start, untilEnd }))))(
+    'counts the rest at once, and only once, if the deletion overtakes a slow read with %j',
+    async (options: Partial<ReadOptions>) => {
+      const { broker, cluster, admin, producer } = await setUp();
+      const value = 'x'.repeat(10_000);
+      await producer.send(
+        't',
+        Array.from({ length: 194 }, () => ({ group: 'g', value })),
+      );
+      const onRemoved = vi.fn();
+      const messages = cluster.reader().read({ topic: 't', group: 'g', onRemoved, ...options });
+      const seen = [(await messages.next()).value?.sequence];
+      await admin.groups.delete('t', 'g');
+      const reading = (async () => {
+        for await (const { sequence } of messages) seen.push(sequence);
+      })();
+      await broker.advance('1s');
+      const rest = 200 - Number(seen.at(-1));
+      expect(onRemoved.mock.calls).toEqual([[rest]]);
+      await producer.send('t', { group: 'g', value });
+      await broker.advance('1s');
+      expect([seen.includes(201), onRemoved.mock.calls]).toEqual([!options.untilEnd, [[rest]]]);
+      await messages.return();
+      await reading;
+    },
+  );
+
   it('fails if onRemoved rejects', async () => {
     const { admin, read } = await setUp();
     await admin.groups.delete('t', 'g');

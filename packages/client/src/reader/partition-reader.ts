@@ -156,7 +156,9 @@ export class PartitionReader {
         // begins.
         this.#next = last === undefined ? response.baseOffset : last.offset + 1;
         const removed = Math.max(response.removedMessages, this.#missedBefore(batch));
-        this.#lastSequence = last?.sequence ?? this.#lastSequence;
+        if (last !== undefined) this.#lastSequence = last.sequence;
+        // The next message must not report this gap again.
+        else if (removed > 0) this.#lastSequence &&= response.passedSequence;
         const wanted = this.#fromStartTime(batch);
         if (wanted.length > 0 || removed > 0) await sink(wanted, removed);
       }

@@ -25,6 +25,8 @@ export interface FetchPlace {
   readonly offset: number;
   /** Not 0: only records of the group in this epoch of its route. */
   readonly routeEpoch: number;
+  /** True if a search has just found no message of the group from `offset` on. */
+  readonly isAtEnd?: boolean;
 }
 
 /** A response before it is encoded. */

@@ -25,10 +25,14 @@ export const ROUTE_MILLISECONDS = 50;
  * previous one was taken, so a slow reader costs no memory. Ends at the end of the partition if
  * `untilEnd` is set, or when `signal` aborts. Returns true if it ends because the group has left
  * the partition. Throws a RefusalError: UNKNOWN_TOPIC, UNKNOWN_PARTITION, OFFSET_OUT_OF_RANGE, …
+ *
+ * If the read reaches the end with an empty range, the group's last messages might be removed.
+ * It then yields what `reportRemoved` gives for that offset.
  */
 export async function* fetchRecords(
   stream: FetchStream,
   place: FetchPlace,
+  reportRemoved?: (offset: number) => Promise<readonly FetchPart[]>,
 ): AsyncGenerator<FetchPart, boolean, undefined> {
   const { context, followers, request, signal } = stream;
   const { group, untilEnd } = request;
@@ -44,6 +48,7 @@ export async function* fetchRecords(
   let end = Number.POSITIVE_INFINITY;
   let confirm = untilEnd || from === 'latest';
   let watch: GroupWatch | null = null;
+  let wasAtEnd = place.isAtEnd === true;
   try {
     for (let first = true; !signal.aborted && offset < end; first = false) {
       if (slices.over) await slices.next();
@@ -72,10 +77,16 @@ export async function* fetchRecords(
       // With a group filter, an empty range can still move on. One that does not move is the end.
       offset = range.nextOffset;
       const skipsDeleted = group === '' && range.nextOffset > range.baseOffset;
-      if (range.runLengths.length > 0 || skipsDeleted || pins) {
+      const isEmpty = range.runLengths.length === 0;
+      if (!isEmpty || skipsDeleted || pins) {
         for (const part of group === '' ? withoutGaps(range) : [range])
           yield partOf(group, place, highWatermark, part);
-      } else if (!hasLeft && untilEnd && answer.range.nextOffset === answer.range.baseOffset) return false;
+      }
+      const isAtEnd = offset >= Math.min(end, highWatermark);
+      if (reportRemoved && isEmpty && isAtEnd && !wasAtEnd && !hasLeft) yield* await reportRemoved(offset);
+      wasAtEnd = isAtEnd;
+      if (isEmpty && !hasLeft && untilEnd && answer.range.nextOffset === answer.range.baseOffset)
+        return false;
       if (hasLeft && offset >= highWatermark) return true;
       // A new leader may not have applied yet what the old one has reported to the watch.
       confirm = watch !== null && !confirm && highWatermark < reportedEnd;

@@ -2,13 +2,7 @@
  * Reads a group in the order of its sequences, wherever its messages are stored. Each move begins a
  * *stay* in another partition, with a higher route epoch. The stays are read one after the other.
  */
-import {
-  FETCH_FROM_AFTER_SEQUENCE,
-  FETCH_FROM_EARLIEST,
-  FETCH_FROM_LATEST,
-  FETCH_FROM_OFFSET,
-  missedBetween,
-} from '@seriatim/protocol';
+import { FETCH_FROM_EARLIEST, FETCH_FROM_LATEST, FETCH_FROM_OFFSET, missedBetween } from '@seriatim/protocol';
 import type { GroupStay } from '../../contracts/partition.ts';
 import { FOLLOWING_LEVEL } from '../../meta/model.ts';
 import { placeOfGroup } from '../../partition-calls/sleeping-groups.ts';
@@ -16,7 +10,7 @@ import { pauseUnless } from '../../runtime/deadline.ts';
 import { requireTopic } from '../look-up.ts';
 import { fetchRecords, ROUTE_MILLISECONDS } from './fetch.ts';
 import { type FetchPart, type FetchPlace, type FetchStream, routedStay, staysUpTo } from './fetch-stream.ts';
-import { findStart, type GroupStart } from './group-start.ts';
+import { findRemoved, findStart, type GroupStart } from './group-start.ts';
 import type { GroupWatch } from './group-watch.ts';
 
 /** Time to bring the route table up to date, milliseconds. */
@@ -42,25 +36,22 @@ export async function* fetchGroup(stream: FetchStream): AsyncGenerator<FetchPart
     previous = (runSequences.at(-1) as number) + (runLengths.at(-1) as number) - 1;
     return { ...part, removedMessages };
   };
-  // No later message shows the gap if all messages are removed. Only a read without any must look.
-  let mayAllBeRemoved = start === AT_FIRST && stream.context.state.featureLevel >= FOLLOWING_LEVEL;
-  const lookForRemoved = async (): Promise<FetchPart[]> => {
-    mayAllBeRemoved = false;
-    const first = previous === 0 ? await findFirst(stream) : AT_FIRST;
-    if (first.removed > 0) previous = first.previous;
-    return removedAt(first);
+  // No later message shows the gap if the group's last messages are removed.
+  const removedBefore = async (end: FetchPlace): Promise<FetchPart[]> => {
+    if (previous === null || stream.context.state.featureLevel < FOLLOWING_LEVEL) return [];
+    const gap = await findRemoved(stream, end, previous);
+    if (gap === null) return [];
+    previous = gap.previous;
+    return removedAt(gap);
   };
   for (let after = 0; !signal.aborted; place = null) {
     place ??= await nextPlace(stream, after);
     if (place === null) return;
-    const parts = fetchRecords(stream, place);
+    const stay = place;
+    const parts = fetchRecords(stream, stay, (offset) => removedBefore({ ...stay, from: 'offset', offset }));
     try {
       let next = await parts.next();
-      for (; next.done !== true; next = await parts.next()) {
-        yield withRemoved(next.value);
-        if (mayAllBeRemoved) yield* await lookForRemoved();
-      }
-      if (mayAllBeRemoved && !signal.aborted) yield* await lookForRemoved();
+      for (; next.done !== true; next = await parts.next()) yield withRemoved(next.value);
       if (!next.value) return;
     } finally {
       await parts.return(false);
@@ -76,13 +67,6 @@ function removedAt({ place, previous, removed }: GroupStart): FetchPart[] {
   return [
     { partition, routeEpoch, baseOffset: offset, removedMessages: removed, passedSequence: previous ?? 0 },
   ];
-}
-
-/** The start of a read after sequence 0. */
-async function findFirst(stream: FetchStream): Promise<GroupStart> {
-  const request = { ...stream.request, from: FETCH_FROM_AFTER_SEQUENCE, afterSequence: 0, routeEpoch: 0 };
-  const present = await presentStay(stream);
-  return (present && (await findStart({ ...stream, request }, present))) ?? AT_FIRST;
 }
 
 /** Where the request says that it begins. */

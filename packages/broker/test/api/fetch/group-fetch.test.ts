@@ -45,7 +45,8 @@ class Node {
   readonly ports: ApiContext;
   #routes: MovingTopic['routes'] = new Map();
 
-  constructor(topic: MovingTopic) {
+  /** At level 8, readers poll. The tests with whole nodes cover the waiting at later levels. */
+  constructor(topic: MovingTopic, featureLevel = 8) {
     this.topic = topic;
     const partitions = topic.partitions.map((_, partition) => ({
       partition,
@@ -64,8 +65,7 @@ class Node {
         findRoute: () => (this.#routes.has('a') ? 0 : -1),
         routePartition: () => route().partition,
         routeEpoch: () => route().epoch,
-        // At this level, readers poll. The tests with whole nodes cover the later levels.
-        featureLevel: 8,
+        featureLevel,
         shardOwner: () => 1,
         topicById: () => ({ partitions }),
         sleepProgress: () => undefined,
@@ -117,6 +117,7 @@ class Node {
 /** A client's part: collects messages, and goes on after a broken stream. */
 class GroupReader {
   readonly seen: string[] = [];
+  removed = 0;
   reading: Promise<void> = Promise.resolve();
   readonly #node: Node;
   #request: FetchRequest;
@@ -153,6 +154,7 @@ class GroupReader {
       messageStarts.forEach(
         (start, at) => void this.seen.push(bytes.toString('utf8', start, messageEnds[at])),
       );
+      this.removed += response.removedMessages;
       const { partition, routeEpoch, baseOffset, runOffsets, runLengths } = response;
       const offset = (runOffsets.at(-1) ?? baseOffset) + (runLengths.at(-1) ?? 0);
       this.#request = { ...this.#request, from: FETCH_FROM_OFFSET, partition, routeEpoch, offset };
@@ -252,6 +254,24 @@ describe('Fetch that follows a group', () => {
     await topic.send('a', [':2']);
     await reader.untilSeen(2);
     expect(reader.seen).toEqual(['a:1', 'a:2']);
+  });
+
+  it('reports the last messages if retention removes them before those of an earlier stay', async () => {
+    const topic = await MovingTopic.create(PARTITIONS);
+    const node = new Node(topic, 9);
+    await topic.move('a', 1);
+    await topic.send('a', [':1']);
+    await topic.move('a', 0);
+    await topic.send('a', [':2', ':3']);
+    const { shard } = topic.at(0);
+    shard.propose(
+      encodeRemoveBefore({ timestamp: 1, lowWatermark: 2, firstIndex: shard.committed }),
+      () => {},
+    );
+    await topic.turn();
+    const reader = new GroupReader(node, { ...FIRST, untilEnd: true });
+    await node.until(reader.reading);
+    expect([reader.seen, reader.removed]).toEqual([['a:1'], 2]);
   });
 
   it('refuses to follow no group', async () => {
