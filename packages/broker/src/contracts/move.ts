@@ -38,7 +38,10 @@ export interface SealedGroups {
 
 /** What a partition still has of a group that moved away. */
 export type Remainder =
-  /** Unsettled messages. Without a subscription: any messages, states, marks, ids or replies. */
+  /**
+   * Unsettled messages. If the question names no subscription: any messages, states, marks, ids or
+   * replies.
+   */
   | 'unsettled'
   /** Messages, all of them settled. */
   | 'settled'

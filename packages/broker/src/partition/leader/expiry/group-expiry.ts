@@ -219,8 +219,8 @@ export class GroupExpiry {
   }
 
   /**
-   * Leaves out groups that moved here, while an earlier partition stores messages of them.
-   * Otherwise the group's sequences would begin at 1 again while others can still be read.
+   * Leaves out groups that moved here, while an earlier partition has data of them. Otherwise a
+   * deletion would miss that data, and sequences would begin at 1 while others can still be read.
    */
   async #storedNowhere(groups: readonly GroupNumber[]): Promise<readonly GroupNumber[]> {
     const { state } = this.#options;

@@ -17,7 +17,8 @@ export interface RemainderOptions extends Pick<LeaderContext, 'clock' | 'state'>
 
 /**
  * Says what is left here of a group that moved away. See {@link PartitionMoves.remainders}.
- * `stay` is undefined if the partition has forgotten it.
+ * `stay` is undefined if the partition has forgotten it. The answer ignores replies:
+ * {@link unsettledIfReplied} adds them for many stays at once.
  */
 export function remainderOf(
   { clock, state, inUse, outboxes }: RemainderOptions,
@@ -40,14 +41,14 @@ export function remainderOf(
   return isSettledUpTo(progress, group, stay.lastOffset) ? 'settled' : 'unsettled';
 }
 
-/** Corrects the answers for stays with replies. After a group's end, no deletion finds them. */
-export function countingReplies(
+/** Answers `unsettled` for stays with replies, because no deletion finds an ended group's stays. */
+export function unsettledIfReplied(
   { replies }: PartitionState,
   stays: readonly (StayView | undefined)[],
   answers: readonly Remainder[],
 ): readonly Remainder[] {
   const empty = stays.flatMap((stay, at) => (stay && answers[at] === 'nothing' ? stay.group : []));
-  const kept = replies.rows.groupsAmong(empty);
+  const kept = replies.rows.groupsWithReplies(empty);
   return answers.map((answer, at) => (kept.has(stays[at]?.group ?? NO_GROUP) ? 'unsettled' : answer));
 }
 

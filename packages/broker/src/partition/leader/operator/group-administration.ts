@@ -81,7 +81,7 @@ import { type StepPageOptions, stepPage } from '../history/step-page.ts';
 import { keepsMovedIds } from '../ids/moved-id-expiry.ts';
 import { sealableGroups } from '../ids/sealable-groups.ts';
 import { LaterStays, type LaterStaysOptions, staySizes } from '../moves/later-stays.ts';
-import { countingReplies, remainderOf } from '../moves/remainders.ts';
+import { remainderOf, unsettledIfReplied } from '../moves/remainders.ts';
 import { type AwakeCountOptions, countAwake } from '../sleep/awake-count.ts';
 import { groupMemory } from '../sleep/group-memory.ts';
 import { type MovedStatesOptions, stateOfStay, stayState } from '../steps/moved-states.ts';
@@ -373,7 +373,7 @@ export class GroupAdministration implements PartitionAdministration {
       return isActedOn ? 'unsettled' : remainderOf({ clock, state, inUse, outboxes }, subscription, stay);
     };
     const answerAll = (stays: readonly (StayView | undefined)[]): readonly Remainder[] =>
-      subscription === null ? countingReplies(state, stays, stays.map(answer)) : stays.map(answer);
+      subscription === null ? unsettledIfReplied(state, stays, stays.map(answer)) : stays.map(answer);
     return this.#by(deadline, async () => {
       const awake = groups.map(({ group, routeEpoch }) =>
         groupAt(state, Buffer.from(group, 'utf8'), routeEpoch),
@@ -595,7 +595,7 @@ export class GroupAdministration implements PartitionAdministration {
     };
   }
 
-  /** Even a stay without messages can have a pause, a state from an operator, or moved ids. */
+  /** Even a stay without messages can have a pause, a state from an operator, or ids. */
   #isStayNeeded(group: GroupNumber): boolean {
     const { state, subscriptions } = this.#options;
     const key = keyOfGroup(group);

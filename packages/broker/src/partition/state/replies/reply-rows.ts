@@ -95,15 +95,19 @@ export class ReplyRows {
     return rows.filter((row) => row >= this.#first && row < this.#end);
   }
 
-  /** Those of these groups that have a reply. It looks at all rows, so ask for many at once. */
-  groupsAmong(groups: readonly GroupNumber[]): ReadonlySet<number> {
-    const [asked, found] = [new Set<number>(groups), new Set<number>()];
-    if (asked.size === 0) return found;
+  /**
+   * Selects the groups that have a reply. A reply of an ended group with the same number counts
+   * too. It looks at all rows, so ask for many groups at once.
+   */
+  groupsWithReplies(groups: readonly GroupNumber[]): ReadonlySet<GroupNumber> {
+    const found = new Set<GroupNumber>();
+    if (groups.length === 0 || this.#first === this.#end) return found;
+    const asked = new Set(groups);
     const filter = new Uint8Array(FILTER_MASK + 1);
     for (const group of groups) filter[group & FILTER_MASK] = 1;
     for (const [place, { narrow }] of this.#pages.entries()) {
       for (let at = 0; at < PAGE_ROWS; at++) {
-        const group = narrow[at * NARROW + 3] as number;
+        const group = narrow[at * NARROW + 3] as GroupNumber;
         if (filter[group & FILTER_MASK] === 0 || !asked.has(group)) continue;
         const row = (this.#firstPage + place) * PAGE_ROWS + at;
         if (row >= this.#first && row < this.#end && this.index(row) > 0) found.add(group);

@@ -169,7 +169,7 @@ it('gives that last window also to an id that no check has marked', async () => 
 it.each([
   ['an id', X, null],
   ['a reply', {}, 'yes'],
-])('a former stay with %s keeps its group alive, so that a deletion finds it', async (_, run, value) => {
+])('a former stay with %s says that it has data, until the window ends', async (_, run, value) => {
   const topic = await idTopic({ partitions: 2 });
   const { clock, partition } = topic.at(0);
   const stays = ['a', 'b'].map((group) => ({ group, routeEpoch: 1 }));
