@@ -27,6 +27,7 @@ const INTERNAL = [
   'learn',
   'refused',
   'avoid',
+  'describeLinkFailures',
   'majorityView',
   'refresh',
   'retrying',
