@@ -38,7 +38,7 @@ type fetcher struct {
 	partition    uint32
 	routeEpoch   uint64
 	nextOffset   uint64
-	lastSequence uint64 // 0 before the first message.
+	lastSequence uint64 // The last one that the read has given or passed over; 0 until it is known.
 	hasYielded   bool
 	missed       uint64 // Removed messages that no record has reported yet.
 	filtersTime  bool   // The node does not know a start at a time.
@@ -113,7 +113,7 @@ func (f *fetcher) interpret(err *Error, failingSince time.Time) *Error {
 	kind := f.from.kind
 	switch {
 	case err.Code == ErrOffsetOutOfRange:
-		if !f.hasYielded && (kind == startEarliest || kind == startTime) {
+		if !f.hasYielded && f.missed == 0 && (kind == startEarliest || kind == startTime) {
 			f.hasPlace = false // Retention has moved the start.
 		} else if !f.hasPlace {
 			return err
@@ -132,16 +132,19 @@ func (f *fetcher) interpret(err *Error, failingSince time.Time) *Error {
 func (f *fetcher) advance(response *pb.FetchResponse) []fetched {
 	batch := messagesOfResponse(response)
 	f.hasPlace, f.partition, f.routeEpoch = true, response.Partition, response.RouteEpoch
-	f.missed += response.RemovedMessages
 	if len(batch) == 0 {
+		f.missed += response.RemovedMessages
+		if response.PassedSequence > 0 {
+			f.lastSequence = response.PassedSequence
+		}
 		f.nextOffset = response.BaseOffset
 		return nil
 	}
 	first, last := &batch[0], batch[len(batch)-1]
-	first.missed = f.missed
+	first.missed = f.missed + response.RemovedMessages
 	// A new stream does not know the last message of the broken one.
 	if f.group != "" && f.lastSequence > 0 && first.sequence > f.lastSequence {
-		first.missed = first.sequence - f.lastSequence - 1
+		first.missed = f.missed + first.sequence - f.lastSequence - 1
 	}
 	f.nextOffset, f.lastSequence, f.missed = last.offset+1, last.sequence, 0
 	// A node gives earlier messages too if the time is in the future, or if the node is old.

@@ -73,6 +73,18 @@ func TestAFollowerContinuesAfterItsLastMessage(t *testing.T) {
 	expectLines(t, got, "CANCELLED", "end")
 }
 
+func TestAReadCountsRemovedMessagesOnBothSidesOfABreak(t *testing.T) {
+	n := startNode(t)
+	got := lines(numbers(n).Read(t.Context(), ReadOptions{Group: "a", From: FromLast(1)}))
+	_, call := next[*pb.FetchRequest](n)
+	call.responses <- &pb.FetchResponse{Partition: 3, RouteEpoch: 2, RemovedMessages: 1, PassedSequence: 10}
+	call.end <- errProxy
+	_, call = next[*pb.FetchRequest](n)
+	call.responses <- oneRun(20, 13, "13")
+	call.end <- nil
+	expectLines(t, got, "13 13 3", "end")
+}
+
 func TestAFollowerLeavesANodeThatFallsSilent(t *testing.T) {
 	var frozen atomic.Bool
 	freeze := func(

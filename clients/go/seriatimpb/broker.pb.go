@@ -3806,7 +3806,9 @@ type FetchRequest struct {
 	RouteEpoch uint64 `protobuf:"varint,9,opt,name=route_epoch,json=routeEpoch,proto3" json:"route_epoch,omitempty"`
 	// Only with FETCH_FROM_TIME: milliseconds since 1970-01-01 UTC.
 	TimeMs uint64 `protobuf:"varint,10,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
-	// Only with FETCH_FROM_AFTER_SEQUENCE.
+	// For FETCH_FROM_AFTER_SEQUENCE. With FETCH_FROM_OFFSET and `follow_group`, it lets a new stream
+	// count removed messages where a broken one stopped. Send the sequence of your last message, or a
+	// later `passed_sequence` that is not 0.
 	AfterSequence uint64 `protobuf:"varint,11,opt,name=after_sequence,json=afterSequence,proto3" json:"after_sequence,omitempty"`
 	// Only with FETCH_FROM_LAST_MESSAGES.
 	LastMessages  uint64 `protobuf:"varint,12,opt,name=last_messages,json=lastMessages,proto3" json:"last_messages,omitempty"`
@@ -3962,7 +3964,7 @@ type FetchResponse struct {
 	GroupRouteEpoch uint64 `protobuf:"varint,11,opt,name=group_route_epoch,json=groupRouteEpoch,proto3" json:"group_route_epoch,omitempty"`
 	// Only with `follow_group`: how many messages of the group the stream has left out just before
 	// this response, because they are not stored any more. After a start at an offset, at a time or
-	// at the end, the stream counts from its first message on.
+	// at the end, the stream counts from its first message on, or from `after_sequence`.
 	RemovedMessages uint64 `protobuf:"varint,12,opt,name=removed_messages,json=removedMessages,proto3" json:"removed_messages,omitempty"`
 	// Only with `follow_group`, in a response without messages: a read after this sequence and
 	// `route_epoch` continues here. 0: the stream is at the group's beginning, or does not know.

@@ -35,6 +35,13 @@ def test_continues_after_the_last_message_and_counts_what_was_removed(node, clie
     assert (second.partition, second.route_epoch, second.offset) == (3, 2, 12)
 
 
+def test_counts_removed_messages_on_both_sides_of_a_break(node, client):
+    report = api.FetchResponse(partition=3, route_epoch=2, removed_messages=1, passed_sequence=10)
+    node.scripts.put([report, "NOT_LEADER"])
+    node.scripts.put([response(13, b"m")])
+    assert [one.removed_before for one in client.topic("t").read("g", last=1)] == [3]
+
+
 def test_a_follower_from_the_end_keeps_its_place_without_a_message(node, client):
     node.scripts.put([api.FetchResponse(partition=1, base_offset=40, route_epoch=2), "SHUTTING_DOWN"])
     node.scripts.put([response(4, b"d"), None])

@@ -130,6 +130,8 @@ export interface StayStatus {
   readonly isOver: boolean;
   /** The stays before this one that got messages, the oldest first. */
   readonly earlier: readonly GroupStay[];
+  /** Missing if the partition has no record of the stay, or its leader is of an earlier release. */
+  readonly lastSequence?: number;
 }
 
 /** The last append to a group and its route's epoch, as this replica knows them. */

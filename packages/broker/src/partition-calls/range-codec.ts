@@ -82,7 +82,7 @@ const rangeFields = record<Omit<RecordRange, 'body'>>({
   runTimestampsMs: column,
   runOffsets: column,
 });
-const stayFields = record<StayStatus>({
+const stayFields = record<Omit<StayStatus, 'lastSequence'>>({
   isOver: flag,
   earlier: list(record({ partition: varint, routeEpoch: varint })),
 });
@@ -90,6 +90,7 @@ const stayFields = record<StayStatus>({
 /**
  * An answer has the length of its header as u32, the header, and the records, which are not copied.
  * The header has the version, the high watermark, `rangeFields`, and in version 2 `stayFields`.
+ * The stay's last sequence may follow. Earlier releases neither send nor read it.
  */
 export const readAnswerCodec: Codec<ReadAnswer> = {
   encode({ highWatermark, range, stay }) {
@@ -97,6 +98,7 @@ export const readAnswerCodec: Codec<ReadAnswer> = {
     writer.varint(stay === null ? VERSION : VERSION_WITH_STAY).varint(highWatermark);
     rangeFields.write(writer, range);
     if (stay !== null) stayFields.write(writer, stay);
+    if (stay?.lastSequence !== undefined) writer.varint(stay.lastSequence);
     writer.bytes.writeUInt32LE(writer.length - 4);
     return [writer.view(), ...range.body];
   },
@@ -107,10 +109,15 @@ export const readAnswerCodec: Codec<ReadAnswer> = {
     return {
       highWatermark: header.varint(),
       range: { ...rangeFields.read(header), body: [outer.view(outer.remaining)] },
-      stay: version === VERSION ? null : stayFields.read(header),
+      stay: version === VERSION ? null : readStay(header),
     };
   },
 };
+
+function readStay(header: ByteReader): StayStatus {
+  const stay = stayFields.read(header);
+  return header.done ? stay : { ...stay, lastSequence: header.varint() };
+}
 
 function readVersion(reader: ByteReader): number {
   const version = reader.varint();

@@ -59,8 +59,10 @@ export class PartitionReader {
   #routeEpoch = 0;
   /** The next offset to read; undefined until it is known. */
   #next: number | undefined;
-  /** Undefined before the first message. After it, the reader must hear of a gap. */
+  /** The last sequence that the read has given or passed over. It must report each later gap. */
   #lastSequence: number | undefined;
+  /** True from a node's refusal of `afterSequence` until the next response. */
+  #omitsSequence = false;
   /** True from the first message on that is not before the read's start time. */
   #hasReachedTime = false;
   /** The cluster's generation at the first response. Offsets mean nothing in another cluster. */
@@ -112,7 +114,10 @@ export class PartitionReader {
         // Retention has removed the start of the log. The read begins at the new start.
         const beginsAgain = isOutOfRange && beginsAtStored(this.#from) && this.#lastSequence === undefined;
         if (beginsAgain) this.#next = undefined;
-        const patience = beginsAgain || (isOutOfRange && before !== undefined && before !== this.#read.from);
+        // A new stream of a group passes over removed messages, so even the first one is repeated.
+        const reached = this.#read.partition === undefined ? this.#next : before;
+        const patience =
+          beginsAgain || (isOutOfRange && reached !== undefined && reached !== this.#read.from);
         const limit = patience ? BEHIND_MILLISECONDS : timeoutMilliseconds;
         const over = clock.now() + pause - progressAt > limit;
         if (over || !(patience || isRetryable(error.code))) throw this.#failed(error);
@@ -156,9 +161,8 @@ export class PartitionReader {
         // begins.
         this.#next = last === undefined ? response.baseOffset : last.offset + 1;
         const removed = Math.max(response.removedMessages, this.#missedBefore(batch));
-        if (last !== undefined) this.#lastSequence = last.sequence;
-        // The next message must not report this gap again.
-        else if (removed > 0) this.#lastSequence &&= response.passedSequence;
+        this.#lastSequence = last?.sequence ?? (response.passedSequence || this.#lastSequence);
+        this.#omitsSequence = false;
         const wanted = this.#fromStartTime(batch);
         if (wanted.length > 0 || removed > 0) await sink(wanted, removed);
       }
@@ -168,7 +172,7 @@ export class PartitionReader {
     }
   }
 
-  /** A new stream does not know the last message of the broken one, so the reader counts too. */
+  /** A node of an earlier release counts no gaps, so the reader counts too. */
   #missedBefore([first]: readonly StoredMessage[]): number {
     const isFollowed = this.#read.partition === undefined;
     if (!isFollowed || first === undefined || this.#lastSequence === undefined) return 0;
@@ -189,6 +193,10 @@ export class PartitionReader {
    * Returns true if the read can do without the start that the node has refused.
    */
   #avoidNewStart(error: RefusalError): boolean {
+    if (this.#next !== undefined && this.#request().afterSequence !== 0) {
+      this.#omitsSequence = true;
+      return true;
+    }
     if (this.#next !== undefined || typeof this.#from !== 'object') return false;
     if ('time' in this.#from) {
       this.#from = 'earliest';
@@ -246,7 +254,9 @@ export class PartitionReader {
     const followGroup = this.#read.partition === undefined;
     const partition = this.#partition ?? 0;
     const start = startFields(this.#next ?? this.#from, this.#routeEpoch);
-    return { topic, partition, group, untilEnd, responseBytes, followGroup, ...start };
+    const continues = followGroup && this.#next !== undefined && !this.#omitsSequence;
+    const position = continues ? { ...start, afterSequence: this.#lastSequence ?? 0 } : start;
+    return { topic, partition, group, untilEnd, responseBytes, followGroup, ...position };
   }
 
   #failed(error: RefusalError): SeriatimError {

@@ -55,6 +55,29 @@ describe('Reader', () => {
     expect(await failure(all({ group: 'g1', last: 2 }))).toMatchObject({ code: 'UNSUPPORTED' });
   });
 
+  it('names its last sequence after a break, and does without it on an older node', async () => {
+    const { all, broker, transport } = await setUp(60, 1);
+    const log = broker.log.bind(broker);
+    broker.log = (request) => {
+      if (request.afterSequence) throw new RefusalError('INVALID_REQUEST', 'unknown field');
+      return log(request);
+    };
+    transport.breakFetchAfter = () => 1;
+    expect(await all({ group: 'g0' })).toHaveLength(60);
+    expect(transport.fetches.slice(-2).map(({ request }) => request.afterSequence)).toEqual([60, 0]);
+  });
+
+  it("continues a group's read if retention overtakes its first stream", async () => {
+    const { all, broker, transport } = await setUp(60, 1);
+    const log = broker.log.bind(broker);
+    broker.log = (request) => {
+      if (transport.fetched > 0 && request.from === FETCH_FROM_EARLIEST)
+        throw new RefusalError('OFFSET_OUT_OF_RANGE', 'removed');
+      return log(request);
+    };
+    expect(await all({ group: 'g0' })).toHaveLength(60);
+  });
+
   it('does not connect again after its cluster was closed', async () => {
     const { all, cluster } = await setUp();
     cluster.close();

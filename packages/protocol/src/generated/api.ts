@@ -1740,7 +1740,11 @@ export interface FetchRequest {
   readonly routeEpoch: number;
   /** Only with FETCH_FROM_TIME: milliseconds since 1970-01-01 UTC. */
   readonly timeMs?: number;
-  /** Only with FETCH_FROM_AFTER_SEQUENCE. */
+  /**
+   * For FETCH_FROM_AFTER_SEQUENCE. With FETCH_FROM_OFFSET and `follow_group`, it lets a new stream
+   * count removed messages where a broken one stopped. Send the sequence of your last message, or a
+   * later `passed_sequence` that is not 0.
+   */
   readonly afterSequence?: number;
   /** Only with FETCH_FROM_LAST_MESSAGES. */
   readonly lastMessages?: number;
@@ -1790,7 +1794,7 @@ export interface FetchResponse {
   /**
    * Only with `follow_group`: how many messages of the group the stream has left out just before
    * this response, because they are not stored any more. After a start at an offset, at a time or
-   * at the end, the stream counts from its first message on.
+   * at the end, the stream counts from its first message on, or from `after_sequence`.
    */
   readonly removedMessages: number;
   /**

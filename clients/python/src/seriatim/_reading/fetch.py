@@ -106,13 +106,15 @@ class Fetch:
         self._request = _request(self._read, response.partition)
         self._request.offset = records[-1].offset + 1 if records else response.base_offset
         self._request.route_epoch = response.route_epoch
-        self._removed += response.removed_messages
         if records and self._read.group:
             # A new stream does not know the last message of the broken one.
             gap = 0 if self._last_sequence is None else records[0].sequence - self._last_sequence - 1
-            records[0].removed_before, self._removed = max(self._removed, gap), 0
+            records[0].removed_before, self._removed = self._removed + max(response.removed_messages, gap), 0
         if records:
             self._last_sequence = records[-1].sequence
+        else:
+            self._removed += response.removed_messages
+            self._last_sequence = response.passed_sequence or self._last_sequence
         if (since_ms := self._since_ms) is not None:
             # A node gives earlier messages too if the time is in the future, or the node is old.
             records = list(itertools.dropwhile(lambda record: record.timestamp_ms < since_ms, records))

@@ -1785,7 +1785,10 @@ class FetchRequest(google.protobuf.message.Message):
     time_ms: builtins.int
     """Only with FETCH_FROM_TIME: milliseconds since 1970-01-01 UTC."""
     after_sequence: builtins.int
-    """Only with FETCH_FROM_AFTER_SEQUENCE."""
+    """For FETCH_FROM_AFTER_SEQUENCE. With FETCH_FROM_OFFSET and `follow_group`, it lets a new stream
+    count removed messages where a broken one stopped. Send the sequence of your last message, or a
+    later `passed_sequence` that is not 0.
+    """
     last_messages: builtins.int
     """Only with FETCH_FROM_LAST_MESSAGES."""
     def __init__(
@@ -1850,7 +1853,7 @@ class FetchResponse(google.protobuf.message.Message):
     removed_messages: builtins.int
     """Only with `follow_group`: how many messages of the group the stream has left out just before
     this response, because they are not stored any more. After a start at an offset, at a time or
-    at the end, the stream counts from its first message on.
+    at the end, the stream counts from its first message on, or from `after_sequence`.
     """
     passed_sequence: builtins.int
     """Only with `follow_group`, in a response without messages: a read after this sequence and

@@ -25,12 +25,18 @@ export interface FetchPlace {
   readonly offset: number;
   /** Not 0: only records of the group in this epoch of its route. */
   readonly routeEpoch: number;
-  /** True if a search has just found no message of the group from `offset` on. */
-  readonly isAtEnd?: boolean;
 }
 
 /** A response before it is encoded. */
-export type FetchPart = Partial<Omit<FetchResponse, 'messages'>> & Partial<Pick<RecordRange, 'body'>>;
+export interface FetchPart
+  extends Partial<Omit<FetchResponse, 'messages'>>,
+    Partial<Pick<RecordRange, 'body'>> {
+  /**
+   * Marks the present end of a stay: the read has given all stored messages up to `lastSequence`.
+   * Only a read with a route epoch gets such a part, and sends it only to report removed messages.
+   */
+  readonly stayEnd?: { readonly lastSequence: number; readonly hasLeft: boolean };
+}
 
 export const encodePart = (part: FetchPart): Buffer => encodeFetchResponse(part, part.body ?? []);
 

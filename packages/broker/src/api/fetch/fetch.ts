@@ -26,13 +26,11 @@ export const ROUTE_MILLISECONDS = 50;
  * `untilEnd` is set, or when `signal` aborts. Returns true if it ends because the group has left
  * the partition. Throws a RefusalError: UNKNOWN_TOPIC, UNKNOWN_PARTITION, OFFSET_OUT_OF_RANGE, …
  *
- * If the read reaches the end with an empty range, the group's last messages might be removed.
- * It then yields what `reportRemoved` gives for that offset.
+ * The read of a stay also yields a part with `stayEnd` whenever it reaches the end.
  */
 export async function* fetchRecords(
   stream: FetchStream,
   place: FetchPlace,
-  reportRemoved?: (offset: number) => Promise<readonly FetchPart[]>,
 ): AsyncGenerator<FetchPart, boolean, undefined> {
   const { context, followers, request, signal } = stream;
   const { group, untilEnd } = request;
@@ -46,9 +44,9 @@ export async function* fetchRecords(
   const slices = timeSlices(context.clock, 'records');
   let { from, offset } = place;
   let end = Number.POSITIVE_INFINITY;
+  let lastSequence = 0;
   let confirm = untilEnd || from === 'latest';
   let watch: GroupWatch | null = null;
-  let wasAtEnd = place.isAtEnd === true;
   try {
     for (let first = true; !signal.aborted && offset < end; first = false) {
       if (slices.over) await slices.next();
@@ -71,22 +69,25 @@ export async function* fetchRecords(
       if (slices.over) await slices.next();
       const { highWatermark } = answer;
       const hasLeft = answer.stay?.isOver === true;
+      // Once the end is fixed, later messages don't belong to this read.
+      if (end === Number.POSITIVE_INFINITY) lastSequence = answer.stay?.lastSequence ?? lastSequence;
       if (first && untilEnd && !hasLeft) end = highWatermark;
       from = 'offset';
       const range = cutRange(answer.range, end);
       // With a group filter, an empty range can still move on. One that does not move is the end.
       offset = range.nextOffset;
       const skipsDeleted = group === '' && range.nextOffset > range.baseOffset;
-      const isEmpty = range.runLengths.length === 0;
-      if (!isEmpty || skipsDeleted || pins) {
+      const responds = range.runLengths.length > 0 || skipsDeleted || pins;
+      if (responds) {
         for (const part of group === '' ? withoutGaps(range) : [range])
           yield partOf(group, place, highWatermark, part);
       }
-      const isAtEnd = offset >= Math.min(end, highWatermark);
-      if (reportRemoved && isEmpty && isAtEnd && !wasAtEnd && !hasLeft) yield* await reportRemoved(offset);
-      wasAtEnd = isAtEnd;
-      if (isEmpty && !hasLeft && untilEnd && answer.range.nextOffset === answer.range.baseOffset)
-        return false;
+      const stops = !responds && !hasLeft && untilEnd && answer.range.nextOffset === answer.range.baseOffset;
+      if (lastSequence > 0 && (stops || offset >= Math.min(end, highWatermark))) {
+        const stayEnd = { lastSequence, hasLeft };
+        yield { partition: place.partition, routeEpoch, baseOffset: offset, highWatermark, stayEnd };
+      }
+      if (stops) return false;
       if (hasLeft && offset >= highWatermark) return true;
       // A new leader may not have applied yet what the old one has reported to the watch.
       confirm = watch !== null && !confirm && highWatermark < reportedEnd;

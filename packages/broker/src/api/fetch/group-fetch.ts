@@ -2,15 +2,20 @@
  * Reads a group in the order of its sequences, wherever its messages are stored. Each move begins a
  * *stay* in another partition, with a higher route epoch. The stays are read one after the other.
  */
-import { FETCH_FROM_EARLIEST, FETCH_FROM_LATEST, FETCH_FROM_OFFSET, missedBetween } from '@seriatim/protocol';
+import {
+  FETCH_FROM_EARLIEST,
+  FETCH_FROM_LATEST,
+  FETCH_FROM_OFFSET,
+  type FetchRequest,
+} from '@seriatim/protocol';
 import type { GroupStay } from '../../contracts/partition.ts';
-import { FOLLOWING_LEVEL } from '../../meta/model.ts';
 import { placeOfGroup } from '../../partition-calls/sleeping-groups.ts';
 import { pauseUnless } from '../../runtime/deadline.ts';
 import { requireTopic } from '../look-up.ts';
 import { fetchRecords, ROUTE_MILLISECONDS } from './fetch.ts';
 import { type FetchPart, type FetchPlace, type FetchStream, routedStay, staysUpTo } from './fetch-stream.ts';
-import { findRemoved, findStart, type GroupStart } from './group-start.ts';
+import { GapCounter } from './gap-counter.ts';
+import { findStart, type GroupStart } from './group-start.ts';
 import type { GroupWatch } from './group-watch.ts';
 
 /** Time to bring the route table up to date, milliseconds. */
@@ -22,42 +27,49 @@ const AT_FIRST: GroupStart = { place: null, previous: 0, removed: 0 };
 export async function* fetchGroup(stream: FetchStream): AsyncGenerator<FetchPart, void, undefined> {
   const { request, signal } = stream;
   const start = await startOf(stream);
-  let { place, previous } = start;
   yield* removedAt(start);
   // An empty response says that the stream begins before the group's first message.
-  if (place === null && !request.untilEnd) yield {};
-  const withRemoved = (part: FetchPart): FetchPart => {
-    const { runSequences = [], runLengths = [] } = part;
-    const [first] = runSequences;
-    // In a later stay, the group may have begun again.
-    const isFirstStay = part.routeEpoch === start.place?.routeEpoch;
-    if (first === undefined) return isFirstStay ? { ...part, passedSequence: previous ?? 0 } : part;
-    const removedMessages = previous === null ? 0 : missedBetween(previous, first);
-    previous = (runSequences.at(-1) as number) + (runLengths.at(-1) as number) - 1;
-    return { ...part, removedMessages };
-  };
-  // No later message shows the gap if the group's last messages are removed.
-  const removedBefore = async (end: FetchPlace): Promise<FetchPart[]> => {
-    if (previous === null || stream.context.state.featureLevel < FOLLOWING_LEVEL) return [];
-    const gap = await findRemoved(stream, end, previous);
-    if (gap === null) return [];
-    previous = gap.previous;
-    return removedAt(gap);
-  };
-  for (let after = 0; !signal.aborted; place = null) {
+  if (start === AT_FIRST && !request.untilEnd) yield {};
+  const gaps = new GapCounter(start);
+  let pendingEnd: FetchPart | null = null;
+  for await (const part of fetchStays(stream, start.place)) {
+    // A gap that spans several stays gets one report, in the last of them.
+    pendingEnd = part.stayEnd?.hasLeft ? part : null;
+    if (part.stayEnd !== undefined) {
+      if (pendingEnd === null) yield* gaps.gapAtEnd(part);
+    } else if (part.runLengths?.length) yield gaps.withGap(part);
+    else yield* positionAt(request, start, part, gaps.previous ?? 0);
+  }
+  // A read to the end can stop in a stay that the group is leaving.
+  if (pendingEnd !== null && !signal.aborted) yield* gaps.gapAtEnd(pendingEnd);
+}
+
+/** Reads one stay after the other, from `first` on. Null begins with the oldest stay. */
+async function* fetchStays(
+  stream: FetchStream,
+  first: FetchPlace | null,
+): AsyncGenerator<FetchPart, void, undefined> {
+  for (let place = first, after = 0; !stream.signal.aborted; place = null) {
     place ??= await nextPlace(stream, after);
     if (place === null) return;
-    const stay = place;
-    const parts = fetchRecords(stream, stay, (offset) => removedBefore({ ...stay, from: 'offset', offset }));
-    try {
-      let next = await parts.next();
-      for (; next.done !== true; next = await parts.next()) yield withRemoved(next.value);
-      if (!next.value) return;
-    } finally {
-      await parts.return(false);
-    }
+    const hasLeft = yield* fetchRecords(stream, place);
+    if (!hasLeft) return;
     after = place.routeEpoch;
   }
+}
+
+/** The response for an empty part, which tells the reader where to continue after a break. */
+function positionAt(
+  { from }: FetchRequest,
+  start: GroupStart,
+  part: FetchPart,
+  passedSequence: number,
+): FetchPart[] {
+  // The reader keeps the beginning as its position, so that a new stream counts from there too.
+  if (start === AT_FIRST && passedSequence === 0) return [];
+  // A sequence from a broken stream or an earlier stay can be from before the group began again.
+  const isOfThisStay = from !== FETCH_FROM_OFFSET && part.routeEpoch === start.place?.routeEpoch;
+  return [isOfThisStay ? { ...part, passedSequence } : part];
 }
 
 /** The response that reports the removed messages of a start, if it has any. */
@@ -72,16 +84,18 @@ function removedAt({ place, previous, removed }: GroupStart): FetchPart[] {
 /** Where the request says that it begins. */
 async function startOf(stream: FetchStream): Promise<GroupStart> {
   const { context, request, signal } = stream;
-  const { from, partition, offset, routeEpoch } = request;
-  const at = (place: FetchPlace): GroupStart => ({ place, previous: null, removed: 0 });
+  const { from, partition, offset, routeEpoch, afterSequence } = request;
+  const at = (place: FetchPlace, previous: number | null): GroupStart => ({ place, previous, removed: 0 });
   if (from === FETCH_FROM_EARLIEST) return AT_FIRST;
   if (from === FETCH_FROM_OFFSET)
-    return routeEpoch === 0 ? AT_FIRST : at({ partition, from: 'offset', offset, routeEpoch });
+    return routeEpoch === 0
+      ? AT_FIRST
+      : at({ partition, from: 'offset', offset, routeEpoch }, afterSequence || null);
   // An old route would lead to messages that are not new.
   await context.catchUp(context.clock.now() + CATCH_UP_MILLISECONDS);
   const present = signal.aborted ? null : await presentStay(stream);
   if (present === null) return AT_FIRST;
-  if (from === FETCH_FROM_LATEST) return at({ ...present, from: 'latest', offset: 0 });
+  if (from === FETCH_FROM_LATEST) return at({ ...present, from: 'latest', offset: 0 }, null);
   return (await findStart(stream, present)) ?? AT_FIRST;
 }
 

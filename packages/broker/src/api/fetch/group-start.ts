@@ -59,24 +59,6 @@ export async function findStart(stream: FetchStream, present: GroupStay): Promis
   return { place, previous: last, removed: missedBetween(previous, last + 1) };
 }
 
-/**
- * Where a read continues that has reached the end of the present stay after sequence `previous`.
- * Null: no message is missing, the group has left, or the stream's signal aborted.
- */
-export async function findRemoved(
-  stream: FetchStream,
-  place: FetchPlace,
-  previous: number,
-): Promise<GroupStart | null> {
-  const last = await recordedSequence(stream, place);
-  if (last === null || last === previous) return null;
-  // Messages may have arrived since the read reached the end. They are not removed.
-  const { message } = await firstMessage(stream, place, place.offset, null);
-  const next = message?.sequence ?? last + 1;
-  const removed = missedBetween(previous, next);
-  return removed === 0 || stream.signal.aborted ? null : { place, previous: next - 1, removed };
-}
-
 /** The sequence after which the read begins, in the group's present run of sequences. */
 function sequenceBefore(request: FetchRequest, stays: readonly GroupStay[], last: number | null): number {
   const { afterSequence = 0, lastMessages = 0, routeEpoch } = request;
@@ -96,22 +78,18 @@ function sequenceBefore(request: FetchRequest, stays: readonly GroupStay[], last
   throw new RefusalError('OFFSET_OUT_OF_RANGE', message);
 }
 
-/** The last sequence in the group's record. Null: the group has no record in its present stay. */
-async function recordedSequence(stream: FetchStream, present: GroupStay): Promise<number | null> {
+/** Null: the group has no record in its present stay, and no stored message. */
+async function lastSequenceOf(stream: FetchStream, stays: readonly GroupStay[]): Promise<number | null> {
   const { context, followers, request, signal } = stream;
+  const present = stays.at(-1) as GroupStay;
   const partition = partitionOf(stream, present.partition);
   const { shard } = partition;
   // No replica has applied this index, so the leader confirms that it leads.
   const question = { shard, applied: Number.MAX_SAFE_INTEGER, names: [Buffer.from(request.group, 'utf8')] };
   const find = () => askLeader(context, FIND_GROUPS, question, context.clock.now() + LOOK_UP_MILLISECONDS);
   const found = await untilLed(context, partition, () => followers.inTurn(shard, find, signal), signal);
-  return found?.groups.find(({ routeEpoch }) => routeEpoch === present.routeEpoch)?.lastSequence ?? null;
-}
-
-/** Null: the group has no record in its present stay, and no stored message. */
-async function lastSequenceOf(stream: FetchStream, stays: readonly GroupStay[]): Promise<number | null> {
-  const recorded = await recordedSequence(stream, stays.at(-1) as GroupStay);
-  if (recorded !== null) return recorded;
+  const status = found?.groups.find(({ routeEpoch }) => routeEpoch === present.routeEpoch);
+  if (status !== undefined) return status.lastSequence;
   // The group is being moved, or has had no message yet.
   for (const stay of stays.toReversed()) {
     const { before } = await searchStay(stream, stay, () => false);
@@ -141,7 +119,7 @@ async function searchStay(stream: FetchStream, stay: GroupStay, isWanted: IsWant
   let before: Message | null = null;
   let end = 0;
   for (let offset = 0; low < high; offset = Math.floor((low + high) / 2)) {
-    const { message, highWatermark } = await firstMessage(stream, stay, offset, offset === 0 ? null : end);
+    const { message, highWatermark } = await firstMessage(stream, stay, offset, end);
     if (offset === 0) end = highWatermark;
     high = Math.min(high, end);
     if (message === null || isWanted(message)) {
@@ -153,22 +131,22 @@ async function searchStay(stream: FetchStream, stay: GroupStay, isWanted: IsWant
     }
   }
   const offset = isFound ? low : Math.max(low, end);
-  return { place: { ...stay, from: 'offset', offset, isAtEnd: !isFound }, isFound, before };
+  return { place: { ...stay, from: 'offset', offset }, isFound, before };
 }
 
 /**
- * The first message of a stay from an offset on. The answer comes from a leader that has applied
- * all offsets below `end`. If `end` is null, a quorum confirms the answer.
+ * The first message of a stay from an offset on. A quorum confirms the answer for offset 0. Other
+ * answers come from a leader that has applied all offsets below `end`.
  */
 async function firstMessage(
   stream: FetchStream,
   { partition, routeEpoch }: GroupStay,
   from: number,
-  end: number | null,
+  end: number,
 ): Promise<{ readonly message: Message | null; readonly highWatermark: number }> {
   const question = { from: 'offset', bytesMax: 1, routeEpoch, waitMilliseconds: 0 } as const;
-  let confirm = end === null;
-  let knownEnd = end ?? 0;
+  let confirm = from === 0;
+  let knownEnd = end;
   for (let next = from; ; ) {
     const answer = await readLed(stream, partitionOf(stream, partition), {
       ...question,

@@ -216,5 +216,6 @@ export function stayOf(state: CommandTarget, stays: readonly StayView[], routeEp
     newest?.isFormer === false
       ? routeEpoch < newest.routeEpoch
       : routeEpoch <= Math.max(state.highestForgotten, newest?.routeEpoch ?? 0);
-  return { isOver, earlier: stays.find((stay) => stay.routeEpoch === routeEpoch)?.earlier ?? [] };
+  const stay = stays.find((one) => one.routeEpoch === routeEpoch);
+  return stay ? { isOver, earlier: stay.earlier, lastSequence: stay.lastSequence } : { isOver, earlier: [] };
 }

@@ -45,8 +45,7 @@ class Node {
   readonly ports: ApiContext;
   #routes: MovingTopic['routes'] = new Map();
 
-  /** At level 8, readers poll. The tests with whole nodes cover the waiting at later levels. */
-  constructor(topic: MovingTopic, featureLevel = 8) {
+  constructor(topic: MovingTopic) {
     this.topic = topic;
     const partitions = topic.partitions.map((_, partition) => ({
       partition,
@@ -65,7 +64,8 @@ class Node {
         findRoute: () => (this.#routes.has('a') ? 0 : -1),
         routePartition: () => route().partition,
         routeEpoch: () => route().epoch,
-        featureLevel,
+        // At this level, readers poll. The tests with whole nodes cover the later levels.
+        featureLevel: 8,
         shardOwner: () => 1,
         topicById: () => ({ partitions }),
         sleepProgress: () => undefined,
@@ -117,7 +117,6 @@ class Node {
 /** A client's part: collects messages, and goes on after a broken stream. */
 class GroupReader {
   readonly seen: string[] = [];
-  removed = 0;
   reading: Promise<void> = Promise.resolve();
   readonly #node: Node;
   #request: FetchRequest;
@@ -154,7 +153,6 @@ class GroupReader {
       messageStarts.forEach(
         (start, at) => void this.seen.push(bytes.toString('utf8', start, messageEnds[at])),
       );
-      this.removed += response.removedMessages;
       const { partition, routeEpoch, baseOffset, runOffsets, runLengths } = response;
       const offset = (runOffsets.at(-1) ?? baseOffset) + (runLengths.at(-1) ?? 0);
       this.#request = { ...this.#request, from: FETCH_FROM_OFFSET, partition, routeEpoch, offset };
@@ -256,24 +254,6 @@ describe('Fetch that follows a group', () => {
     expect(reader.seen).toEqual(['a:1', 'a:2']);
   });
 
-  it('reports the last messages if retention removes them before those of an earlier stay', async () => {
-    const topic = await MovingTopic.create(PARTITIONS);
-    const node = new Node(topic, 9);
-    await topic.move('a', 1);
-    await topic.send('a', [':1']);
-    await topic.move('a', 0);
-    await topic.send('a', [':2', ':3']);
-    const { shard } = topic.at(0);
-    shard.propose(
-      encodeRemoveBefore({ timestamp: 1, lowWatermark: 2, firstIndex: shard.committed }),
-      () => {},
-    );
-    await topic.turn();
-    const reader = new GroupReader(node, { ...FIRST, untilEnd: true });
-    await node.until(reader.reading);
-    expect([reader.seen, reader.removed]).toEqual([['a:1'], 2]);
-  });
-
   it('refuses to follow no group', async () => {
     const node = new Node(await MovingTopic.create(1));
     await expect(node.readAll({ group: '' })).rejects.toMatchObject({ code: 'INVALID_REQUEST' });
@@ -325,5 +305,98 @@ describe('Fetch that follows a group', () => {
       expect(reader.seen).toEqual(sent);
     });
     await fc.assert(property, { numRuns: RUNS });
+  });
+});
+
+describe("Fetch reports a group's removed last messages", () => {
+  /** Message 1 is in partition 1, and the messages 2 and 3 are in partition 0. */
+  async function setUp() {
+    const topic = await MovingTopic.create(PARTITIONS);
+    const node = new Node(topic);
+    await topic.move('a', 1);
+    await topic.send('a', [':1']);
+    await topic.move('a', 0);
+    await topic.send('a', [':2', ':3']);
+    node.catchUp();
+    const empty = async (number: number) => {
+      const { shard, partition } = topic.at(number);
+      const cut = { timestamp: 1, lowWatermark: partition.highWatermark, firstIndex: shard.committed };
+      shard.propose(encodeRemoveBefore(cut), () => {});
+      await topic.turn();
+    };
+    /** The stream reads only while the test takes responses. */
+    const open = (given: Partial<FetchRequest>) => {
+      const context = node.ports;
+      const stream = { context, followers: new Followers(context), signal: new AbortController().signal };
+      const answers = serveFetch({ ...stream, request: { ...FIRST, ...given }, responseBytesMax: () => 1 });
+      return async (count = Number.POSITIVE_INFINITY) => {
+        const taken: (number | string)[] = [];
+        while (taken.length < count) {
+          const { value } = await node.until(answers.next());
+          if (value === undefined) break;
+          const { runSequences, removedMessages, passedSequence } = decodeFetchResponse(value);
+          taken.push(
+            removedMessages > 0 ? `${removedMessages} up to ${passedSequence}` : (runSequences[0] ?? 'empty'),
+          );
+        }
+        return taken;
+      };
+    };
+    return { topic, empty, open };
+  }
+
+  it.each([false, true])('if an earlier stay keeps its own (during a move: %s)', async (moves) => {
+    const { topic, empty, open } = await setUp();
+    await empty(0);
+    if (moves) await topic.move('a', 2, 'seal');
+    expect(await open({ untilEnd: true })()).toEqual([1, '2 up to 3']);
+  });
+
+  it('if another node leads the last stay', async () => {
+    const { topic, empty, open } = await setUp();
+    await topic.move('a', 2);
+    await topic.send('a', [':4']);
+    for (const partition of [0, 2]) await empty(partition);
+    expect(await open({ untilEnd: true })()).toEqual([1, '3 up to 4']);
+  });
+
+  it('if the group grows and moves during a read to the end', async () => {
+    const { topic, empty, open } = await setUp();
+    const take = open({ untilEnd: true });
+    expect(await take(2)).toEqual([1, 2]);
+    await topic.send('a', [':4']);
+    await topic.move('a', 2);
+    await empty(0);
+    expect(await take()).toEqual(['1 up to 3']);
+  });
+
+  it('to a slow follower that was at the end before', async () => {
+    const { topic, empty, open } = await setUp();
+    const take = open({});
+    expect(await take(4)).toEqual(['empty', 1, 2, 3]);
+    await topic.send('a', [':4', ':5']);
+    await empty(0);
+    expect(await take(1)).toEqual(['2 up to 5']);
+    await topic.send('a', [':6']);
+    expect(await take(1)).toEqual([6]);
+  });
+
+  it('after a broken stream, if the reader names its last sequence', async () => {
+    const { topic, empty, open } = await setUp();
+    await empty(0);
+    const request = {
+      untilEnd: true,
+      from: FETCH_FROM_OFFSET,
+      offset: 1,
+      routeEpoch: topic.route('a').epoch,
+    };
+    expect(await open(request)()).toEqual([]);
+    expect(await open({ ...request, afterSequence: 2 })()).toEqual(['1 up to 3']);
+  });
+
+  it('before it gives a position, so that a broken stream loses no report', async () => {
+    const { empty, open } = await setUp();
+    for (const partition of [0, 1]) await empty(partition);
+    expect(await open({})(2)).toEqual(['empty', '3 up to 3']);
   });
 });

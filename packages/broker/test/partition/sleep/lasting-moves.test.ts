@@ -110,7 +110,7 @@ describe('a group that has moved', () => {
     await send(first, { group: 'a', routeEpoch: 3, values: [':3'] });
     await passBoth(IDLE);
     expect([await stored(first, 'a'), await stored(second, 'a')]).toEqual([['a:1', 'a:3'], ['a:2']]);
-    expect(await first.partition.stay('a', 1)).toEqual({ isOver: true, earlier: [] });
+    expect(await first.partition.stay('a', 1)).toEqual({ isOver: true, earlier: [], lastSequence: 1 });
     expect(await first.partition.stay('a', 3)).toMatchObject({
       isOver: false,
       earlier: [{ partition: 0 }, { partition: 1 }],

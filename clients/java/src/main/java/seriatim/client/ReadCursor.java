@@ -32,7 +32,7 @@ final class ReadCursor {
    */
   private long startTimeMs;
 
-  /** -1 before the first message. */
+  /** The last sequence that the read has given or passed over. -1 until it is known. */
   private long lastSequence = -1;
 
   private int failures;
@@ -58,15 +58,15 @@ final class ReadCursor {
     long nextOffset = response.getBaseOffset();
     long removed = response.getRemovedMessages();
     if (!messages.isEmpty()) {
-      // A new stream does not know the last message of the broken one, so the cursor counts too.
+      // A node of an earlier release counts no gaps, so the cursor counts too.
       if (scope.getFollowGroup() && lastSequence >= 0) {
         removed = Math.max(removed, messages.get(0).sequence() - lastSequence - 1);
       }
       StoredMessage last = messages.get(messages.size() - 1);
       nextOffset = last.offset() + 1;
       lastSequence = last.sequence();
-    } else if (lastSequence >= 0) {
-      lastSequence += removed;
+    } else if (response.getPassedSequence() > 0) {
+      lastSequence = response.getPassedSequence();
     }
     failures = 0;
     resumption =
@@ -75,6 +75,7 @@ final class ReadCursor {
             .setPartition(response.getPartition())
             .setRouteEpoch(response.getRouteEpoch())
             .setOffset(nextOffset)
+            .setAfterSequence(scope.getFollowGroup() ? Math.max(0, lastSequence) : 0)
             .build();
     return new Batch(fromStartTime(messages), removed);
   }
@@ -85,6 +86,11 @@ final class ReadCursor {
       failingSinceMs = Timing.nowMs();
     }
     long pauseMs = Timing.pauseMs(failures++, error);
+    if (error.is(ErrorCode.INVALID_REQUEST) && hasPlace() && resumption.getAfterSequence() > 0) {
+      // A node of an earlier release refuses this field.
+      resumption = resumption.toBuilder().clearAfterSequence().build();
+      return 0;
+    }
     if (error.is(ErrorCode.INVALID_REQUEST) && !hasPlace()) {
       // A node of an earlier release knows only offsets, the start and the end.
       if (from.needsGroup()) {

@@ -47,9 +47,14 @@ class MessageReaderTest extends WithFakeNode {
             .setPartition(3)
             .setRouteEpoch(2)
             .setOffset(11)
+            .setAfterSequence(1)
             .build(),
         second.request());
-    second.reply(response(20, 4));
+    // A node of an earlier release does not know the sequence's field.
+    second.refuse("INVALID_REQUEST");
+    var third = nextFetch();
+    assertEquals(second.request().toBuilder().clearAfterSequence().build(), third.request());
+    third.reply(response(20, 4));
     assertEquals(List.of(new GroupPosition(2, 1), new GroupPosition(2, 4)), read.get());
     assertEquals(List.of(2L), List.copyOf(removed));
   }
