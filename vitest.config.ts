@@ -34,6 +34,7 @@ const OWN_PROCESS = [
   'packages/client/test/producer/timers.test.ts',
   'packages/console/test/messages.test.ts',
   'packages/sqs/test/{held-groups,receipt-log}.test.ts',
+  'packages/storage/test/tables/key-table.test.ts',
   'packages/testing/test/test-broker.test.ts',
 ];
 

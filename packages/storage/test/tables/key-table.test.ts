@@ -1,6 +1,10 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { hashBytes } from '../../src/tables/group-slots.ts';
 import { KeyTable } from '../../src/tables/key-table.ts';
+
+// The table draws its seed when the module loads. With about one seed in 200, a nearby key has the
+// same tag, and the look-up compares that key too.
+vi.mock('node:crypto', () => ({ randomInt: () => 0x5eed_1234 }));
 
 const WORD_FACTOR = 0x9e3779b1;
 /** `WORD_FACTOR * WORD_FACTOR_INVERSE` is 1 modulo 2^32. */
@@ -35,6 +39,6 @@ describe('KeyTable', () => {
     });
     expect(table.find(counted, 0, 8)).toBe(499);
     // Once for the hash, and once to compare the key.
-    expect(reads).toBeLessThanOrEqual(2 * 8);
+    expect(reads).toBe(2 * 8);
   });
 });
